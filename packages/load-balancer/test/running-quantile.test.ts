@@ -2,19 +2,25 @@ import fc from "fast-check";
 import { expect, it } from "vitest";
 import { RunningQuantile } from "../src/core/running-quantile.ts";
 
-it("is the quantile of the latest numbers, as sorting them finds it", () => {
+it("is the quantile of the last full window, as sorting them finds it", () => {
   fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 20 }),
       fc.double({ min: 0, max: 1, noNaN: true }),
-      fc.array(fc.oneof(fc.integer({ min: 0, max: 6 }), fc.integer({ min: 0, max: 4_095 }))),
+      fc.array(fc.oneof(fc.integer({ min: 0, max: 6 }), fc.integer({ min: 0, max: 4_095 })), {
+        size: "medium",
+      }),
       (size, quantile, numbers) => {
         const running = new RunningQuantile(size, quantile);
-        for (let end = 1; end <= numbers.length; end++) {
-          running.add(numbers[end - 1] as number);
-          const sorted = numbers.slice(Math.max(0, end - size), end).sort((a, b) => a - b);
-          const rank = Math.min(sorted.length - 1, Math.floor(sorted.length * quantile));
-          expect(running.value).toBe(sorted[rank]);
+        let [window, length, expected] = [[] as number[], 1, 0];
+        for (const number of numbers) {
+          running.add(number);
+          if (window.push(number) === length) {
+            const rank = Math.min(length - 1, Math.floor(length * quantile));
+            expected = window.toSorted((a, b) => a - b)[rank]!;
+            [window, length] = [[], Math.min(size, 2 * length)];
+          }
+          expect(running.value).toBe(expected);
         }
       },
     ),

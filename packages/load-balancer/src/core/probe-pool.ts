@@ -98,15 +98,13 @@ export class ProbePool {
   use(mostUses: number): number {
     if (this.#count < LEAST_TO_CHOOSE) return -1;
     let best = this.#oldest;
-    let least = NEVER;
-    let answer = best;
-    for (let left = this.#count; left > 0; left--) {
+    let least = best.cost;
+    for (let answer = best.younger, end = this.#next; answer !== end; answer = answer.younger) {
       const { cost } = answer;
       if (cost < least) {
         least = cost;
         best = answer;
       }
-      answer = answer.younger;
     }
     if (least === NEVER) return -1;
     best.inFlight++;
@@ -125,9 +123,7 @@ export class ProbePool {
     if (this.#count === 0) return;
     let worst = this.#oldest;
     let most = worst.badness;
-    let answer = worst;
-    for (let left = this.#count; left > 1; left--) {
-      answer = answer.younger;
+    for (let answer = worst.younger, end = this.#next; answer !== end; answer = answer.younger) {
       const { badness } = answer;
       if (badness > most) {
         most = badness;

@@ -21,8 +21,9 @@ export interface PrequalOptions {
   readonly delta?: number;
 }
 
-const RECENT = 128;
+const RECENT = 64;
 const MOST_AVERSE = 101;
+const TARGETS_AHEAD = 64;
 /** A random number of 53 bits chooses several endpoints one after the other: 32 bits stay for the last. */
 const MOST_OUTCOMES: number = 2 ** 21;
 
@@ -43,10 +44,9 @@ export class Prequal implements Policy {
   readonly #inFlight: RunningQuantile;
   #mostUses = 2;
   #probesDue = 0;
-  /** Where the next probe goes, 0 to 1: what the ones before have left of a random number. */
-  #uniform = 0;
-  /** Among how many possible outcomes those have chosen. */
-  #outcomes: number = Infinity;
+  /** Where the next probes go: the first `#targetsLeft`, from the last of them on. */
+  readonly #targets = new Int32Array(TARGETS_AHEAD);
+  #targetsLeft = 0;
   #removalsDue = 0;
   #removeOldest = false;
   /**
@@ -101,16 +101,12 @@ export class Prequal implements Policy {
       this.#candidates = candidates;
       this.#isCandidate = isCandidate;
       this.#mostUses = this.#reuses();
+      this.#targetsLeft = 0;
       this.#mustJudge = true;
     }
     const { pool } = this;
     pool.expire(nowMs);
-    const hotAbove = this.#inFlight.value;
-    if (this.#mustJudge || hotAbove !== this.#hotAbove) {
-      this.#hotAbove = hotAbove;
-      this.#mustJudge = false;
-      pool.judge(hotAbove, this.#aversion, isCandidate);
-    }
+    if (this.#mustJudge || this.#inFlight.value !== this.#hotAbove) this.#judge();
     const slot = pool.use(this.#mostUses);
     this.#probesDue += this.#options.probesPerPick;
     this.#removalsDue += this.#options.removalsPerPick;
@@ -132,23 +128,39 @@ export class Prequal implements Policy {
   }
 
   nextProbe(): number {
-    if (this.#probesDue < 1 || this.#candidates.count === 0) return -1;
+    if (this.#probesDue < 1 || (this.#targetsLeft === 0 && !this.#drawTargets())) return -1;
     this.#probesDue--;
-    const { slots, count } = this.#candidates;
-    if (this.#outcomes * count > MOST_OUTCOMES) {
-      this.#uniform = this.#random.next();
-      this.#outcomes = 1;
-    }
-    const scaled = this.#uniform * count;
-    const at = Math.trunc(scaled);
-    this.#uniform = scaled - at;
-    this.#outcomes *= count;
-    return slots[at] as number;
+    return this.#targets[--this.#targetsLeft] as number;
   }
 
   probed(slot: number, nowMs: number, inFlight: number, latencyMs: number): void {
     this.pool.add(slot, nowMs, inFlight, latencyMs);
     this.#inFlight.add(inFlight);
+  }
+
+  #judge(): void {
+    this.#hotAbove = this.#inFlight.value;
+    this.#mustJudge = false;
+    this.pool.judge(this.#hotAbove, this.#aversion, this.#isCandidate);
+  }
+
+  /** False when there is nobody to probe. */
+  #drawTargets(): boolean {
+    const { slots, count } = this.#candidates;
+    if (count === 0) return false;
+    const targets = this.#targets;
+    for (let drawn = 0, uniform = 0, outcomes = MOST_OUTCOMES + 1; drawn < TARGETS_AHEAD; drawn++) {
+      outcomes *= count;
+      if (outcomes > MOST_OUTCOMES) {
+        uniform = this.#random.next();
+        outcomes = count;
+      }
+      const at = Math.trunc(uniform * count);
+      uniform = uniform * count - at;
+      targets[drawn] = slots[at] as number;
+    }
+    this.#targetsLeft = TARGETS_AHEAD;
+    return true;
   }
 
   /** The paper's b_reuse; whole, as uses are. */
