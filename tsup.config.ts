@@ -1,4 +1,5 @@
 import { defineConfig } from "tsup";
+import { withConstants } from "./tools/one-package/constants.js";
 
 /**
  * JavaScript only; declarations come from `tsc` (TypeScript 7 has no JavaScript API for tsup to call).
@@ -21,6 +22,7 @@ export default defineConfig(async () => {
     esbuildOptions: (options) => {
       options.sourcesContent = false;
     },
+    plugins: [{ name: "constants", renderChunk: (code) => ({ code: withConstants(code) }) }],
     clean: true,
     dts: false,
   };

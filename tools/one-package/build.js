@@ -10,6 +10,7 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } f
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
+import { withConstants } from "./constants.js";
 
 process.chdir(fileURLToPath(new URL("../..", import.meta.url)));
 rmSync("dist", { recursive: true, force: true });
@@ -78,6 +79,6 @@ for (const { subpath, name, source } of entries) {
 for (const file of readdirSync("dist/packages", { recursive: true })) {
   if (!/\.(js|d\.ts)$/.test(file)) continue;
   const path = join("dist/packages", file);
-  const code = readFileSync(path, "utf8");
+  const code = withConstants(readFileSync(path, "utf8"));
   writeFileSync(path, code.replaceAll(/((?:from|import) ?\(?)"@quorate\//g, '$1"quorate/'));
 }
