@@ -49,6 +49,7 @@ describe("the acceptance run of a cluster", { timeout: TIMEOUT_MS }, () => {
     expect(result["live"]).toMatchObject({ killed: 1, restarts: 1, late: 0, isSame: true });
     expect(result["merchants"]).toMatchObject({ isSame: true });
     expect(result["merchants"]).not.toMatchObject({ moves: 0 });
+    expect(result["drainedNode"]).toMatchObject({ node: expect.stringMatching(/^n[123]$/) });
     const { acknowledged, rejected, unknown } = result as Record<string, number>;
     expect(acknowledged! + rejected! + unknown!).toBe(300);
     expect(process.exitCode).toBe(0);

@@ -191,6 +191,7 @@ describe("the verdict", () => {
     ...NOTHING_WRONG,
     purchases: { purchases: 40, isBalanced: true },
     merchants: { changes: 90, moves: 9, frozenMs: 20, isSame: true },
+    drainedNode: null,
     killedRanker: { reviews: 90, merchants: 9, tookMs: 2_000, isSame: true },
     live: {
       ...{ killed: 1, restarts: 1, orders: 1, revenueCents: 1, late: 0 },

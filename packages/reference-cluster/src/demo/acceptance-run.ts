@@ -9,6 +9,7 @@ import type { ClusterStatus } from "../gateway.ts";
 import { Buyer } from "./buyer.ts";
 import { type BookEntry, check, checkCounts, collected, count, countsOf } from "./check.ts";
 import {
+  drainNode,
   failoverMs,
   killService,
   lastSeen,
@@ -38,8 +39,15 @@ const MAX_REVIEWS = 1_000;
 /** Every so many-th order is a plain POST: not retried, so that one applied twice would show. */
 const POST_EVERY = 4;
 
+interface RunOptions {
+  readonly callers: number;
+  /** Whether a node may leave for good. */
+  readonly drains: boolean;
+  readonly progress: (placed: number) => void;
+}
+
 /**
- * Places orders from `callers` at a time, kills the node that leads the most shards after a quarter and
+ * Places orders from `callers` at a time, drains a node at first, kills the node that leads the most shards after a quarter and
  * after three quarters of them, an order service half-way, and the streaming process in between, while a few meals are
  * paid for and merchants move from shard to shard, and then holds the cluster to everything it said.
  *
@@ -48,9 +56,9 @@ const POST_EVERY = 4;
 export async function acceptanceRun(
   cluster: Cluster,
   requests: readonly OrderRequest[],
-  callers: number,
-  progress: (placed: number) => void,
+  options: RunOptions,
 ): Promise<AcceptanceResult> {
+  const { callers } = options;
   const { deliveries, dispatcherIds, orders } = cluster;
   const caller = new HttpCaller(cluster.url, callers, systemClock);
   const { live, shards } = await cluster.status();
@@ -61,7 +69,7 @@ export async function acceptanceRun(
   const mover = names.length > 1 ? new MerchantMover(caller, cluster.merchants, names) : undefined;
   const others = Promise.all([buyer.run(ending.signal), mover?.run(ending.signal)]);
   others.catch(() => {}); // it is told below, once the orders are placed
-  const placed = await placeWithKills(cluster, caller, requests, callers, isCounted, progress);
+  const placed = await placeWithKills(cluster, caller, requests, isCounted, options);
   ending.abort();
   await others;
   const { calls, leaders, services } = placed;
@@ -93,6 +101,7 @@ export async function acceptanceRun(
     undelivered,
     purchases,
     merchants,
+    drainedNode: placed.drainedNode,
     killedRanker,
     live: isCounted ? await checkCounts(cluster, calls, 1, stored) : null,
     failoverMs: leaders.map((kill) => failoverMs(kill, served)),
@@ -131,9 +140,8 @@ async function placeWithKills(
   cluster: Cluster,
   caller: HttpCaller,
   requests: readonly OrderRequest[],
-  callers: number,
   isCounted: boolean,
-  progress: (placed: number) => void,
+  { callers, drains, progress }: RunOptions,
 ) {
   const leaders: LeaderKill[] = [];
   const services: ServiceKill[] = [];
@@ -163,12 +171,21 @@ async function placeWithKills(
   ]);
   const calls: TimedEntry[] = [];
   const startedAtMs = systemClock.now();
-  await inTurn(withKills(cluster, loaded(requests), callers, kills), callers, async (order) => {
+  const draining = drains
+    ? drainNode(cluster, (await cluster.status()).leader ?? cluster.nodeIds[0]!)
+    : null;
+  draining?.catch(() => {}); // it is told before the first kill
+  const whole = async (): Promise<ClusterStatus> => {
+    await draining;
+    return statusOnce(cluster, "all nodes and services are up", isWhole);
+  };
+  await inTurn(withKills(whole, loaded(requests), callers, kills), callers, async (order) => {
     const call = await caller.place(order.request, order.id);
     calls.push({ request: order.request, isIdempotent: order.id !== undefined, ...call });
     progress(calls.length);
   });
-  return { calls, leaders, services, seconds: (systemClock.now() - startedAtMs) / 1_000 };
+  const seconds = (systemClock.now() - startedAtMs) / 1_000;
+  return { calls, leaders, services, seconds, drainedNode: await draining };
 }
 
 /** Each with a name of its own, by which it is found again. */
@@ -185,7 +202,7 @@ type Kill = (before: ClusterStatus) => void | Promise<void>;
 
 /** The orders in turn; `kills` come before those of their numbers, with `callers` orders under way. */
 async function* withKills(
-  cluster: Cluster,
+  whole: () => Promise<ClusterStatus>,
   orders: readonly LoadedOrder[],
   callers: number,
   kills: ReadonlyMap<number, Kill>,
@@ -194,9 +211,7 @@ async function* withKills(
   const lead = Math.min(callers, Math.floor(orders.length / 8) - 1);
   let before: ClusterStatus | undefined;
   for (const [at, order] of orders.entries()) {
-    if (kills.has(at + lead)) {
-      before = await statusOnce(cluster, "all nodes and services are up", isWhole);
-    }
+    if (kills.has(at + lead)) before = await whole();
     if (before) await kills.get(at)?.(before);
     yield order;
   }

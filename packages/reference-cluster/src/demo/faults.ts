@@ -87,6 +87,21 @@ export function killService(
   return killed;
 }
 
+/** A node that handed all it had to a new one while orders came. */
+export interface DrainedNode {
+  readonly node: string;
+  readonly tookMs: number;
+}
+
+export async function drainNode(
+  cluster: Pick<Cluster, "replaceNode">,
+  node: string,
+): Promise<DrainedNode> {
+  const startedAtMs = systemClock.now();
+  await cluster.replaceNode(node);
+  return { node, tookMs: systemClock.now() - startedAtMs };
+}
+
 /** What became of a ranking one of whose workers was killed in the middle. */
 export interface KilledRanker {
   readonly reviews: number;

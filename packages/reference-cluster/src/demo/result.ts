@@ -2,7 +2,7 @@ import { tableOf } from "@quorate/cluster/commands";
 import pc from "picocolors";
 import type { KeptBooks } from "./buyer.ts";
 import type { Findings, KilledStreamer } from "./check.ts";
-import type { KilledRanker, PausedDispatcher } from "./faults.ts";
+import type { DrainedNode, KilledRanker, PausedDispatcher } from "./faults.ts";
 import type { MovedMerchants } from "./merchant-mover.ts";
 
 /** What an acceptance run found; the object that `--json` prints. */
@@ -39,6 +39,8 @@ export interface AcceptanceResult extends Findings {
   readonly purchases: KeptBooks;
   /** Merchants whose ranges moved while orders came; null with one shard. */
   readonly merchants: MovedMerchants | null;
+  /** Null in a folder of the caller's, whose nodes stay the same. */
+  readonly drainedNode: DrainedNode | null;
   /** A ranking of the merchants, one of whose workers was killed. */
   readonly killedRanker: KilledRanker;
   /** The counts of the streaming process, which was killed; null without one. */
@@ -82,7 +84,7 @@ export function asJson(result: AcceptanceResult): string {
 }
 
 export function asTable(result: AcceptanceResult): string {
-  const { failoverMs, serviceFailoverMs, errors, rejectedPresent } = result;
+  const { failoverMs, serviceFailoverMs, errors, rejectedPresent, drainedNode: drained } = result;
   const rows = [
     ["orders", whole(result.orders)],
     ["acknowledged", whole(result.acknowledged)],
@@ -104,6 +106,7 @@ export function asTable(result: AcceptanceResult): string {
     ["paused dispatcher", pausedInWords(result.pausedDispatcher)],
     ["purchases", purchasesInWords(result.purchases)],
     ["merchants, shards drained", movedInWords(result.merchants)],
+    ["node drained", drained ? `${drained.node} in ${whole(drained.tookMs)} ms` : "none"],
     ["ranking, a worker killed", rankingInWords(result.killedRanker)],
     ["live counts, killed", liveInWords(result.live)],
     ["errors on idempotent", zero(result.idempotentErrors)],

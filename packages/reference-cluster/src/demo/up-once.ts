@@ -45,14 +45,16 @@ async function ordersOf({ input, orders, seed }: UpOptions): Promise<OrderReques
 async function report(
   cluster: Cluster,
   requests: readonly OrderRequest[],
-  { concurrency, json }: UpOptions,
+  { concurrency: callers, data, json }: UpOptions,
 ): Promise<void> {
   const { stderr } = process;
-  const result = await acceptanceRun(cluster, requests, concurrency, (placed) => {
+  const progress = (placed: number): void => {
     if (!stderr.isTTY) return;
     cursorTo(stderr, 0);
     stderr.write(progressBar(placed, requests.length));
-  });
+  };
+  const drains = data === undefined;
+  const result = await acceptanceRun(cluster, requests, { callers, drains, progress });
   if (stderr.isTTY) clearLine(stderr, 0, () => cursorTo(stderr, 0));
   process.stdout.write(`${json ? asJson(result) : asTable(result)}\n`);
   if (!isPassed(result)) process.exitCode = EXIT_CHECK_FAILED;

@@ -146,11 +146,24 @@ export class HttpCaller implements AsyncDisposable {
     return this.#send("GET", path);
   }
 
+  /** Without a stream for each answer: the load shares its processors with what it measures. */
   async #send(method: "GET" | "PUT" | "POST", path: string, content?: object): Promise<Answer> {
-    const headers = { "content-type": "application/json" };
-    const sent = { method, path, ...(content && { headers, body: JSON.stringify(content) }) };
-    const { statusCode: status, body } = await this.#pool.request(sent);
-    return { ...((await body.json()) as object), status };
+    const body = content ? JSON.stringify(content) : null;
+    const chunks: Buffer[] = [];
+    let status = 0;
+    await new Promise((resolve, reject) => {
+      this.#pool.dispatch(
+        { method, path, body, headers: content ? ["content-type", "application/json"] : null },
+        {
+          onRequestStart: () => {},
+          onResponseStart: (_, code) => void (status = code),
+          onResponseData: (_, chunk) => void chunks.push(chunk),
+          onResponseEnd: resolve,
+          onResponseError: (_, error) => reject(error),
+        },
+      );
+    });
+    return Object.assign(JSON.parse(Buffer.concat(chunks).toString()) as object, { status });
   }
 }
 
