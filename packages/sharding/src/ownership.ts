@@ -77,7 +77,10 @@ export function areApart(one: Extent, other: Extent): boolean {
   return (one.end !== "" && one.end <= other.start) || (other.end !== "" && other.end <= one.start);
 }
 
+const BEYOND_ASCII = /[\u0080-\uffff]/;
+
 export function keyOf(bytes: BytesLike): Key {
+  if (typeof bytes === "string" && !BEYOND_ASCII.test(bytes)) return bytes;
   return Buffer.from(bytes as string).toString("latin1");
 }
 

@@ -193,8 +193,9 @@ export class ShardedKv {
   }
 
   /** The common case, at once: one key, whose range was found before. */
-  #known([span, ...others]: readonly Span[]): readonly OwnedRange[] | undefined {
-    const known = others.length === 0 ? this.#directory.known(span!.first) : undefined;
+  #known(spans: readonly Span[]): readonly OwnedRange[] | undefined {
+    const span = spans[0];
+    const known = spans.length === 1 ? this.#directory.known(span!.first) : undefined;
     return known && (known.end === "" || (span!.end !== "" && span!.end <= known.end))
       ? [known]
       : undefined;
@@ -221,7 +222,8 @@ export class ShardedKv {
 }
 
 function spanOf(key: BytesLike, rangeEnd: BytesLike = ""): Span {
-  const [first, end] = [keyOf(key), keyOf(rangeEnd)];
+  const first = keyOf(key);
+  const end = keyOf(rangeEnd);
   if (first === "" || (first.startsWith("\0") && end === "")) {
     throw new ShardingError("invalid-option", "a key has a first byte, and that is not zero");
   }

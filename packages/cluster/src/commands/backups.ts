@@ -157,7 +157,7 @@ export async function prune(
   place: string,
   { dryRun = false, ...keep }: PruneOptions,
 ): Promise<void> {
-  for (const [shard, archive] of await archivesIn(await objectsIn(place))) {
+  for (const [shard, archive] of await archivesIn(plainObjectsIn(place))) {
     const removed = await archive.prune({ ...keep, dryRun });
     const bytes = removed.reduce((sum, part) => sum + part.bytes, 0);
     const done = dryRun ? "would be removed" : "removed";
@@ -184,12 +184,12 @@ async function archivesIn(
 }
 
 async function partsIn(place: string): Promise<readonly ArchivedPart[]> {
-  const archives = [...(await archivesIn(await objectsIn(place))).values()];
+  const archives = [...(await archivesIn(plainObjectsIn(place))).values()];
   return (await Promise.all(archives.map((archive) => archive.parts()))).flat();
 }
 
 /** Whoever has keys can still read what was backed up without them. */
-async function objectsIn(place: string, keys?: string): Promise<ObjectStore> {
+async function objectsIn(place: string, keys: string | undefined): Promise<ObjectStore> {
   const plain = plainObjectsIn(place);
   const { encryptedObjects, KeyFolder } = await import("@quorate/encryption");
   if (keys !== undefined) {

@@ -147,8 +147,8 @@ class BalancedDispatcher extends Dispatcher {
       return known;
     }
     this.#retire(endpoint.id);
-    // HTTP/2 is the default of undici 8 only.
     const clients = new EndpointClients();
+    // HTTP/2 is the default of undici 8 only.
     const defaults = { allowH2: false, factory: clients.factory };
     const pool = new Pool(origin, { ...defaults, ...this.#poolOptions });
     pool.on("drain", (url) => this.emit("drain", url));
