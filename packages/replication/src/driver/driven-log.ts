@@ -257,11 +257,12 @@ export class DrivenLog<
   /**
    * Of the time in which a leader would be heard of, only the random part is waited for (as etcd's
    * `--initial-election-tick-advance`): after all nodes were down nobody leads. Where somebody does, the others
-   * refuse. Not with leases, which rest on that time.
+   * refuse. The only voter does not wait at all. Not with leases, which rest on that time.
    */
   #hurryFirstElection({ engine, admission }: Running<Message, Write, Proof, Core>): void {
     if (this.#lease || admission?.isOpen === false) return;
-    engine.input((core) => core.tick(this.#options.electionTimeoutMs));
+    const timeouts = this.#algorithm.votersOf?.(engine.core).length === 1 ? 2 : 1;
+    engine.input((core) => core.tick(timeouts * this.#options.electionTimeoutMs));
   }
 
   #requireWanted(): void {
