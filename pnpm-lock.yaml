@@ -110,6 +110,9 @@ importers:
       smol-toml:
         specifier: ^1.9.1
         version: 1.9.1
+      snappyjs:
+        specifier: ^0.7.0
+        version: 0.7.0
       sorted-btree:
         specifier: 2.1.0
         version: 2.1.0
@@ -159,6 +162,9 @@ importers:
       '@quorate/load-balancer':
         specifier: workspace:^
         version: link:../load-balancer
+      '@quorate/message-queue':
+        specifier: workspace:^
+        version: link:../message-queue
       '@quorate/paxos':
         specifier: workspace:^
         version: link:../paxos
@@ -545,6 +551,58 @@ importers:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.27.7)(jiti@2.7.0)(yaml@2.9.1))
 
+  packages/message-queue:
+    dependencies:
+      '@quorate/raft':
+        specifier: workspace:^
+        version: link:../raft
+      '@quorate/replication':
+        specifier: workspace:^
+        version: link:../replication
+      '@quorate/runtime':
+        specifier: workspace:^
+        version: link:../runtime
+      '@quorate/transport':
+        specifier: workspace:^
+        version: link:../transport
+      commander:
+        specifier: ^14.0.3
+        version: 14.0.3
+      fzstd:
+        specifier: ^0.1.1
+        version: 0.1.1
+      snappyjs:
+        specifier: ^0.7.0
+        version: 0.7.0
+    devDependencies:
+      '@platformatic/kafka':
+        specifier: ^1.35.0
+        version: 1.35.0(supports-color@7.2.0)
+      '@quorate/bench':
+        specifier: workspace:^
+        version: link:../../tools/bench
+      '@quorate/servers':
+        specifier: workspace:^
+        version: link:../../tools/servers
+      '@quorate/sim':
+        specifier: workspace:^
+        version: link:../../tools/sim
+      '@quorate/simulation':
+        specifier: workspace:^
+        version: link:../simulation
+      '@types/snappyjs':
+        specifier: ^0.7.1
+        version: 0.7.1
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+      kafkajs:
+        specifier: ^2.2.4
+        version: 2.2.4
+      vitest:
+        specifier: 'catalog:'
+        version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
+
   packages/paxos:
     dependencies:
       '@quorate/replication':
@@ -664,6 +722,9 @@ importers:
       '@quorate/mapreduce':
         specifier: workspace:^
         version: link:../mapreduce
+      '@quorate/message-queue':
+        specifier: workspace:^
+        version: link:../message-queue
       '@quorate/paxos':
         specifier: workspace:^
         version: link:../paxos
@@ -841,6 +902,9 @@ importers:
       '@quorate/bench':
         specifier: workspace:^
         version: link:../../tools/bench
+      '@quorate/message-queue':
+        specifier: workspace:^
+        version: link:../message-queue
       '@quorate/servers':
         specifier: workspace:^
         version: link:../../tools/servers
@@ -1006,6 +1070,9 @@ importers:
       '@quorate/kv':
         specifier: workspace:^
         version: link:../../packages/kv
+      '@quorate/message-queue':
+        specifier: workspace:^
+        version: link:../../packages/message-queue
       '@quorate/reference-cluster':
         specifier: workspace:^
         version: link:../../packages/reference-cluster
@@ -1057,6 +1124,9 @@ importers:
       '@quorate/mapreduce':
         specifier: workspace:^
         version: link:../../packages/mapreduce
+      '@quorate/message-queue':
+        specifier: workspace:^
+        version: link:../../packages/message-queue
       '@quorate/paxos':
         specifier: workspace:^
         version: link:../../packages/paxos
@@ -3100,6 +3170,9 @@ packages:
   '@types/serve-static@2.2.0':
     resolution: {integrity: sha512-8mam4H1NHLtu7nmtalF7eyBH14QyOASmcxHhSfEoRyr0nP/YdoesEtU+uSRvMe96TW/HPTtkoKqQLl53N7UXMQ==}
 
+  '@types/snappyjs@0.7.1':
+    resolution: {integrity: sha512-OxjzJ6cQZstysMh6PEwZWmK9qlKZyezHJKOkcUkZDooSFuog2votUEKkxMaTq51UQF3cJkXKQ+XGlj4FSl8JQQ==}
+
   '@types/trusted-types@2.0.7':
     resolution: {integrity: sha512-ScaPdn1dQczgbl0QFTeTOmVHFULt394XJgOQNoyVhZ6r2vLnMLJfBPd53SB52T/3G36VI1/g2MZaX0cwDuXsfw==}
 
@@ -4139,6 +4212,10 @@ packages:
   jumphash@0.2.2:
     resolution: {integrity: sha512-QSHGeVedtLFbijpE4FXj93s+EB9TlxTFCYkLXktNyP5/StGVA8bE4o9RLy3yZkAuc6+dmZM8QflC+h1QJXzjAQ==}
 
+  kafkajs@2.2.4:
+    resolution: {integrity: sha512-j/YeapB1vfPT2iOIUn/vxdyKEuhuY2PxMBvf5JWux6iSaukAccrMtXEY/Lb7OvavDhOWME589bpLrEdnVHjfjA==}
+    engines: {node: '>=14.0.0'}
+
   knip@6.44.2:
     resolution: {integrity: sha512-6URO7pnqtOnyvSsXfW6+8C9j1lfcicxUCysXO0RgMtHTZ96HqCXh29op8iabeQW5JeIc8dJWwzSdJVWDokeScQ==}
     engines: {node: ^20.19.0 || >=22.12.0}
@@ -4957,6 +5034,9 @@ packages:
   smol-toml@1.9.1:
     resolution: {integrity: sha512-j7WyPdf0CJoutMzMoPLF/bVXHtKZIT9Rb4eGeEbWw8X2t5oirjPgpL+OpaENZrILYaXqYwnVH+qgUwVbl+pUJQ==}
     engines: {node: '>= 18'}
+
+  snappyjs@0.7.0:
+    resolution: {integrity: sha512-u5iEEXkMe2EInQio6Wv9LWHOQYRDbD2O9hzS27GpT/lwfIQhTCnHCTqedqHIHe9ZcvQo+9au6vngQayipz1NYw==}
 
   sonic-boom@4.2.1:
     resolution: {integrity: sha512-w6AxtubXa2wTXAUsZMMWERrsIRAdrK0Sc+FUytWvYAhBJLyuI4llrMIC1DtlNSdI99EI86KZum2MMq3EAZlF9Q==}
@@ -6971,6 +7051,8 @@ snapshots:
       '@types/http-errors': 2.0.5
       '@types/node': 20.19.43
 
+  '@types/snappyjs@0.7.1': {}
+
   '@types/trusted-types@2.0.7': {}
 
   '@types/unist@3.0.3': {}
@@ -8064,6 +8146,8 @@ snapshots:
     dependencies:
       bn.js: 2.0.3
 
+  kafkajs@2.2.4: {}
+
   knip@6.44.2:
     dependencies:
       formatly: 0.11.4
@@ -8955,6 +9039,8 @@ snapshots:
       is-fullwidth-code-point: 5.1.0
 
   smol-toml@1.9.1: {}
+
+  snappyjs@0.7.0: {}
 
   sonic-boom@4.2.1:
     dependencies:

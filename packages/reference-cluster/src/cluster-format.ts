@@ -20,6 +20,7 @@ export const FORMAT: FileFormat<Kind> = {
   required: ["nodes", "services", "gateways"],
   settings: {
     shards: { type: "integer", minimum: 1, maximum: 16, description: "1 to 16" },
+    queue: { type: "boolean", description: "true or false" },
     consensus: { enum: CONSENSUS_NAMES, description: `one of ${CONSENSUS_NAMES.join(", ")}` },
   },
 };

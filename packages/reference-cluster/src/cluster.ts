@@ -83,6 +83,8 @@ export interface ClusterOptions {
   readonly shards?: number;
   /** How the replicas of a new cluster agree, for good. @default "raft" */
   readonly consensus?: Consensus;
+  /** Whether a new cluster has a message queue between its orders and their counts and couriers. @default false */
+  readonly queue?: boolean;
   /** A new cluster begins with the newest backups there: a folder, or `s3://BUCKET/PREFIX`. */
   readonly restore?: string;
   /** With `restore`: as it was then, in milliseconds since 1970. */
@@ -144,6 +146,7 @@ async function assemble(
     nodes: nodeCount,
     shards,
     consensus: wantedConsensus,
+    queue,
     services: serviceCount = 3,
     dispatchers: dispatcherCount = 2,
     live: isLive = true,
@@ -160,13 +163,19 @@ async function assemble(
   undo.add(() => lock[Symbol.asyncDispose]());
   // Before a cluster is founded for nothing.
   await requireFree(port);
-  const founded = { nodes: nodeCount, shards, consensus: wantedConsensus };
+  const founded = { nodes: nodeCount, shards, consensus: wantedConsensus, queue };
   const { folder, ring } = await openOrderFolder(path, founded);
   const { clusterId, settings } = folder;
+  if (settings.queue && isLive && dispatcherCount === 0) {
+    throw new ClusterError(
+      "invalid-option",
+      "with a queue, live counts need a dispatcher: it publishes the orders",
+    );
+  }
 
   const names = shardNames(ring);
   const nodes = await ClusterNodes.open(folder, {
-    ...{ nodeId: "gateway", program: PROGRAM, shards: names, keys },
+    ...{ nodeId: "gateway", program: PROGRAM, shards: names, keys, queue: settings.queue },
     args: (start) => {
       const told: OrderNodeStart = { ...start, ...settings };
       return ["node", JSON.stringify(told)];

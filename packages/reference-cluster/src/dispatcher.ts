@@ -2,6 +2,7 @@ import type { Locator } from "@quorate/consistent-hashing";
 import type { HeldLock, Lock } from "@quorate/distributed-lock";
 import { type KvClient, put, remove, utf8, value, version, withPrefix } from "@quorate/kv";
 import { type Clock, pause, pick, type Random } from "@quorate/runtime";
+import type { OrderEvents } from "./events.ts";
 import { WAITING } from "./orders.ts";
 
 /** Whoever holds this lock sends the couriers. */
@@ -130,6 +131,7 @@ export class Dispatcher {
   readonly #deliveries: Deliveries;
   readonly #clock: Clock;
   readonly #random: Random;
+  readonly #events: OrderEvents | undefined;
   readonly #stopping = new AbortController();
   readonly #work: Promise<void>;
   #token = 0n;
@@ -139,13 +141,18 @@ export class Dispatcher {
     id: string,
     lock: Lock,
     deliveries: Deliveries,
-    { clock, random }: { readonly clock: Clock; readonly random: Random },
+    {
+      clock,
+      random,
+      events,
+    }: { readonly clock: Clock; readonly random: Random; readonly events: OrderEvents | undefined },
   ) {
     this.#id = id;
     this.#lock = lock;
     this.#deliveries = deliveries;
     this.#clock = clock;
     this.#random = random;
+    this.#events = events;
     this.#work = this.#run();
   }
 
@@ -179,10 +186,11 @@ export class Dispatcher {
     this.#token = token;
     const failed = new AbortController();
     const over = AbortSignal.any([signal, this.#stopping.signal, failed.signal]);
-    const serving = this.#deliveries.shards.map((shard) =>
-      this.#serveShard(shard, token, over).finally(() => failed.abort()),
-    );
-    await Promise.allSettled(serving);
+    const events = this.#events;
+    const serving = events
+      ? [events.relay(over), events.sendCouriers((id) => this.#dispatch(id, token), over)]
+      : this.#deliveries.shards.map((shard) => this.#serveShard(shard, token, over));
+    await Promise.allSettled(serving.map((each) => each.finally(() => failed.abort())));
   }
 
   async #serveShard(shard: string, token: bigint, signal: AbortSignal): Promise<void> {

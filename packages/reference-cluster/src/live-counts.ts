@@ -18,6 +18,7 @@ import {
   tumbling,
 } from "@quorate/stream";
 import { DELIVERIES, type Delivery } from "./dispatcher.ts";
+import type { OrderEvents } from "./events.ts";
 import { type Order, ORDERS } from "./orders.ts";
 
 /** Orders and revenue, and couriers, are counted by the minute. */
@@ -234,7 +235,9 @@ export function countOrders(
     folder,
     fileSystem = systemFileSystem,
     onRestart,
+    events,
   }: {
+    readonly events?: OrderEvents | undefined;
     readonly folder: string;
     readonly fileSystem?: FileSystem;
     readonly onRestart: (error: unknown) => void;
@@ -243,7 +246,8 @@ export function countOrders(
   const checkpoints = fileCheckpoints({ dir: folder, fileSystem });
   const shards = Object.fromEntries(stores);
   const pipeline = livePipeline({
-    orders: kvSource({ stores: shards, prefix: ORDERS, decode: placedOrder }),
+    orders:
+      events?.source(counted) ?? kvSource({ stores: shards, prefix: ORDERS, decode: placedOrder }),
     couriers: kvSource({ stores: shards, prefix: DELIVERIES, decode: sentCourier }),
     rows: TABLES.sink(counts, checkpoints),
   });
@@ -252,7 +256,10 @@ export function countOrders(
 }
 
 export function placedOrder({ value }: Pick<KeyValue, "value">): PlacedOrder {
-  const order = JSON.parse(utf8(value)) as Order;
+  return counted(JSON.parse(utf8(value)) as Order);
+}
+
+function counted(order: Order): PlacedOrder {
   const { id, district, placedAt, totalCents, items, delivery = false } = order;
   const dishes = items.map(({ dish, quantity }) => ({ dish, quantity }));
   const placedAtMs = Date.parse(placedAt);

@@ -32,9 +32,13 @@ export async function runOnMachine(command: string, options: OwnOptions): Promis
 
 /** The first node decides what the others take over: the file may say something else later. */
 async function startNode(own: Own, fail: Fail): Promise<SupervisedProgram> {
-  const { shards, consensus } = own.file.settings;
+  const { shards, consensus, queue } = own.file.settings;
   const node = new MachineNode(own, {
-    settings: foundSettings(shards as number | undefined, consensus as Consensus | undefined),
+    settings: foundSettings(
+      shards as number | undefined,
+      consensus as Consensus | undefined,
+      queue === true,
+    ),
     node: (told: NodeStart, settings: OrderSettings) => orderNode({ ...told, ...settings }),
     fail,
     leave: () => void process.kill(process.pid, "SIGTERM"),
@@ -48,8 +52,9 @@ async function startGateway(own: Own): Promise<SupervisedProgram> {
   const { file, log, tls } = own;
   const { dispatchers, services, streamers } = file.places;
   const joined = await joinNodes(own);
-  const ring = fromJSON((joined.founding.settings as OrderSettings).ring);
-  const nodes = new RemoteCluster(own, joined, { shards: shardNames(ring) });
+  const settings = joined.founding.settings as OrderSettings;
+  const ring = fromJSON(settings.ring);
+  const nodes = new RemoteCluster(own, joined, { shards: shardNames(ring), queue: settings.queue });
   const others = nodes.helpers(Object.keys({ ...dispatchers, ...streamers }));
   const expected = Object.keys(services).map((id) => ({ id }));
   const gateway = createGateway({

@@ -9,8 +9,8 @@ import { constants, setPriority } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { DISPATCH, Dispatcher } from "./dispatcher.ts";
-import type { OrderSettings } from "./settings.ts";
-import { CARTS, connectOrders, type ConnectedOrders } from "./settings.ts";
+import type { OrderEvents } from "./events.ts";
+import { CARTS, connectOrders, type ConnectedOrders, type OrderSettings } from "./settings.ts";
 
 /** What the processes of a cluster run, seen from `src` and from `dist` alike. */
 export const PROGRAM: string = fileURLToPath(new URL("../bin/process.js", import.meta.url));
@@ -55,7 +55,11 @@ export const PARTS: Readonly<Record<"service" | "dispatcher" | "streamer", Part<
     const { createQuorateStore } = await import("@quorate/distributed-lock/quorate");
     const orders = ordersIn(cluster);
     const locks = createLocks(createQuorateStore(cluster.coordination), { ttlMs: LOCK_TTL_MS });
-    const world = { clock: systemClock, random: systemRandom };
+    const world = {
+      clock: systemClock,
+      random: systemRandom,
+      events: await eventsIn(cluster, orders),
+    };
     const dispatcher = new Dispatcher(cluster.id, locks.mutex(DISPATCH), orders.deliveries, world);
     return {
       // To send a courier, whoever holds the lock.
@@ -77,6 +81,7 @@ export const PARTS: Readonly<Record<"service" | "dispatcher" | "streamer", Part<
     const own = {
       ...{ folder: join(folder, "checkpoints"), fileSystem: await files() },
       onRestart: warn,
+      events: await eventsIn(cluster, orders),
     };
     const run = countOrders(orders.stores, coordination, own);
     run.done.catch(fail);
@@ -95,6 +100,15 @@ export const PARTS: Readonly<Record<"service" | "dispatcher" | "streamer", Part<
 
 function ordersIn({ settings, nodes }: Joined): ConnectedOrders {
   return connectOrders(fromJSON(settings.ring), nodes.ids, nodes.transport);
+}
+
+async function eventsIn(
+  cluster: Joined,
+  { stores }: ConnectedOrders,
+): Promise<OrderEvents | undefined> {
+  return cluster.settings.queue
+    ? new (await import("./events.ts")).OrderEvents(cluster, stores)
+    : undefined;
 }
 
 /** What a node of this cluster is told beside what every node is. */

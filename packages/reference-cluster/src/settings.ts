@@ -49,19 +49,26 @@ function countOrders(store: KvStateMachine): { readonly orders: number } {
 export interface OrderSettings {
   /** Absent where there was no choice yet: Raft. */
   readonly consensus?: Replication;
+  /** Whether orders reach the counts and the couriers through a message queue. */
+  readonly queue?: boolean;
   /** Which shard has which order. */
   readonly ring: LocatorState;
 }
 
 /** Of a new cluster. */
-export function foundSettings(shards = 3, consensus: Consensus = "raft"): OrderSettings {
+export function foundSettings(
+  shards = 3,
+  consensus: Consensus = "raft",
+  queue = false,
+): OrderSettings {
   const replication = consensus === "raft" ? "multi-raft" : consensus;
-  return { consensus: replication, ring: foundRing(shards).toJSON() };
+  return { consensus: replication, ring: foundRing(shards).toJSON(), ...(queue && { queue }) };
 }
 
 /** What the caller wants of a cluster that it opens; what is undefined is as the folder has it. */
 type Wanted = { readonly [Option in "nodes" | "shards"]?: number | undefined } & {
   readonly consensus?: Consensus | undefined;
+  readonly queue?: boolean | undefined;
 };
 
 /**
@@ -72,12 +79,18 @@ type Wanted = { readonly [Option in "nodes" | "shards"]?: number | undefined } &
  */
 export async function openOrderFolder(
   path: string,
-  wanted: Wanted = {},
+  { queue, ...wanted }: Wanted = {},
 ): Promise<{ readonly folder: ClusterFolder<OrderSettings>; readonly ring: Locator }> {
-  const founded = foundSettings(wanted.shards, wanted.consensus);
+  const founded = foundSettings(wanted.shards, wanted.consensus, queue);
   const { nodes = 3 } = wanted;
   const folder = await openClusterFolder<OrderSettings>(path, { nodes, settings: founded });
   const { consensus = "raft", ring: state } = folder.settings;
+  if (queue && !folder.settings.queue) {
+    throw new ClusterError(
+      "wrong-folder",
+      `${path} holds a cluster without a queue: restore its backup into a new folder with --queue`,
+    );
+  }
   try {
     if (!REPLICATION_NAMES.includes(consensus)) throw new Error(`it agrees by ${consensus}`);
     const ring = fromJSON(state);

@@ -55,19 +55,22 @@ describe("the acceptance run of a cluster", { timeout: TIMEOUT_MS }, () => {
     expect(process.exitCode).toBe(0);
   });
 
-  it("loses nothing on Multi-Paxos either, though two leaders and a service are killed", async () => {
-    const run = ["--orders", "300", "--consensus", "paxos"];
-    const { stdout, process } = await quorate.run("up", "--once", "--json", ...run);
-    expect(process.exitCode).toBe(0);
-    const live = { killed: 1, isSame: true };
-    const good = {
-      live,
-      orders: 300,
-      lost: 0,
-      duplicated: 0,
-      idempotentErrors: 0,
-      replicasAgree: true,
-    };
-    expect(JSON.parse(stdout)).toMatchObject(good);
-  });
+  it.each(["--consensus=paxos", "--queue"])(
+    "loses nothing with %s either, though two leaders and a service are killed",
+    async (flag) => {
+      const run = ["--orders", "300", flag];
+      const { stdout, process } = await quorate.run("up", "--once", "--json", ...run);
+      expect(process.exitCode).toBe(0);
+      const live = { killed: 1, isSame: true };
+      const good = {
+        live,
+        orders: 300,
+        lost: 0,
+        duplicated: 0,
+        idempotentErrors: 0,
+        replicasAgree: true,
+      };
+      expect(JSON.parse(stdout)).toMatchObject(good);
+    },
+  );
 });

@@ -1,5 +1,6 @@
 import { type Bench, type BenchOptions, defineBench, measured, type Row } from "@quorate/bench";
-import { Broker, missing } from "../test/connectors/kafka/broker.ts";
+import { noKafka } from "@quorate/servers";
+import { Broker } from "../test/connectors/kafka/broker.ts";
 import { KafkaWork } from "./connectors/kafka-work.ts";
 import { LinesWork } from "./connectors/lines-work.ts";
 
@@ -42,11 +43,11 @@ async function lines(options: BenchOptions): Promise<Row | undefined> {
 }
 
 async function kafka(options: BenchOptions): Promise<readonly (Row | undefined)[]> {
-  if (missing !== "") {
-    console.error(`without Kafka:${missing}`);
+  if (noKafka !== "") {
+    console.error(`without Kafka:${noKafka}`);
     return [];
   }
-  const broker = await Broker.start();
+  const broker = await Broker.kafka();
   try {
     const work = await KafkaWork.of(broker, options.quick ? 100_000 : 500_000);
     return [

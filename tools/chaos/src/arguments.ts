@@ -18,7 +18,7 @@ export const FAULTS = [
 export type FaultName = (typeof FAULTS)[number];
 
 /** What clients do meanwhile. */
-export const WORKLOADS = ["kv", "lock", "live"] as const;
+export const WORKLOADS = ["kv", "lock", "live", "queue"] as const;
 
 export type WorkloadName = (typeof WORKLOADS)[number];
 

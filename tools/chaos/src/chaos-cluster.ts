@@ -1,6 +1,6 @@
 import { freePorts } from "@quorate/cluster";
 import { COORDINATION } from "@quorate/cluster/client";
-import { askMembers, askNodes, CONFIG, shardsOf } from "@quorate/cluster/nodes";
+import { askMembers, askNodes, CONFIG, QUEUE, shardsOf } from "@quorate/cluster/nodes";
 import { KvError } from "@quorate/kv";
 import { systemClock } from "@quorate/runtime";
 import { createTcpTransport, type TcpAddress, type TcpTransport } from "@quorate/transport/tcp";
@@ -24,6 +24,8 @@ export interface Crash {
 export interface ChaosClusterOptions {
   readonly clusterId: string;
   readonly consensus: "raft" | "paxos";
+  /** Whether the nodes have a message queue, too. */
+  readonly queue: boolean;
   /** How many vote at first. */
   readonly nodes: number;
   /** How many more there are, to vote later. */
@@ -41,17 +43,19 @@ export class ChaosCluster {
   readonly crashes: Crash[] = [];
   /** Who votes, or shall. */
   voters: readonly string[];
+  readonly #parts: readonly string[];
   readonly #links: ReadonlyMap<string, Link>;
   readonly #transport: TcpTransport;
   readonly #killAtExit: () => void;
 
   private constructor(
-    { clusterId, consensus, folder, nodes: voting }: ChaosClusterOptions,
+    { clusterId, consensus, folder, queue, nodes: voting }: ChaosClusterOptions,
     addresses: Readonly<Record<string, TcpAddress>>,
     links: ReadonlyMap<string, Link>,
   ) {
     this.clusterId = clusterId;
     this.addresses = addresses;
+    this.#parts = [STORE, COORDINATION, CONFIG, ...(queue ? [QUEUE] : [])];
     this.#links = links;
     const onDeath = ({ id: node }: NodeProcess, reason: string): void =>
       void this.crashes.push({ node, reason });
@@ -66,7 +70,7 @@ export class ChaosCluster {
         }),
       );
       const bootstrap = voters.includes(id);
-      const start = { nodeId: id, clusterId, nodes: peers, voters, bootstrap };
+      const start = { nodeId: id, clusterId, nodes: peers, voters, bootstrap, queue };
       return new NodeProcess(join(folder, id), start, consensus, onDeath);
     });
     this.#transport = createTcpTransport({ nodeId: "nemesis", clusterId, peers: addresses });
@@ -110,7 +114,7 @@ export class ChaosCluster {
   async haveVote(voters: readonly string[], signal: AbortSignal): Promise<void> {
     this.voters = voters;
     const deadlineMs = systemClock.now() + CHANGE_TIMEOUT_MS;
-    for (const part of [STORE, COORDINATION, CONFIG]) {
+    for (const part of this.#parts) {
       const reasons = new Map<string, string>();
       for (let at = 0; ; at++) {
         const { id } = this.nodes[at % this.nodes.length]!;

@@ -34,7 +34,7 @@ export class NodeProcess extends SupervisedProcess {
    */
   constructor(
     directory: string,
-    node: Omit<NodeStart, "directory">,
+    node: Omit<NodeStart, "directory"> & { readonly queue: boolean },
     consensus: "raft" | "paxos",
     onDeath: (node: NodeProcess, why: string) => void,
   ) {

@@ -6,7 +6,7 @@ type Row = [string, string];
 /** A report for people. */
 export function tableOf(report: Report): string {
   const table = new Table({ style: { head: [], border: [] } });
-  const { crashes, faults, skipped, lock, live } = report;
+  const { crashes, faults, skipped, lock, live, queue } = report;
   table.push(
     ...Object.entries(faults).map(([name, count]): Row => [`fault: ${name}`, String(count)]),
     ...Object.entries(skipped).map(([name, reason]): Row => [`skipped: ${name}`, reason]),
@@ -14,6 +14,7 @@ export function tableOf(report: Report): string {
     ...(report.watch === undefined ? [] : rowsOfKv(report as Report & KvReport)),
     ...(lock ? rowsOfLock(lock) : []),
     ...(live ? rowsOfLive(live) : []),
+    ...(queue ? rowsOfQueue(queue) : []),
     ["seed", String(report.seed)],
   );
   return `${table.toString()}\n`;
@@ -57,6 +58,18 @@ function rowsOfLive(live: LiveCountsReport): Row[] {
     ["live: counted", `${live.counted}, of which ${live.late} late`],
     ["live: as acknowledged", isSame === null ? countOf(null) : String(isSame)],
     ...live.violations.map((text): Row => ["live: WRONG", text]),
+  ];
+}
+
+function rowsOfQueue({
+  acknowledged,
+  unknown,
+  delivered,
+  violations,
+}: NonNullable<Report["queue"]>): Row[] {
+  return [
+    ["queue: messages", `${acknowledged} acknowledged, ${unknown} unknown, ${delivered} delivered`],
+    ...violations.map((text): Row => ["queue: WRONG", text]),
   ];
 }
 

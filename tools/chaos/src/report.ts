@@ -5,6 +5,7 @@ import type { KvResult, WatchResult } from "./workloads/kv-workload.ts";
 import type { LeasesResult } from "./workloads/lease-holders.ts";
 import type { LiveResult } from "./workloads/live-workload.ts";
 import type { LockResult } from "./workloads/lock-workload.ts";
+import type { QueueResult } from "./workloads/queue-workload.ts";
 
 /** What is printed of the workload `kv`. */
 export interface KvReport {
@@ -66,17 +67,19 @@ export interface Report extends Partial<KvReport> {
   readonly faults: ChaosResult["faults"];
   readonly lock?: LockReport;
   readonly live?: LiveCountsReport;
+  readonly queue?: QueueResult;
   readonly crashes: ChaosResult["crashes"];
   readonly skipped: ChaosResult["skipped"];
 }
 
 export function reportOf(seed: number, result: ChaosResult): Report {
-  const { faults, kv, lock, live, crashes, skipped } = result;
+  const { faults, kv, lock, live, queue, crashes, skipped } = result;
   return {
     seed,
     ...(kv && ofKv(kv)),
     ...(lock && { lock: ofLock(lock) }),
     ...(live && { live: ofLive(live) }),
+    ...(queue && { queue }),
     faults,
     crashes,
     skipped,
@@ -85,11 +88,12 @@ export function reportOf(seed: number, result: ChaosResult): Report {
 
 /** Whether the run shows nothing wrong. What could not be decided is not shown to be right. */
 export function isGood(result: ChaosResult): boolean {
-  const { kv, lock, live, crashes } = result;
+  const { kv, lock, live, queue, crashes } = result;
   const isFine = [
     kv && isGoodKv(ofKv(kv)),
     lock && isGoodLock(ofLock(lock)),
     live && ofLive(live).isSame === true,
+    queue && queue.violations.length === 0,
   ];
   return crashes.length === 0 && isFine.every((each) => each !== false);
 }

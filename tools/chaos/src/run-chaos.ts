@@ -13,6 +13,7 @@ import { withClient } from "./with-client.ts";
 import { type KvResult, KvWorkload } from "./workloads/kv-workload.ts";
 import { type LiveResult, LiveWorkload } from "./workloads/live-workload.ts";
 import { type LockResult, LockWorkload } from "./workloads/lock-workload.ts";
+import { type QueueResult, QueueWorkload } from "./workloads/queue-workload.ts";
 import type { Workload, WorkloadWorld } from "./workloads/workload.ts";
 
 const START_TIMEOUT_MS = 60_000;
@@ -31,6 +32,7 @@ export interface ChaosResult {
   readonly lock: LockResult | undefined;
   /** As `kv`. */
   readonly live: LiveResult | undefined;
+  readonly queue: QueueResult | undefined;
 }
 
 export interface ChaosDependencies {
@@ -57,7 +59,14 @@ export async function runChaos(
   const clusterId = `chaos-${folder.slice(-6)}`;
   const { nodes, consensus, seed } = command;
   const spares = able.members ? SPARES : 0;
-  const cluster = await ChaosCluster.create({ clusterId, consensus, nodes, spares, folder });
+  const cluster = await ChaosCluster.create({
+    clusterId,
+    consensus,
+    nodes,
+    spares,
+    folder,
+    queue: command.workloads.includes("queue"),
+  });
   const release = (): void => {
     for (const fault of Object.values(able)) cluster.nodes.forEach((node) => fault.release?.(node));
   };
@@ -77,7 +86,8 @@ export async function runChaos(
     watcher.onPhase("all is healed; what is there is read, and checked");
     const [kv, lock] = [await workloads.kv?.finish(), await workloads.lock?.finish()];
     const live = await workloads.live?.finish();
-    return { faults, skipped, crashes: cluster.crashes, kv, lock, live };
+    const queue = await workloads.queue?.finish();
+    return { faults, skipped, crashes: cluster.crashes, kv, lock, live, queue };
   } finally {
     await Promise.all(Object.values(workloads).map((workload) => workload.stop()));
     await cluster.stop();
@@ -97,7 +107,12 @@ interface World {
 function workloadsOf(
   names: Command["workloads"],
   { cluster, folder, random, watcher }: World,
-): { readonly kv?: KvWorkload; readonly lock?: LockWorkload; readonly live?: LiveWorkload } {
+): {
+  readonly kv?: KvWorkload;
+  readonly lock?: LockWorkload;
+  readonly live?: LiveWorkload;
+  readonly queue?: QueueWorkload;
+} {
   let sequence = 0;
   const onOperation = (): void => watcher.onOperation();
   const world: WorkloadWorld = { cluster, folder, random, now: () => sequence++, onOperation };
@@ -105,6 +120,7 @@ function workloadsOf(
     ...(names.includes("kv") && { kv: new KvWorkload(world) }),
     ...(names.includes("lock") && { lock: new LockWorkload(world) }),
     ...(names.includes("live") && { live: new LiveWorkload(world) }),
+    ...(names.includes("queue") && { queue: new QueueWorkload(world) }),
   };
 }
 

@@ -11,3 +11,4 @@ export { noMariadb, startMariadb } from "./mariadb.ts";
 export { noPostgres, startPostgres, startStandbyOf } from "./postgres.ts";
 export { type Ready, ServerProcess } from "./server-process.ts";
 export { type Launch, type StartedServer, startServer } from "./start-server.ts";
+export { kafkaTool, noKafka, PEERS, startKafka } from "./kafka.ts";

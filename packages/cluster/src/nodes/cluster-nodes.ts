@@ -68,7 +68,12 @@ export class ClusterNodes<S extends object = object>
     folder: ClusterFolder<S>,
     options: ClusterNodesOptions,
   ): Promise<ClusterNodes<S>> {
-    const { program, shards, args = (start) => [JSON.stringify({ ...start, shards })] } = options;
+    const {
+      program,
+      shards,
+      queue,
+      args = (start) => [JSON.stringify({ ...start, shards, queue })],
+    } = options;
     const keys = options.keys === undefined ? undefined : resolve(options.keys);
     if (keys !== undefined) await openKeys(keys);
     const own = { program, args, ...(keys !== undefined && { keys }) };

@@ -8,7 +8,9 @@ import { type ChangedMembers, type MemberDependencies, MemberChanges } from "./m
 import { type RotatedKeys, rotateKeys } from "./node-keys.ts";
 import type { Numbers } from "./node-report.ts";
 import type { NodeProcess } from "./node-status.ts";
+import { type OptionalParts, QUEUE, writableQueue } from "./optional-parts.ts";
 import type { WantedChange } from "./plan-change.ts";
+import type { WritableLog } from "./repair-node.ts";
 import { ConfigClient } from "./shared-config.ts";
 
 /** The nodes' processes, whoever starts them. */
@@ -22,7 +24,7 @@ export interface ConnectedProcesses extends Omit<MemberDependencies["nodes"], "p
 }
 
 /** Which stores there are, and how they are used. */
-export interface StoreOptions {
+export interface StoreOptions extends Pick<OptionalParts, "queue"> {
   /** The names of the stores; the same as long as the cluster lives. */
   readonly shards: readonly string[];
   /**
@@ -48,7 +50,7 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
   readonly members: MemberChanges;
   #disconnected: Promise<unknown> | undefined;
 
-  constructor(processes: P, known: KnownNodes, { shards, timeoutMs = 5_000 }: StoreOptions) {
+  constructor(processes: P, known: KnownNodes, { shards, queue, timeoutMs = 5_000 }: StoreOptions) {
     this.processes = processes;
     this.known = known;
     const { transport, ids: nodes } = known;
@@ -57,7 +59,8 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
     );
     this.coordination = connectCoordination(nodes, transport);
     this.config = new ConfigClient(transport, nodes);
-    const stores = new Map(this.clients());
+    const stores = new Map<string, WritableLog>(this.clients());
+    if (queue) stores.set(QUEUE, writableQueue(known));
     this.members = new MemberChanges({ nodes: processes, transport, stores });
   }
 

@@ -57,3 +57,4 @@ export { type HelperProcess, RemoteCluster } from "./remote-cluster.ts";
 export { type ProcessReport, RemoteNodes, RemoteProcess, repairLost } from "./remote-nodes.ts";
 export { CONFIG, ConfigNode, type ConfigRules } from "./shared-config.ts";
 export * from "../client.ts";
+export { type OptionalParts, QUEUE } from "./optional-parts.ts";

@@ -9,6 +9,7 @@ import { damagesInWords, type NodeDamage } from "./node-parts.ts";
 import type { NodeStart } from "./node-processes.ts";
 import { type ServedProcess, serveProcess } from "./remote-nodes.ts";
 import { putAside } from "./repair-node.ts";
+import { QUEUE } from "./optional-parts.ts";
 import { CONFIG } from "./shared-config.ts";
 import { folderOf, type NodeOptions, startNode } from "./start-node.ts";
 
@@ -140,8 +141,8 @@ export class MachineNode<S = unknown, C = unknown> {
     await entry.hasEntered();
   }
 
-  #allParts({ shards, replication = "multi-raft" }: NodeOptions<C>): readonly NodeDamage[] {
-    return [...shards, COORDINATION, CONFIG].map((part) => {
+  #allParts({ shards, queue, replication = "multi-raft" }: NodeOptions<C>): readonly NodeDamage[] {
+    return [...shards, COORDINATION, CONFIG, ...(queue ? [QUEUE] : [])].map((part) => {
       const folder = folderOf(part, replication);
       return { part, folder, file: join(this.#directory, folder), reason: "its data is gone" };
     });

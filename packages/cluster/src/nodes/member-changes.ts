@@ -1,4 +1,3 @@
-import type { KvClient } from "@quorate/kv";
 import { type Clock, pause, systemClock } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
 import { ClusterError } from "../cluster-error.ts";
@@ -15,7 +14,12 @@ import {
   type WantedChange,
   wantedOf,
 } from "./plan-change.ts";
-import { type NodeRepair, type RepairedNodes, repairNode } from "./repair-node.ts";
+import {
+  type NodeRepair,
+  type RepairedNodes,
+  repairNode,
+  type WritableLog,
+} from "./repair-node.ts";
 import { CONFIG } from "./shared-config.ts";
 
 /** How a change of members ended. */
@@ -51,7 +55,7 @@ export interface MemberDependencies {
   readonly nodes: ChangingNodes;
   readonly transport: Transport;
   /** A client of each shard's store, by its name. */
-  readonly stores: ReadonlyMap<string, Pick<KvClient, "delete">>;
+  readonly stores: ReadonlyMap<string, WritableLog>;
   readonly clock?: Clock;
 }
 

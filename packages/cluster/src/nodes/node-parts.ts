@@ -1,6 +1,5 @@
 import { join } from "node:path";
-import { PaxosError } from "@quorate/paxos/register";
-import { ReplicationError } from "@quorate/replication";
+import { FileSystemError } from "@quorate/runtime";
 import type { Unsubscribe } from "@quorate/transport";
 import { WalError } from "@quorate/wal";
 import type { SupervisedProcess } from "../supervised-process.ts";
@@ -95,9 +94,12 @@ export class NodeParts {
 
 /** What an error of a part's start says of damage; undefined when it is of another kind. */
 function damageOf(folder: string, error: unknown): Pick<NodeDamage, "file" | "reason"> | undefined {
-  const isOurs =
-    error instanceof ReplicationError || error instanceof PaxosError || error instanceof WalError;
-  if (!isOurs || error.code !== "damaged") return undefined;
+  if (
+    !(error instanceof Error && "code" in error) ||
+    error.code !== "damaged" ||
+    error instanceof FileSystemError
+  )
+    return undefined;
   const { message: reason } = error;
   const log = error instanceof WalError ? error : error.cause;
   const isOfLog = log instanceof WalError && log.directory !== undefined;

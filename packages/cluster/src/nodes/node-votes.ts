@@ -9,7 +9,7 @@ import { CONFIG, type ConfigNode } from "./shared-config.ts";
 export type ShardNode = RaftNode<KvStateMachine> | PaxosLogNode<KvStateMachine>;
 
 /** What is asked of it here. */
-type VotingLog = Pick<ShardNode, "status" | "reconfigure"> &
+export type VotingLog = Pick<ShardNode, "status" | "reconfigure"> &
   Partial<Pick<RaftNode<KvStateMachine>, "admitWithoutData" | "transferLeadership">>;
 
 /** How a node stands in one of its parts. */

@@ -1,6 +1,5 @@
 import { rename, stat } from "node:fs/promises";
 import { join } from "node:path";
-import type { KvClient } from "@quorate/kv";
 import type { Transport } from "@quorate/transport";
 import { ClusterError } from "../cluster-error.ts";
 import type { SupervisedProcess } from "../supervised-process.ts";
@@ -24,11 +23,16 @@ export interface RepairedNodes {
   directoryOf(id: string): string;
 }
 
+/** A replicated log in which something can be deleted. */
+export interface WritableLog {
+  delete(name: string): Promise<{ readonly kind: string; readonly reason?: string }>;
+}
+
 interface RepairDependencies {
   readonly nodes: RepairedNodes;
   readonly transport: Transport;
   /** The store of each shard, by its name. */
-  readonly stores: ReadonlyMap<string, Pick<KvClient, "delete">>;
+  readonly stores: ReadonlyMap<string, WritableLog>;
 }
 
 /** A node that was away is dialled again after a pause. */

@@ -13,12 +13,12 @@ import { runSupervised } from "../supervised-program.ts";
 import { COORDINATION } from "./coordination.ts";
 import { createShard, type Replication, type ShardOptions } from "./create-shard.ts";
 import { KnownNodes } from "./known-nodes.ts";
-import { LeaderlessPart } from "./leaderless-part.ts";
+import { type OptionalParts, optionalParts, QUEUE } from "./optional-parts.ts";
 import { damagesInWords, type NodeDamage, type NodePart, NodeParts } from "./node-parts.ts";
 import { openNodeFiles } from "./node-keys.ts";
 import type { NodeStart } from "./node-processes.ts";
 import { type Numbers, serveNodeReports } from "./node-report.ts";
-import { serveVotes, type ShardNode } from "./node-votes.ts";
+import { serveVotes, type ShardNode, type VotingLog } from "./node-votes.ts";
 import { CONFIG, ConfigNode, type ConfigRules, freeSettings } from "./shared-config.ts";
 
 /** For so long a node waits until a shard that it has restored answers, before it restores the next. */
@@ -31,18 +31,11 @@ const SIGNS_OF_LIFE = { heartbeatMs: 200, suspectAfterMs: 600 };
 const SHARED_FOLDER = "raft";
 
 /** What a node is told when it is started, and what it is made of. */
-export interface NodeOptions<C = unknown> extends NodeStart {
+export interface NodeOptions<C = unknown> extends NodeStart, OptionalParts {
   /** The names of its stores; the same on all nodes, and as long as the cluster lives. */
   readonly shards: readonly string[];
   /** @default "multi-raft" */
   readonly replication?: Replication;
-  /**
-   * The names of stores without a leader, for clients of `@quorate/leaderless-store`: every node takes their writes,
-   * also while no majority is there.
-   *
-   * @default none
-   */
-  readonly leaderless?: readonly string[];
   /**
    * Of the configuration that all nodes share.
    *
@@ -58,7 +51,7 @@ type StoredNode<C> = NodeOptions<C> & Pick<ShardOptions, "fileSystem">;
 
 /** The folder of a shard's data, or of the configuration's, in its node's. */
 export function folderOf(part: string, replication: Replication): string {
-  return replication === "multi-raft" && part !== CONFIG ? SHARED_FOLDER : part;
+  return replication === "multi-raft" && part !== CONFIG && part !== QUEUE ? SHARED_FOLDER : part;
 }
 
 /** A node that takes part in its cluster, unless its data is damaged. */
@@ -151,14 +144,11 @@ function createParts<C>(
   host: RaftHost | ReplicationError | undefined,
 ): { readonly parts: NodeParts; readonly shards: ReadonlyMap<string, ShardNode> } {
   const { transport } = nodes;
-  const { directory, count = () => ({}), replication = "multi-raft", fileSystem } = options;
-  const leaderless = new Map(
-    (options.leaderless ?? []).map((name) => {
-      return [name, new LeaderlessPart(name, join(directory, name), nodes, fileSystem)];
-    }),
-  );
+  const { directory, count = () => ({}), replication = "multi-raft" } = options;
+  const logs = new Map<string, VotingLog>();
+  const optional = optionalParts(options, nodes, logs);
   const folder = (part: string): string =>
-    leaderless.has(part) ? part : folderOf(part, replication);
+    optional.has(part) ? part : folderOf(part, replication);
   const config = createConfigNode(options, transport);
   if (host instanceof Error) {
     const start = () => Promise.reject(host);
@@ -175,10 +165,11 @@ function createParts<C>(
     createShard(name, all, transport, host, () => turnOf(name));
   const shards = new Map(options.shards.map((name) => [name, create(name)]));
   const coordination = createShard(COORDINATION, all, transport, host);
-  const logs = new Map([...shards, [COORDINATION, coordination] as const]);
+  const stores = new Map([...shards, [COORDINATION, coordination] as const]);
+  for (const [name, log] of stores) logs.set(name, log);
   serveVotes(logs, config, transport);
   serveNodeReports({ shards, coordination, config, transport, count });
-  const own = new Map<string, NodePart>([...logs, [CONFIG, config], ...leaderless]);
+  const own = new Map<string, NodePart>([...stores, [CONFIG, config], ...optional]);
   return { parts: new NodeParts(directory, own, folder), shards };
 }
 

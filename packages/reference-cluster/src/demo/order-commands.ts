@@ -60,6 +60,7 @@ export function addUp(program: Command): void {
         "how replicas agree (default: as the folder's do, or raft)",
       ).choices(CONSENSUS_NAMES),
     )
+    .option("--queue", "of a new cluster: orders are events, and couriers jobs")
     .option(
       "--services <count>",
       "over how many order services the gateway balances",

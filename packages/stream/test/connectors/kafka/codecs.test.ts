@@ -3,7 +3,8 @@ import { Reader, readRecordsBatches } from "@platformatic/kafka";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { kafkaSink } from "../../../src/connectors/kafka/index.ts";
 import { recordsOf } from "../../../src/connectors/kafka/kafka-record.ts";
-import { Broker, missing } from "./broker.ts";
+import { noKafka } from "@quorate/servers";
+import { Broker } from "./broker.ts";
 import { contentOf, fill } from "./topics.ts";
 
 /** Batches that `MemoryRecords.withRecords` of kafka-clients 4.1.2 made of two records. */
@@ -40,10 +41,10 @@ describe.each(Object.keys(OF_JAVA) as Codec[])("%s as Java's clients write it", 
 /** More than a block of any codec. */
 const texts = Array.from({ length: 3_000 }, (_, at) => `${at} ${Math.sin(at)}`.repeat(at % 9));
 
-describe.skipIf(missing !== "")(`with a real broker${missing}`, { tags: "long" }, () => {
+describe.skipIf(noKafka !== "")(`with a real broker${noKafka}`, { tags: "long" }, () => {
   let broker: Broker;
   beforeAll(async () => {
-    broker = await Broker.start();
+    broker = await Broker.kafka();
   });
   afterAll(() => broker.stop());
 

@@ -4,16 +4,16 @@ import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { type KafkaRecord, kafkaSink, kafkaSource } from "../../../src/connectors/kafka/index.ts";
 import type { PreparedTransaction } from "../../../src/connectors/kafka/recovery.ts";
 import { createPipeline, runForTest, type Sink, type SinkWriter } from "../../../src/index.ts";
-import { Broker, missing } from "./broker.ts";
+import { Broker, BROKERS } from "./broker.ts";
 import { batchesOf, contentOf, fill, textsOf } from "./topics.ts";
 
 const context = { id: "out", subtask: 0, subtasks: 1 };
 
-describe.skipIf(missing !== "")(`on a real Kafka broker${missing}`, () => {
+describe.each(BROKERS)("on a real broker: %s", (kind) => {
   let broker: Broker;
   let topics = 0;
   beforeAll(async () => {
-    broker = await Broker.start();
+    broker = await Broker[kind]();
   });
   afterAll(() => broker.stop());
 

@@ -9,7 +9,7 @@ import { joinChunks } from "../../../src/core/state/group-chunks.ts";
 import type { OwnState } from "../../../src/core/state/keyed-layers.ts";
 import type { OperatorLayer, RowLog } from "../../../src/core/state/layer.ts";
 import { v8Codec } from "../../../src/v8-codec.ts";
-import { Broker, missing } from "./broker.ts";
+import { Broker } from "./broker.ts";
 
 const HOUR_MS = 3_600_000;
 /** Of a value: a few of them are an answer of the broker's. */
@@ -22,7 +22,7 @@ function layerOf(watermarkMs: number, rows: Readonly<Record<string, unknown>>): 
   return { groups, own: [v8Codec.encode(own)] };
 }
 
-describe.skipIf(missing !== "")(`rows of a changelog${missing}`, () => {
+describe("rows of a changelog", () => {
   let broker: Broker;
   let client: KafkaClient;
   let topicId = "";

@@ -5,7 +5,8 @@ import { kafkaSink, type KafkaSinkOptions } from "../../../src/connectors/kafka/
 import { KafkaClient } from "../../../src/connectors/kafka/kafka-client.ts";
 import { commitOffsets, committedOffset } from "../../../src/connectors/kafka/offsets.ts";
 import type { PreparedTransaction } from "../../../src/connectors/kafka/recovery.ts";
-import { Broker, missing } from "./broker.ts";
+import { noKafka } from "@quorate/servers";
+import { Broker } from "./broker.ts";
 import { contentOf } from "./topics.ts";
 
 const context = { id: "out", subtask: 0, subtasks: 1 };
@@ -18,13 +19,13 @@ const FORGETFUL = [
 
 const FORGOTTEN = { timeout: 300_000, interval: 200 };
 
-describe.skipIf(missing !== "")(
-  `a program that was off for longer than brokers remember${missing}`,
+describe.skipIf(noKafka !== "")(
+  `a program that was off for longer than brokers remember${noKafka}`,
   () => {
     let broker: Broker;
     let client: KafkaClient;
     beforeAll(async () => {
-      broker = await Broker.start(FORGETFUL);
+      broker = await Broker.kafka(FORGETFUL);
       client = new KafkaClient({ brokers: [broker.address] });
       await broker.createTopic("out", 1);
     });

@@ -17,10 +17,10 @@ import {
 } from "../../../src/index.ts";
 import { KafkaClient } from "../../../src/connectors/kafka/kafka-client.ts";
 import { Outgoing } from "../../../src/connectors/kafka/outgoing.ts";
-import { Broker, missing } from "./broker.ts";
+import { Broker } from "./broker.ts";
 import { fill } from "./topics.ts";
 
-describe.skipIf(missing !== "")(`partitions that a topic gets later${missing}`, () => {
+describe("partitions that a topic gets later", () => {
   let broker: Broker;
   let topics = 0;
   beforeAll(async () => {

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { kafkaSink, kafkaSource } from "../../../src/connectors/kafka/index.ts";
-import { Broker, missing } from "./broker.ts";
+import { Broker } from "./broker.ts";
 import { contentOf } from "./topics.ts";
 
 const PARTITIONS = 6;
@@ -22,7 +22,7 @@ interface Event {
   readonly partition: number;
 }
 
-describe.skipIf(missing !== "")(`a program on three machines${missing}`, () => {
+describe("a program on three machines", () => {
   let broker: Broker;
   const started: Machine[] = [];
   let folder = "";

@@ -1,0 +1,97 @@
+import { startLeaderlessNode } from "@quorate/leaderless-store";
+import type { FileSystem } from "@quorate/runtime";
+import { join } from "node:path";
+import type { KnownNodes } from "./known-nodes.ts";
+import type { NodePart } from "./node-parts.ts";
+import type { NodeStart } from "./node-processes.ts";
+import type { VotingLog } from "./node-votes.ts";
+import type { WritableLog } from "./repair-node.ts";
+
+/** What a node may have beside its shards; the same on all nodes. */
+export interface OptionalParts {
+  /**
+   * The names of stores without a leader, for clients of `@quorate/leaderless-store`: every node takes their writes,
+   * also while no majority is there.
+   *
+   * @default none
+   */
+  readonly leaderless?: readonly string[];
+  /** Whether the nodes have a message queue, for `connectMessageQueue`; from the first start on, or never. @default false */
+  readonly queue?: boolean | undefined;
+}
+
+export const QUEUE = "queue";
+const WRITE_TIMEOUT_MS = 5_000;
+
+/**
+ * By their names, which are those of their folders. What a node does not have is not loaded.
+ *
+ * @param logs gets those that vote, once they have started
+ */
+export function optionalParts(
+  options: OptionalParts & NodeStart & { readonly fileSystem: FileSystem },
+  { transport, ids: nodes }: KnownNodes,
+  logs: Map<string, VotingLog>,
+): ReadonlyMap<string, NodePart> {
+  const { voters, bootstrap, fileSystem } = options;
+  const parts = new Map<string, NodePart>();
+  const add = (name: string, start: Start): void =>
+    void parts.set(name, partOf(start, join(options.directory, name)));
+  for (const name of options.leaderless ?? []) {
+    add(name, (directory, onFailure) =>
+      startLeaderlessNode({ name, directory, nodes, onFailure }, { transport, fileSystem }),
+    );
+  }
+  if (options.queue) {
+    add(QUEUE, async (directory, onFailure) => {
+      const { createMessageQueue } = await import("@quorate/message-queue");
+      // As for a shard: founders ask each other whether one has lost its data.
+      const isNew = bootstrap && !voters.includes(transport.nodeId);
+      const queue = await createMessageQueue(
+        { directory, voters, ...(isNew && { bootstrap }) },
+        { transport, fileSystem },
+      );
+      queue.onFailure(onFailure);
+      logs.set(QUEUE, queue.raft);
+      return { stop: () => queue.close() };
+    });
+  }
+  return parts;
+}
+
+/** The queue, as far as a repair needs it. */
+export function writableQueue({ transport, ids: nodes }: KnownNodes): WritableLog {
+  return {
+    delete: async (name) => {
+      const { connectMessageQueue } = await import("@quorate/message-queue");
+      return connectMessageQueue({ nodes, timeoutMs: WRITE_TIMEOUT_MS }, { transport })
+        .deleteGroup(name)
+        .then(
+          () => ({ kind: "committed" }),
+          ({ message }: Error) => ({ kind: "unknown", reason: message }),
+        );
+    },
+  };
+}
+
+type Start = (
+  directory: string,
+  onFailure: (error: Error) => void,
+) => Promise<{ stop(): Promise<void> }>;
+
+function partOf(start: Start, directory: string): NodePart {
+  const listeners = new Set<(error: Error) => void>();
+  let started: ReturnType<Start> | undefined;
+  return {
+    start: async () => {
+      started ??= start(directory, (error) => listeners.forEach((listener) => listener(error)));
+      await started;
+    },
+    // What could not start was told to whoever started it.
+    stop: async () => (await started?.catch(() => undefined))?.stop(),
+    onFailure: (listener) => {
+      listeners.add(listener);
+      return () => void listeners.delete(listener);
+    },
+  };
+}

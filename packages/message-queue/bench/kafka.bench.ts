@@ -1,0 +1,197 @@
+import { type BenchOptions, defineBench, measured, type Row, type Sample } from "@quorate/bench";
+import {
+  freePort,
+  kafkaTool,
+  noKafka,
+  type Ready,
+  type StartedServer,
+  startKafka,
+  startServer,
+} from "@quorate/servers";
+import kafkajs, { type Admin } from "kafkajs";
+import { execFile, execFileSync } from "node:child_process";
+import { join } from "node:path";
+import { promisify } from "node:util";
+
+/** As it is installed: from sources it would start more slowly, and take more memory. */
+const ROOT = join(import.meta.dirname, "../../..");
+const COMMAND = join(ROOT, "dist/packages/message-queue/bin/quorate-queue.js");
+const PLAIN = "Kafka, which never syncs";
+const FLUSHING = "Kafka, flush.messages=1";
+
+/** Beside Apache Kafka, by Kafka's own tools: acks=all, records of 100 bytes, one partition with a copy on each node. */
+export default defineBench(async (options) => {
+  if (noKafka) {
+    console.error(`nothing is measured${noKafka}`);
+    return [];
+  }
+  execFileSync(process.execPath, [join(ROOT, "tools/one-package/build.js")]);
+  const rows = [];
+  for (const nodes of options.quick ? [1] : [1, 3]) {
+    const servers: StartedServer[] = [];
+    try {
+      servers.push(...(await startOurs(nodes)));
+      servers.push(...(await startKafka({ nodes, ready: (port) => answering(port, nodes) })));
+      rows.push(...(await compared(options, servers[0]!, servers[nodes]!, nodes)));
+    } finally {
+      await Promise.all(servers.map((server) => server.stop()));
+    }
+  }
+  return rows;
+});
+
+async function compared(
+  options: BenchOptions,
+  ours: StartedServer,
+  kafka: StartedServer,
+  nodes: number,
+): Promise<(Row | undefined)[]> {
+  const on = nodes === 1 ? "one node" : `${nodes} nodes`;
+  const records = options.quick ? 20_000 : 1_000_000;
+  const atMost = (
+    name: string,
+    unit: string,
+    goal: number,
+    measure: (server: StartedServer) => Promise<Sample>,
+  ) =>
+    nodes > 1
+      ? undefined
+      : measured(options, {
+          case: `${name}, ${on}`,
+          unit,
+          ours: () => measure(ours),
+          peers: { [PLAIN]: () => measure(kafka) },
+          goal: ({ ours: value }) => ({ goal, met: value <= goal }),
+        });
+  const idle = [
+    await atMost("start", "s", 0.5, restart),
+    await atMost("memory when idle", "MB", 100, memory),
+  ];
+  await createTopic(ours, "plain", nodes);
+  await createTopic(kafka, "plain", nodes);
+  await createTopic(kafka, "flushing", nodes);
+  return [
+    ...idle,
+    await measured(options, {
+      case: `records of 100 bytes, ${on}`,
+      unit: "records/s",
+      ours: () => produce(ours, "plain", records),
+      peers: {
+        [PLAIN]: () => produce(kafka, "plain", records),
+        [FLUSHING]: () => produce(kafka, "flushing", records),
+      },
+      goal: ({ ours: value, peers }) => {
+        const goal = Math.max(0.5 * peers[PLAIN], 2.5 * peers[FLUSHING]);
+        return { goal, met: value >= goal };
+      },
+    }),
+    await atMost("memory after that", "MB", 250, memory),
+    await measured(options, {
+      case: `from producer to consumer, mean, ${on}`,
+      unit: "ms",
+      ours: () => endToEnd(ours, "plain"),
+      peers: {
+        [PLAIN]: () => endToEnd(kafka, "plain"),
+        [FLUSHING]: () => endToEnd(kafka, "flushing"),
+      },
+      goal: ({ ours: value, peers }) => ({ goal: peers[PLAIN], met: value <= peers[PLAIN] }),
+    }),
+  ];
+}
+
+async function startOurs(count: number): Promise<StartedServer[]> {
+  const nodes = await Promise.all(
+    Array.from({ length: count }, async (_, at) => `n${at}=127.0.0.1:${await freePort()}`),
+  );
+  const start = (_node: string, at: number): Promise<StartedServer> =>
+    startServer("queue", (_, port) => ({
+      command: [
+        process.execPath,
+        COMMAND,
+        "serve",
+        "--port",
+        `${port}`,
+        "--name",
+        `n${at}`,
+        "--nodes",
+        nodes.join(),
+      ],
+      ready: answering(port, count),
+    }));
+  return Promise.all(nodes.map(start));
+}
+
+function answering(port: number, nodes: number): Ready {
+  const answers = async (): Promise<boolean> => {
+    const { brokers, controller } = await asAdmin(port, (admin) => admin.describeCluster());
+    return brokers.length === nodes && controller !== null;
+  };
+  return { answers };
+}
+
+async function asAdmin<T>(port: number, use: (admin: Admin) => Promise<T>): Promise<T> {
+  const admin = new kafkajs.Kafka({
+    brokers: [`127.0.0.1:${port}`],
+    logLevel: kafkajs.logLevel.NOTHING,
+    retry: { retries: 0 },
+  }).admin();
+  try {
+    await admin.connect();
+    return await use(admin);
+  } finally {
+    await admin.disconnect();
+  }
+}
+
+function createTopic(
+  { port }: StartedServer,
+  topic: string,
+  replicationFactor: number,
+): Promise<boolean> {
+  const configEntries = topic === "flushing" ? [{ name: "flush.messages", value: "1" }] : [];
+  return asAdmin(port, (admin) =>
+    admin.createTopics({
+      topics: [{ topic, replicationFactor, configEntries }],
+      waitForLeaders: false,
+    }),
+  );
+}
+
+async function restart({ process }: StartedServer): Promise<Sample> {
+  await process.kill();
+  const beganMs = performance.now();
+  await process.start();
+  return { value: (performance.now() - beganMs) / 1_000 };
+}
+
+async function memory({ process }: StartedServer): Promise<Sample> {
+  return { value: Number(execFileSync("ps", ["-o", "rss=", "-p", `${process.pid}`])) / 1_024 };
+}
+
+async function produce({ port }: StartedServer, topic: string, records: number): Promise<Sample> {
+  const args = `--topic ${topic} --num-records ${records} --record-size 100 --throughput -1 --producer-props acks=all bootstrap.servers=127.0.0.1:${port}`;
+  const [value] = await run(
+    "ProducerPerformance",
+    args,
+    new RegExp(`^${records} records sent, ([\\d.]+)`, "m"),
+  );
+  return { value: value! };
+}
+
+async function endToEnd({ port }: StartedServer, topic: string): Promise<Sample> {
+  const found = /Avg latency: ([\d.]+).*50th = (\d+), 99th = (\d+)/s;
+  const [value, p50Ms, p99Ms] = await run(
+    "EndToEndLatency",
+    `127.0.0.1:${port} ${topic} 1500 all 100`,
+    found,
+  );
+  return { value: value!, p50Ms: p50Ms!, p99Ms: p99Ms! };
+}
+
+async function run(tool: string, args: string, figures: RegExp): Promise<number[]> {
+  const [java, ...rest] = kafkaTool(tool, { isShort: true });
+  const { stdout } = await promisify(execFile)(java!, [...rest, ...args.split(" ")]);
+  const found = figures.exec(stdout);
+  if (!found) throw new Error(`${tool} says: ${stdout}`);
+  return found.slice(1).map(Number);
+}

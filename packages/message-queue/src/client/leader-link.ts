@@ -1,0 +1,146 @@
+import { pause } from "@quorate/runtime";
+import { type Transport, TransportError } from "@quorate/transport";
+import { setMaxListeners } from "node:events";
+import {
+  type Argument,
+  type Broker,
+  type Calls,
+  drawId,
+  type Result,
+  type World,
+} from "../broker.ts";
+import * as commands from "../core/commands.ts";
+import { type Answer, pack, refusalOf, unpack, valueOf } from "../packing.ts";
+import { canPass, hasCode, QueueError } from "../queue-error.ts";
+
+export interface LinkOptions extends World {
+  readonly name: string;
+  readonly transport: Transport;
+  readonly nodes: () => readonly string[];
+  readonly timeoutMs: number;
+  /** The node of this process, if it has one. */
+  readonly broker?: Broker;
+}
+
+interface CallOptions {
+  readonly timeoutMs?: number;
+  /** Ends the call with `closed`, or `unknown`. */
+  readonly signal?: AbortSignal;
+}
+
+/** Above what a fetch waits, and what the log does. */
+const ATTEMPT_MS = 6_000;
+const FIRST_PAUSE_MS = 5;
+const LONGEST_PAUSE_MS = 250;
+const MAY_HAVE_ARRIVED = new Set(["timeout", "connection-lost", "stopped", "remote-error"]);
+/** A transport is started once, and no two that run have the same name. */
+const lives = new WeakMap<Transport, string>();
+
+function protocolOf(name: string): string {
+  return `quorate/queue/1/${name}`;
+}
+
+/** One that any number may listen to. */
+export function sharedController(): AbortController {
+  const controller = new AbortController();
+  setMaxListeners(0, controller.signal);
+  return controller;
+}
+
+/** Answers the links of other processes. */
+export function serveCalls(broker: Broker, transport: Transport, name: string): () => void {
+  return transport.onRequest(protocolOf(name), async (_from, request, signal) => {
+    const [call, argument] = unpack(request) as [keyof Calls, never];
+    const answer = await broker
+      .answer(call, argument, signal)
+      .then((value) => ({ value }), refusalOf);
+    return pack({ ...answer, leader: broker.leader });
+  });
+}
+
+/** Brings calls to whichever node leads, again and again: each does no harm when it arrives twice. */
+export class LeaderLink {
+  readonly options: LinkOptions;
+  /** Tells this run of the process from earlier ones of its name. */
+  readonly life: string;
+  /** What has to end before the link does. */
+  readonly users: Set<{ stop(): Promise<void> }> = new Set();
+  readonly #closed = sharedController();
+  #reason = "the queue is closed";
+  #leader: string | undefined;
+  #turn = 0;
+
+  constructor(options: LinkOptions) {
+    this.options = options;
+    this.life = lives.get(options.transport) ?? drawId(options.random);
+    lives.set(options.transport, this.life);
+  }
+
+  get closed(): AbortSignal {
+    return this.#closed.signal;
+  }
+
+  close(reason: string = this.#reason): void {
+    this.#reason = reason;
+    this.#closed.abort();
+  }
+
+  /** @throws {QueueError} `unknown` if it may have changed something, else `unavailable` or `closed`; or the leader's refusal. */
+  async call<Name extends keyof Calls>(
+    name: Name,
+    argument: Argument<Name>,
+    options: CallOptions = {},
+  ): Promise<Result<Name>> {
+    const { clock } = this.options;
+    const { timeoutMs = this.options.timeoutMs, signal = this.closed } = options;
+    const endMs = clock.now() + timeoutMs;
+    const isEnded = (): boolean => signal.aborted || this.closed.aborted;
+    let cause: Error | undefined;
+    let isInDoubt = false;
+    for (let pauseMs = FIRST_PAUSE_MS; !isEnded() && clock.now() < endMs; pauseMs *= 2) {
+      try {
+        const attemptMs = Math.max(1, Math.min(ATTEMPT_MS, endMs - clock.now()));
+        return (await this.#attempt(name, argument as never, attemptMs, signal)) as Result<Name>;
+      } catch (error) {
+        if (!canPass(error)) throw error;
+        isInDoubt ||= name in commands && hasCode(error, "unknown");
+        cause = error as Error;
+      }
+      await pause(clock, Math.min(pauseMs, LONGEST_PAUSE_MS), [signal, this.closed]);
+    }
+    const why = isEnded()
+      ? this.#reason
+      : `the queue did not answer in time${cause ? `: ${cause.message}` : ""}`;
+    throw new QueueError(isInDoubt ? "unknown" : isEnded() ? "closed" : "unavailable", why, {
+      cause,
+    });
+  }
+
+  async #attempt(
+    name: keyof Calls,
+    argument: never,
+    timeoutMs: number,
+    signal: AbortSignal,
+  ): Promise<unknown> {
+    const { broker, transport } = this.options;
+    if (broker?.leads) return broker.answer(name, argument, signal, timeoutMs);
+    const nodes = this.options.nodes();
+    const node = broker?.leader ?? (this.#leader ??= nodes[this.#turn++ % nodes.length]!);
+    let bytes: Uint8Array;
+    try {
+      bytes = await transport.request(node, protocolOf(this.options.name), pack([name, argument]), {
+        timeoutMs,
+        signal,
+      });
+    } catch (cause) {
+      if (this.#leader === node) this.#leader = undefined;
+      const isUnsent = cause instanceof TransportError && !MAY_HAVE_ARRIVED.has(cause.code);
+      throw new QueueError(isUnsent ? "unavailable" : "unknown", (cause as Error).message, {
+        cause,
+      });
+    }
+    const answer = unpack(bytes) as Answer & { readonly leader?: string };
+    this.#leader = answer.leader;
+    return valueOf(answer);
+  }
+}

@@ -1,0 +1,37 @@
+/**
+ * A replicated message queue inside a Node process: topics with partitions, groups of readers, and jobs.
+ *
+ * @example
+ * ```ts
+ * import { createMessageQueue } from "@quorate/message-queue";
+ *
+ * const queue = await createMessageQueue();
+ * await queue.createTopic("orders");
+ * await queue.topic("orders").publish({ value: { dish: "Ramen" } });
+ * for await (const { value } of queue.topic("orders").read()) console.log(value);
+ * await queue.close();
+ * ```
+ *
+ * @packageDocumentation
+ */
+export type { GroupOptions } from "./client/membership.ts";
+export { bytes, type Codec, json, type Message, type NewMessage, text } from "./client/messages.ts";
+export type { PublishOutcome } from "./client/publisher.ts";
+export {
+  type ClientDependencies,
+  type ClientOptions,
+  connectMessageQueue,
+  type QueueClient,
+} from "./client/queue-client.ts";
+export type { CommitOutcome, MessageBatch, SubscribeOptions } from "./client/subscription.ts";
+export type { ReadOptions, Topic } from "./client/topic.ts";
+export type { Job, Worker, WorkOptions } from "./client/worker.ts";
+export type { GroupInfo, PartitionLag, TopicInfo } from "./core/queries.ts";
+export type { Retention, TopicSettings } from "./core/state.ts";
+export {
+  createMessageQueue,
+  type MessageQueue,
+  type MessageQueueDependencies,
+  type MessageQueueOptions,
+} from "./message-queue.ts";
+export { QueueError, type QueueErrorCode } from "./queue-error.ts";

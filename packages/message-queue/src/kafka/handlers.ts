@@ -1,0 +1,168 @@
+import type { Broker } from "../broker.ts";
+import {
+  type BrokerAddress,
+  keyOf,
+  type PartitionKey,
+  type QueueState,
+  type TopicSettings,
+} from "../core/state.ts";
+import { QueueError, type QueueErrorCode } from "../queue-error.ts";
+import type { Requests, Responses } from "./messages.generated.ts";
+import { NO_ID } from "./wire.ts";
+
+/** What the connections of a server share. */
+export interface Listener {
+  readonly broker: Broker;
+  readonly address: BrokerAddress;
+  readonly topicDefaults: TopicSettings;
+  readonly autoCreateTopics: boolean;
+  /** Of members that were told to join with them, the oldest first. */
+  readonly givenIds: Set<string>;
+  /** By transactional id: the connection that has added to its transaction last. */
+  readonly transacting: Map<string, number>;
+}
+
+/** Who asks. */
+export interface Asker extends Listener {
+  readonly version: number;
+  readonly client: string;
+  readonly host: string;
+  /** Later connections have greater ones. */
+  readonly connection: number;
+  /** Aborts when the connection has ended. */
+  readonly signal: AbortSignal;
+}
+
+/** What one of them throws closes the connection. */
+export type Handlers<Names extends keyof Requests> = {
+  readonly [Name in Names]: (request: Requests[Name], asker: Asker) => Promise<Responses[Name]>;
+};
+
+/** Those of Kafka's error codes that are used. */
+export const ERROR = {
+  OFFSET_OUT_OF_RANGE: 1,
+  UNKNOWN_TOPIC_OR_PARTITION: 3,
+  LEADER_NOT_AVAILABLE: 5,
+  NOT_LEADER_OR_FOLLOWER: 6,
+  REQUEST_TIMED_OUT: 7,
+  MESSAGE_TOO_LARGE: 10,
+  OFFSET_METADATA_TOO_LARGE: 12,
+  COORDINATOR_LOAD_IN_PROGRESS: 14,
+  COORDINATOR_NOT_AVAILABLE: 15,
+  NOT_COORDINATOR: 16,
+  INVALID_TOPIC_EXCEPTION: 17,
+  INVALID_REQUIRED_ACKS: 21,
+  ILLEGAL_GENERATION: 22,
+  INCONSISTENT_GROUP_PROTOCOL: 23,
+  INVALID_GROUP_ID: 24,
+  UNKNOWN_MEMBER_ID: 25,
+  INVALID_SESSION_TIMEOUT: 26,
+  REBALANCE_IN_PROGRESS: 27,
+  UNSUPPORTED_SASL_MECHANISM: 33,
+  UNSUPPORTED_VERSION: 35,
+  TOPIC_ALREADY_EXISTS: 36,
+  INVALID_PARTITIONS: 37,
+  INVALID_REPLICATION_FACTOR: 38,
+  INVALID_CONFIG: 40,
+  INVALID_REQUEST: 42,
+  POLICY_VIOLATION: 44,
+  OUT_OF_ORDER_SEQUENCE_NUMBER: 45,
+  INVALID_PRODUCER_EPOCH: 47,
+  INVALID_TXN_STATE: 48,
+  INVALID_PRODUCER_ID_MAPPING: 49,
+  INVALID_TRANSACTION_TIMEOUT: 50,
+  OPERATION_NOT_ATTEMPTED: 55,
+  KAFKA_STORAGE_ERROR: 56,
+  SASL_AUTHENTICATION_FAILED: 58,
+  NON_EMPTY_GROUP: 68,
+  GROUP_ID_NOT_FOUND: 69,
+  MEMBER_ID_REQUIRED: 79,
+  FENCED_INSTANCE_ID: 82,
+  INVALID_RECORD: 87,
+  UNSTABLE_OFFSET_COMMIT: 88,
+  PRODUCER_FENCED: 90,
+  UNKNOWN_TOPIC_ID: 100,
+  FENCED_MEMBER_EPOCH: 110,
+  UNRELEASED_INSTANCE_ID: 111,
+  UNSUPPORTED_ASSIGNOR: 112,
+  STALE_MEMBER_EPOCH: 113,
+  INVALID_REGULAR_EXPRESSION: 128,
+} as const;
+
+export type Codes = Partial<Readonly<Record<QueueErrorCode, number>>>;
+
+/** Never -1: clients take that for final, and what may have been stored would be sent anew. */
+const CODES: Required<Codes> = {
+  "invalid-option": ERROR.INVALID_CONFIG,
+  "invalid-name": ERROR.INVALID_TOPIC_EXCEPTION,
+  "invalid-partitions": ERROR.INVALID_PARTITIONS,
+  "unknown-topic": ERROR.UNKNOWN_TOPIC_OR_PARTITION,
+  "topic-exists": ERROR.TOPIC_ALREADY_EXISTS,
+  "unknown-group": ERROR.GROUP_ID_NOT_FOUND,
+  "group-in-use": ERROR.NON_EMPTY_GROUP,
+  "other-protocol": ERROR.INCONSISTENT_GROUP_PROTOCOL,
+  "too-large": ERROR.MESSAGE_TOO_LARGE,
+  "too-many": ERROR.POLICY_VIOLATION,
+  "out-of-range": ERROR.OFFSET_OUT_OF_RANGE,
+  undecodable: ERROR.INVALID_RECORD,
+  corrupt: ERROR.INVALID_RECORD,
+  revoked: ERROR.FENCED_MEMBER_EPOCH,
+  unavailable: ERROR.NOT_LEADER_OR_FOLLOWER,
+  overloaded: ERROR.REQUEST_TIMED_OUT,
+  "not-leader": ERROR.NOT_LEADER_OR_FOLLOWER,
+  closed: ERROR.NOT_LEADER_OR_FOLLOWER,
+  unknown: ERROR.REQUEST_TIMED_OUT,
+  damaged: ERROR.KAFKA_STORAGE_ERROR,
+  "out-of-sequence": ERROR.OUT_OF_ORDER_SEQUENCE_NUMBER,
+  "fenced-producer": ERROR.INVALID_PRODUCER_EPOCH,
+  "unknown-producer": ERROR.INVALID_PRODUCER_ID_MAPPING,
+  "no-transaction": ERROR.INVALID_TXN_STATE,
+  "unknown-member": ERROR.UNKNOWN_MEMBER_ID,
+  "old-generation": ERROR.ILLEGAL_GENERATION,
+  rebalancing: ERROR.REBALANCE_IN_PROGRESS,
+  "fenced-instance": ERROR.FENCED_INSTANCE_ID,
+  "instance-in-use": ERROR.UNRELEASED_INSTANCE_ID,
+  "fenced-member": ERROR.FENCED_MEMBER_EPOCH,
+  "old-epoch": ERROR.STALE_MEMBER_EPOCH,
+};
+
+/** For all that passes by itself. */
+export function retriedAs(code: number): Codes {
+  return { unavailable: code, overloaded: code, "not-leader": code, unknown: code };
+}
+
+export const OF_COORDINATOR: Codes = retriedAs(ERROR.NOT_COORDINATOR);
+
+export interface Failure {
+  readonly errorCode?: number;
+  readonly errorMessage?: string | null;
+}
+
+/** The fields that `work` gives, or those that say why it was refused. It begins within this call. */
+export async function tried<T extends object = object>(
+  work: () => Promise<T | void> | T,
+  codes?: Codes,
+): Promise<(T & Failure) | Failure> {
+  try {
+    return (await work()) ?? {};
+  } catch (error) {
+    if (!(error instanceof QueueError)) throw error;
+    return { errorCode: codes?.[error.code] ?? CODES[error.code], errorMessage: error.message };
+  }
+}
+
+/** All at once. */
+export function each<T, R>(items: readonly T[], answer: (item: T) => Promise<R>): Promise<R[]> {
+  return Promise.all(items.map(answer));
+}
+
+/** Of no partition, if there is no such topic. */
+export function keyIn(state: QueueState, topic: string, index: number): PartitionKey {
+  return keyOf(state.topics.get(topic)?.id ?? NO_ID, index);
+}
+
+/** For what only the leader answers, by all that was acknowledged. */
+export function leadingState(broker: Broker): Promise<QueueState> {
+  broker.requireLeader();
+  return broker.current();
+}

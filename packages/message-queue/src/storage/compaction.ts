@@ -1,0 +1,139 @@
+import { hash } from "node:crypto";
+import { gzipSync } from "node:zlib";
+import { headerOf, type StoredRecord, withRecords } from "../core/record-batch.ts";
+import { type Aborted, type PartitionKey, partitionOf, stableOf } from "../core/state.ts";
+import { asBuffer } from "../packing.ts";
+import { isAborted, recordsOf } from "../records.ts";
+import type { PartitionLog } from "./partition-log.ts";
+import type { QueueMachine } from "./queue-machine.ts";
+import { type Batch, inBlocks, type Segment } from "./segments.ts";
+
+/** Of one pass; the next goes on from there. */
+const MAX_KEYS = 1_000_000;
+const HASH_BYTES = 32;
+const GZIP = 1;
+
+/**
+ * Removes from this node's segments the messages whose keys have later ones, once a partition has doubled since the last
+ * time, or has tombstones whose time is over. No offset changes.
+ */
+export async function compact(
+  machine: QueueMachine,
+  key: PartitionKey,
+  {
+    nowMs,
+    tombstoneMs,
+    signal,
+  }: { readonly nowMs: number; readonly tombstoneMs: number; readonly signal: AbortSignal },
+): Promise<void> {
+  const partition = partitionOf(machine.state, key);
+  const log = machine.logOf(key);
+  const { upTo, length, tombstones } = log.compacted;
+  const end = Math.min(stableOf(partition), log.segments.at(-1)?.end ?? 0);
+  const areDue = tombstones !== undefined && nowMs - tombstones.sinceMs >= tombstoneMs;
+  const wasCut = partition.start >= upTo;
+  if (!areDue && (end <= upTo || (log.length < 2 * length && !wasCut))) return;
+
+  const pass = new Pass(partition.aborted, areDue ? tombstones.upTo : 0);
+  await pass.findLatest(log, Math.max(upTo, partition.start), end, signal);
+  // Oldest first: a crash in between never leaves a value without its tombstone.
+  for (let from = 0; from < pass.upTo;) {
+    if (signal.aborted) return;
+    from = await machine.rewrite(async () =>
+      machine.logOf(key) === log ? pass.rewrite(log, from, machine.options.segmentBytes) : Infinity,
+    );
+  }
+  const waiting = tombstones && !areDue ? tombstones : { upTo: pass.upTo, sinceMs: nowMs };
+  log.compacted = {
+    upTo: pass.upTo,
+    length: pass.upTo < end ? 0 : log.length,
+    tombstones: pass.hasTombstones ? waiting : undefined,
+  };
+}
+
+class Pass {
+  /** What is behind this offset stays as it is. */
+  upTo = 0;
+  hasTombstones = false;
+  readonly #aborted: readonly Aborted[];
+  readonly #tombstonesBefore: number;
+  /** The offset of each key's last message. */
+  readonly #latest = new Map<string, number>();
+
+  constructor(aborted: readonly Aborted[], tombstonesBefore: number) {
+    this.#aborted = aborted;
+    this.#tombstonesBefore = tombstonesBefore;
+  }
+
+  async findLatest(
+    log: PartitionLog,
+    from: number,
+    to: number,
+    signal: AbortSignal,
+  ): Promise<void> {
+    this.upTo = from;
+    for await (const batches of log.read(from, to)) {
+      for (const { bytes, end } of batches) {
+        this.upTo = end;
+        const header = headerOf(bytes);
+        if (header.isControl || isAborted(header, this.#aborted)) continue;
+        for (const { key, offset } of recordsOf(bytes))
+          if (key) this.#latest.set(nameOf(key), offset);
+      }
+      if (this.#latest.size >= MAX_KEYS || signal.aborted) return;
+    }
+  }
+
+  /** Makes one segment of as many from an offset on as fit into one. Returns where they end. */
+  async rewrite(log: PartitionLog, from: number, segmentBytes: number): Promise<number> {
+    const old: Segment[] = [];
+    let length = 0;
+    for (const segment of log.segments.filter(({ end }) => end > from)) {
+      if ((length += segment.length) > segmentBytes && old.length > 0) break;
+      old.push(segment);
+    }
+    if (old.length === 0) return Infinity;
+    const { end } = old.at(-1)!;
+    const blocks: (readonly Batch[])[] = [];
+    for await (const batches of log.read(old[0]!.offset, end)) {
+      blocks.push(...inBlocks(batches.flatMap((batch) => this.#rest(batch) ?? [])));
+    }
+    const made = blocks.length > 0 ? [await log.files.append(undefined, blocks)] : [];
+    log.segments = log.segments.toSpliced(log.segments.indexOf(old[0]!), old.length, ...made);
+    return end;
+  }
+
+  #rest(batch: Batch): Batch | undefined {
+    if (batch.end > this.upTo) return batch;
+    // Something of the last one stays, so that a reader comes to the end.
+    const isLast = batch.end === this.upTo;
+    const header = headerOf(batch.bytes);
+    const wasAborted = isAborted(header, this.#aborted);
+    // Without the marker of an abort, Kafka's clients would skip all that its producer wrote later.
+    if (header.isControl) return wasAborted || isLast ? batch : undefined;
+    if (wasAborted) return isLast ? batch : undefined;
+    const all = recordsOf(batch.bytes);
+    const kept = all.filter((record) => (isLast && record === all.at(-1)) || this.#keeps(record));
+    if (kept.length === all.length) return batch;
+    if (kept.length === 0) return undefined;
+    const body = Buffer.concat(kept.map(({ bytes }) => bytes));
+    const codec = header.codec === 0 ? 0 : GZIP;
+    return {
+      ...batch,
+      bytes: withRecords(batch.bytes, kept.length, codec ? gzipSync(body) : body, codec),
+    };
+  }
+
+  #keeps({ key, value, offset }: StoredRecord): boolean {
+    if (!key) return true;
+    if (offset < (this.#latest.get(nameOf(key)) ?? 0)) return false;
+    if (value) return true;
+    if (offset < this.#tombstonesBefore) return false;
+    this.hasTombstones = true;
+    return true;
+  }
+}
+
+function nameOf(key: Uint8Array): string {
+  return key.length < HASH_BYTES ? asBuffer(key).toString("latin1") : hash("sha256", key, "base64");
+}

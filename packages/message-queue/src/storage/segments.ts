@@ -1,0 +1,203 @@
+import { type File, type FileSystem } from "@quorate/runtime";
+import { crc32 } from "node:zlib";
+import { batchesIn, headerOf, placeBatch } from "../core/record-batch.ts";
+import { QueueError } from "../queue-error.ts";
+
+/** What is known of a batch, a block of batches, or a segment of blocks without reading it. */
+export interface Extent {
+  /** The offset behind its last one. */
+  readonly end: number;
+  readonly maxTimestampMs: number;
+  /** Of its last batch, by the leader's clock. */
+  readonly storedAtMs: number;
+}
+
+export interface Batch extends Extent {
+  readonly offset: number;
+  /** May be the log's own memory, without its offset in it: `joined` puts that in. */
+  readonly bytes: Buffer;
+}
+
+/** A file of blocks, as far as it counts: what is behind `length` is of a write that did not end. */
+export interface Segment extends Extent {
+  readonly file: number;
+  readonly offset: number;
+  readonly length: number;
+}
+
+export interface Block extends Extent {
+  readonly position: number;
+  /** With its header. */
+  readonly length: number;
+}
+
+/** A checksum of the rest of it, one of the batches, the length, and the extent. */
+const HEADER_BYTES = 36;
+/** Read and checked at once, unless a batch is larger. */
+const BLOCK_BYTES = 256 * 1_024;
+const SCAN_BYTES = 16 * 1_024;
+/** Segments whose blocks are known. */
+const MAX_INDEXES = 10_000;
+
+export function batchAt(offset: number, bytes: Buffer, storedAtMs: number): Batch {
+  const { span, maxTimestampMs } = headerOf(bytes);
+  return { offset, bytes, end: offset + span, maxTimestampMs, storedAtMs };
+}
+
+export function lengthOf(batches: readonly Batch[]): number {
+  return batches.reduce((sum, { bytes }) => sum + bytes.length, 0);
+}
+
+/** A copy of batches as readers get them, behind so much room. */
+export function joined(batches: readonly Batch[], room: number = 0): Buffer {
+  const all = Buffer.allocUnsafe(room + lengthOf(batches));
+  let at = room;
+  for (const { bytes, offset } of batches) {
+    all.set(bytes, at);
+    placeBatch(all, at, offset);
+    at += bytes.length;
+  }
+  return all;
+}
+
+/** In their order, in runs that fill a block. */
+export function* inBlocks(batches: readonly Batch[]): Generator<readonly Batch[]> {
+  for (let from = 0, to = 0; from < batches.length; from = to) {
+    for (let length = 0; to < batches.length && length < BLOCK_BYTES;)
+      length += batches[to++]!.bytes.length;
+    yield batches.slice(from, to);
+  }
+}
+
+function extentOf(parts: readonly Extent[]): Extent {
+  return {
+    end: parts.at(-1)!.end,
+    maxTimestampMs: parts.reduce((most, each) => Math.max(most, each.maxTimestampMs), -1),
+    storedAtMs: parts.reduce((most, each) => Math.max(most, each.storedAtMs), 0),
+  };
+}
+
+/** The files of all partitions, in one folder, named by numbers. None is kept open: there may be thousands. */
+export class SegmentFiles {
+  readonly #fileSystem: FileSystem;
+  readonly #directory: string;
+  /** The blocks of files, as far as they were looked for; the one that was used longest ago first. */
+  readonly #indexes = new Map<number, Block[]>();
+  #lastFile = 0;
+
+  constructor(fileSystem: FileSystem, directory: string) {
+    this.#fileSystem = fileSystem;
+    this.#directory = directory;
+  }
+
+  /** Removes all other files. To be called before the first write, and never during one. */
+  async keepOnly(segments: readonly Segment[]): Promise<void> {
+    const missing = new Set(segments.map(({ file }) => file));
+    for (const name of await this.#fileSystem.list(this.#directory)) {
+      if (!/^\d+\.segment$/.test(name)) continue;
+      const file = Number.parseInt(name);
+      this.#lastFile = Math.max(this.#lastFile, file);
+      if (missing.delete(file)) continue;
+      this.#indexes.delete(file);
+      await this.#fileSystem.remove(this.#pathOf(file));
+    }
+    for (const file of missing) throw new QueueError("damaged", `${this.#pathOf(file)} is missing`);
+  }
+
+  /** The segment with more blocks, or a new one. They are on the disk then; the name of a new file is not. */
+  async append(
+    before: Segment | undefined,
+    blocks: readonly (readonly Batch[])[],
+  ): Promise<Segment> {
+    const { file, offset } = before ?? { file: ++this.#lastFile, offset: blocks[0]![0]!.offset };
+    const extents: Extent[] = before ? [before] : [];
+    let length = before?.length ?? 0;
+    await this.#with(file, before ? "existing" : "new", async (open) => {
+      for (const batches of blocks) {
+        const extent = extentOf(batches);
+        const bytes = joined(batches, HEADER_BYTES);
+        bytes.writeUInt32BE(crc32(bytes.subarray(HEADER_BYTES)), 4);
+        bytes.writeUInt32BE(bytes.length, 8);
+        bytes.writeDoubleBE(extent.end, 12);
+        bytes.writeDoubleBE(extent.maxTimestampMs, 20);
+        bytes.writeDoubleBE(extent.storedAtMs, 28);
+        bytes.writeUInt32BE(crc32(bytes.subarray(4, HEADER_BYTES)), 0);
+        await open.write(bytes, length);
+        length += bytes.length;
+        extents.push(extent);
+      }
+      await open.sync();
+    });
+    return { file, offset, length, ...extentOf(extents) };
+  }
+
+  /** Those of the segment, and maybe later ones of its file. @throws {QueueError} `damaged`. */
+  async blocksOf({ file, length }: Segment): Promise<readonly Block[]> {
+    const blocks = this.#indexes.get(file) ?? [];
+    this.#indexes.delete(file);
+    this.#indexes.set(file, blocks);
+    if (this.#indexes.size > MAX_INDEXES) this.#indexes.delete(this.#indexes.keys().next().value!);
+    const known = (): number => (blocks.at(-1)?.position ?? 0) + (blocks.at(-1)?.length ?? 0);
+    if (known() >= length) return blocks;
+    await this.#with(file, "existing", async (open) => {
+      const window = Buffer.allocUnsafe(SCAN_BYTES);
+      for (let from = known(); from < length; from = known()) {
+        const to = from + (await open.read(window, from));
+        if (to < from + HEADER_BYTES) throw this.#damage(file, from);
+        // Another reader may have come further meanwhile.
+        for (let at = known(); at < length && at + HEADER_BYTES <= to; at = known()) {
+          blocks.push(this.#blockAt(file, at, window.subarray(at - from)));
+        }
+      }
+    });
+    return blocks;
+  }
+
+  /** @throws {QueueError} `damaged`. */
+  async read({ file }: Segment, { position, length, storedAtMs }: Block): Promise<Batch[]> {
+    const bytes = Buffer.allocUnsafe(length);
+    const found = await this.#with(file, "existing", (open) => open.read(bytes, position));
+    const body = bytes.subarray(HEADER_BYTES);
+    if (found < length || bytes.readUInt32BE(4) !== crc32(body)) throw this.#damage(file, position);
+    return [...batchesIn(body)].map((batch) => batchAt(headerOf(batch).offset, batch, storedAtMs));
+  }
+
+  #blockAt(file: number, position: number, bytes: Buffer): Block {
+    if (bytes.readUInt32BE() !== crc32(bytes.subarray(4, HEADER_BYTES)))
+      throw this.#damage(file, position);
+    return {
+      position,
+      length: bytes.readUInt32BE(8),
+      end: bytes.readDoubleBE(12),
+      maxTimestampMs: bytes.readDoubleBE(20),
+      storedAtMs: bytes.readDoubleBE(28),
+    };
+  }
+
+  #with<T>(file: number, create: "new" | "existing", use: (open: File) => Promise<T>): Promise<T> {
+    return withFile(this.#fileSystem.open(this.#pathOf(file), { create }), use);
+  }
+
+  #pathOf(file: number): string {
+    return `${this.#directory}/${file}.segment`;
+  }
+
+  #damage(file: number, position: number): QueueError {
+    return new QueueError(
+      "damaged",
+      `${this.#pathOf(file)} is damaged in the block at byte ${position}`,
+    );
+  }
+}
+
+export async function withFile<T>(
+  opening: Promise<File>,
+  use: (open: File) => Promise<T>,
+): Promise<T> {
+  const open = await opening;
+  try {
+    return await use(open);
+  } finally {
+    await open.close();
+  }
+}

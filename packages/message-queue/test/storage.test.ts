@@ -1,0 +1,158 @@
+import { systemClock } from "@quorate/runtime";
+import { MemoryFileSystem } from "@quorate/runtime/testing";
+import fc from "fast-check";
+import { expect, it } from "vitest";
+import { keyOf } from "../src/core/state.ts";
+import { compact } from "../src/storage/compaction.ts";
+import { started, threeNodes, until, upTo, valuesOf } from "./fixtures.ts";
+
+const segmentsIn = async (fileSystem) =>
+  (await fileSystem.list("/q/topics")).filter((name) => name.endsWith(".segment"));
+
+async function spoil(fileSystem, name, position) {
+  const file = await fileSystem.open(`/q/topics/${name}`);
+  const byte = new Uint8Array(1);
+  await file.read(byte, position);
+  await file.write(Uint8Array.of(byte[0] ^ 1), position);
+  await file.close();
+}
+
+async function stored(queue, values) {
+  await Promise.all(values.map((value) => queue.topic("t").publish({ value })));
+  await queue.raft.machine.checkpoint();
+}
+
+it("has after a restart what is in its segments, and what was only in its log", async () => {
+  const start = started.bind(null, { directory: "/q" }, { fileSystem: new MemoryFileSystem() });
+  const queue = await start();
+  await queue.createTopic("t");
+  await stored(queue, [1, 2]);
+  await queue.topic("t").publish({ value: 3 });
+  await queue.close();
+  expect(await valuesOf((await start()).topic("t").read())).toEqual([1, 2, 3]);
+});
+
+it.each([
+  ["1.segment", 15],
+  ["1.segment", 43],
+  ["checkpoint", 30],
+  ["1.segment", "missing"],
+  ["checkpoint", "missing"],
+])("names the file that is not as it was written: %s, %s", async (name, where) => {
+  const fileSystem = new MemoryFileSystem();
+  const queue = await started({ directory: "/q" }, { fileSystem });
+  await queue.createTopic("t");
+  await stored(queue, [1]);
+  await queue.close();
+  await (where === "missing"
+    ? fileSystem.remove(`/q/topics/${name}`)
+    : spoil(fileSystem, name, where));
+  const read = started({ directory: "/q" }, { fileSystem }).then((again) =>
+    valuesOf(again.topic("t").read()),
+  );
+  await expect(read).rejects.toMatchObject({
+    code: "damaged",
+    message: expect.stringContaining(name),
+  });
+});
+
+it("serves the copy of another node when a bit of the leader's has turned", async () => {
+  const { queue, fileSystem } = await (await threeNodes()).leader();
+  await queue.createTopic("t");
+  await stored(queue, upTo(10));
+  await spoil(fileSystem, "1.segment", 110);
+  expect(await valuesOf(queue.topic("t").read())).toEqual(upTo(10));
+});
+
+it("sends everything to a node that was away for longer than the log goes back", async () => {
+  const { nodes, leader } = await threeNodes({ checkpointBytes: 1_024, segmentBytes: 50_000 });
+  const { queue } = await leader();
+  await queue.createTopic("t");
+  const away = nodes.find((node) => node.queue !== queue);
+  await until(() => expect(away.queue.raft.machine.state.topics.size).toBe(1));
+  await away.queue.close();
+  const values = upTo(60).map((at) => `${at}`.repeat(5_000));
+  for (const value of values) await stored(queue, [value]);
+  away.queue = await away.start();
+  await until(() => expect(away.queue.raft.metrics().snapshotsReceived).toBeGreaterThan(0));
+  await until(async () => (await leader()).queue.raft.transferLeadership(away.name));
+  expect(await valuesOf(away.queue.topic("t").read())).toEqual(values);
+});
+
+it("frees the files of what is too old, and tells a group what it has missed", async () => {
+  let nowMs = 1e12;
+  const fileSystem = new MemoryFileSystem();
+  const queue = await started(
+    { directory: "/q", cleanEveryMs: 5 },
+    { fileSystem, clock: { ...systemClock, wallTime: () => nowMs } },
+  );
+  await queue.createTopic("t", { retention: { ageMs: 1_000 } });
+  const topic = queue.topic("t");
+  await stored(queue, [1, 2]);
+  for await (const _ of topic.subscribe({ group: "g" })) break;
+  nowMs += 999;
+  await stored(queue, [3]);
+  nowMs += 1;
+  await until(async () => expect(await valuesOf(topic.read())).toEqual([3]));
+  const warnings = [];
+  await topic.subscribe({ group: "g", onWarning: ({ message }) => warnings.push(message) }).next();
+  expect(warnings).toEqual([expect.stringContaining("removed offsets 0 to 1")]);
+  nowMs += 999;
+  await until(async () => expect(await segmentsIn(fileSystem)).toEqual([]));
+  expect(await topic.publish({ value: 4 })).toMatchObject({ offset: 3 });
+});
+
+async function compacting(queue, name) {
+  await queue.createTopic(name, { retention: { byKey: true } });
+  const key = keyOf((await queue.describeTopic(name)).id, 0);
+  const { machine } = queue.raft;
+  return async (messages, nowMs) => {
+    await Promise.all(messages.map((message) => queue.topic(name).publish(message)));
+    await machine.checkpoint();
+    await compact(machine, key, { nowMs, tombstoneMs: 2, signal: new AbortController().signal });
+    const left = [];
+    for await (const message of queue.topic(name).read()) left.push(message);
+    return left;
+  };
+}
+
+it("compacts to the table that all messages make, and changes no offset", async () => {
+  const queue = await started({ segmentBytes: 1_024 });
+  const message = fc.record({
+    key: fc.constantFrom("a", "b", "", "long".repeat(20)),
+    value: fc.option(fc.nat()),
+  });
+  const tableOf = (all) =>
+    new Map(
+      [...new Map(all.map(({ key, value }) => [key, value]))].filter(([, value]) => value !== null),
+    );
+  let topics = 0;
+  const property = fc.asyncProperty(
+    fc.array(fc.array(message, { maxLength: 30, size: "max" })),
+    async (rounds) => {
+      const add = await compacting(queue, `t${topics++}`);
+      const all = [];
+      for (const [nowMs, messages] of rounds.entries()) {
+        all.push(...messages);
+        const left = await add(messages, nowMs);
+        expect(tableOf(left)).toEqual(tableOf(all));
+        for (const each of left) expect(each).toMatchObject({ ...all[each.offset] });
+        expect(left.at(-1)?.offset ?? -1).toBe(all.length - 1);
+      }
+    },
+  );
+  await fc.assert(property, { numRuns: 40 });
+});
+
+it("keeps a tombstone for its time after the value has gone, however old it is by then", async () => {
+  const add = await compacting(await started(), "t");
+  const later = Date.now() + 1e9;
+  const messages = [
+    { key: "a", value: 1 },
+    { key: "a", value: null },
+    { key: "b", value: 2 },
+  ];
+  expect(await valuesOf(await add(messages, later))).toEqual([null, 2]);
+  expect(await valuesOf(await add([], later + 1))).toEqual([null, 2]);
+  expect(await valuesOf(await add([], later + 2))).toEqual([2]);
+});

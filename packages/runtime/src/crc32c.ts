@@ -1,0 +1,36 @@
+/** Castagnoli's, with its bits reversed. */
+const POLYNOMIAL = 0x82_f6_3b_78;
+
+/** Eight tables of 256: what a byte adds that has 0 to 7 others behind it. */
+const TABLES = new Int32Array(8 * 256);
+for (let at = 0; at < TABLES.length; at++) {
+  let crc = at < 256 ? at : TABLES[at - 256]!;
+  for (let bit = 0; bit < 8; bit++) crc = (crc >>> 1) ^ (crc & 1 ? POLYNOMIAL : 0);
+  TABLES[at] = crc;
+}
+
+/**
+ * The CRC-32C of bytes (RFC 3720), unsigned, for formats that prescribe it, as Kafka's and Hadoop's do. Where there
+ * is a choice, `crc32` of `node:zlib` is faster.
+ */
+export function crc32c(bytes: Uint8Array): number {
+  const { length } = bytes;
+  const view = new DataView(bytes.buffer, bytes.byteOffset, length);
+  let crc = -1;
+  let at = 0;
+  for (; at + 8 <= length; at += 8) {
+    const low = crc ^ view.getInt32(at, true);
+    const high = view.getInt32(at + 4, true);
+    crc =
+      TABLES[high >>> 24]! ^
+      TABLES[0x100 + ((high >>> 16) & 255)]! ^
+      TABLES[0x200 + ((high >>> 8) & 255)]! ^
+      TABLES[0x300 + (high & 255)]! ^
+      TABLES[0x400 + (low >>> 24)]! ^
+      TABLES[0x500 + ((low >>> 16) & 255)]! ^
+      TABLES[0x600 + ((low >>> 8) & 255)]! ^
+      TABLES[0x700 + (low & 255)]!;
+  }
+  for (; at < length; at++) crc = (crc >>> 8) ^ TABLES[(crc ^ bytes[at]!) & 255]!;
+  return ~crc >>> 0;
+}

@@ -1,0 +1,109 @@
+import {
+  connectMessageQueue,
+  type PublishOutcome,
+  type QueueClient,
+  type Topic,
+} from "@quorate/message-queue";
+import { createTcpTransport, type TcpTransport } from "@quorate/transport/tcp";
+import { pause } from "../pause.ts";
+import type { Workload, WorkloadWorld } from "./workload.ts";
+
+/** What became of the messages of a queue. */
+export interface QueueResult {
+  readonly acknowledged: number;
+  readonly unknown: number;
+  /** To a member of a group, while the faults went on. */
+  readonly delivered: number;
+  /** The first few: lost, doubled, out of order, taken back, or there though rejected. */
+  readonly violations: readonly string[];
+}
+
+const PUBLISHERS = 8;
+const PARTITIONS = 4;
+const PAUSE_MS = 20;
+/** Shorter than some faults last, so that outcomes are unknown, too. */
+const TIMEOUT_MS = 3_000;
+const PATIENT_MS = 60_000;
+/** So that checkpoints are written every few seconds. */
+const HEADERS = { padding: ".".repeat(4_000) };
+const MAX_VIOLATIONS = 10;
+
+/** Publishes rising numbers, and reads them in a group. */
+export class QueueWorkload implements Workload<QueueResult> {
+  readonly #world: WorkloadWorld;
+  readonly #transport: TcpTransport;
+  readonly #hasty: QueueClient;
+  readonly #patient: QueueClient;
+  /** By number. */
+  readonly #outcomes: Promise<PublishOutcome>[] = [];
+  readonly #delivered: (readonly [place: string, value: number])[] = [];
+
+  constructor(world: WorkloadWorld) {
+    const { clusterId, addresses: peers } = world.cluster;
+    const transport = createTcpTransport({ nodeId: "publisher", clusterId, peers });
+    const connect = (timeoutMs: number) =>
+      connectMessageQueue({ nodes: Object.keys(peers), timeoutMs }, { transport });
+    this.#world = world;
+    this.#transport = transport;
+    this.#hasty = connect(TIMEOUT_MS);
+    this.#patient = connect(PATIENT_MS);
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    await this.#transport.start();
+    await this.#patient.createTopic("numbers", { partitions: PARTITIONS });
+    const topic = this.#hasty.topic<number>("numbers");
+    const publish = async (): Promise<void> => {
+      while (!signal.aborted) {
+        this.#outcomes.push(topic.publish({ value: this.#outcomes.length, headers: HEADERS }));
+        await this.#outcomes.at(-1);
+        this.#world.onOperation();
+        await pause(PAUSE_MS, signal);
+      }
+    };
+    await Promise.all([
+      this.#subscribe(topic, signal),
+      ...Array.from({ length: PUBLISHERS }, publish),
+    ]);
+  }
+
+  async finish(): Promise<QueueResult> {
+    const outcomes = await Promise.all(this.#outcomes);
+    const violations: string[] = [];
+    const stored = new Map<string, number>();
+    for await (const { partition, offset, value } of this.#patient
+      .topic<number>("numbers")
+      .read()) {
+      if (value <= (stored.get(`${partition}/${offset - 1}`) ?? -1))
+        violations.push(`${value} is doubled or out of order`);
+      if (outcomes[value]?.kind === "rejected")
+        violations.push(`${value} was rejected, and is there`);
+      stored.set(`${partition}/${offset}`, value);
+    }
+    const acknowledged = outcomes.flatMap((each, value) =>
+      each.kind === "committed" ? [[`${each.partition}/${each.offset}`, value] as const] : [],
+    );
+    for (const [place, value] of [...acknowledged, ...this.#delivered]) {
+      if (stored.get(place) !== value) violations.push(`${value} was at ${place}, and is lost`);
+    }
+    return {
+      acknowledged: acknowledged.length,
+      unknown: outcomes.filter(({ kind }) => kind === "unknown").length,
+      delivered: this.#delivered.length,
+      violations: violations.slice(0, MAX_VIOLATIONS),
+    };
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([this.#hasty.close(), this.#patient.close()]);
+    await this.#transport.stop();
+  }
+
+  async #subscribe(topic: Topic<number>, signal: AbortSignal): Promise<void> {
+    for await (const batch of topic.subscribe({ group: "readers", signal })) {
+      for (const { partition, offset, value } of batch.messages)
+        this.#delivered.push([`${partition}/${offset}`, value]);
+      await batch.commit();
+    }
+  }
+}
