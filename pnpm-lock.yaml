@@ -153,6 +153,9 @@ importers:
       '@quorate/encryption':
         specifier: workspace:^
         version: link:../encryption
+      '@quorate/file-system':
+        specifier: workspace:^
+        version: link:../file-system
       '@quorate/kv':
         specifier: workspace:^
         version: link:../kv
@@ -345,6 +348,43 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
+      vitest:
+        specifier: 'catalog:'
+        version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/file-system:
+    dependencies:
+      '@quorate/kv':
+        specifier: workspace:^
+        version: link:../kv
+      '@quorate/runtime':
+        specifier: workspace:^
+        version: link:../runtime
+      '@quorate/transport':
+        specifier: workspace:^
+        version: link:../transport
+    devDependencies:
+      '@quorate/bench':
+        specifier: workspace:^
+        version: link:../../tools/bench
+      '@quorate/replication':
+        specifier: workspace:^
+        version: link:../replication
+      '@quorate/servers':
+        specifier: workspace:^
+        version: link:../../tools/servers
+      '@quorate/sim':
+        specifier: workspace:^
+        version: link:../../tools/sim
+      '@quorate/simulation':
+        specifier: workspace:^
+        version: link:../simulation
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+      undici:
+        specifier: ^7.30.2
+        version: 7.30.2
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
@@ -710,6 +750,9 @@ importers:
       '@quorate/distributed-lock':
         specifier: workspace:^
         version: link:../distributed-lock
+      '@quorate/file-system':
+        specifier: workspace:^
+        version: link:../file-system
       '@quorate/kv':
         specifier: workspace:^
         version: link:../kv
@@ -1112,6 +1155,9 @@ importers:
       '@quorate/encryption':
         specifier: workspace:^
         version: link:../../packages/encryption
+      '@quorate/file-system':
+        specifier: workspace:^
+        version: link:../../packages/file-system
       '@quorate/kv':
         specifier: workspace:^
         version: link:../../packages/kv

@@ -7,7 +7,16 @@ const REPOSITORY = join(import.meta.dirname, "../..");
 
 /** In the order in which people look for them. */
 const PACKAGES = [
-  ...["raft", "paxos", "replication", "kv", "sharding", "leaderless-store", "message-queue"],
+  ...[
+    "raft",
+    "paxos",
+    "replication",
+    "kv",
+    "sharding",
+    "leaderless-store",
+    "message-queue",
+    "file-system",
+  ],
   ...["transactions", "distributed-lock", "registry"],
   ...["load-balancer", "consistent-hashing", "mapreduce", "stream", "records"],
   ...["simulation", "transport", "wal", "encryption", "runtime", "cluster", "reference-cluster"],

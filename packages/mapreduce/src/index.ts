@@ -53,6 +53,7 @@ export type { InputRecord } from "./job/input-record.ts";
 export { byRanges, type RangePartition } from "./job/partitioner.ts";
 
 export { runJob, type RunDependencies } from "./executors/run-job.ts";
+export { copyToDfs, type DfsOutputOptions } from "./output/dfs-output.ts";
 export type { RunOptions } from "./executors/run-options.ts";
 export type { InputSummary } from "./executors/input-summary.ts";
 export type { JobProgress } from "./executors/job-progress.ts";

@@ -3,7 +3,13 @@
  *
  * @packageDocumentation
  */
-import { addClusterCommands, addProcesses, Command, runProgram } from "@quorate/cluster/commands";
+import {
+  addClusterCommands,
+  addFileCommands,
+  addProcesses,
+  Command,
+  runProgram,
+} from "@quorate/cluster/commands";
 import type { ClusterStatus } from "./gateway.ts";
 import { FORMAT } from "./cluster-format.ts";
 import { addOrderReports, addUp, counterTable } from "./demo/order-commands.ts";
@@ -29,6 +35,7 @@ export async function runCommandLine(argv: readonly string[]): Promise<void> {
     tables: ({ live }) => (live ? [counterTable(live)] : []),
   });
   addOrderReports(program);
+  addFileCommands(program, FORMAT);
   // What a command does is loaded when it is known which: help and usage errors come at once.
   addProcesses(program, PROCESSES, async (name, options) =>
     (await import("./machines.ts")).runOnMachine(name, options),

@@ -175,7 +175,14 @@ async function assemble(
 
   const names = shardNames(ring);
   const nodes = await ClusterNodes.open(folder, {
-    ...{ nodeId: "gateway", program: PROGRAM, shards: names, keys, queue: settings.queue },
+    ...{
+      nodeId: "gateway",
+      program: PROGRAM,
+      shards: names,
+      keys,
+      queue: settings.queue,
+      files: true,
+    },
     args: (start) => {
       const told: OrderNodeStart = { ...start, ...settings };
       return ["node", JSON.stringify(told)];
@@ -199,7 +206,7 @@ async function assemble(
     // MapReduce is loaded when it is asked for: most clusters never rank.
     const { startRanking } = await import("./ranking.ts");
     const stored = { clusterId, nodes: nodeProcesses.addresses, stores: names };
-    return startRanking(join(path, RANKINGS), stored);
+    return startRanking(join(path, RANKINGS), stored, nodes.files!);
   };
   const gateway = createGateway({
     ...{ nodes, ring, services, others, streamer, isDemo },

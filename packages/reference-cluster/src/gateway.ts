@@ -3,6 +3,7 @@ import {
   Administration,
   type AdministeredNodes,
   type AdministrationOptions,
+  fileRoutes,
 } from "@quorate/cluster/administration";
 import { dashboardFiles, type PageFile } from "@quorate/cluster/dashboard";
 import { createProblemServer, negotiateReads, sendProblem } from "@quorate/cluster/http";
@@ -29,6 +30,7 @@ import { countedOrders, liveReport, type LiveStatus, type StreamerStatus } from 
 import { MERCHANT_ROUTES } from "./merchants.ts";
 import type { MerchantRank } from "./ranking-job.ts";
 import { ORDER_ID_HEADER, ORDER_ROUTES, unknownPlacement, unknownReview } from "./order-service.ts";
+import { photoRoutes } from "./photos.ts";
 import { PURCHASE_ROUTES } from "./purchases.ts";
 import { ordersOf } from "./settings.ts";
 
@@ -37,7 +39,7 @@ export interface GatewayOptions extends Pick<
   AdministrationOptions,
   "others" | "isDemo" | "tokens" | "alerts" | "log"
 > {
-  readonly nodes: AdministeredNodes & Pick<ConnectedNodes, "stores">;
+  readonly nodes: AdministeredNodes & Pick<ConnectedNodes, "stores" | "files">;
   /** Which shard has which order. */
   readonly ring: Locator;
   readonly services: BalancedServices;
@@ -86,7 +88,7 @@ const CLOSED = {
 /** A gateway on one machine or one of several: orders go to the services, all else is answered here. */
 export function createGateway(options: GatewayOptions): Gateway {
   const { nodes, ring, services, streamer, rank, tls } = options;
-  const { orders } = ordersOf(ring, nodes.stores);
+  const { orders, reviews } = ordersOf(ring, nodes.stores);
   const live = async (lastMinutes: number): Promise<LiveStatus | undefined> => {
     if (!streamer) return undefined;
     const report = await liveReport(nodes.coordination, lastMinutes);
@@ -148,6 +150,8 @@ export function createGateway(options: GatewayOptions): Gateway {
   });
   void server.register(forwarding);
   void server.register(forwardRoutes(services, [...CART_ROUTES, ...MERCHANT_ROUTES]));
+  const { files } = nodes;
+  if (files) fileRoutes(server, files, (scope) => photoRoutes(scope, files, reviews));
   rankingRoutes(server, rank);
   liveRoutes(server, live);
   return {

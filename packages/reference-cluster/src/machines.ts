@@ -54,7 +54,11 @@ async function startGateway(own: Own): Promise<SupervisedProgram> {
   const joined = await joinNodes(own);
   const settings = joined.founding.settings as OrderSettings;
   const ring = fromJSON(settings.ring);
-  const nodes = new RemoteCluster(own, joined, { shards: shardNames(ring), queue: settings.queue });
+  const nodes = new RemoteCluster(own, joined, {
+    shards: shardNames(ring),
+    queue: settings.queue,
+    files: true,
+  });
   const others = nodes.helpers(Object.keys({ ...dispatchers, ...streamers }));
   const expected = Object.keys(services).map((id) => ({ id }));
   const gateway = createGateway({

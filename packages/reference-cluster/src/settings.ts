@@ -37,7 +37,15 @@ export function orderNode(start: OrderNodeStart): NodeOptions<FeatureConfig> {
   const { ring, consensus: replication = "raft", ...node } = start;
   const shards = shardNames(fromJSON(ring));
   const config = featureRules(FEATURES, shards, node.voters);
-  return { ...node, shards, replication, config, count: countOrders, leaderless: [CARTS] };
+  return {
+    ...node,
+    shards,
+    replication,
+    config,
+    count: countOrders,
+    leaderless: [CARTS],
+    files: true,
+  };
 }
 
 function countOrders(store: KvStateMachine): { readonly orders: number } {

@@ -7,7 +7,7 @@ import { isFromOwnPage } from "../own-page.ts";
 /** For balancers and monitoring: it says nothing of what is in the cluster. */
 const OPEN = ["/healthz"];
 /** Whoever may write must not change the cluster with that. */
-const ADMINISTRATION = ["/config", "/keys", "/nodes", "/processes"];
+const ADMINISTRATION = ["/config", "/files", "/keys", "/nodes", "/processes"];
 
 /** All that is in a store, at once: more than whoever reads single things may take. */
 const WHOLE_STORES = "/stores/";

@@ -20,6 +20,7 @@ export {
   type AdministrationOptions,
   type OtherProcess,
 } from "./administration.ts";
+export { bodyOf, fileRoutes, sendFile } from "./file-routes.ts";
 export type { HealthInWords } from "./health-in-words.ts";
 export type { PageOptions } from "./page-routes.ts";
 export type { AdministeredStatus, PageState } from "./page-state.ts";

@@ -28,6 +28,8 @@ export interface GatewayCall {
   readonly bytes?: () => AsyncIterable<Uint8Array>;
   /** Until the answer begins. @default 10_000, which is above what a gateway itself needs for most answers */
   readonly timeoutMs?: number;
+  /** Whether 404 means that what the user has named is not there. @default false */
+  readonly namesResource?: boolean;
 }
 
 /** The variable that holds the token. */
@@ -91,11 +93,12 @@ export async function sendToGateway(
   if (status === 200) return answer;
   const problem = printable(parsed(await bodyOf(answer, call)) ?? {}) as Partial<Problem>;
   const { detail } = problem;
-  if (status === 400 && detail) throw new ClusterError("invalid-option", detail);
+  const isMistake = status === 400 || (status === 404 && call.namesResource);
+  if (isMistake && detail) throw new ClusterError("invalid-option", detail);
   if ((status === 401 || status === 403) && detail) {
     throw new ClusterError("invalid-option", `${detail}; ${TOKEN} has the token of this command`);
   }
-  if (status === 503 && detail) throw new ClusterError("not-ready", detail);
+  if ((status === 503 || status === 504) && detail) throw new ClusterError("not-ready", detail);
   if (status === 409 && detail) throw new Conflict(detail, problem as Problem);
   throw notRunning(url, new Error(`it answers with status ${status}`));
 }

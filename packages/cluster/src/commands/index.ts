@@ -25,6 +25,7 @@ export { Command, Option } from "commander";
 export type { ClusterCommands } from "./gateway-commands.ts";
 export { type RestoredStore, restoreBackups, timeOf } from "./backup-commands.ts";
 export { addProcesses } from "./machine-commands.ts";
+export { addFileCommands } from "./file-commands.ts";
 export {
   askGateway,
   type GatewayCall,

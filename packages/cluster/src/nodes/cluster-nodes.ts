@@ -72,7 +72,8 @@ export class ClusterNodes<S extends object = object>
       program,
       shards,
       queue,
-      args = (start) => [JSON.stringify({ ...start, shards, queue })],
+      files,
+      args = (start) => [JSON.stringify({ ...start, shards, queue, files })],
     } = options;
     const keys = options.keys === undefined ? undefined : resolve(options.keys);
     if (keys !== undefined) await openKeys(keys);

@@ -1,3 +1,4 @@
+import { createFileSystem, type DistributedFileSystem } from "@quorate/file-system";
 import { createKvClient, type KvClient } from "@quorate/kv";
 import type { ClusterHealth } from "../health-rules.ts";
 import type { ProcessEvent } from "../supervised-process.ts";
@@ -24,7 +25,7 @@ export interface ConnectedProcesses extends Omit<MemberDependencies["nodes"], "p
 }
 
 /** Which stores there are, and how they are used. */
-export interface StoreOptions extends Pick<OptionalParts, "queue"> {
+export interface StoreOptions extends Pick<OptionalParts, "queue" | "files"> {
   /** The names of the stores; the same as long as the cluster lives. */
   readonly shards: readonly string[];
   /**
@@ -44,13 +45,19 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
   readonly stores: ReadonlyMap<string, KvClient>;
   /** For registrations, locks and the like: no load of the shards holds it up. */
   readonly coordination: KvClient;
+  /** If the nodes have files. */
+  readonly files: DistributedFileSystem | undefined;
   /** The settings that all share. */
   readonly config: ConfigClient;
   /** Adds, removes, replaces and repairs nodes. */
   readonly members: MemberChanges;
   #disconnected: Promise<unknown> | undefined;
 
-  constructor(processes: P, known: KnownNodes, { shards, queue, timeoutMs = 5_000 }: StoreOptions) {
+  constructor(
+    processes: P,
+    known: KnownNodes,
+    { shards, queue, files, timeoutMs = 5_000 }: StoreOptions,
+  ) {
     this.processes = processes;
     this.known = known;
     const { transport, ids: nodes } = known;
@@ -61,7 +68,11 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
     this.config = new ConfigClient(transport, nodes);
     const stores = new Map<string, WritableLog>(this.clients());
     if (queue) stores.set(QUEUE, writableQueue(known));
-    this.members = new MemberChanges({ nodes: processes, transport, stores });
+    const copies = nodes().length === 1 ? 1 : 3;
+    this.files = files
+      ? createFileSystem({ copies }, { kv: this.coordination, transport })
+      : undefined;
+    this.members = new MemberChanges({ nodes: processes, transport, stores, files: this.files });
   }
 
   /** Who is up, who leads which shard, and whether members change; takes half a second at most. */

@@ -1,3 +1,4 @@
+import { DfsError, type DistributedFileSystem } from "@quorate/file-system";
 import { type Clock, pause, systemClock } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
 import { ClusterError } from "../cluster-error.ts";
@@ -56,6 +57,8 @@ export interface MemberDependencies {
   readonly transport: Transport;
   /** A client of each shard's store, by its name. */
   readonly stores: ReadonlyMap<string, WritableLog>;
+  /** A node leaves when its blocks are elsewhere. */
+  readonly files?: Pick<DistributedFileSystem, "drain"> | undefined;
   readonly clock?: Clock;
 }
 
@@ -79,6 +82,7 @@ export class MemberChanges {
   readonly #stores: MemberDependencies["stores"];
   /** The names of all logs, and of the register. */
   readonly #parts: readonly string[];
+  readonly #files: MemberDependencies["files"];
   readonly #clock: Clock;
   #run: Run | undefined;
   #steps: readonly string[] = [];
@@ -87,11 +91,12 @@ export class MemberChanges {
   #lastRepair: Promise<unknown> = Promise.resolve();
   #isStopped = false;
 
-  constructor({ nodes, transport, stores, clock = systemClock }: MemberDependencies) {
+  constructor({ nodes, transport, stores, files, clock = systemClock }: MemberDependencies) {
     this.#nodes = nodes;
     this.#transport = transport;
     this.#stores = stores;
     this.#parts = [...stores.keys(), CONFIG];
+    this.#files = files;
     this.#clock = clock;
   }
 
@@ -211,6 +216,16 @@ export class MemberChanges {
     return result;
   }
 
+  async #drain(id: string, signal: AbortSignal): Promise<void> {
+    try {
+      await this.#files?.drain(id, { signal });
+    } catch (cause) {
+      if (!(cause instanceof DfsError)) throw cause;
+      // Else it has never run, and has no blocks.
+      if (cause.code !== "not-found") throw new ClusterError("not-ready", cause.message, { cause });
+    }
+  }
+
   async #carryOut(
     wanted: WantedChange,
     steps: string[],
@@ -232,6 +247,7 @@ export class MemberChanges {
       steps.push(`${nodeIds.join(", ")} vote in ${part}`);
     }
     if (leaves !== undefined) {
+      await this.#drain(leaves, signal);
       await nodes.end(leaves);
       steps.push(`${leaves} has ended`);
     }

@@ -1,6 +1,8 @@
+import { createStorageNode } from "@quorate/file-system";
 import { startLeaderlessNode } from "@quorate/leaderless-store";
 import type { FileSystem } from "@quorate/runtime";
 import { join } from "node:path";
+import { connectCoordination } from "./coordination.ts";
 import type { KnownNodes } from "./known-nodes.ts";
 import type { NodePart } from "./node-parts.ts";
 import type { NodeStart } from "./node-processes.ts";
@@ -18,13 +20,15 @@ export interface OptionalParts {
   readonly leaderless?: readonly string[];
   /** Whether the nodes have a message queue, for `connectMessageQueue`; from the first start on, or never. @default false */
   readonly queue?: boolean | undefined;
+  /** Whether the nodes keep the blocks of a file system, whose names are in the coordination store. @default false */
+  readonly files?: boolean | undefined;
 }
 
 export const QUEUE = "queue";
 const WRITE_TIMEOUT_MS = 5_000;
 
 /**
- * By their names, which are those of their folders. What a node does not have is not loaded.
+ * By their names, which are those of their folders.
  *
  * @param logs gets those that vote, once they have started
  */
@@ -54,6 +58,21 @@ export function optionalParts(
       queue.onFailure(onFailure);
       logs.set(QUEUE, queue.raft);
       return { stop: () => queue.close() };
+    });
+  }
+  if (options.files) {
+    add("files", async (directory, onFailure) => {
+      const kv = connectCoordination(nodes, transport);
+      const node = createStorageNode({ directory }, { kv, transport, fileSystem });
+      let isStopping = false;
+      // Not awaited: the store of the names needs this node, and others.
+      node.start().catch((error: Error) => isStopping || onFailure(error));
+      return {
+        stop: async () => {
+          isStopping = true;
+          await Promise.all([node.stop(), kv.stop()]);
+        },
+      };
     });
   }
   return parts;

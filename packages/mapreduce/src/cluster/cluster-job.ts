@@ -1,3 +1,4 @@
+import { inDfs } from "../disk/dfs-disk.ts";
 import { planned } from "../executors/job-plan.ts";
 import { jobOfStep, type JobReference, loadJobModule } from "../executors/job-reference.ts";
 import { type RunOptions, validated } from "../executors/run-options.ts";
@@ -56,6 +57,12 @@ export function clusterJob(module: URL | string, options: ClusterJobOptions): Cl
   const memoryBytes = slots * 2 ** 30;
   const settings = validated({ ...run, workers: slots, memoryBytes }, false);
   const { input, output: folder, overwrite } = settings;
+  if (inDfs(folder) !== undefined) {
+    throw new MapReduceError(
+      "invalid-job",
+      `workers write to a folder that they share; copyToDfs then brings that to ${folder}`,
+    );
+  }
   const output = { output: folder, job, overwrite };
   return {
     job,

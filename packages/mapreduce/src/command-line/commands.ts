@@ -6,6 +6,7 @@ import type { StreamingArguments } from "./run-streaming-command.ts";
 const RUN_EXAMPLES = `
 Examples:
   quorate-mapreduce run job.ts --input 'logs/*.gz' --output errors
+  quorate-mapreduce run job.ts --input 'dfs:/logs/*' --output dfs:/errors
   quorate-mapreduce run job.ts --input - --output words < text     read standard input
   quorate-mapreduce run job.ts --output words --overwrite --memory 2gb --workers 8
   quorate-mapreduce run job.ts --output words --dry-run            what would be done

@@ -5,11 +5,13 @@ import { systemDisk } from "../disk/system-disk.ts";
 import { type Chain, isChain } from "../job/chain.ts";
 import { isJob, type Job } from "../job/job.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
+import { copyToDfs, requireDfsOutput } from "../output/dfs-output.ts";
 import { taskError } from "../task/task-error.ts";
 import { type JobStep, jobOfStep, loadJobModule } from "./job-reference.ts";
 import type { JobResult } from "./job-result.ts";
 import { type RunOptions, type RunSettings, validated } from "./run-options.ts";
 import { runStep } from "./run-step.ts";
+import { inDfs } from "../disk/dfs-disk.ts";
 import { makeScratchFolder } from "./scratch-folder.ts";
 
 export interface RunDependencies {
@@ -37,7 +39,15 @@ export async function runJob(
   const loaded = isObject ? job : await loadJobModule(module!);
   const scratchFolder = makeScratchFolder(systemDisk, settings.scratchFolder);
   try {
-    return await runSteps(loaded, module, withScratch(settings, scratchFolder), clock);
+    const run = (output: string) =>
+      runSteps(loaded, module, { ...withScratch(settings, scratchFolder), output }, clock);
+    const { output, overwrite } = settings;
+    const within = inDfs(output);
+    if (within === undefined) return await run(output);
+    requireDfsOutput(within, overwrite);
+    const result = await run(join(scratchFolder, "result"));
+    await copyToDfs(result.output, output, options);
+    return { ...result, output };
   } catch (error) {
     throw taskError(error);
   } finally {

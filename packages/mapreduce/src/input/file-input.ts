@@ -4,6 +4,7 @@ import {
   type Compression,
   type RandomAccess,
 } from "@quorate/records";
+import { type DfsBlock, dfsDisk, inDfs } from "../disk/dfs-disk.ts";
 import type { Disk, DiskReader } from "../disk/disk.ts";
 import { systemDisk } from "../disk/system-disk.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
@@ -86,7 +87,7 @@ export class FileInput implements Input {
   /** Of its first file; standard input cannot be looked at before it is read. */
   async describe({ file }: Split): Promise<readonly string[]> {
     if (file === STANDARD_INPUT || !this.#format.describe) return [];
-    const reader = this.#disk.open(file);
+    const reader = this.#open(file);
     try {
       return await this.#format.describe(openedFile(reader), file);
     } finally {
@@ -97,9 +98,10 @@ export class FileInput implements Input {
   async splits({ splitBytes }: SplitOptions): Promise<readonly Split[]> {
     return inputFiles(this.#disk, this.#paths).flatMap((file) => {
       if (file === STANDARD_INPUT) return [{ file, start: 0, end: null, once: true }];
-      const { size, canSplit } = this.#lookAt(file);
-      if (!canSplit) return [{ file, start: 0, end: null, bytes: size }];
-      return this.#cut(file, size, splitBytes);
+      const { size, canSplit, blocks } = this.#lookAt(file);
+      if (!canSplit) return located([{ file, start: 0, end: null, bytes: size }], blocks);
+      const blockBytes = blocks.reduce((most, { length }) => Math.max(most, length), 0) || Infinity;
+      return located(this.#cut(file, size, Math.min(splitBytes, blockBytes)), blocks);
     });
   }
 
@@ -124,7 +126,7 @@ export class FileInput implements Input {
         yield* this.#format.read(STANDARD_INPUT_FILE, split, options);
         return;
       }
-      const reader = this.#disk.open(file);
+      const reader = this.#open(file);
       try {
         if (reader.size < (split.end ?? 0)) throw cutOff(reader.size);
         yield* this.#format.read(openedFile(reader), split, options);
@@ -134,6 +136,11 @@ export class FileInput implements Input {
     } catch (error) {
       throw invalidInput(file, error, { file, offset: start });
     }
+  }
+
+  #open(file: string): DiskReader {
+    const within = inDfs(file);
+    return within === undefined ? this.#disk.open(file) : dfsDisk.open(within);
   }
 
   #cut(file: string, size: number, splitBytes: number): Split[] {
@@ -148,14 +155,23 @@ export class FileInput implements Input {
     return splits;
   }
 
-  #lookAt(file: string): { readonly size: number; readonly canSplit: boolean } {
+  #lookAt(file: string): {
+    readonly size: number;
+    readonly canSplit: boolean;
+    readonly blocks: readonly DfsBlock[];
+  } {
     try {
-      const reader = this.#disk.open(file);
+      const reader = this.#open(file);
       try {
         const head = new Uint8Array(HEAD_BYTES);
         const length = reader.read(head, 0);
         const canSplit = this.#format.canSplit(file, head.subarray(0, length));
-        return { size: reader.size, canSplit };
+        const within = inDfs(file);
+        return {
+          size: reader.size,
+          canSplit,
+          blocks: within === undefined ? [] : dfsDisk.blocks(within),
+        };
       } finally {
         reader.close();
       }
@@ -163,6 +179,16 @@ export class FileInput implements Input {
       throw invalidInput(file, error);
     }
   }
+}
+
+/** Each with the hosts of the block in its middle. */
+function located(splits: readonly Split[], blocks: readonly DfsBlock[]): Split[] {
+  let at = 0;
+  return splits.map((split) => {
+    while ((blocks[at + 1]?.offset ?? Infinity) <= split.start + split.bytes! / 2) at++;
+    const hosts = blocks[at]?.hosts;
+    return hosts ? { ...split, hosts } : split;
+  });
 }
 
 const STANDARD_INPUT_FILE: OpenedFile = {

@@ -1,6 +1,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
-import { resolve, sep } from "node:path";
+import { posix, resolve, sep } from "node:path";
 import picomatch from "picomatch";
+import { DFS, dfsDisk, inDfs, type ReadableDisk } from "../disk/dfs-disk.ts";
 import type { Disk } from "../disk/disk.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { recoverOutput } from "../output/recover-output.ts";
@@ -35,16 +36,25 @@ export function inputFiles(disk: Disk, paths: readonly string[]): string[] {
   return paths.flatMap((path) => {
     if (path === STANDARD_INPUT) return [path];
     try {
-      return filesOf(disk, path);
+      const within = inDfs(path);
+      if (within !== undefined) return dfsFiles(within);
+      recoverOutput(disk, resolve(path));
+      return filesOf(disk, path, resolve);
     } catch (error) {
       throw invalidInput(path, error);
     }
   });
 }
 
-function filesOf(disk: Disk, path: string): string[] {
-  const absolute = resolve(path);
-  recoverOutput(disk, absolute);
+function dfsFiles(path: string): string[] {
+  const own = (ownFolders.getStore() ?? []).flatMap((folder) => inDfs(folder) ?? []);
+  return leavingOut(own, () => filesOf(dfsDisk, path, (each) => posix.resolve("/", each))).map(
+    (file) => DFS + file,
+  );
+}
+
+function filesOf(disk: ReadableDisk, path: string, absoluteOf: (path: string) => string): string[] {
+  const absolute = absoluteOf(path);
   // A name that is there is meant as it stands, also one with brackets in it.
   if (disk.isFolder(absolute)) {
     const search = new FileSearch(disk, absolute);
@@ -61,7 +71,7 @@ function filesOf(disk: Disk, path: string): string[] {
     const message = `${path} leaves nothing out of other paths; write such a pattern as !(old*).csv`;
     throw new MapReduceError("invalid-input", message);
   }
-  const search = new FileSearch(disk, resolve(base), new Glob(glob));
+  const search = new FileSearch(disk, absoluteOf(base), new Glob(glob));
   if (search.files.length > 0) return search.files;
   const advice = "check the pattern, it is relative to the folder that the job was started in";
   throw nothingFound(`no file matches ${path}; ${advice}`, search);
@@ -78,7 +88,7 @@ class FileSearch {
   readonly files: string[] = [];
   /** Something was left out because the job writes it. */
   hasOwn = false;
-  readonly #disk: Disk;
+  readonly #disk: ReadableDisk;
   readonly #glob: Glob | undefined;
   /** Where paths in the folder begin. */
   readonly #start: number;
@@ -87,7 +97,7 @@ class FileSearch {
   readonly #entered = new Set<string>();
   readonly #found = new Set<string>();
 
-  constructor(disk: Disk, folder: string, glob?: Glob) {
+  constructor(disk: ReadableDisk, folder: string, glob?: Glob) {
     this.#disk = disk;
     this.#glob = glob;
     this.#start = folder.endsWith("/") ? folder.length : folder.length + 1;

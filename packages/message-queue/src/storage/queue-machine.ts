@@ -16,11 +16,7 @@ import { type Batch, batchAt, inBlocks, lengthOf, SegmentFiles, withFile } from 
 export type Commands = typeof commands;
 
 /** As the log has it. */
-type Command = readonly [
-  name: keyof Commands,
-  atMs: number,
-  argument: { readonly group?: string },
-];
+type Command = readonly [name: keyof Commands, atMs: number, argument: { readonly group?: string }];
 
 interface Checkpoint {
   readonly format: number;

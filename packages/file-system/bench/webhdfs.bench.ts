@@ -1,0 +1,115 @@
+import { defineBench, measured, type Row } from "@quorate/bench";
+import type { StartedServer } from "@quorate/servers";
+import { execFileSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { join } from "node:path";
+import { request } from "node:http";
+import { noHadoop, ROOT, startHdfs, startMachines } from "../test/machines.ts";
+
+const CALLERS = 16;
+const SMALL = randomBytes(4_096);
+
+/** Three copies, by WebHDFS, beside HDFS as it comes: that syncs its names and not its blocks. */
+export default defineBench(async (options) => {
+  if (noHadoop) {
+    console.error(`nothing is measured${noHadoop}`);
+    return [];
+  }
+  execFileSync(process.execPath, [join(ROOT, "tools/one-package/build.js")]);
+  const [megabytes, busyMs] = options.quick ? [8, 300] : [256, 4_000];
+  const large = randomBytes(megabytes * 1e6);
+  const servers = await startMachines(3);
+  try {
+    servers.unshift(await startHdfs());
+    const [hdfs, ours] = servers as [StartedServer, StartedServer];
+    /** `work` says how much it has done. */
+    const row = (
+      name: string,
+      unit: string,
+      times: number,
+      work: (server: StartedServer) => Promise<number>,
+    ): Promise<Row | undefined> => {
+      const rate = (server: StartedServer) => async () => {
+        const beganMs = performance.now();
+        return { value: (1_000 * (await work(server))) / (performance.now() - beganMs) };
+      };
+      return measured(options, {
+        case: name,
+        unit,
+        ours: rate(ours),
+        peers: { HDFS: rate(hdfs) },
+        goal: ({ ours: value, peers }) => ({
+          goal: times * peers.HDFS,
+          met: value >= times * peers.HDFS,
+        }),
+      });
+    };
+    for (const server of [hdfs, ours])
+      await Promise.all([create(server, "/large", large), create(server, "/small/0", SMALL)]);
+    let files = 0;
+    return [
+      await row(`write ${megabytes} MB`, "MB/s", 1, (server) =>
+        create(server, "/large", large).then(() => megabytes),
+      ),
+      await row(
+        `read ${megabytes} MB`,
+        "MB/s",
+        1.5,
+        async (server) => (await ask(server, "GET", "/large?op=OPEN")) / 1e6,
+      ),
+      await row(`create 4 KB, ${CALLERS} callers`, "files/s", 10, (server) =>
+        busy(busyMs, () => create(server, `/small/${++files}`, SMALL)),
+      ),
+      await row(`read 4 KB, ${CALLERS} callers`, "files/s", 5, (server) =>
+        busy(busyMs, () => ask(server, "GET", "/small/0?op=OPEN")),
+      ),
+      await row(`status, ${CALLERS} callers`, "files/s", 3, (server) =>
+        busy(busyMs, () => ask(server, "GET", "/small/0?op=GETFILESTATUS")),
+      ),
+    ];
+  } finally {
+    await Promise.all(servers.map((server) => server.stop()));
+  }
+});
+
+async function busy(forMs: number, call: () => Promise<unknown>): Promise<number> {
+  const endMs = performance.now() + forMs;
+  let done = 0;
+  const caller = async (): Promise<void> => {
+    for (; performance.now() < endMs; done++) await call();
+  };
+  await Promise.all(Array.from({ length: CALLERS }, caller));
+  return done;
+}
+
+function create(server: StartedServer, path: string, body: Buffer): Promise<number> {
+  return ask(server, "PUT", `${path}?op=CREATE&overwrite=true`, body);
+}
+
+/** Follows a redirect, and returns the length of the answer. Not by undici: HDFS says "100 Continue" unasked. */
+async function ask(
+  { port }: StartedServer,
+  method: string,
+  target: string,
+  body?: Buffer,
+): Promise<number> {
+  const first = await send(`http://127.0.0.1:${port}/webhdfs/v1${target}&user.name=bench`, method);
+  return (first.location ? await send(first.location, method, body) : first).length;
+}
+
+function send(
+  url: string,
+  method: string,
+  body?: Buffer,
+): Promise<{ length: number; location: string | undefined }> {
+  return new Promise((resolve, reject) => {
+    const sent = request(url, { method }, (answer) => {
+      let length = 0;
+      if (answer.statusCode! >= 400)
+        reject(new Error(`${url} is answered with ${answer.statusCode}`));
+      answer.on("data", (chunk: Buffer) => (length += chunk.length)).on("error", reject);
+      answer.on("end", () => resolve({ length, location: answer.headers.location }));
+    });
+    sent.on("error", reject).end(body);
+  });
+}

@@ -1,0 +1,32 @@
+// One machine of a file system: a replica of the names, a storage node, and WebHDFS.
+//   node machine.mjs n1 n1=127.0.0.1:7001,n2=127.0.0.1:7002,n3=127.0.0.1:7003 9870
+// Between real machines, give the transport `tls`.
+import { createFileSystem, createStorageNode } from "quorate/file-system";
+import { serveWebHdfs } from "quorate/file-system/webhdfs";
+import { createKvClient, KvStateMachine, serveKv } from "quorate/kv";
+import { createRaftNode } from "quorate/raft";
+import { createTcpTransport } from "quorate/transport/tcp";
+
+const [nodeId, list, port, deadAfterMs = 60_000] = process.argv.slice(2);
+const peers = {};
+for (const [name, host, at] of list.split(",").map((each) => each.split(/[=:]/)))
+  peers[name] = { host, port: Number(at) };
+const nodes = Object.keys(peers);
+const transport = createTcpTransport({ nodeId, clusterId: "files", listen: peers[nodeId], peers });
+await transport.start();
+
+const machine = new KvStateMachine({ keepRevisions: 1_000 });
+const raft = createRaftNode(
+  { voters: nodes, directory: `${nodeId}/names` },
+  { transport, machine },
+);
+serveKv(raft, transport);
+await raft.start();
+
+const world = { kv: createKvClient({ nodes }, { transport }), transport };
+await createStorageNode(
+  { directory: `${nodeId}/blocks`, deadAfterMs: Number(deadAfterMs) },
+  world,
+).start();
+const { url } = await serveWebHdfs(createFileSystem({}, world), { port: Number(port) });
+console.log(`files are at ${url}`);

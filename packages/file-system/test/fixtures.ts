@@ -1,0 +1,61 @@
+import { startLocalKv } from "@quorate/kv/local";
+import { MemoryFileSystem } from "@quorate/runtime/testing";
+import { createMemoryNetwork } from "@quorate/transport";
+import { expect, onTestFinished, vi } from "vitest";
+import { createFileSystem, createStorageNode } from "../src/index.ts";
+
+export const until = (look) => vi.waitFor(look, { timeout: 60_000, interval: 20 });
+
+/** The same for a length each time, and no two chunks alike. */
+export function bytesOf(length) {
+  return Buffer.from(
+    Uint32Array.from({ length: length / 4 + 1 }, (_, at) => Math.imul(at + length, 0x9e_37_79_b1))
+      .buffer,
+    0,
+    length,
+  );
+}
+
+export async function namesIn(fs, path) {
+  const names = [];
+  for await (const { name } of fs.list(path)) names.push(name);
+  return names;
+}
+
+/** Storage nodes n0 and so on, in two zones, and a client. */
+export async function inMemory(count = 3, options = {}) {
+  const names = await startLocalKv();
+  onTestFinished(() => names[Symbol.asyncDispose]());
+  const network = createMemoryNetwork();
+  const worldOf = async (name) => {
+    const transport = network.transport(name);
+    await transport.start();
+    onTestFinished(() => transport.stop());
+    return { transport, kv: await names.client(), fileSystem: new MemoryFileSystem() };
+  };
+  const nodes = {};
+  for (let at = 0; at < count; at++) {
+    const world = await worldOf(`n${at}`);
+    const start = async (other = {}) => {
+      const node = createStorageNode(
+        { directory: "/b", zone: `z${at % 2}`, deadAfterMs: 300, ...options },
+        { ...world, ...other },
+      );
+      onTestFinished(() => node.stop());
+      await node.start();
+      return node;
+    };
+    const files = async () =>
+      (await world.fileSystem.list("/b")).filter((name) => name.includes("."));
+    nodes[`n${at}`] = { disk: world.fileSystem, start, files, node: await start() };
+  }
+  const world = await worldOf("client");
+  const fs = createFileSystem(options, world);
+  const hasFiles = (wanted) =>
+    until(async () =>
+      expect(
+        (await Promise.all(Object.values(nodes).map(({ files }) => files()))).flat(),
+      ).toHaveLength(wanted),
+    );
+  return { fs, nodes, world, hasFiles };
+}

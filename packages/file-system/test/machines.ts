@@ -1,0 +1,69 @@
+import { freePort, hasProgram, PEERS, type StartedServer, startServer } from "@quorate/servers";
+import { existsSync } from "node:fs";
+import { copyFile, mkdir, symlink } from "node:fs/promises";
+import { join } from "node:path";
+
+export const ROOT: string = join(import.meta.dirname, "../../..");
+export const CLIENTS: string = join(PEERS, "webhdfs");
+
+/** A part of a title: why Hadoop cannot run here; empty when it can. */
+export const noHadoop: string =
+  existsSync(join(CLIENTS, "fetched")) && hasProgram("javac")
+    ? ""
+    : " (left out: it needs a JDK, and packages/file-system/test/peers/fetch)";
+
+/** The command of a program in Java, with Hadoop and without its log. */
+export function hadoop(...args: readonly string[]): string[] {
+  return [
+    "java",
+    "--add-opens=java.base/java.lang=ALL-UNNAMED",
+    "-Dlog4j.defaultInitOverride=true",
+    "-cp",
+    `${CLIENTS}/*`,
+    ...args,
+  ];
+}
+
+/** Has programs in a folder find `quorate`, as it was built last. */
+export async function install(folder: string): Promise<void> {
+  await mkdir(join(folder, "node_modules"));
+  await symlink(ROOT, join(folder, "node_modules/quorate"));
+}
+
+/** Processes of the example, n0 and so on, each with WebHDFS at its port. */
+export async function startMachines(
+  count: number,
+  deadAfterMs: number = 60_000,
+): Promise<StartedServer[]> {
+  const list = await Promise.all(
+    Array.from({ length: count }, async (_, at) => `n${at}=127.0.0.1:${await freePort()}`),
+  );
+  const start = (_node: string, at: number): Promise<StartedServer> =>
+    startServer("files", async (folder, port) => {
+      await install(folder);
+      await copyFile(
+        join(import.meta.dirname, "../examples/machine.mjs"),
+        join(folder, "machine.mjs"),
+      );
+      return {
+        command: [
+          process.execPath,
+          "machine.mjs",
+          `n${at}`,
+          list.join(),
+          `${port}`,
+          `${deadAfterMs}`,
+        ],
+        ready: { says: "files are at" },
+      };
+    });
+  return Promise.all(list.map(start));
+}
+
+/** A name node and three data nodes, in one process. */
+export function startHdfs(): Promise<StartedServer> {
+  return startServer("hdfs", (folder, port) => ({
+    command: hadoop(join(import.meta.dirname, "peers/Hdfs.java"), folder, `${port}`),
+    ready: { says: "HDFS is up" },
+  }));
+}

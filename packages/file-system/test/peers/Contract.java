@@ -1,0 +1,105 @@
+import java.io.IOException;
+import java.net.URI;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.fs.FileSystem;
+import org.apache.hadoop.fs.FileSystemContractBaseTest;
+import org.apache.hadoop.fs.Path;
+import org.apache.hadoop.fs.contract.*;
+import org.junit.runner.JUnitCore;
+
+/** Runs Hadoop's contract tests against the file system at a URI, and empties it. */
+public class Contract extends AbstractFSContract {
+  /** What HDFS promises; and that a file appears when it is closed. */
+  static final String PROMISED =
+      "test.root-tests-enabled is-case-sensitive supports-append supports-atomic-directory-delete "
+          + "supports-atomic-rename supports-block-locality supports-concat supports-seek "
+          + "rejects-seek-past-eof supports-strict-exceptions supports-unix-permissions "
+          + "rename-returns-false-if-dest-exists rename-returns-false-if-source-missing "
+          + "supports-settimes supports-getfilestatus supports-positioned-readable "
+          + "create-visibility-delayed";
+
+  static URI uri;
+
+  public static void main(String[] args) {
+    uri = URI.create(args[0]);
+    var result = JUnitCore.runClasses(Contract.class.getDeclaredClasses());
+    for (var failure : result.getFailures()) System.out.println("FAILED " + failure);
+    System.out.printf(
+        "%d run, %d failed, %d skipped%n",
+        result.getRunCount(), result.getFailureCount(), result.getAssumptionFailureCount());
+    System.exit(0);
+  }
+
+  Contract(Configuration settings) {
+    super(settings);
+    for (var name : PROMISED.split(" ")) settings.setBoolean("fs.contract." + name, true);
+  }
+
+  public FileSystem getTestFileSystem() throws IOException {
+    return FileSystem.get(uri, getConf());
+  }
+
+  public String getScheme() {
+    return uri.getScheme();
+  }
+
+  public Path getTestPath() {
+    return new Path("/test");
+  }
+
+  public static class Base extends FileSystemContractBaseTest {
+    public Base() throws IOException { fs = FileSystem.newInstance(uri, new Configuration()); }
+  }
+
+  public static class Append extends AbstractContractAppendTest {
+    protected AbstractFSContract createContract(Configuration c) { return new Contract(c); }
+  }
+
+  public static class Concat extends AbstractContractConcatTest {
+    protected AbstractFSContract createContract(Configuration c) { return new Contract(c); }
+  }
+
+  public static class ContentSummary extends AbstractContractContentSummaryTest {
+    protected AbstractFSContract createContract(Configuration c) { return new Contract(c); }
+  }
+
+  public static class CopyFromLocal extends AbstractContractCopyFromLocalTest {
+    protected AbstractFSContract createContract(Configuration c) { return new Contract(c); }
+  }
+
+  public static class Create extends AbstractContractCreateTest {
+    protected AbstractFSContract createContract(Configuration c) { return new Contract(c); }
+  }
+
+  public static class Delete extends AbstractContractDeleteTest {
+    protected AbstractFSContract createContract(Configuration c) { return new Contract(c); }
+  }
+
+  public static class GetFileStatus extends AbstractContractGetFileStatusTest {
+    protected AbstractFSContract createContract(Configuration c) { return new Contract(c); }
+  }
+
+  public static class Mkdir extends AbstractContractMkdirTest {
+    protected AbstractFSContract createContract(Configuration c) { return new Contract(c); }
+  }
+
+  public static class Open extends AbstractContractOpenTest {
+    protected AbstractFSContract createContract(Configuration c) { return new Contract(c); }
+  }
+
+  public static class Rename extends AbstractContractRenameTest {
+    protected AbstractFSContract createContract(Configuration c) { return new Contract(c); }
+  }
+
+  public static class RootDirectory extends AbstractContractRootDirectoryTest {
+    protected AbstractFSContract createContract(Configuration c) { return new Contract(c); }
+  }
+
+  public static class Seek extends AbstractContractSeekTest {
+    protected AbstractFSContract createContract(Configuration c) { return new Contract(c); }
+  }
+
+  public static class SetTimes extends AbstractContractSetTimesTest {
+    protected AbstractFSContract createContract(Configuration c) { return new Contract(c); }
+  }
+}

@@ -1,0 +1,219 @@
+/** @module-tag long */
+import { freePort } from "@quorate/servers";
+import { execFile } from "node:child_process";
+import { copyFile, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { createRequire } from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { gzipSync } from "node:zlib";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { bytesOf, until } from "./fixtures.ts";
+import { CLIENTS, hadoop, install, noHadoop, ROOT, startHdfs, startMachines } from "./machines.ts";
+
+let machines, folder;
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), "quorate-files-"));
+  await install(folder);
+  machines = await startMachines(3, 6_000);
+});
+afterAll(() =>
+  Promise.all([rm(folder, { recursive: true }), ...machines.map((machine) => machine.stop())]),
+);
+
+const ask = ({ port }, method, target, body?) =>
+  fetch(`http://127.0.0.1:${port}/webhdfs/v1${target}`, { method, body, duplex: "half" });
+const json = async (target) => (await ask(machines[0], "GET", target)).json();
+const peer = (name) => join(import.meta.dirname, "peers", name);
+
+async function run([program, ...args]) {
+  const env = {
+    ...process.env,
+    PYTHONPATH: join(CLIENTS, "python"),
+    QUORATE_DFS: `http://127.0.0.1:${machines[0].port}`,
+  };
+  return (await promisify(execFile)(program, args, { cwd: folder, env, timeout: 280_000 })).stdout;
+}
+
+describe.skipIf(noHadoop)(`others' clients${noHadoop}`, { timeout: 300_000 }, () => {
+  it("Hadoop's contract tests pass, but for three that HDFS fails, too, and an append that is to follow a rename", async () => {
+    const said = await run(
+      hadoop(peer("Contract.java"), `webhdfs://127.0.0.1:${machines[0].port}`),
+    );
+    const known =
+      /^FAILED test(SeekReadClosedFile|SeekPastEndOfFileThenReseekAndRead|NegativeSeek|RenameFileBeingAppended)\(/;
+    expect(said.match(/^FAILED.*/gm).filter((line) => !known.test(line))).toEqual([]);
+    expect(said).toMatch(/^190 run, \d failed, 2 skipped/m);
+  });
+
+  it("hdfs dfs says and does what it does with HDFS", async () => {
+    const hdfs = await startHdfs();
+    onTestFinished(() => hdfs.stop());
+    await Promise.all(
+      [0, 700, 300_000].map((length) => writeFile(join(folder, `${length}.bin`), bytesOf(length))),
+    );
+    const commands = [
+      "-mkdir -p /s/d",
+      "-put 0.bin 700.bin 300000.bin /s",
+      "-put 700.bin /s",
+      "-put -f 700.bin /s",
+      "-appendToFile 700.bin /s/300000.bin",
+      "-checksum /s/*.bin",
+      "-cp /s/700.bin /s/copy",
+      "-mv /s/copy /s/d",
+      "-chmod 600 /s/0.bin",
+      "-chown ada:cooks /s/0.bin",
+      "-setrep 2 /s/700.bin",
+      "-touchz /s/e",
+      "-ls -R /s",
+      "-du /s",
+      "-count /s",
+      "-find /s -name c*",
+      "-getfacl /s/0.bin",
+      "-stat %b,%o,%r /s/700.bin",
+      "-cat /s/none",
+      "-tail /s/300000.bin",
+      "-get -f /s/300000.bin got",
+      "-rmdir /s",
+      "-rm -r /s",
+    ];
+    const session = async ({ port }) => {
+      const said = await run(
+        hadoop(peer("Shell.java"), `webhdfs://127.0.0.1:${port}`, ...commands),
+      );
+      expect(
+        (await readFile(join(folder, "got"))).equals(
+          Buffer.concat([bytesOf(300_000), bytesOf(700)]),
+        ),
+      ).toBe(true);
+      return said.replaceAll(/\d{4}-\d\d-\d\d \d\d:\d\d/g, "").split("\n");
+    };
+    expect(await session(machines[0])).toEqual(await session(hdfs));
+  });
+
+  it("Python's fsspec and hdfs work", async () => {
+    expect(await run(["python3", peer("clients.py"), `${machines[1].port}`])).toBe(
+      "all is as expected\n",
+    );
+  });
+
+  it("npm's webhdfs works", async () => {
+    const client = createRequire(`${CLIENTS}/`)("webhdfs").createClient({
+      host: "127.0.0.1",
+      port: machines[2].port,
+    });
+    const call = (name, ...args) => promisify(client[name]).call(client, ...args);
+    await call("writeFile", "/npm/a", "one ");
+    await call("appendFile", "/npm/a", "two");
+    await call("rename", "/npm/a", "/npm/b");
+    expect(await call("readdir", "/npm")).toMatchObject([{ pathSuffix: "b", length: 7 }]);
+    expect(String(await call("readFile", "/npm/b"))).toBe("one two");
+  });
+});
+
+describe("MapReduce", () => {
+  const COUNTS = ["be\t600002", "not\t300001", "or\t300001", "to\t600002"];
+  beforeAll(async () => {
+    const line = "to be or not to be\r\n";
+    await ask(
+      machines[0],
+      "PUT",
+      "/texts/long%20one.txt?op=CREATE&blocksize=100001&replication=2",
+      line.repeat(300_000),
+    );
+    await ask(machines[0], "PUT", "/texts/short.gz?op=CREATE", new Blob([gzipSync(line)]));
+    const job = `import { textLines } from "quorate/mapreduce";
+      import { wordCount } from "quorate/mapreduce/jobs";
+      export default wordCount({ input: textLines("dfs:/texts") });`;
+    await writeFile(join(folder, "job.mjs"), job);
+  });
+
+  async function linesIn(path) {
+    const parts = (await json(`${path}?op=LISTSTATUS`)).FileStatuses.FileStatus.filter(
+      ({ pathSuffix }) => pathSuffix.startsWith("part-"),
+    );
+    const texts = await Promise.all(
+      parts.map(async ({ pathSuffix }) =>
+        (await ask(machines[1], "GET", `${path}/${pathSuffix}?op=OPEN`)).text(),
+      ),
+    );
+    return texts.join("").trim().split("\n").toSorted();
+  }
+
+  it("reads and writes dfs: from the command line, and replaces only a result, if it may", async () => {
+    const command = [
+      process.execPath,
+      join(ROOT, "dist/packages/mapreduce/bin/quorate-mapreduce.js"),
+      "run",
+      "job.mjs",
+    ];
+    const count = (args) => run([...command, ...args.split(" ")]);
+    await count("--input dfs:/texts/*.gz --output dfs:/out/words");
+    await expect(count("--output dfs:/out/words")).rejects.toThrow("is there already");
+    await expect(count("--output dfs:/texts --overwrite")).rejects.toThrow("no job's result");
+    await expect(count("--input dfs:/none --output dfs:/other")).rejects.toThrow("dfs:/none");
+    await count("--input dfs:/texts/* --output dfs:/out/words --overwrite");
+    expect(await linesIn("/out/words")).toEqual(COUNTS);
+    expect((await json("/out?op=GETFILESTATUS")).FileStatus.childrenNum).toBe(1);
+  });
+
+  it("counts right on three workers of which one is killed, mostly where the blocks are", async () => {
+    await copyFile(peer("word-count.mjs"), join(folder, "word-count.mjs"));
+    const ports = await Promise.all([0, 1, 2, 3].map(() => freePort()));
+    const { local, remote } = JSON.parse(
+      await run([
+        process.execPath,
+        "word-count.mjs",
+        "master",
+        ports.join(),
+        ...machines.map(({ port }) => `${port}`),
+      ]),
+    );
+    console.log(`${local} of ${local + remote} map tasks ran beside their blocks`);
+    expect(await linesIn("/counted")).toEqual(COUNTS);
+    expect(local).toBeGreaterThan(remote);
+  });
+});
+
+describe.each(["another machine", "the writer"])("kill -9 of %s", (who) => {
+  const PARTS = 6;
+  const part = bytesOf(1_500_000);
+  const phases = {
+    "before the first block": 0,
+    "within a block": 3,
+    "at the end of the body": PARTS,
+    "after the answer": -1,
+  };
+
+  it.each(Object.entries(phases))(
+    "%s leaves the file whole, or unacknowledged and not there",
+    async (_, after) => {
+      const [writer, other, reader] = machines;
+      const victim = (who === "the writer" ? writer : other).process;
+      const path = `/killed/${who.length}${after}`;
+      async function* body() {
+        for (let at = 0; at <= PARTS; at++) {
+          if (at === after) await victim.kill();
+          if (at < PARTS) yield part;
+        }
+      }
+      const answer = await ask(
+        writer,
+        "PUT",
+        `${path}?op=CREATE&blocksize=4000000&data=true`,
+        body(),
+      ).catch(() => undefined);
+      await victim.kill();
+      onTestFinished(() => victim.start());
+      const isAcknowledged = answer?.status === 201;
+      expect(isAcknowledged, await answer?.text()).toBe(victim !== writer.process || after < 0);
+      await until(async () => {
+        const found = await ask(reader, "GET", `${path}?op=OPEN`);
+        expect(found.status).toBe(isAcknowledged ? 200 : 404);
+        expect(
+          Buffer.from(await found.arrayBuffer()).equals(Buffer.concat(Array(PARTS).fill(part))),
+        ).toBe(isAcknowledged);
+      });
+    },
+  );
+});
