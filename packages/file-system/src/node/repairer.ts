@@ -65,8 +65,9 @@ export class Repairer {
     const isNew = copies.some(({ node, token }) => node === this.#name && token !== own?.token);
     const compares = isNew ? [isSame, store.draining.lacks(this.#name)] : [isSame];
     if (await store.commit(compares, [store.blocks.put(id, { ...block, copies })])) {
+      // The dead, too: one may be back already, and have the next step.
       this.#calls.hint(
-        this.members.filter(({ isDead }) => !isDead).map(({ name }) => name),
+        this.members.map(({ name }) => name),
         [id],
       );
     }
