@@ -17,12 +17,12 @@ describe("a cluster that is started again on its folder", { timeout: TIMEOUT_MS 
     const url = await first.url();
     const order = await place(url);
     const at = ["--port", new URL(url).port];
-    await quorate.run("config", "files", "set", "features.acceptOrders", "false", ...at);
+    await quorate.run("config", "set", "features.acceptOrders", "false", ...at);
     const { nodes, services } = await statusOf(url);
     const pids = [...nodes, ...services].map(({ pid }) => pid!);
     expect(pids.map(isAlive)).toEqual(Array(6).fill(true));
     const folders = await readdir(quorate.path("n2"));
-    expect(folders.toSorted()).toEqual(["carts", "config", "raft"]);
+    expect(folders.toSorted()).toEqual(["carts", "config", "files", "raft"]);
     expect(await first.interrupt()).toBe(0);
     expect(first.stderr).toBe("");
     expect(pids.map(isAlive)).toEqual(Array(6).fill(false));

@@ -39,7 +39,7 @@ describe("the command line of pnpm chaos", () => {
     [["--nodes", "4"], "--nodes must be 3 or 5, not 4"],
     [["--consensus", "zab"], "--consensus must be raft or paxos, not zab"],
     [["--faults", "kill,gremlins"], 'there is no "gremlins"; there are kill, pause'],
-    [["--workload", "kv,queue"], '--workload: there is no "queue"; there are kv, lock, live'],
+    [["--workload", "kv,mail"], '--workload: there is no "mail"; there are kv, lock, live'],
     [["--faults", ""], 'there is no ""'],
     [["--seed", "-1"], "--seed"],
     [["--seed", "0.5"], "--seed must be a whole number from 0"],

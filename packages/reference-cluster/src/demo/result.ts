@@ -136,12 +136,12 @@ function movedInWords(merchants: MovedMerchants | null): string {
   if (merchants === null) return "none";
   const { changes, moves, frozenMs, isSame } = merchants;
   const verdict = isSame ? pc.green("all as changed last") : pc.red("not as changed last");
-  return `${whole(changes)} changes in ${whole(moves)} moves, of ${whole(frozenMs)} ms at most, ${verdict}`;
+  return `${whole(changes)} changes in ${whole(moves)} moves, of ${whole(frozenMs)} ms at most,\n${verdict}`;
 }
 
 function rankingInWords({ reviews, merchants, tookMs, isSame }: KilledRanker): string {
   const verdict = isSame ? pc.green("as in memory") : pc.red("not as in memory");
-  return `${whole(merchants)} merchants by ${whole(reviews)} reviews in ${whole(tookMs)} ms, ${verdict}`;
+  return `${whole(merchants)} merchants by ${whole(reviews)} reviews in ${whole(tookMs)} ms,\n${verdict}`;
 }
 
 function liveInWords(live: KilledStreamer | null): string {
