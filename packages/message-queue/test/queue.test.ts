@@ -1,5 +1,6 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { bytes, connectMessageQueue, createMessageQueue, text } from "../src/index.ts";
+import { MessageQueue } from "../src/message-queue.ts";
 import { started, threeNodes, until, upTo, valuesOf } from "./fixtures.ts";
 
 async function filled(values, settings = {}) {
@@ -173,6 +174,25 @@ describe("work", () => {
     await expect(topic.subscribe({ group: "g" }).next()).rejects.toMatchObject({
       code: "other-protocol",
     });
+  });
+
+  it("does not read a batch anew for each job that comes due out of order", async () => {
+    const { queue, topic, lag } = await filled([]);
+    const fetch = vi.spyOn(MessageQueue.partsOf(queue).broker, "fetch");
+    let open;
+    const gate = new Promise((resolve) => (open = resolve));
+    let failed = 0;
+    await Promise.all(upTo(1_000).map(() => topic.publish({ value: ".".repeat(500) })));
+    // They fail in another order than that of their offsets.
+    topic.work({ group: "g", concurrency: 1_000, backoffMs: 0 }, async ({ attempt, offset }) => {
+      if (attempt > 1) return;
+      if (++failed === 1_000) open();
+      for (let turn = 0; turn <= offset % 100; turn++) await gate;
+      throw new Error("later");
+    });
+    await gate;
+    await until(async () => expect(await lag()).toBe(0));
+    expect(fetch.mock.calls.length).toBeLessThan(100);
   });
 
   it("counts no attempt that its own stop has broken off", async () => {

@@ -99,7 +99,7 @@ export class LeaderLink {
     let isInDoubt = false;
     for (let pauseMs = FIRST_PAUSE_MS; !isEnded() && clock.now() < endMs; pauseMs *= 2) {
       try {
-        const attemptMs = Math.max(1, Math.min(ATTEMPT_MS, endMs - clock.now()));
+        const attemptMs = Math.max(1, Math.min(ATTEMPT_MS, Math.ceil(endMs - clock.now())));
         return (await this.#attempt(name, argument as never, attemptMs, signal)) as Result<Name>;
       } catch (error) {
         if (!canPass(error)) throw error;

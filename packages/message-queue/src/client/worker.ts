@@ -166,8 +166,7 @@ class PartitionJobs {
   async #resume(): Promise<void> {
     const claim = this.#claim;
     let batch = new Map<number, StoredRecord>();
-    for (const [offset, attempts] of this.#due) {
-      this.#due.delete(offset);
+    for (const [offset, attempts] of this.#takeDue()) {
       if (!batch.has(offset))
         batch = new Map((await claim.read(offset, 1)).records.map((each) => [each.offset, each]));
       const record = batch.get(offset);
@@ -181,6 +180,16 @@ class PartitionJobs {
       } else return;
     }
     this.#isResuming = false;
+  }
+
+  /** In rounds, each in the order of the partition: however many are due, a round reads no batch twice. */
+  *#takeDue(): Generator<readonly [offset: number, attempts: number]> {
+    while (this.#due.size > 0) {
+      for (const job of [...this.#due].toSorted(([a], [b]) => a - b)) {
+        this.#due.delete(job[0]);
+        yield job;
+      }
+    }
   }
 
   /** Has a slot, and gives it back. */
