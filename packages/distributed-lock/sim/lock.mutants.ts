@@ -14,12 +14,14 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a session's deadline counts from the answer, not from the request",
+      firstSeed: 52,
       file: `${SRC}/session/driven-session.ts`,
       original: "this.#core.renewed(sentAtMs, renewal.ttlMs, clock.now())",
       planted: "this.#core.renewed(clock.now(), renewal.ttlMs, clock.now())",
     },
     {
       bug: "clocks are taken to run alike",
+      firstSeed: 52,
       file: `${SRC}/core/session-core.ts`,
       original: "* (1 - maxClockDrift);",
       planted: "* (1 - 0 * maxClockDrift);",
@@ -51,6 +53,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a release takes out whoever has the place by now",
+      firstSeed: 22,
       file: `${SRC}/core/store-state.ts`,
       original: "(token !== undefined && contender.token !== token)",
       planted: "(token === -1n && contender.token !== token)",
@@ -101,6 +104,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a join that ended unknown is left for now, not for good",
+      firstSeed: 22,
       file: `${SRC}/core/store-state.ts`,
       original: "if (token === undefined) session.refused.add(key);",
       planted: "",

@@ -6,18 +6,21 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "a block is acknowledged before it is on the disk",
+      firstSeed: 14,
       file: "packages/file-system/src/node/block-files.ts",
       original: "syncs ? file.sync() : undefined",
       planted: "undefined",
     },
     {
       bug: "a reader believes what a node sends",
+      firstSeed: 45,
       file: "packages/file-system/src/chunks.ts",
       original: "if (!isSound) return packet.subarray(0, at);",
       planted: "",
     },
     {
       bug: "a writer that was given up still publishes",
+      firstSeed: 16,
       file: "packages/file-system/src/upload.ts",
       original: "[...compares, uploads.has(this.#id)]",
       planted: "compares",

@@ -29,6 +29,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a node answers before its state is restored",
+      firstSeed: 47,
       file: `${REPLICATION}/driver/driven-log.ts`,
       original: "this.#ended || this.#failure || !this.#isRestored ? undefined : this.#running",
       planted: "this.#ended || this.#failure ? undefined : this.#running",
@@ -119,6 +120,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a watch stays with a node that is cut off",
+      firstSeed: 47,
       file: "packages/kv/src/watch/watch-connection.ts",
       original: ".read(() => undefined, { timeoutMs })",
       planted: '.read(() => undefined, { timeoutMs, consistency: "stale" })',
@@ -173,6 +175,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a command that comes again is applied again",
+      firstSeed: 18,
       file: `${REPLICATION}/session-table.ts`,
       original: 'if (result) return { kind: "applied", result };',
       planted: "",

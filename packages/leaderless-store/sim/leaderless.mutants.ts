@@ -26,6 +26,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "who has got a copy does not know what was deleted",
+      firstSeed: 16,
       file: `${CORE}/replica.ts`,
       original: "this.#set(key, merged(this.get(key), { siblings: [], context: upTo }));",
       planted: "",

@@ -14,6 +14,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "what a worker finished that was given up counts when it comes late",
+      firstSeed: 10,
       file: `${SRC}/tracker/tracker.ts`,
       original: "    if (!this.#ledger.end(worker, attempt)) {\n      if (!this.counts(",
       planted:
@@ -47,6 +48,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "what a map counted is lost when it is being redone at the end",
+      firstSeed: 15,
       file: `${SRC}/tracker/totals.ts`,
       original: '(status !== "committing" && result ? [result] : [])',
       planted: '(status === "completed" && result ? [result] : [])',
@@ -67,6 +69,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a commit is made before the journal knows of it",
+      firstSeed: 111,
       file: `${SRC}/cluster/step-master.ts`,
       original: "    this.#written.then(\n      () => {",
       planted:
@@ -80,6 +83,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "the output of another attempt of the map is served",
+      firstSeed: 95,
       file: `${SRC}/cluster/map-outputs.ts`,
       original: "    const held = this.#held.get(attemptName(attempt));",
       planted:
@@ -148,6 +152,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a worker takes the tasks of one step for those of another",
+      firstSeed: 20,
       file: `${SRC}/cluster/worker.ts`,
       original: "if (answer.job !== this.#job || answer.step !== this.#step) this.#drop();",
       planted: "if (answer.job !== this.#job) this.#drop();",

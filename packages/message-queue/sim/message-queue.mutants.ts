@@ -12,6 +12,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a batch takes the numbers of one whose outcome is unknown",
+      firstSeed: 16,
       file: "packages/message-queue/src/client/publisher.ts",
       original: "lane.epoch++;\n      lane.sequence = 0;",
       planted: "",
@@ -36,6 +37,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a job that runs is not noted",
+      firstSeed: 16,
       file: "packages/message-queue/src/client/worker.ts",
       original: "this.#note(offset, [attempt]);",
       planted: "",

@@ -9,18 +9,21 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "a stale promise is counted: of an earlier ballot",
+      firstSeed: 67,
       file: `${LOG}/phase1.ts`,
       original: "if (!isSameBallot(ballot, this.ballot)) return false;",
       planted: "",
     },
     {
       bug: "the entry of the lowest ballot is adopted, not that of the highest",
+      firstSeed: 51,
       file: `${CORE}/proposal.ts`,
       original: "return compareBallots(b.ballot, a.ballot) > 0 ? b : a;",
       planted: "return compareBallots(b.ballot, a.ballot) < 0 ? b : a;",
     },
     {
       bug: "the entry that was heard of first is adopted",
+      firstSeed: 51,
       file: `${LOG}/phase1.ts`,
       original: "higherProposal(this.#highest.get(slot), proposal)!",
       planted: "this.#highest.get(slot) ?? higherProposal(undefined, proposal)!",
@@ -33,6 +36,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "an accept does not raise the promise",
+      firstSeed: 60,
       file: `${LOG}/acceptor.ts`,
       original: "if (!this.#raise(ballot)) return false;\n    for (",
       planted: "for (",
@@ -65,6 +69,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a leader that hears of nobody goes on to lead",
+      firstSeed: 43,
       file: `${LOG}/leader.ts`,
       original:
         "return reachedByQuorum(configuration, acceptor.promised, active) === 1 && !diskHangs;",
@@ -72,12 +77,14 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a promise is taken for all slots when only its first chunk has come",
+      firstSeed: 39,
       file: `${LOG}/phase1.ts`,
       original: "if (next === 0 && configuration.admits(node, life))",
       planted: "if (configuration.admits(node, life))",
     },
     {
       bug: "a minority decides",
+      firstSeed: 14,
       file: `${CORE}/quorum/flexible-quorums.ts`,
       original: "isPhase2Quorum: (set: NodeSet) => sizeOf(set) >= phase2,",
       planted: "isPhase2Quorum: (set: NodeSet) => sizeOf(set) >= Math.max(1, phase2 - 1),",
@@ -103,12 +110,14 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "entries that are not on disk yet are forgotten",
+      firstSeed: 23,
       file: `${LOG}/log-core.ts`,
       original: "Math.min(this.#handedOut, persistence.durableIndex)",
       planted: "this.#handedOut",
     },
     {
       bug: "an old leader serves a read: no round is asked",
+      firstSeed: 16,
       file: "packages/replication/src/core/read-rounds.ts",
       original: "if (number > reached) break;",
       planted: "if (number > reached + 1) break;",

@@ -27,6 +27,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a node whose disk was emptied votes as if it had never run",
+      firstSeed: 62,
       file: `${LOG}/storage/log-wal-storage.ts`,
       original: "return born(nodeId, bootstrap && voters.includes(nodeId), this.#random);",
       planted: "return { ...born(nodeId, voters.includes(nodeId), this.#random), birth: 1 };",

@@ -10,6 +10,7 @@ const mutants: MutantsOfTarget = {
     // the acceptor, and who asked in an earlier one drops it. So both at once:
     {
       bug: "frames count whatever their epoch",
+      firstSeed: 24,
       file: `${REGISTER}/core/register-core.ts`,
       original: "    const { epoch } = this.#config;",
       planted: "    const { epoch } = frame;",
@@ -22,6 +23,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "new members need not accept during a change of members",
+      firstSeed: 48,
       file: `${REGISTER}/core/config-quorums.ts`,
       original: "isOld(set) && isNew(set)",
       planted: "isOld(set) && (isNew(set) || true)",

@@ -15,6 +15,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a promise for an earlier ballot counts for the current one",
+      firstSeed: 81,
       file: `${CORE}/promise-count.ts`,
       original: "if (!isSameBallot(ballot, this.ballot)) return false;",
       planted: "",
@@ -99,24 +100,28 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a ballot is used again after a restart",
+      firstSeed: 50,
       file: `${CORE}/identity.ts`,
       original: "incarnation: last.incarnation + 1",
       planted: "incarnation: last.incarnation",
     },
     {
       bug: "an acceptor answers before its write is durable",
+      firstSeed: 55,
       file: `${REGISTER}/core/register-acceptor.ts`,
       original: "Math.max(writtenIn, this.#configWrittenIn) <= persistence.proof.sequence;",
       planted: "Math.max(writtenIn, this.#configWrittenIn) <= Infinity;",
     },
     {
       bug: "a node that lost its disk votes again",
+      firstSeed: 18,
       file: `${REGISTER}/core/register-config.ts`,
       original: "member?.birth === 0 ? identity.votes : member?.birth === identity.birth",
       planted: "member?.birth === 0 || member?.birth === identity.birth",
     },
     {
       bug: "new members count before the keys are carried over",
+      firstSeed: 58,
       file: `${REGISTER}/driver/member-change.ts`,
       original: "const carried = await this.#carryAll(config);",
       planted: "const carried = config.forgotten;",

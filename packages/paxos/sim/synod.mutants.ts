@@ -8,6 +8,7 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "a ballot is used again after a restart",
+      firstSeed: 55,
       file: `${CORE}/identity.ts`,
       original: "incarnation: last.incarnation + 1",
       planted: "incarnation: last.incarnation",
@@ -27,6 +28,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a promise for an earlier ballot counts for the current one",
+      firstSeed: 55,
       file: `${CORE}/promise-count.ts`,
       original: "if (!isSameBallot(ballot, this.ballot)) return false;",
       planted: "",
@@ -53,6 +55,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a learner counts acceptors per value",
+      firstSeed: 51,
       file: `${CORE}/synod/learner.ts`,
       original: `    const { count, value } = this.#ballotOf(proposal);
     count.add(from, proposal.ballot);`,
@@ -62,6 +65,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "an answer that comes twice counts twice",
+      firstSeed: 19,
       file: `${CORE}/quorum/node-set.ts`,
       original: "set | (1 << at)",
       planted: "set + (1 << at)",
@@ -75,12 +79,14 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "an acceptor accepts below its promise",
+      firstSeed: 89,
       file: `${CORE}/acceptor-state.ts`,
       original: "if (compareBallots(proposal.ballot, state.promised) < 0) return undefined;",
       planted: "",
     },
     {
       bug: "an acceptor promises below its promise",
+      firstSeed: 27,
       file: `${CORE}/acceptor-state.ts`,
       original: "if (order < 0) return undefined;",
       planted: "",
@@ -105,6 +111,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "quorum minus one in phase 2",
+      firstSeed: 20,
       file: `${CORE}/quorum/flexible-quorums.ts`,
       original: "sizeOf(set) >= phase2",
       planted: "sizeOf(set) >= phase2 - 1",
@@ -117,6 +124,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "half of the weight is a quorum",
+      firstSeed: 45,
       file: `${CORE}/quorum/weighted-quorums.ts`,
       original: "2 * weightOf(set, byNode) > total",
       planted: "2 * weightOf(set, byNode) >= total",
@@ -141,6 +149,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a proposer that was outbid gives up",
+      firstSeed: 10,
       file: `${CORE}/synod/proposer.ts`,
       original: "if (this.#phase.remainingMs <= 0) this.#prepare();",
       planted: "",

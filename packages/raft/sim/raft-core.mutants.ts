@@ -9,6 +9,7 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "entries that are not on disk yet are forgotten",
+      firstSeed: 237,
       file: `${CORE}/raft-core.ts`,
       original: "Math.min(server.commitIndex, server.persistence.durableIndex)",
       planted: "server.commitIndex",
@@ -90,6 +91,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a read is confirmed by an earlier round",
+      firstSeed: 100,
       file: `${SHARED}/read-rounds.ts`,
       original: "if (number > reached) break;",
       planted: "if (number > reached + 1) break;",
@@ -127,6 +129,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a group falls silent while a follower that answers lacks entries",
+      firstSeed: 48,
       file: `${CORE}/quiescence.ts`,
       original:
         "return this.#answering.every(([, { matchIndex }]) => matchIndex === log.lastIndex);",

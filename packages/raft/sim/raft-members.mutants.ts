@@ -8,18 +8,21 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "during a change a majority of the new voters commits alone",
+      firstSeed: 41,
       file: `${CORE}/configuration.ts`,
       original: "return this.#outgoing ? Math.min(reached, ",
       planted: "return this.#outgoing ? Math.max(reached, ",
     },
     {
       bug: "during a change a majority of the new voters elects alone",
+      firstSeed: 141,
       file: `${CORE}/configuration.ts`,
       original: "(this.#outgoing?.isQuorum(ids) ?? true)",
       planted: "true",
     },
     {
       bug: "there is no joint configuration",
+      firstSeed: 28,
       file: `${CORE}/reconfiguration.ts`,
       original: "this.#append({ voters: change.voters, outgoing: voters.ids });",
       planted: "this.#append({ voters: change.voters });",
@@ -33,12 +36,14 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a snapshot does not say who votes",
+      firstSeed: 127,
       file: `${CORE}/follower.ts`,
       original: "server.log.resetTo(last, members);",
       planted: "server.log.resetTo(last, members?.outgoing && members);",
     },
     {
       bug: "whoever is voted out never campaigns, also when nobody else can win",
+      firstSeed: 20,
       file: `${CORE}/follower.ts`,
       original: "(log.configured?.index ?? 0) > commitIndex",
       planted: "(log.configured?.index ?? 0) < commitIndex - 1e9",

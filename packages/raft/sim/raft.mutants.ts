@@ -9,6 +9,7 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "a voter that comes back without its data votes again",
+      firstSeed: 62,
       file: `${REPLICATION}/driver/admission.ts`,
       original: "if (known !== FORGOTTEN_BIRTH && known !== birth) return",
       planted: "if (known !== FORGOTTEN_BIRTH && known !== birth && birth < 0) return",
@@ -21,6 +22,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a leader takes proposals however far its own disk is behind",
+      firstSeed: 10,
       file: `${REPLICATION}/driver/proposer.ts`,
       original:
         'isBehind && core.server.leader === core.server.id ? "overloaded" : core.propose(payload)',
@@ -60,6 +62,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a snapshot that was refused is sent again without a pause",
+      firstSeed: 10,
       file: `${REPLICATION}/driver/snapshot-sender.ts`,
       original: "failures <= 1 ? 0 : Math.min(",
       planted: "failures > 0 ? 0 : Math.min(",
@@ -84,6 +87,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "the rest of a snapshot is written over what an earlier transfer brought",
+      firstSeed: 18,
       file: `${REPLICATION}/driver/snapshot-file.ts`,
       original: "let at = head.length + after.bodyBytes;",
       planted: "let at = head.length;",
@@ -96,12 +100,14 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a snapshot's checksum is not compared",
+      firstSeed: 17,
       file: `${REPLICATION}/driver/snapshot-file.ts`,
       original: "if (found === checksum) return;",
       planted: "return;",
     },
     {
       bug: "the proof of a hard state does not wait for entries that were issued before it",
+      firstSeed: 32,
       file: `${STORAGE}/wal-storage.ts`,
       original: "Promise.all([this.#persisted, this.#write(write)]).then(",
       planted: "this.#write(write).then(",

@@ -14,6 +14,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a range is not frozen for the last changes",
+      firstSeed: 12,
       file: `${SRC}/move.ts`,
       original: '{ ...claimed, state: "frozen", to }',
       planted: "{ ...claimed, to }",

@@ -14,6 +14,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a port is read on behind its barrier",
+      firstSeed: 11,
       file: `${SRC}/core/inputs.ts`,
       original: "    this.block(true);\n",
       planted: "",
@@ -26,12 +27,14 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "what could not be stored is lost to the next checkpoint",
+      firstSeed: 16,
       file: `${SRC}/run/checkpointing.ts`,
       original: "      this.#failedInARow++;\n",
       planted: "      this.#failedInARow++;\n      this.#unkept = [];\n",
     },
     {
       bug: "transactions of a checkpoint that could not be stored are forgotten",
+      firstSeed: 16,
       file: `${SRC}/run/checkpointing.ts`,
       original: "      this.#failedInARow++;\n",
       planted: "      this.#failedInARow++;\n      this.#unkeptTransactions = new Map();\n",
@@ -44,6 +47,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "commits are made before the checkpoint is kept",
+      firstSeed: 16,
       file: `${SRC}/run/checkpointing.ts`,
       original: "    const storing = this.#store(",
       planted:
@@ -63,6 +67,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "timers of one time are restored in the order of their keys",
+      firstSeed: 31,
       file: `${SRC}/core/state/keyed-layers.ts`,
       original: "  kept.sort(([, one], [, other]) => one.sequence - other.sequence);\n",
       planted: "",
@@ -75,6 +80,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "the watermark of a keyed operator is not restored",
+      firstSeed: 17,
       file: `${SRC}/core/state/keyed-layers.ts`,
       original:
         "  return Math.min(...layer.own.map((bytes) => (codec.decode(bytes) as OwnState).watermarkMs));\n",
@@ -133,6 +139,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a sink's buffer holds nothing",
+      firstSeed: 110,
       file: `${SRC}/core/sink-buffer.ts`,
       original: ">= this.#maxRecords) this.#backpressure.set(true);",
       planted: ">= this.#maxRecords) this.#backpressure.set(false);",
@@ -145,12 +152,14 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a window is found by its start alone: one of a version before takes records of new ones",
+      firstSeed: 36,
       file: `${SRC}/core/windows/panes.ts`,
       original: "if (pane.startMs === startMs && pane.endMs === endMs) return pane;",
       planted: "if (pane.startMs === startMs) return pane;",
     },
     {
       bug: "late records are counted in",
+      firstSeed: 38,
       file: `${SRC}/core/windows/window-operator.ts`,
       original: "this.#forgottenAtMs(window) <= this.watermarkMs;",
       planted: "this.#forgottenAtMs(window) <= this.watermarkMs - 50;",
@@ -163,6 +172,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "inputs that end say that all event time has come, while others are idle",
+      firstSeed: 28,
       file: `${SRC}/core/inputs.ts`,
       original: "      isComplete = false;\n      if (port.isIdle)",
       planted: "      isComplete &&= port.isIdle;\n      if (port.isIdle)",

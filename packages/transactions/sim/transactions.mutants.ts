@@ -39,6 +39,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "an overdue transaction is rolled back without a record that its coordinator would find",
+      firstSeed: 109,
       file: `${SRC}/resolver.ts`,
       original: 'verdictOf(attempt, await decisions.decide([attempt], "abort"))',
       planted: '("abort" as const)',
@@ -57,12 +58,14 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a decision counts before it is on the disk",
+      firstSeed: 79,
       file: `${SRC}/log-decisions.ts`,
       original: "    await writing;\n",
       planted: "    writing.catch(() => {});\n",
     },
     {
       bug: "a decision that is on its way to the disk is overwritten",
+      firstSeed: 34,
       file: `${SRC}/log-decisions.ts`,
       original: "    if (found) return this.#durable(found);\n",
       planted: "    if (found && found.number <= this.#log.durableIndex) return found.decision;\n",

@@ -71,6 +71,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "the last batch is not sealed on close: damage to it is taken for a torn write",
+      firstSeed: 44,
       file: `${SRC}/segmented-wal.ts`,
       original: "if (!this.#failure) await this.#writer.seal();",
       planted: "",
