@@ -258,6 +258,20 @@ describe.skipIf(noPostgres)("work that commits at once and is undone", { timeout
     await clerk.end();
   });
 
+  it("calls no function for others while nothing is locked, unless a key of the table is deferrable", async () => {
+    await pool.query(`
+      create table seats (id int primary key, place int unique);
+      create table swapped (id int primary key, place int unique deferrable);
+      insert into seats values (1, 1); insert into swapped values (1, 1)`);
+    const callsTrigger = async (table: string) => {
+      await postgresUndo(pool).guard(table);
+      await pool.query("select setval('quorate_unlocked', 1)");
+      const { rows } = await pool.query(`explain analyze update ${table} set place = place + 1`);
+      return JSON.stringify(rows).includes("Trigger quorate_write");
+    };
+    expect([await callsTrigger("seats"), await callsTrigger("swapped")]).toEqual([false, true]);
+  });
+
   it("refuses a locked row to who writes its key in another time zone", async () => {
     await pool.query(
       "create table slots (at timestamptz, room int, note text, primary key (at, room))",

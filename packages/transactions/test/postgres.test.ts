@@ -187,6 +187,15 @@ describe.skipIf(noPostgres)("transactions over two PostgreSQL databases", { tags
     await stockPool.query("delete from accounts where id <> 'ada'");
   });
 
+  it("a decision that commits with a branch is stored as it is, whatever its characters", async () => {
+    const [key, decision] = ["shop/o'clock\\", "commit'); drop table accounts; --\\'ü"];
+    const decisions = postgresDecisions(ordersPool);
+    await decisions.start();
+    const branch = await postgres(ordersPool).begin("quorate/shop/odd/orders");
+    expect(await decisions.commitWith(branch)!([key], decision)).toBe(decision);
+    expect(await decisions.find([key])).toBe(decision);
+  });
+
   it("a connection that breaks in the middle rolls all back, and does not end the process", async () => {
     await using tx = await begin();
     const outcome = await tx.run(async (t) => {

@@ -157,6 +157,11 @@ export function literal(name: string): string {
   throw new TransactionsError("invalid-option", `${name} cannot name a prepared transaction`);
 }
 
+/** A string as SQL, with quotes and backslashes in it. */
+export function quoted(text: string): string {
+  return `E'${text.replaceAll("\\", "\\\\").replaceAll("'", "\\'")}'`;
+}
+
 /** Whoever creates a table at the same moment as another gets one of these. */
 export function isCreatedMeanwhile(error: unknown): boolean {
   return ["23505", "42710", "42P07"].includes(codeOf(error) ?? "");

@@ -5,6 +5,7 @@ import {
   PostgresBranch,
   type PostgresClient,
   type PostgresPool,
+  quoted,
   withClient,
 } from "./postgres-client.ts";
 
@@ -44,13 +45,11 @@ export function postgresDecisions(pool: PostgresPool): Decisions {
       if (!(branch instanceof PostgresBranch) || branch.pool !== pool) return undefined;
       return async (keys, decision) => {
         try {
-          await branch.client.query(INSERT, [keys, decision]);
+          await branch.end(`${inserting(keys, decision)}; commit`, "COMMIT");
+          return decision;
         } catch (error) {
-          await branch.rollback();
           return earlier(error, keys, find);
         }
-        await branch.end("commit", "COMMIT");
-        return decision;
       };
     },
     list: (prefix) =>
@@ -72,6 +71,12 @@ export function postgresDecisions(pool: PostgresPool): Decisions {
       await withClient(pool, (client) => client.query(old, [prefix, olderThanMs]));
     },
   };
+}
+
+/** The same without parameters, so that it can travel with the commit. */
+function inserting(keys: readonly string[], decision: string): string {
+  const rows = keys.map((key) => `(${quoted(key)}, ${quoted(decision)})`);
+  return `insert into quorate_decisions (key, decision) values ${rows.join(", ")}`;
 }
 
 /** The insert has waited for the transaction that wrote the other one, so that one can be read now. */

@@ -1,4 +1,5 @@
 import { ACTIONS_TABLE } from "./postgres-actions.ts";
+import { quoted } from "./postgres-client.ts";
 
 /**
  * What a database needs for work that is undone by itself; made by `guard`, or by your migrations.
@@ -265,9 +266,10 @@ end $$;
 export function guardTable(table: string): string {
   return `do $guard$
 declare
-  relation regclass := ${literal(table)};
+  relation regclass := ${quoted(table)};
   keys text;
   are_plain bool;
+  only_when text := 'when (pg_sequence_last_value(''quorate_unlocked'') is null)';
   others text;
 begin
   select string_agg(tgname, ', ') into others from pg_trigger
@@ -291,15 +293,12 @@ begin
   if not exists (select from pg_index where indrelid = relation and indisprimary) then
     raise exception '% has no primary key, by which its rows could be found again', relation;
   end if;
+  -- The condition is looked at as the row is written; a deferrable key waits for other writers only after that.
+  if exists (select from pg_index where indrelid = relation and not indimmediate) then only_when := ''; end if;
   execute format('create or replace trigger quorate_write after insert or update or delete on %s
-    for each row execute function %s(%s)',
-    relation, case when are_plain then 'quorate_write_plain' else 'quorate_write' end, keys);
+    for each row %s execute function %s(%s)',
+    relation, only_when, case when are_plain then 'quorate_write_plain' else 'quorate_write' end, keys);
   execute format('create or replace trigger quorate_truncate before truncate on %s
     for each statement execute function quorate_truncate()', relation);
 end $guard$`;
-}
-
-/** A string as SQL, with quotes and backslashes in it. */
-function literal(text: string): string {
-  return `E'${text.replaceAll("\\", "\\\\").replaceAll("'", "\\'")}'`;
 }
