@@ -18,6 +18,13 @@ async function unusedPort(): Promise<number> {
   return port;
 }
 
+it("a node answers itself without waiting for a timer", async () => {
+  const alice = tcpNode("alice", {}, { clock: new VirtualClock() });
+  await alice.start();
+  alice.onRequest("r", (from) => bytes(from));
+  expect(text(await alice.request("alice", "r", EMPTY))).toBe("alice");
+});
+
 describe("the connection of a pair", () => {
   it("is one, and is up once on both sides, when both dial at once", async () => {
     for (let round = 0; round < 50; round++) {

@@ -1,8 +1,7 @@
-import type { Clock } from "@quorate/runtime";
 import { Session } from "../session/session.ts";
 import type { SessionContext } from "../session/session-context.ts";
 import type { TransportError } from "../transport-error.ts";
-import { MemoryLink } from "./memory-link.ts";
+import { type LinkClock, MemoryLink } from "./memory-link.ts";
 
 /** Two sessions back to back. Also how a node of any transport talks to itself. */
 export class MemoryConnection {
@@ -10,7 +9,7 @@ export class MemoryConnection {
   readonly acceptor: Session;
   readonly #links: readonly MemoryLink[];
 
-  constructor(from: SessionContext, to: SessionContext, clock: Clock, delayMs: () => number) {
+  constructor(from: SessionContext, to: SessionContext, clock: LinkClock, delayMs: () => number) {
     const there = new MemoryLink(clock, delayMs);
     const back = new MemoryLink(clock, delayMs);
     this.dialler = new Session(to.nodeId, there, from, to.limits, true);

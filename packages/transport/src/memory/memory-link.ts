@@ -13,9 +13,12 @@ interface Frame {
 /** What a frame counts beside its payload, so that the queue of empty ones is bounded too. */
 const FRAME_OVERHEAD_BYTES = 12;
 
+/** What delivers frames. */
+export type LinkClock = Pick<Clock, "now" | "setTimer">;
+
 /** One direction of a connection in memory: frames arrive in order, each after its delay. */
 export class MemoryLink implements Link {
-  readonly #clock: Clock;
+  readonly #clock: LinkClock;
   readonly #delayMs: () => number;
   readonly #queue: Frame[] = [];
   #receiver: Session | undefined;
@@ -24,7 +27,7 @@ export class MemoryLink implements Link {
   #lastArrivesAtMs = 0;
   #timer: Timer | undefined;
 
-  constructor(clock: Clock, delayMs: () => number) {
+  constructor(clock: LinkClock, delayMs: () => number) {
     this.#clock = clock;
     this.#delayMs = delayMs;
   }

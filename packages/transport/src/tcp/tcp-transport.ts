@@ -1,5 +1,6 @@
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
 import { MemoryConnection } from "../memory/memory-connection.ts";
+import type { LinkClock } from "../memory/memory-link.ts";
 import type { Route } from "../session/route.ts";
 import { SessionTransport } from "../session/session-transport.ts";
 import { TransportError } from "../transport-error.ts";
@@ -65,6 +66,15 @@ export function createTcpTransport(
   return new SocketTransport(validated(options), clock, random);
 }
 
+/** What a node sends to itself leaves when its frames to others do. A timer would take a millisecond each way. */
+const NEXT_TURN: LinkClock = {
+  now: () => 0,
+  setTimer: (_, fire) => {
+    const immediate = setImmediate(fire);
+    return { cancel: () => clearImmediate(immediate) };
+  },
+};
+
 class SocketTransport extends SessionTransport implements TcpTransport {
   readonly #options: CheckedTcpOptions;
   readonly #clock: Clock;
@@ -84,7 +94,7 @@ class SocketTransport extends SessionTransport implements TcpTransport {
     this.#random = random;
     this.#identity = new Identity(options);
     this.#addresses = new Map(options.peers);
-    this.#self = new MemoryConnection(this.context, this.context, clock, () => 0);
+    this.#self = new MemoryConnection(this.context, this.context, NEXT_TURN, () => 0);
   }
 
   get address(): TcpAddress {
