@@ -5,7 +5,10 @@ import { createFileSystem, createStorageNode } from "quorate/file-system";
 import { serveWebHdfs } from "quorate/file-system/webhdfs";
 import { createKvClient, KvStateMachine, serveKv } from "quorate/kv";
 import { createRaftNode } from "quorate/raft";
+import { leaveRoomForBuffers } from "quorate/runtime/heap";
 import { createTcpTransport } from "quorate/transport/tcp";
+
+leaveRoomForBuffers();
 
 const [nodeId, list, port, deadAfterMs = 60_000] = process.argv.slice(2);
 const peers = {};

@@ -1,3 +1,4 @@
+import { leaveRoomForBuffers } from "@quorate/runtime/heap";
 import {
   createTcpTransport,
   type TcpAddress,
@@ -55,6 +56,7 @@ export async function serve(flags: ServeFlags, signal: AbortSignal): Promise<voi
     throw new Error(`to listen on ${own.host} it needs --ca, --cert and --key, or --insecure`);
   const users = flags.users === undefined ? undefined : usersIn(flags.users);
 
+  leaveRoomForBuffers();
   const transport = await startTransport({ ...flags, name });
   try {
     await using queue = await createMessageQueue({ directory, voters }, { transport });

@@ -1,0 +1,33 @@
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { expect, it } from "vitest";
+
+const FROM_SOURCE = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
+const TRACED = ["--expose-gc", "--trace-gc-verbose", "--input-type=module"];
+
+/** The factor by which V8 lets the heap grow after the last full collection, with so many objects alive. */
+async function growth(objects, ...flags) {
+  const program = `
+    import { leaveRoomForBuffers } from "@quorate/runtime/heap";
+    leaveRoomForBuffers();
+    globalThis.alive = Array.from({ length: ${objects} }, (_, at) => ({ at }));
+    for (let times = 0; times < 4; times++) {
+      await new Promise(setImmediate);
+      gc();
+    }`;
+  const { stdout } = await promisify(execFile)(
+    process.execPath,
+    [...FROM_SOURCE, ...TRACED, ...flags, "-e", program],
+    { cwd: import.meta.dirname },
+  );
+  return Number([...stdout.matchAll(/HeapController\] Limit: .*\(([\d.]+)\)/g)].at(-1)[1]);
+}
+
+it("a small heap gets more room than V8 would give any, and a large one may double", async () => {
+  expect(await growth(0)).toBeGreaterThan(4);
+  expect(await growth(2_000_000)).toBe(2);
+});
+
+it("leaves it to whoever has started Node with the flag", async () => {
+  expect(await growth(0, "--heap-growing-percent=50")).toBe(1.5);
+});
