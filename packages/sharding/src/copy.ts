@@ -121,11 +121,13 @@ export class Copy {
     return keys;
   }
 
-  /** Writes what has changed since, up to this revision: of each key what it was last. */
+  /** Writes what has changed since, up to this revision at least: of each key what it was last. */
   async follow(revision: number): Promise<void> {
     this.#listening ??= this.#listen();
-    while (this.#told < revision || this.#changed.size > 0) {
+    // Not until nothing is left: while others go on writing, there is always something.
+    for (let isThrough = false; !isThrough;) {
       if (this.#failure) throw this.#failure;
+      isThrough = this.#told >= revision;
       const changed = [...this.#changed.values()];
       this.#changed.clear();
       await Promise.all([...parts(changed)].map((part) => this.#write(part)));

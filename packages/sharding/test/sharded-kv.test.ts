@@ -63,6 +63,31 @@ describe("a key space over several groups", () => {
     expect((await all()).length).toBe(300);
   });
 
+  it("a move comes to its end although the range changes again during each of its writes", async () => {
+    await admin.found("g1");
+    await db.put("soup", "0");
+    let changes = 0;
+    const isServed = async () => {
+      const [{ value: record }] = (await groups.g1.range(ownershipsUpTo())).kvs;
+      return JSON.parse(utf8(record)).state === "serving";
+    };
+    const outrun = {
+      ...{ read: groups.g2.read.bind(groups.g2), range: groups.g2.range.bind(groups.g2) },
+      transaction: async (transaction) => {
+        const isCopy = transaction.success.some(({ key }) => utf8(Buffer.from(key)) === "soup");
+        if (isCopy && changes < 100 && (await isServed())) {
+          await groups.g1.put("soup", `${++changes}`);
+          await groups.g1.put("soup", `${++changes}`);
+        }
+        return groups.g2.transaction(transaction);
+      },
+    };
+    const mover = createShardAdmin({ groups: { ...groups, g2: outrun } });
+    expect(await mover.move("soup", { to: "g2" })).toMatchObject({ kind: "moved" });
+    expect(changes).toBeLessThan(100);
+    expect(utf8(await db.get("soup"))).toBe(`${changes}`);
+  });
+
   it("a move that was overtaken leaves alone what the newer one has copied", async () => {
     await admin.found("g1");
     await db.put("soup", "2");
