@@ -20,17 +20,20 @@ export interface SessionCommand {
 
 /** @throws {ReplicationError} `invalid-option`: numbers that no session gives to its commands. */
 export function requireSession({ sessionId, sequence, answeredBelow }: SessionCommand): void {
-  for (const [name, value] of Object.entries({ sessionId, sequence })) {
-    if (Number.isSafeInteger(value) && value >= 1) continue;
-    throw new ReplicationError(
-      "invalid-option",
-      `the ${name} of a session's command must be a whole number from 1, not ${value}`,
-    );
-  }
+  requireFromOne("sessionId", sessionId);
+  requireFromOne("sequence", sequence);
   if (Number.isSafeInteger(answeredBelow) && answeredBelow >= 0 && answeredBelow <= sequence)
     return;
   throw new ReplicationError(
     "invalid-option",
     `answeredBelow must be a whole number up to the command's own, ${sequence}, not ${answeredBelow}`,
+  );
+}
+
+function requireFromOne(name: string, value: number): void {
+  if (Number.isSafeInteger(value) && value >= 1) return;
+  throw new ReplicationError(
+    "invalid-option",
+    `the ${name} of a session's command must be a whole number from 1, not ${value}`,
   );
 }

@@ -4,6 +4,7 @@ import {
   type DeleteResult,
   type KeyRange,
   type Operation,
+  type OperationResult,
   put,
   type PutResult,
   range,
@@ -47,6 +48,8 @@ interface Span {
   readonly end: Key;
 }
 
+type ResultOf<Done extends Operation> = Extract<OperationResult, Pick<Done, "kind">>;
+
 const PAGE_KEYS = 1_000;
 
 /** @throws {ShardingError} `invalid-option`. */
@@ -85,12 +88,12 @@ export class ShardedKv {
     return results[0]?.kind === "range" ? results[0].kvs[0]?.value : undefined;
   }
 
-  async put(key: BytesLike, value: BytesLike): Promise<WriteOutcome<PutResult>> {
-    return only(await this.#write([spanOf(key)], [put(key, value)]), "put");
+  put(key: BytesLike, value: BytesLike): Promise<WriteOutcome<PutResult>> {
+    return this.#write(put(key, value));
   }
 
-  async delete(key: BytesLike): Promise<WriteOutcome<DeleteResult>> {
-    return only(await this.#write([spanOf(key)], [remove(key)]), "delete");
+  delete(key: BytesLike): Promise<WriteOutcome<DeleteResult>> {
+    return this.#write(remove(key));
   }
 
   /**
@@ -98,12 +101,8 @@ export class ShardedKv {
    *
    * @throws {ShardingError} `cross-shard`; `invalid-option` for a compare of revisions, which a move changes.
    */
-  async transaction(transaction: ShardedTransaction): Promise<WriteOutcome<TransactionResult>> {
-    const { compares, success, failure } = transaction;
-    for (const compare of compares) requireStable(compare);
-    const spans = [...compares, ...success, ...failure].flatMap(spansOf);
-    if (spans.length === 0) throw new ShardingError("invalid-option", "it names no key");
-    return only(await this.#write(spans, [{ kind: "transaction", ...transaction }]), "transaction");
+  transaction(transaction: ShardedTransaction): Promise<WriteOutcome<TransactionResult>> {
+    return this.#write({ kind: "transaction", ...transaction });
   }
 
   /**
@@ -165,10 +164,10 @@ export class ShardedKv {
     return read;
   }
 
-  async #write(
-    spans: readonly Span[],
-    success: readonly Operation[],
-  ): Promise<WriteOutcome<TransactionResult>> {
+  async #write<Done extends Operation>(operation: Done): Promise<WriteOutcome<ResultOf<Done>>> {
+    const spans = spansOf(operation);
+    if (spans.length === 0) throw new ShardingError("invalid-option", "it names no key");
+    const success = [operation];
     const atMs = this.#clock.now() + this.#timeoutMs;
     for (let isAskedAgain = false; ;) {
       const owned = this.#known(spans) ?? (await this.#owners(spans, atMs));
@@ -186,8 +185,10 @@ export class ShardedKv {
       const timeoutMs = Math.max(1, atMs - this.#clock.now());
       const compares = owned.map(({ guard }) => guard);
       const outcome = await group.transaction({ compares, success, failure: [] }, { timeoutMs });
-      // Else it was surely not done, since a range is somebody else's by now.
-      if (outcome.kind !== "committed" || outcome.result.succeeded) return outcome;
+      if (outcome.kind !== "committed") return outcome;
+      const { kind, index, result } = outcome;
+      if (result.succeeded) return { kind, index, result: result.results[0] as ResultOf<Done> };
+      // It was surely not done, since a range is somebody else's by now.
       for (const each of owned) this.#directory.forget(each);
     }
   }
@@ -245,14 +246,4 @@ function requireStable({ target, operand }: Compare): void {
   if (target === "value" || (target !== "lease" && operand === 0)) return;
   const message = `compare values, or whether a key is there: a move changes each ${target}`;
   throw new ShardingError("invalid-option", message);
-}
-
-function only<K extends TransactionResult["results"][number]["kind"]>(
-  outcome: WriteOutcome<TransactionResult>,
-  kind: K,
-): WriteOutcome<Extract<TransactionResult["results"][number], { readonly kind: K }>> {
-  if (outcome.kind !== "committed") return outcome;
-  const [result] = outcome.result.results;
-  if (result?.kind !== kind) throw new Error(`a ${kind} was answered with ${result?.kind}`);
-  return { ...outcome, result: result as never };
 }

@@ -229,10 +229,10 @@ class RetryingKvClient implements KvClient {
   }
 
   transaction(
-    transaction: Omit<Transaction, "kind">,
+    { compares, success, failure }: Omit<Transaction, "kind">,
     call: CallOptions = {},
   ): Promise<WriteOutcome<TransactionResult>> {
-    return this.#write({ kind: "transaction", ...transaction }, call);
+    return this.#write({ kind: "transaction", compares, success, failure }, call);
   }
 
   get(key: BytesLike, options: ReadCallOptions = {}): Promise<KeyValue | undefined> {

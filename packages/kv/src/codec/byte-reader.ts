@@ -52,7 +52,7 @@ export class ByteReader {
 
   byteString(): ByteString {
     const start = this.#skip(this.varint());
-    return this.#buffer.toString("latin1", start, this.#at);
+    return start === this.#at ? "" : this.#buffer.toString("latin1", start, this.#at);
   }
 
   /** A view on the message's own memory. */

@@ -5,6 +5,12 @@ import { KeyHistory } from "../history/key-history.ts";
 import { KeyTree } from "../history/key-tree.ts";
 import type { StoreEngine, StoreView, Swept } from "./store-engine.ts";
 
+/** What a key has, if it exists; without a key once that may have changed. */
+interface Look {
+  key: ByteString | undefined;
+  found: KeyHistory | undefined;
+}
+
 /**
  * Keeps all versions on V8's heap. Keys that exist and keys that were deleted are two trees, so that
  * what is read most, the present, costs nothing for the past.
@@ -17,10 +23,12 @@ export class MemoryEngine implements StoreEngine {
   readonly #dead = new KeyTree();
   readonly #log = new ChangeLog();
   readonly #uncommitted: KeyHistory[] = [];
-  /** A key is compared and looked up before it is written: the last one, while both trees are as they were. */
-  #asked: ByteString | undefined;
-  /** What it has, if it exists. */
-  #found: KeyHistory | undefined;
+  /**
+   * The latest two looks into the tree. A key is compared and looked up before it is written, and many transactions
+   * compare another one besides, often the same for all.
+   */
+  #last: Look = { key: undefined, found: undefined };
+  #before: Look = { key: undefined, found: undefined };
 
   get size(): number {
     return this.#live.size;
@@ -73,7 +81,7 @@ export class MemoryEngine implements StoreEngine {
   }
 
   rollback(): void {
-    this.#asked = undefined;
+    this.#forgetLooks();
     for (const history of this.#uncommitted.toReversed()) {
       this.#log.takeBack();
       const wasLive = !isTombstone(history.latest);
@@ -86,7 +94,7 @@ export class MemoryEngine implements StoreEngine {
   }
 
   sweep(below: number, max: number): Swept {
-    this.#asked = undefined;
+    this.#forgetLooks();
     const removed: Entry[] = [];
     let revision = 0;
     for (let taken = 0; ; taken++) {
@@ -116,7 +124,7 @@ export class MemoryEngine implements StoreEngine {
   async close(): Promise<void> {}
 
   load(entry: Entry): void {
-    this.#asked = undefined;
+    this.#forgetLooks();
     this.#live.set(new KeyHistory(entry));
   }
 
@@ -139,15 +147,25 @@ export class MemoryEngine implements StoreEngine {
   }
 
   #historyOf(key: ByteString): KeyHistory | undefined {
-    if (key === this.#asked) return this.#found;
-    this.#found = this.#live.get(key);
-    this.#asked = key;
-    return this.#found;
+    const last = this.#last;
+    if (key === last.key) return last.found;
+    const look = this.#before;
+    if (key !== look.key) {
+      look.key = key;
+      look.found = this.#live.get(key);
+    }
+    this.#before = last;
+    this.#last = look;
+    return look.found;
+  }
+
+  #forgetLooks(): void {
+    this.#last.key = this.#before.key = undefined;
   }
 
   #add(entry: Entry): KeyHistory {
     const history = this.#historyOf(entry.key);
-    this.#asked = undefined;
+    this.#last.key = undefined;
     if (history) {
       history.add(entry);
       if (!isTombstone(entry)) return history;
