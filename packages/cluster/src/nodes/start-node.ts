@@ -4,6 +4,7 @@ import { createRegisterNode, LogRegisterStorage } from "@quorate/paxos/register"
 import { RaftHost } from "@quorate/raft";
 import { ReplicationError } from "@quorate/replication";
 import { type FileSystem, systemFileSystem } from "@quorate/runtime";
+import { leaveRoomForBuffers } from "@quorate/runtime/heap";
 import type { Transport } from "@quorate/transport";
 import { makeDurableDirectory } from "@quorate/wal";
 import { ClusterError } from "../cluster-error.ts";
@@ -68,6 +69,7 @@ export interface StartedNode {
 
 /** The life of a node in a process that `NodeProcesses` starts, or anybody else. */
 export async function runNode<C>(options: NodeOptions<C>): Promise<void> {
+  leaveRoomForBuffers();
   await runSupervised(async (supervisor) => {
     const node = await startNode(options);
     const { damages, nodes } = node;
