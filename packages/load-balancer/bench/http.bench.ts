@@ -1,6 +1,14 @@
-import { type BenchOptions, defineBench, measured, type Row, type Run } from "@quorate/bench";
+import {
+  alternating,
+  type BenchOptions,
+  closedLoop,
+  defineBench,
+  measured,
+  type Row,
+  type Run,
+  type Work,
+} from "@quorate/bench";
 import { Pool } from "undici";
-import { alternating, closedLoop, type Work } from "./support/alternate.ts";
 import { type Child, startChild } from "./support/child.ts";
 import { startNginx } from "./support/nginx.ts";
 import { processorSeconds } from "./support/processor-time.ts";

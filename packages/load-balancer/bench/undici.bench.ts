@@ -1,8 +1,15 @@
-import { type BenchOptions, defineBench, measured, type Row } from "@quorate/bench";
+import {
+  alternating,
+  type BenchOptions,
+  closedLoop,
+  defineBench,
+  measured,
+  type Row,
+  type Work,
+} from "@quorate/bench";
 import { type Dispatcher, fetch, Pool } from "undici";
 import { createLoadBalancer } from "../src/index.ts";
 import { createBalancedDispatcher } from "../src/undici/index.ts";
-import { alternating, closedLoop, type Work } from "./support/alternate.ts";
 import { startChild } from "./support/child.ts";
 
 const CONNECTIONS = 32;

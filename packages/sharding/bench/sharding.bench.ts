@@ -1,4 +1,4 @@
-import { type BenchOptions, defineBench, measured, type Row } from "@quorate/bench";
+import { alternating, type BenchOptions, defineBench, measured, type Row } from "@quorate/bench";
 import { type KvClient, scan, withPrefix } from "@quorate/kv";
 import { type LocalKv, startLocalKv } from "@quorate/kv/local";
 import { createShardAdmin, createShardedKv, type ShardedKv } from "../src/index.ts";
@@ -35,13 +35,15 @@ interface Writes {
   put(key: string, value: Uint8Array): Promise<unknown>;
 }
 
+let written = 0;
+
 /** Writes a second, over these keys again and again. */
 async function writing(kv: Writes, keys: number, isOver: (done: number) => boolean) {
-  let [done, at] = [0, 0];
+  let done = 0;
   const beganMs = performance.now();
   const client = async (): Promise<void> => {
     while (!isOver(done)) {
-      await kv.put(key(at++ % keys), VALUE);
+      await kv.put(key(written++ % keys), VALUE);
       done++;
     }
   };
@@ -82,13 +84,18 @@ async function routed(options: BenchOptions, keys: number): Promise<(Row | undef
     for await (const _ of pages) count++;
     return { value: (1_000 * count) / (performance.now() - beganMs) };
   };
+  const to = (kv: Writes) => async (writes: number) => {
+    await writing(kv, keys, (done) => done >= writes);
+  };
+  const slices = { count: options.quick ? 1 : 10, requests: 2_000 };
+  const { runs } = alternating({ sharded: to(db), plain: to(client) }, slices);
   try {
     const rows = [
       await measured(options, {
         case: `writes of 256 bytes, ${CLIENTS} clients, one group`,
         unit: "writes/s",
-        ours: () => writing(db, keys, (done) => done >= keys),
-        peers: { "the store's own client": () => writing(client, keys, (done) => done >= keys) },
+        ours: runs.sharded,
+        peers: { "the store's own client": runs.plain },
         goal: ({ ours, peers }) => share(0.95, ours, peers["the store's own client"]),
       }),
     ];

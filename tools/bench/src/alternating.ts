@@ -1,4 +1,5 @@
-import { median, type Run } from "@quorate/bench";
+import type { Run } from "./measured.ts";
+import { median } from "./percentile.ts";
 
 /** Does `requests` requests; resolves when all are answered. */
 export type Work = (requests: number) => Promise<void>;

@@ -23,6 +23,7 @@
  *
  * @packageDocumentation
  */
+export { alternating, closedLoop, type Work } from "./alternating.ts";
 export { defineBench, type Bench, type BenchOptions } from "./define-bench.ts";
 export {
   measured,
