@@ -1,13 +1,16 @@
-import { defineBench, measured, type Row } from "@quorate/bench";
+import { defineBench, measured, type Row, type Sample } from "@quorate/bench";
 import type { StartedServer } from "@quorate/servers";
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { request } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
 import { noHadoop, ROOT, startHdfs, startMachines } from "../test/machines.ts";
 
 const CALLERS = 16;
 const SMALL = randomBytes(4_096);
+const DEAD_AFTER_MS = 3_000;
+const LOOK_EVERY_MS = 50;
 
 /** Three copies, by WebHDFS, beside HDFS as it comes: that syncs its names and not its blocks. */
 export default defineBench(async (options) => {
@@ -66,11 +69,41 @@ export default defineBench(async (options) => {
       await row(`status, ${CALLERS} callers`, "files/s", 3, (server) =>
         busy(busyMs, () => ask(server, "GET", "/small/0?op=GETFILESTATUS")),
       ),
+      await measured(options, {
+        case: `from a kill to three copies of ${megabytes} MB again; a node is dead after ${DEAD_AFTER_MS / 1_000} s`,
+        unit: "s",
+        ours: () => repair(large),
+      }),
     ];
   } finally {
     await Promise.all(servers.map((server) => server.stop()));
   }
 });
+
+/** Of four machines the one dies that has most blocks, unless that is the one that is asked. */
+async function repair(content: Buffer): Promise<Sample> {
+  const machines = await startMachines(4, DEAD_AFTER_MS);
+  try {
+    const asked = machines[0]!;
+    const holders = async (): Promise<string[][]> => {
+      const url = `http://127.0.0.1:${asked.port}/webhdfs/v1/large?op=GETFILEBLOCKLOCATIONS`;
+      const { BlockLocations } = await (await fetch(url)).json();
+      return BlockLocations.BlockLocation.map(({ names }: { names: string[] }) => names);
+    };
+    await create(asked, "/large", content);
+    const before = (await holders()).flat();
+    const blocksOf = (at: number): number => before.filter((name) => name === `n${at}`).length;
+    const [victim = 1] = [1, 2, 3].toSorted((a, b) => blocksOf(b) - blocksOf(a));
+    const beganMs = performance.now();
+    await machines[victim]!.process.kill();
+    const isWhole = (names: string[]): boolean =>
+      names.filter((name) => name !== `n${victim}`).length >= 3;
+    while (!(await holders()).every(isWhole)) await sleep(LOOK_EVERY_MS);
+    return { value: (performance.now() - beganMs) / 1_000 };
+  } finally {
+    await Promise.all(machines.map((machine) => machine.stop()));
+  }
+}
 
 async function busy(forMs: number, call: () => Promise<unknown>): Promise<number> {
   const endMs = performance.now() + forMs;
