@@ -87,8 +87,10 @@ async function repair(content: Buffer): Promise<Sample> {
     const asked = machines[0]!;
     const holders = async (): Promise<string[][]> => {
       const url = `http://127.0.0.1:${asked.port}/webhdfs/v1/large?op=GETFILEBLOCKLOCATIONS`;
-      const { BlockLocations } = await (await fetch(url)).json();
-      return BlockLocations.BlockLocation.map(({ names }: { names: string[] }) => names);
+      const { BlockLocations } = (await (await fetch(url)).json()) as {
+        BlockLocations: { BlockLocation: { names: string[] }[] };
+      };
+      return BlockLocations.BlockLocation.map(({ names }) => names);
     };
     await create(asked, "/large", content);
     const before = (await holders()).flat();
