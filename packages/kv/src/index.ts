@@ -29,12 +29,15 @@ export type { KvLease } from "./client/lease/client-lease.ts";
 export type { GrantLeaseOptions } from "./client/lease/client-leases.ts";
 export type { KvWatch, WatchBatch, WatchOptions } from "./client/watch/kv-watch.ts";
 export { serveKv, type ServeKvDependencies, type ServeKvOptions } from "./serve-kv.ts";
-export { type KvMachineDependencies, KvStateMachine } from "./kv-state-machine.ts";
+export {
+  type KvMachineDependencies,
+  KvStateMachine,
+  type StoreListener,
+} from "./kv-state-machine.ts";
 export type { BackupPart } from "./backup/export-backup.ts";
 export type { ImportOptions } from "./backup/import-backup.ts";
 export type { RestoreOptions } from "./client/import-parts.ts";
 export type { KvMachineOptions } from "./machine-options.ts";
-export type { StoreListener } from "./store/store-listener.ts";
 export type { Entry } from "./history/entry.ts";
 export type { Lease } from "./lease/lease-table.ts";
 export {

@@ -8,6 +8,7 @@ import { checkLength } from "./codec/encode-operation.ts";
 import { writeResult } from "./codec/encode-result.ts";
 import type { StoreEngine, StoreReads } from "./engine/store-engine.ts";
 import { MemoryEngine } from "./engine/memory-engine.ts";
+import type { Entry } from "./history/entry.ts";
 import { commandErrorCode, KvError } from "./kv-error.ts";
 import type { Lease } from "./lease/lease-table.ts";
 import { MAX_RESULT_BYTES } from "./limits.ts";
@@ -20,8 +21,17 @@ import { executeOperation } from "./store/execute-operation.ts";
 import { checkSpace } from "./store/quota.ts";
 import { readSnapshot } from "./store/read-snapshot.ts";
 import { Store } from "./store/store.ts";
-import type { StoreListener } from "./store/store-listener.ts";
 import { writeSnapshot } from "./store/write-snapshot.ts";
+
+/** Told what commands did, after each, on every replica alike. Must not throw or change the store. */
+export interface StoreListener {
+  /** What a transaction wrote, at least one entry, in its order. Never changed afterwards. */
+  committed?(revision: number, entries: readonly Entry[]): void;
+  granted?(lease: Lease): void;
+  revoked?(leaseId: number): void;
+  /** The state is another one, from a snapshot: later than before, or, after damage, earlier. */
+  restored?(): void;
+}
 
 /** What a store needs from outside; each has a default. */
 export interface KvMachineDependencies {

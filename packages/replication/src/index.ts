@@ -23,10 +23,10 @@
  *
  * @packageDocumentation
  */
-export type { ReadConsistency } from "./read-consistency.ts";
 export type {
   ForwardOptions,
   ProposeOptions,
+  ReadConsistency,
   ReadOptions,
   ReadResult,
   ReplicatedLog,

@@ -1,7 +1,16 @@
 import type { Outcome } from "./outcome.ts";
-import type { ReadConsistency } from "./read-consistency.ts";
 import type { SessionCommand } from "./session.ts";
 import type { StateMachine } from "./state-machine.ts";
+
+/**
+ * How fresh a read is.
+ *
+ * - `linearizable`: sees all that was acknowledged before it began. Costs a round of messages,
+ *   shared by all reads that wait for it (Raft dissertation, §6.4).
+ * - `stale`: this node's state as it is. Never goes back on one node, may lag without bound, and
+ *   works without a quorum.
+ */
+export type ReadConsistency = "linearizable" | "stale";
 
 /**
  * A log of commands that a cluster agrees on, in front of a state machine on each node. Raft and
