@@ -1,5 +1,6 @@
+import { makeDirectories } from "@quorate/runtime";
 import { type webcrypto, X509Certificate } from "node:crypto";
-import { chmod, mkdir, readFile, rename, stat, writeFile } from "node:fs/promises";
+import { chmod, readFile, rename, stat, writeFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { ClusterError } from "./cluster-error.ts";
@@ -56,7 +57,7 @@ export async function makeCertificates({
   machines,
   now = new Date(),
 }: CertificateOptions): Promise<readonly MachineCertificate[]> {
-  await mkdir(folder, { recursive: true, mode: 0o700 });
+  await makeDirectories(folder, 0o700);
   const authority = await openAuthority(folder, cluster, now);
   const made: MachineCertificate[] = [];
   for (const [host, processes] of Object.entries(machines)) {
@@ -169,7 +170,7 @@ async function certify(
       await x509.AuthorityKeyIdentifierExtension.create(new x509.X509Certificate(authority.pem)),
     ],
   });
-  await mkdir(folder, { recursive: true, mode: 0o700 });
+  await makeDirectories(folder, 0o700);
   await keep(join(folder, KEY), await privatePem(keys.privateKey), OWNER_ONLY);
   await keep(join(folder, CERTIFICATE), `${certificate.toString("pem")}\n`);
   await keep(join(folder, CA), authority.pem);

@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+import { makeDirectories } from "@quorate/runtime";
 import {
   clusterJob,
   fileJournal,
@@ -15,7 +16,7 @@ import {
 import type { Split } from "@quorate/mapreduce";
 import { createTcpTransport, type TcpAddress, type TcpTransport } from "@quorate/transport/tcp";
 import { randomUUID } from "node:crypto";
-import { mkdir, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { freePorts } from "./free-ports.ts";
 import { SupervisedProcess } from "./supervised-process.ts";
@@ -73,7 +74,7 @@ export async function startJob(options: ProcessJobOptions): Promise<ProcessJob> 
   const undo = new Undo();
   undo.add(() => rm(scratch, { recursive: true, force: true }));
   try {
-    await mkdir(scratch, { recursive: true });
+    await makeDirectories(scratch);
     const clusterId = randomUUID();
     const ids = Array.from({ length: count }, (_, at) => `w${at + 1}`);
     const ports = await freePorts(count + 1);

@@ -1,5 +1,5 @@
+import { makeDirectories } from "@quorate/runtime";
 import { randomBytes } from "node:crypto";
-import { mkdir } from "node:fs/promises";
 import { secretKey } from "@quorate/encryption";
 import type { KvClient } from "@quorate/kv";
 import type { FileSystem } from "@quorate/runtime";
@@ -21,7 +21,7 @@ export async function openPartFiles(
   { id, folder }: { readonly id: string; readonly folder: string },
   coordination: KvClient,
 ): Promise<FileSystem> {
-  await mkdir(folder, { recursive: true });
+  await makeDirectories(folder);
   return openEncrypted(folder, secretKey(id, await secretOf(id, coordination)));
 }
 

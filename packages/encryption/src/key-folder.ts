@@ -1,8 +1,13 @@
 import { createPrivateKey, generateKeyPair, type KeyObject, randomBytes } from "node:crypto";
-import { mkdir, readdir, readFile, rename, writeFile } from "node:fs/promises";
+import { readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
-import { fileSystemError, FileSystemError, systemFileSystem } from "@quorate/runtime";
+import {
+  fileSystemError,
+  FileSystemError,
+  makeDirectories,
+  systemFileSystem,
+} from "@quorate/runtime";
 import { type KeyService, rsaKeys, type WrappedKey } from "./key-service.ts";
 
 const SUFFIX = ".pem";
@@ -71,7 +76,7 @@ export class KeyFolder implements KeyService {
  */
 export async function createKey(folder: string): Promise<string> {
   const path = resolve(folder);
-  const made = await mkdir(path, { recursive: true, mode: 0o700 }).catch(inTermsOf("make", path));
+  const made = await makeDirectories(path, 0o700).catch(inTermsOf("make", path));
   const time = new Date().toISOString().replaceAll(/[:.]/g, "-").slice(0, -1);
   const id = `${time}-${randomBytes(4).toString("hex")}`;
   const newest = (await idsIn(path)).at(-1) ?? "";

@@ -3,8 +3,7 @@ import type { JobWorkerStart } from "@quorate/cluster/mapreduce";
 import type { NodeStart } from "@quorate/cluster/nodes";
 import { type JoinedCluster, type Part, type PartStart, runPart } from "@quorate/cluster/parts";
 import { fromJSON } from "@quorate/consistent-hashing";
-import { systemClock, systemRandom } from "@quorate/runtime";
-import { mkdir } from "node:fs/promises";
+import { makeDirectories, systemClock, systemRandom } from "@quorate/runtime";
 import { constants, setPriority } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -75,7 +74,7 @@ export const PARTS: Readonly<Record<"service" | "dispatcher" | "streamer", Part<
     const { tellProgress } = await import("@quorate/cluster/stream");
     const { countOrders } = await import("./live-counts.ts");
     const { coordination, folder, files, warn, fail, report } = cluster;
-    await mkdir(folder, { recursive: true });
+    await makeDirectories(folder);
     const lock = await lockFolder(folder);
     const orders = ordersIn(cluster);
     const own = {

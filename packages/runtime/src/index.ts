@@ -26,6 +26,7 @@ export { seededRandom } from "./seeded-random.ts";
 export { systemRandom } from "./system-random.ts";
 export type { File, FileSystem, OpenOptions } from "./file-system.ts";
 export { FileSystemError, type FileSystemErrorCode } from "./file-system-error.ts";
+export { makeDirectories, makeDirectoriesSync } from "./system-directories.ts";
 export { fileSystemError } from "./system-error.ts";
 export { systemFileSystem } from "./system-file-system.ts";
 export { timeOrderedId } from "./time-ordered-id.ts";

@@ -1,5 +1,6 @@
-import { mkdir, open, readdir, rename, unlink } from "node:fs/promises";
+import { open, readdir, rename, unlink } from "node:fs/promises";
 import type { FileSystem } from "./file-system.ts";
+import { makeDirectories } from "./system-directories.ts";
 import { inSystemTerms } from "./system-error.ts";
 import { openSystemFile } from "./system-file.ts";
 
@@ -11,11 +12,7 @@ export const systemFileSystem: FileSystem = {
     inSystemTerms("list", directory, async () => (await readdir(directory)).sort()),
   remove: (path) => inSystemTerms("remove", path, () => unlink(path)),
   makeDirectory: (path) =>
-    inSystemTerms(
-      "make directory",
-      path,
-      async () => void (await mkdir(path, { recursive: true })),
-    ),
+    inSystemTerms("make directory", path, async () => void (await makeDirectories(path))),
   syncDirectory: (path) => inSystemTerms("sync directory", path, () => syncDirectory(path)),
 };
 

@@ -4,7 +4,6 @@ import {
   fdatasyncSync,
   fstatSync,
   fsyncSync,
-  mkdirSync,
   openSync,
   readdirSync,
   readSync,
@@ -14,7 +13,7 @@ import {
   statSync,
   writeSync,
 } from "node:fs";
-import { FileSystemError, fileSystemError } from "@quorate/runtime";
+import { FileSystemError, fileSystemError, makeDirectoriesSync } from "@quorate/runtime";
 import type { Disk, DiskReader, DiskWriter } from "./disk.ts";
 
 /** The machine's file system. */
@@ -23,8 +22,7 @@ export const systemDisk: Disk = {
   open: (path) => new SystemReader(path),
   rename: (from, to) => attempt("rename", from, () => renameSync(from, to)),
   remove: (path) => attempt("remove", path, () => rmSync(path, { recursive: true, force: true })),
-  makeFolder: (path) =>
-    attempt("make folder", path, () => void mkdirSync(path, { recursive: true })),
+  makeFolder: (path) => attempt("make folder", path, () => makeDirectoriesSync(path)),
   list: (folder) => attempt("list", folder, () => readdirSync(folder).sort()),
   exists: (path) => existsSync(path),
   isFolder: (path) =>

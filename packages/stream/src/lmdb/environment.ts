@@ -1,7 +1,7 @@
+import { makeDirectoriesSync } from "@quorate/runtime";
 import {
   closeSync,
   existsSync,
-  mkdirSync,
   openSync,
   readFileSync,
   readSync,
@@ -33,7 +33,7 @@ const BEGINNING_BYTES = 64;
  */
 export function openEnvironment(path: string): Environment {
   try {
-    mkdirSync(dirname(path), { recursive: true });
+    makeDirectoriesSync(dirname(path));
     const boot = bootId();
     if (boot === undefined || read(path + BOOT) !== boot) removeEnvironment(path);
     writeFileSync(path + BOOT, boot ?? "");

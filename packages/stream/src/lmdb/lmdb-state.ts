@@ -1,5 +1,6 @@
+import { makeDirectoriesSync } from "@quorate/runtime";
 import { createHash } from "node:crypto";
-import { mkdirSync, readdirSync, rmSync } from "node:fs";
+import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { checkNumbers } from "../check-numbers.ts";
 import type { Key } from "../core/state/key-groups.ts";
@@ -66,7 +67,7 @@ class LmdbState implements OpenState {
     const { folder } = this.#options;
     const { subtask, subtasks } = this.#place;
     try {
-      mkdirSync(this.#dir, { recursive: true });
+      makeDirectoriesSync(this.#dir);
       for (const name of readdirSync(this.#dir)) {
         if (name.endsWith(FILE) && !this.#files.has(name)) removeEnvironment(join(this.#dir, name));
       }
