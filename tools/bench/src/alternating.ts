@@ -44,8 +44,10 @@ export function alternating<Name extends string>(
   ) as unknown as Record<Name, Measured>;
   const measure = async (): Promise<void> => {
     for (const [name, work] of entries) {
-      measured[name].rates.length = 0;
-      await work(requests); // connections, compiled code
+      const { rates, all } = measured[name];
+      rates.length = 0;
+      // For connections; at first also for compiled code, which takes some ten thousand calls.
+      await work(all.length === 0 ? count * requests : requests);
     }
     for (let slice = 0; slice < count; slice++) {
       const turn = slice % 2 === 0 ? entries : entries.toReversed();
