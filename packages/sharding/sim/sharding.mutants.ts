@@ -53,6 +53,12 @@ const mutants: MutantsOfTarget = {
       planted: "const compares = owned.slice(1).map(({ guard }) => guard);",
     },
     {
+      bug: "writes that go together do not ask whether the range has moved",
+      file: `${SRC}/shared-writes.ts`,
+      original: "compares: [owned.guard]",
+      planted: "compares: []",
+    },
+    {
       bug: "a move that died before its decision is never given up",
       firstSeed: 330,
       file: `${SRC}/directory.ts`,

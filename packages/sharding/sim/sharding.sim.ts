@@ -21,13 +21,13 @@ const FAULTY_MS = 20_000;
 const HEALED_MS = 30_000;
 const COVERAGE = [
   ...["moved", "given-up", "split", "merged", "died in a move"],
-  ...["appended", "unknown"],
+  ...["appended", "unknown", "put together"],
 ] as const;
 
 /**
- * Users append to lists, while others split, merge and move the ranges that these are in, and die in the middle; calls
- * are lost, and arrive after they were given up. No two groups may ever serve a key; the lists must be those of one
- * store, and in the end nothing is left of any move.
+ * Users append to lists, while others split, merge and move the ranges that these are in, and die in the middle;
+ * calls are lost, and arrive after they were given up. In some runs another user puts several new keys at once. No
+ * two groups may ever serve a key; the lists must be those of one store, and in the end nothing is left of any move.
  */
 class ShardingRun {
   readonly #clock = new VirtualClock();
@@ -41,6 +41,8 @@ class ShardingRun {
   /** Moves by their ids. */
   readonly #decided = new Set<string>();
   readonly #history: ListTransaction[] = [];
+  /** Of keys that were put once, where their user knows it: whether they are there. */
+  readonly #isThere = new Map<string, boolean>();
   readonly #weather: LinkWeather;
   #violation: Error | undefined;
   #isHealed = false;
@@ -64,6 +66,8 @@ class ShardingRun {
       await this.#clock.until(founded);
       for (const name of ["u1", "u2", "u3"]) void this.#live(name, (link) => this.#use(name, link));
       for (const name of ["m1", "m2"]) void this.#live(name, (link) => this.#manage(name, link));
+      const own = this.#random.fork("puts");
+      if (own.next() < 0.25) void this.#put(own, this.#link(false));
       await this.#clock.advance(FAULTY_MS);
       this.#isHealed = true;
       for (const link of this.#links) link.heal();
@@ -152,6 +156,21 @@ class ShardingRun {
     }
   }
 
+  async #put(random: Random, link: SimulatedLink): Promise<void> {
+    const db = createShardedKv({ groups: this.#clients(link), timeoutMs: 5_000 }, this.#world);
+    const putOne = async (key: string): Promise<number | undefined> => {
+      const outcome = await db.put(key, key).catch(() => ({ kind: "unknown" }) as const);
+      if (outcome.kind !== "unknown") this.#isThere.set(key, outcome.kind === "committed");
+      return outcome.kind === "committed" ? outcome.result.revision : undefined;
+    };
+    for (let round = 0; !this.#isHealed; round++) {
+      const keys = [1, 2, 3].map((at) => `${pick(random, KEYS)}/${round}/${at}`);
+      const [first, ...others] = await Promise.all(keys.map(putOne));
+      if (first !== undefined && others.includes(first)) this.#cover("put together");
+      await this.#pause(integerBetween(random, 1, 1_000));
+    }
+  }
+
   async #manage(name: string, link: SimulatedLink): Promise<void> {
     const admin = createShardAdmin({ groups: this.#clients(link) }, this.#world);
     while (!this.#isHealed && !link.isDead) {
@@ -215,7 +234,11 @@ class ShardingRun {
       return lists;
     };
     const lists = await this.#clock.until(reading());
-    checkLists(this.#history, lists);
+    checkLists(this.#history, new Map([...lists].filter(([key]) => KEYS.includes(key))));
+    for (const [key, isThere] of this.#isThere) {
+      if (lists.has(key) === isThere) continue;
+      throw new Error(`the put of ${key} ${isThere ? "is lost" : "was rejected, and is there"}`);
+    }
     const held = [...this.#groups.values()].reduce((sum, { machine }) => sum + keysIn(machine), 0);
     if (held !== lists.size) {
       throw new Error(`${held - lists.size} keys are left of moves that are over`);

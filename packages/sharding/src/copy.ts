@@ -9,7 +9,7 @@ import {
   utf8,
 } from "@quorate/kv";
 import { type Clock, pause, timeOrderedId } from "@quorate/runtime";
-import { create, type GroupKv, type Place, swap, written } from "./groups.ts";
+import { create, type GroupKv, MAX_OPERATIONS, type Place, swap, written } from "./groups.ts";
 import {
   areApart,
   decodeOwnership,
@@ -28,7 +28,6 @@ import { ShardingError } from "./sharding-error.ts";
 /** Somebody else has done something to the range. */
 export class GivenUp extends Error {}
 
-const MAX_OPERATIONS = 100;
 const MAX_BYTES = 1_000_000;
 /** Writes that are under way at once. */
 const WINDOW = 8;

@@ -34,6 +34,9 @@ export interface OwnedRange {
   readonly guard: Compare;
 }
 
+/** In one transaction; a store takes 128. */
+export const MAX_OPERATIONS = 100;
+
 type Reason = Exclude<WriteOutcome<unknown>, { readonly kind: "committed" }>["reason"];
 /** What may have been done, and can be asked for again. */
 const UNKNOWN: ReadonlySet<Reason> = new Set<Reason>(["timeout", "session-expired"]);

@@ -16,6 +16,7 @@ import { type Clock, systemClock } from "@quorate/runtime";
 import { Directory } from "./directory.ts";
 import { type Groups, groupOf, type OwnedRange } from "./groups.ts";
 import { isWithin, type Key, keyOf, keysBetween } from "./ownership.ts";
+import { SharedWrites } from "./shared-writes.ts";
 import { ShardingError } from "./sharding-error.ts";
 
 export interface ShardedKvOptions {
@@ -63,6 +64,7 @@ export function createShardedKv(
 /** One ordered key space over several groups. */
 export class ShardedKv {
   readonly #directory: Directory;
+  readonly #shared: SharedWrites;
   readonly #clock: Clock;
   readonly #timeoutMs: number;
 
@@ -74,6 +76,7 @@ export class ShardedKv {
       throw new ShardingError("invalid-option", "there must be a group");
     }
     this.#directory = new Directory(groups, clock);
+    this.#shared = new SharedWrites(groups, timeoutMs);
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
   }
@@ -167,8 +170,13 @@ export class ShardedKv {
   async #write<Done extends Operation>(operation: Done): Promise<WriteOutcome<ResultOf<Done>>> {
     const spans = spansOf(operation);
     if (spans.length === 0) throw new ShardingError("invalid-option", "it names no key");
-    const success = [operation];
     const atMs = this.#clock.now() + this.#timeoutMs;
+    const { first } = spans[0]!;
+    const known = this.#directory.known(first);
+    const shared = known && this.#shared.write(known, first, operation);
+    const done = shared && (await shared);
+    if (done) return done as WriteOutcome<ResultOf<Done>>;
+    const success = [operation];
     for (let isAskedAgain = false; ;) {
       const owned = this.#known(spans) ?? (await this.#owners(spans, atMs));
       if (!owned) return { kind: "rejected", reason: "unavailable" };

@@ -46,6 +46,61 @@ describe("a key space over several groups", () => {
     ]);
   });
 
+  it("writes that are made together are one transaction, and each has its own result", async () => {
+    await admin.found("g1");
+    await db.put("soup", "2");
+    const outcomes = await Promise.all([db.put("tea", "1"), db.delete("soup"), db.delete("cake")]);
+    const { revision } = stores[0].machine;
+    expect(outcomes.map(({ result }) => result)).toMatchObject([
+      { kind: "put", revision },
+      { kind: "delete", revision, deleted: 1 },
+      { kind: "delete", revision, deleted: 0 },
+    ]);
+  });
+
+  it("of writes that are made together, none fails for another's sake", async () => {
+    await admin.found("g1");
+    await db.put("soup", "2");
+    const outcomes = await Promise.allSettled([
+      db.put("tea", "1"),
+      db.put("large", new Uint8Array(2_000_000)),
+      db.put("nothing", undefined),
+      db.put("cake", "3"),
+    ]);
+    expect(outcomes.map(({ value: outcome, status }) => outcome?.kind ?? status)).toEqual([
+      "committed",
+      "rejected",
+      "rejected",
+      "committed",
+    ]);
+    await using full = await startLocalKv({ quotaBytes: 1_000 });
+    const small = { g1: await full.client() };
+    await createShardAdmin({ groups: small }).found("g1");
+    const tight = createShardedKv({ groups: small });
+    await tight.put("soup", "2");
+    expect(
+      await Promise.all([tight.put("tea", "1".repeat(2_000)), tight.delete("soup")]),
+    ).toMatchObject([
+      { kind: "rejected", reason: "no-space" },
+      { kind: "committed", result: { deleted: 1 } },
+    ]);
+  });
+
+  it("many writes at once, also of one key and to a range that has moved, are each done once", async () => {
+    await admin.found("g1");
+    await db.put("soup", "2");
+    for (const to of ["g2", "g3"]) {
+      const keys = Array.from({ length: 450 }, (_, at) => `${to}/${at % 150}`);
+      const writeAll = () => Promise.all(keys.map((key) => db.put(key, "x".repeat(3_000))));
+      await admin.move("soup", { to });
+      const outcomes = [...(await writeAll()), ...(await writeAll())];
+      expect(new Set(outcomes.map(({ kind }) => kind))).toEqual(new Set(["committed"]));
+      const { kvs } = await groups[to].range(withPrefix(`${to}/`));
+      expect(kvs.map((kv) => kv.version)).toEqual(Array(150).fill(6));
+      expect(stores[0].machine.size).toBe(1);
+    }
+  });
+
   it("moves a range with all of its keys, and leaves none behind", async () => {
     await admin.found("g1");
     const keys = Array.from({ length: 300 }, (_, at) => `order/${String(at).padStart(3, "0")}`);
