@@ -230,6 +230,7 @@ class ShardingRun {
       const lists = new Map<string, readonly string[]>();
       for await (const { key, value: held } of db.scan(withPrefix(""))) {
         lists.set(utf8(key), utf8(held).split(","));
+        await this.#pause(0); // the clock waits for so many promises only
       }
       return lists;
     };

@@ -75,7 +75,8 @@ export async function moveRange(
     await turn(frozen, moved);
     await activate(target, start, end, move);
     const frozenMs = clock.now() - beganMs;
-    // What is not removed now is by `tidy`.
+    // First, or it would be told of each key that is removed. What is not removed now is by `tidy`.
+    await copy.end();
     await discard(source, start, encodeOwnership(moved)).catch(() => {});
     return { kind: "moved", keys, frozenMs };
   } catch (error) {
