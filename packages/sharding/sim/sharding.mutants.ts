@@ -28,7 +28,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a move that was overtaken removes what the newer one has copied",
-      firstSeed: 500_160,
+      firstSeed: 1_460,
       file: `${SRC}/copy.ts`,
       original: "const asked = { compares: [claim], success: [], failure: [] };",
       planted: "const asked = { compares: [], success: [], failure: [] };",
