@@ -3,7 +3,7 @@ import { mkdir, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 
 // Node's own `recursive` tries for ever where a directory exists and yet says "no such file" to a new one in it, as
-// /proc does, and as a mount may whose server has gone.
+// /proc does.
 
 /**
  * Makes a directory of the machine and what is missing above it. Resolves with the first that it made.

@@ -229,10 +229,10 @@ class RetryingKvClient implements KvClient {
   }
 
   transaction(
-    { compares, success, failure }: Omit<Transaction, "kind">,
+    transaction: Omit<Transaction, "kind">,
     call: CallOptions = {},
   ): Promise<WriteOutcome<TransactionResult>> {
-    return this.#write({ kind: "transaction", compares, success, failure }, call);
+    return this.#write({ kind: "transaction", ...transaction }, call);
   }
 
   get(key: BytesLike, options: ReadCallOptions = {}): Promise<KeyValue | undefined> {
