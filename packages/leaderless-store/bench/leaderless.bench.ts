@@ -3,7 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { type BenchOptions, defineBench, measured, type Sample } from "@quorate/bench";
+import { timeOrderedId } from "@quorate/runtime";
 import { createMemoryNetwork } from "@quorate/transport";
+import { encode } from "../src/codec.ts";
+import { Replica } from "../src/core/replica.ts";
 import { createLeaderlessClient, startLeaderlessNode } from "../src/index.ts";
 
 const NODES = ["n1", "n2", "n3"];
@@ -59,6 +62,19 @@ async function writing(seconds: number, dies: boolean): Promise<Ran> {
   return { value, longestGapMs };
 }
 
+/** What a node that lacks every tenth write is sent, for each byte of those keys and values. */
+function repairing(): Sample {
+  const [ahead, behind] = NODES.map(() => new Replica(timeOrderedId().slice(-12)));
+  let differing = 0;
+  for (let at = 0; at < 10_000; at++) {
+    const change = ahead!.write(`key/${at}`, VALUE, {});
+    if (at % 10 === 0) differing += change.key.length + VALUE.length;
+    else behind!.take(change);
+  }
+  const changes = ahead!.missing(behind!.seen, Infinity);
+  return { value: encode({ seen: ahead!.seen, changes }, true).length / differing };
+}
+
 export default defineBench(async (options: BenchOptions) => {
   const seconds = options.quick ? 0.5 : 3;
   return [
@@ -71,6 +87,12 @@ export default defineBench(async (options: BenchOptions) => {
       case: "longest time without a write when the node that takes them dies",
       unit: "ms",
       ours: async () => ({ value: (await writing(seconds, true)).longestGapMs }),
+    }),
+    await measured(options, {
+      case: "bytes sent to a node that is behind, for each byte that it lacks",
+      unit: "bytes",
+      ours: async () => repairing(),
+      goal: ({ ours }) => ({ goal: 1.2, met: ours <= 1.2 }),
     }),
   ];
 });

@@ -1,8 +1,17 @@
+import { deflateRawSync, inflateRawSync } from "node:zlib";
+
+/** Added to the length of a JSON that is deflated. */
+const DEFLATED = 2 ** 31;
+/** Of a JSON once it is inflated. */
+const MAX_JSON_BYTES = 256 * 1_048_576;
+
 /**
  * JSON, with its bytes behind it: what nodes say to each other and keep. Four bytes for the length of the JSON, it, and
  * then each `Uint8Array` in turn, for which it has the length.
+ *
+ * @param deflate the JSON, which for many changes repeats names and actors. Only for a node that has asked for it.
  */
-export function encode(message: unknown): Uint8Array {
+export function encode(message: unknown, deflate = false): Uint8Array {
   const values: Uint8Array[] = [];
   const text = JSON.stringify(
     message,
@@ -14,16 +23,19 @@ export function encode(message: unknown): Uint8Array {
       return { bytes: own.length };
     },
   );
-  const json = Buffer.from(text);
+  const json = deflate ? deflateRawSync(text, { level: 1 }) : Buffer.from(text);
   const length = Buffer.alloc(4);
-  length.writeUInt32BE(json.length);
+  length.writeUInt32BE(json.length + (deflate ? DEFLATED : 0));
   return Buffer.concat([length, json, ...values]);
 }
 
 /** Bytes in it are views on `encoded`. */
 export function decode(encoded: Uint8Array): unknown {
   const buffer = Buffer.from(encoded.buffer, encoded.byteOffset, encoded.byteLength);
-  let at = 4 + buffer.readUInt32BE(0);
+  const length = buffer.readUInt32BE(0);
+  let at = 4 + (length % DEFLATED);
+  const sent = buffer.subarray(4, at);
+  const json = length < DEFLATED ? sent : inflateRawSync(sent, { maxOutputLength: MAX_JSON_BYTES });
   const revive = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(revive);
     if (typeof value !== "object" || value === null) return value;
@@ -31,5 +43,5 @@ export function decode(encoded: Uint8Array): unknown {
     if (typeof bytes === "number") return buffer.subarray(at, (at += bytes));
     return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, revive(each)]));
   };
-  return revive(JSON.parse(buffer.toString("utf8", 4, at)));
+  return revive(JSON.parse(json.toString()));
 }

@@ -127,9 +127,10 @@ class Node implements LeaderlessNode {
     this.#protocol = protocolOf(name);
     this.#maxBytes = maxBytes;
     this.#everyMs = syncEveryMs;
-    this.#unsubscribe = parts.transport.onRequest(this.#protocol, async (from, bytes) =>
-      encode(await this.#answer(from, decode(bytes) as Request)),
-    );
+    this.#unsubscribe = parts.transport.onRequest(this.#protocol, async (from, bytes) => {
+      const request = decode(bytes) as Request;
+      return encode(await this.#answer(from, request), "deflate" in request);
+    });
     this.#syncing = this.#sync();
   }
 
@@ -242,7 +243,7 @@ class Node implements LeaderlessNode {
   async #syncWith(peer: string): Promise<void> {
     const { replica } = this.#parts.stored;
     while (!this.#ending.signal.aborted) {
-      const ask: Request = { kind: "missing", seen: replica.seen };
+      const ask: Request = { kind: "missing", seen: replica.seen, deflate: true };
       const { changes, seen } = await this.#ask<MissingAnswer>(peer, ask);
       if (!changes) return this.#copyFrom(peer, seen.upTo);
       if (changes.length === 0) return;
@@ -254,7 +255,8 @@ class Node implements LeaderlessNode {
     const { stored } = this.#parts;
     const taken = new Set<string>();
     for (let after = ""; ;) {
-      const { changes } = await this.#ask<CopyAnswer>(peer, { kind: "copy", after });
+      const ask: Request = { kind: "copy", after, deflate: true };
+      const { changes } = await this.#ask<CopyAnswer>(peer, ask);
       if (changes.length === 0) break;
       await this.#take(changes);
       for (const { key } of changes) taken.add(key);

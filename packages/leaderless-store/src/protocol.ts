@@ -20,9 +20,9 @@ export type Request =
       readonly timeoutMs: number;
     }
   | { readonly kind: "take"; readonly changes: readonly Change[] }
-  /** Of another node: what does it lack? */
-  | { readonly kind: "missing"; readonly seen: SeenState }
-  | { readonly kind: "copy"; readonly after: string };
+  /** Of another node: what does it lack? With `deflate` it can read an answer that is deflated. */
+  | { readonly kind: "missing"; readonly seen: SeenState; readonly deflate?: true }
+  | { readonly kind: "copy"; readonly after: string; readonly deflate?: true };
 
 export interface GetAnswer {
   readonly siblings: readonly Sibling[];

@@ -3,7 +3,9 @@ import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
 import { createMemoryNetwork } from "@quorate/transport";
 import { setImmediate } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { decode, encode } from "../src/codec.ts";
 import { createLeaderlessClient, LeaderlessSets, startLeaderlessNode } from "../src/index.ts";
+import { protocolOf } from "../src/protocol.ts";
 
 const NODES = ["n1", "n2", "n3"];
 
@@ -214,6 +216,20 @@ describe("a store without a leader", () => {
       await settled(sets.update("cart", () => ({ add: ["soup"] })));
       expect(await names("n2")).toEqual(["soup"]);
     });
+  });
+
+  it("deflates the keys for a node that asks for it, and for no other", async () => {
+    for (let key = 0; key < 20; key++) await put("n1", `cart/${key}`, "soup");
+    const { transport } = running.get("n2");
+    const ask = (more) => {
+      const request = encode({ kind: "copy", after: "", ...more });
+      return settled(transport.request("n1", protocolOf(), request, { timeoutMs: 1_000 }));
+    };
+    const [plain, deflated] = [Buffer.from(await ask({})), await ask({ deflate: true })];
+    const { changes } = JSON.parse(plain.toString("utf8", 4, 4 + plain.readUInt32BE(0)));
+    expect(changes).toHaveLength(20);
+    expect(decode(deflated)).toEqual(decode(plain));
+    expect(deflated.length).toBeLessThan(plain.length / 2);
   });
 
   it("refuses a write that it has no room for", async () => {
