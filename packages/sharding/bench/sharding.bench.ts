@@ -1,4 +1,11 @@
-import { alternating, type BenchOptions, defineBench, measured, type Row } from "@quorate/bench";
+import {
+  alternating,
+  type BenchOptions,
+  defineBench,
+  measured,
+  percentile,
+  type Row,
+} from "@quorate/bench";
 import { type KvClient, scan, withPrefix } from "@quorate/kv";
 import { type LocalKv, startLocalKv } from "@quorate/kv/local";
 import { createShardAdmin, createShardedKv, type ShardedKv } from "../src/index.ts";
@@ -39,16 +46,18 @@ let written = 0;
 
 /** Writes a second, over these keys again and again. */
 async function writing(kv: Writes, keys: number, isOver: (done: number) => boolean) {
-  let done = 0;
+  const latenciesMs: number[] = [];
   const beganMs = performance.now();
   const client = async (): Promise<void> => {
-    while (!isOver(done)) {
+    while (!isOver(latenciesMs.length)) {
+      const sentMs = performance.now();
       await kv.put(key(written++ % keys), VALUE);
-      done++;
+      latenciesMs.push(performance.now() - sentMs);
     }
   };
   await Promise.all(Array.from({ length: CLIENTS }, client));
-  return { value: (1_000 * done) / (performance.now() - beganMs) };
+  const value = (1_000 * latenciesMs.length) / (performance.now() - beganMs);
+  return { value, p99Ms: percentile(latenciesMs, 99) };
 }
 
 /** Ours is to be so much of a peer's. */
@@ -131,21 +140,33 @@ async function moved(options: BenchOptions, keys: number): Promise<(Row | undefi
     keysMoved += outcome.keys;
     frozenMs = Math.max(frozenMs, outcome.frozenMs);
   };
+  const withMove = async (): ReturnType<typeof writing> => {
+    let isOver = false;
+    const moving = move().finally(() => (isOver = true));
+    const sample = await writing(db, keys, () => isOver);
+    await moving;
+    return sample;
+  };
+  const withoutMove = (): ReturnType<typeof writing> => writing(db, keys, (done) => done >= keys);
   const once = { ...options, runs: 1 };
   try {
     return [
       await measured(options, {
         case: `writes while all of ${keys.toLocaleString("en")} keys move`,
         unit: "writes/s",
-        ours: async () => {
-          let isOver = false;
-          const moving = move().finally(() => (isOver = true));
-          const rate = await writing(db, keys, () => isOver);
-          await moving;
-          return rate;
-        },
-        peers: { "the same without a move": () => writing(db, keys, (done) => done >= keys) },
+        ours: withMove,
+        peers: { "the same without a move": withoutMove },
         goal: ({ ours, peers }) => share(0.8, ours, peers["the same without a move"]),
+      }),
+      await measured(options, {
+        case: "time within which 99 % of such writes are answered",
+        unit: "ms",
+        ours: async () => ({ value: (await withMove()).p99Ms }),
+        peers: { "the same without a move": async () => ({ value: (await withoutMove()).p99Ms }) },
+        goal: ({ ours, peers }) => {
+          const goal = 1.4 * peers["the same without a move"];
+          return { goal, met: ours <= goal };
+        },
       }),
       await measured(once, {
         case: "keys of 256 bytes moved, under these writes",

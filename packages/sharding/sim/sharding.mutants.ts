@@ -28,10 +28,17 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a move that was overtaken removes what the newer one has copied",
-      firstSeed: 1_460,
+      firstSeed: 80,
       file: `${SRC}/copy.ts`,
       original: "const asked = { compares: [claim], success: [], failure: [] };",
       planted: "const asked = { compares: [], success: [], failure: [] };",
+    },
+    {
+      bug: "a move imports under what somebody else has only begun to remove",
+      firstSeed: 30,
+      file: `${SRC}/copy.ts`,
+      original: "if (!(await discard(target, start, record))) return false;",
+      planted: "await discard(target, start, record);",
     },
     {
       bug: "a late write of a move stays behind when its keys were removed",

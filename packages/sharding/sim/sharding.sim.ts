@@ -11,7 +11,13 @@ import {
 import { checkLists, type ListTransaction } from "../../kv/sim/list-append.ts";
 import { type LinkWeather, SimulatedLink } from "../../transactions/sim/simulated-link.ts";
 import { createShardAdmin, createShardedKv, type GroupKv } from "../src/index.ts";
-import { decodeOwnership, keysBetween, ownershipsUpTo, startOf } from "../src/ownership.ts";
+import {
+  areApart,
+  decodeOwnership,
+  keysBetween,
+  ownershipsUpTo,
+  startOf,
+} from "../src/ownership.ts";
 import { SimulatedGroup } from "./simulated-group.ts";
 
 const GROUPS = ["g1", "g2", "g3"] as const;
@@ -44,6 +50,8 @@ class ShardingRun {
   /** Of keys that were put once, where their user knows it: whether they are there. */
   readonly #isThere = new Map<string, boolean>();
   readonly #weather: LinkWeather;
+  /** The moves that were being imported after the last write. */
+  #imports: readonly { readonly group: string; readonly id: string }[] = [];
   #violation: Error | undefined;
   #isHealed = false;
   #made = 0;
@@ -198,7 +206,10 @@ class ShardingRun {
     }
   }
 
-  /** After each write: no key is served by two groups. Some movers die as soon as it is decided that a range moves. */
+  /**
+   * After each write: no key is served by two groups, no group says two things of a key, and no copy is dropped whose
+   * move can still decide. Some movers die as soon as it is decided that a range moves.
+   */
   #look(): void {
     const said = [...this.#groups].flatMap(([group, { machine }]) =>
       saidBy(machine).map((each) => ({ ...each, group })),
@@ -210,6 +221,18 @@ class ShardingRun {
         for (const link of this.#moving) link.isDead = true;
       }
     }
+    for (const [at, next] of said.entries()) {
+      const one = said[at - 1];
+      if (one?.group !== next.group || areApart(one, next)) continue;
+      const both = `${one.state} and ${next.state}`;
+      this.#violation ??= new Error(`${one.group} has ranges that overlap: ${both}`);
+    }
+    for (const { group, id } of this.#imports) {
+      const sides = said.filter((each) => each.id === id);
+      if (sides.length === 0 || sides.some((each) => each.group === group)) continue;
+      this.#violation ??= new Error(`${group} has dropped the copy of a move that goes on`);
+    }
+    this.#imports = said.filter(({ state }) => state === "importing");
     const served = said.filter(({ state }) => state === "serving");
     for (const key of KEYS) {
       const by = served.filter(({ start, end }) => key >= start && (end === "" || key < end));

@@ -30,8 +30,9 @@ export class GivenUp extends Error {}
 
 const MAX_BYTES = 1_000_000;
 /** Writes that are under way at once. */
-const WINDOW = 8;
-const PURGED_AT_ONCE = 1_000;
+const WINDOW = 4;
+/** Keys that are read or deleted at once: the store answers nobody else meanwhile. */
+const PAGE_KEYS = 200;
 
 /** What a move writes into the other group, as long as that says that it imports the range for this move. */
 export class Copy {
@@ -76,7 +77,8 @@ export class Copy {
     throw new ShardingError("invalid-option", message);
   }
 
-  async #makeRoom(target: Place, claim: Compare): Promise<void> {
+  /** False when somebody else has been at what is in the way: it may still be there. */
+  async #makeRoom(target: Place, claim: Compare): Promise<boolean> {
     const own = { start: this.#start, end: this.#importing.end };
     const { kvs } = await target.group.range(ownershipsUpTo());
     // If the range is still its own now, what was found is of moves that can no longer decide. Otherwise it may be a newer
@@ -88,8 +90,9 @@ export class Copy {
       const { end, state } = decodeOwnership(record);
       if (areApart({ start, end }, own) || record === encodeOwnership(this.#importing)) continue;
       if (state === "serving" || state === "frozen") throw new GivenUp();
-      await discard(target, start, record);
+      if (!(await discard(target, start, record))) return false;
     }
+    return true;
   }
 
   /** Copies the range as it is, page by page. Resolves with how many keys it had. */
@@ -109,7 +112,7 @@ export class Copy {
       const aheadMs = beganMs + (1_000 * keys) / keysPerSecond - this.#clock.now();
       if (aheadMs > 0) await pause(this.#clock, aheadMs, []);
     };
-    for await (const { key, value } of scan(this.#source!, this.#keys)) {
+    for await (const { key, value } of scan(this.#source!, this.#keys, { pageKeys: PAGE_KEYS })) {
       const size = key.length + value.length;
       if (part.length === MAX_OPERATIONS || bytes + size > MAX_BYTES) await write();
       part.push(put(key, value));
@@ -129,7 +132,11 @@ export class Copy {
       isThrough = this.#told >= revision;
       const changed = [...this.#changed.values()];
       this.#changed.clear();
-      await Promise.all([...parts(changed)].map((part) => this.#write(part)));
+      const left = parts(changed);
+      const writer = async (): Promise<void> => {
+        for (const part of left) await this.#write(part);
+      };
+      await Promise.all(Array.from({ length: WINDOW }, writer));
       if (this.#changed.size === 0 && this.#told < revision) await this.#news();
     }
   }
@@ -192,20 +199,23 @@ function* parts(operations: readonly Operation[]): Generator<readonly Operation[
   if (part.length > 0) yield part;
 }
 
-/** Removes what a group has of a range that it does not serve, unless it says something else of it by now. */
-export async function discard(place: Place, start: Key, record: string): Promise<void> {
+/**
+ * Removes what a group has of a range that it does not serve, unless it says something else of it by now. Resolves with
+ * whether it is surely gone.
+ */
+export async function discard(place: Place, start: Key, record: string): Promise<boolean> {
   const { end } = decodeOwnership(record);
   // First of all, so that no write of a move comes in between.
   const dropped: Ownership = { state: "dropped", end, id: timeOrderedId() };
-  if ((await swap(place, start, [record, dropped])) === undefined) return;
+  if ((await swap(place, start, [record, dropped])) === undefined) return false;
   await purge(place.group, start, end, encodeOwnership(dropped));
-  await swap(place, start, [dropped, undefined]);
+  return (await swap(place, start, [dropped, undefined])) !== undefined;
 }
 
 /** Deletes all keys of a range, as long as the group says so of it: some at a time, since others wait meanwhile. */
 async function purge(group: GroupKv, start: Key, end: Key, record: string): Promise<void> {
   for (;;) {
-    const page = { limit: PURGED_AT_ONCE, keysOnly: true };
+    const page = { limit: PAGE_KEYS, keysOnly: true };
     const { kvs, more } = await group.range(keysBetween(start, end), page);
     if (kvs.length === 0) return;
     // The last one of a page goes with the next.

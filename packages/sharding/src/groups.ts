@@ -89,20 +89,20 @@ export async function swap(
  * Has a group say something of a range of which it says nothing. One range after the other: so each sees all others that
  * it would overlap, and a call that arrives late does nothing.
  *
- * @param makeRoom removes what is in the way; it is told whether the group has never said anything of a range
+ * @param makeRoom removes what is in the way, or says false and is called again; it is told whether the group has never said anything of a range
  * @throws as `swap`.
  */
 export async function create(
   place: Place,
   start: Key,
   ownership: Ownership,
-  makeRoom: (isFirst: boolean) => Promise<void>,
+  makeRoom: (isFirst: boolean) => Promise<boolean>,
 ): Promise<void> {
   const key = ownershipKey(start);
   const record = encodeOwnership(ownership);
-  for (const untilMs = place.clock.now() + PATIENCE_MS; ;) {
+  for (const untilMs = place.clock.now() + PATIENCE_MS; place.clock.now() < untilMs;) {
     const [last] = (await place.group.range({ key: CREATED, rangeEnd: "" })).kvs;
-    await makeRoom(last === undefined);
+    if (!(await makeRoom(last === undefined))) continue;
     const isLast = last ? value(CREATED, "=", last.value) : version(CREATED, "=", 0);
     const { succeeded, results } = await insisted(place, {
       compares: [isLast, version(key, "=", 0)],
@@ -111,8 +111,8 @@ export async function create(
     });
     const found = keyValue(results[0]);
     if (succeeded || (found && utf8(found.value) === record)) return;
-    if (place.clock.now() >= untilMs) throw failed("overloaded");
   }
+  throw failed("overloaded");
 }
 
 async function insisted(

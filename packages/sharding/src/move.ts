@@ -20,12 +20,12 @@ export interface MoveOptions {
   /**
    * Keys that are copied a second at most, so that others have the stores, too.
    *
-   * @default 8_000
+   * @default 10_000
    */
   readonly keysPerSecond?: number;
 }
 
-const KEYS_PER_SECOND = 8_000;
+const KEYS_PER_SECOND = 10_000;
 /** So little behind that the range can be frozen, or so often looked that it will not be less. */
 const BEHIND_MS = 20;
 const MAX_LOOKS = 10;

@@ -78,8 +78,9 @@ export class ShardAdmin {
       throw new ShardingError("invalid-option", "another group has keys already");
     }
     if (said.length > 0) return;
-    const onlyFirst = async (isFirst: boolean): Promise<void> => {
+    const onlyFirst = async (isFirst: boolean): Promise<boolean> => {
       if (!isFirst) throw new GivenUp();
+      return true;
     };
     await create(place, "", serving(""), onlyFirst).catch((error: unknown) => {
       if (!(error instanceof GivenUp)) throw error; // somebody else has done it in this moment
