@@ -117,9 +117,14 @@ describe("runChaos, with real processes", () => {
   it(
     "finds what a planted fault destroys: all nodes' data",
     async () => {
+      // The clients end with it: an empty log gives the numbers of their sessions to others, whose answers they would get.
+      const inject: Fault["inject"] = (context) => {
+        over.abort();
+        return wipe.inject(context);
+      };
       const result = await runChaos(COMMAND, {
         ...{ watcher: operations, signal: over.signal, directory },
-        faults: { ...ALL_FAULTS, kill: last(wipe, 200), clock: noClock },
+        faults: { ...ALL_FAULTS, kill: last({ ...wipe, inject }, 200), clock: noClock },
       });
       const report = reportOf(1, result);
       expect(report.lost).toBeGreaterThan(0);
