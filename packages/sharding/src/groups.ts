@@ -89,7 +89,8 @@ export async function swap(
  * Has a group say something of a range of which it says nothing. One range after the other: so each sees all others that
  * it would overlap, and a call that arrives late does nothing.
  *
- * @param makeRoom removes what is in the way, or says false and is called again; it is told whether the group has never said anything of a range
+ * @param makeRoom removes what is in the way, or says false and is called again; it is told whether the group has
+ *   never said anything of a range
  * @throws as `swap`.
  */
 export async function create(
