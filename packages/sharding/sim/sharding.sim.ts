@@ -27,12 +27,12 @@ const FAULTY_MS = 20_000;
 const HEALED_MS = 30_000;
 const COVERAGE = [
   ...["moved", "given-up", "split", "merged", "died in a move"],
-  ...["appended", "unknown", "put together"],
+  ...["appended", "unknown", "put together", "deleted"],
 ] as const;
 
 /**
  * Users append to lists, while others split, merge and move the ranges that these are in, and die in the middle;
- * calls are lost, and arrive after they were given up. In some runs another user puts several new keys at once. No
+ * calls are lost, and arrive after they were given up. In some runs another user puts several new keys at once, and deletes some. No
  * two groups may ever serve a key; the lists must be those of one store, and in the end nothing is left of any move.
  */
 class ShardingRun {
@@ -47,7 +47,7 @@ class ShardingRun {
   /** Moves by their ids. */
   readonly #decided = new Set<string>();
   readonly #history: ListTransaction[] = [];
-  /** Of keys that were put once, where their user knows it: whether they are there. */
+  /** Of keys that were put once and perhaps deleted, where their user knows it: whether they are there. */
   readonly #isThere = new Map<string, boolean>();
   readonly #weather: LinkWeather;
   /** The moves that were being imported after the last write. */
@@ -171,11 +171,19 @@ class ShardingRun {
       if (outcome.kind !== "unknown") this.#isThere.set(key, outcome.kind === "committed");
       return outcome.kind === "committed" ? outcome.result.revision : undefined;
     };
+    const deleteOne = async (key: string): Promise<void> => {
+      this.#isThere.delete(key);
+      const outcome = await db.delete(key).catch(() => ({ kind: "unknown" }) as const);
+      if (outcome.kind !== "unknown") this.#isThere.set(key, outcome.kind !== "committed");
+      if (outcome.kind === "committed") this.#cover("deleted");
+    };
     for (let round = 0; !this.#isHealed; round++) {
       const keys = [1, 2, 3].map((at) => `${pick(random, KEYS)}/${round}/${at}`);
       const [first, ...others] = await Promise.all(keys.map(putOne));
       if (first !== undefined && others.includes(first)) this.#cover("put together");
       await this.#pause(integerBetween(random, 1, 1_000));
+      const there = [...this.#isThere].filter(([, isThere]) => isThere);
+      if (there.length > 0) await deleteOne(pick(random, there)[0]);
     }
   }
 
@@ -261,7 +269,7 @@ class ShardingRun {
     checkLists(this.#history, new Map([...lists].filter(([key]) => KEYS.includes(key))));
     for (const [key, isThere] of this.#isThere) {
       if (lists.has(key) === isThere) continue;
-      throw new Error(`the put of ${key} ${isThere ? "is lost" : "was rejected, and is there"}`);
+      throw new Error(`${key} ${isThere ? "is lost" : "is there, though rejected or deleted"}`);
     }
     const held = [...this.#groups.values()].reduce((sum, { machine }) => sum + keysIn(machine), 0);
     if (held !== lists.size) {

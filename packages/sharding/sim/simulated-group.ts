@@ -11,6 +11,9 @@ import {
 import type { SimulatedLink } from "../../transactions/sim/simulated-link.ts";
 import type { GroupKv } from "../src/index.ts";
 
+/** Of a read with a limit: so a few keys are several pages, and change between them. */
+const MAX_PAGE_KEYS = 2;
+
 /** A group without its replicas: its store does one command after the other, as a log has it. */
 export class SimulatedGroup {
   readonly machine: KvStateMachine = new KvStateMachine();
@@ -49,8 +52,10 @@ export class SimulatedGroup {
       return result as OperationResult;
     };
     return {
-      range: async (keys, options = {}) =>
-        (await read({ kind: "range", ...keys, ...options })) as never,
+      range: async (keys, options = {}) => {
+        const limit = Math.min(options.limit ?? 0, MAX_PAGE_KEYS);
+        return (await read({ kind: "range", ...keys, ...options, limit })) as never;
+      },
       read: async (transaction) => (await read({ kind: "transaction", ...transaction })) as never,
       transaction: async (transaction) => {
         const command = encodeCommand({ kind: "transaction", ...transaction });

@@ -1,8 +1,7 @@
 import { type KeyValue, put, range, remove, scan, utf8, value, version } from "@quorate/kv";
 import type { Clock } from "@quorate/runtime";
-import type { Said } from "./directory.ts";
-import { type Groups, groupOf } from "./groups.ts";
-import { type Key, keysBetween } from "./ownership.ts";
+import { type Groups, groupOf, saidBy } from "./groups.ts";
+import { gapsIn, keysBetween } from "./ownership.ts";
 import { ShardedKv } from "./sharded-kv.ts";
 import { ShardingError } from "./sharding-error.ts";
 
@@ -13,12 +12,7 @@ const TOGETHER = 256;
  * Brings the keys that a group's store has outside of all ranges that it says something of to those who serve them.
  * Resolves with how many.
  */
-export async function adopt(
-  groups: Groups,
-  group: string,
-  said: readonly Said[],
-  clock: Clock,
-): Promise<number> {
+export async function adopt(groups: Groups, group: string, clock: Clock): Promise<number> {
   const store = groupOf(groups, group);
   const db = new ShardedKv({ groups }, { clock });
   const bring = async ({ key, value: held }: KeyValue): Promise<void> => {
@@ -40,7 +34,7 @@ export async function adopt(
     if (removed.kind !== "committed") throw notNow(group, removed.reason);
   };
   let adopted = 0;
-  for (const { start, end } of gapsBetween(said)) {
+  for (const { start, end } of gapsIn({ start: "", end: "" }, await saidBy(store))) {
     let some: KeyValue[] = [];
     const bringSome = async (): Promise<void> => {
       await Promise.all(some.map(bring));
@@ -53,19 +47,6 @@ export async function adopt(
     await bringSome();
   }
   return adopted;
-}
-
-/** The keys of which a group says nothing. */
-function* gapsBetween(
-  said: readonly Said[],
-): Generator<{ readonly start: Key; readonly end: Key }> {
-  let start: Key = "";
-  for (const each of said.toSorted((a, b) => (a.start < b.start ? -1 : 1))) {
-    if (each.start > start) yield { start, end: each.start };
-    if (each.end === "") return;
-    if (each.end > start) start = each.end;
-  }
-  yield { start, end: "" };
 }
 
 function notNow(group: string, reason: string): ShardingError {

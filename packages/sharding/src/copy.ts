@@ -1,38 +1,53 @@
 import {
   ALL_KEYS,
   type Compare,
+  type Delete,
   type KvWatch,
-  type Operation,
+  type Put,
   put,
   remove,
-  scan,
-  utf8,
+  scanPages,
 } from "@quorate/kv";
-import { type Clock, pause, timeOrderedId } from "@quorate/runtime";
-import { create, type GroupKv, MAX_OPERATIONS, type Place, swap, written } from "./groups.ts";
+import { type Clock, pause } from "@quorate/runtime";
+import { discard } from "./discard.ts";
 import {
+  create,
+  type GroupKv,
+  LAST_KEY,
+  MAX_OPERATIONS,
+  type Place,
+  saidBy,
+  swap,
+  written,
+} from "./groups.ts";
+import {
+  after,
   areApart,
-  decodeOwnership,
   encodeOwnership,
+  type Extent,
   FIRST,
   isWithin,
   type Key,
   keyOf,
   keysBetween,
   type Ownership,
-  ownershipsUpTo,
-  startOf,
 } from "./ownership.ts";
 import { ShardingError } from "./sharding-error.ts";
 
 /** Somebody else has done something to the range. */
 export class GivenUp extends Error {}
 
+type Change = Put | Delete;
+
 const MAX_BYTES = 1_000_000;
 /** Writes that are under way at once. */
 const WINDOW = 4;
-/** Keys that are read or deleted at once: the store answers nobody else meanwhile. */
-const PAGE_KEYS = 200;
+/** A page has the keys of so much time, within these bounds: the stores answer nobody else meanwhile. */
+const PAGE_MS = 10;
+const MIN_PAGE_KEYS = MAX_OPERATIONS;
+const MAX_PAGE_KEYS = 1_000;
+/** Changes that go with each key of a page at most, so that the pages get on however much is written. */
+const CHANGES_A_KEY = WINDOW - 1;
 
 /** What a move writes into the other group, as long as that says that it imports the range for this move. */
 export class Copy {
@@ -42,8 +57,10 @@ export class Copy {
   readonly #clock: Clock;
   #source: GroupKv | undefined;
   #changes: KvWatch | undefined;
-  /** What is not written yet of what the changes tell. */
-  readonly #changed = new Map<Key, Operation>();
+  /** What they have told since the last look. */
+  #news = new Map<Key, Change>();
+  /** What is to be written of that. */
+  readonly #due = new Map<Key, Change>();
   /** The revision up to which they have told all. */
   #told = 0;
   #failure: Error | undefined;
@@ -66,7 +83,7 @@ export class Copy {
    */
   async begin(source: GroupKv, claim: Compare, revision: number): Promise<void> {
     this.#source = source;
-    // All keys: the range's own record is among them, and shows how far the changes have been told.
+    // All keys: what the move itself writes is among them, and shows how far the changes have been told.
     this.#changes = source.watch(ALL_KEYS, { startRevision: revision + 1 });
     const target = { group: this.#target, clock: this.#clock };
     await create(target, this.#start, this.#importing, () => this.#makeRoom(target, claim));
@@ -80,14 +97,12 @@ export class Copy {
   /** False when somebody else has been at what is in the way: it may still be there. */
   async #makeRoom(target: Place, claim: Compare): Promise<boolean> {
     const own = { start: this.#start, end: this.#importing.end };
-    const { kvs } = await target.group.range(ownershipsUpTo());
+    const said = await saidBy(target.group);
     // If the range is still its own now, what was found is of moves that can no longer decide. Otherwise it may be a newer
     // one's, with all keys in it.
     const asked = { compares: [claim], success: [], failure: [] };
     if (!(await this.#source!.read(asked)).succeeded) throw new GivenUp();
-    for (const { key, value } of kvs) {
-      const [start, record] = [startOf(key), utf8(value)];
-      const { end, state } = decodeOwnership(record);
+    for (const { start, end, state, record } of said) {
       if (areApart({ start, end }, own) || record === encodeOwnership(this.#importing)) continue;
       if (state === "serving" || state === "frozen") throw new GivenUp();
       if (!(await discard(target, start, record))) return false;
@@ -95,49 +110,44 @@ export class Copy {
     return true;
   }
 
-  /** Copies the range as it is, page by page. Resolves with how many keys it had. */
+  /**
+   * Copies the range page by page, each with changes to the pages before it: so few are left for the end. Resolves with
+   * how many keys it read.
+   */
   async all(keysPerSecond: number): Promise<number> {
+    this.#listening = this.#listen();
     const beganMs = this.#clock.now();
-    const writing = new Set<Promise<void>>();
-    let [part, bytes, keys] = [[] as Operation[], 0, 0];
-    const write = async (): Promise<void> => {
-      const one = this.#write(part);
-      writing.add(one);
-      void one.then(
-        () => writing.delete(one),
-        () => {},
-      );
-      [part, bytes] = [[], 0];
-      if (writing.size >= WINDOW) await Promise.race(writing);
+    // Keys behind the last one come as changes. Pages would never reach the end of keys that rise faster than they go.
+    const [last] = (await this.#source!.range(this.#keys, { ...LAST_KEY, keysOnly: true })).kvs;
+    if (!last) return 0;
+    const end = after(last.key);
+    const paced = Math.round((keysPerSecond * PAGE_MS) / 1_000);
+    const pageKeys = Math.min(Math.max(paced, MIN_PAGE_KEYS), MAX_PAGE_KEYS);
+    const pages = scanPages(this.#source!, keysBetween(this.#start, end), { pageKeys });
+    let [keys, writing] = [0, Promise.resolve()];
+    for await (const { kvs, more } of pages) {
+      await writing;
+      this.#takeNews({ start: more ? after(kvs.at(-1)!.key) : end, end });
+      const unchanged = kvs.filter(({ key }) => !this.#due.has(keyOf(key)));
+      const page = unchanged.map(({ key, value }) => put(key, value));
+      writing = this.#write([...page, ...this.#takeDue(CHANGES_A_KEY * pageKeys)]);
+      writing.catch(() => {}); // it is awaited when the next page is there
+      keys += kvs.length;
       const aheadMs = beganMs + (1_000 * keys) / keysPerSecond - this.#clock.now();
       if (aheadMs > 0) await pause(this.#clock, aheadMs, []);
-    };
-    for await (const { key, value } of scan(this.#source!, this.#keys, { pageKeys: PAGE_KEYS })) {
-      const size = key.length + value.length;
-      if (part.length === MAX_OPERATIONS || bytes + size > MAX_BYTES) await write();
-      part.push(put(key, value));
-      [bytes, keys] = [bytes + size, keys + 1];
     }
-    await write();
-    await Promise.all(writing);
+    await writing;
     return keys;
   }
 
   /** Writes what has changed since, up to this revision at least: of each key what it was last. */
   async follow(revision: number): Promise<void> {
-    this.#listening ??= this.#listen();
     // Not until nothing is left: while others go on writing, there is always something.
     for (let isThrough = false; !isThrough;) {
-      if (this.#failure) throw this.#failure;
       isThrough = this.#told >= revision;
-      const changed = [...this.#changed.values()];
-      this.#changed.clear();
-      const left = parts(changed);
-      const writer = async (): Promise<void> => {
-        for (const part of left) await this.#write(part);
-      };
-      await Promise.all(Array.from({ length: WINDOW }, writer));
-      if (this.#changed.size === 0 && this.#told < revision) await this.#news();
+      this.#takeNews();
+      await this.#write(this.#takeDue(Infinity));
+      if (this.#news.size === 0 && this.#told < revision && !this.#failure) await this.#more();
     }
   }
 
@@ -159,7 +169,7 @@ export class Copy {
         for (const { kind, kv } of events) {
           const key = keyOf(kv.key);
           if (!isWithin(key, this.#start || FIRST, end)) continue;
-          this.#changed.set(key, kind === "put" ? put(kv.key, kv.value) : remove(kv.key));
+          this.#news.set(key, kind === "put" ? put(kv.key, kv.value) : remove(kv.key));
         }
         if (!isFragment) this.#told = revision;
         this.#heard();
@@ -170,7 +180,26 @@ export class Copy {
     }
   }
 
-  #news(): Promise<void> {
+  /** @param unread keys of pages that are not asked for yet, which will have what was told of them so far */
+  #takeNews(unread?: Extent): void {
+    if (this.#failure) throw this.#failure;
+    for (const [key, change] of this.#news) {
+      if (!unread || !isWithin(key, unread.start, unread.end)) this.#due.set(key, change);
+    }
+    this.#news = new Map();
+  }
+
+  #takeDue(most: number): Change[] {
+    const taken: Change[] = [];
+    for (const [key, change] of this.#due) {
+      if (taken.length === most) break;
+      taken.push(change);
+      this.#due.delete(key);
+    }
+    return taken;
+  }
+
+  #more(): Promise<void> {
     return new Promise((resolve) => (this.#heard = resolve));
   }
 
@@ -178,48 +207,29 @@ export class Copy {
     return keysBetween(this.#start, this.#importing.end);
   }
 
-  /** @throws {GivenUp}. */
-  async #write(part: readonly Operation[]): Promise<void> {
+  /** In any order: no two are of one key, and the call before is over. @throws {GivenUp}. */
+  async #write(changes: readonly Change[]): Promise<void> {
     const record = encodeOwnership(this.#importing);
-    if (!(await written(this.#target, this.#start, record, part))) throw new GivenUp();
+    const left = parts(changes);
+    const writer = async (): Promise<void> => {
+      for (const part of left) {
+        if (!(await written(this.#target, this.#start, record, part))) throw new GivenUp();
+      }
+    };
+    await Promise.all(Array.from({ length: WINDOW }, writer));
   }
 }
 
-function* parts(operations: readonly Operation[]): Generator<readonly Operation[]> {
-  let [part, bytes] = [[] as Operation[], 0];
-  for (const operation of operations) {
-    const size = operation.kind === "put" ? operation.value.length : 0;
+function* parts(changes: readonly Change[]): Generator<readonly Change[]> {
+  let [part, bytes] = [[] as Change[], 0];
+  for (const change of changes) {
+    const size = change.key.length + (change.kind === "put" ? change.value.length : 0);
     if (part.length === MAX_OPERATIONS || bytes + size > MAX_BYTES) {
       yield part;
       [part, bytes] = [[], 0];
     }
-    part.push(operation);
+    part.push(change);
     bytes += size;
   }
   if (part.length > 0) yield part;
-}
-
-/**
- * Removes what a group has of a range that it does not serve, unless it says something else of it by now. Resolves with
- * whether it is surely gone.
- */
-export async function discard(place: Place, start: Key, record: string): Promise<boolean> {
-  const { end } = decodeOwnership(record);
-  // First of all, so that no write of a move comes in between.
-  const dropped: Ownership = { state: "dropped", end, id: timeOrderedId() };
-  if ((await swap(place, start, [record, dropped])) === undefined) return false;
-  await purge(place.group, start, end, encodeOwnership(dropped));
-  return (await swap(place, start, [dropped, undefined])) !== undefined;
-}
-
-/** Deletes all keys of a range, as long as the group says so of it: some at a time, since others wait meanwhile. */
-async function purge(group: GroupKv, start: Key, end: Key, record: string): Promise<void> {
-  for (;;) {
-    const page = { limit: PAGE_KEYS, keysOnly: true };
-    const { kvs, more } = await group.range(keysBetween(start, end), page);
-    if (kvs.length === 0) return;
-    // The last one of a page goes with the next.
-    const upTo = more ? keyOf(kvs.at(-1)!.key) : end;
-    if (!(await written(group, start, record, [remove(keysBetween(start, upTo))]))) return;
-  }
 }

@@ -1,23 +1,19 @@
+import { modRevision } from "@quorate/kv";
 import { type Clock, pause, timeOrderedId } from "@quorate/runtime";
-import { type Groups, groupOf, type OwnedRange, type Place, swap } from "./groups.ts";
 import {
-  areApart,
-  decodeOwnership,
-  isWithin,
-  type Key,
-  type Ownership,
-  ownershipKey,
-  ownershipsUpTo,
-  startOf,
-} from "./ownership.ts";
+  type Groups,
+  groupOf,
+  LAST_KEY,
+  type OwnedRange,
+  type Place,
+  type Said,
+  saidIn,
+  swap,
+} from "./groups.ts";
+import { areApart, isWithin, type Key, ownershipKey, ownershipsUpTo } from "./ownership.ts";
 import { ShardingError } from "./sharding-error.ts";
-import { type KeyValue, modRevision, utf8 } from "@quorate/kv";
 
-/** What a group says of a range. */
-export interface Said extends Ownership, Pick<OwnedRange, "group" | "start" | "record"> {
-  /** Of its store, when it began to say so. */
-  readonly revision: number;
-}
+type Answer = Said & Pick<OwnedRange, "group">;
 
 const RETRY_MS = 10;
 /** A move that has frozen a range for so long is taken for dead, and given up. */
@@ -25,13 +21,14 @@ const FROZEN_MS = 1_000;
 
 /**
  * Who serves which keys, as this process knows it. It may be old: each call compares it with what the group says, and
- * `forget` has the groups asked again. What a move has left behind when it died is ended here, by whoever needs the keys.
+ * `renew` has the groups asked again. What a move has left behind when it died is ended here, by whoever needs the keys.
  */
 export class Directory {
   readonly groups: Groups;
   readonly #clock: Clock;
   /** Rising, and apart from each other. */
   #ranges: OwnedRange[] = [];
+  readonly #renewed = new WeakMap<OwnedRange, Promise<unknown>>();
   /** By the record of a frozen range: when it was first seen. */
   readonly #frozen = new Map<string, number>();
 
@@ -45,12 +42,8 @@ export class Directory {
     for (;;) {
       const known = this.known(key);
       if (known) return known;
-      const said = await this.#ask(key);
-      const serving = said.find(({ state }) => state === "serving");
-      if (serving) {
-        this.#learn(serving);
-        continue;
-      }
+      const said = await this.#ask(key, atMs);
+      if (this.known(key)) continue;
       await this.#end(said);
       if (this.#clock.now() >= atMs) {
         throw new ShardingError("unavailable", "no group serves the key now");
@@ -59,14 +52,13 @@ export class Directory {
     }
   }
 
-  forget({ start }: OwnedRange): void {
-    this.#ranges = this.#ranges.filter((range) => range.start !== start);
-  }
-
-  /** All that a group says. @throws {KvError} `unavailable`. */
-  async said(group: string): Promise<readonly Said[]> {
-    const { kvs } = await groupOf(this.groups, group).range(ownershipsUpTo());
-    return kvs.map((each) => saidIn(group, each));
+  /** Forgets a range that may be old, and asks whose it is: once for all who find that out together. */
+  async renew(old: OwnedRange, atMs: number): Promise<void> {
+    if (this.#ranges.includes(old)) {
+      this.#ranges = this.#ranges.filter((range) => range !== old);
+      this.#renewed.set(old, this.#ask(old.start, atMs));
+    }
+    await this.#renewed.get(old);
   }
 
   /** The range that has the key, if it was found before. */
@@ -81,7 +73,7 @@ export class Directory {
     return range && isWithin(key, range.start, range.end) ? range : undefined;
   }
 
-  #learn({ group, start, end, record, revision }: Said): void {
+  #learn({ group, start, end, record, revision }: Answer): void {
     // Shorter than to compare what it says, and as good: it has said it since.
     const guard = modRevision(ownershipKey(start), "=", revision);
     const learned: OwnedRange = { group, start, end, record, guard };
@@ -91,18 +83,26 @@ export class Directory {
     this.#ranges = others;
   }
 
-  /** What the groups say of the key; those that cannot be reached say nothing. */
-  async #ask(key: Key): Promise<readonly Said[]> {
-    const last = { limit: 1, sort: { target: "key", order: "descending" } } as const;
-    const said = Object.entries(this.groups).map(async ([group, kv]) => {
-      const found = await kv.range(ownershipsUpTo(key), last).catch(() => undefined);
-      return (found?.kvs ?? []).map((each) => saidIn(group, each));
+  /** Learns who serves the key, and waits for no other group then. If none does: what those say that can be reached. */
+  #ask(key: Key, atMs: number): Promise<readonly Answer[]> {
+    const last = { ...LAST_KEY, timeoutMs: Math.max(1, atMs - this.#clock.now()) };
+    return new Promise((resolve, reject) => {
+      const answers = Object.entries(this.groups).map(async ([group, kv]) => {
+        const found = await kv.range(ownershipsUpTo(key), last).catch(() => undefined);
+        const said = found?.kvs[0] && { ...saidIn(found.kvs[0]), group };
+        if (!said || !isWithin(key, said.start, said.end)) return [];
+        if (said.state === "serving") {
+          this.#learn(said);
+          resolve([said]);
+        }
+        return [said];
+      });
+      Promise.all(answers).then((said) => resolve(said.flat()), reject);
     });
-    return (await Promise.all(said)).flat().filter(({ start, end }) => isWithin(key, start, end));
   }
 
   /** Goes on where a move has ended in the middle. */
-  async #end(said: readonly Said[]): Promise<void> {
+  async #end(said: readonly Answer[]): Promise<void> {
     for (const { state, group, start, end, record, id, to } of said) {
       const own = { group: groupOf(this.groups, group), clock: this.#clock };
       if (state === "moved" && to !== undefined) {
@@ -116,11 +116,6 @@ export class Directory {
       }
     }
   }
-}
-
-function saidIn(group: string, { key, value, modRevision: revision }: KeyValue): Said {
-  const record = utf8(value);
-  return { ...decodeOwnership(record), group, start: startOf(key), record, revision };
 }
 
 /** Once the one group has said that the range moved: has the other serve it. */

@@ -14,7 +14,16 @@ import {
   type WriteOutcome,
 } from "@quorate/kv";
 import { type Clock, pause } from "@quorate/runtime";
-import { CREATED, encodeOwnership, type Key, type Ownership, ownershipKey } from "./ownership.ts";
+import {
+  CREATED,
+  decodeOwnership,
+  encodeOwnership,
+  type Key,
+  type Ownership,
+  ownershipKey,
+  ownershipsUpTo,
+  startOf,
+} from "./ownership.ts";
 import { ShardingError } from "./sharding-error.ts";
 
 /** What is needed of a client of a group's store. */
@@ -34,8 +43,17 @@ export interface OwnedRange {
   readonly guard: Compare;
 }
 
+/** What a group says of a range. */
+export interface Said extends Ownership, Pick<OwnedRange, "start" | "record"> {
+  /** Of its store, when it began to say so. */
+  readonly revision: number;
+}
+
 /** In one transaction; a store takes 128. */
 export const MAX_OPERATIONS = 100;
+
+/** Options with which only the last key of a range is read. */
+export const LAST_KEY = { limit: 1, sort: { target: "key", order: "descending" } } as const;
 
 type Reason = Exclude<WriteOutcome<unknown>, { readonly kind: "committed" }>["reason"];
 /** What may have been done, and can be asked for again. */
@@ -48,6 +66,16 @@ export function groupOf(groups: Groups, name: string): GroupKv {
   const found = groups[name];
   if (found) return found;
   throw new ShardingError("invalid-option", `there is no group ${name}`);
+}
+
+/** All that a group says. @throws {KvError} `unavailable`. */
+export async function saidBy(group: GroupKv): Promise<readonly Said[]> {
+  return (await group.range(ownershipsUpTo())).kvs.map(saidIn);
+}
+
+export function saidIn({ key, value: stored, modRevision: revision }: KeyValue): Said {
+  const record = utf8(stored);
+  return { ...decodeOwnership(record), start: startOf(key), record, revision };
 }
 
 /** A group's store, and the time that there is for it. */
@@ -114,6 +142,17 @@ export async function create(
     if (succeeded || (found && utf8(found.value) === record)) return;
   }
   throw failed("overloaded");
+}
+
+/**
+ * Makes a change that a watch of the key space tells of, and that leaves all as it is. Resolves with its revision.
+ *
+ * @param place a group that has said something of a range
+ * @throws as `swap`.
+ */
+export async function touch(place: Place): Promise<number> {
+  const success = [put(CREATED, "", { ignoreValue: true })];
+  return (await insisted(place, { compares: [], success, failure: [] })).revision;
 }
 
 async function insisted(

@@ -1,7 +1,8 @@
 import { type Clock, timeOrderedId } from "@quorate/runtime";
-import { Copy, discard, GivenUp } from "./copy.ts";
+import { Copy, GivenUp } from "./copy.ts";
 import { activate } from "./directory.ts";
-import { type Groups, groupOf, type OwnedRange, saying, swap } from "./groups.ts";
+import { discard } from "./discard.ts";
+import { type Groups, groupOf, type OwnedRange, saying, swap, touch } from "./groups.ts";
 import { encodeOwnership, type Ownership } from "./ownership.ts";
 
 /**
@@ -50,7 +51,6 @@ export async function moveRange(
   const claimed: Ownership = { state: "serving", end, id: move };
   const frozen: Ownership = { ...claimed, state: "frozen", to };
   const moved: Ownership = { ...frozen, state: "moved" };
-  let copied = claimed;
 
   const turn = async (before: Ownership | string, after: Ownership): Promise<number> => {
     const revision = await swap(source, start, [before, after]);
@@ -63,15 +63,12 @@ export async function moveRange(
     await copy.begin(source.group, saying(start, encodeOwnership(claimed)), claimedAt);
     const keys = await copy.all(keysPerSecond);
     for (let looks = 1; looks <= MAX_LOOKS; looks++) {
-      const before = copied;
       const beganMs = clock.now();
-      const revision = await turn(before, { ...claimed, looks });
-      copied = { ...claimed, looks };
-      await copy.follow(revision);
+      await copy.follow(await touch(source));
       if (clock.now() - beganMs <= BEHIND_MS) break;
     }
     const beganMs = clock.now();
-    await copy.follow(await turn(copied, frozen));
+    await copy.follow(await turn(claimed, frozen));
     await turn(frozen, moved);
     await activate(target, start, end, move);
     const frozenMs = clock.now() - beganMs;
@@ -81,7 +78,7 @@ export async function moveRange(
     return { kind: "moved", keys, frozenMs };
   } catch (error) {
     const served: Ownership = { ...claimed, id: timeOrderedId() };
-    for (const state of [claimed, copied, frozen]) await swap(source, start, [state, served]);
+    for (const state of [claimed, frozen]) await swap(source, start, [state, served]);
     if (!(error instanceof GivenUp)) throw error;
     await copy.drop();
     return { kind: "given-up" };

@@ -23,8 +23,6 @@ export interface Ownership {
   readonly id: string;
   /** Where a move brings the keys. */
   readonly to?: string;
-  /** How often the move has looked how far behind it is. */
-  readonly looks?: number;
 }
 
 /** No key of a user begins with a zero byte. */
@@ -50,8 +48,8 @@ export function keysBetween(start: Key, end: Key): KeyRange {
 }
 
 /** As it is stored; equal where the ownership is. */
-export function encodeOwnership({ state, end, id, to, looks }: Ownership): string {
-  return JSON.stringify({ state, end, id, to, looks });
+export function encodeOwnership({ state, end, id, to }: Ownership): string {
+  return JSON.stringify({ state, end, id, to });
 }
 
 export function decodeOwnership(value: Uint8Array | string): Ownership {
@@ -68,7 +66,7 @@ export function isWithin(key: Key, start: Key, end: Key): boolean {
 }
 
 /** A range's first key, and the first one behind it. */
-interface Extent {
+export interface Extent {
   readonly start: Key;
   readonly end: Key;
 }
@@ -77,11 +75,28 @@ export function areApart(one: Extent, other: Extent): boolean {
   return (one.end !== "" && one.end <= other.start) || (other.end !== "" && other.end <= one.start);
 }
 
+/** The parts of a range that none of the others has, in their order. */
+export function* gapsIn(whole: Extent, others: readonly Extent[]): Generator<Extent> {
+  let { start } = whole;
+  const within = others.filter((each) => !areApart(each, whole));
+  for (const each of within.toSorted((a, b) => (a.start < b.start ? -1 : 1))) {
+    if (each.start > start) yield { start, end: each.start };
+    if (each.end === "") return;
+    if (each.end > start) start = each.end;
+  }
+  if (whole.end === "" || start < whole.end) yield { start, end: whole.end };
+}
+
 const BEYOND_ASCII = /[\u0080-\uffff]/;
 
 export function keyOf(bytes: BytesLike): Key {
   if (typeof bytes === "string" && !BEYOND_ASCII.test(bytes)) return bytes;
   return Buffer.from(bytes as string).toString("latin1");
+}
+
+/** The first key that there can be behind this one. */
+export function after(key: BytesLike): Key {
+  return `${keyOf(key)}\0`;
 }
 
 export function bytesOf(key: Key): Uint8Array {

@@ -2,14 +2,17 @@ import { type BytesLike, put, remove } from "@quorate/kv";
 import { type Clock, systemClock, timeOrderedId } from "@quorate/runtime";
 import { adopt } from "./adopt.ts";
 import { nextStep } from "./balance.ts";
-import { discard, GivenUp } from "./copy.ts";
-import { activate, Directory, type Said } from "./directory.ts";
+import { GivenUp } from "./copy.ts";
+import { activate, Directory } from "./directory.ts";
+import { discard } from "./discard.ts";
 import {
   create,
   type Groups,
   groupOf,
   type OwnedRange,
   type Place,
+  type Said,
+  saidBy,
   saying,
   swap,
 } from "./groups.ts";
@@ -51,7 +54,6 @@ export function createShardAdmin(
 export class ShardAdmin {
   readonly #groups: Groups;
   readonly #clock: Clock;
-  readonly #directory: Directory;
 
   constructor(
     { groups }: { readonly groups: Groups },
@@ -59,7 +61,6 @@ export class ShardAdmin {
   ) {
     this.#groups = groups;
     this.#clock = clock;
-    this.#directory = new Directory(groups, clock);
   }
 
   /**
@@ -95,7 +96,7 @@ export class ShardAdmin {
    * @throws {ShardingError} `invalid-option` for a key that is there already with another value; `unavailable`.
    */
   async adopt(group: string): Promise<number> {
-    return adopt(this.#groups, group, await this.#directory.said(group), this.#clock);
+    return adopt(this.#groups, group, this.#clock);
   }
 
   /** All ranges, in the order of their keys. @throws {KvError} `unavailable`. */
@@ -129,7 +130,7 @@ export class ShardAdmin {
     const key = keyOf(at);
     const second = await this.#find(key);
     if (second.start !== key || key === "") return true;
-    const said = await this.#directory.said(second.group);
+    const said = await saidBy(groupOf(this.#groups, second.group));
     const first = said.find(({ state, end }) => state === "serving" && end === key);
     if (!first) {
       throw new ShardingError("cross-shard", "the range before it is another group's: move one");
@@ -234,8 +235,10 @@ export class ShardAdmin {
     return directory.find(key, this.#clock.now() + TIMEOUT_MS);
   }
 
-  async #said(): Promise<readonly Said[]> {
-    const all = Object.keys(this.#groups).map((group) => this.#directory.said(group));
+  async #said(): Promise<readonly (Said & { readonly group: string })[]> {
+    const all = Object.entries(this.#groups).map(async ([group, kv]) =>
+      (await saidBy(kv)).map((said) => ({ ...said, group })),
+    );
     return (await Promise.all(all)).flat();
   }
 }

@@ -15,8 +15,8 @@ import {
 import { type Clock, systemClock } from "@quorate/runtime";
 import { Directory } from "./directory.ts";
 import { type Groups, groupOf, type OwnedRange } from "./groups.ts";
-import { isWithin, type Key, keyOf, keysBetween } from "./ownership.ts";
-import { SharedWrites } from "./shared-writes.ts";
+import { after, isWithin, type Key, keyOf, keysBetween } from "./ownership.ts";
+import { holdsForAll, type SentWrite, SharedWrites } from "./shared-writes.ts";
 import { ShardingError } from "./sharding-error.ts";
 
 export interface ShardedKvOptions {
@@ -139,13 +139,15 @@ export class ShardedKv {
       const owned = await this.#directory.find(first, atMs);
       const upTo = owned.end === "" || (end !== "" && end < owned.end) ? end : owned.end;
       const pages = [range(keysBetween(first, upTo), { limit })];
-      const read = await this.#readOf(owned, pages).catch((error: { readonly code?: string }) => {
-        if (error.code !== "result-too-large" || limit === 1) throw error;
-        limit = Math.ceil(limit / 4);
-      });
+      const read = await this.#readOf(owned, pages, atMs).catch(
+        (error: { readonly code?: string }) => {
+          if (error.code !== "result-too-large" || limit === 1) throw error;
+          limit = Math.ceil(limit / 4);
+        },
+      );
       if (!read?.succeeded || read.results[0]?.kind !== "range") continue;
       const { kvs, more } = read.results[0];
-      if (more) return { kvs, next: `${keyOf(kvs.at(-1)!.key)}\0` };
+      if (more) return { kvs, next: after(kvs.at(-1)!.key) };
       return { kvs, next: upTo === end ? undefined : upTo };
     }
   }
@@ -153,17 +155,21 @@ export class ShardedKv {
   async #read({ first }: Span, success: readonly Operation[]): Promise<TransactionResult> {
     const atMs = this.#clock.now() + this.#timeoutMs;
     for (;;) {
-      const read = await this.#readOf(await this.#directory.find(first, atMs), success);
+      const read = await this.#readOf(await this.#directory.find(first, atMs), success, atMs);
       if (read.succeeded) return read;
     }
   }
 
   /** Without success when the range is somebody else's by now. */
-  async #readOf(owned: OwnedRange, success: readonly Operation[]): Promise<TransactionResult> {
+  async #readOf(
+    owned: OwnedRange,
+    success: readonly Operation[],
+    atMs: number,
+  ): Promise<TransactionResult> {
     const compares = [owned.guard];
     const group = groupOf(this.#directory.groups, owned.group);
     const read = await group.read({ compares, success, failure: [] });
-    if (!read.succeeded) this.#directory.forget(owned);
+    if (!read.succeeded) await this.#directory.renew(owned, atMs);
     return read;
   }
 
@@ -173,32 +179,36 @@ export class ShardedKv {
     const atMs = this.#clock.now() + this.#timeoutMs;
     const { first } = spans[0]!;
     const known = this.#directory.known(first);
-    const shared = known && this.#shared.write(known, first, operation);
-    const done = shared && (await shared);
-    if (done) return done as WriteOutcome<ResultOf<Done>>;
-    const success = [operation];
-    for (let isAskedAgain = false; ;) {
-      const owned = this.#known(spans) ?? (await this.#owners(spans, atMs));
+    let shared = known && this.#shared.join(known, first, operation);
+    for (; ; shared = undefined) {
+      const owned = shared
+        ? [known!]
+        : (this.#known(spans) ?? (await this.#inOneGroup(spans, atMs)));
       if (!owned) return { kind: "rejected", reason: "unavailable" };
-      if (owned.some(({ group }) => group !== owned[0]!.group)) {
-        const names = [...new Set(owned.map(({ group }) => group))].join(" and ");
-        const message = `its keys are in ${names}: @quorate/transactions writes to several`;
-        if (isAskedAgain) throw new ShardingError("cross-shard", message);
-        // One may have moved to the other since.
-        for (const each of owned) this.#directory.forget(each);
-        isAskedAgain = true;
+      const sent = shared ?? this.#alone(owned, operation, atMs);
+      const outcome = await sent.outcome;
+      if (outcome.kind !== "committed") {
+        if (!shared || holdsForAll(outcome)) return outcome;
         continue;
       }
-      const group = groupOf(this.#directory.groups, owned[0]!.group);
-      const timeoutMs = Math.max(1, atMs - this.#clock.now());
-      const compares = owned.map(({ guard }) => guard);
-      const outcome = await group.transaction({ compares, success, failure: [] }, { timeoutMs });
-      if (outcome.kind !== "committed") return outcome;
       const { kind, index, result } = outcome;
-      if (result.succeeded) return { kind, index, result: result.results[0] as ResultOf<Done> };
+      if (result.succeeded)
+        return { kind, index, result: result.results[sent.at] as ResultOf<Done> };
       // It was surely not done, since a range is somebody else's by now.
-      for (const each of owned) this.#directory.forget(each);
+      await this.#renew(owned, atMs);
     }
+  }
+
+  #alone(owned: readonly OwnedRange[], operation: Operation, atMs: number): SentWrite {
+    const group = groupOf(this.#directory.groups, owned[0]!.group);
+    const timeoutMs = Math.max(1, atMs - this.#clock.now());
+    const compares = owned.map(({ guard }) => guard);
+    const transaction = { compares, success: [operation], failure: [] };
+    return { outcome: group.transaction(transaction, { timeoutMs }), at: 0 };
+  }
+
+  async #renew(owned: readonly OwnedRange[], atMs: number): Promise<void> {
+    await Promise.all(owned.map((each) => this.#directory.renew(each, atMs)));
   }
 
   /** The common case, at once: one key, whose range was found before. */
@@ -208,6 +218,22 @@ export class ShardedKv {
     return known && (known.end === "" || (span!.end !== "" && span!.end <= known.end))
       ? [known]
       : undefined;
+  }
+
+  /** As `#owners`. @throws {ShardingError} `cross-shard`. */
+  async #inOneGroup(
+    spans: readonly Span[],
+    atMs: number,
+  ): Promise<readonly OwnedRange[] | undefined> {
+    for (let isAskedAgain = false; ; isAskedAgain = true) {
+      const owned = await this.#owners(spans, atMs);
+      const names = [...new Set(owned?.map(({ group }) => group))];
+      if (!owned || names.length === 1) return owned;
+      const message = `its keys are in ${names.join(" and ")}: @quorate/transactions writes to several`;
+      if (isAskedAgain) throw new ShardingError("cross-shard", message);
+      // One may have moved to the other since.
+      await this.#renew(owned, atMs);
+    }
   }
 
   /** The ranges that have these keys; undefined when nobody serves one in time. */

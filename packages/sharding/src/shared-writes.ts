@@ -1,9 +1,15 @@
-import type { Operation, OperationResult, TransactionResult, WriteOutcome } from "@quorate/kv";
+import type { Operation, TransactionResult, WriteOutcome } from "@quorate/kv";
 import { type Groups, groupOf, MAX_OPERATIONS, type OwnedRange } from "./groups.ts";
 import type { Key } from "./ownership.ts";
 
 /** Of keys and values, in characters or bytes: far below what a store takes, also as UTF-8. */
 const MAX_LENGTH = 128 * 1_024;
+
+/** The transaction that a write went in, and its place there. */
+export interface SentWrite {
+  readonly outcome: Promise<WriteOutcome<TransactionResult>>;
+  readonly at: number;
+}
 
 /** The writes of one transaction. A store refuses one that writes a key twice. */
 interface Share {
@@ -28,12 +34,8 @@ export class SharedWrites {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** Undefined when it surely was not done, and has to be tried by itself. */
-  write(
-    owned: OwnedRange,
-    key: Key,
-    operation: Operation,
-  ): Promise<WriteOutcome<OperationResult> | undefined> | undefined {
+  /** Undefined for a write that has to go by itself. */
+  join(owned: OwnedRange, key: Key, operation: Operation): SentWrite | undefined {
     const length = key.length + lengthOf(operation);
     if (length > MAX_LENGTH) return undefined;
     const open = this.#open.get(owned);
@@ -41,7 +43,7 @@ export class SharedWrites {
     const at = share.operations.push(operation) - 1;
     share.keys.add(key);
     share.length += length;
-    return share.outcome.then((outcome) => partOf(outcome, at));
+    return { outcome: share.outcome, at };
   }
 
   #begin(owned: OwnedRange): Share {
@@ -70,16 +72,9 @@ function hasRoom({ keys, length }: Share, key: Key, more: number): boolean {
   return keys.size < MAX_OPERATIONS && length + more <= MAX_LENGTH && !keys.has(key);
 }
 
-function partOf(
-  outcome: WriteOutcome<TransactionResult>,
-  at: number,
-): WriteOutcome<OperationResult> | undefined {
-  if (outcome.kind === "committed") {
-    const { kind, index, result } = outcome;
-    return result.succeeded ? { kind, index, result: result.results[at]! } : undefined;
-  }
-  // Any other refusal may be another write's fault.
-  const holdsForAll =
-    outcome.kind === "unknown" || ["unavailable", "overloaded"].includes(outcome.reason);
-  return holdsForAll ? outcome : undefined;
+/** Any other refusal of a shared transaction may be the fault of one of its writes. */
+export function holdsForAll(
+  outcome: Exclude<WriteOutcome<unknown>, { kind: "committed" }>,
+): boolean {
+  return outcome.kind === "unknown" || ["unavailable", "overloaded"].includes(outcome.reason);
 }

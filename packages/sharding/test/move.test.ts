@@ -1,0 +1,144 @@
+import { put, scan, utf8, withPrefix } from "@quorate/kv";
+import { startLocalKv } from "@quorate/kv/local";
+import { integerBetween, seededRandom } from "@quorate/runtime";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { createShardAdmin, createShardedKv } from "../src/index.ts";
+import { encodeOwnership, ownershipKey } from "../src/ownership.ts";
+
+const keyAt = (at) => `order/${String(at).padStart(5, "0")}`;
+const isPage = (options) => options?.limit > 1 && !options.keysOnly;
+
+/** A store's client, with some calls replaced. */
+function replaced(kv, own) {
+  const calls = ["range", "read", "transaction", "watch"];
+  return { ...Object.fromEntries(calls.map((call) => [call, kv[call].bind(kv)])), ...own };
+}
+
+describe("a range that moves", () => {
+  let stores;
+  let g1;
+  let g2;
+  let db;
+  let admin;
+
+  beforeEach(async () => {
+    stores = await Promise.all([startLocalKv(), startLocalKv()]);
+    [g1, g2] = await Promise.all(stores.map((store) => store.client()));
+    db = createShardedKv({ groups: { g1, g2 } });
+    admin = createShardAdmin({ groups: { g1, g2 } });
+    await admin.found("g1");
+    await db.get(keyAt(0)); // writes to a range that is known go together
+  });
+
+  afterEach(() => Promise.all(stores.map((store) => store[Symbol.asyncDispose]())));
+
+  const fill = (from, count, value = "0") =>
+    Promise.all(Array.from({ length: count }, (_, at) => db.put(keyAt(from + at), value)));
+
+  async function heldBy(kv) {
+    const held = new Map();
+    for await (const { key, value } of scan(kv, withPrefix("order/"))) {
+      held.set(utf8(key), utf8(value));
+    }
+    return held;
+  }
+
+  /** Moves all to g2; `change` is called before each page is read, and before it is handed over. */
+  function moveWhile(change, target = g2) {
+    const range = async (keys, options) => {
+      if (isPage(options)) await change();
+      const page = await g1.range(keys, options);
+      if (isPage(options)) await change();
+      return page;
+    };
+    const groups = { g1: replaced(g1, { range }), g2: target };
+    return createShardAdmin({ groups }).move(keyAt(0), { to: "g2" });
+  }
+
+  it.each([1, 2, 3])(
+    "arrives as it is, whatever is put and deleted before, within and behind its pages (seed %i)",
+    async (seed) => {
+      const random = seededRandom(seed);
+      await fill(100, 800);
+      const expected = await heldBy(g1);
+      let changes = 0;
+      const changeOne = () => {
+        const key = keyAt(integerBetween(random, 0, 1_000));
+        if (random.next() < 0.4) return (expected.delete(key), db.delete(key));
+        expected.set(key, `${++changes}`);
+        return db.put(key, `${changes}`);
+      };
+      await moveWhile(async () => {
+        for (let count = 0; count < 15; count++) await changeOne();
+      });
+      expect(changes).toBeGreaterThan(50);
+      expect(await heldBy(g2)).toEqual(expected);
+      expect((await heldBy(g1)).size).toBe(0);
+    },
+  );
+
+  it("comes to its end although new keys rise faster than the pages go", async () => {
+    await fill(0, 300);
+    let count = 300;
+    const outcome = await moveWhile(async () => {
+      if (count < 5_000) await fill(count, 150).then(() => (count += 150));
+    });
+    expect(outcome).toMatchObject({ kind: "moved", keys: 300 });
+    expect(count).toBeLessThan(5_000);
+    expect((await heldBy(g2)).size).toBe(count);
+  });
+
+  it("takes changes along with its pages, and does not keep them for the end", async () => {
+    await fill(0, 2_000);
+    let pages = 0;
+    let pagesAtChange;
+    const transaction = (asked) => {
+      const isChange = asked.success.some(({ value }) => value && utf8(Buffer.from(value)) === "1");
+      if (isChange) pagesAtChange ??= pages;
+      return g2.transaction(asked);
+    };
+    const change = async () => {
+      pages += 0.5;
+      if (pages === 3) await fill(0, 10, "1");
+    };
+    await moveWhile(change, replaced(g2, { transaction }));
+    expect(pages).toBe(20);
+    expect(pagesAtChange).toBeLessThan(pages);
+  });
+
+  it("is looked for once by all writes that have missed it together", async () => {
+    let looks = 0;
+    const range = (keys, options) => (looks++, g2.range(keys, options));
+    db = createShardedKv({ groups: { g1, g2: replaced(g2, { range }) } });
+    await fill(0, 1);
+    await admin.move(keyAt(0), { to: "g2" });
+    looks = 0;
+    await fill(0, 50, "1");
+    expect(looks).toBe(1);
+    expect([...(await heldBy(g2)).values()]).toEqual(Array(50).fill("1"));
+  });
+
+  it("is found at once while a store that has nothing to do with it is silent", async () => {
+    await fill(0, 1);
+    const silent = replaced(g2, { range: () => new Promise(() => {}) });
+    const other = createShardedKv({ groups: { g0: silent, g1, g2 } });
+    expect(utf8(await other.get(keyAt(0)))).toBe("0");
+    await admin.move(keyAt(0), { to: "g2" });
+    expect(await other.put(keyAt(0), "1")).toMatchObject({ kind: "committed" });
+  });
+
+  it("keeps its keys when what is tidied lies over it, and the rest of that goes", async () => {
+    await fill(0, 30);
+    await admin.split(keyAt(10));
+    await admin.split(keyAt(20));
+    await admin.move(keyAt(10), { to: "g2" });
+    const left = encodeOwnership({ state: "dropped", end: keyAt(25), id: "of a dead process" });
+    const success = [put(ownershipKey(keyAt(5)), left), put(keyAt(6), "x"), put(keyAt(24), "x")];
+    await g2.transaction({ compares: [], success, failure: [] });
+    await admin.tidy();
+    expect([...(await heldBy(g2)).keys()]).toEqual(
+      Array.from({ length: 10 }, (_, at) => keyAt(10 + at)),
+    );
+    expect((await admin.ranges()).map(({ keys }) => keys)).toEqual([10, 10, 10]);
+  });
+});
