@@ -22,7 +22,7 @@ export type {
   RangeOptions,
   ReadCallOptions,
 } from "./client/kv-client.ts";
-export { scan, type ScanOptions, scanPages } from "./client/scan.ts";
+export { scan, type ScanOptions } from "./client/scan.ts";
 export type { CallOptions, KvClientOptions } from "./client/client-options.ts";
 export type * from "./client/write-outcome.ts";
 export type { KvLease } from "./client/lease/client-lease.ts";

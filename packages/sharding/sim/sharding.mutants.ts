@@ -15,8 +15,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a change to the page that is being read does not come along",
       file: `${SRC}/copy.ts`,
-      original: "more ? after(kvs.at(-1)!.key) : end",
-      planted: "more ? keyOf(kvs[0]!.key) : end",
+      original: "this.#takeNews({ start, end });",
+      planted: "this.#takeNews({ start: more ? keyOf(kvs[0]!.key) : end, end });",
     },
     {
       bug: "a key that is made behind the last one does not come along",

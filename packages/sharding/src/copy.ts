@@ -6,7 +6,8 @@ import {
   type Put,
   put,
   remove,
-  scanPages,
+  type RangeResult,
+  KvError,
 } from "@quorate/kv";
 import { type Clock, pause } from "@quorate/runtime";
 import { discard } from "./discard.ts";
@@ -42,8 +43,7 @@ type Change = Put | Delete;
 const MAX_BYTES = 1_000_000;
 /** Writes that are under way at once. */
 const WINDOW = 4;
-/** A page has the keys of so much time, within these bounds: the stores answer nobody else meanwhile. */
-const PAGE_MS = 10;
+/** Pages are small, since the stores answer nobody else meanwhile, and grow where these are too far away for the pace. */
 const MIN_PAGE_KEYS = MAX_OPERATIONS;
 const MAX_PAGE_KEYS = 1_000;
 /** Changes that go with each key of a page at most, so that the pages get on however much is written. */
@@ -63,6 +63,8 @@ export class Copy {
   readonly #due = new Map<Key, Change>();
   /** The revision up to which they have told all. */
   #told = 0;
+  /** Fewer where values are large. */
+  #fittingKeys = MAX_PAGE_KEYS;
   #failure: Error | undefined;
   #listening: Promise<void> | undefined;
   #heard: () => void = () => {};
@@ -121,20 +123,21 @@ export class Copy {
     const [last] = (await this.#source!.range(this.#keys, { ...LAST_KEY, keysOnly: true })).kvs;
     if (!last) return 0;
     const end = after(last.key);
-    const paced = Math.round((keysPerSecond * PAGE_MS) / 1_000);
-    const pageKeys = Math.min(Math.max(paced, MIN_PAGE_KEYS), MAX_PAGE_KEYS);
-    const pages = scanPages(this.#source!, keysBetween(this.#start, end), { pageKeys });
     let [keys, writing] = [0, Promise.resolve()];
-    for await (const { kvs, more } of pages) {
+    for (let start = this.#start; start !== end;) {
+      const lateMs = this.#clock.now() - beganMs - (1_000 * keys) / keysPerSecond;
+      if (lateMs < 0) await pause(this.#clock, -lateMs, []);
+      const owed = lateMs > 0 ? Math.floor((lateMs * keysPerSecond) / 1_000) : 0;
+      const limit = Math.min(Math.max(owed, MIN_PAGE_KEYS), MAX_PAGE_KEYS);
+      const { kvs, more } = await this.#page({ start, end }, limit);
+      start = more ? after(kvs.at(-1)!.key) : end;
       await writing;
-      this.#takeNews({ start: more ? after(kvs.at(-1)!.key) : end, end });
+      this.#takeNews({ start, end });
       const unchanged = kvs.filter(({ key }) => !this.#due.has(keyOf(key)));
       const page = unchanged.map(({ key, value }) => put(key, value));
-      writing = this.#write([...page, ...this.#takeDue(CHANGES_A_KEY * pageKeys)]);
+      writing = this.#write([...page, ...this.#takeDue(CHANGES_A_KEY * limit)]);
       writing.catch(() => {}); // it is awaited when the next page is there
       keys += kvs.length;
-      const aheadMs = beganMs + (1_000 * keys) / keysPerSecond - this.#clock.now();
-      if (aheadMs > 0) await pause(this.#clock, aheadMs, []);
     }
     await writing;
     return keys;
@@ -177,6 +180,19 @@ export class Copy {
     } catch (error) {
       this.#failure = error as Error;
       this.#heard();
+    }
+  }
+
+  async #page({ start, end }: Extent, most: number): Promise<RangeResult> {
+    for (;;) {
+      const limit = Math.min(most, this.#fittingKeys);
+      try {
+        return await this.#source!.range(keysBetween(start, end), { limit });
+      } catch (error) {
+        const isTooLarge = error instanceof KvError && error.code === "result-too-large";
+        if (!isTooLarge || limit === 1) throw error;
+        this.#fittingKeys = Math.ceil(limit / 4);
+      }
     }
   }
 

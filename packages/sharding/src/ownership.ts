@@ -91,7 +91,8 @@ const BEYOND_ASCII = /[\u0080-\uffff]/;
 
 export function keyOf(bytes: BytesLike): Key {
   if (typeof bytes === "string" && !BEYOND_ASCII.test(bytes)) return bytes;
-  return Buffer.from(bytes as string).toString("latin1");
+  if (!(bytes instanceof Uint8Array)) return Buffer.from(bytes).toString("latin1");
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
 }
 
 /** The first key that there can be behind this one. */

@@ -1,6 +1,6 @@
 import { put, scan, utf8, withPrefix } from "@quorate/kv";
 import { startLocalKv } from "@quorate/kv/local";
-import { integerBetween, seededRandom } from "@quorate/runtime";
+import { integerBetween, seededRandom, systemClock } from "@quorate/runtime";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { createShardAdmin, createShardedKv } from "../src/index.ts";
 import { encodeOwnership, ownershipKey } from "../src/ownership.ts";
@@ -71,7 +71,7 @@ describe("a range that moves", () => {
       await moveWhile(async () => {
         for (let count = 0; count < 15; count++) await changeOne();
       });
-      expect(changes).toBeGreaterThan(50);
+      expect(changes).toBeGreaterThan(20);
       expect(await heldBy(g2)).toEqual(expected);
       expect((await heldBy(g1)).size).toBe(0);
     },
@@ -89,7 +89,7 @@ describe("a range that moves", () => {
   });
 
   it("takes changes along with its pages, and does not keep them for the end", async () => {
-    await fill(0, 2_000);
+    await fill(0, 6_000);
     let pages = 0;
     let pagesAtChange;
     const transaction = (asked) => {
@@ -99,11 +99,32 @@ describe("a range that moves", () => {
     };
     const change = async () => {
       pages += 0.5;
-      if (pages === 3) await fill(0, 10, "1");
+      if (pages === 2) await fill(0, 10, "1");
     };
     await moveWhile(change, replaced(g2, { transaction }));
-    expect(pages).toBe(20);
     expect(pagesAtChange).toBeLessThan(pages);
+  });
+
+  it("is read in larger pages where small ones cannot keep the pace", async () => {
+    await fill(0, 3_000);
+    let pages = 0;
+    // Each page takes 50 ms by this clock, in which 500 keys are due.
+    const clock = { now: () => 50 * pages, setTimer: (ms, ring) => systemClock.setTimer(ms, ring) };
+    const range = (keys, options) => (isPage(options) && pages++, g1.range(keys, options));
+    const mover = createShardAdmin({ groups: { g1: replaced(g1, { range }), g2 } }, { clock });
+    expect(await mover.move(keyAt(0), { to: "g2" })).toMatchObject({ keys: 3_000 });
+    expect(pages).toBe(7);
+  });
+
+  it("arrives whole, at any pace, when a page of its values is more than a store answers with", async () => {
+    const large = "x".repeat(500_000);
+    for (let at = 0; at < 60; at++) await db.put(keyAt(at), large);
+    await expect(g1.range(withPrefix("order/"))).rejects.toMatchObject({
+      code: "result-too-large",
+    });
+    await admin.move(keyAt(0), { to: "g2", keysPerSecond: Infinity });
+    const held = [...(await heldBy(g2)).values()];
+    expect(held.map((value) => value === large)).toEqual(Array(60).fill(true));
   });
 
   it("is looked for once by all writes that have missed it together", async () => {

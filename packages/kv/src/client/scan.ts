@@ -28,21 +28,8 @@ const PAGE_KEYS = 1_000;
 export async function* scan(
   kv: Pick<KvClient, "range">,
   keys: KeyRange,
-  options: ScanOptions = {},
-): AsyncGenerator<KeyValue> {
-  for await (const { kvs } of scanPages(kv, keys, options)) yield* kvs;
-}
-
-/**
- * As `scan`, a page at a time. None is read before it is asked for.
- *
- * @throws as `scan`.
- */
-export async function* scanPages(
-  kv: Pick<KvClient, "range">,
-  keys: KeyRange,
   { pageKeys = PAGE_KEYS, ...options }: ScanOptions = {},
-): AsyncGenerator<RangeResult> {
+): AsyncGenerator<KeyValue> {
   let limit = pageKeys;
   const page = async (range: KeyRange): Promise<RangeResult> => {
     for (;;) {
@@ -56,10 +43,10 @@ export async function* scanPages(
     }
   };
   for (let rest = keys; ;) {
-    const found = await page(rest);
-    const last = found.kvs.at(-1);
-    yield found;
-    if (!found.more || !last) return;
+    const { kvs, more } = await page(rest);
+    yield* kvs;
+    const last = kvs.at(-1);
+    if (!more || !last) return;
     // The first key that there can be after the last one.
     rest = { ...rest, key: Buffer.concat([last.key, Buffer.of(0)]) };
   }
