@@ -895,6 +895,9 @@ importers:
       '@quorate/raft':
         specifier: workspace:^
         version: link:../raft
+      '@quorate/servers':
+        specifier: workspace:^
+        version: link:../../tools/servers
       '@quorate/sim':
         specifier: workspace:^
         version: link:../../tools/sim
@@ -904,6 +907,9 @@ importers:
       '@quorate/transport':
         specifier: workspace:^
         version: link:../transport
+      ioredis:
+        specifier: ^6.0.0
+        version: 6.0.0(supports-color@7.2.0)
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))

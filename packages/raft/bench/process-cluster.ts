@@ -17,9 +17,9 @@ export interface NodeArguments {
 
 const NAMES = ["n1", "n2", "n3"];
 
-/** Three nodes in processes of their own, their data on this disk, and a client here. */
+/** Three nodes, or others, in processes of their own, their data on this disk, and a client here. */
 export class ProcessCluster {
-  readonly names: readonly string[] = NAMES;
+  readonly names: readonly string[];
   readonly client: TcpTransport;
   readonly #program: URL;
   readonly #directory: string;
@@ -31,6 +31,7 @@ export class ProcessCluster {
     directory: string,
     shared: Pick<NodeArguments, "peers" | "options">,
   ) {
+    this.names = Object.keys(shared.peers);
     this.#program = program;
     this.#directory = directory;
     this.#shared = shared;
@@ -41,15 +42,20 @@ export class ProcessCluster {
   static async start(
     program: URL,
     options: NodeArguments["options"] = {},
+    names: readonly string[] = NAMES,
   ): Promise<ProcessCluster> {
     // Beside the program, since a folder for temporary files may be in memory.
     const directory = await mkdtemp(fileURLToPath(new URL(".data-", program)));
     const peers: Record<string, { host: string; port: number }> = {};
-    for (const nodeId of NAMES) peers[nodeId] = { host: "127.0.0.1", port: await freePort() };
+    for (const nodeId of names) peers[nodeId] = { host: "127.0.0.1", port: await freePort() };
     const cluster = new ProcessCluster(program, directory, { peers, options });
-    await Promise.all(NAMES.map((name) => cluster.startNode(name)));
+    await Promise.all(names.map((name) => cluster.startNode(name)));
     await cluster.client.start();
     return cluster;
+  }
+
+  get peers(): NodeArguments["peers"] {
+    return this.#shared.peers;
   }
 
   /** One more client, yet to be started. It dials at once, where `client` may wait before it tries again. */

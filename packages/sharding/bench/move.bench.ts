@@ -1,0 +1,113 @@
+import {
+  type Bench,
+  type BenchOptions,
+  defineBench,
+  measured,
+  type Row,
+  type Run,
+} from "@quorate/bench";
+import { hasProgram } from "@quorate/servers";
+import { inMemory, inProcesses, inRedisCluster, type KeySpace } from "./key-spaces.ts";
+import { writing } from "./workload.ts";
+
+/** One move of all keys under writes, and as long a time of writes without one. */
+interface Trial {
+  readonly rateRatio: number;
+  readonly p99Ratio: number;
+  readonly keysPerSecond: number;
+  readonly frozenMs: number;
+}
+
+const REDIS = "Redis Cluster";
+const FIGURES = [
+  { figure: "rateRatio", name: "writes during a move, to without", unit: "×", least: 0.8 },
+  { figure: "p99Ratio", name: "their 99th percentile, to without", unit: "×", most: 1.4 },
+  { figure: "keysPerSecond", name: "keys moved meanwhile", unit: "keys/s", least: 5_500 },
+  { figure: "frozenMs", name: "time for which the keys are frozen", unit: "ms", most: 100 },
+] as const;
+
+/** What a move costs those who write the keys that move, as fast as they can. */
+const bench: Bench = defineBench(async (options) => {
+  const keys = options.quick ? 2_000 : 20_000;
+  await using memory = new Trials(inMemory, keys);
+  await using processes = new Trials(inProcesses, keys);
+  await using redis = new Trials(inRedisCluster, keys);
+  return [
+    ...(await rows(options, "in memory", memory, undefined)),
+    ...(await rows(options, "processes", processes, hasProgram("redis-cli") ? redis : undefined)),
+  ];
+});
+
+async function rows(
+  options: BenchOptions,
+  setting: string,
+  trials: Trials,
+  redis: Trials | undefined,
+): Promise<(Row | undefined)[]> {
+  const all: (Row | undefined)[] = [];
+  for (const each of FIGURES) {
+    const { figure, name, unit } = each;
+    // Redis freezes no range: it sends its callers after each key.
+    const peers = redis && figure !== "frozenMs" ? { [REDIS]: redis.runOf(figure) } : {};
+    const row = await measured<string>(options, {
+      ...{ case: `${setting}: ${name}`, unit, ours: trials.runOf(figure), peers },
+      goal: ({ ours }) =>
+        "least" in each
+          ? { goal: each.least, met: ours >= each.least }
+          : { goal: each.most, met: ours <= each.most },
+    });
+    all.push(row);
+  }
+  return all;
+}
+
+/** Made as they are needed, once for all figures. */
+class Trials {
+  readonly #start: (keys: number) => Promise<KeySpace>;
+  readonly #keys: number;
+  readonly #made: Trial[] = [];
+  #space: KeySpace | undefined;
+
+  constructor(start: (keys: number) => Promise<KeySpace>, keys: number) {
+    this.#start = start;
+    this.#keys = keys;
+  }
+
+  runOf(figure: keyof Trial): Run {
+    let next = 0;
+    return async () => {
+      if (next === this.#made.length) this.#made.push(await this.#make());
+      return { value: this.#made[next++]![figure] };
+    };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#space?.stop();
+  }
+
+  async #make(): Promise<Trial> {
+    const keys = this.#keys;
+    if (!this.#space) {
+      this.#space = await this.#start(keys);
+      await writing(this.#space.write, keys, (done) => done >= 2 * keys);
+    }
+    const { write, move } = this.#space;
+    let isOver = false;
+    const beganMs = performance.now();
+    const [{ frozenMs }, during] = await Promise.all([
+      move().finally(() => (isOver = true)),
+      writing(write, keys, () => isOver),
+    ]);
+    const movingMs = performance.now() - beganMs;
+    const endMs = performance.now() + movingMs;
+    const without = await writing(write, keys, () => performance.now() >= endMs);
+    return {
+      rateRatio: during.perSecond / without.perSecond,
+      p99Ratio: during.p99Ms / without.p99Ms,
+      keysPerSecond: (1_000 * keys) / movingMs,
+      frozenMs,
+    };
+  }
+}
+
+export default bench;

@@ -1,0 +1,56 @@
+import { percentile } from "@quorate/bench";
+import type { KvClient } from "@quorate/kv";
+import { startLocalKv } from "@quorate/kv/local";
+
+export const CLIENTS = 64;
+export const VALUE: Buffer = Buffer.alloc(256, "x");
+
+export const key = (at: number): string => `order/${String(at).padStart(7, "0")}`;
+
+/** Writes the key of this number. */
+export type Write = (at: number) => Promise<unknown>;
+
+export interface Written {
+  readonly perSecond: number;
+  readonly p99Ms: number;
+}
+
+/** Clients of stores, by their names. */
+export interface Stores {
+  readonly groups: Readonly<Record<string, KvClient>>;
+  stop(): Promise<void>;
+}
+
+/** In this process, over a network in memory that takes a millisecond each way. */
+export async function storesInMemory(count: number): Promise<Stores> {
+  const stores = await Promise.all(Array.from({ length: count }, () => startLocalKv()));
+  const clients = await Promise.all(stores.map((store) => store.client()));
+  return {
+    groups: Object.fromEntries(clients.map((client, at) => [`g${at + 1}`, client])),
+    stop: async () => {
+      await Promise.all(stores.map((store) => store[Symbol.asyncDispose]()));
+    },
+  };
+}
+
+let written = 0;
+
+/** Has all clients write these keys again and again, each the next as soon as its last is answered. */
+export async function writing(
+  write: Write,
+  keys: number,
+  isOver: (done: number) => boolean,
+): Promise<Written> {
+  const latenciesMs: number[] = [];
+  const beganMs = performance.now();
+  const client = async (): Promise<void> => {
+    while (!isOver(latenciesMs.length)) {
+      const sentMs = performance.now();
+      await write(written++ % keys);
+      latenciesMs.push(performance.now() - sentMs);
+    }
+  };
+  await Promise.all(Array.from({ length: CLIENTS }, client));
+  const perSecond = (1_000 * latenciesMs.length) / (performance.now() - beganMs);
+  return { perSecond, p99Ms: percentile(latenciesMs, 99) };
+}
