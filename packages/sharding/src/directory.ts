@@ -42,7 +42,7 @@ export class Directory {
     for (;;) {
       const known = this.known(key);
       if (known) return known;
-      const said = await this.#ask(key, atMs);
+      const said = await this.#ask(key);
       if (this.known(key)) continue;
       await this.#end(said);
       if (this.#clock.now() >= atMs) {
@@ -53,10 +53,10 @@ export class Directory {
   }
 
   /** Forgets a range that may be old, and asks whose it is: once for all who find that out together. */
-  async renew(old: OwnedRange, atMs: number): Promise<void> {
+  async renew(old: OwnedRange): Promise<void> {
     if (this.#ranges.includes(old)) {
       this.#ranges = this.#ranges.filter((range) => range !== old);
-      this.#renewed.set(old, this.#ask(old.start, atMs));
+      this.#renewed.set(old, this.#ask(old.start));
     }
     await this.#renewed.get(old);
   }
@@ -84,11 +84,10 @@ export class Directory {
   }
 
   /** Learns who serves the key, and waits for no other group then. If none does: what those say that can be reached. */
-  #ask(key: Key, atMs: number): Promise<readonly Answer[]> {
-    const last = { ...LAST_KEY, timeoutMs: Math.max(1, atMs - this.#clock.now()) };
+  #ask(key: Key): Promise<readonly Answer[]> {
     return new Promise((resolve, reject) => {
       const answers = Object.entries(this.groups).map(async ([group, kv]) => {
-        const found = await kv.range(ownershipsUpTo(key), last).catch(() => undefined);
+        const found = await kv.range(ownershipsUpTo(key), LAST_KEY).catch(() => undefined);
         const said = found?.kvs[0] && { ...saidIn(found.kvs[0]), group };
         if (!said || !isWithin(key, said.start, said.end)) return [];
         if (said.state === "serving") {

@@ -139,12 +139,10 @@ export class ShardedKv {
       const owned = await this.#directory.find(first, atMs);
       const upTo = owned.end === "" || (end !== "" && end < owned.end) ? end : owned.end;
       const pages = [range(keysBetween(first, upTo), { limit })];
-      const read = await this.#readOf(owned, pages, atMs).catch(
-        (error: { readonly code?: string }) => {
-          if (error.code !== "result-too-large" || limit === 1) throw error;
-          limit = Math.ceil(limit / 4);
-        },
-      );
+      const read = await this.#readOf(owned, pages).catch((error: { readonly code?: string }) => {
+        if (error.code !== "result-too-large" || limit === 1) throw error;
+        limit = Math.ceil(limit / 4);
+      });
       if (!read?.succeeded || read.results[0]?.kind !== "range") continue;
       const { kvs, more } = read.results[0];
       if (more) return { kvs, next: after(kvs.at(-1)!.key) };
@@ -155,21 +153,17 @@ export class ShardedKv {
   async #read({ first }: Span, success: readonly Operation[]): Promise<TransactionResult> {
     const atMs = this.#clock.now() + this.#timeoutMs;
     for (;;) {
-      const read = await this.#readOf(await this.#directory.find(first, atMs), success, atMs);
+      const read = await this.#readOf(await this.#directory.find(first, atMs), success);
       if (read.succeeded) return read;
     }
   }
 
   /** Without success when the range is somebody else's by now. */
-  async #readOf(
-    owned: OwnedRange,
-    success: readonly Operation[],
-    atMs: number,
-  ): Promise<TransactionResult> {
+  async #readOf(owned: OwnedRange, success: readonly Operation[]): Promise<TransactionResult> {
     const compares = [owned.guard];
     const group = groupOf(this.#directory.groups, owned.group);
     const read = await group.read({ compares, success, failure: [] });
-    if (!read.succeeded) await this.#directory.renew(owned, atMs);
+    if (!read.succeeded) await this.#directory.renew(owned);
     return read;
   }
 
@@ -192,10 +186,10 @@ export class ShardedKv {
         continue;
       }
       const { kind, index, result } = outcome;
-      if (result.succeeded)
-        return { kind, index, result: result.results[sent.at] as ResultOf<Done> };
+      const own = result.results[sent.at] as ResultOf<Done>;
+      if (result.succeeded) return { kind, index, result: own };
       // It was surely not done, since a range is somebody else's by now.
-      await this.#renew(owned, atMs);
+      await this.#renew(owned);
     }
   }
 
@@ -207,8 +201,8 @@ export class ShardedKv {
     return { outcome: group.transaction(transaction, { timeoutMs }), at: 0 };
   }
 
-  async #renew(owned: readonly OwnedRange[], atMs: number): Promise<void> {
-    await Promise.all(owned.map((each) => this.#directory.renew(each, atMs)));
+  async #renew(owned: readonly OwnedRange[]): Promise<void> {
+    await Promise.all(owned.map((each) => this.#directory.renew(each)));
   }
 
   /** The common case, at once: one key, whose range was found before. */
@@ -232,7 +226,7 @@ export class ShardedKv {
       const message = `its keys are in ${names.join(" and ")}: @quorate/transactions writes to several`;
       if (isAskedAgain) throw new ShardingError("cross-shard", message);
       // One may have moved to the other since.
-      await this.#renew(owned, atMs);
+      await this.#renew(owned);
     }
   }
 
