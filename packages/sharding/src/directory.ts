@@ -13,7 +13,8 @@ import {
 import { areApart, isWithin, type Key, ownershipKey, ownershipsUpTo } from "./ownership.ts";
 import { ShardingError } from "./sharding-error.ts";
 
-type Answer = Said & Pick<OwnedRange, "group">;
+/** What is said of a range, and by whom. */
+export type Answer = Said & Pick<OwnedRange, "group">;
 
 const RETRY_MS = 10;
 /** A move that has frozen a range for so long is taken for dead, and given up. */

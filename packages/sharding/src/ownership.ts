@@ -96,7 +96,7 @@ export function keyOf(bytes: BytesLike): Key {
 }
 
 /** The first key that there can be behind this one. */
-export function after(key: BytesLike): Key {
+export function after(key: Uint8Array): Key {
   return `${keyOf(key)}\0`;
 }
 

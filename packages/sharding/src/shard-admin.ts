@@ -3,7 +3,7 @@ import { type Clock, systemClock, timeOrderedId } from "@quorate/runtime";
 import { adopt } from "./adopt.ts";
 import { nextStep } from "./balance.ts";
 import { GivenUp } from "./copy.ts";
-import { activate, Directory } from "./directory.ts";
+import { activate, type Answer, Directory } from "./directory.ts";
 import { discard } from "./discard.ts";
 import {
   create,
@@ -11,7 +11,6 @@ import {
   groupOf,
   type OwnedRange,
   type Place,
-  type Said,
   saidBy,
   saying,
   swap,
@@ -235,7 +234,7 @@ export class ShardAdmin {
     return directory.find(key, this.#clock.now() + TIMEOUT_MS);
   }
 
-  async #said(): Promise<readonly (Said & { readonly group: string })[]> {
+  async #said(): Promise<readonly Answer[]> {
     const all = Object.entries(this.#groups).map(async ([group, kv]) =>
       (await saidBy(kv)).map((said) => ({ ...said, group })),
     );

@@ -4,15 +4,10 @@ import { integerBetween, seededRandom, systemClock } from "@quorate/runtime";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { createShardAdmin, createShardedKv } from "../src/index.ts";
 import { encodeOwnership, ownershipKey } from "../src/ownership.ts";
+import { replaced } from "./replaced.ts";
 
 const keyAt = (at) => `order/${String(at).padStart(5, "0")}`;
 const isPage = (options) => options?.limit > 1 && !options.keysOnly;
-
-/** A store's client, with some calls replaced. */
-function replaced(kv, own) {
-  const calls = ["range", "read", "transaction", "watch"];
-  return { ...Object.fromEntries(calls.map((call) => [call, kv[call].bind(kv)])), ...own };
-}
 
 describe("a range that moves", () => {
   let stores;

@@ -3,6 +3,7 @@ import { startLocalKv } from "@quorate/kv/local";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { createShardAdmin, createShardedKv } from "../src/index.ts";
 import { ownershipsUpTo } from "../src/ownership.ts";
+import { replaced } from "./replaced.ts";
 
 describe("a key space over several groups", () => {
   let stores;
@@ -126,8 +127,7 @@ describe("a key space over several groups", () => {
       const [{ value: record }] = (await groups.g1.range(ownershipsUpTo())).kvs;
       return JSON.parse(utf8(record)).state === "serving";
     };
-    const outrun = {
-      ...{ read: groups.g2.read.bind(groups.g2), range: groups.g2.range.bind(groups.g2) },
+    const outrun = replaced(groups.g2, {
       transaction: async (transaction) => {
         const isCopy = transaction.success.some(({ key }) => utf8(Buffer.from(key)) === "soup");
         if (isCopy && changes < 100 && (await isServed())) {
@@ -136,7 +136,7 @@ describe("a key space over several groups", () => {
         }
         return groups.g2.transaction(transaction);
       },
-    };
+    });
     const mover = createShardAdmin({ groups: { ...groups, g2: outrun } });
     expect(await mover.move("soup", { to: "g2" })).toMatchObject({ kind: "moved" });
     expect(changes).toBeLessThan(100);
@@ -150,16 +150,7 @@ describe("a key space over several groups", () => {
     let older;
     let decided;
     const isDecided = new Promise((resolve) => (decided = resolve));
-    const clients = (name, own) => {
-      const kv = groups[name];
-      const whole = {
-        range: kv.range.bind(kv),
-        read: kv.read.bind(kv),
-        transaction: kv.transaction.bind(kv),
-        watch: kv.watch.bind(kv),
-      };
-      return { groups: { ...groups, [name]: { ...whole, ...own } } };
-    };
+    const clients = (name, own) => ({ groups: { ...groups, [name]: replaced(groups[name], own) } });
     const stopsWhenDecided = clients("g1", {
       async transaction(asked) {
         const outcome = await groups.g1.transaction(asked);
