@@ -23,7 +23,6 @@ const FIGURES = [
   { figure: "rateRatio", name: "writes during a move, to without", unit: "×", least: 0.8 },
   { figure: "p99Ratio", name: "their 99th percentile, to without", unit: "×", most: 1.4 },
   { figure: "keysPerSecond", name: "keys moved meanwhile", unit: "keys/s", least: 5_500 },
-  { figure: "frozenMs", name: "time for which the keys are frozen", unit: "ms", most: 100 },
 ] as const;
 
 /** What a move costs those who write the keys that move, as fast as they can. */
@@ -47,8 +46,7 @@ async function rows(
   const all: (Row | undefined)[] = [];
   for (const each of FIGURES) {
     const { figure, name, unit } = each;
-    // Redis freezes no range: it sends its callers after each key.
-    const peers = redis && figure !== "frozenMs" ? { [REDIS]: redis.runOf(figure) } : {};
+    const peers = redis ? { [REDIS]: redis.runOf(figure) } : {};
     const row = await measured<string>(options, {
       ...{ case: `${setting}: ${name}`, unit, ours: trials.runOf(figure), peers },
       goal: ({ ours }) =>
@@ -58,7 +56,22 @@ async function rows(
     });
     all.push(row);
   }
-  return all;
+  // Redis freezes no range: it sends its callers after each key.
+  const frozen = await measured(
+    { ...options, runs: 1 },
+    {
+      case: `${setting}: longest time for which the keys are frozen`,
+      unit: "ms",
+      ours: async () => {
+        const run = trials.runOf("frozenMs");
+        let value = 0;
+        for (let at = 0; at < options.runs; at++) value = Math.max(value, (await run()).value);
+        return { value };
+      },
+      goal: ({ ours }) => ({ goal: 100, met: ours <= 100 }),
+    },
+  );
+  return [...all, frozen];
 }
 
 /** Made as they are needed, once for all figures. */
