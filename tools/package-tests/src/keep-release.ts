@@ -21,8 +21,9 @@ for (const parent of [root, ...publicPackages(root).map((one) => one.folder)]) {
   for (const name of readdirSync(parent).filter((one) => /^README.*\.md$/.test(one))) {
     const title = [basename(parent), ...name.split(".").slice(1, -1)].join("-");
     const blocks = examplesIn(readFileSync(join(parent, name), "utf8"));
-    for (const [index, { code }] of blocks.filter(({ language }) => language === "ts").entries()) {
-      writeFileSync(join(examples, `${title}-${index + 1}.ts`), `${withScopedNames(code)}\n`);
+    for (const [index, { code, language }] of blocks.entries()) {
+      const file = `${title}-${index + 1}.${language === "ts" ? "ts" : "mjs"}`;
+      writeFileSync(join(examples, file), `${withScopedNames(code)}\n`);
     }
   }
 }
