@@ -142,6 +142,136 @@ importers:
         specifier: ^1.6.4
         version: 1.6.4(@algolia/client-search@5.64.0)(@types/node@20.19.43)(lightningcss@1.33.0)(postcss@8.5.33)(search-insights@2.17.3)(typescript@7.0.2)
 
+  e2e/chaos:
+    dependencies:
+      '@quorate/cluster':
+        specifier: workspace:^
+        version: link:../../packages/cluster
+      '@quorate/command-line':
+        specifier: workspace:^
+        version: link:../../tools/command-line
+      '@quorate/distributed-lock':
+        specifier: workspace:^
+        version: link:../../packages/distributed-lock
+      '@quorate/kv':
+        specifier: workspace:^
+        version: link:../../packages/kv
+      '@quorate/message-queue':
+        specifier: workspace:^
+        version: link:../../packages/message-queue
+      '@quorate/reference-cluster':
+        specifier: workspace:^
+        version: link:../../packages/reference-cluster
+      '@quorate/runtime':
+        specifier: workspace:^
+        version: link:../../packages/runtime
+      '@quorate/simulation':
+        specifier: workspace:^
+        version: link:../../packages/simulation
+      '@quorate/transport':
+        specifier: workspace:^
+        version: link:../../packages/transport
+      cli-progress:
+        specifier: ^3.12.0
+        version: 3.12.0
+      cli-table3:
+        specifier: ^0.6.5
+        version: 0.6.5
+    devDependencies:
+      '@types/cli-progress':
+        specifier: ^3.11.6
+        version: 3.11.6
+
+  e2e/package-tests:
+    devDependencies:
+      '@quorate/cluster':
+        specifier: workspace:^
+        version: link:../../packages/cluster
+      '@quorate/consistent-hashing':
+        specifier: workspace:^
+        version: link:../../packages/consistent-hashing
+      '@quorate/distributed-lock':
+        specifier: workspace:^
+        version: link:../../packages/distributed-lock
+      '@quorate/encryption':
+        specifier: workspace:^
+        version: link:../../packages/encryption
+      '@quorate/file-system':
+        specifier: workspace:^
+        version: link:../../packages/file-system
+      '@quorate/kv':
+        specifier: workspace:^
+        version: link:../../packages/kv
+      '@quorate/leaderless-store':
+        specifier: workspace:^
+        version: link:../../packages/leaderless-store
+      '@quorate/load-balancer':
+        specifier: workspace:^
+        version: link:../../packages/load-balancer
+      '@quorate/mapreduce':
+        specifier: workspace:^
+        version: link:../../packages/mapreduce
+      '@quorate/message-queue':
+        specifier: workspace:^
+        version: link:../../packages/message-queue
+      '@quorate/paxos':
+        specifier: workspace:^
+        version: link:../../packages/paxos
+      '@quorate/raft':
+        specifier: workspace:^
+        version: link:../../packages/raft
+      '@quorate/records':
+        specifier: workspace:^
+        version: link:../../packages/records
+      '@quorate/reference-cluster':
+        specifier: workspace:^
+        version: link:../../packages/reference-cluster
+      '@quorate/registry':
+        specifier: workspace:^
+        version: link:../../packages/registry
+      '@quorate/replication':
+        specifier: workspace:^
+        version: link:../../packages/replication
+      '@quorate/runtime':
+        specifier: workspace:^
+        version: link:../../packages/runtime
+      '@quorate/sharding':
+        specifier: workspace:^
+        version: link:../../packages/sharding
+      '@quorate/simulation':
+        specifier: workspace:^
+        version: link:../../packages/simulation
+      '@quorate/stream':
+        specifier: workspace:^
+        version: link:../../packages/stream
+      '@quorate/transactions':
+        specifier: workspace:^
+        version: link:../../packages/transactions
+      '@quorate/transport':
+        specifier: workspace:^
+        version: link:../../packages/transport
+      '@quorate/wal':
+        specifier: workspace:^
+        version: link:../../packages/wal
+      esbuild:
+        specifier: ^0.27.7
+        version: 0.27.7
+      marked:
+        specifier: ^18.2.1
+        version: 18.2.1
+      typescript:
+        specifier: 'catalog:'
+        version: 7.0.2
+      undici:
+        specifier: ^7.30.2
+        version: 7.30.2
+      vitest:
+        specifier: 'catalog:'
+        version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.27.7)(jiti@2.7.0)(yaml@2.9.1))
+      xxhash-wasm:
+        specifier: ^1.1.0
+        version: 1.1.0
+
   packages/cluster:
     dependencies:
       '@peculiar/x509':
@@ -1105,137 +1235,7 @@ importers:
         specifier: ^1.1.1
         version: 1.1.1
 
-  tools/chaos:
-    dependencies:
-      '@quorate/cluster':
-        specifier: workspace:^
-        version: link:../../packages/cluster
-      '@quorate/command-line':
-        specifier: workspace:^
-        version: link:../command-line
-      '@quorate/distributed-lock':
-        specifier: workspace:^
-        version: link:../../packages/distributed-lock
-      '@quorate/kv':
-        specifier: workspace:^
-        version: link:../../packages/kv
-      '@quorate/message-queue':
-        specifier: workspace:^
-        version: link:../../packages/message-queue
-      '@quorate/reference-cluster':
-        specifier: workspace:^
-        version: link:../../packages/reference-cluster
-      '@quorate/runtime':
-        specifier: workspace:^
-        version: link:../../packages/runtime
-      '@quorate/simulation':
-        specifier: workspace:^
-        version: link:../../packages/simulation
-      '@quorate/transport':
-        specifier: workspace:^
-        version: link:../../packages/transport
-      cli-progress:
-        specifier: ^3.12.0
-        version: 3.12.0
-      cli-table3:
-        specifier: ^0.6.5
-        version: 0.6.5
-    devDependencies:
-      '@types/cli-progress':
-        specifier: ^3.11.6
-        version: 3.11.6
-
   tools/command-line: {}
-
-  tools/package-tests:
-    devDependencies:
-      '@quorate/cluster':
-        specifier: workspace:^
-        version: link:../../packages/cluster
-      '@quorate/consistent-hashing':
-        specifier: workspace:^
-        version: link:../../packages/consistent-hashing
-      '@quorate/distributed-lock':
-        specifier: workspace:^
-        version: link:../../packages/distributed-lock
-      '@quorate/encryption':
-        specifier: workspace:^
-        version: link:../../packages/encryption
-      '@quorate/file-system':
-        specifier: workspace:^
-        version: link:../../packages/file-system
-      '@quorate/kv':
-        specifier: workspace:^
-        version: link:../../packages/kv
-      '@quorate/leaderless-store':
-        specifier: workspace:^
-        version: link:../../packages/leaderless-store
-      '@quorate/load-balancer':
-        specifier: workspace:^
-        version: link:../../packages/load-balancer
-      '@quorate/mapreduce':
-        specifier: workspace:^
-        version: link:../../packages/mapreduce
-      '@quorate/message-queue':
-        specifier: workspace:^
-        version: link:../../packages/message-queue
-      '@quorate/paxos':
-        specifier: workspace:^
-        version: link:../../packages/paxos
-      '@quorate/raft':
-        specifier: workspace:^
-        version: link:../../packages/raft
-      '@quorate/records':
-        specifier: workspace:^
-        version: link:../../packages/records
-      '@quorate/reference-cluster':
-        specifier: workspace:^
-        version: link:../../packages/reference-cluster
-      '@quorate/registry':
-        specifier: workspace:^
-        version: link:../../packages/registry
-      '@quorate/replication':
-        specifier: workspace:^
-        version: link:../../packages/replication
-      '@quorate/runtime':
-        specifier: workspace:^
-        version: link:../../packages/runtime
-      '@quorate/sharding':
-        specifier: workspace:^
-        version: link:../../packages/sharding
-      '@quorate/simulation':
-        specifier: workspace:^
-        version: link:../../packages/simulation
-      '@quorate/stream':
-        specifier: workspace:^
-        version: link:../../packages/stream
-      '@quorate/transactions':
-        specifier: workspace:^
-        version: link:../../packages/transactions
-      '@quorate/transport':
-        specifier: workspace:^
-        version: link:../../packages/transport
-      '@quorate/wal':
-        specifier: workspace:^
-        version: link:../../packages/wal
-      esbuild:
-        specifier: ^0.27.7
-        version: 0.27.7
-      marked:
-        specifier: ^18.2.1
-        version: 18.2.1
-      typescript:
-        specifier: 'catalog:'
-        version: 7.0.2
-      undici:
-        specifier: ^7.30.2
-        version: 7.30.2
-      vitest:
-        specifier: 'catalog:'
-        version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.27.7)(jiti@2.7.0)(yaml@2.9.1))
-      xxhash-wasm:
-        specifier: ^1.1.0
-        version: 1.1.0
 
   tools/release:
     devDependencies:

@@ -1,6 +1,7 @@
 packages:
   - packages/*
   - tools/*
+  - e2e/*
   - docs
 verifyDepsBeforeRun: install
 nodeVersion: 22.19.0

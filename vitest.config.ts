@@ -10,7 +10,7 @@ export default defineConfig({
     pool: "threads",
     // Every core: the default leaves one out, which is half of a small machine.
     maxWorkers: "100%",
-    include: ["{packages,tools}/*/test/**/*.test.ts"],
+    include: ["{packages,tools,e2e}/*/test/**/*.test.ts"],
     exclude: ["**/node_modules/**", "**/dist/**"],
     setupFiles: ["vitest.setup.ts"],
     reporters: report ? ["default", ["json", { outputFile: report }]] : ["default"],

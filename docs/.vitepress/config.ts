@@ -37,7 +37,14 @@ export default defineConfig({
   cleanUrls: true,
   // The pages stand beside what they describe: see `rewrites` for where they appear.
   srcDir: "..",
-  srcExclude: ["*.md", ".*/**", "tools/**", "packages/*/!(README|DESIGN).md", "packages/*/*/**"],
+  srcExclude: [
+    "*.md",
+    ".*/**",
+    "tools/**",
+    "e2e/**",
+    "packages/*/!(README|DESIGN).md",
+    "packages/*/*/**",
+  ],
   rewrites: {
     "docs/:page*": ":page*",
     "packages/:name/README.md": "packages/:name.md",

@@ -11,7 +11,7 @@ import { releases } from "./releases.ts";
 const TIMEOUT_MS = 120_000;
 const FROM_SOURCE = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
 /** Examples write modules to their working folder: from here these find the packages, too. */
-const PARENT = join(ROOT, "tools/package-tests/dist");
+const PARENT = join(ROOT, "e2e/package-tests/dist");
 
 const examples = releases("examples").flatMap(({ release, folder }) =>
   readdirSync(folder).map((name) => [release, name, join(folder, name)] as const),

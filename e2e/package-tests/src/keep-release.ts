@@ -1,5 +1,5 @@
 /**
- * `node --conditions=@quorate/source --import @oxc-node/core/register tools/package-tests/src/keep-release.ts
+ * `node --conditions=@quorate/source --import @oxc-node/core/register e2e/package-tests/src/keep-release.ts
  * CHECKOUT FOLDER`: writes to FOLDER what the release in CHECKOUT promises: its READMEs' examples, and
  * what programs can import, which flags the commands have, and the gateway's routes.
  */

@@ -1,4 +1,4 @@
-/** `node tools/package-tests/src/run-example.js FILE.md N`: runs the file's Nth example, after `pnpm build`. */
+/** `node e2e/package-tests/src/run-example.js FILE.md N`: runs the file's Nth example, after `pnpm build`. */
 import { readFileSync } from "node:fs";
 
 await import("@oxc-node/core/register");

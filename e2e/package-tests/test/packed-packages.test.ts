@@ -4,7 +4,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { registryPage } from "../../release/src/registry-page.ts";
+import { registryPage } from "../../../tools/release/src/registry-page.ts";
 import { examplesIn } from "../src/code-blocks.ts";
 import { InstalledApp } from "../src/installed-app.ts";
 import { packed } from "../src/packed.ts";
