@@ -472,6 +472,9 @@ importers:
       '@quorate/bench':
         specifier: workspace:^
         version: link:../../tools/bench
+      '@quorate/test-kit':
+        specifier: workspace:^
+        version: link:../../tools/test-kit
       '@quorate/wal':
         specifier: workspace:^
         version: link:../wal
@@ -1207,6 +1210,9 @@ importers:
       '@quorate/simulation':
         specifier: workspace:^
         version: link:../simulation
+      '@quorate/test-kit':
+        specifier: workspace:^
+        version: link:../../tools/test-kit
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -1267,6 +1273,18 @@ importers:
       '@types/cli-progress':
         specifier: ^3.11.6
         version: 3.11.6
+
+  tools/test-kit:
+    dependencies:
+      '@quorate/runtime':
+        specifier: workspace:^
+        version: link:../../packages/runtime
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+      vitest:
+        specifier: 'catalog:'
+        version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
 
   tools/workspace:
     devDependencies:

@@ -1,8 +1,8 @@
 import { generateKeyPairSync } from "node:crypto";
 import { FileSystemError } from "@quorate/runtime";
+import { fileSystemCompliance } from "@quorate/runtime/compliance";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
-import { itIsAFileSystem } from "../../runtime/test/file-system-cases.ts";
 import { EncryptedFileSystem, isEncrypted, rsaKeys, secretKey } from "../src/index.ts";
 
 const pair = () => generateKeyPairSync("rsa", { modulusLength: 2_048 }).privateKey;
@@ -13,7 +13,7 @@ async function world(options = {}) {
   const disk = new MemoryFileSystem();
   await disk.makeDirectory("/folder");
   const fileSystem = new EncryptedFileSystem({ keys: KEYS, fileSystem: disk, ...options });
-  return { disk, fileSystem, folder: "/folder" };
+  return { disk, fileSystem, directory: "/folder" };
 }
 
 async function textOf(file) {
@@ -22,9 +22,9 @@ async function textOf(file) {
   return into.toString();
 }
 
-describe("EncryptedFileSystem", () => {
-  itIsAFileSystem(world);
+fileSystemCompliance("EncryptedFileSystem", world);
 
+describe("EncryptedFileSystem", () => {
   it("keeps no byte of a file readable, and reads it again with the key", async () => {
     const { disk, fileSystem } = await world();
     const file = await fileSystem.open("/folder/a", { create: "new" });

@@ -1,8 +1,8 @@
 import { MemoryFileSystem } from "@quorate/runtime/testing";
+import { lives, Machine } from "@quorate/test-kit/crashing-machine";
 import { openWal } from "@quorate/wal";
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { lives, Machine } from "../../wal/test/crashing-machine.ts";
 import { EncryptedFileSystem } from "../src/index.ts";
 
 /** Quick, and no secret. */
@@ -12,9 +12,12 @@ const KEYS = {
 };
 
 it("a write-ahead log over it keeps what it acknowledged, whenever the process or the machine stops", async () => {
-  const encrypted = (disk) => new EncryptedFileSystem({ keys: KEYS, fileSystem: disk });
+  const openEncrypted = (options, { fileSystem: disk, random }) => {
+    const fileSystem = new EncryptedFileSystem({ keys: KEYS, fileSystem: disk });
+    return openWal(options, { fileSystem, random });
+  };
   const property = fc.asyncProperty(lives, fc.nat(), async (sequence, seed) => {
-    const machine = new Machine(seed, encrypted);
+    const machine = new Machine(seed, openEncrypted);
     for (const life of sequence) await machine.live(life);
     await machine.live({ calls: [], ending: "close" });
   });

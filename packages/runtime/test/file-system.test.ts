@@ -2,49 +2,45 @@ import { chmod, mkdtemp, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
+import { fileSystemCompliance, type FileSystemUnderTest } from "../src/compliance.ts";
 import { systemFileSystem } from "../src/index.ts";
 import { MemoryFileSystem } from "../src/testing/index.ts";
-import { itIsAFileSystem, type World } from "./file-system-cases.ts";
 
 const cleanUps: (() => Promise<void>)[] = [];
 afterEach(async () => {
   for (const cleanUp of cleanUps.splice(0)) await cleanUp();
 });
 
-async function systemWorld(): Promise<World> {
-  const folder = await mkdtemp(join(tmpdir(), "quorate-runtime-"));
-  cleanUps.push(() => rm(folder, { recursive: true, force: true }));
-  return { fileSystem: systemFileSystem, folder };
+async function systemWorld(): Promise<FileSystemUnderTest> {
+  const directory = await mkdtemp(join(tmpdir(), "quorate-runtime-"));
+  cleanUps.push(() => rm(directory, { recursive: true, force: true }));
+  return { fileSystem: systemFileSystem, directory };
 }
 
-async function memoryWorld(): Promise<World> {
+async function memoryWorld(): Promise<FileSystemUnderTest> {
   const fileSystem = new MemoryFileSystem();
-  await fileSystem.makeDirectory("/folder");
-  return { fileSystem, folder: "/folder" };
+  await fileSystem.makeDirectory("/directory");
+  return { fileSystem, directory: "/directory" };
 }
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 
-describe.each([
-  ["systemFileSystem", systemWorld],
-  ["MemoryFileSystem", memoryWorld],
-])("%s", (_, newWorld) => {
-  itIsAFileSystem(newWorld);
-});
+fileSystemCompliance("systemFileSystem", systemWorld);
+fileSystemCompliance("MemoryFileSystem", memoryWorld);
 
 describe("systemFileSystem", () => {
   it("io-error: anything else, with the system's error as its cause", async () => {
-    const { folder } = await systemWorld();
-    await expect(systemFileSystem.open(folder)).rejects.toMatchObject({
+    const { directory } = await systemWorld();
+    await expect(systemFileSystem.open(directory)).rejects.toMatchObject({
       code: "io-error",
-      path: folder,
+      path: directory,
       cause: { code: "EISDIR" },
     });
   });
 
   it("no-space: a write beyond the largest file", async () => {
-    const { folder } = await systemWorld();
-    const file = await systemFileSystem.open(join(folder, "a"), { create: "new" });
+    const { directory } = await systemWorld();
+    const file = await systemFileSystem.open(join(directory, "a"), { create: "new" });
     await expect(file.truncate(Number.MAX_SAFE_INTEGER)).rejects.toMatchObject({
       code: "no-space",
     });
@@ -54,9 +50,9 @@ describe("systemFileSystem", () => {
   it.skipIf(process.platform !== "linux")(
     "no-space: a full disk, of which /dev/full is one (only Linux has it)",
     async () => {
-      const { folder } = await systemWorld();
-      await symlink("/dev/full", join(folder, "full"));
-      const file = await systemFileSystem.open(join(folder, "full"));
+      const { directory } = await systemWorld();
+      await symlink("/dev/full", join(directory, "full"));
+      const file = await systemFileSystem.open(join(directory, "full"));
       await expect(file.write(bytes("x"), 0)).rejects.toMatchObject({ code: "no-space" });
       await file.close();
     },
@@ -65,8 +61,8 @@ describe("systemFileSystem", () => {
   it.skipIf(process.getuid?.() === 0)(
     "not-permitted: a file without the right to it (the superuser has every right)",
     async () => {
-      const { folder } = await systemWorld();
-      const path = join(folder, "a");
+      const { directory } = await systemWorld();
+      const path = join(directory, "a");
       await (await systemFileSystem.open(path, { create: "new" })).close();
       await chmod(path, 0);
       await expect(systemFileSystem.open(path)).rejects.toMatchObject({ code: "not-permitted" });

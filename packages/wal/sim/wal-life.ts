@@ -1,7 +1,7 @@
 import { integerBetween, type Random } from "@quorate/runtime";
 import { isOfTheDisk } from "@quorate/simulation";
 import { WalError, type Wal } from "../src/index.ts";
-import { type Call, type LogModel, make } from "../test/log-model.ts";
+import { type Call, type LogModel, make } from "@quorate/test-kit/log-model";
 import type { WalCoverage } from "./wal-coverage.ts";
 
 const KINDS = ["append", "truncateAfter", "dropBefore", "reset"] as const;

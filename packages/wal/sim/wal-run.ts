@@ -11,7 +11,7 @@ import {
   type TargetResult,
 } from "@quorate/simulation";
 import { openWal, type Wal, WalError } from "../src/index.ts";
-import { LogModel, type LogState, stateOf } from "../test/log-model.ts";
+import { LogModel, type LogState, stateOf } from "@quorate/test-kit/log-model";
 import { describeLife, drawLives, type PlannedLife } from "./planned-life.ts";
 import { WAL_COVERAGE, type WalCoverage } from "./wal-coverage.ts";
 import { WalLife } from "./wal-life.ts";

@@ -1,12 +1,13 @@
 /** @module-tag long */
+import { intentOf, lives, Machine } from "@quorate/test-kit/crashing-machine";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { intentOf, lives, Machine } from "./crashing-machine.ts";
+import { openWal } from "../src/index.ts";
 
 describe("after any crash", () => {
   it("what was acknowledged is there, what was truncated is not, in order and content", async () => {
     const property = fc.asyncProperty(lives, fc.nat(), async (sequence, seed) => {
-      const machine = new Machine(seed);
+      const machine = new Machine(seed, openWal);
       for (const life of sequence) await machine.live(life);
       await machine.live({ calls: [], ending: "close" });
     });
@@ -28,7 +29,7 @@ describe("after any crash", () => {
     for (const how of ["kill", "power loss"] as const) {
       for (let atOperation = 1, ended = true; ended; atOperation++) {
         for (let seed = 0; seed < 20; seed++) {
-          const machine = new Machine(seed);
+          const machine = new Machine(seed, openWal);
           ended = await machine.live({ calls, ending: { how, atOperation } });
           await machine.live({ calls, ending: "close" });
           await machine.live({ calls: [], ending: "close" });

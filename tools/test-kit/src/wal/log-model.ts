@@ -1,6 +1,17 @@
-import type { Wal } from "../src/index.ts";
+/** The part of `Wal` that the model exercises. It is structural so that `wal` can use this kit. */
+export interface ModelledWal {
+  readonly firstIndex: number;
+  readonly lastIndex: number;
+  readonly durableIndex: number;
+  append(records: Uint8Array[]): Promise<unknown>;
+  truncateAfter(index: number): Promise<void>;
+  dropBefore(index: number): Promise<void>;
+  reset(nextIndex: number): Promise<void>;
+  read(from: number): AsyncIterable<{ readonly index: number; readonly record: Uint8Array }>;
+  close(): Promise<void>;
+}
 
-/** What a log should hold: the naive second implementation. */
+/** The contents of a write-ahead log. */
 export interface LogState {
   readonly firstIndex: number;
   readonly records: readonly string[];
@@ -13,8 +24,8 @@ export type Call =
   | { readonly kind: "reset"; readonly nextIndex: number };
 
 /**
- * A log as a list of all states that it went through, one a record or call. After a crash it must be
- * in one of those from the last acknowledged call on.
+ * A reference model that records every state of a log: one per appended record and one per other
+ * call. After a crash, the real log must be in the last acknowledged state or a later one.
  */
 export class LogModel {
   #states: LogState[];
@@ -28,7 +39,7 @@ export class LogModel {
     return this.#states.at(-1)!;
   }
 
-  /** Returns what to pass to `acknowledge` when the call's promise resolves. */
+  /** Applies `call`. Returns the state number to pass to `acknowledge` once the real call resolves. */
   call(call: Call): number {
     for (const step of steps(call)) this.#states.push(next(this.now, step));
     return this.#states.length - 1;
@@ -38,7 +49,7 @@ export class LogModel {
     this.#acknowledged = Math.max(this.#acknowledged, state);
   }
 
-  /** Throws unless a log that crashed may be in state `found`; goes on from there. */
+  /** Throws unless `found` is a valid state after a crash, then continues from that state. */
   restart(found: LogState): void {
     const text = JSON.stringify(found);
     const allowed = this.#states.slice(this.#acknowledged);
@@ -71,8 +82,8 @@ function next({ firstIndex, records }: LogState, call: Call): LogState {
   }
 }
 
-/** Makes `call`; resolves when it is durable. */
-export async function make(wal: Wal, call: Call): Promise<void> {
+/** Performs `call` on the real log. Resolves when the change is durable. */
+export async function make(wal: ModelledWal, call: Call): Promise<void> {
   switch (call.kind) {
     case "append":
       await wal.append(call.records.map((record) => Buffer.from(record)));
@@ -88,8 +99,8 @@ export async function make(wal: Wal, call: Call): Promise<void> {
   }
 }
 
-/** All that can be read from `wal`. */
-export async function stateOf(wal: Wal): Promise<LogState> {
+/** Reads the whole log, checking that indices are consecutive and end at `durableIndex`. */
+export async function stateOf(wal: ModelledWal): Promise<LogState> {
   const { firstIndex } = wal;
   const records: string[] = [];
   for await (const { index, record } of wal.read(firstIndex)) {

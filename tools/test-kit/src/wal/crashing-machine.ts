@@ -2,18 +2,23 @@ import { type FileSystem, FileSystemError, type Random, seededRandom } from "@qu
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import fc from "fast-check";
 import { assert } from "vitest";
-import { openWal, type Wal } from "../src/index.ts";
-import { type Call, LogModel, make, stateOf } from "./log-model.ts";
+import { type Call, LogModel, make, type ModelledWal, stateOf } from "./log-model.ts";
+
+/** The signature of `openWal`. */
+export type OpenLog = (
+  options: { readonly directory: string; readonly segmentBytes: number },
+  dependencies: { readonly fileSystem: FileSystem; readonly random: Random },
+) => Promise<ModelledWal>;
 
 type Ending = "close" | { readonly how: "kill" | "power loss"; readonly atOperation: number };
 
-/** What one process does with the log before it ends. */
+/** One run of a process: the calls it makes on the log, and how it stops. */
 export interface Life {
   readonly calls: readonly Intent[];
   readonly ending: Ending;
 }
 
-/** A call whose indices are chosen, by `at` of 0 to 1, when it is made. */
+/** A planned call. Its index is derived from `at` (0 to 1) and the length of the log at the time. */
 export interface Intent {
   readonly kind: Call["kind"];
   readonly at: number;
@@ -47,10 +52,10 @@ export const lives: fc.Arbitrary<Life[]> = fc.array(
   },
 );
 
-/** One machine, on which one process after the other opens the log. */
+/** A disk on which successive processes open the same log, each checked against the model. */
 export class Machine {
   readonly #fileSystem = new MemoryFileSystem();
-  readonly #over: (disk: FileSystem) => FileSystem;
+  readonly #openLog: OpenLog;
   readonly #random: Random;
   readonly #model = new LogModel();
   #records = 0;
@@ -58,9 +63,8 @@ export class Machine {
   #ending: Ending = "close";
   #operations = 0;
 
-  /** @param over what a process makes of the disk, for its log */
-  constructor(seed: number, over: (disk: FileSystem) => FileSystem = (disk) => disk) {
-    this.#over = over;
+  constructor(seed: number, openLog: OpenLog) {
+    this.#openLog = openLog;
     this.#random = seededRandom(seed);
     this.#fileSystem.onOperation = ({ path }) => {
       this.#operations++;
@@ -70,8 +74,8 @@ export class Machine {
   }
 
   /**
-   * A life that is to end at an operation which it does not reach ends after its last call. Resolves
-   * to whether it was reached.
+   * Runs one process. If it never reaches the file operation at which it should crash, it crashes
+   * after its last call. Resolves to whether that operation was reached.
    */
   async live({ calls, ending: how }: Life): Promise<boolean> {
     this.#ending = how;
@@ -102,12 +106,12 @@ export class Machine {
     else this.#fileSystem.crash(this.#random.next() < 0.1 ? undefined : this.#random);
   }
 
-  /** Opens the log and checks what it holds; `undefined` when power is lost meanwhile. */
-  async #open(): Promise<Wal | undefined> {
+  /** Opens the log and checks its contents. Returns `undefined` if the process crashes first. */
+  async #open(): Promise<ModelledWal | undefined> {
     try {
-      const wal = await openWal(
+      const wal = await this.#openLog(
         { directory: "/log", segmentBytes: 2_048 },
-        { fileSystem: this.#over(this.#fileSystem), random: this.#random },
+        { fileSystem: this.#fileSystem, random: this.#random },
       );
       const found = await stateOf(wal);
       this.#model.restart(found);
@@ -118,7 +122,7 @@ export class Machine {
     }
   }
 
-  async #make(wal: Wal, call: Call): Promise<void> {
+  async #make(wal: ModelledWal, call: Call): Promise<void> {
     const state = this.#model.call(call);
     try {
       await make(wal, call);
@@ -128,7 +132,7 @@ export class Machine {
     }
   }
 
-  #concrete(wal: Wal, { kind, at, lengths }: Omit<Intent, "awaited">): Call {
+  #concrete(wal: ModelledWal, { kind, at, lengths }: Omit<Intent, "awaited">): Call {
     const { firstIndex, records } = this.#model.now;
     const lastIndex = firstIndex + records.length - 1;
     if (!this.#isDown) assert.deepEqual([wal.firstIndex, wal.lastIndex], [firstIndex, lastIndex]);
@@ -146,7 +150,7 @@ export class Machine {
     }
   }
 
-  /** No two records are the same, unless they are empty or very short. */
+  /** Generates a record that is unique unless it is empty or very short. */
   #record(length: number): string {
     return `${this.#records++}.`.repeat(Math.ceil(length / 2)).slice(0, length);
   }
