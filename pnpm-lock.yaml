@@ -235,6 +235,9 @@ importers:
       '@quorate/runtime':
         specifier: workspace:^
         version: link:../../packages/runtime
+      '@quorate/servers':
+        specifier: workspace:^
+        version: link:../../tools/servers
       '@quorate/sharding':
         specifier: workspace:^
         version: link:../../packages/sharding
@@ -259,6 +262,15 @@ importers:
       marked:
         specifier: ^18.2.1
         version: 18.2.1
+      mysql2:
+        specifier: ^3.27.0
+        version: 3.27.0(@types/node@20.19.43)
+      pg:
+        specifier: ^8.23.1
+        version: 8.23.1
+      redis:
+        specifier: ^6.3.1
+        version: 6.3.1(@opentelemetry/api@1.10.0)
       typescript:
         specifier: 'catalog:'
         version: 7.0.2
