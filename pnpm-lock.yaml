@@ -142,6 +142,42 @@ importers:
         specifier: ^1.6.4
         version: 1.6.4(@algolia/client-search@5.64.0)(@types/node@20.19.43)(lightningcss@1.33.0)(postcss@8.5.33)(search-insights@2.17.3)(typescript@7.0.2)
 
+  e2e/benchmarks:
+    dependencies:
+      '@quorate/bench':
+        specifier: workspace:^
+        version: link:../../tools/bench
+      '@quorate/kv':
+        specifier: workspace:^
+        version: link:../../packages/kv
+      '@quorate/paxos':
+        specifier: workspace:^
+        version: link:../../packages/paxos
+      '@quorate/raft':
+        specifier: workspace:^
+        version: link:../../packages/raft
+      '@quorate/replication':
+        specifier: workspace:^
+        version: link:../../packages/replication
+      '@quorate/runtime':
+        specifier: workspace:^
+        version: link:../../packages/runtime
+      '@quorate/servers':
+        specifier: workspace:^
+        version: link:../../tools/servers
+      '@quorate/sharding':
+        specifier: workspace:^
+        version: link:../../packages/sharding
+      '@quorate/simulation':
+        specifier: workspace:^
+        version: link:../../packages/simulation
+      '@quorate/transport':
+        specifier: workspace:^
+        version: link:../../packages/transport
+      ioredis:
+        specifier: ^6.0.0
+        version: 6.0.0(supports-color@7.2.0)
+
   e2e/chaos:
     dependencies:
       '@quorate/cluster':
@@ -837,9 +873,6 @@ importers:
         specifier: workspace:^
         version: link:../wal
     devDependencies:
-      '@quorate/bench':
-        specifier: workspace:^
-        version: link:../../tools/bench
       '@quorate/servers':
         specifier: workspace:^
         version: link:../../tools/servers
@@ -1034,15 +1067,9 @@ importers:
         specifier: workspace:^
         version: link:../runtime
     devDependencies:
-      '@quorate/bench':
-        specifier: workspace:^
-        version: link:../../tools/bench
       '@quorate/raft':
         specifier: workspace:^
         version: link:../raft
-      '@quorate/servers':
-        specifier: workspace:^
-        version: link:../../tools/servers
       '@quorate/sim':
         specifier: workspace:^
         version: link:../../tools/sim
@@ -1052,9 +1079,6 @@ importers:
       '@quorate/transport':
         specifier: workspace:^
         version: link:../transport
-      ioredis:
-        specifier: ^6.0.0
-        version: 6.0.0(supports-color@7.2.0)
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
@@ -1246,6 +1270,9 @@ importers:
       '@quorate/command-line':
         specifier: workspace:^
         version: link:../command-line
+      '@quorate/runtime':
+        specifier: workspace:^
+        version: link:../../packages/runtime
       cli-table3:
         specifier: ^0.6.5
         version: 0.6.5
@@ -1266,6 +1293,9 @@ importers:
       '@quorate/runtime':
         specifier: workspace:^
         version: link:../../packages/runtime
+      redis:
+        specifier: ^6.3.1
+        version: 6.3.1(@opentelemetry/api@1.10.0)
 
   tools/sim:
     dependencies:

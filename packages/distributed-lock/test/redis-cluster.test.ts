@@ -1,10 +1,10 @@
 /** @module-tag long */
+import { RedisCluster } from "@quorate/servers/redis-cluster";
 import { createCluster } from "redis";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { createLocks, type Locks } from "../src/index.ts";
 import { createRedisStore } from "../src/redis/index.ts";
 import { REDIS } from "./servers/redis.ts";
-import { RedisCluster } from "./servers/redis-cluster.ts";
 
 const leftOut = REDIS.missing === undefined ? "" : `: left out, ${REDIS.missing}`;
 

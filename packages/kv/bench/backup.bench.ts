@@ -1,11 +1,11 @@
-import { type Bench, defineBench, measured, type Sample } from "@quorate/bench";
+import { type Bench, defineBench, measured, randomKeys, type Sample } from "@quorate/bench";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Archive, folderObjects, type ObjectStore } from "../src/archive/index.ts";
 import { put } from "../src/index.ts";
 import { type LocalKv, startLocalKv } from "../src/local/index.ts";
-import { keysOf, VALUE_BYTES } from "./workload.ts";
+import { VALUE_BYTES } from "./workload.ts";
 
 const value = Buffer.alloc(VALUE_BYTES, "v");
 /** Keys of one transaction. */
@@ -23,7 +23,7 @@ async function inFolder(run: (objects: ObjectStore) => Promise<Sample>): Promise
 async function filled(count: number): Promise<LocalKv> {
   const store = await startLocalKv();
   const kv = await store.client();
-  const keys = keysOf(count);
+  const keys = randomKeys(count);
   for (let at = 0; at < count; at += TOGETHER) {
     const success = keys.slice(at, at + TOGETHER).map((key) => put(key, value));
     await kv.transaction({ compares: [], success, failure: [] });
@@ -69,7 +69,7 @@ async function restore(count: number): Promise<Sample> {
     const { part } = await archive.create(source);
     await using copy = await startLocalKv();
     const target = await copy.client();
-    return inMegabytes(async () => {
+    return await inMegabytes(async () => {
       await archive.restore(target, {});
       return part!.bytes;
     });
@@ -80,7 +80,7 @@ async function restore(count: number): Promise<Sample> {
 async function followed(count: number, isFollowed: boolean): Promise<Sample> {
   await using store = await startLocalKv({ keepRevisions: 100_000 });
   const [kv, source] = [await store.client(), await store.client()];
-  const keys = keysOf(10_000);
+  const keys = randomKeys(10_000);
   const ending = new AbortController();
   return await inFolder(async (objects) => {
     const following = isFollowed

@@ -1,4 +1,11 @@
-import { type Bench, defineBench, type Goal, measured, type Sample } from "@quorate/bench";
+import {
+  type Bench,
+  defineBench,
+  type Goal,
+  measured,
+  randomKeys,
+  type Sample,
+} from "@quorate/bench";
 import {
   encodeLogCommand,
   type Outcome,
@@ -8,7 +15,7 @@ import {
 } from "@quorate/replication";
 import { createMemoryNetwork, type Transport } from "@quorate/transport";
 import { createKvClient, type KvClient, KvStateMachine, serveKv } from "../src/index.ts";
-import { keysOf, VALUE_BYTES } from "./workload.ts";
+import { VALUE_BYTES } from "./workload.ts";
 
 function goal({ ours }: { readonly ours: number }): Goal {
   return { goal: 30_000, met: ours >= 30_000 };
@@ -68,7 +75,7 @@ async function manyAtOnce(count: number, call: (at: number) => Promise<unknown>)
 
 const bench: Bench = defineBench(async (options) => {
   const count = options.quick ? 10_000 : 100_000;
-  const keys = keysOf(10_000);
+  const keys = randomKeys(10_000);
   const keyAt = (at: number): string => keys[at % keys.length]!;
   const value = Buffer.alloc(VALUE_BYTES, "v");
   return [

@@ -2,11 +2,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { performance } from "node:perf_hooks";
-import { type Bench, defineBench, measured } from "@quorate/bench";
+import { type Bench, defineBench, measured, randomKeys } from "@quorate/bench";
 import { ClassicLevel } from "classic-level";
 import { ALL_KEYS, encodeCommand, KvStateMachine, put, range } from "../src/index.ts";
 import { LmdbEngine } from "../src/lmdb/index.ts";
-import { batches, keysOf, perSecond, VALUE_BYTES } from "./workload.ts";
+import { batches, perSecond, VALUE_BYTES } from "./workload.ts";
 
 /** By `--case "open a store of 10 M"` alone: filling it takes many minutes. */
 const MANY = 10_000_000;
@@ -22,7 +22,7 @@ const bench: Bench = defineBench(async (options) => {
   const path = join(directory, "store");
   const engine = LmdbEngine.open(path);
   const machine = new KvStateMachine({ quotaBytes: Number.MAX_SAFE_INTEGER }, { engine });
-  const keys = keysOf(isMany ? 1 : count);
+  const keys = randomKeys(isMany ? 1 : count);
   const value = Buffer.alloc(VALUE_BYTES, "v");
   const total = isMany ? MANY : count;
   for (let at = 0; at < total; at += FILL_BATCH) {

@@ -1,13 +1,13 @@
 import { performance } from "node:perf_hooks";
-import { type Bench, defineBench, measured } from "@quorate/bench";
+import { type Bench, defineBench, measured, randomKeys } from "@quorate/bench";
 import { ALL_KEYS, encodeCommand, KvStateMachine, put, range } from "../src/index.ts";
 import { BTree } from "../src/history/sorted-btree.ts";
-import { batches, filled, keysOf, perSecond, VALUE_BYTES } from "./workload.ts";
+import { batches, filled, perSecond, VALUE_BYTES } from "./workload.ts";
 
 const RANGE_KEYS = 1_000;
 
 const bench: Bench = defineBench(async (options) => {
-  const keys = keysOf(options.quick ? 20_000 : 100_000);
+  const keys = randomKeys(options.quick ? 20_000 : 100_000);
   const value = Buffer.alloc(VALUE_BYTES, "v");
   const puts = batches(keys.map((key) => encodeCommand(put(key, value))));
   const gets = keys.map((key) => encodeCommand(range(key)));

@@ -1,7 +1,7 @@
 import { performance } from "node:perf_hooks";
-import { type Bench, defineBench, measured, type Sample } from "@quorate/bench";
+import { type Bench, defineBench, measured, randomKeys, type Sample } from "@quorate/bench";
 import { encodeCommand, put, WatchHub, type WatchRequest, withPrefix } from "../src/index.ts";
-import { batches, filled, keysOf, VALUE_BYTES } from "./workload.ts";
+import { batches, filled, VALUE_BYTES } from "./workload.ts";
 
 const STREAMS = 100;
 const WATCHES_A_STREAM = 100;
@@ -11,7 +11,7 @@ const TAKEN_AFTER = 10_000;
 const MESSAGE_BYTES = 4_194_304;
 
 const bench: Bench = defineBench(async (options) => {
-  const keys = keysOf(options.quick ? 20_000 : 100_000);
+  const keys = randomKeys(options.quick ? 20_000 : 100_000);
   const value = Buffer.alloc(VALUE_BYTES, "v");
   const puts = batches(keys.map((key) => encodeCommand(put(key, value))));
 

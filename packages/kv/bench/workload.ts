@@ -1,17 +1,9 @@
 import { performance } from "node:perf_hooks";
 import type { Sample } from "@quorate/bench";
-import { seededRandom } from "@quorate/runtime";
 import { encodeCommand, KvStateMachine, put } from "../src/index.ts";
 
 export const VALUE_BYTES = 256;
 const BATCH = 100;
-
-/** Keys of about 20 bytes, in no order. */
-export function keysOf(count: number): string[] {
-  const random = seededRandom("keys");
-  const draw = (): string => Math.floor(random.next() * 36 ** 6).toString(36);
-  return Array.from({ length: count }, (_, at) => `order/${draw().padStart(6, "0")}/${at}`);
-}
 
 export function batches(
   commands: readonly Uint8Array[],

@@ -35,3 +35,4 @@ export {
   type Sample,
 } from "./measured.ts";
 export { median, percentile } from "./percentile.ts";
+export { randomKeys } from "./random-keys.ts";

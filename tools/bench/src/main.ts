@@ -1,5 +1,4 @@
 import { Console } from "node:console";
-import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { runMain, UsageError } from "@quorate/command-line";
 import colors from "picocolors";
@@ -10,14 +9,15 @@ import { describeMachine } from "./machine.ts";
 import type { Row } from "./measured.ts";
 import { table } from "./report.ts";
 
-const PACKAGES = join(import.meta.dirname, "../../../packages");
+/** pnpm runs the `bench` script in the root of the repository. */
+const ROOT = process.cwd();
 
 /** `pnpm bench`: stdout gets the report and nothing else. An unmet goal is no failure. */
 async function main(): Promise<void> {
   const command = parseCommand(process.argv.slice(2));
-  const files = benchFiles(PACKAGES, command.package);
+  const files = benchFiles(ROOT, command.package);
   if (files.length === 0) {
-    const others = packagesWithBenches(PACKAGES).join(", ") || "none";
+    const others = packagesWithBenches(ROOT).join(", ") || "none";
     throw new UsageError(`no bench for "${command.package}"; packages that have one: ${others}`);
   }
   // What a bench or a peer prints must not end up inside the JSON.

@@ -1,6 +1,6 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { UsageError } from "@quorate/command-line";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { parseCommand } from "../src/arguments.ts";
@@ -28,24 +28,33 @@ describe("parseCommand", () => {
 });
 
 describe("bench files", () => {
-  let folder: string;
+  const files = [
+    "packages/wal/bench/append.bench.ts",
+    "packages/wal/bench/recover.bench.ts",
+    "e2e/benchmarks/src/wal/cluster.bench.ts",
+    "e2e/benchmarks/src/raft/commit.bench.ts",
+    "packages/wal/bench/load.ts",
+    "packages/kv/bench/load.ts",
+  ];
+  let root: string;
 
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "quorate-bench-test-"));
-    mkdirSync(join(folder, "wal/bench"), { recursive: true });
-    mkdirSync(join(folder, "kv/bench"), { recursive: true });
-    for (const name of ["recover.bench.ts", "append.bench.ts", "load.ts"]) {
-      writeFileSync(join(folder, "wal/bench", name), "");
+    root = mkdtempSync(join(tmpdir(), "quorate-bench-test-"));
+    for (const file of files) {
+      mkdirSync(dirname(join(root, file)), { recursive: true });
+      writeFileSync(join(root, file), "");
     }
   });
 
-  afterEach(() => rmSync(folder, { recursive: true }));
+  afterEach(() => rmSync(root, { recursive: true }));
 
-  it("are those named *.bench.ts, in order; a package without any is not listed", () => {
-    const names = ["append.bench.ts", "recover.bench.ts"];
-    expect(benchFiles(folder, "wal")).toEqual(names.map((name) => join(folder, "wal/bench", name)));
-    expect(benchFiles(folder, "kv")).toEqual([]);
-    expect(benchFiles(folder, "nothing")).toEqual([]);
-    expect(packagesWithBenches(folder)).toEqual(["wal"]);
+  it("are the *.bench.ts files of a package and of its directory in the shared suite", () => {
+    expect(benchFiles(root, "wal")).toEqual(files.slice(0, 3).map((file) => join(root, file)));
+    expect(benchFiles(root, "kv")).toEqual([]);
+    expect(benchFiles(root, "nothing")).toEqual([]);
+  });
+
+  it("determine which packages are listed", () => {
+    expect(packagesWithBenches(root)).toEqual(["raft", "wal"]);
   });
 });

@@ -9,6 +9,7 @@ export { freePort } from "./free-port.ts";
 export { hasProgram } from "./has-program.ts";
 export { noMariadb, startMariadb } from "./mariadb.ts";
 export { noPostgres, startPostgres, startStandbyOf } from "./postgres.ts";
+export { startRedis } from "./redis.ts";
 export { type Ready, ServerProcess } from "./server-process.ts";
 export { type Launch, type StartedServer, startServer } from "./start-server.ts";
 export { kafkaTool, noKafka, PEERS, startKafka } from "./kafka.ts";

@@ -1,7 +1,7 @@
 import { createClient } from "redis";
 import { createRedisStore } from "../../src/redis/index.ts";
 import type { OpenedStore, ServerKind } from "./server.ts";
-import { freePort, hasProgram, type StartedServer, startServer } from "@quorate/servers";
+import { freePort, hasProgram, startRedis } from "@quorate/servers";
 
 const missing = hasProgram("redis-server")
   ? undefined
@@ -37,17 +37,6 @@ export const REDIS_CLUSTER: ServerKind = {
     return server;
   },
 };
-
-/** Writes each command to its log before it answers: so that a restart forgets nothing. */
-export function startRedis(more: readonly string[]): Promise<StartedServer> {
-  return startServer("redis", (folder, port) => ({
-    command: [
-      ...["redis-server", "--bind", "127.0.0.1", "--port", String(port), "--dir", folder],
-      ...["--appendonly", "yes", "--appendfsync", "always", "--save", "", ...more],
-    ],
-    ready: { says: "Ready to accept connections" },
-  }));
-}
 
 async function openStore(port: number, requestTimeoutMs = 5_000): Promise<OpenedStore> {
   const client = createClient({ url: `redis://127.0.0.1:${port}` });

@@ -1,8 +1,8 @@
 import { readdirSync } from "node:fs";
 import { RaftHost } from "@quorate/raft";
 import { createTcpTransport } from "@quorate/transport/tcp";
-import { Counter } from "./counter.ts";
-import type { NodeArguments } from "./process-cluster.ts";
+import { Counter } from "../cluster/counter.ts";
+import type { NodeArguments } from "../cluster/process-cluster.ts";
 
 /** What a process with many groups takes while it runs. */
 export interface Usage {

@@ -1,7 +1,7 @@
 import { type BenchOptions, defineBench, measured, percentile, type Row } from "@quorate/bench";
-import { closedLoop, type LoopResult } from "../../raft/bench/closed-loop.ts";
-import { ProcessCluster } from "../../raft/bench/process-cluster.ts";
-import { RaftCluster } from "../../raft/bench/raft-cluster.ts";
+import { closedLoop, type LoopResult } from "../cluster/closed-loop.ts";
+import { ProcessCluster } from "../cluster/process-cluster.ts";
+import { RaftCluster } from "../cluster/raft-cluster.ts";
 import { anywhere, byKey, fill, longestGapMs, reads, updates } from "./register-load.ts";
 
 const SECONDS = 3;

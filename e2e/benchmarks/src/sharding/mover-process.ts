@@ -1,7 +1,7 @@
 import { createKvClient } from "@quorate/kv";
 import { createTcpTransport } from "@quorate/transport/tcp";
-import type { NodeArguments } from "../../raft/bench/process-cluster.ts";
-import { createShardAdmin, type GroupKv } from "../src/index.ts";
+import type { NodeArguments } from "../cluster/process-cluster.ts";
+import { createShardAdmin, type GroupKv } from "@quorate/sharding";
 import { key } from "./workload.ts";
 
 /** Is given the nodes of each group. Moves all keys to the group that it is told, and answers how that ended. */

@@ -1,7 +1,7 @@
 import type { TcpTransport } from "@quorate/transport/tcp";
 import { type NodeArguments, ProcessCluster } from "./process-cluster.ts";
 
-const RAFT_NODE = new URL("node-process.ts", import.meta.url);
+const RAFT_NODE = new URL("raft-node-process.ts", import.meta.url);
 
 /** Three nodes of a replicated log, one of which leads. */
 export class RaftCluster {

@@ -1,6 +1,6 @@
 import { alternating, type Bench, defineBench, type Goal, measured } from "@quorate/bench";
 import { scan, withPrefix } from "@quorate/kv";
-import { createShardAdmin, createShardedKv } from "../src/index.ts";
+import { createShardAdmin, createShardedKv } from "@quorate/sharding";
 import { CLIENTS, key, storesInMemory, VALUE, type Write, writing } from "./workload.ts";
 
 const OWN_CLIENT = "the store's own client";

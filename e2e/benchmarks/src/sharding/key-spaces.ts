@@ -4,10 +4,15 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { createKvClient } from "@quorate/kv";
 import { Cluster } from "ioredis";
-import { RedisCluster } from "../../distributed-lock/test/servers/redis-cluster.ts";
-import { ended, ProcessCluster } from "../../raft/bench/process-cluster.ts";
-import { slotOf } from "../src/hashed.ts";
-import { createShardAdmin, createShardedKv, type Groups, type MoveOutcome } from "../src/index.ts";
+import { RedisCluster } from "@quorate/servers/redis-cluster";
+import { ended, ProcessCluster } from "../cluster/process-cluster.ts";
+import {
+  createShardAdmin,
+  createShardedKv,
+  type Groups,
+  hashed,
+  type MoveOutcome,
+} from "@quorate/sharding";
 import { key, storesInMemory, VALUE, type Write } from "./workload.ts";
 
 /** Keys that are all in one of two places. */
@@ -18,7 +23,7 @@ export interface KeySpace {
   stop(): Promise<void>;
 }
 
-const NODE = new URL("../../kv/bench/kv-node-process.ts", import.meta.url);
+const NODE = new URL("../cluster/kv-node-process.ts", import.meta.url);
 const MOVER = fileURLToPath(new URL("mover-process.ts", import.meta.url));
 /** As in a cluster of 1.6 million keys. Redis moves slot by slot, and so more slowly with fewer in each. */
 const KEYS_A_SLOT = 100;
@@ -101,7 +106,8 @@ export async function inRedisCluster(keys: number): Promise<KeySpace> {
 function tagsOfSlotsBelow(count: number): readonly string[] {
   const tags = new Map<number, string>();
   for (let at = 0; tags.size < count; at++) {
-    const slot = slotOf(`{${at}}`);
+    // `hashed` prefixes a key with its Redis Cluster slot, in hexadecimal.
+    const slot = Number.parseInt(hashed(`{${at}}`), 16);
     if (slot < count) tags.set(slot, `{${at}}`);
   }
   return [...tags.values()];

@@ -1,6 +1,5 @@
 import { defineBench, measured } from "@quorate/bench";
-// By path: a dependency on raft would be a circle, as raft is tested with this package.
-import { runLoadedCluster } from "../../raft/sim/loaded-cluster.ts";
+import { runLoadedCluster } from "./loaded-cluster.ts";
 
 const GOAL_MINUTES = 20;
 

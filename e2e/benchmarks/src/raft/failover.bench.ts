@@ -1,6 +1,6 @@
 import { defineBench, measured, percentile, type Sample } from "@quorate/bench";
-import { EtcdCluster } from "./etcd-cluster.ts";
-import { findLeader, RaftCluster } from "./raft-cluster.ts";
+import { EtcdCluster } from "../cluster/etcd-cluster.ts";
+import { findLeader, RaftCluster } from "../cluster/raft-cluster.ts";
 
 const COMMAND = new Uint8Array(256).fill(120);
 /** The default, here and of etcd. */

@@ -1,5 +1,5 @@
 import { TransportError } from "@quorate/transport";
-import type { ProcessCluster } from "../../raft/bench/process-cluster.ts";
+import type { ProcessCluster } from "../cluster/process-cluster.ts";
 
 const KEYS = 10_000;
 const VALUE_BYTES = 256;

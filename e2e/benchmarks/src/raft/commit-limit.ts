@@ -2,8 +2,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { percentile } from "@quorate/bench";
 import { systemFileSystem } from "@quorate/runtime";
-import { closedLoop } from "./closed-loop.ts";
-import type { RaftCluster } from "./raft-cluster.ts";
+import { closedLoop } from "../cluster/closed-loop.ts";
+import type { RaftCluster } from "../cluster/raft-cluster.ts";
 
 const DISKS = 3;
 const WRITES = 500;

@@ -1,6 +1,6 @@
 import { createSimulation, type SimulatedNode } from "@quorate/simulation";
-import { Counter } from "../bench/counter.ts";
-import { createRaftNode, type RaftNode, WalStorage } from "../src/index.ts";
+import { Counter } from "../cluster/counter.ts";
+import { createRaftNode, type RaftNode, WalStorage } from "@quorate/raft";
 
 const VOTERS = ["n1", "n2", "n3", "n4", "n5"];
 const CLIENTS = 20;

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { defineBench, measured } from "@quorate/bench";
-import { closedLoop } from "./closed-loop.ts";
+import { closedLoop } from "../cluster/closed-loop.ts";
 import type { Usage } from "./host-process.ts";
-import { ProcessCluster } from "./process-cluster.ts";
+import { ProcessCluster } from "../cluster/process-cluster.ts";
 
 const GROUPS = 1_000;
 const SECONDS = 3;

@@ -1,6 +1,6 @@
 import { createTcpTransport } from "@quorate/transport/tcp";
-import type { NodeArguments } from "../../raft/bench/process-cluster.ts";
-import { createRegisterNode, type RegisterOutcome } from "../src/register/index.ts";
+import type { NodeArguments } from "../cluster/process-cluster.ts";
+import { createRegisterNode, type RegisterOutcome } from "@quorate/paxos/register";
 
 /*
  * One node of the register that is measured. A request is a byte for the length of the key, the key,

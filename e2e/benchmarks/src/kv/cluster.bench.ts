@@ -1,11 +1,12 @@
-import { type Bench, defineBench, measured, type Run } from "@quorate/bench";
-import { closedLoop, type LoopResult } from "../../raft/bench/closed-loop.ts";
-import { EtcdCluster } from "../../raft/bench/etcd-cluster.ts";
-import { ProcessCluster } from "../../raft/bench/process-cluster.ts";
-import { RaftCluster } from "../../raft/bench/raft-cluster.ts";
-import { createKvClient } from "../src/index.ts";
-import { keysOf, VALUE_BYTES } from "./workload.ts";
+import { type Bench, defineBench, measured, randomKeys, type Run } from "@quorate/bench";
+import { closedLoop, type LoopResult } from "../cluster/closed-loop.ts";
+import { EtcdCluster } from "../cluster/etcd-cluster.ts";
+import { ProcessCluster } from "../cluster/process-cluster.ts";
+import { RaftCluster } from "../cluster/raft-cluster.ts";
+import { createKvClient } from "@quorate/kv";
 
+const KV_NODE = new URL("../cluster/kv-node-process.ts", import.meta.url);
+const VALUE_BYTES = 256;
 const OUTSTANDING = 1_000;
 const SECONDS = 3;
 const ETCD = "etcd, 3 nodes";
@@ -14,13 +15,11 @@ const RAFT = "bare Raft";
 /** Three processes and one client on this machine, over TCP, fdatasync on; bare Raft and etcd beside. */
 const bench: Bench = defineBench(async (options) => {
   if (options.case && !/through the client/.test(options.case)) return [];
-  const cluster = await ProcessCluster.start(new URL("kv-node-process.ts", import.meta.url));
-  const raft = await RaftCluster.start(
-    new URL("../../raft/bench/node-process.ts", import.meta.url),
-  );
+  const cluster = await ProcessCluster.start(KV_NODE);
+  const raft = await RaftCluster.start();
   const etcd = await EtcdCluster.start();
   const kv = createKvClient({ nodes: cluster.names }, { transport: cluster.client });
-  const keys = keysOf(10_000);
+  const keys = randomKeys(10_000);
   const value = Buffer.alloc(VALUE_BYTES, "v");
   let next = 0;
   const put = async (): Promise<void> => {

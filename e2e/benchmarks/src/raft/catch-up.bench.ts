@@ -1,6 +1,6 @@
 import { defineBench, measured, type Sample } from "@quorate/bench";
 import type { TcpTransport } from "@quorate/transport/tcp";
-import { RaftCluster } from "./raft-cluster.ts";
+import { RaftCluster } from "../cluster/raft-cluster.ts";
 
 const COMMAND = new Uint8Array(256).fill(120);
 const OUTSTANDING = 1_000;

@@ -1,6 +1,7 @@
 import { type RedisClientType, createClient } from "redis";
-import { freePort, type StartedServer } from "@quorate/servers";
+import { freePort } from "./free-port.ts";
 import { startRedis } from "./redis.ts";
+import type { StartedServer } from "./start-server.ts";
 
 const SLOTS = 16_384;
 

@@ -1,6 +1,6 @@
 import { type BenchOptions, defineBench, measured, type Row } from "@quorate/bench";
-import { closedLoop } from "../../raft/bench/closed-loop.ts";
-import { RaftCluster } from "../../raft/bench/raft-cluster.ts";
+import { closedLoop } from "../cluster/closed-loop.ts";
+import { RaftCluster } from "../cluster/raft-cluster.ts";
 
 const SECONDS = 3;
 const COMMAND = new Uint8Array(256).fill(120);

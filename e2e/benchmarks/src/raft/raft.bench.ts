@@ -1,8 +1,8 @@
 import { type BenchOptions, defineBench, measured, type Row, type Run } from "@quorate/bench";
-import { closedLoop, type LoopResult } from "./closed-loop.ts";
+import { closedLoop, type LoopResult } from "../cluster/closed-loop.ts";
 import { commitLimitMs } from "./commit-limit.ts";
-import { EtcdCluster } from "./etcd-cluster.ts";
-import { RaftCluster } from "./raft-cluster.ts";
+import { EtcdCluster } from "../cluster/etcd-cluster.ts";
+import { RaftCluster } from "../cluster/raft-cluster.ts";
 
 const SECONDS = 3;
 const MANY = 1_000;

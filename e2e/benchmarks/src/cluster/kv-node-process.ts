@@ -1,7 +1,7 @@
-import { KvStateMachine, serveKv } from "../src/index.ts";
+import { KvStateMachine, serveKv } from "@quorate/kv";
 import { createRaftNode } from "@quorate/raft";
 import { createTcpTransport } from "@quorate/transport/tcp";
-import type { NodeArguments } from "../../raft/bench/process-cluster.ts";
+import type { NodeArguments } from "./process-cluster.ts";
 
 /** One node of the store that is measured, in a process of its own. */
 const { nodeId, peers, directory } = JSON.parse(process.argv[2]!) as NodeArguments;

@@ -1,0 +1,4 @@
+import { serveBenchNode } from "../cluster/serve-bench-node.ts";
+import { createPaxosLog } from "@quorate/paxos/log";
+
+await serveBenchNode(createPaxosLog);
