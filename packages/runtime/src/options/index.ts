@@ -1,0 +1,31 @@
+/**
+ * Validation of options and arguments, shared by all Quorate packages. Uses no Node.js API.
+ *
+ * @example
+ * ```ts
+ * import { critical, is, type OptionRules, Validator } from "@quorate/runtime/options";
+ *
+ * interface StoreOptions {
+ *   readonly directory?: string;
+ *   readonly maxKeys?: number;
+ * }
+ *
+ * const RULES: OptionRules<StoreOptions> = {
+ *   directory: critical(is.nonEmptyString, ["dir", "path"]),
+ *   maxKeys: is.integer({ min: 1 }),
+ * };
+ * const validate = new Validator((message) => new TypeError(message));
+ *
+ * function openStore(options?: StoreOptions): void {
+ *   const { directory, maxKeys = 1_000 } = validate.options("openStore", options, RULES);
+ *   console.log(directory, maxKeys);
+ * }
+ *
+ * openStore({ directory: "data" });
+ * ```
+ *
+ * @packageDocumentation
+ */
+export { describeValue } from "./describe-value.ts";
+export { critical, is, type OptionRules, required, type Rule, secret } from "./rules.ts";
+export { Validator } from "./validator.ts";

@@ -1,0 +1,163 @@
+import { describeKind, describeValue } from "./describe-value.ts";
+import { isOptionsObject, type OptionRules, type Rule } from "./rules.ts";
+
+type Rules = Readonly<Record<string, Rule>>;
+
+/** Distinct warnings that one validator emits. Further unknown keys are ignored silently. */
+const MAX_WARNINGS = 100;
+
+/**
+ * Validates options and arguments. Each package creates one, with its own error class and code.
+ *
+ * @internal
+ */
+export class Validator {
+  readonly #createError: (message: string) => Error;
+  readonly #warnings = new Set<string>();
+
+  constructor(createError: (message: string) => Error) {
+    this.#createError = createError;
+  }
+
+  /**
+   * Throws unless `rule` accepts `value`. Unlike an option, an argument may not be `undefined`, so
+   * apply its default first. A valid scalar costs one call of `rule.accepts` and no allocation.
+   */
+  argument(name: string, value: unknown, rule: Rule): void {
+    if (!rule.accepts(value)) throw this.#mismatch(name, value, rule);
+    if (rule.items || rule.fields) this.#checkContents(name, name, value, rule);
+  }
+
+  /**
+   * Validates an options object; `undefined` counts as an empty one. An unknown key throws if it
+   * looks like an absent `critical` or `required` option, and otherwise emits one process warning.
+   *
+   * @param owner The function or class that takes the options, for messages.
+   * @returns A shallow copy without unknown keys and `undefined` values, so it can be spread over
+   * the defaults.
+   */
+  options<Options extends object>(
+    owner: string,
+    options: Options | undefined,
+    rules: NoInfer<OptionRules<Options>>,
+  ): Options {
+    const given: unknown = options === undefined ? {} : options;
+    if (isOptionsObject(given)) return this.#checkFields(owner, "", given, rules) as Options;
+    const actual = hasSecret({ fields: rules }) ? describeKind(given) : describeValue(given);
+    const entries = Object.entries<Rule>(rules);
+    const main = entries.find(([, rule]) => rule.required || rule.critical);
+    const example = main ? ` such as { ${main[0]}: ... }` : "";
+    throw this.#createError(`${owner} takes an options object${example}, not ${actual}`);
+  }
+
+  #checkFields(
+    owner: string,
+    prefix: string,
+    options: Record<string, unknown>,
+    rules: Rules,
+  ): Record<string, unknown> {
+    // Unknown keys come first: "did you mean" helps more than a report of the missing option.
+    for (const key of Object.keys(options)) {
+      if (Object.hasOwn(rules, key) || options[key] === undefined) continue;
+      const similar = Object.entries(rules).filter(
+        ([name, rule]) => options[name] === undefined && resembles(key, name, rule),
+      );
+      const essential = similar.find(([, rule]) => rule.critical || rule.required);
+      const suggestion = essential ?? similar[0];
+      const hint = suggestion ? `; did you mean "${prefix}${suggestion[0]}"?` : "";
+      const problem = `unknown option ${describeValue(prefix + key)}${hint}`;
+      if (essential) throw this.#createError(`${owner} received the ${problem}`);
+      this.#warn(`${owner} ignores the ${problem}`);
+    }
+    const checked: Record<string, unknown> = {};
+    for (const [name, rule] of Object.entries(rules)) {
+      const value = options[name];
+      if (value === undefined) {
+        if (rule.required) throw this.#mismatch(prefix + name, value, rule);
+        continue;
+      }
+      this.#check(owner, prefix + name, value, rule);
+      checked[name] = value;
+    }
+    return checked;
+  }
+
+  #check(owner: string, name: string, value: unknown, rule: Rule): void {
+    if (!rule.accepts(value)) throw this.#mismatch(name, value, rule);
+    this.#checkContents(owner, name, value, rule);
+  }
+
+  #checkContents(owner: string, name: string, value: unknown, rule: Rule): void {
+    const inherit = (inner: Rule): Rule => (rule.secret ? { ...inner, secret: true } : inner);
+    if (rule.items) {
+      const items = inherit(rule.items);
+      for (const [index, item] of (value as unknown[]).entries()) {
+        this.#check(owner, `${name}[${index}]`, item, items);
+      }
+    }
+    if (rule.fields) {
+      const fields = Object.entries(rule.fields).map(([key, field]) => [key, inherit(field)]);
+      const nested = value as Record<string, unknown>;
+      this.#checkFields(owner, `${name}.`, nested, Object.fromEntries(fields) as Rules);
+    }
+  }
+
+  #mismatch(name: string, value: unknown, rule: Rule): Error {
+    const actual = hasSecret(rule) ? describeKind(value) : describeValue(value);
+    return this.#createError(`${name} must be ${rule.expected}, not ${actual}`);
+  }
+
+  #warn(message: string): void {
+    if (this.#warnings.has(message) || this.#warnings.size >= MAX_WARNINGS) return;
+    this.#warnings.add(message);
+    const { process, console } = globalThis as unknown as Host;
+    if (process?.emitWarning) {
+      process.emitWarning(message, { type: "QuorateWarning", code: "QUORATE_UNKNOWN_OPTION" });
+    } else {
+      console.warn(message);
+    }
+  }
+}
+
+/** The globals used for warnings. Browsers have no `process`. */
+interface Host {
+  readonly process?: { emitWarning?(message: string, options: object): void };
+  readonly console: { warn(message: string): void };
+}
+
+/** A value given in place of a container of secrets may itself be the secret. */
+function hasSecret({ secret, items, fields = {} }: Partial<Rule>): boolean {
+  if (secret || (items && hasSecret(items))) return true;
+  return Object.values(fields).some(hasSecret);
+}
+
+/** Whether `key` is an alias of `name`, or differs only in case, separators, unit or a typo. */
+function resembles(key: string, name: string, { aliases = [] }: Rule): boolean {
+  const given = normalize(key);
+  const withoutUnit = name.replace(/(Ms|Bytes)$/, "");
+  if ([name, withoutUnit, ...aliases].some((known) => normalize(known) === given)) return true;
+  // Short names are too close to unrelated words: "ttl" and "tls", "id" and "ip".
+  const maxEdits = name.length >= 9 ? 2 : name.length >= 4 ? 1 : 0;
+  return withinEdits(given, normalize(name), maxEdits);
+}
+
+function normalize(key: string): string {
+  return key.toLowerCase().replaceAll(/[-_]/g, "");
+}
+
+/** An edit inserts, deletes or replaces a character, or swaps two adjacent characters. */
+function withinEdits(a: string, b: string, edits: number): boolean {
+  if (a === b) return true;
+  if (edits === 0) return false;
+  let at = 0;
+  while (a[at] === b[at]) at++;
+  const matchesAfter = (skipA: number, skipB: number): boolean =>
+    withinEdits(a.slice(at + skipA), b.slice(at + skipB), edits - 1);
+  const swapped = a[at] === b[at + 1] && a[at + 1] === b[at];
+  return (
+    matchesAfter(1, 0) ||
+    matchesAfter(0, 1) ||
+    matchesAfter(1, 1) ||
+    (swapped && matchesAfter(2, 2))
+  );
+}
