@@ -431,6 +431,9 @@ importers:
       '@quorate/bench':
         specifier: workspace:^
         version: link:../../tools/bench
+      '@quorate/runtime':
+        specifier: workspace:^
+        version: link:../runtime
       consistent-hash:
         specifier: ^1.2.2
         version: 1.2.2
@@ -891,6 +894,9 @@ importers:
 
   packages/records:
     dependencies:
+      '@quorate/runtime':
+        specifier: workspace:^
+        version: link:../runtime
       fzstd:
         specifier: ^0.1.1
         version: 0.1.1

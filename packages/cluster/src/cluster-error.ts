@@ -1,3 +1,5 @@
+import { brandError, QuorateError } from "@quorate/runtime/errors";
+
 /**
  * Why a cluster cannot start or go on. A closed list:
  *
@@ -21,12 +23,10 @@ export type ClusterErrorCode =
   | "not-ready";
 
 /** The only error that this package throws of its own. */
-export class ClusterError extends Error {
-  override readonly name = "ClusterError";
-  readonly code: ClusterErrorCode;
-
-  constructor(code: ClusterErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
+export class ClusterError extends QuorateError<ClusterErrorCode> {
+  static {
+    brandError(this, "ClusterError");
   }
+
+  override readonly name = "ClusterError";
 }

@@ -1,3 +1,5 @@
+import { brandError, QuorateError } from "@quorate/runtime/errors";
+
 /**
  * Why a call failed. A closed list: callers may switch on it exhaustively. Whatever fails changes
  * nothing.
@@ -36,13 +38,22 @@ export type ConsistentHashingErrorCode =
   | "different-nodes"
   | "stale-epoch";
 
-/** The only error that this package throws of its own. */
-export class ConsistentHashingError extends Error {
-  override readonly name = "ConsistentHashingError";
-  readonly code: ConsistentHashingErrorCode;
+/**
+ * `QuorateError`, with a type that does not name it. The build inlines the class so that this
+ * package has no dependencies, and its declaration files must not import it either.
+ */
+const BaseError: new (
+  code: ConsistentHashingErrorCode,
+  message: string,
+  options?: ErrorOptions,
+) => Error = QuorateError;
 
-  constructor(code: ConsistentHashingErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
+/** The error class of this package. */
+export class ConsistentHashingError extends BaseError {
+  static {
+    brandError(this, "ConsistentHashingError");
   }
+
+  override readonly name = "ConsistentHashingError";
+  declare readonly code: ConsistentHashingErrorCode;
 }

@@ -1,3 +1,5 @@
+import { brandError, QuorateError } from "@quorate/runtime/errors";
+
 /**
  * Why a call failed. A closed list: callers may switch on it exhaustively.
  *
@@ -25,24 +27,26 @@ export type LockErrorCode =
   | "stopped";
 
 /** The only error that this package throws of its own; three codes have a class that says so too. */
-export class LockError extends Error {
+export class LockError extends QuorateError<LockErrorCode> {
+  static {
+    brandError(this, "LockError");
+  }
+
   override readonly name: string = "LockError";
-  readonly code: LockErrorCode;
   /**
    * Set when the store has not confirmed that the caller is out of the queue, or has released the lock:
    * about so many milliseconds it may be in others' way, also when this process ends now. Until then
    * the store is asked again. Not set: nothing is left behind.
    */
   declare mayBlockMs?: number;
-
-  constructor(code: LockErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
-  }
 }
 
 /** The lock did not become free in time. `cause`: what the store failed with, if that was it. */
 export class AcquireTimeout extends LockError {
+  static {
+    brandError(this, "AcquireTimeout");
+  }
+
   override readonly name = "AcquireTimeout";
 
   constructor(message: string, options?: ErrorOptions) {
@@ -52,6 +56,10 @@ export class AcquireTimeout extends LockError {
 
 /** The caller gave up waiting. `cause`: its signal's reason. */
 export class Aborted extends LockError {
+  static {
+    brandError(this, "Aborted");
+  }
+
   override readonly name = "Aborted";
 
   constructor(message: string, options?: ErrorOptions) {
@@ -68,6 +76,10 @@ export type LossCause = "expired" | "revoked" | "unreachable";
 
 /** The lock was held and is no more: somebody else may hold it. */
 export class LockLost extends LockError {
+  static {
+    brandError(this, "LockLost");
+  }
+
   override readonly name = "LockLost";
   declare readonly cause: LossCause;
 

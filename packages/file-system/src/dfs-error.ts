@@ -1,3 +1,5 @@
+import { brandError, QuorateError } from "@quorate/runtime/errors";
+
 /**
  * - `not-found`, `already-exists`, `not-a-folder`, `is-a-folder`, `not-empty`: what is at a path does not allow it.
  * - `invalid-path`, `invalid-option`: an argument is not as it must be.
@@ -22,14 +24,12 @@ export type DfsErrorCode =
   | "wrong-folder";
 
 /** What this package throws. */
-export class DfsError extends Error {
-  override readonly name = "DfsError";
-  readonly code: DfsErrorCode;
-
-  constructor(code: DfsErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
+export class DfsError extends QuorateError<DfsErrorCode> {
+  static {
+    brandError(this, "DfsError");
   }
+
+  override readonly name = "DfsError";
 }
 
 export function hasCode(error: unknown, ...codes: readonly DfsErrorCode[]): boolean {

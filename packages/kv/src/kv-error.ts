@@ -1,3 +1,5 @@
+import { brandError, QuorateError } from "@quorate/runtime/errors";
+
 /**
  * Why a command was refused. A closed list; in all cases it changed nothing, on any replica.
  *
@@ -79,9 +81,12 @@ export type KvErrorCode =
   | "wrong-part";
 
 /** The only error that this package throws of its own. */
-export class KvError extends Error {
+export class KvError extends QuorateError<KvErrorCode> {
+  static {
+    brandError(this, "KvError");
+  }
+
   override readonly name = "KvError";
-  readonly code: KvErrorCode;
   /** Of a watch that ended as `compacted`: the earliest revision that can be read and watched still. */
   readonly compactRevision: number | undefined;
 
@@ -90,8 +95,7 @@ export class KvError extends Error {
     message: string,
     options: ErrorOptions & { readonly compactRevision?: number } = {},
   ) {
-    super(message, options);
-    this.code = code;
+    super(code, message, options);
     this.compactRevision = options.compactRevision;
   }
 }

@@ -1,4 +1,5 @@
 import { type Clock, pause, systemClock } from "@quorate/runtime";
+import { brandError, QuorateError } from "@quorate/runtime/errors";
 import { type Transport, TransportError } from "@quorate/transport";
 import { decode, encode } from "./codec.ts";
 import { contextOf, merged, NOTHING, type Sibling, type Versions } from "./core/versions.ts";
@@ -42,9 +43,16 @@ export type Written =
   | { readonly kind: "rejected"; readonly reason: "full" | "too-large" | "unavailable" };
 
 /** No node, or too few, answered a read in time. */
-export class UnavailableError extends Error {
+export class UnavailableError extends QuorateError<"unavailable"> {
+  static {
+    brandError(this, "UnavailableError");
+  }
+
   override readonly name = "UnavailableError";
-  readonly code = "unavailable";
+
+  constructor(message = "", options?: ErrorOptions) {
+    super("unavailable", message, options);
+  }
 }
 
 /** Surely, no node has got the request. */

@@ -1,3 +1,5 @@
+import { brandError, QuorateError } from "@quorate/runtime/errors";
+
 /**
  * Why a call failed. A closed list: callers may switch on it exhaustively.
  *
@@ -20,12 +22,10 @@ export type LoadBalancerErrorCode =
   | "stopped";
 
 /** The only error that this package throws of its own. */
-export class LoadBalancerError extends Error {
-  override readonly name = "LoadBalancerError";
-  readonly code: LoadBalancerErrorCode;
-
-  constructor(code: LoadBalancerErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
+export class LoadBalancerError extends QuorateError<LoadBalancerErrorCode> {
+  static {
+    brandError(this, "LoadBalancerError");
   }
+
+  override readonly name = "LoadBalancerError";
 }

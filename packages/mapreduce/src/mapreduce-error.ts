@@ -1,3 +1,5 @@
+import { brandError, QuorateError } from "@quorate/runtime/errors";
+
 /**
  * Why a job did not do what was asked. A closed list:
  *
@@ -40,9 +42,12 @@ export interface Place {
 }
 
 /** The only error that this package throws or rejects with. */
-export class MapReduceError extends Error {
+export class MapReduceError extends QuorateError<MapReduceErrorCode> {
+  static {
+    brandError(this, "MapReduceError");
+  }
+
   override readonly name = "MapReduceError";
-  readonly code: MapReduceErrorCode;
   readonly place: Place | undefined;
 
   constructor(
@@ -54,8 +59,7 @@ export class MapReduceError extends Error {
     const line = place?.line === undefined ? "" : `line ${place.line}, `;
     const where = place ? ` (${place.file}, ${line}byte ${place.offset})` : "";
     // Not twice, in an error that is made of another one's message.
-    super(message.endsWith(where) ? message : message + where, options);
-    this.code = code;
+    super(code, message.endsWith(where) ? message : message + where, options);
     this.place = place;
   }
 }

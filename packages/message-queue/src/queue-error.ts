@@ -1,3 +1,5 @@
+import { brandError, QuorateError } from "@quorate/runtime/errors";
+
 /**
  * Of any call:
  * - `invalid-option`, `invalid-name`, `invalid-partitions`: an argument is not as it must be.
@@ -47,14 +49,12 @@ export type QueueErrorCode =
   | "old-epoch";
 
 /** What this package throws. */
-export class QueueError extends Error {
-  override readonly name = "QueueError";
-  readonly code: QueueErrorCode;
-
-  constructor(code: QueueErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
+export class QueueError extends QuorateError<QueueErrorCode> {
+  static {
+    brandError(this, "QueueError");
   }
+
+  override readonly name = "QueueError";
 }
 
 export function hasCode(error: unknown, ...codes: readonly QueueErrorCode[]): boolean {

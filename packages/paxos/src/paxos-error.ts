@@ -1,3 +1,5 @@
+import { brandError, QuorateError } from "@quorate/runtime/errors";
+
 /**
  * Why a node cannot start or go on, or a call failed. A closed list:
  *
@@ -26,14 +28,12 @@ export type PaxosErrorCode =
   | "malformed";
 
 /** The only error that this package throws of its own. */
-export class PaxosError extends Error {
-  override readonly name = "PaxosError";
-  readonly code: PaxosErrorCode;
-
-  constructor(code: PaxosErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
+export class PaxosError extends QuorateError<PaxosErrorCode> {
+  static {
+    brandError(this, "PaxosError");
   }
+
+  override readonly name = "PaxosError";
 }
 
 /** For bytes that are not what they should be. */

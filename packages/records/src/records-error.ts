@@ -1,3 +1,5 @@
+import { brandError, QuorateError } from "@quorate/runtime/errors";
+
 /** Where something is in what was read, as far as it is known. */
 export interface RecordPlace {
   /** Bytes from the beginning, of what it was unpacked and decoded to. */
@@ -18,9 +20,12 @@ export type RecordsErrorCode =
   | "invalid-record"
   | "record-too-large";
 
-export class RecordsError extends Error {
+export class RecordsError extends QuorateError<RecordsErrorCode> {
+  static {
+    brandError(this, "RecordsError");
+  }
+
   override readonly name = "RecordsError";
-  readonly code: RecordsErrorCode;
   /** The message without the place. */
   readonly reason: string;
   readonly place: RecordPlace | undefined;
@@ -32,8 +37,7 @@ export class RecordsError extends Error {
   ) {
     const where =
       place && (place.line === undefined ? `byte ${place.offset}` : `line ${place.line}`);
-    super(where ? `${reason} (${where})` : reason, cause === undefined ? {} : { cause });
-    this.code = code;
+    super(code, where ? `${reason} (${where})` : reason, cause === undefined ? {} : { cause });
     this.reason = reason;
     this.place = place;
   }

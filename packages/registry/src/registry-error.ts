@@ -1,3 +1,5 @@
+import { brandError, QuorateError } from "@quorate/runtime/errors";
+
 /**
  * Why a call failed. A closed list: callers may switch on it exhaustively.
  *
@@ -15,14 +17,12 @@ export type RegistryErrorCode =
   | "malformed-record";
 
 /** The only error that this package throws of its own. */
-export class RegistryError extends Error {
-  override readonly name = "RegistryError";
-  readonly code: RegistryErrorCode;
-
-  constructor(code: RegistryErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
+export class RegistryError extends QuorateError<RegistryErrorCode> {
+  static {
+    brandError(this, "RegistryError");
   }
+
+  override readonly name = "RegistryError";
 }
 
 /** @throws {RegistryError} `invalid-option`. */

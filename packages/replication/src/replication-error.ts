@@ -1,3 +1,5 @@
+import { brandError, QuorateError } from "@quorate/runtime/errors";
+
 /**
  * Why a call failed. A closed list:
  *
@@ -25,14 +27,12 @@ export type ReplicationErrorCode =
   | "invariant-broken";
 
 /** The only error that a replicated log, and a node of one, throw of their own; how a *proposal* ends is an `Outcome`. */
-export class ReplicationError extends Error {
-  override readonly name = "ReplicationError";
-  readonly code: ReplicationErrorCode;
-
-  constructor(code: ReplicationErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
+export class ReplicationError extends QuorateError<ReplicationErrorCode> {
+  static {
+    brandError(this, "ReplicationError");
   }
+
+  override readonly name = "ReplicationError";
 }
 
 /**

@@ -22,7 +22,7 @@ export class QuorateError<Code extends string = string> extends Error {
   /** The kind of failure. Codes are stable across releases; messages are not. */
   readonly code: Code;
 
-  constructor(code: Code, message?: string, options?: ErrorOptions) {
+  constructor(code: Code, message: string, options?: ErrorOptions) {
     super(message, options);
     this.code = code;
   }

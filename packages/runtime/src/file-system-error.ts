@@ -1,3 +1,5 @@
+import { brandError, QuorateError } from "./errors.ts";
+
 /**
  * Why a file operation failed. A closed list:
  *
@@ -23,15 +25,17 @@ export type FileSystemErrorCode =
   | "io-error";
 
 /** The only error that a `FileSystem` rejects with. */
-export class FileSystemError extends Error {
+export class FileSystemError extends QuorateError<FileSystemErrorCode> {
+  static {
+    brandError(this, "FileSystemError");
+  }
+
   override readonly name = "FileSystemError";
-  readonly code: FileSystemErrorCode;
   /** The file or directory that was asked for. */
   readonly path: string;
 
   constructor(code: FileSystemErrorCode, path: string, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
+    super(code, message, options);
     this.path = path;
   }
 }

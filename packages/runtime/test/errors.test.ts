@@ -1,5 +1,5 @@
 import { inspect } from "node:util";
-import { describe, expect, expectTypeOf, it, vi } from "vitest";
+import { describe, expect, expectTypeOf, it } from "vitest";
 import { brandError, QuorateError } from "../src/errors.ts";
 
 function definePackage(base) {
@@ -22,8 +22,8 @@ function definePackage(base) {
 }
 
 const ours = definePackage({ QuorateError, brandError });
-vi.resetModules();
-const theirs = definePackage(await import("../src/errors.ts"));
+// The query string makes the loader evaluate the module a second time.
+const theirs = definePackage(await import("../src/errors.ts?copy"));
 
 class StoreError extends QuorateError<"full" | "closed"> {
   static {

@@ -1,3 +1,5 @@
+import { brandError, QuorateError } from "@quorate/runtime/errors";
+
 /**
  * - `invalid-option`: what was asked for can never be.
  * - `cross-shard`: the keys of a transaction are in several groups; `@quorate/transactions` does such ones.
@@ -5,12 +7,10 @@
  */
 export type ShardingErrorCode = "invalid-option" | "cross-shard" | "unavailable";
 
-export class ShardingError extends Error {
-  override readonly name = "ShardingError";
-  readonly code: ShardingErrorCode;
-
-  constructor(code: ShardingErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
+export class ShardingError extends QuorateError<ShardingErrorCode> {
+  static {
+    brandError(this, "ShardingError");
   }
+
+  override readonly name = "ShardingError";
 }

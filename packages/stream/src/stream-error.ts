@@ -1,3 +1,4 @@
+import { brandError, QuorateError } from "@quorate/runtime/errors";
 import type { RecordPlace } from "./core/record-place.ts";
 
 /**
@@ -60,15 +61,17 @@ export interface StreamErrorOptions extends ErrorOptions {
 }
 
 /** The only error that this package throws of its own. */
-export class StreamError extends Error {
+export class StreamError extends QuorateError<StreamErrorCode> {
+  static {
+    brandError(this, "StreamError");
+  }
+
   override readonly name = "StreamError";
-  readonly code: StreamErrorCode;
   /** Of `record-failed`: where the record was read, as far as it is known. */
   readonly place: RecordPlace | undefined;
 
   constructor(code: StreamErrorCode, message: string, options: StreamErrorOptions = {}) {
-    super(message, options);
-    this.code = code;
+    super(code, message, options);
     this.place = options.place;
   }
 }

@@ -1,3 +1,5 @@
+import { brandError, QuorateError } from "@quorate/runtime/errors";
+
 /**
  * - `invalid-option`: a name, an id or another option cannot be used.
  * - `unsuitable`: a server's settings or version do not allow what was asked of it; the message says what to change.
@@ -12,12 +14,10 @@ export type TransactionsErrorCode =
   | "refused"
   | "unavailable";
 
-export class TransactionsError extends Error {
-  override readonly name = "TransactionsError";
-  readonly code: TransactionsErrorCode;
-
-  constructor(code: TransactionsErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
+export class TransactionsError extends QuorateError<TransactionsErrorCode> {
+  static {
+    brandError(this, "TransactionsError");
   }
+
+  override readonly name = "TransactionsError";
 }

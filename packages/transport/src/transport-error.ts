@@ -1,3 +1,5 @@
+import { brandError, QuorateError } from "@quorate/runtime/errors";
+
 /**
  * Why a call failed. A closed list; the first group surely did nothing on the other side.
  *
@@ -42,12 +44,10 @@ export type TransportErrorCode =
   | "protocol-violation";
 
 /** The only error that a transport throws of its own. */
-export class TransportError extends Error {
-  override readonly name = "TransportError";
-  readonly code: TransportErrorCode;
-
-  constructor(code: TransportErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
+export class TransportError extends QuorateError<TransportErrorCode> {
+  static {
+    brandError(this, "TransportError");
   }
+
+  override readonly name = "TransportError";
 }

@@ -1,3 +1,5 @@
+import { brandError, QuorateError } from "@quorate/runtime/errors";
+
 /**
  * Why an external store rejected a call. A closed list. Whatever the code, the call's effect is
  * *unknown* unless it says otherwise here.
@@ -20,12 +22,10 @@ export type StoreErrorCode =
   | "stopped";
 
 /** The only error of their own that the external stores reject with. */
-export class StoreError extends Error {
-  override readonly name = "StoreError";
-  readonly code: StoreErrorCode;
-
-  constructor(code: StoreErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
+export class StoreError extends QuorateError<StoreErrorCode> {
+  static {
+    brandError(this, "StoreError");
   }
+
+  override readonly name = "StoreError";
 }
