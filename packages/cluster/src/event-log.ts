@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/runtime";
+import { type Clock, Listeners } from "@quorate/runtime";
 
 /** Something that happened in a cluster, for people to read. */
 export interface ClusterEvent {
@@ -19,7 +19,7 @@ const MAX_CHARACTERS = 500;
 /** The last 500 events, in memory. */
 export class EventLog {
   readonly #clock: Pick<Clock, "wallTime">;
-  readonly #listeners = new Set<(event: ClusterEvent) => void>();
+  readonly #listeners = new Listeners<[event: ClusterEvent]>();
   #events: readonly ClusterEvent[] = [];
   #count = 0;
 
@@ -36,7 +36,7 @@ export class EventLog {
       text: isLong ? `${text.slice(0, MAX_CHARACTERS)}…` : text,
     };
     this.#events = [...this.#events, event].slice(-MAX_EVENTS);
-    for (const listener of this.#listeners) listener(event);
+    this.#listeners.emit(event);
     return event;
   }
 
@@ -47,7 +47,6 @@ export class EventLog {
 
   /** Told of each event at once. */
   onEvent(listener: (event: ClusterEvent) => void): () => void {
-    this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
+    return this.#listeners.add(listener);
   }
 }

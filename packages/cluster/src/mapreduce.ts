@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-import { makeDirectories } from "@quorate/runtime";
+import { CleanupStack, makeDirectories } from "@quorate/runtime";
 import {
   clusterJob,
   fileJournal,
@@ -21,7 +21,6 @@ import { join } from "node:path";
 import { freePorts } from "./free-ports.ts";
 import { SupervisedProcess } from "./supervised-process.ts";
 import { runSupervised } from "./supervised-program.ts";
-import { Undo } from "./undo.ts";
 
 /** Which job runs, and on how many processes. */
 export interface ProcessJobOptions {
@@ -71,8 +70,8 @@ const DEAD_AFTER_MS = 1_000;
 export async function startJob(options: ProcessJobOptions): Promise<ProcessJob> {
   const { output, workers: count = DEFAULT_WORKERS } = options;
   const scratch = `${output}-work`;
-  const undo = new Undo();
-  undo.add(() => rm(scratch, { recursive: true, force: true }));
+  const cleanup = new CleanupStack();
+  cleanup.add(() => rm(scratch, { recursive: true, force: true }));
   try {
     await makeDirectories(scratch);
     const clusterId = randomUUID();
@@ -84,16 +83,16 @@ export async function startJob(options: ProcessJobOptions): Promise<ProcessJob> 
     const workers = ids.map((id) =>
       workerProcess(options, { workerId: id, clusterId, peers, folder: join(scratch, id) }),
     );
-    undo.add(() => Promise.all(workers.map((worker) => worker.stop())));
+    cleanup.add(() => Promise.all(workers.map((worker) => worker.stop())));
     await Promise.all(workers.map((worker) => worker.start()));
-    const master = await startMasterOf(options, scratch, { clusterId, peers }, undo);
+    const master = await startMasterOf(options, scratch, { clusterId, peers }, cleanup);
     return {
-      result: untilEnded(master.result, undo),
+      result: untilEnded(master.result, cleanup),
       busy: () => ids.filter((id) => isBusy(master, id)),
       kill: (id) => workers.find((worker) => worker.id === id)?.kill(),
     };
   } catch (error) {
-    await undo.all();
+    await cleanup.run();
     throw error;
   }
 }
@@ -109,10 +108,10 @@ async function startMasterOf(
   { job: module, output: folder, splits, workers: slots = DEFAULT_WORKERS }: ProcessJobOptions,
   scratch: string,
   run: Pick<JobWorkerStart, "clusterId" | "peers">,
-  undo: Undo,
+  cleanup: CleanupStack,
 ): Promise<Master> {
   const transport = transportOf(MASTER, run);
-  undo.add(() => transport.stop());
+  cleanup.add(() => transport.stop());
   await transport.start();
   const options = { job: run.clusterId, slots, output: folder, ...(splits && { splits }) };
   const { output, ...job } = clusterJob(module, options);
@@ -120,7 +119,7 @@ async function startMasterOf(
     { ...job, heartbeatMs: HEARTBEAT_MS, deadAfterMs: DEAD_AFTER_MS },
     { transport, journal: fileJournal(join(scratch, "journal")), output },
   );
-  undo.add(() => master.stop());
+  cleanup.add(() => master.stop());
   return master;
 }
 
@@ -132,11 +131,11 @@ function transportOf(
   return createTcpTransport({ nodeId, clusterId, listen: { port }, peers });
 }
 
-async function untilEnded<T>(result: Promise<T>, undo: Undo): Promise<T> {
+async function untilEnded<T>(result: Promise<T>, cleanup: CleanupStack): Promise<T> {
   try {
     return await result;
   } finally {
-    await undo.all();
+    await cleanup.run();
   }
 }
 

@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/runtime";
+import { type Clock, Listeners } from "@quorate/runtime";
 import { type Outage, Outages } from "./core/outages.ts";
 import type { EventLog } from "./event-log.ts";
 import type { ProcessEvent, SupervisedProcess } from "./supervised-process.ts";
@@ -16,7 +16,7 @@ export class OutageLog {
   readonly #clock: Clock;
   readonly #outages = new Outages();
   readonly #watched = new WeakSet<Watched>();
-  readonly #listeners = new Set<(id: string) => void>();
+  readonly #listeners = new Listeners<[id: string]>();
   #isStopped = false;
 
   constructor(events: Pick<EventLog, "add">, clock: Clock) {
@@ -42,7 +42,7 @@ export class OutageLog {
     const news = this.#outages.failed(id, cause, this.#clock.now());
     if (news === undefined) return;
     this.#events.add("warning", news);
-    for (const listener of this.#listeners) listener(id);
+    this.#listeners.emit(id);
   }
 
   /** The process that had failed so takes part again. */
@@ -52,8 +52,7 @@ export class OutageLog {
 
   /** Told of each process that fails, at once. */
   onOutage(listener: (id: string) => void): () => void {
-    this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
+    return this.#listeners.add(listener);
   }
 
   /** From now on processes end because they should. */

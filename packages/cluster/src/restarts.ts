@@ -1,4 +1,4 @@
-import { type Clock, pause, systemClock } from "@quorate/runtime";
+import { Backoff, type Clock, pause, systemClock } from "@quorate/runtime";
 
 /** Before a process is started again; `sound`: one that did its work until then. */
 const DELAY_MS = { sound: 100, first: 1_000, longest: 8_000 };
@@ -12,7 +12,11 @@ const LONGEST_TURN_MS = 5_000;
  * up; else 1 s, and twice that each time that it fails again, up to 8 s.
  */
 export class RestartBackoff {
-  #failures = 0;
+  readonly #backoff = new Backoff({
+    minBackoffMs: DELAY_MS.first,
+    maxBackoffMs: DELAY_MS.longest,
+    jitter: 0,
+  });
   #upSinceMs: number | undefined;
 
   /** It does its work. */
@@ -26,10 +30,10 @@ export class RestartBackoff {
     this.#upSinceMs = undefined;
     const isSound = upSinceMs !== undefined && (wasKilled || nowMs - upSinceMs >= SOUND_AFTER_MS);
     if (isSound) {
-      this.#failures = 0;
+      this.#backoff.reset();
       return DELAY_MS.sound;
     }
-    return Math.min(DELAY_MS.longest, DELAY_MS.first * 2 ** this.#failures++);
+    return this.#backoff.next();
   }
 }
 

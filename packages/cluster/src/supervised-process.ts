@@ -1,6 +1,6 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
-import { type Clock, systemClock, type Timer } from "@quorate/runtime";
+import { type Clock, Listeners, systemClock, type Timer } from "@quorate/runtime";
 import { ClusterError } from "./cluster-error.ts";
 import { RestartBackoff, type StartTurns } from "./restarts.ts";
 import type { ProgramMessage, SupervisorMessage } from "./supervised-program.ts";
@@ -49,7 +49,7 @@ export class SupervisedProcess implements AsyncDisposable {
   readonly #options: ProcessOptions;
   readonly #clock: Clock;
   readonly #backoff = new RestartBackoff();
-  readonly #listeners = new Set<(event: ProcessEvent) => void>();
+  readonly #listeners = new Listeners<[event: ProcessEvent]>();
   #child: ChildProcess | undefined;
   #said = new LastLines();
   /** Why the process before this one ended. */
@@ -107,8 +107,7 @@ export class SupervisedProcess implements AsyncDisposable {
 
   /** Returns the function that ends it. */
   onEvent(listener: (event: ProcessEvent) => void): () => void {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
+    return this.#listeners.add(listener);
   }
 
   /**
@@ -249,12 +248,12 @@ export class SupervisedProcess implements AsyncDisposable {
       this.#heard = { atMs };
       this.#isUp = true;
       this.#backoff.up(atMs);
-      this.#emit({ kind: "up", pid: this.pid! });
+      this.#listeners.emit({ kind: "up", pid: this.pid! });
       return true;
     }
     if ("report" in message) {
       this.#heard = { atMs, report: message.report };
-      this.#emit({ kind: "reported", report: message.report });
+      this.#listeners.emit({ kind: "reported", report: message.report });
     }
     if ("halt" in message) this.#halted = message.halt;
     return false;
@@ -273,11 +272,7 @@ export class SupervisedProcess implements AsyncDisposable {
         void this.#launch();
       });
     }
-    this.#emit({ kind: hasHalted ? "halted" : "ended", reason });
-  }
-
-  #emit(event: ProcessEvent): void {
-    for (const listener of this.#listeners) listener(event);
+    this.#listeners.emit({ kind: hasHalted ? "halted" : "ended", reason });
   }
 
   #failure(): ClusterError {

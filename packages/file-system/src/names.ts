@@ -1,5 +1,5 @@
 import type { Compare, Operation } from "@quorate/kv";
-import { pause } from "@quorate/runtime";
+import { Backoff, pause } from "@quorate/runtime";
 import { type Attributes, cut, type Entry, namesOf, pathOf } from "./core/entries.ts";
 import { DfsError } from "./dfs-error.ts";
 import type { Store } from "./store.ts";
@@ -36,7 +36,7 @@ const ROOT: Entry = {
 const MAX_KNOWN_FOLDERS = 10_000;
 /** Of a change that others get ahead of, and of the pause in between. */
 const MAX_TRIES = 200;
-const MAX_PAUSE_MS = 500;
+const RETRY_BACKOFF = { minBackoffMs: 1, maxBackoffMs: 500 };
 /** As JSON; some 12,000 appends that could not be merged. */
 const MAX_ENTRY_BYTES = 1_000_000;
 
@@ -72,12 +72,13 @@ export class Names {
   ): Promise<void> {
     const { clock, random } = this.#store.world;
     const names = paths.map(namesOf);
+    const backoff = new Backoff(RETRY_BACKOFF, random);
     for (let tries = 0; tries < MAX_TRIES; tries++) {
       const found = (tries === 0 && known) || (await this.#findAll(names));
       const { compares = [], writes } = await plan(found as never, tries);
       const all = new Set([...found.flatMap((each) => each.compares), ...compares]);
       if (writes.length === 0 || (await this.#store.commit([...all], writes))) return;
-      await pause(clock, random.next() * Math.min(MAX_PAUSE_MS, 2 ** tries), []);
+      await pause(clock, backoff.next(), []);
     }
     throw new DfsError("unavailable", `others keep changing ${paths.join(" and ")}`);
   }

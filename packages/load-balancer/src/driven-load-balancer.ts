@@ -1,4 +1,4 @@
-import type { Clock, Random, Timer } from "@quorate/runtime";
+import { type Clock, Listeners, type Random, type Timer } from "@quorate/runtime";
 import type { AttemptControl } from "./attempt-control.ts";
 import { BudgetedAttempts } from "./budgeted-attempts.ts";
 import type { BalancerMetrics } from "./balancer-metrics.ts";
@@ -51,7 +51,7 @@ export class DrivenLoadBalancer implements LoadBalancer {
   readonly #probes: Probes | undefined;
   readonly #meters: (EndpointMeter | undefined)[] = [];
   readonly #latencies = new Durations();
-  readonly #listeners = new Set<(event: HealthEvent) => void>();
+  readonly #listeners = new Listeners<[event: HealthEvent]>();
   readonly #counts = { picks: 0, retries: 0, hedges: 0, hedgeWins: 0, budgetExhausted: 0 };
   readonly #source: SnapshotIterator | undefined;
   /** The latest picks that all were of one endpoint, those of sessions apart. */
@@ -144,8 +144,7 @@ export class DrivenLoadBalancer implements LoadBalancer {
   }
 
   onChange(listener: (event: HealthEvent) => void): () => void {
-    this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
+    return this.#listeners.add(listener);
   }
 
   metrics(): BalancerMetrics {
@@ -328,7 +327,7 @@ export class DrivenLoadBalancer implements LoadBalancer {
     const slot = this.#core?.fleet.slotOf(endpoint.id) ?? -1;
     if (type === "added") this.#meters[slot] = new EndpointMeter(atMs);
     if (type === "ejected") (this.#meters[slot] as EndpointMeter).ejections++;
-    for (const listener of this.#listeners) listener({ type, endpoint, atMs, reason });
+    this.#listeners.emit({ type, endpoint, atMs, reason });
     if (this.#timer !== undefined) this.#sleep();
   };
 

@@ -1,7 +1,9 @@
 import { createRaftNode, type RaftNode, type RaftOptions, WalStorage } from "@quorate/raft";
 import type { StateMachine } from "@quorate/replication";
 import {
+  CleanupStack,
   type FileSystem,
+  Listeners,
   makeDurableDirectory,
   systemClock,
   systemFileSystem,
@@ -56,10 +58,7 @@ export async function createMessageQueue(
   options: MessageQueueOptions = {},
   dependencies: MessageQueueDependencies = {},
 ): Promise<MessageQueue> {
-  const held: (() => unknown)[] = [];
-  const release = async (): Promise<void> => {
-    for (const each of held.splice(0).toReversed()) await each();
-  };
+  const cleanup = new CleanupStack();
   try {
     const { cleanEveryMs = 60_000 } = options;
     const { clock = systemClock, random = systemRandom } = dependencies;
@@ -74,7 +73,7 @@ export async function createMessageQueue(
     const { transport = createMemoryNetwork({}, { clock }).transport(ONLY_NODE) } = dependencies;
     if (!dependencies.transport) {
       await transport.start();
-      held.push(() => transport.stop());
+      cleanup.add(() => transport.stop());
     }
     const { directory = "/queue" } = options;
     if (directory === "") throw new QueueError("invalid-option", "directory must not be empty");
@@ -82,20 +81,20 @@ export async function createMessageQueue(
       dependencies;
     await makeDurableDirectory(fileSystem, directory);
     const lock = fileSystem === systemFileSystem ? await lockFolder(directory) : undefined;
-    held.push(() => lock?.[Symbol.asyncDispose]());
+    cleanup.add(() => lock?.[Symbol.asyncDispose]());
 
     const raft = await createLog(
       { ...options, ...client, directory },
       { transport, clock, random, fileSystem },
     );
     const broker = new Broker(raft, transport.nodeId, { clock, random });
-    held.push(serveCalls(broker, transport, client.name));
+    cleanup.add(serveCalls(broker, transport, client.name));
     await raft.start();
     const nodes = (): readonly string[] => raft.status().voters;
     const link = new LeaderLink({ ...client, nodes, broker, transport, clock, random });
-    return new MessageQueue(link, broker, cleanEveryMs, release);
+    return new MessageQueue(link, broker, cleanEveryMs, () => cleanup.run());
   } catch (error) {
-    await release();
+    await cleanup.run();
     throw error;
   }
 }
@@ -147,7 +146,7 @@ export class MessageQueue extends QueueClient {
   readonly #broker: Broker;
   readonly #upkeep: Upkeep;
   readonly #release: () => Promise<void>;
-  readonly #listeners = new Set<(error: Error) => void>();
+  readonly #listeners = new Listeners<[error: Error]>();
   #failure: Error | undefined;
   #closing: Promise<void> | undefined;
 
@@ -197,9 +196,9 @@ export class MessageQueue extends QueueClient {
 
   /** Told when the node has closed by itself, since its disk has failed or is full. Returns what ends that. */
   onFailure(listener: (error: Error) => void): () => void {
-    this.#listeners.add(listener);
+    const unsubscribe = this.#listeners.add(listener);
     if (this.#failure) listener(this.#failure);
-    return () => void this.#listeners.delete(listener);
+    return unsubscribe;
   }
 
   override close(): Promise<void> {
@@ -221,6 +220,6 @@ export class MessageQueue extends QueueClient {
     // At once, so that another one leads while jobs come to their ends.
     void Promise.allSettled([this.raft.stop(), this.close()]);
     if (this.#listeners.size === 0) process.emitWarning(error);
-    for (const listener of this.#listeners) listener(error);
+    this.#listeners.emit(error);
   }
 }

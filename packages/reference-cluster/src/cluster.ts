@@ -4,7 +4,6 @@ import {
   lockFolder,
   requireFree,
   type SupervisedProcess,
-  Undo,
 } from "@quorate/cluster";
 import type { TrafficSample } from "@quorate/cluster/administration";
 import {
@@ -17,6 +16,7 @@ import { BalancedServices, type ServiceStatus } from "@quorate/cluster/services"
 import type { HealthEvent } from "@quorate/load-balancer";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
+import { CleanupStack } from "@quorate/runtime";
 import type { Dispatched } from "./dispatcher.ts";
 import { createGateway, type GatewayReports } from "./gateway.ts";
 import { ORDER_SERVICE } from "./order-service.ts";
@@ -131,11 +131,11 @@ const LIVE_FOLDER = "live";
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   checkOptions(options);
-  const undo = new Undo();
+  const cleanup = new CleanupStack();
   try {
-    return await assemble(options, undo);
+    return await assemble(options, cleanup);
   } catch (error) {
-    await undo.all();
+    await cleanup.run();
     throw error;
   }
 }
@@ -156,11 +156,11 @@ async function assemble(
     restore,
     at: atMs,
   }: ClusterOptions,
-  undo: Undo,
+  cleanup: CleanupStack,
 ): Promise<Cluster> {
   const path = await makeFolder(dataDirectory);
   const lock = await lockFolder(path);
-  undo.add(() => lock[Symbol.asyncDispose]());
+  cleanup.add(() => lock[Symbol.asyncDispose]());
   // Before a cluster is founded for nothing.
   await requireFree(port);
   const founded = { nodes: nodeCount, shards, consensus: wantedConsensus, queue };
@@ -188,7 +188,7 @@ async function assemble(
       return ["node", JSON.stringify(told)];
     },
   });
-  undo.add(() => nodes.stop());
+  cleanup.add(() => nodes.stop());
   const { processes: nodeProcesses, members } = nodes;
   const processes = Array.from({ length: serviceCount }, (_, at) => {
     const isSpare = at > 0 && availableParallelism() <= FEW_PROCESSORS;
@@ -213,7 +213,7 @@ async function assemble(
     rank: async () => (await rank()).result,
   });
   // At once: what is under way at the gateway ends early when the services give up.
-  undo.add(() =>
+  cleanup.add(() =>
     Promise.all([
       gateway.stop(),
       nodes.disconnect(),
@@ -238,7 +238,7 @@ async function assemble(
     if (!found) throw new ClusterError("invalid-option", `there is no process ${id}`);
     return found;
   };
-  const stop = () => undo.all();
+  const stop = () => cleanup.run();
   return {
     url,
     dataDirectory: path,

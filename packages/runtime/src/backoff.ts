@@ -1,47 +1,64 @@
-import type { Random } from "./random.ts";
+import { is, type OptionRules, required } from "./options/rules.ts";
+import { RANDOM, type Random } from "./random.ts";
+import { RuntimeError, validate } from "./runtime-error.ts";
+import { systemRandom } from "./system-random.ts";
 
+/** Options for `Backoff`. */
 export interface BackoffOptions {
-  /** Milliseconds: the most that the first delay may be. After 0 comes 1. */
+  /** Upper bound of the first delay, in ms. If it is 0, the second bound is 1. */
   readonly minBackoffMs: number;
-  /** Milliseconds, at least `minBackoffMs`: what the most doubles up to, with each delay. */
+  /** The bound doubles after each delay until it reaches this, in ms. At least `minBackoffMs`. */
   readonly maxBackoffMs: number;
   /**
-   * The part of each delay that is drawn at random, from 0 to 1. All of it keeps rivals apart best;
-   * half of it never tries again at once.
+   * Fraction of each delay that is random, from 0 to 1. A jitter of 1 spreads competing clients
+   * best, 0.5 never retries immediately, and 0 gives exactly the bound.
    *
    * @default 1
    */
   readonly jitter?: number;
 }
 
+const RULES: OptionRules<BackoffOptions> = {
+  minBackoffMs: required(is.number({ min: 0, max: Infinity })),
+  maxBackoffMs: required(is.number({ min: 0, max: Infinity })),
+  jitter: is.number({ min: 0, max: 1 }),
+};
+
 /**
- * How long to wait before the next attempt: exponential backoff with jitter, so that those that failed
- * together do not come back together. It only says how long; `pause` waits.
+ * Computes retry delays by exponential backoff with jitter, so that clients that failed together do
+ * not retry together. It does not wait; pass the delay to `pause`.
  *
- * Source: M. Brooker, "Exponential backoff and jitter", AWS architecture blog, 2015: a jitter of 1 is
- * its "full jitter", one of 0.5 its "equal jitter".
+ * Source: M. Brooker, "Exponential backoff and jitter", AWS Architecture Blog, 2015. A jitter of 1
+ * is its "full jitter" and 0.5 its "equal jitter".
  */
 export class Backoff {
   readonly #options: BackoffOptions;
   readonly #random: Random;
-  #mostMs: number;
+  #boundMs: number;
 
-  constructor(options: BackoffOptions, random: Random) {
-    this.#options = options;
+  /** @throws {RuntimeError} `invalid-option` */
+  constructor(options: BackoffOptions, random: Random = systemRandom) {
+    this.#options = validate.options("Backoff", options, RULES);
+    validate.argument("random", random, RANDOM);
+    const { minBackoffMs, maxBackoffMs } = this.#options;
+    if (minBackoffMs > maxBackoffMs) {
+      const message = `minBackoffMs (${minBackoffMs}) must be at most maxBackoffMs (${maxBackoffMs})`;
+      throw new RuntimeError("invalid-option", message);
+    }
     this.#random = random;
-    this.#mostMs = options.minBackoffMs;
+    this.#boundMs = minBackoffMs;
   }
 
-  /** The next delay in milliseconds. One draw. */
+  /** Returns the next delay, in ms. Consumes exactly one random number. */
   next(): number {
     const { maxBackoffMs, jitter = 1 } = this.#options;
-    const mostMs = this.#mostMs;
-    this.#mostMs = Math.min(Math.max(1, 2 * mostMs), maxBackoffMs);
-    return mostMs * (1 - jitter + jitter * this.#random.next());
+    const boundMs = this.#boundMs;
+    this.#boundMs = Math.min(Math.max(1, 2 * boundMs), maxBackoffMs);
+    return boundMs * (1 - jitter + jitter * this.#random.next());
   }
 
-  /** After a success: the next delay is short again. */
+  /** Restarts from `minBackoffMs`. Call it after a success. */
   reset(): void {
-    this.#mostMs = this.#options.minBackoffMs;
+    this.#boundMs = this.#options.minBackoffMs;
   }
 }

@@ -16,12 +16,15 @@
  * @packageDocumentation
  */
 export { Backoff, type BackoffOptions } from "./backoff.ts";
+export { CleanupStack } from "./cleanup-stack.ts";
 export type { Clock, Timer } from "./clock.ts";
 export { makeDurableDirectory } from "./durable-directory.ts";
 export { inTime } from "./in-time.ts";
+export { Listeners } from "./listeners.ts";
 export { type Abortable, pause } from "./pause.ts";
 export { systemClock } from "./system-clock.ts";
 export { integerBetween, pick, type Random, shuffled } from "./random.ts";
+export { RuntimeError, type RuntimeErrorCode } from "./runtime-error.ts";
 export { seededRandom } from "./seeded-random.ts";
 export { systemRandom } from "./system-random.ts";
 export type { File, FileSystem, OpenOptions } from "./file-system.ts";

@@ -1,9 +1,9 @@
 import { resolve } from "node:path";
 import type { KvClient } from "@quorate/kv";
+import { CleanupStack } from "@quorate/runtime";
 import { ClusterError } from "../cluster-error.ts";
 import type { PartStart } from "../parts.ts";
 import { SupervisedProcess } from "../supervised-process.ts";
-import { Undo } from "../undo.ts";
 import type { ClusterFolder } from "./cluster-folder.ts";
 import { ConnectedNodes, type StoreOptions } from "./connected-nodes.ts";
 import { KnownNodes } from "./known-nodes.ts";
@@ -44,7 +44,7 @@ export class ClusterNodes<S extends object = object>
 {
   readonly #program: string;
   readonly #isEncrypted: boolean;
-  readonly #undo = new Undo();
+  readonly #cleanup = new CleanupStack();
 
   private constructor(processes: NodeProcesses<S>, options: ClusterNodesOptions) {
     const { nodeId = "supervisor" } = options;
@@ -81,7 +81,7 @@ export class ClusterNodes<S extends object = object>
     const processes = await NodeProcesses.of(folder, own);
     const nodes = new ClusterNodes(processes, options);
     const { transport } = nodes.known;
-    nodes.#undo.add(() => transport.stop());
+    nodes.#cleanup.add(() => transport.stop());
     await transport.start();
     return nodes;
   }
@@ -92,9 +92,9 @@ export class ClusterNodes<S extends object = object>
    * @throws {ClusterError} `node-failed`, `not-ready`; then call `stop`.
    */
   async start(): Promise<void> {
-    this.#undo.add(() => this.processes.stop());
-    this.#undo.add(() => this.disconnect());
-    this.#undo.add(() => this.members.stop());
+    this.#cleanup.add(() => this.processes.stop());
+    this.#cleanup.add(() => this.disconnect());
+    this.#cleanup.add(() => this.members.stop());
     await this.processes.startAll();
     await Promise.all(this.clients().map(([name, kv]) => requireLeader(name, kv)));
     if (!this.processes.folder.hasStarted) await this.processes.keep({ hasStarted: true });
@@ -126,7 +126,7 @@ export class ClusterNodes<S extends object = object>
 
   /** Disconnects, and ends the nodes. */
   stop(): Promise<void> {
-    return this.#undo.all();
+    return this.#cleanup.run();
   }
 
   [Symbol.asyncDispose](): Promise<void> {

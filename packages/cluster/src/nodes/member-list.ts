@@ -1,5 +1,5 @@
 import { type KeyValue, type KvClient, KvError, modRevision, put, utf8 } from "@quorate/kv";
-import { type Clock, pause, systemClock } from "@quorate/runtime";
+import { type Clock, Listeners, pause, systemClock } from "@quorate/runtime";
 import { ClusterError } from "../cluster-error.ts";
 import type { MemberChange } from "./cluster-folder.ts";
 import type { NodeAddresses } from "./known-nodes.ts";
@@ -26,7 +26,7 @@ const LOOK_EVERY_MS = 1_000;
 export class MemberList {
   readonly #kv: Pick<KvClient, "get" | "transaction">;
   readonly #clock: Clock;
-  readonly #listeners = new Set<(members: Members) => void>();
+  readonly #listeners = new Listeners<[members: Members]>();
   readonly #ending = new AbortController();
   readonly #own: NodeAddresses;
   #known: Members;
@@ -76,9 +76,9 @@ export class MemberList {
 
   /** Told at once of what is known, and of each change. */
   onChange(listener: (members: Members) => void): () => void {
-    this.#listeners.add(listener);
+    const unsubscribe = this.#listeners.add(listener);
     listener(this.#known);
-    return () => void this.#listeners.delete(listener);
+    return unsubscribe;
   }
 
   /** Looks again and again, until it is stopped. */
@@ -145,6 +145,6 @@ export class MemberList {
 
   #tell(members: Members): void {
     this.#known = members;
-    for (const listener of this.#listeners) listener(members);
+    this.#listeners.emit(members);
   }
 }

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { FileSystemError } from "@quorate/runtime";
+import { FileSystemError, Listeners } from "@quorate/runtime";
 import type { Unsubscribe } from "@quorate/transport";
 import { WalError } from "@quorate/wal";
 import type { SupervisedProcess } from "../supervised-process.ts";
@@ -30,7 +30,7 @@ export class NodeParts {
   readonly #parts: ReadonlyMap<string, NodePart>;
   readonly #folderOf: (part: string) => string;
   readonly #failures: Error[] = [];
-  readonly #listeners = new Set<(error: Error) => void>();
+  readonly #listeners = new Listeners<[error: Error]>();
 
   /**
    * @param directory of the node
@@ -69,9 +69,9 @@ export class NodeParts {
 
   /** Told once for each part that had to stop by itself, also of those that did so before the call. */
   onFailure(listener: (error: Error) => void): Unsubscribe {
-    this.#listeners.add(listener);
+    const unsubscribe = this.#listeners.add(listener);
     for (const failure of this.#failures) listener(failure);
-    return () => void this.#listeners.delete(listener);
+    return unsubscribe;
   }
 
   async #start(name: string, part: NodePart): Promise<NodeDamage | undefined> {
@@ -88,7 +88,7 @@ export class NodeParts {
 
   #failed(error: Error): void {
     this.#failures.push(error);
-    for (const listener of this.#listeners) listener(error);
+    this.#listeners.emit(error);
   }
 }
 

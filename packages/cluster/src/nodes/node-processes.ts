@@ -1,6 +1,7 @@
 import { statfs } from "node:fs/promises";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
+import { Listeners } from "@quorate/runtime";
 import { ClusterError } from "../cluster-error.ts";
 import { freePorts } from "../free-ports.ts";
 import type { ClusterHealth } from "../health-rules.ts";
@@ -41,7 +42,7 @@ export class NodeProcesses<S extends object = object> {
   readonly #program: NodeProgram;
   #addresses: NodeAddresses = {};
   #processes: readonly SupervisedProcess[] = [];
-  readonly #listeners = new Set<(addresses: NodeAddresses) => void>();
+  readonly #listeners = new Listeners<[addresses: NodeAddresses]>();
   readonly #turns = new StartTurns(availableParallelism());
 
   private constructor(folder: ClusterFolder<S>, program: NodeProgram) {
@@ -80,8 +81,7 @@ export class NodeProcesses<S extends object = object> {
 
   /** Told where the nodes listen, after one has come or gone. */
   onChange(listener: (addresses: NodeAddresses) => void): () => void {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
+    return this.#listeners.add(listener);
   }
 
   /** Writes to the folder what has changed. */
@@ -184,6 +184,6 @@ export class NodeProcesses<S extends object = object> {
   }
 
   #tell(): void {
-    for (const listener of this.#listeners) listener(this.#addresses);
+    this.#listeners.emit(this.#addresses);
   }
 }

@@ -1,6 +1,6 @@
 import { createStorageNode } from "@quorate/file-system";
 import { startLeaderlessNode } from "@quorate/leaderless-store";
-import type { FileSystem } from "@quorate/runtime";
+import { type FileSystem, Listeners } from "@quorate/runtime";
 import { join } from "node:path";
 import { connectCoordination } from "./coordination.ts";
 import type { KnownNodes } from "./known-nodes.ts";
@@ -99,18 +99,15 @@ type Start = (
 ) => Promise<{ stop(): Promise<void> }>;
 
 function partOf(start: Start, directory: string): NodePart {
-  const listeners = new Set<(error: Error) => void>();
+  const listeners = new Listeners<[error: Error]>();
   let started: ReturnType<Start> | undefined;
   return {
     start: async () => {
-      started ??= start(directory, (error) => listeners.forEach((listener) => listener(error)));
+      started ??= start(directory, (error) => listeners.emit(error));
       await started;
     },
     // What could not start was told to whoever started it.
     stop: async () => (await started?.catch(() => undefined))?.stop(),
-    onFailure: (listener) => {
-      listeners.add(listener);
-      return () => void listeners.delete(listener);
-    },
+    onFailure: (listener) => listeners.add(listener),
   };
 }

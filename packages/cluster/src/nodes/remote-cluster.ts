@@ -1,6 +1,6 @@
+import { CleanupStack } from "@quorate/runtime";
 import type { OwnProcess } from "../own-process.ts";
 import type { SupervisedProcess } from "../supervised-process.ts";
-import { Undo } from "../undo.ts";
 import { createRegistry, type ServiceSnapshot } from "@quorate/registry";
 import { ConnectedNodes, type StoreOptions } from "./connected-nodes.ts";
 import type { JoinedNodes } from "./joined-nodes.ts";
@@ -18,7 +18,7 @@ export type HelperProcess = Pick<
 /** The nodes of a cluster on several machines, as a gateway uses and changes them: what `ClusterNodes` is on one. */
 export class RemoteCluster extends ConnectedNodes<RemoteNodes> implements AsyncDisposable {
   readonly #log: OwnProcess["log"];
-  readonly #undo = new Undo();
+  readonly #cleanup = new CleanupStack();
   /** Of the helpers, those that are registered. */
   #present: readonly string[] = [];
 
@@ -39,12 +39,12 @@ export class RemoteCluster extends ConnectedNodes<RemoteNodes> implements AsyncD
    */
   start(): void {
     this.processes.watch();
-    this.#undo.add(() => this.processes.stop());
-    this.#undo.add(repairLost(this.processes, this.members, this.#log));
-    this.#undo.add(() => this.members.stop());
+    this.#cleanup.add(() => this.processes.stop());
+    this.#cleanup.add(repairLost(this.processes, this.members, this.#log));
+    this.#cleanup.add(() => this.members.stop());
     const helpers = createRegistry(this.coordination).watch(HELPERS);
     void this.#follow(helpers);
-    this.#undo.add(async () => helpers.return?.());
+    this.#cleanup.add(async () => helpers.return?.());
     this.members.resume();
   }
 
@@ -64,7 +64,7 @@ export class RemoteCluster extends ConnectedNodes<RemoteNodes> implements AsyncD
   }
 
   async stop(): Promise<void> {
-    await this.#undo.all();
+    await this.#cleanup.run();
     await this.disconnect();
   }
 

@@ -1,5 +1,5 @@
 import { statfs } from "node:fs/promises";
-import { type Clock, pause, systemClock } from "@quorate/runtime";
+import { type Clock, Listeners, pause, systemClock } from "@quorate/runtime";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import { ClusterError } from "../cluster-error.ts";
 import type { ClusterHealth } from "../health-rules.ts";
@@ -79,7 +79,7 @@ export class RemoteProcess {
   #failure: string | undefined = "it has not answered yet";
   #restarts = 0;
   #lastElection = 0;
-  readonly #listeners = new Set<(event: ProcessEvent) => void>();
+  readonly #listeners = new Listeners<[event: ProcessEvent]>();
 
   constructor(id: string, transport: Transport, clock: Clock) {
     this.id = id;
@@ -120,8 +120,7 @@ export class RemoteProcess {
 
   /** Told of what a look finds changed, as of a process that is supervised here. */
   onEvent(listener: (event: ProcessEvent) => void): () => void {
-    this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
+    return this.#listeners.add(listener);
   }
 
   /** Never rejects. */
@@ -129,25 +128,21 @@ export class RemoteProcess {
     const [wasUp, restarts] = [this.isUp, this.#restarts];
     await this.#ask(request);
     if (wasUp && this.#restarts > restarts) {
-      this.#tell({ kind: "ended", reason: "it was started again" });
+      this.#listeners.emit({ kind: "ended", reason: "it was started again" });
     }
     const isNew = !wasUp || this.#restarts > restarts;
-    if (this.isUp && isNew) this.#tell({ kind: "up", pid: this.pid! });
-    if (wasUp && !this.isUp) this.#tell(this.#endOf(this.lastWords ?? "it says nothing"));
+    if (this.isUp && isNew) this.#listeners.emit({ kind: "up", pid: this.pid! });
+    if (wasUp && !this.isUp) this.#listeners.emit(this.#endOf(this.lastWords ?? "it says nothing"));
     for (const { number, group } of this.#seen?.elections ?? []) {
       if (number <= this.#lastElection) continue;
       this.#lastElection = number;
-      this.#tell({ kind: "reported", report: { leads: group } });
+      this.#listeners.emit({ kind: "reported", report: { leads: group } });
     }
   }
 
   #endOf(reason: string): ProcessEvent {
     if (this.#failure !== undefined) return { kind: "silent", reason };
     return { kind: this.halted ? "halted" : "ended", reason };
-  }
-
-  #tell(event: ProcessEvent): void {
-    for (const listener of this.#listeners) listener(event);
   }
 
   async #ask(request: ProcessRequest): Promise<void> {

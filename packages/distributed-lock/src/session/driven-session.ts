@@ -1,4 +1,4 @@
-import { Backoff, type Clock, type Random, type Timer } from "@quorate/runtime";
+import { Backoff, type Clock, Listeners, type Random, type Timer } from "@quorate/runtime";
 import { Ending, pause } from "../ending.ts";
 import { PlaceNumbers } from "../core/place-numbers.ts";
 import type { SessionCore, SessionEffect } from "../core/session-core.ts";
@@ -28,7 +28,7 @@ export class DrivenSession implements LockSession {
   readonly id: string;
   readonly world: LockWorld;
   readonly #core: SessionCore;
-  readonly #listeners = new Set<(event: SessionEvent) => void>();
+  readonly #listeners = new Listeners<[event: SessionEvent]>();
   readonly #dependants = new Set<(cause: LossCause) => void>();
   readonly #places = new PlaceNumbers();
   /** Aborts when it has ended: nothing needs to be asked about it any more. */
@@ -71,8 +71,7 @@ export class DrivenSession implements LockSession {
   }
 
   onEvent(listener: (event: SessionEvent) => void): () => void {
-    this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
+    return this.#listeners.add(listener);
   }
 
   /** Told once, when it ends; those who contend or hold under it. */
@@ -216,6 +215,6 @@ export class DrivenSession implements LockSession {
   }
 
   #tell(event: SessionEvent): void {
-    for (const listener of [...this.#listeners]) listener(event);
+    this.#listeners.emit(event);
   }
 }

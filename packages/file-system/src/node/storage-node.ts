@@ -1,5 +1,11 @@
 import type { Compare } from "@quorate/kv";
-import { type FileSystem, makeDurableDirectory, pause, systemFileSystem } from "@quorate/runtime";
+import {
+  CleanupStack,
+  type FileSystem,
+  makeDurableDirectory,
+  pause,
+  systemFileSystem,
+} from "@quorate/runtime";
 import { lockFolder } from "@quorate/runtime/folder-lock";
 import { DfsError, hasCode, requireWhole } from "../dfs-error.ts";
 import { decodeRequest, NodeCalls, type NodeStatus, protocolOf } from "../node-calls.ts";
@@ -50,8 +56,7 @@ export class StorageNode implements AsyncDisposable {
   readonly #calls: NodeCalls;
   readonly #fileSystem: FileSystem;
   readonly #stopping = new AbortController();
-  /** What is undone when it stops, from the last on. */
-  readonly #held: (() => unknown)[] = [];
+  readonly #cleanup = new CleanupStack();
   /** By node: how often in a row it has not answered. */
   #silences = new Map<string, number>();
   /** Blocks to look at, and whether this node's copy is to be checked. */
@@ -87,7 +92,7 @@ export class StorageNode implements AsyncDisposable {
    */
   start(): Promise<void> {
     return (this.#starting ??= this.#start().catch(async (error: unknown) => {
-      await this.#release();
+      await this.#cleanup.run();
       throw error;
     }));
   }
@@ -103,15 +108,11 @@ export class StorageNode implements AsyncDisposable {
   async stop(): Promise<void> {
     this.#stopping.abort();
     await this.#starting?.catch(() => {}); // it was told to whoever started it
-    await this.#release();
+    await this.#cleanup.run();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
-  }
-
-  async #release(): Promise<void> {
-    for (const undo of this.#held.splice(0).toReversed()) await undo();
   }
 
   async #start(): Promise<void> {
@@ -124,16 +125,14 @@ export class StorageNode implements AsyncDisposable {
     const { clock, transport } = store.world;
     await makeDurableDirectory(fileSystem, directory);
     const lock = fileSystem === systemFileSystem ? await lockFolder(directory) : undefined;
+    this.#cleanup.add(() => lock?.[Symbol.asyncDispose]());
     const files = new BlockFiles(directory, await fileSystem.list(directory), fileSystem, clock);
-    this.#held.push(
-      () => lock?.[Symbol.asyncDispose](),
-      () => files.closeAll(),
-    );
+    this.#cleanup.add(() => files.closeAll());
     const repairer = new Repairer(store, this.#calls, files);
     const collector = new Collector(store, this.#calls);
 
     const isOurs = await this.#insist(() => this.#identify(files));
-    this.#held.push(
+    this.#cleanup.add(
       transport.onRequest(protocolOf(store), (_, message) =>
         this.#answer(message, files, repairer),
       ),
@@ -150,7 +149,7 @@ export class StorageNode implements AsyncDisposable {
         () => this.#hurry.signal,
       ),
     ]);
-    this.#held.push(() => loops);
+    this.#cleanup.add(() => loops);
   }
 
   /** Marks the folder as this node's in this file system, and refuses any other. */

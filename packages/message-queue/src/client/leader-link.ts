@@ -1,4 +1,4 @@
-import { pause } from "@quorate/runtime";
+import { Backoff, pause } from "@quorate/runtime";
 import { type Transport, TransportError } from "@quorate/transport";
 import { setMaxListeners } from "node:events";
 import {
@@ -30,8 +30,7 @@ interface CallOptions {
 
 /** Above what a fetch waits, and what the log does. */
 const ATTEMPT_MS = 6_000;
-const FIRST_PAUSE_MS = 5;
-const LONGEST_PAUSE_MS = 250;
+const RETRY_BACKOFF = { minBackoffMs: 5, maxBackoffMs: 250, jitter: 0 };
 const MAY_HAVE_ARRIVED = new Set(["timeout", "connection-lost", "stopped", "remote-error"]);
 /** A transport is started once, and no two that run have the same name. */
 const lives = new WeakMap<Transport, string>();
@@ -97,7 +96,8 @@ export class LeaderLink {
     const isEnded = (): boolean => signal.aborted || this.closed.aborted;
     let cause: Error | undefined;
     let isInDoubt = false;
-    for (let pauseMs = FIRST_PAUSE_MS; !isEnded() && clock.now() < endMs; pauseMs *= 2) {
+    let backoff: Backoff | undefined;
+    while (!isEnded() && clock.now() < endMs) {
       try {
         const attemptMs = Math.max(1, Math.min(ATTEMPT_MS, Math.ceil(endMs - clock.now())));
         return (await this.#attempt(name, argument as never, attemptMs, signal)) as Result<Name>;
@@ -106,7 +106,8 @@ export class LeaderLink {
         isInDoubt ||= name in commands && hasCode(error, "unknown");
         cause = error as Error;
       }
-      await pause(clock, Math.min(pauseMs, LONGEST_PAUSE_MS), [signal, this.closed]);
+      backoff ??= new Backoff(RETRY_BACKOFF);
+      await pause(clock, backoff.next(), [signal, this.closed]);
     }
     const why = isEnded()
       ? this.#reason

@@ -1,5 +1,5 @@
 import { Engine, type Persisted, startTicking, trySend } from "@quorate/replication/driver";
-import type { Clock, Random, Timer } from "@quorate/runtime";
+import { type Clock, Listeners, type Random, type Timer } from "@quorate/runtime";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { AcceptorState } from "../core/acceptor-state.ts";
 import type { Write } from "../core/persistence.ts";
@@ -36,7 +36,7 @@ export class DrivenSynodNode implements SynodNode {
   readonly #dependencies: Dependencies;
   readonly #protocol: string;
   readonly #waiters: Waiters<Uint8Array>;
-  readonly #failureListeners = new Set<(error: PaxosError) => void>();
+  readonly #failureListeners = new Listeners<[error: PaxosError]>();
   readonly #counters = { sent: 0, dropped: 0, received: 0, refused: 0 };
   #engine: SynodEngine | undefined;
   #failure: PaxosError | undefined;
@@ -117,8 +117,7 @@ export class DrivenSynodNode implements SynodNode {
   }
 
   onFailure(listener: (error: PaxosError) => void): () => void {
-    this.#failureListeners.add(listener);
-    return () => void this.#failureListeners.delete(listener);
+    return this.#failureListeners.add(listener);
   }
 
   status(): SynodStatus {
@@ -195,7 +194,7 @@ export class DrivenSynodNode implements SynodNode {
     const { nodeId } = this.#dependencies.transport;
     failureChannel.publish({ nodeId, error: this.#failure });
     this.#ended = this.#end().catch(() => {});
-    for (const listener of this.#failureListeners) listener(this.#failure);
+    this.#failureListeners.emit(this.#failure);
   }
 
   async #end(): Promise<void> {

@@ -1,5 +1,5 @@
 import { KvError, type KvLease } from "@quorate/kv";
-import { Backoff, type Clock, pause, type Random } from "@quorate/runtime";
+import { Backoff, type Clock, Listeners, pause, type Random } from "@quorate/runtime";
 import { type Health, requireInstance, type ServiceInstance } from "../instance.ts";
 import { encodeRecord, keyOf } from "../record.ts";
 import { RegistryError } from "../registry-error.ts";
@@ -25,7 +25,7 @@ export class KeptRegistration implements Registration {
   readonly #place: PlaceInStore;
   readonly #health: InstanceHealth;
   readonly #ending = new AbortController();
-  readonly #listeners = new Set<RegistrationListener>();
+  readonly #listeners = new Listeners<Parameters<RegistrationListener>>();
   #instance: ServiceInstance;
   #lease: KvLease | undefined;
   /** The record that is in the store for sure, under the lease. */
@@ -90,8 +90,7 @@ export class KeptRegistration implements Registration {
   }
 
   onState(listener: RegistrationListener): () => void {
-    this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
+    return this.#listeners.add(listener);
   }
 
   report(health: Health, note = ""): void {
@@ -220,7 +219,7 @@ export class KeptRegistration implements Registration {
     const isNews = state !== this.#state;
     this.#state = state;
     this.#cause = cause;
-    if (isNews) for (const listener of this.#listeners) listener(state, cause);
+    if (isNews) this.#listeners.emit(state, cause);
   }
 }
 

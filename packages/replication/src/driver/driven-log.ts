@@ -1,3 +1,4 @@
+import { Listeners } from "@quorate/runtime";
 import type { Unsubscribe } from "@quorate/transport";
 import { resultOf, sessionOf } from "../caller-outcome.ts";
 import { LogClock } from "../log-clock.ts";
@@ -58,7 +59,7 @@ export class DrivenLog<
   readonly #leaderWatch = new LeaderWatch();
   readonly #lease: ReadLease | undefined;
   readonly #counters = new Counters();
-  readonly #failureListeners = new Set<(error: ReplicationError) => void>();
+  readonly #failureListeners = new Listeners<[error: ReplicationError]>();
   readonly #subscriptions: Unsubscribe[] = [];
   #running: Running<Message, Write, Proof, Core> | undefined;
   /** Its state machine has what its snapshot has. */
@@ -184,8 +185,7 @@ export class DrivenLog<
   }
 
   onFailure(listener: (error: ReplicationError) => void): () => void {
-    this.#failureListeners.add(listener);
-    return () => void this.#failureListeners.delete(listener);
+    return this.#failureListeners.add(listener);
   }
 
   /** See `RaftNode`. */
@@ -346,7 +346,7 @@ export class DrivenLog<
     this.#failure = failureOf(code, cause);
     this.#publish("failure", { error: this.#failure });
     this.#ended = this.#end().catch(() => {});
-    for (const listener of this.#failureListeners) listener(this.#failure);
+    this.#failureListeners.emit(this.#failure);
   }
 
   #publish(channel: keyof Channels, event: Readonly<Record<string, unknown>>): void {

@@ -1,17 +1,16 @@
-import type { Clock } from "@quorate/runtime";
+import { type Clock, Listeners } from "@quorate/runtime";
 import { ReplicationError } from "../replication-error.ts";
 
 type LeaderListener = (leader: string | undefined, term: number) => void;
 
 /** Notices when this node learns of another leader, or of none. */
 export class LeaderWatch {
-  readonly #listeners = new Set<LeaderListener>();
+  readonly #listeners = new Listeners<Parameters<LeaderListener>>();
   #leader: string | undefined;
   #term = 0;
 
   onLeader(listener: LeaderListener): () => void {
-    this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
+    return this.#listeners.add(listener);
   }
 
   /** Resolves with the next leader besides `nodeId`. @throws {ReplicationError} `unavailable` when there is none in time. */
@@ -36,7 +35,7 @@ export class LeaderWatch {
     const isNews = leader !== this.#leader || (leader !== undefined && term !== this.#term);
     this.#leader = leader;
     this.#term = term;
-    if (isNews) for (const listener of this.#listeners) listener(leader, term);
+    if (isNews) this.#listeners.emit(leader, term);
     return isNews;
   }
 }

@@ -64,7 +64,8 @@ export class SynodCore<V> {
     this.#quorums = quorums;
     const [outbox, persistence] = [this.#outbox, this.#persistence];
     const ballots = new BallotSource(identity);
-    const backoff = new Backoff(options, random);
+    const { minBackoffMs, maxBackoffMs } = options;
+    const backoff = new Backoff({ minBackoffMs, maxBackoffMs }, random);
     this.#proposer = new Proposer({ quorums, ballots, backoff, outbox, retransmitMs });
     this.#learner = new Learner({ quorums, outbox, retransmitMs });
     const votes = identity.votes && quorums.nodes.includes(identity.node);

@@ -330,7 +330,8 @@ export class KeyProposer {
     if (this.#batch[0]?.kind === "collect") return this.#collected(false);
     const { options, random } = this.#parts;
     if (++this.#refusals === 1) return this.#prepare();
-    this.#backoff ??= new Backoff(options, random);
+    const { minBackoffMs, maxBackoffMs } = options;
+    this.#backoff ??= new Backoff({ minBackoffMs, maxBackoffMs }, random);
     this.#phase = { name: "backoff", remainingMs: this.#backoff.next() };
   }
 

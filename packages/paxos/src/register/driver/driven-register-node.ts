@@ -1,5 +1,5 @@
 import { Engine, type Persisted, startTicking } from "@quorate/replication/driver";
-import type { Clock, Random, Timer } from "@quorate/runtime";
+import { type Clock, Listeners, type Random, type Timer } from "@quorate/runtime";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { Write } from "../../core/persistence.ts";
 import { requireNodes } from "../../core/quorum/quorum-system.ts";
@@ -48,7 +48,7 @@ export class DrivenRegisterNode implements RegisterNode {
   readonly #options: ValidatedRegisterOptions;
   readonly #dependencies: Dependencies;
   readonly #link: FrameLink;
-  readonly #failureListeners = new Set<(error: PaxosError) => void>();
+  readonly #failureListeners = new Listeners<[error: PaxosError]>();
   #engine: RegisterEngine | undefined;
   #failure: PaxosError | undefined;
   #starting: Promise<void> | undefined;
@@ -184,8 +184,7 @@ export class DrivenRegisterNode implements RegisterNode {
   }
 
   onFailure(listener: (error: PaxosError) => void): () => void {
-    this.#failureListeners.add(listener);
-    return () => void this.#failureListeners.delete(listener);
+    return this.#failureListeners.add(listener);
   }
 
   status(): RegisterStatus {
@@ -323,7 +322,7 @@ export class DrivenRegisterNode implements RegisterNode {
     const { nodeId } = this.#dependencies.transport;
     failureChannel.publish({ nodeId, error: this.#failure });
     this.#ended = this.#end().catch(() => {});
-    for (const listener of this.#failureListeners) listener(this.#failure);
+    this.#failureListeners.emit(this.#failure);
   }
 
   async #end(): Promise<void> {
