@@ -204,6 +204,9 @@ importers:
       '@quorate/simulation':
         specifier: workspace:^
         version: link:../../packages/simulation
+      '@quorate/test-kit':
+        specifier: workspace:^
+        version: link:../../tools/test-kit
       '@quorate/transport':
         specifier: workspace:^
         version: link:../../packages/transport
@@ -416,6 +419,9 @@ importers:
       '@quorate/stream':
         specifier: workspace:^
         version: link:../stream
+      '@quorate/test-kit':
+        specifier: workspace:^
+        version: link:../../tools/test-kit
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -615,6 +621,9 @@ importers:
       '@quorate/stream':
         specifier: workspace:^
         version: link:../stream
+      '@quorate/test-kit':
+        specifier: workspace:^
+        version: link:../../tools/test-kit
       classic-level:
         specifier: 3.0.0
         version: 3.0.0
@@ -851,6 +860,9 @@ importers:
       '@quorate/simulation':
         specifier: workspace:^
         version: link:../simulation
+      '@quorate/test-kit':
+        specifier: workspace:^
+        version: link:../../tools/test-kit
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -885,6 +897,9 @@ importers:
       '@quorate/simulation':
         specifier: workspace:^
         version: link:../simulation
+      '@quorate/test-kit':
+        specifier: workspace:^
+        version: link:../../tools/test-kit
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -998,6 +1013,9 @@ importers:
       '@quorate/servers':
         specifier: workspace:^
         version: link:../../tools/servers
+      '@quorate/test-kit':
+        specifier: workspace:^
+        version: link:../../tools/test-kit
       '@types/pg':
         specifier: ^8.23.1
         version: 8.23.1
@@ -1032,6 +1050,12 @@ importers:
       '@quorate/load-balancer':
         specifier: workspace:^
         version: link:../load-balancer
+      '@quorate/raft':
+        specifier: workspace:^
+        version: link:../raft
+      '@quorate/test-kit':
+        specifier: workspace:^
+        version: link:../../tools/test-kit
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -1082,6 +1106,9 @@ importers:
       '@quorate/simulation':
         specifier: workspace:^
         version: link:../simulation
+      '@quorate/test-kit':
+        specifier: workspace:^
+        version: link:../../tools/test-kit
       '@quorate/transport':
         specifier: workspace:^
         version: link:../transport
@@ -1193,6 +1220,9 @@ importers:
       '@quorate/simulation':
         specifier: workspace:^
         version: link:../simulation
+      '@quorate/test-kit':
+        specifier: workspace:^
+        version: link:../../tools/test-kit
       '@types/pg':
         specifier: ^8.23.1
         version: 8.23.1
@@ -1215,15 +1245,15 @@ importers:
       '@quorate/bench':
         specifier: workspace:^
         version: link:../../tools/bench
+      '@quorate/servers':
+        specifier: workspace:^
+        version: link:../../tools/servers
       '@types/ws':
         specifier: ^8.18.2
         version: 8.18.2
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
-      selfsigned:
-        specifier: ^5.5.0
-        version: 5.5.0
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
@@ -1302,6 +1332,9 @@ importers:
       redis:
         specifier: ^6.3.1
         version: 6.3.1(@opentelemetry/api@1.10.0)
+      selfsigned:
+        specifier: ^5.5.0
+        version: 5.5.0
 
   tools/sim:
     dependencies:
@@ -1324,9 +1357,18 @@ importers:
 
   tools/test-kit:
     dependencies:
+      '@quorate/replication':
+        specifier: workspace:^
+        version: link:../../packages/replication
       '@quorate/runtime':
         specifier: workspace:^
         version: link:../../packages/runtime
+      '@quorate/simulation':
+        specifier: workspace:^
+        version: link:../../packages/simulation
+      '@quorate/transport':
+        specifier: workspace:^
+        version: link:../../packages/transport
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2

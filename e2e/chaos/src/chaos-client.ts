@@ -1,9 +1,9 @@
-import { createKvClient, type KvClient } from "@quorate/kv";
+import * as kv from "@quorate/kv";
 import { pick, type Random } from "@quorate/runtime";
 import type { History, KeyValueInput, KeyValueOutput } from "@quorate/simulation/checker";
+import type { KeyRing } from "@quorate/test-kit/key-ring";
+import { learn, perform } from "@quorate/test-kit/kv-operations";
 import { createTcpTransport, type TcpAddress, type TcpTransport } from "@quorate/transport/tcp";
-import type { KeyRing } from "../../../packages/kv/sim/key-ring.ts";
-import { learn, perform } from "../../../packages/kv/sim/perform.ts";
 import { STORE } from "./node-process.ts";
 import { pause } from "./pause.ts";
 
@@ -44,7 +44,7 @@ export class ChaosClient {
   readonly #pauseMs: number;
   readonly #world: ChaosClientDependencies;
   readonly #transport: TcpTransport;
-  readonly #kv: KvClient;
+  readonly #kv: kv.KvClient;
   /** What this client last knew of a key, for its compare-and-sets. */
   readonly #seen = new Map<string, string | null>();
   #written = 0;
@@ -56,7 +56,7 @@ export class ChaosClient {
     this.#pauseMs = pauseMs;
     this.#world = dependencies;
     this.#transport = createTcpTransport({ nodeId: name, clusterId, peers: addresses });
-    this.#kv = createKvClient(
+    this.#kv = kv.createKvClient(
       { nodes, store: STORE, timeoutMs: TIMEOUT_MS, attemptTimeoutMs: ATTEMPT_TIMEOUT_MS },
       { transport: this.#transport },
     );
@@ -93,7 +93,7 @@ export class ChaosClient {
     const { history, inserted, keys, onOperation } = this.#world;
     onOperation();
     const handle = history.invoke(`${this.#name}#${this.#incarnation}`, input);
-    const told = await perform(this.#kv, input);
+    const told = await perform(kv, this.#kv, input);
     if (told.kind === "done") history.complete(handle, told.output);
     // A read that failed changed nothing, and told nothing.
     else if (told.kind === "failed" || input.op === "get") history.fail(handle);

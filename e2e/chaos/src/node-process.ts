@@ -1,9 +1,9 @@
 import { SupervisedProcess } from "@quorate/cluster";
 import type { NodeStart } from "@quorate/cluster/nodes";
+import { foundSettings } from "@quorate/reference-cluster/internal";
 import type { OrderNodeStart } from "@quorate/reference-cluster/process";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
-import { foundSettings } from "../../../packages/reference-cluster/src/settings.ts";
 import { Volume } from "./volume.ts";
 
 const MANIFEST = createRequire(import.meta.url).resolve("@quorate/reference-cluster/package.json");

@@ -6,6 +6,7 @@ import {
   keyValueModel,
   type KeyValueOutput,
 } from "@quorate/simulation/checker";
+import { SHARED_PREFIX } from "@quorate/test-kit/key-ring";
 import {
   type KeyRange,
   type KvClient,
@@ -14,7 +15,6 @@ import {
   utf8,
   withPrefix,
 } from "../src/index.ts";
-import { SHARED_PREFIX } from "./key-ring.ts";
 import { type Inserted, ONCE_PREFIX } from "./kv-user.ts";
 
 type KvHistory = History<KeyValueInput, KeyValueOutput>;

@@ -8,12 +8,11 @@ import {
   type SwarmRun,
 } from "@quorate/simulation";
 import { History, type KeyValueInput, type KeyValueOutput } from "@quorate/simulation/checker";
-import { currentLeader } from "../../raft/sim/current-leader.ts";
-import { ElectionSafety } from "../../raft/sim/election-safety.ts";
+import { KeyRing } from "@quorate/test-kit/key-ring";
+import { currentLeader, ElectionSafety } from "@quorate/test-kit/leaders";
 import { createKvClient } from "../src/index.ts";
 import { Proposed } from "./counted-log.ts";
 import { checkFinalState, readFinalState } from "./final-state.ts";
-import { KeyRing } from "./key-ring.ts";
 import type { KvCoverage } from "./kv-coverage.ts";
 import { bootKvNode, type KvNode } from "./kv-node.ts";
 import { type Inserted, KvUser, type UserWorld } from "./kv-user.ts";
@@ -132,7 +131,7 @@ export class KvRun implements SwarmRun<KvNode> {
       (node) =>
         node.state === "running" &&
         (node.instance!.log.status().appliedIndex >= index ||
-          // Why Raft cannot help it: `isSettled` in packages/raft/sim/ledger-run.ts.
+          // `LedgerRun.isSettled` in the test kit explains why Raft cannot reach such a node.
           this.#context.isBeyondReach(node, this.leader())),
     );
   }

@@ -1,8 +1,8 @@
 import { type Clock, pick, type Random } from "@quorate/runtime";
 import type { History, KeyValueInput, KeyValueOutput } from "@quorate/simulation/checker";
-import type { KvClient } from "../src/index.ts";
-import type { KeyRing } from "./key-ring.ts";
-import { learn, perform, type Told } from "./perform.ts";
+import type { KeyRing } from "@quorate/test-kit/key-ring";
+import { learn, type OperationResult, perform } from "@quorate/test-kit/kv-operations";
+import * as kvPackage from "../src/index.ts";
 
 /** Every key below it is written once, and must be there, in its first version, in the end. */
 export const ONCE_PREFIX = "once/";
@@ -25,12 +25,12 @@ export interface UserWorld {
   readonly term: () => number;
 }
 
-export type Inserted = Readonly<Record<Told["kind"], Set<string>>>;
+export type Inserted = Readonly<Record<OperationResult["kind"], Set<string>>>;
 
 /** A user on a machine of its own that does one operation after the other, and notes each. */
 export class KvUser {
   readonly #name: string;
-  readonly #kv: KvClient;
+  readonly #kv: kvPackage.KvClient;
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #world: UserWorld;
@@ -44,7 +44,7 @@ export class KvUser {
 
   constructor(
     name: string,
-    kv: KvClient,
+    kv: kvPackage.KvClient,
     {
       clock,
       random,
@@ -69,7 +69,7 @@ export class KvUser {
     this.#readShare = readShare;
   }
 
-  get kv(): KvClient {
+  get kv(): kvPackage.KvClient {
     return this.#kv;
   }
 
@@ -90,7 +90,7 @@ export class KvUser {
     const { history, inserted, keys } = this.#world;
     const handle = history.invoke(`${this.#name}#${this.#incarnation}`, input);
     const term = this.#world.term();
-    const told = await perform(this.#kv, input);
+    const told = await perform(kvPackage, this.#kv, input);
     if (told.kind === "done") {
       history.complete(handle, told.output);
       this.#world.answered(input, told.output, term);

@@ -1,4 +1,5 @@
 import { type Clock, pick, type Random } from "@quorate/runtime";
+import type { ListTransaction } from "@quorate/test-kit/list-append";
 import {
   type KeyValue,
   type KvClient,
@@ -10,7 +11,6 @@ import {
   utf8,
   withPrefix,
 } from "../src/index.ts";
-import type { ListTransaction } from "./list-append.ts";
 
 export const LIST_PREFIX = "list/";
 const KEYS = ["list/0", "list/1", "list/2"];

@@ -1,4 +1,5 @@
 import { type Clock, integerBetween, pick, type Random } from "@quorate/runtime";
+import { SHARED_PREFIX } from "@quorate/test-kit/key-ring";
 import {
   ALL_KEYS,
   type KeyRange,
@@ -7,7 +8,6 @@ import {
   type WatchBatch,
   withPrefix,
 } from "../src/index.ts";
-import { SHARED_PREFIX } from "./key-ring.ts";
 import { LIST_PREFIX } from "./list-user.ts";
 import type { WatchOracle } from "./watch-oracle.ts";
 

@@ -1,5 +1,6 @@
 import { pick } from "@quorate/runtime";
 import type { NodeEnvironment, SimulatedNode, SwarmContext } from "@quorate/simulation";
+import { checkLists, type ListTransaction } from "@quorate/test-kit/list-append";
 import {
   createKvClient,
   type KvClient,
@@ -13,7 +14,6 @@ import type { KvCoverage } from "./kv-coverage.ts";
 import type { KvNode } from "./kv-node.ts";
 import { LeaseOracle } from "./lease-oracle.ts";
 import { LeaseUser } from "./lease-user.ts";
-import { checkLists, type ListTransaction } from "./list-append.ts";
 import { LIST_PREFIX, listOf, ListUser } from "./list-user.ts";
 import { WatchOracle } from "./watch-oracle.ts";
 import { WatchUser } from "./watch-user.ts";

@@ -1,6 +1,6 @@
 import { integerBetween, pick } from "@quorate/runtime";
 import type { SimulationTarget } from "@quorate/simulation";
-import { CORE_COVERAGE, coreTarget } from "../../raft/sim/core-run.ts";
+import { CORE_COVERAGE, coreTarget } from "@quorate/test-kit/core-run";
 import { LogCoreCluster, type LogEnvelope } from "../test/log-core-cluster.ts";
 import { LogSafety } from "./log-safety.ts";
 

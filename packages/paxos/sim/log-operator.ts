@@ -1,6 +1,5 @@
 import type { SwarmContext } from "@quorate/simulation";
-import type { WatchedLedger } from "../../raft/sim/ledger-oracle.ts";
-import type { LedgerNode } from "../../raft/sim/ledger-run.ts";
+import type { LedgerNode, WatchedLedger } from "@quorate/test-kit/ledger";
 import type { PaxosLogNode } from "../src/log/index.ts";
 
 /** What runs on each node. */

@@ -5,8 +5,12 @@ import {
   type SwarmContext,
   swarmTarget,
 } from "@quorate/simulation";
-import { LEDGER_COVERAGE, LedgerRun, MAX_LOG_BYTES } from "../../raft/sim/ledger-run.ts";
-import { withBoundedLog } from "../../raft/sim/rough-disk.ts";
+import {
+  LEDGER_COVERAGE,
+  LedgerRun,
+  MAX_LOG_BYTES,
+  withBoundedLog,
+} from "@quorate/test-kit/ledger";
 import { createPaxosLog, LogWalStorage } from "../src/log/index.ts";
 import { type PaxosLedger, takeBackTheWiped } from "./log-operator.ts";
 

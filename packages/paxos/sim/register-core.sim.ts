@@ -14,7 +14,7 @@ import {
   type KeyValueOutput,
   type OperationHandle,
 } from "@quorate/simulation/checker";
-import { KeyRing } from "../../kv/sim/key-ring.ts";
+import { KeyRing } from "@quorate/test-kit/key-ring";
 import type { Operation } from "../src/register/core/operation.ts";
 import {
   append,

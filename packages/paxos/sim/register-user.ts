@@ -1,7 +1,7 @@
 import { pick, type Random } from "@quorate/runtime";
 import type { SwarmContext } from "@quorate/simulation";
 import type { History, KeyValueInput, KeyValueOutput } from "@quorate/simulation/checker";
-import type { KeyRing } from "../../kv/sim/key-ring.ts";
+import type { KeyRing } from "@quorate/test-kit/key-ring";
 import type { RegisterNode, RegisterOutcome, Versioned } from "../src/register/index.ts";
 import type { RegisterCoverage } from "./register-coverage.ts";
 

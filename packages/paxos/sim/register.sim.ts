@@ -16,7 +16,7 @@ import {
   keyValueModel,
   type KeyValueOutput,
 } from "@quorate/simulation/checker";
-import { KeyRing } from "../../kv/sim/key-ring.ts";
+import { KeyRing } from "@quorate/test-kit/key-ring";
 import {
   createRegisterNode,
   LogRegisterStorage,

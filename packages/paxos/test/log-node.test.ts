@@ -3,8 +3,8 @@ import type { ReplicationError } from "@quorate/replication";
 import { Ledger } from "@quorate/replication/compliance";
 import { FileSystemError } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
+import { memberCases } from "@quorate/test-kit/log-cases";
 import { describe, expect, it } from "vitest";
-import { memberCases } from "../../replication/test/member-cases.ts";
 import { VirtualPaxosCluster } from "./log-virtual-cluster.ts";
 
 type Cluster = VirtualPaxosCluster<Ledger>;

@@ -2,8 +2,8 @@ import { Ledger } from "@quorate/replication/compliance";
 import { createEntry, nextEra } from "@quorate/replication/driver";
 import { seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
+import { crashAtEachStep, recoveryCases } from "@quorate/test-kit/log-cases";
 import { describe, expect, it } from "vitest";
-import { crashAtEachStep, recoveryCases } from "../../replication/test/recovery-cases.ts";
 import { type Ballot, Write } from "../src/index.ts";
 import {
   type AcceptedRecord,

@@ -1,5 +1,5 @@
 import type { StateMachine } from "@quorate/replication";
-import { VirtualCluster } from "../../replication/test/virtual-cluster.ts";
+import { VirtualCluster } from "@quorate/test-kit/virtual-cluster";
 import {
   createPaxosLog,
   LogWalStorage,

@@ -1,5 +1,5 @@
+import { ElectionSafety } from "@quorate/test-kit/leaders";
 import type { CoreCluster } from "../test/core-cluster.ts";
-import { ElectionSafety } from "./election-safety.ts";
 
 /** Figure 3 of the paper, and §6.4 of the dissertation for reads, checked after every step of a run. */
 export class Figure3 {

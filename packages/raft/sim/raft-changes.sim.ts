@@ -6,7 +6,7 @@ import {
   type SwarmContext,
   swarmTarget,
 } from "@quorate/simulation";
-import { LEDGER_COVERAGE } from "./ledger-run.ts";
+import { LEDGER_COVERAGE } from "@quorate/test-kit/ledger";
 import { type RaftLedger, RaftRun } from "./raft-run.ts";
 
 /** An operator who removes voters and adds them again while the cluster runs. In the end all vote. */

@@ -1,7 +1,7 @@
 import { integerBetween, pick } from "@quorate/runtime";
 import type { SimulationTarget } from "@quorate/simulation";
+import { CORE_COVERAGE, coreTarget } from "@quorate/test-kit/core-run";
 import { CoreCluster, type Envelope } from "../test/core-cluster.ts";
-import { CORE_COVERAGE, coreTarget } from "./core-run.ts";
 import { Figure3 } from "./figure-3.ts";
 
 /** Raft's core alone; the target `raft` has all the rest. */

@@ -6,6 +6,15 @@ import {
   type SimulationTarget,
   swarmTarget,
 } from "@quorate/simulation";
+import {
+  LEDGER_COVERAGE,
+  type LedgerNode,
+  LedgerRun,
+  type LedgerSettings,
+  MAX_LOG_BYTES,
+  type WatchedLedger,
+  withBoundedLog,
+} from "@quorate/test-kit/ledger";
 import { SharedLog } from "../src/host/shared-log.ts";
 import { SharedStorage } from "../src/host/shared-storage.ts";
 import {
@@ -14,15 +23,6 @@ import {
   type RaftNode,
   type RaftStorage,
 } from "../src/index.ts";
-import type { WatchedLedger } from "./ledger-oracle.ts";
-import {
-  LEDGER_COVERAGE,
-  type LedgerNode,
-  LedgerRun,
-  type LedgerSettings,
-  MAX_LOG_BYTES,
-} from "./ledger-run.ts";
-import { withBoundedLog } from "./rough-disk.ts";
 
 /** One of several groups of a process: others write to the same log, and it is cleaned all the time. */
 const target: SimulationTarget = swarmTarget<LedgerNode<RaftNode<WatchedLedger>>>({

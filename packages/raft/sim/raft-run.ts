@@ -1,10 +1,14 @@
 import { pick } from "@quorate/runtime";
 import type { SwarmContext } from "@quorate/simulation";
+import {
+  type LedgerNode,
+  LedgerRun,
+  MAX_LOG_BYTES,
+  type WatchedLedger,
+  withBoundedLog,
+} from "@quorate/test-kit/ledger";
 import { createRaftNode, type RaftNode, WalStorage } from "../src/index.ts";
 import { counted } from "./counted-storage.ts";
-import type { WatchedLedger } from "./ledger-oracle.ts";
-import { type LedgerNode, LedgerRun, MAX_LOG_BYTES } from "./ledger-run.ts";
-import { withBoundedLog } from "./rough-disk.ts";
 
 export type RaftLedger = LedgerNode<RaftNode<WatchedLedger>>;
 

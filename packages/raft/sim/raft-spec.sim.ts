@@ -5,8 +5,8 @@ import {
   type TargetFailure,
   Trace,
 } from "@quorate/simulation";
+import { type ExtraStep, RandomSchedule } from "@quorate/test-kit/core-run";
 import { specification } from "../test/peers/peers.ts";
-import { type ExtraStep, RandomSchedule } from "./random-schedule.ts";
 import { departureFromSpec, type SpecTrace } from "./spec/model-checker.ts";
 import { stepsOf } from "./spec/spec-steps.ts";
 import { toTla } from "./spec/tla-value.ts";

@@ -1,5 +1,5 @@
 import { FAULT_KINDS, type SimulationTarget, swarmTarget } from "@quorate/simulation";
-import { LEDGER_COVERAGE } from "./ledger-run.ts";
+import { LEDGER_COVERAGE } from "@quorate/test-kit/ledger";
 import { type RaftLedger, RaftRun } from "./raft-run.ts";
 
 /** Raft, and clients that keep a ledger. */

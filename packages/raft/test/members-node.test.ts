@@ -1,6 +1,6 @@
 import { Ledger } from "@quorate/replication/compliance";
+import { memberCases } from "@quorate/test-kit/log-cases";
 import { describe, expect, it } from "vitest";
-import { memberCases } from "../../replication/test/member-cases.ts";
 import { bytes } from "./core-cluster.ts";
 import { VirtualRaftCluster } from "./virtual-raft-cluster.ts";
 

@@ -6,8 +6,8 @@ import { nextEra } from "@quorate/replication/driver";
 import { seededRandom } from "@quorate/runtime";
 import { lockFolder } from "@quorate/runtime/folder-lock";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
+import { crashAtEachStep, recoveryCases } from "@quorate/test-kit/log-cases";
 import { describe, expect, it } from "vitest";
-import { crashAtEachStep, recoveryCases } from "../../replication/test/recovery-cases.ts";
 import {
   createEntry,
   type Message,

@@ -1,8 +1,5 @@
 import type { StateMachine } from "@quorate/replication";
-import {
-  type Member as AnyMember,
-  VirtualCluster,
-} from "../../replication/test/virtual-cluster.ts";
+import { type Member as AnyMember, VirtualCluster } from "@quorate/test-kit/virtual-cluster";
 import { createRaftNode, type RaftNode, type RaftOptions, WalStorage } from "../src/index.ts";
 
 export type Member<S extends StateMachine> = AnyMember<S, RaftNode<S>>;

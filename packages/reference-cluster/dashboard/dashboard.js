@@ -2,7 +2,7 @@ import { html, showCluster, whole } from "@quorate/cluster/page";
 import { ordersPanel } from "./orders.js";
 
 /** @typedef {import("../src/live-report.ts").LiveStatus} Live */
-/** @typedef {import("../../cluster/src/administration/page-state.ts").PageState & { live?: Live }} State */
+/** @typedef {import("@quorate/cluster/administration").PageState & { live?: Live }} State */
 
 showCluster({
   name: "Orders, on Quorate",

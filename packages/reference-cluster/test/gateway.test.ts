@@ -1,5 +1,6 @@
 import { Api, createProblemServer, healthRoutes } from "@quorate/cluster/http";
 import { BalancedServices } from "@quorate/cluster/services";
+import { MemoryServices } from "@quorate/test-kit/memory-services";
 import type { FastifyInstance } from "fastify";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { firstOrders } from "../src/demo/order-generator.ts";
@@ -7,7 +8,6 @@ import { type ClusterStatus, createGateway, type Gateway } from "../src/gateway.
 import { rankInMemory } from "../src/ranking-job.ts";
 import { orderApi } from "../src/order-service.ts";
 import { memoryNodes } from "./memory-nodes.ts";
-import { MemoryServices } from "../../cluster/test/memory-services.ts";
 import { MemoryShards } from "./memory-shards.ts";
 import type { Order } from "../src/orders.ts";
 

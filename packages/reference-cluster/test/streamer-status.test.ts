@@ -1,9 +1,9 @@
 import { BalancedServices } from "@quorate/cluster/services";
 import { put } from "@quorate/kv";
 import { stripVTControlCharacters } from "node:util";
+import { MemoryServices } from "@quorate/test-kit/memory-services";
 import { describe, expect, it } from "vitest";
 import { counterTable } from "../src/demo/order-commands.ts";
-import { MemoryServices } from "../../cluster/test/memory-services.ts";
 import { MemoryKv } from "./memory-kv.ts";
 import { memoryNodes } from "./memory-nodes.ts";
 import { createGateway } from "../src/gateway.ts";

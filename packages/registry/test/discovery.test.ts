@@ -1,9 +1,10 @@
-import { withPrefix } from "@quorate/kv";
+import * as kv from "@quorate/kv";
 import { createLoadBalancer } from "@quorate/load-balancer";
+import * as raft from "@quorate/raft";
 import { seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
+import { KvCluster } from "@quorate/test-kit/kv-cluster";
 import { describe, expect, it } from "vitest";
-import { RaftCluster } from "../../kv/test/raft-cluster.ts";
 import { createRegistry, type Registration, type ServiceSnapshot } from "../src/index.ts";
 import { orders, Workshop } from "./workshop.ts";
 
@@ -79,7 +80,7 @@ describe("a watch of a service", () => {
   });
 
   it("the store comes back empty: all are kept, registered again, and changes are told as ever", async () => {
-    const cluster = new RaftCluster();
+    const cluster = new KvCluster({ kv, raft });
     const { clock } = cluster;
     const dependencies = { clock, random: seededRandom("registry") };
     const registry = createRegistry(await cluster.start(), {}, dependencies);
@@ -163,7 +164,7 @@ describe("a watch of a service", () => {
     link.cut();
     await next(workshop, watch);
     await registered(workshop, "b");
-    const { revision } = await workshop.until(client.range(withPrefix("registry/")));
+    const { revision } = await workshop.until(client.range(kv.withPrefix("registry/")));
     await workshop.until(client.compact(revision));
     link.heal();
     expect(await next(workshop, watch)).toEqual(["a", "b"]);

@@ -8,8 +8,8 @@ import {
   type TargetResult,
   Trace,
 } from "@quorate/simulation";
-import { checkLists, type ListTransaction } from "../../kv/sim/list-append.ts";
-import { type LinkWeather, SimulatedLink } from "../../transactions/sim/simulated-link.ts";
+import { checkLists, type ListTransaction } from "@quorate/test-kit/list-append";
+import { type LinkWeather, SimulatedLink } from "@quorate/test-kit/simulated-link";
 import { createShardAdmin, createShardedKv, type GroupKv } from "../src/index.ts";
 import {
   areApart,

@@ -8,7 +8,7 @@ import {
   type OperationResult,
   type WatchBatch,
 } from "@quorate/kv";
-import type { SimulatedLink } from "../../transactions/sim/simulated-link.ts";
+import type { SimulatedLink } from "@quorate/test-kit/simulated-link";
 import type { GroupKv } from "../src/index.ts";
 
 /** Of a read with a limit: so a few keys are several pages, and change between them. */

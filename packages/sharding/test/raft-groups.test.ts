@@ -1,8 +1,9 @@
-import { utf8, withPrefix } from "@quorate/kv";
+import * as kv from "@quorate/kv";
+import * as raft from "@quorate/raft";
 import { pause } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
+import { KvCluster } from "@quorate/test-kit/kv-cluster";
 import { expect, it } from "vitest";
-import { RaftCluster } from "../../kv/test/raft-cluster.ts";
 import { createShardAdmin, createShardedKv } from "../src/index.ts";
 
 it(
@@ -10,7 +11,7 @@ it(
   { tags: "long" },
   async () => {
     const clock = new VirtualClock();
-    const clusters = [new RaftCluster(clock), new RaftCluster(clock)];
+    const clusters = [new KvCluster({ kv, raft }, clock), new KvCluster({ kv, raft }, clock)];
     const [g1, g2] = [await clusters[0].start(), await clusters[1].start()];
     const groups = { g1, g2 };
     const settled = (promise) => clock.until(promise, 60_000);
@@ -55,7 +56,8 @@ it(
 
     const found = new Map();
     const scanning = (async () => {
-      for await (const { key, value } of db.scan(withPrefix(""))) found.set(utf8(key), utf8(value));
+      for await (const { key, value } of db.scan(kv.withPrefix("")))
+        found.set(kv.utf8(key), kv.utf8(value));
     })();
     await settled(scanning);
     expect(acknowledged.size).toBeGreaterThan(30);

@@ -1,7 +1,7 @@
+import type { SimulatedLink } from "@quorate/test-kit/simulated-link";
 import type { Decisions } from "../src/decisions.ts";
 import type { Branch, Participant, PreparedBranch } from "../src/participant.ts";
 import type { CommitSpec } from "./commit-spec.ts";
-import type { SimulatedLink } from "./simulated-link.ts";
 
 interface Prepared {
   readonly entries: readonly string[];

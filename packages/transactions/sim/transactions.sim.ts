@@ -3,6 +3,7 @@ import { integerBetween, pick, type Random, seededRandom, shuffled } from "@quor
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
 import type { SimulationTarget, TargetOptions, TargetResult } from "@quorate/simulation";
 import { sequenceDiagram, Trace } from "@quorate/simulation";
+import { type LinkWeather, SimulatedLink } from "@quorate/test-kit/simulated-link";
 import { type LogDecisions, logDecisions } from "../src/log-decisions.ts";
 import { createTransactions, type Outcome, type Transactions } from "../src/transactions.ts";
 import { CommitSpec } from "./commit-spec.ts";
@@ -12,7 +13,6 @@ import {
   SimulatedDatabase,
   type SimulatedHandle,
 } from "./simulated-database.ts";
-import { type LinkWeather, SimulatedLink } from "./simulated-link.ts";
 
 const DATABASES = ["a", "b", "c"] as const;
 const FAULTY_MS = 120_000;

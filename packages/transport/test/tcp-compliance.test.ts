@@ -1,5 +1,5 @@
+import { createAuthority } from "@quorate/servers/certificates";
 import { transportCompliance } from "../src/compliance/index.ts";
-import { createAuthority } from "./certificates.ts";
 import { tcpCluster } from "./tcp-cluster.ts";
 
 transportCompliance("TCP", tcpCluster());

@@ -1,6 +1,6 @@
+import { createAuthority } from "@quorate/servers/certificates";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { nextDiagnostic } from "./diagnostics.ts";
-import { createAuthority } from "./certificates.ts";
 import { tcpNode } from "./tcp-node.ts";
 
 const EMPTY: Uint8Array = new Uint8Array(0);

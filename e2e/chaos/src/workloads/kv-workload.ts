@@ -10,7 +10,7 @@ import {
   type KeyValueOutput,
   type Operation,
 } from "@quorate/simulation/checker";
-import { KeyRing } from "../../../../packages/kv/sim/key-ring.ts";
+import { KeyRing } from "@quorate/test-kit/key-ring";
 import { ChaosClient, type Inserted, ONCE_PREFIX } from "../chaos-client.ts";
 import { readFinalState } from "../final-state.ts";
 import { withClient } from "../with-client.ts";

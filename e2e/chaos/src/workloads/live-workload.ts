@@ -3,32 +3,28 @@ import { connectCoordination } from "@quorate/cluster/client";
 import type { PartStart } from "@quorate/cluster/parts";
 import { pipelineProcess } from "@quorate/cluster/stream";
 import type { KvClient } from "@quorate/kv";
-import type { Random } from "@quorate/runtime";
-import { createTcpTransport, type TcpTransport } from "@quorate/transport/tcp";
-import { join } from "node:path";
+import type { LiveStatus } from "@quorate/reference-cluster";
 import {
   type BookEntry,
   checkCounts,
   collected,
+  type ConnectedOrders,
+  connectOrders,
   count,
+  foundRing,
+  foundSettings,
+  generateOrders,
   type KilledStreamer,
-} from "../../../../packages/reference-cluster/src/demo/check.ts";
-import { generateOrders } from "../../../../packages/reference-cluster/src/demo/order-generator.ts";
+  liveReport,
+} from "@quorate/reference-cluster/internal";
+import { PROGRAM } from "@quorate/reference-cluster/process";
+import type { Random } from "@quorate/runtime";
+import { createTcpTransport, type TcpTransport } from "@quorate/transport/tcp";
+import { join } from "node:path";
 import { NODE_FLAGS } from "../node-process.ts";
 import { pause } from "../pause.ts";
 import { disturb, type Disturbances } from "./streamer-faults.ts";
 import type { Workload, WorkloadWorld } from "./workload.ts";
-import {
-  liveReport,
-  type LiveStatus,
-} from "../../../../packages/reference-cluster/src/live-report.ts";
-import { foundSettings } from "../../../../packages/reference-cluster/src/settings.ts";
-import { PROGRAM } from "../../../../packages/reference-cluster/src/processes.ts";
-import {
-  type ConnectedOrders,
-  connectOrders,
-  foundRing,
-} from "../../../../packages/reference-cluster/src/settings.ts";
 
 const CALLERS = 4;
 /** Mean of the pause between two orders of a caller. */

@@ -2,8 +2,8 @@ import { createLocks, type HeldLock, LockError, type Locks } from "@quorate/dist
 import { createQuorateStore } from "@quorate/distributed-lock/quorate";
 import { createKvClient, type KvClient } from "@quorate/kv";
 import { type Clock, pick, type Random } from "@quorate/runtime";
+import type { KeyRing } from "@quorate/test-kit/key-ring";
 import { createTcpTransport, type TcpTransport } from "@quorate/transport/tcp";
-import type { KeyRing } from "../../../../packages/kv/sim/key-ring.ts";
 import { STORE } from "../node-process.ts";
 import { pause } from "../pause.ts";
 import type { AskedWrites } from "./asked-writes.ts";

@@ -3,7 +3,7 @@ import { createQuorateStore } from "@quorate/distributed-lock/quorate";
 import { ALL_KEYS, type KvClient } from "@quorate/kv";
 import { systemClock } from "@quorate/runtime";
 import type { CheckResult, MutexInput, MutexOutput, Operation } from "@quorate/simulation/checker";
-import { KeyRing } from "../../../../packages/kv/sim/key-ring.ts";
+import { KeyRing } from "@quorate/test-kit/key-ring";
 import { withClient } from "../with-client.ts";
 import { AskedWrites } from "./asked-writes.ts";
 import { checkLocks } from "./check-locks.ts";

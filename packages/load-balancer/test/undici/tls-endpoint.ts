@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { createSecureServer } from "node:http2";
 import type { AddressInfo, Socket } from "node:net";
+import { createAuthority } from "@quorate/servers/certificates";
 import { onTestFinished } from "vitest";
-import { createAuthority } from "../../../transport/test/certificates.ts";
 import type { Endpoint } from "../../src/index.ts";
 
 /**
@@ -25,13 +25,10 @@ export async function tlsEndpoint(
   const connections: unknown[] = [];
   const versions: string[] = [];
   const sockets: Socket[] = [];
-  const server = createSecureServer(
-    { key: String(key), cert: String(cert), allowHTTP1: true },
-    (request, response) => {
-      versions.push(request.httpVersion);
-      response.end(request.headers.host ?? request.authority);
-    },
-  );
+  const server = createSecureServer({ key, cert, allowHTTP1: true }, (request, response) => {
+    versions.push(request.httpVersion);
+    response.end(request.headers.host ?? request.authority);
+  });
   server.on("secureConnection", (socket) => {
     sockets.push(socket);
     connections.push(socket.servername);
@@ -45,5 +42,5 @@ export async function tlsEndpoint(
   const { port } = server.address() as AddressInfo;
   const url = `https://${name}:${port}`;
   const endpoint = { id: "a", host: name, port, url };
-  return { endpoint, connections, versions, ca: String(ca) };
+  return { endpoint, connections, versions, ca };
 }

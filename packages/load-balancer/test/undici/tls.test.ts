@@ -1,7 +1,7 @@
 import type { LookupFunction } from "node:net";
+import { createAuthority } from "@quorate/servers/certificates";
 import { Agent, request } from "undici";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { createAuthority } from "../../../transport/test/certificates.ts";
 import { balance, createBalancedDispatcher } from "../../src/undici/index.ts";
 import { FakeBalancer } from "./fake-balancer.ts";
 import { tlsEndpoint } from "./tls-endpoint.ts";

@@ -1,5 +1,6 @@
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { expect, it } from "vitest";
@@ -10,7 +11,7 @@ it(
   "the package has the program that its source compiles to; if not: pnpm assemble",
   { tags: "long" },
   async () => {
-    const compile = file("../../tools/assembly/compile.js");
+    const compile = createRequire(import.meta.url).resolve("@quorate/assembly/compile");
     const args = [compile, "assembly/program/index.ts", "TABLE_CODE"];
     const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: file(".") });
     expect(readFileSync(file("src/table/table-code.ts"), "utf8")).toBe(stdout);

@@ -1,22 +1,22 @@
 import { integerBetween, pick, type Random } from "@quorate/runtime";
 import type { Trace } from "@quorate/simulation";
 
-/** Messages that may be under way; beyond, some are lost, as on a network. */
-const MAX_UNDER_WAY = 60;
+/** Maximum messages in flight. Above it, random messages are dropped. */
+const MAX_IN_FLIGHT = 60;
 
-/** A message on its way. */
+/** A message in flight. */
 export interface ScheduledEnvelope {
   readonly from: string;
   readonly to: string;
   readonly message: { readonly type: string; readonly term?: number };
 }
 
-/** Cores of any algorithm, whose messages and writes happen when this says so. */
+/** A cluster of pure cores in which the scheduler decides when messages and writes complete. */
 export interface ScheduledCluster<E extends ScheduledEnvelope> {
   /** All nodes. */
   readonly voters: readonly string[];
   readonly leaders: readonly string[];
-  /** Messages on their way. */
+  /** Messages in flight. */
   network: E[];
   core(id: string): { readonly role: string };
   boot(id: string): void;
@@ -29,21 +29,21 @@ export interface ScheduledCluster<E extends ScheduledEnvelope> {
   transferSnapshots(arrives: boolean): void;
 }
 
-/** What must hold after every step. */
+/** The invariants that are checked after every step. */
 export interface ScheduledSafety {
-  /** @throws it does not. */
+  /** Throws if node `id` violates an invariant. */
   check(id: string): void;
-  /** A read is asked for; returns its number. */
+  /** Records the start of a read and returns its id. */
   beginRead(): number;
 }
 
-/** Something that only one algorithm knows, and how likely it is beside the others. */
+/** An algorithm-specific step, with its weight relative to the other steps. */
 export interface ExtraStep {
   readonly weight: number;
   act(id: string): void;
 }
 
-/** What may happen next, and how likely it is beside the others. Drawn anew for each run. */
+/** The kinds of step. Their weights are picked at random for each run. */
 type Step =
   | "round"
   | "reign"
@@ -59,8 +59,8 @@ type Step =
   | ExtraStep;
 
 /**
- * The most adverse scheduler there is: any message, write, tick or crash may come next. Each run has
- * likelihoods of its own: where messages are always lost no log grows long enough to conflict.
+ * An adversarial scheduler: any delivery, write, tick or crash can come next. Each run picks its
+ * own probabilities, because with constant message loss no log would grow long enough to conflict.
  */
 export class RandomSchedule<E extends ScheduledEnvelope> {
   readonly #cluster: ScheduledCluster<E>;
@@ -74,9 +74,9 @@ export class RandomSchedule<E extends ScheduledEnvelope> {
   readonly #maxTickMs: number;
   readonly #crashAfterMessage: number;
   readonly #leaderCrashes: number;
-  /** Of each node's clock against the true one. */
+  /** The speed of each node's clock relative to real time. */
   readonly #clockRates: ReadonlyMap<string, number>;
-  /** As "from→to". */
+  /** Blocked links, as "from→to". */
   #blocked: ReadonlySet<string> = new Set();
   #proposals = 0;
 
@@ -116,10 +116,10 @@ export class RandomSchedule<E extends ScheduledEnvelope> {
     ];
   }
 
-  /** Does one thing; returns whom it happened to. */
+  /** Performs one step and returns the id of the affected node. */
   step(): string {
     const id = pick(this.#random, this.#cluster.voters);
-    const step = this.#draw();
+    const step = this.#pickStep();
     switch (step) {
       case "round":
         return this.#round(id);
@@ -164,7 +164,7 @@ export class RandomSchedule<E extends ScheduledEnvelope> {
     }
   }
 
-  /** For once all goes as it does on most days: else hardly an election would ever be over. */
+  /** Runs one round of normal operation. Without these, elections would rarely finish. */
   #round(id: string): string {
     for (const voter of this.#cluster.voters) {
       this.#cluster.tick(voter, this.#clockRates.get(voter)! * 10);
@@ -179,8 +179,8 @@ export class RandomSchedule<E extends ScheduledEnvelope> {
   }
 
   /**
-   * Some, mostly a quorum, hear each other and nobody else, long enough to elect one, who replicates
-   * a little of what it has, as in each step of figure 8.
+   * Isolates a group, usually a quorum, long enough to elect a leader that replicates part of its
+   * log. This produces the steps of figure 8 in the Raft paper.
    */
   #reign(candidate: string): string {
     const { voters, network } = this.#cluster;
@@ -225,7 +225,7 @@ export class RandomSchedule<E extends ScheduledEnvelope> {
   #deliver(): string | undefined {
     const { network } = this.#cluster;
     if (network.length === 0) return undefined;
-    if (network.length > MAX_UNDER_WAY) this.#lose(this.#take(network.length - 1));
+    if (network.length > MAX_IN_FLIGHT) this.#lose(this.#take(network.length - 1));
     const envelope = this.#take(Math.min(this.#maxOvertaken, network.length - 1));
     const { from, to, message } = envelope;
     if (this.#random.next() < this.#duplicationProbability) {
@@ -252,7 +252,7 @@ export class RandomSchedule<E extends ScheduledEnvelope> {
     this.#cluster.propose(id, `${++this.#proposals}`);
   }
 
-  /** Any of those who hold themselves for the leader, or, rarely, of the others. */
+  /** Runs `act` on a node that claims to be leader or, rarely, on `other`. */
   #atLeader(other: string, act: (leader: string) => void): string {
     const { leaders } = this.#cluster;
     const id =
@@ -262,7 +262,7 @@ export class RandomSchedule<E extends ScheduledEnvelope> {
     return id;
   }
 
-  /** Nobody is cut off any more, or leaders are, or a group, or each from some others in some way. */
+  /** Replaces the partition: heals it, isolates the leaders or a group, or blocks random links. */
   #cut(): void {
     const { leaders, voters } = this.#cluster;
     const chance = this.#random.next();
@@ -280,7 +280,7 @@ export class RandomSchedule<E extends ScheduledEnvelope> {
     this.#blocked = new Set(ways);
   }
 
-  #draw(): Step {
+  #pickStep(): Step {
     let left = this.#random.next() * this.#weights.reduce((sum, [, weight]) => sum + weight, 0);
     for (const [step, weight] of this.#weights) if ((left -= weight) < 0) return step;
     return "deliver";

@@ -1,7 +1,7 @@
 /**
- * What transactions did with lists, one a key: they read some whole, and appended to some what nobody else
- * ever appends. Lists show the order of their appends, so which transaction came before which can be told
- * from what was read, and a cycle of those is an anomaly.
+ * A transaction over lists, one list per key. It reads whole lists and appends globally unique
+ * values. A list reveals the order of its appends, so the reads determine the dependencies between
+ * transactions, and a dependency cycle is an anomaly.
  *
  * Source: K. Kingsbury, P. Alvaro, "Elle", VLDB 2021.
  */
@@ -9,14 +9,14 @@ export interface ListTransaction {
   readonly name: string;
   readonly reads: Readonly<Record<string, readonly string[]>>;
   readonly appends: Readonly<Record<string, string>>;
-  /** When it was begun, and when it was known to be done; undefined: it may have been done, or not. */
+  /** Start time and acknowledgement time. `doneAt` is undefined if the outcome is unknown. */
   readonly beganAt: number;
   readonly doneAt: number | undefined;
 }
 
 /**
- * Checks a history whose lists are `final` in the end: strictly serializable, or it throws why not.
- * Transactions that were surely not done are not in it.
+ * Throws unless `history`, which ended with the lists in `final`, is strictly serializable. The
+ * caller must omit transactions that are known to have failed.
  */
 export function checkLists(
   history: readonly ListTransaction[],
@@ -27,7 +27,7 @@ export function checkLists(
     for (const value of Object.values(each.appends)) appendedBy.set(value, each);
   }
   checkElements(history, final, appendedBy);
-  // One that nobody was told of counts where its appends are seen.
+  // A transaction with an unknown outcome counts as committed if one of its appends is visible.
   const seen = new Set([...final.values()].flat());
   const done = history.filter(
     ({ doneAt, appends }) =>
@@ -53,7 +53,7 @@ export function checkLists(
   if (cycle) throw new Error(`transactions come before each other: ${cycle.join(" < ")}`);
 }
 
-/** Who was done before another began; what follows from that by way of a third is left out. */
+/** Adds real-time edges (one finished before the other began), omitting transitive ones. */
 function orderByTime(
   done: readonly ListTransaction[],
   order: (before: ListTransaction, next: ListTransaction) => void,
@@ -106,7 +106,7 @@ function checkElements(
   }
 }
 
-/** The names of a cycle, or undefined. */
+/** Returns the names of the transactions in a cycle, or undefined if there is none. */
 function cycleIn(
   after: ReadonlyMap<ListTransaction, ReadonlySet<ListTransaction>>,
 ): string[] | undefined {

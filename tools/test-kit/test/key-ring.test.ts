@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { KeyRing } from "../sim/key-ring.ts";
+import { KeyRing } from "../src/kv/key-ring.ts";
 
 describe("KeyRing", () => {
   it("retires a key after maxUnknown writes of unknown outcome, and no other", () => {
@@ -14,7 +14,7 @@ describe("KeyRing", () => {
     expect(ring.names[1]!).toBe(second);
   });
 
-  it("a write that was under way when its key was retired does not count for the next one", () => {
+  it("a write that was in flight when its key was retired does not count for the next one", () => {
     const ring = new KeyRing(1, 2);
     const retired = ring.names[0]!;
     for (let write = 0; write < 4; write++) ring.noteUnknown(retired);
@@ -23,7 +23,7 @@ describe("KeyRing", () => {
     expect(ring.names[0]!).toBe(next);
   });
 
-  it("never gives a name twice", () => {
+  it("never reuses a name", () => {
     const ring = new KeyRing(3, 1);
     const names = new Set<string>();
     for (let round = 0; round < 10; round++) {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { checkLists, type ListTransaction } from "../sim/list-append.ts";
+import { checkLists, type ListTransaction } from "../src/kv/list-append.ts";
 
 type Lists = Record<string, string[]>;
 
@@ -17,7 +17,7 @@ function check(history: readonly ListTransaction[], final: Lists): () => void {
 }
 
 describe("list-append", () => {
-  it("takes what some order explains, also with transactions of unknown outcome", () => {
+  it("accepts a serializable history, including transactions with unknown outcomes", () => {
     const history = [
       transaction("a", { x: [] }, { x: "1", y: "2" }, [0, 10]),
       transaction("b", { y: ["2"] }, { x: "3" }, [5, 20]),

@@ -17,7 +17,7 @@ import {
 
 const STEPS = 2_000;
 
-/** What the runs of every algorithm exercise. */
+/** Coverage counters that all algorithms report. */
 export const CORE_COVERAGE = [
   "elections",
   "entries chosen",
@@ -25,20 +25,20 @@ export const CORE_COVERAGE = [
   "single-node clusters",
 ] as const;
 
-/** Cores of an algorithm, and how a run of them is looked at and brought to its end. */
+/** The cluster of one run, with the hooks that observe and finish it. */
 export interface CoreRunParts<E extends ScheduledEnvelope> {
   readonly cluster: HealableCluster<E>;
   readonly safety: CountedSafety;
   readonly extra?: readonly ExtraStep[];
-  /** Looks at what a node has done, for what is exercised. */
+  /** Called after each step with the affected node, to update coverage counters. */
   readonly look?: (id: string) => void;
-  /** Called before the end, when all messages arrive again: nothing may keep the core from progress. */
+  /** Called after the network heals, to remove anything else that would block progress. */
   readonly settle?: () => void;
   readonly commitIndexOf: (id: string) => number;
 }
 
 interface HealableCluster<E extends ScheduledEnvelope> extends ScheduledCluster<E> {
-  /** From now on only what this lets through arrives. */
+  /** From now on, delivers only the messages for which `delivers` returns true. */
   connect(delivers: (way: { readonly from: string; readonly to: string }) => boolean): void;
   disksAreFast: boolean;
   run(ms: number): void;
@@ -53,9 +53,9 @@ interface CountedSafety extends ScheduledSafety {
 export interface CoreRunDefinition<E extends ScheduledEnvelope> {
   readonly name: string;
   readonly coverage: readonly string[];
-  /** @default 1 to 5 nodes */
+  /** Cluster sizes to pick from. @default 1 to 5 nodes */
   readonly sizes?: readonly number[];
-  /** Whether some nodes may be lost in liveness. @default true */
+  /** Whether liveness mode may permanently partition a minority. @default true */
   readonly maySeparate?: boolean;
   begin(run: {
     readonly size: number;
@@ -66,9 +66,9 @@ export interface CoreRunDefinition<E extends ScheduledEnvelope> {
 }
 
 /**
- * An algorithm's core alone, without driver, disk format or network: some hundred clusters a second,
- * under a scheduler that does its worst. What only the order of messages and writes can break is found
- * here.
+ * Creates a simulation target for an algorithm's pure core, without driver, disk format or network.
+ * It runs several hundred clusters per second under an adversarial scheduler, and finds bugs that
+ * depend only on the order of messages and writes.
  */
 export function coreTarget<E extends ScheduledEnvelope>(
   definition: CoreRunDefinition<E>,
@@ -87,7 +87,7 @@ class CoreRun<E extends ScheduledEnvelope> {
   readonly #schedule: RandomSchedule<E>;
   readonly #trace: Trace;
   readonly #core: readonly string[];
-  readonly #hearsTheLost: boolean;
+  readonly #receivesFromLost: boolean;
   #steps = 0;
 
   constructor(definition: CoreRunDefinition<E>, seed: string | number, { mode }: TargetOptions) {
@@ -107,7 +107,7 @@ class CoreRun<E extends ScheduledEnvelope> {
     const mayLose = maySeparate && mode === "liveness";
     const lost = mayLose ? integerBetween(random, 0, Math.ceil(size / 2) - 1) : 0;
     this.#core = cluster.voters.slice(lost);
-    this.#hearsTheLost = random.next() < 0.5;
+    this.#receivesFromLost = random.next() < 0.5;
   }
 
   run(): TargetResult {
@@ -140,12 +140,16 @@ class CoreRun<E extends ScheduledEnvelope> {
     this.#parts.safety.check(id);
   }
 
-  /** The core works again (in safety, everybody): it must get a leader, and all that it commits. */
+  /**
+   * Heals the connected majority (all nodes in safety mode). It must then elect exactly one leader
+   * and commit a new entry on each of its nodes.
+   */
   #heal(): void {
     const { cluster, safety, settle, commitIndexOf } = this.#parts;
     const lost = cluster.voters.filter((id) => !this.#core.includes(id));
-    // In one way at most: who leads without being heard, or without hearing, must not block the rest.
-    const hears = this.#hearsTheLost;
+    // The minority's messages may still arrive, but it receives none. A leader with such a one-way
+    // link must not block the majority.
+    const hears = this.#receivesFromLost;
     cluster.connect(
       ({ from, to }) => lost.includes(from) === lost.includes(to) || (hears && lost.includes(from)),
     );

@@ -1,13 +1,19 @@
-import { type RequestHandler, TransportError } from "@quorate/transport";
 import { setImmediate } from "node:timers/promises";
-import type { ServiceTransport } from "../src/services.ts";
-import type { Api } from "../src/http/index.ts";
+import { type RequestHandler, type Transport, TransportError } from "@quorate/transport";
 
-/** `unreachable`: it gets nothing; `connection-lost`: it gets the request, and nobody its answer. */
+/** The part of the cluster package's `Api` that registers its request handler. */
+interface Api {
+  serve(transport: Pick<Transport, "onRequest">): unknown;
+}
+
+/**
+ * `unreachable`: the request never arrives. `connection-lost`: the service handles the request, but
+ * the response is lost.
+ */
 export type Failure = "unreachable" | "connection-lost";
 
-/** Services in this process, as the gateway's transport reaches them. */
-export class MemoryServices implements ServiceTransport {
+/** Replaces a gateway's transport with one that calls services in this process. */
+export class MemoryServices {
   readonly #handlers = new Map<string, RequestHandler>();
   readonly #failures = new Map<string, Failure>();
 
@@ -23,7 +29,7 @@ export class MemoryServices implements ServiceTransport {
 
   async request(to: string, _protocol: string, message: Uint8Array): Promise<Uint8Array> {
     const failure = this.#failures.get(to);
-    await setImmediate(); // as over a wire: requests of one moment are under way together
+    await setImmediate(); // Yield, so that concurrent requests overlap as on a network.
     if (failure === "unreachable") throw new TransportError(failure, `${to} is gone`);
     const answer = await this.#handlers.get(to)!("gateway", message, new AbortController().signal);
     if (failure) throw new TransportError(failure, `${to} died`);

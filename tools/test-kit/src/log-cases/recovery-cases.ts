@@ -1,16 +1,16 @@
-import { FileSystemError, integerBetween, pick, seededRandom } from "@quorate/runtime";
-import { MemoryFileSystem } from "@quorate/runtime/testing";
-import { describe, expect, it } from "vitest";
-import { Ledger } from "../src/compliance/index.ts";
+import type { ReplicationError } from "@quorate/replication";
+import { Ledger } from "@quorate/replication/compliance";
 import {
   eraOf,
   type RecoverDependencies,
   type RecoverOptions,
   type Recovery,
-} from "../src/driver/index.ts";
-import type { ReplicationError } from "../src/index.ts";
+} from "@quorate/replication/driver";
+import { FileSystemError, integerBetween, pick, seededRandom } from "@quorate/runtime";
+import { MemoryFileSystem } from "@quorate/runtime/testing";
+import { describe, expect, it } from "vitest";
 import type { ReconfigurableNode } from "./member-cases.ts";
-import type { Member as AnyMember, VirtualCluster } from "./virtual-cluster.ts";
+import type { Member as AnyMember, VirtualCluster } from "../virtual-cluster.ts";
 
 const SEEDS = 10;
 const VOTERS = ["n1", "n2", "n3"];
@@ -18,15 +18,15 @@ const VOTERS = ["n1", "n2", "n3"];
 type Member = AnyMember<Ledger, ReconfigurableNode>;
 type Cluster = VirtualCluster<Ledger, ReconfigurableNode>;
 
-/** An algorithm whose lost majorities can be recovered from. */
+/** An algorithm that can recover from the permanent loss of a majority. */
 interface Recoverable {
-  /** Three nodes that have not started. */
+  /** Creates a cluster of three nodes without starting it. */
   readonly newCluster: (options: object) => Cluster;
   readonly recover: (
     options: RecoverOptions,
     dependencies: RecoverDependencies,
   ) => Promise<Recovery>;
-  /** Which voters a node is given that joins the recovered one. */
+  /** The `voters` option for a node that joins the recovered node. */
   readonly votersOfJoiner: (recovered: string) => readonly string[];
 }
 
@@ -42,7 +42,7 @@ function failureOf({ log }: Member): () => ReplicationError | undefined {
   return () => failure;
 }
 
-/** What every algorithm promises of a survivor that is made the cluster. */
+/** Declares the cases for rebuilding a cluster from one surviving node. */
 export function recoveryCases({ newCluster, recover, votersOfJoiner }: Recoverable): void {
   const recovered = (
     { name, disk }: Pick<Member, "name" | "disk">,
@@ -52,7 +52,7 @@ export function recoveryCases({ newCluster, recover, votersOfJoiner }: Recoverab
     return recover(options, { fileSystem: disk, random: seededRandom(name) });
   };
 
-  /** Three nodes that have stopped. The survivor lacks the last command, which was acknowledged. */
+  /** Returns three stopped nodes. The survivor is missing the last acknowledged command. */
   const stopped = async (options: object = {}, commands = 1) => {
     const cluster = await newCluster(options).start();
     for (let at = 0; at < commands; at++) await commit(cluster, `${at} ${"x".repeat(50)}`);
@@ -77,7 +77,7 @@ export function recoveryCases({ newCluster, recover, votersOfJoiner }: Recoverab
     it.each([
       ["its log", {}, 3],
       ["a snapshot", { snapshotAfterBytes: 2_000, catchUpEntries: 5 }, 100],
-    ])("goes on with all that it had, and others join it by %s", async (_, options, count) => {
+    ])("continues with all its data, and new nodes catch up from %s", async (_, options, count) => {
       const { cluster, survivor, lost, lines } = await stopped(options, count);
       const voters = ["n1", "n2", "n3"];
       expect(await recovered(survivor)).toMatchObject({ isChanged: true, voters });
@@ -85,7 +85,7 @@ export function recoveryCases({ newCluster, recover, votersOfJoiner }: Recoverab
       await commit(cluster, "after");
       expect(first.machine.lines).toEqual([...lines, "after"]);
 
-      // New disks under the old names, and one of a new name.
+      // Add empty nodes: two under the old names and one under a new name.
       for (const { name } of [...lost, { name: "n4" }]) await join(cluster, first, name);
       for (const member of cluster.members) await member.stop();
       for (const { name, disk } of [...cluster.members]) await cluster.boot(name, disk);
@@ -100,7 +100,7 @@ export function recoveryCases({ newCluster, recover, votersOfJoiner }: Recoverab
       await cluster.stop();
     });
 
-    it("can be recovered from again, when those who joined it are lost as well", async () => {
+    it("can be lost in turn, and the cluster recovered from a node that joined it", async () => {
       const { cluster, survivor, lost, lines } = await stopped();
       await recovered(survivor);
       const first = await cluster.boot(survivor.name, survivor.disk);
@@ -121,8 +121,8 @@ export function recoveryCases({ newCluster, recover, votersOfJoiner }: Recoverab
     });
   });
 
-  describe("a node of the cluster before it was recovered", () => {
-    it("is refused with its old disk, and told why, and disturbs nobody", async () => {
+  describe("a node from before the recovery", () => {
+    it("is rejected with its old disk, reports why, and does not disrupt the cluster", async () => {
       const { cluster, survivor, lost, lines } = await stopped();
       await recovered(survivor);
       const first = await cluster.boot(survivor.name, survivor.disk);
@@ -138,14 +138,15 @@ export function recoveryCases({ newCluster, recover, votersOfJoiner }: Recoverab
       }
       expect(first.log.status()).toMatchObject({ role: "leader", term, voters: [first.name] });
 
-      // What it was told to do works, also where it has shown its old data.
+      // The advice in the error works: a node that returned with old data can join with an empty
+      // disk.
       for (const { name } of lost) await join(cluster, first, name);
       await cluster.until(() => cluster.members.every(({ machine }) => machine.lines.length === 2));
       for (const { machine } of cluster.members) expect(machine.lines).toEqual([...lines, "after"]);
       await cluster.stop();
     });
 
-    it("leads no longer than until it hears of the recovered one, which loses nothing", async () => {
+    it("stops leading on contact with the recovered node, which loses nothing", async () => {
       const { cluster, survivor, lost, lines } = await stopped();
       await recovered(survivor);
       const back: Member[] = [];
@@ -160,7 +161,7 @@ export function recoveryCases({ newCluster, recover, votersOfJoiner }: Recoverab
       await cluster.stop();
     });
 
-    it("has no vote with an empty disk and the old options, not even while it is sent the log", async () => {
+    it("does not vote with an empty disk and the old options, even while it receives the log", async () => {
       const options = { bootstrap: true, maxAppendBytes: 100, maxInflightMessages: 1 };
       const { cluster, survivor, lost, lines } = await stopped(options, 50);
       await recovered(survivor);
@@ -188,7 +189,7 @@ export function recoveryCases({ newCluster, recover, votersOfJoiner }: Recoverab
       await cluster.stop();
     });
 
-    it("is a second survivor, too, that was recovered like the first: one of them is refused", async () => {
+    it("cannot form a second cluster: of two recovered survivors, one is rejected", async () => {
       const { cluster, survivor, lost } = await stopped();
       const both: Member[] = [];
       for (const member of [survivor, lost[0]!]) {
@@ -204,8 +205,11 @@ export function recoveryCases({ newCluster, recover, votersOfJoiner }: Recoverab
     });
   });
 
-  /** Old and new disks, right and wrong options, in an order that the seed gives. */
-  const adventure = async (seed: number): Promise<void> => {
+  /**
+   * Runs a seeded sequence of starts, stops and partitions, with old or new disks and right or
+   * wrong options.
+   */
+  const runRandomFaults = async (seed: number): Promise<void> => {
     const random = seededRandom(`adventure ${seed}`);
     const { cluster, survivor, lost, lines } = await stopped(
       seed % 2 === 0 ? { bootstrap: true } : {},
@@ -223,7 +227,7 @@ export function recoveryCases({ newCluster, recover, votersOfJoiner }: Recoverab
       const oldDisk = lost.find((member) => member.name === name)?.disk;
       if (!newDisks.has(name)) newDisks.set(name, new MemoryFileSystem());
       const disk = isOld && oldDisk ? oldDisk : newDisks.get(name)!;
-      await cluster.boot(name, disk, () => {}, voters).catch(() => {}); // refused
+      await cluster.boot(name, disk, () => {}, voters).catch(() => {}); // The start may be rejected.
     };
     const rightVoters = votersOfJoiner(survivor.name);
     const actions: ((name: string, text: string) => unknown)[] = [
@@ -262,15 +266,15 @@ export function recoveryCases({ newCluster, recover, votersOfJoiner }: Recoverab
   };
 
   it(
-    "nothing that is committed after a recovery is lost, whoever is started, stopped and cut off",
+    "nothing committed after a recovery is lost under random starts, stops and partitions",
     { tags: "long", timeout: 300_000 },
     async () => {
-      for (let seed = 0; seed < SEEDS; seed++) await adventure(seed);
+      for (let seed = 0; seed < SEEDS; seed++) await runRandomFaults(seed);
     },
   );
 
   describe("a recovery", () => {
-    it("in a dry run tells what a survivor has, and changes nothing", async () => {
+    it("in a dry run reports the survivor's log, and changes nothing", async () => {
       const { survivor, lost } = await stopped();
       const [mine, theirs] = [await recovered(survivor, true), await recovered(lost[0]!, true)];
       expect(mine).toEqual(await recovered(survivor, true));
@@ -278,12 +282,14 @@ export function recoveryCases({ newCluster, recover, votersOfJoiner }: Recoverab
       expect(theirs.last.index).toBeGreaterThan(mine.last.index);
     });
 
-    it("has no further effect when it is done again, before or after a start", async () => {
+    it("is idempotent, before or after a start", async () => {
       const { cluster, survivor } = await stopped();
       expect(await recovered(survivor)).toMatchObject({ isChanged: true });
       const { last } = await recovered(survivor);
       expect(await recovered(survivor)).toEqual({
-        ...{ last, voters: [survivor.name], isChanged: false },
+        last,
+        voters: [survivor.name],
+        isChanged: false,
       });
       await cluster.boot(survivor.name, survivor.disk);
       await commit(cluster, "after");
@@ -294,13 +300,13 @@ export function recoveryCases({ newCluster, recover, votersOfJoiner }: Recoverab
 }
 
 /**
- * Recovers from a disk that fails at each of its changes in turn, and then loses power; `look` is given what is
- * left, and says whether the node is recovered.
+ * Runs `recover` repeatedly, failing each of its disk writes in turn and then simulating a power
+ * loss. `inspect` receives the resulting disk and returns whether the node is recovered.
  */
 export async function crashAtEachStep(
   newDisk: () => Promise<MemoryFileSystem>,
   recover: (disk: MemoryFileSystem) => Promise<Recovery>,
-  look: (disk: MemoryFileSystem) => Promise<boolean>,
+  inspect: (disk: MemoryFileSystem) => Promise<boolean>,
 ): Promise<void> {
   const seen = new Set<boolean>();
   let hasCrashed = true;
@@ -315,7 +321,7 @@ export async function crashAtEachStep(
     hasCrashed = steps >= crashAt;
     disk.onOperation = () => {};
     disk.crash(seededRandom(`crash ${crashAt}`));
-    const isRecovered = await look(disk);
+    const isRecovered = await inspect(disk);
     if (recovery) expect(isRecovered).toBe(true);
     seen.add(isRecovered);
   }

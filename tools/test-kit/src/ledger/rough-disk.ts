@@ -1,7 +1,7 @@
 import type { LogStorage } from "@quorate/replication/driver";
 import { type Clock, type File, type FileSystem, FileSystemError } from "@quorate/runtime";
 
-/** What may be wrong with a node's disk that is well for the simulation. */
+/** Disk faults that the simulator's own fault model does not cover. */
 export const TROUBLES = [
   "no room for snapshots",
   "slow snapshots",
@@ -12,31 +12,33 @@ export const TROUBLES = [
 
 type Trouble = (typeof TROUBLES)[number] | "hanging log";
 
-/** For each piece of a snapshot. */
+/** Default delay for each piece of a slow snapshot. */
 export const SLOW_SNAPSHOT_MS = 200;
-/** Of a snapshot from another node, so many pieces come before the next one is the last. */
+/** The connection is cut after this many pieces of a received snapshot. */
 const PIECES_BEFORE_CUT = 3;
-/** Above a heartbeat, and below an election timeout: so that a node that is slow goes on leading. */
+/** Longer than a heartbeat and shorter than an election timeout, so a slow leader stays leader. */
 const SLOW_LOG_MS = 300;
 
-/** A disk that treats a node's log and its snapshots differently, for a while. */
+/** A disk wrapper that injects temporary faults into either a node's log or its snapshots. */
 export class RoughDisk {
   readonly #cutOff: () => void;
   #trouble: Trouble | undefined;
   #slowMs = SLOW_SNAPSHOT_MS;
   #piecesReceived = 0;
-  /** Snapshots that were begun, and are not in their places. */
-  begunInVain = 0;
+  /** The number of snapshot files that were created but not renamed into place. */
+  unfinishedSnapshots = 0;
 
   /**
-   * `cutOff` is called when a snapshot is in its place and whoever sent it has not heard so, or when a part of one
-   * has come.
+   * `cutOff` is called to drop the connections of the node, either partway through receiving a
+   * snapshot, or after storing one and before acknowledging it.
    */
   constructor(cutOff: () => void) {
     this.#cutOff = cutOff;
   }
 
-  /** `slowMs`: of each piece of a snapshot, which has five or more. */
+  /**
+   * Starts a fault. `slowMs` is the delay per snapshot piece; a snapshot has five or more pieces.
+   */
   begin(trouble: Trouble, slowMs: number = SLOW_SNAPSHOT_MS): void {
     this.#trouble = trouble;
     this.#slowMs = slowMs;
@@ -46,17 +48,17 @@ export class RoughDisk {
     this.#trouble = undefined;
   }
 
-  /** The disk as a program sees it that has this clock. */
+  /** Wraps `disk` for one process. Delays use that process's clock. */
   mount(disk: FileSystem, clock: Clock): FileSystem {
     return {
       open: async (path, options) => {
-        if (isOfSnapshot(path) && options?.create === "new") this.begunInVain++;
+        if (isSnapshotFile(path) && options?.create === "new") this.unfinishedSnapshots++;
         return this.#file(path, await disk.open(path, options), clock);
       },
       rename: async (from, to) => {
         await disk.rename(from, to);
-        if (isOfSnapshot(from)) this.begunInVain--;
-        if (isOfSnapshot(from) && this.#trouble === "cut off after a snapshot") this.#cutOff();
+        if (isSnapshotFile(from)) this.unfinishedSnapshots--;
+        if (isSnapshotFile(from) && this.#trouble === "cut off after a snapshot") this.#cutOff();
       },
       list: (directory) => disk.list(directory),
       remove: (path) => disk.remove(path),
@@ -69,13 +71,13 @@ export class RoughDisk {
     return {
       read: (into, position) => file.read(into, position),
       write: async (bytes, position) => {
-        if (isOfSnapshot(path)) await this.#writeSnapshot(path, clock);
+        if (isSnapshotFile(path)) await this.#writeSnapshot(path, clock);
         await file.write(bytes, position);
         if (path.includes(".received-")) this.#received();
       },
       writeDurably: async (bytes, position) => {
-        if (this.#trouble === "slow log") await passed(clock, SLOW_LOG_MS);
-        while (this.#trouble === "hanging log") await passed(clock, SLOW_LOG_MS);
+        if (this.#trouble === "slow log") await sleep(clock, SLOW_LOG_MS);
+        while (this.#trouble === "hanging log") await sleep(clock, SLOW_LOG_MS);
         await file.writeDurably(bytes, position);
       },
       sync: () => file.sync(),
@@ -91,13 +93,15 @@ export class RoughDisk {
   }
 
   async #writeSnapshot(path: string, clock: Clock): Promise<void> {
-    if (this.#trouble === "slow snapshots") await passed(clock, this.#slowMs);
+    if (this.#trouble === "slow snapshots") await sleep(clock, this.#slowMs);
     if (this.#trouble !== "no room for snapshots") return;
     throw new FileSystemError("no-space", path, `ENOSPC: no space left for ${path}`);
   }
 }
 
-/** A storage whose log refuses to let more than so many bytes wait for the disk, as a real one does. */
+/**
+ * Wraps a storage so that, like a real log, it throws when more than `maxBytes` wait for the disk.
+ */
 export function withBoundedLog<Recovered, Write, Proof>(
   storage: LogStorage<Recovered, Write, Proof>,
   maxBytes: number,
@@ -124,10 +128,10 @@ export function withBoundedLog<Recovered, Write, Proof>(
   };
 }
 
-function isOfSnapshot(path: string): boolean {
+function isSnapshotFile(path: string): boolean {
   return path.endsWith(".part");
 }
 
-function passed(clock: Clock, ms: number): Promise<void> {
+function sleep(clock: Clock, ms: number): Promise<void> {
   return new Promise((resolve) => void clock.setTimer(ms, resolve));
 }

@@ -1,11 +1,17 @@
 import { isIP } from "node:net";
 import { generate } from "selfsigned";
-import type { TlsOptions } from "../src/tcp/index.ts";
 
-/** A certificate authority of a test, and what it signs. */
+/** TLS credentials in PEM format. */
+export interface TestCertificate {
+  readonly ca: string;
+  readonly cert: string;
+  readonly key: string;
+}
+
+/** A throwaway certificate authority for one test. */
 export interface TestAuthority {
-  /** What a node of that name, or IP address, presents. */
-  issue(name: string): Promise<TlsOptions>;
+  /** Issues a certificate for a DNS name or an IP address. */
+  issue(name: string): Promise<TestCertificate>;
 }
 
 export async function createAuthority(): Promise<TestAuthority> {

@@ -1,10 +1,10 @@
+import type { StateMachine } from "@quorate/replication";
+import type { DrivenNode } from "@quorate/replication/driver";
 import { createMemoryNetwork, type MemoryNetwork, type Transport } from "@quorate/transport";
 import { type Clock, type FileSystem, type Random, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
-import type { DrivenNode } from "../src/driver/index.ts";
-import type { StateMachine } from "../src/index.ts";
 
-/** Steps in which time passes, and how many of them anything may take. */
+/** Virtual time advances in steps of this size. A wait fails after `MAX_STEPS` of them. */
 const STEP_MS = 10;
 const MAX_STEPS = 3_000;
 
@@ -17,7 +17,7 @@ export interface Member<S extends StateMachine, N extends DrivenNode<S>> {
   stop(): Promise<void>;
 }
 
-/** What a node of a virtual cluster is made of. */
+/** The dependencies from which a test creates one node. */
 export interface NodeParts<S extends StateMachine> {
   readonly name: string;
   readonly voters: readonly string[];
@@ -28,7 +28,7 @@ export interface NodeParts<S extends StateMachine> {
   readonly random: Random;
 }
 
-/** Nodes of any algorithm on a virtual clock, a network in memory, and disks in memory. */
+/** A cluster of any consensus algorithm, with a virtual clock and in-memory network and disks. */
 export class VirtualCluster<S extends StateMachine, N extends DrivenNode<S>> {
   readonly clock = new VirtualClock();
   readonly members: Member<S, N>[] = [];
@@ -51,26 +51,31 @@ export class VirtualCluster<S extends StateMachine, N extends DrivenNode<S>> {
   }
 
   /**
-   * Starts a node, on its own disk if it ran before. `meanwhile` is called while it starts. `voters`: those that
-   * it is given, when they are others than began the cluster.
+   * Starts a node. Pass its previous `disk` to restart it. `whileStarting` is called before the
+   * start completes. `voters` overrides the initial voters that the node is configured with.
    */
   async boot(
     name: string,
     disk: MemoryFileSystem = new MemoryFileSystem(),
-    meanwhile: (log: N) => void = () => {},
+    whileStarting: (log: N) => void = () => {},
     voters: readonly string[] = this.#voters,
   ): Promise<Member<S, N>> {
     const transport = this.network.transport(name);
     await transport.start();
     const machine = this.#createMachine();
     const log = this.#createNode({
-      ...{ name, voters, machine, transport, disk, clock: this.clock },
+      name,
+      voters,
+      machine,
+      transport,
+      disk,
+      clock: this.clock,
       random: seededRandom(`boot ${this.#boots++}`),
     });
     const starting = log.start();
-    meanwhile(log);
+    whileStarting(log);
     await starting.catch(async (error: unknown) => {
-      await transport.stop(); // so that the name is free
+      await transport.stop(); // Frees the node name for the next start.
       throw error;
     });
     const stop = async (): Promise<void> => {
@@ -100,15 +105,15 @@ export class VirtualCluster<S extends StateMachine, N extends DrivenNode<S>> {
     return this.clock.advance(ms);
   }
 
-  /** Lets time pass until it is so. */
+  /** Advances the clock until `holds` returns true. */
   async until(holds: () => boolean): Promise<void> {
     for (let step = 0; !holds(); step++) {
-      if (step > MAX_STEPS) throw new Error(`waited in vain for ${String(holds)}`);
+      if (step > MAX_STEPS) throw new Error(`timed out waiting for ${String(holds)}`);
       await this.pass(STEP_MS);
     }
   }
 
-  /** Lets time pass until `promise` is settled. */
+  /** Advances the clock until `promise` settles, and returns its result. */
   async settled<T>(promise: Promise<T>): Promise<T> {
     let isSettled = false;
     const settle = (): void => void (isSettled = true);
@@ -117,7 +122,7 @@ export class VirtualCluster<S extends StateMachine, N extends DrivenNode<S>> {
     return promise;
   }
 
-  /** Lets time pass until a node leads. */
+  /** Advances the clock until there is a leader. */
   async leader(): Promise<Member<S, N>> {
     const leads = (): Member<S, N> | undefined =>
       this.members.find(({ log }) => log.status().role === "leader");

@@ -1,23 +1,25 @@
 import { Ledger } from "@quorate/replication/compliance";
 import type { Committed, DurableState } from "@quorate/replication";
 
-/** What every node's state must be a beginning of, as far as any node has shown it. */
+/** The longest ledger that any node has reported. Every node's ledger must be a prefix of it. */
 export class LedgerOracle {
   readonly #lines: string[] = [];
   readonly #placeOf = new Map<string, number>();
-  /** Commands whose session ended while nobody knew of their outcome: they may be there twice. */
+  /** Commands whose session expired while their outcome was unknown. They may appear twice. */
   readonly #unsure = new Set<string>();
 
   get length(): number {
     return this.#lines.length;
   }
 
-  /** The client lost the session in which a command may have been applied. */
+  /** Allows a duplicate of `command`, because the session that may have applied it has expired. */
   mayComeTwice(command: string): void {
     this.#unsure.add(command);
   }
 
-  /** A node shows that `line` stands at `place`, from 0. */
+  /**
+   * Checks that `line`, which `node` has at the zero-based `place`, agrees with all other nodes.
+   */
   show(node: string, place: number, line: string): void {
     const known = this.#lines[place];
     if (known === line) return;
@@ -35,7 +37,7 @@ export class LedgerOracle {
     this.#placeOf.set(line, place);
   }
 
-  /** A client was told that its command is line `number`, from 1. */
+  /** Checks an acknowledgement that `command` became line `number` (one-based). */
   acknowledged(command: string, number: number): void {
     const line = this.#lines[number - 1];
     if (line === command) return;
@@ -43,11 +45,11 @@ export class LedgerOracle {
   }
 }
 
-/** A ledger that shows each of its lines to the oracle. */
+/** A ledger that reports each of its lines to the oracle. */
 export class WatchedLedger extends Ledger {
   readonly #node: string;
   readonly #oracle: LedgerOracle;
-  /** Where each command stood in the log that was applied since the start. */
+  /** The log index and size of each command applied since this process started. */
   readonly #commands: { readonly index: number; readonly bytes: number }[] = [];
 
   constructor(node: string, oracle: LedgerOracle) {
@@ -66,7 +68,7 @@ export class WatchedLedger extends Ledger {
     return results;
   }
 
-  /** Of the commands from a place in the log on. */
+  /** The total size of the applied commands with a log index of `first` or higher. */
   bytesFrom(first: number): number {
     return this.#commands.reduce((sum, { index, bytes }) => sum + (index < first ? 0 : bytes), 0);
   }
@@ -87,13 +89,13 @@ export class WatchedLedger extends Ledger {
   }
 }
 
-/** What a ledger has when its process ends. */
+/** The state of a durable ledger that survives a restart. */
 export interface KeptLedger {
   readonly lines: readonly string[];
   readonly records: ReadonlyMap<string, Uint8Array>;
 }
 
-/** A ledger that keeps its lines itself, and beside them the log's records. */
+/** A ledger that persists its own lines, together with the log's records. */
 export class DurableLedger extends WatchedLedger {
   readonly #records: Map<string, Uint8Array>;
   readonly durable: DurableState = {

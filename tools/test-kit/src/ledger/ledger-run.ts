@@ -8,20 +8,19 @@ import {
   type SwarmContext,
   type SwarmRun,
 } from "@quorate/simulation";
-import { currentLeader } from "./current-leader.ts";
-import { ElectionSafety } from "./election-safety.ts";
+import { currentLeader, ElectionSafety } from "../leaders.ts";
 import { LedgerClient, type SeenByClients } from "./ledger-client.ts";
 import { DurableLedger, LedgerOracle, WatchedLedger } from "./ledger-oracle.ts";
 import { LARGE_BYTES, Troubles } from "./troubles.ts";
 
-/** What runs on each node. */
+/** The program that runs on each simulated node. */
 export interface LedgerNode<L extends DrivenNode<WatchedLedger> = DrivenNode<WatchedLedger>> {
   readonly log: L;
   readonly machine: WatchedLedger;
   stop(): Promise<void>;
 }
 
-/** What the runs of every algorithm exercise. */
+/** Coverage counters that all algorithms report. */
 export const LEDGER_COVERAGE = [
   "elections",
   "snapshots taken",
@@ -47,7 +46,7 @@ type SnapshotCounts = Pick<
 
 type Coverage = (typeof LEDGER_COVERAGE)[number] | "lost data";
 
-/** What a node is told, whichever algorithm it runs. */
+/** Node options that all algorithms share. */
 export interface LedgerSettings {
   readonly directory: string;
   readonly electionTimeoutMs: number;
@@ -62,17 +61,20 @@ export interface LedgerSettings {
   readonly sessions: SessionOptions;
 }
 
-/** What a leader may have under way, so little that floods reach it. */
-const MAX_BYTES_UNDER_WAY = 20_000;
-/** What the log of a node lets wait for the disk: also what several leaders have sent it in turn. */
-export const MAX_LOG_BYTES: number = 8 * MAX_BYTES_UNDER_WAY;
+/** Limit on a leader's in-flight and uncommitted bytes, small enough for floods to reach it. */
+const MAX_BYTES_IN_FLIGHT = 20_000;
+/**
+ * Limit on bytes waiting for a node's disk. It leaves room for entries from several successive
+ * leaders.
+ */
+export const MAX_LOG_BYTES: number = 8 * MAX_BYTES_IN_FLIGHT;
 const CATCH_UP_BYTES = 20_000;
-/** So little that a snapshot comes in pieces. */
+/** Low enough that a snapshot is sent in several pieces. */
 const SNAPSHOT_BYTES_PER_SECOND = 100_000;
-/** Bytes of large commands that a log may hold at the end, when some follower lagged before. */
-const MOST_LOG_BYTES = 6 * CATCH_UP_BYTES;
+/** Maximum bytes of large commands in a log at the end of a run, even if a follower lagged. */
+const MAX_FINAL_LOG_BYTES = 6 * CATCH_UP_BYTES;
 
-/** Makes a node on the disk of a machine; it is not started yet. */
+/** Creates a node on a simulated machine's disk, without starting it. */
 export type CreateLedgerLog<L extends DrivenNode<WatchedLedger>> = (
   environment: NodeEnvironment,
   settings: LedgerSettings,
@@ -81,9 +83,9 @@ export type CreateLedgerLog<L extends DrivenNode<WatchedLedger>> = (
 ) => L | Promise<L>;
 
 /**
- * A replicated log with its write-ahead log on faulty disks, and clients that keep a ledger. All nodes
- * must agree line by line; what was acknowledged is there, once, where it was said to be; a
- * linearizable read sees whatever anybody was told before.
+ * Simulates a replicated log on faulty disks, with clients that append to a ledger. All nodes must
+ * agree line by line. Each acknowledged command must appear once, at the acknowledged position. A
+ * linearizable read must see every line that any client saw earlier.
  */
 export class LedgerRun<L extends DrivenNode<WatchedLedger>> implements SwarmRun<LedgerNode<L>> {
   readonly #context: SwarmContext<LedgerNode<L>>;
@@ -95,7 +97,7 @@ export class LedgerRun<L extends DrivenNode<WatchedLedger>> implements SwarmRun<
   readonly #snapshotAfterBytes: number;
   readonly #maxSessions: number;
   readonly #booted = new Set<string>();
-  /** Whether the nodes' state machines keep their states themselves. */
+  /** Whether the state machines persist their own state. */
   readonly #isDurable: boolean;
   readonly #ledgers = new Map<string, DurableLedger>();
   readonly #hasLargeCommands: boolean;
@@ -108,15 +110,15 @@ export class LedgerRun<L extends DrivenNode<WatchedLedger>> implements SwarmRun<
     this.#context = context;
     this.#createLog = createLog;
     this.#snapshotAfterBytes = integerBetween(context.random.fork("snapshots"), 1, 20) * 1_000;
-    // Fewer sessions than clients: each opening expires another one's.
     const shape = context.random.fork("shape");
     this.#isDurable = shape.next() < 0.25;
     this.#hasLargeCommands = shape.next() < 0.25;
     this.#isBootstrapGiven = shape.next() < 0.5;
     this.#troubles = new Troubles(context);
-    // Where much is written, a leader that holds its snapshots back would never send a last one.
+    // Under heavy writes, a leader that throttles snapshots would never let a follower catch up.
     const isMuchWritten = this.#hasLargeCommands || this.#troubles.areSnapshotsSlow;
     this.#isThrottled = shape.next() < 0.5 && !isMuchWritten;
+    // With fewer sessions than clients, opening a session expires another client's.
     this.#maxSessions = context.random.fork("sessions").next() < 0.25 ? 4 : 10_000;
   }
 
@@ -131,13 +133,13 @@ export class LedgerRun<L extends DrivenNode<WatchedLedger>> implements SwarmRun<
       electionTimeoutMs: 1_000,
       heartbeatMs: 100,
       snapshotAfterBytes: this.#snapshotAfterBytes,
-      // Where commands are large, only their bytes bound the log.
+      // With large commands, only `catchUpBytes` bounds the log.
       catchUpEntries: this.#hasLargeCommands ? 10_000 : 20,
       catchUpBytes: CATCH_UP_BYTES,
       ...(this.#isThrottled && { maxSnapshotBytesPerSecond: SNAPSHOT_BYTES_PER_SECOND }),
-      maxUncommittedBytes: MAX_BYTES_UNDER_WAY,
-      maxInflightBytes: MAX_BYTES_UNDER_WAY,
-      maxAppendBytes: MAX_BYTES_UNDER_WAY / 4,
+      maxUncommittedBytes: MAX_BYTES_IN_FLIGHT,
+      maxInflightBytes: MAX_BYTES_IN_FLIGHT,
+      maxAppendBytes: MAX_BYTES_IN_FLIGHT / 4,
       sessions: { maxSessions: this.#maxSessions },
     };
     const isFirst = !this.#booted.has(name);
@@ -168,8 +170,8 @@ export class LedgerRun<L extends DrivenNode<WatchedLedger>> implements SwarmRun<
     for (let number = 1; number <= 5; number++) {
       const name = `c${number}`;
       const commandBytes = this.#hasLargeCommands ? LARGE_BYTES : 0;
-      const ways = { thinkMs, patienceMs, commandBytes };
-      const client = new LedgerClient(name, this.#context, this.#oracle, this.#seen, ways);
+      const options = { thinkMs, patienceMs, commandBytes };
+      const client = new LedgerClient(name, this.#context, this.#oracle, this.#seen, options);
       client.run().catch((error: unknown) => world.fail(error));
     }
     this.#troubles.run().catch((error: unknown) => world.fail(error));
@@ -188,14 +190,16 @@ export class LedgerRun<L extends DrivenNode<WatchedLedger>> implements SwarmRun<
   }
 
   /**
-   * Clients get answers again, and a line that was asked for since is on every node of the core.
+   * True once clients succeed again and every node of the core (the healed majority) has a line
+   * that was proposed after healing.
    *
-   * But not on one that only a leader outside of the core keeps waiting, over a way that is broken for
-   * good. Only leaders replicate, and this one has a quorum without the node. If the node hears it, it
-   * has no cause to campaign; if not, the others follow a leader that lives, and by pre-vote (§9.6) and
-   * §4.2.3 they refuse: what keeps a node that is cut off from deposing a leader that lives also keeps
-   * it from a better one. A Raft without the two would depose it over and over; followers that pass
-   * entries on would help, and Raft's do not.
+   * A node is exempt if the leader is outside the core and its link to that node is permanently
+   * broken. Only the leader replicates, and it has a quorum without the node. If the node still
+   * receives heartbeats, it has no reason to campaign. If it does not, the other nodes follow a
+   * live leader and reject its campaign (pre-vote, §9.6, and §4.2.3 of the Raft dissertation). The
+   * rules that stop a partitioned node from deposing a live leader also stop it from getting a
+   * better one. Without them it would depose the leader repeatedly. Followers that forward entries
+   * would help, but Raft's do not.
    */
   isSettled(core: readonly SimulatedNode<LedgerNode<L>>[]): boolean {
     const { newLine } = this.#seen;
@@ -234,7 +238,10 @@ export class LedgerRun<L extends DrivenNode<WatchedLedger>> implements SwarmRun<
     if (this.#hasLargeCommands) for (const { instance } of core) this.#checkLength(instance!);
   }
 
-  /** Where the program can tell damage from a torn write. */
+  /**
+   * Only finished snapshots may be corrupted: there, corruption cannot be mistaken for a torn
+   * write.
+   */
   mayRot(_node: string, path: string): boolean {
     return path.includes("/snapshots/snapshot-") && !path.endsWith(".part");
   }
@@ -242,18 +249,18 @@ export class LedgerRun<L extends DrivenNode<WatchedLedger>> implements SwarmRun<
   onStartFailed({ name }: SimulatedNode, error: unknown): "retry" | "leave" {
     if (isOfTheDisk(error)) return "retry";
     const wasDamaged = this.#context.world.faultAtlas.damaged.has(name);
-    if (isOfLostData(error) && wasDamaged) {
+    if (isDataLoss(error) && wasDamaged) {
       this.#cover("lost data");
       return "leave";
     }
-    if (!(isOfDamage(error) && wasDamaged)) {
+    if (!(isCorruption(error) && wasDamaged)) {
       throw new Error(`${name} could not start`, { cause: error });
     }
     this.#cover("damage found");
     return "leave";
   }
 
-  /** Somebody changes his mind: from then on the node must do nothing, whatever it had begun. */
+  /** Stops a node while it starts. The start must fail, and the node must do nothing afterwards. */
   async #stopEarly(log: L): Promise<void> {
     const starting = log.start().then(
       () => "running",
@@ -267,14 +274,19 @@ export class LedgerRun<L extends DrivenNode<WatchedLedger>> implements SwarmRun<
     this.#cover("starts that were stopped");
   }
 
-  /** An operator who says at each start whether the disk was exchanged, or one who says nothing. */
+  /**
+   * Models an operator who either states at each start whether the disk was replaced, or never
+   * does.
+   */
   #bootstrap(name: string): boolean | undefined {
     const { world, core } = this.#context;
-    const saysSo = this.#isBootstrapGiven || core !== undefined;
-    return saysSo ? !world.faultAtlas.damaged.has(name) : undefined;
+    const isGiven = this.#isBootstrapGiven || core !== undefined;
+    return isGiven ? !world.faultAtlas.damaged.has(name) : undefined;
   }
 
-  /** Where others who are away had to say whether a node had data, the operator says it. */
+  /**
+   * Restarts with `bootstrap: true` any node that waits for absent peers to confirm that it is new.
+   */
   #admit(core: readonly SimulatedNode<LedgerNode<L>>[]): void {
     for (const { name, instance } of core) {
       const waits = instance?.log.explain().some((reason) => reason.includes("`bootstrap: true`"));
@@ -282,17 +294,20 @@ export class LedgerRun<L extends DrivenNode<WatchedLedger>> implements SwarmRun<
     }
   }
 
-  /** What is on a disk that was exchanged is gone; a file on it says that it was not. */
+  /**
+   * Reopens a node's durable ledger. If the marker file is missing, the disk was replaced and the
+   * ledger starts empty.
+   */
   async #durableLedger(name: string, disk: FileSystem): Promise<DurableLedger> {
-    const folder = `/${name}-ledger`;
+    const directory = `/${name}-ledger`;
     let kept = this.#ledgers.get(name)?.kept;
     try {
-      await (await disk.open(`${folder}/mark`)).close();
+      await (await disk.open(`${directory}/mark`)).close();
     } catch (error) {
       if (!(error instanceof FileSystemError && error.code === "not-found")) throw error;
-      await disk.makeDirectory(folder);
-      await (await disk.open(`${folder}/mark`, { create: "new" })).close();
-      await disk.syncDirectory(folder);
+      await disk.makeDirectory(directory);
+      await (await disk.open(`${directory}/mark`, { create: "new" })).close();
+      await disk.syncDirectory(directory);
       kept = undefined;
     }
     const ledger = new DurableLedger(name, this.#oracle, kept);
@@ -303,9 +318,9 @@ export class LedgerRun<L extends DrivenNode<WatchedLedger>> implements SwarmRun<
   #checkLength({ log, machine }: LedgerNode<L>): void {
     const { firstIndex, commitIndex } = log.status();
     const bytes = machine.bytesFrom(firstIndex);
-    // The last may have found no room, and the next one waits out a pause.
+    // The last snapshot may have failed for lack of space, and the next one is backing off.
     const isPostponed = log.explain().some((reason) => reason.includes("no snapshot can be"));
-    if (isPostponed || bytes <= MOST_LOG_BYTES + this.#snapshotAfterBytes) return;
+    if (isPostponed || bytes <= MAX_FINAL_LOG_BYTES + this.#snapshotAfterBytes) return;
     throw new Error(`a log goes from ${firstIndex} to ${commitIndex}: ${bytes} bytes of commands`);
   }
 
@@ -314,18 +329,19 @@ export class LedgerRun<L extends DrivenNode<WatchedLedger>> implements SwarmRun<
     this.#electionSafety.leads(name, term);
   }
 
-  /** A process that cannot write ends, and its supervisor starts it again. */
+  /** Models a supervisor that restarts a process after a storage failure. */
   #failed(name: string, log: L, error: ReplicationError): void {
     const { world } = this.#context;
     const wasDamaged = world.faultAtlas.damaged.has(name);
-    if (isOfLostData(error) && wasDamaged) {
-      this.#cover("lost data"); // and a supervisor that starts it again is told so again
+    if (isDataLoss(error) && wasDamaged) {
+      this.#cover("lost data"); // A restart would fail in the same way.
       return;
     }
-    // A snapshot that has just come may rot before it is restored.
-    const isOfRot = wasDamaged && isOfDamage(error.cause);
-    const isOfDisk = isOfTheDisk(error) && !isOfPart(error);
-    if (error.code !== "storage-failed" || !(isOfRot || isOfDisk)) return world.fail(error);
+    // A received snapshot can be corrupted before it is restored.
+    const isFromCorruption = wasDamaged && isCorruption(error.cause);
+    const isFromDisk = isOfTheDisk(error) && !isSnapshotWriteError(error);
+    if (error.code !== "storage-failed" || !(isFromCorruption || isFromDisk))
+      return world.fail(error);
     this.#cover("failed storages");
     this.#context.replace(name, (instance) => instance.log === log);
   }
@@ -335,16 +351,16 @@ export class LedgerRun<L extends DrivenNode<WatchedLedger>> implements SwarmRun<
   }
 }
 
-function isOfDamage(error: unknown): boolean {
+function isCorruption(error: unknown): boolean {
   return error instanceof ReplicationError && error.code === "damaged";
 }
 
-function isOfLostData(error: unknown): boolean {
+function isDataLoss(error: unknown): boolean {
   return error instanceof ReplicationError && error.code === "data-lost";
 }
 
-/** A snapshot that cannot be written ends no node: the log has all that it would have had. */
-function isOfPart(error: unknown): boolean {
+/** A failed snapshot write must not stop a node, because the log still holds the same data. */
+function isSnapshotWriteError(error: unknown): boolean {
   if (error instanceof FileSystemError) return error.path.endsWith(".part");
-  return error instanceof Error && isOfPart(error.cause);
+  return error instanceof Error && isSnapshotWriteError(error.cause);
 }

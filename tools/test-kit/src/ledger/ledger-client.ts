@@ -4,38 +4,41 @@ import type { SwarmContext } from "@quorate/simulation";
 import type { LedgerOracle } from "./ledger-oracle.ts";
 import type { LedgerNode } from "./ledger-run.ts";
 
-/** Longer than any node lets a proposal or a read wait: a node that crashed answers never. */
-const GIVE_UP_MS = 6_000;
+/**
+ * Longer than any node's proposal or read timeout. It is needed because a crashed node never
+ * responds.
+ */
+const REQUEST_TIMEOUT_MS = 6_000;
 
-/** What all clients have seen together: a later read must not see less. */
+/** The progress that any client has observed. A later read must not see less. */
 export interface SeenByClients {
   lines: number;
-  /** The first line that was asked for after the healing, once it is acknowledged; from 1. */
+  /** The one-based number of the first acknowledged line that was proposed after healing. */
   newLine: number | undefined;
 }
 
-/** How a client goes about it. */
-export interface ClientWays {
+/** Pacing and command size of a client. */
+export interface ClientOptions {
   readonly thinkMs: number;
-  /** Until a client asks elsewhere: one that is patient stays with a leader that was cut off. */
+  /** Timeout before the client tries another node. A long one keeps it on a partitioned leader. */
   readonly patienceMs: number;
-  /** Commands are at least so long. */
+  /** Commands are padded to this length. */
   readonly commandBytes: number;
 }
 
-/** A client may pass over any number of numbers: more than anybody could count. */
-const FAR = 2 ** 45;
-/** What no session gives to its commands. */
-const NONSENSE = [-1, 0, 0.5, Number.NaN, 2 ** 60];
+/** A gap in sequence numbers, which is allowed. It is too large for a node to iterate over. */
+const SEQUENCE_GAP = 2 ** 45;
+/** Sequence numbers that a node must reject. */
+const INVALID_SEQUENCES = [-1, 0, 0.5, Number.NaN, 2 ** 60];
 
-/** A client that adds lines, each once, and now and then reads how many there are. */
+/** A client that appends lines exactly once, and occasionally reads the line count. */
 export class LedgerClient {
   readonly #name: string;
   readonly #context: SwarmContext<LedgerNode>;
   readonly #oracle: LedgerOracle;
   readonly #seen: SeenByClients;
   readonly #random: Random;
-  readonly #ways: ClientWays;
+  readonly #options: ClientOptions;
   #sessionId: number | undefined;
   #sequence = 0;
   #commands = 0;
@@ -45,28 +48,35 @@ export class LedgerClient {
     context: SwarmContext<LedgerNode>,
     oracle: LedgerOracle,
     seen: SeenByClients,
-    ways: ClientWays,
+    options: ClientOptions,
   ) {
     this.#name = name;
     this.#context = context;
     this.#oracle = oracle;
     this.#seen = seen;
     this.#random = context.random.fork(name);
-    this.#ways = ways;
+    this.#options = options;
   }
 
   async run(): Promise<never> {
     for (;;) {
       if (this.#random.next() < 0.25) await this.#read();
-      else if (this.#random.next() < 0.01) await this.#talkNonsense();
+      else if (this.#random.next() < 0.01) await this.#sendInvalidSequence();
       else await this.#append(`${this.#name}.${++this.#commands}`);
-      await this.#context.world.sleep(this.#ways.thinkMs * 2 * this.#random.next());
+      await this.#context.world.sleep(this.#options.thinkMs * 2 * this.#random.next());
     }
   }
 
-  /** It is refused by name, or by a node that cannot answer. The next command is far ahead. */
-  async #talkNonsense(): Promise<void> {
-    const session = { sessionId: 1, sequence: pick(this.#random, NONSENSE), answeredBelow: 0 };
+  /**
+   * Sends an invalid sequence number, which must fail with `invalid-option` unless the node does
+   * not respond. Then skips far ahead in the sequence.
+   */
+  async #sendInvalidSequence(): Promise<void> {
+    const session = {
+      sessionId: 1,
+      sequence: pick(this.#random, INVALID_SEQUENCES),
+      answeredBelow: 0,
+    };
     const command = new TextEncoder().encode("nonsense");
     const kind = await this.#ask(({ log }) =>
       log.propose(command, { session }).then(
@@ -77,13 +87,13 @@ export class LedgerClient {
     if (kind !== undefined && kind !== "invalid-option") {
       throw new Error(`the number ${session.sequence} of a session was ${kind}`);
     }
-    this.#sequence += FAR;
+    this.#sequence += SEQUENCE_GAP;
   }
 
   async #append(name: string): Promise<void> {
-    const command = name.padEnd(this.#ways.commandBytes, ".");
+    const command = name.padEnd(this.#options.commandBytes, ".");
     const bytes = new TextEncoder().encode(command);
-    const timeoutMs = this.#ways.patienceMs;
+    const timeoutMs = this.#options.patienceMs;
     const isNew = this.#context.core !== undefined;
     this.#sequence++;
     for (let tries = 0; ; tries++) {
@@ -99,7 +109,7 @@ export class LedgerClient {
       }
       if (outcome?.kind === "rejected" && outcome.reason === "session-expired") {
         this.#context.cover("sessions expired");
-        // Whether an earlier try was applied, nobody can say any more.
+        // It is now impossible to know whether an earlier attempt was applied.
         this.#oracle.mayComeTwice(command);
         this.#sessionId = undefined;
         this.#sequence = 1;
@@ -120,7 +130,7 @@ export class LedgerClient {
 
   async #openSession(): Promise<number | undefined> {
     const outcome = await this.#ask(({ log }) =>
-      log.openSession({ timeoutMs: this.#ways.patienceMs }),
+      log.openSession({ timeoutMs: this.#options.patienceMs }),
     );
     if (outcome?.kind !== "committed") return undefined;
     this.#sessionId = outcome.result;
@@ -147,17 +157,17 @@ export class LedgerClient {
     this.#context.cover("linearizable reads");
   }
 
-  /** Asks the node that leads, or any; undefined when no answer came. */
+  /** Sends a request, usually to a leader. Resolves to `undefined` if there is no response. */
   #ask<R>(question: (node: LedgerNode) => Promise<R>): Promise<R | undefined> {
     const running = this.#context.running();
-    // Two may hold themselves for the leader: what the one who is cut off takes must not survive.
+    // Two nodes may claim to be leader. Entries that the partitioned one accepts must not survive.
     const leading = running.filter(({ instance }) => instance!.log.status().role === "leader");
     const asked = leading.length > 0 && this.#random.next() < 0.8 ? leading : running;
     const node = asked[integerBetween(this.#random, 0, asked.length - 1)];
     if (!node) return Promise.resolve(undefined);
     const { clock } = this.#context.world;
     return new Promise((resolve, reject) => {
-      const timer = clock.setTimer(GIVE_UP_MS, () => resolve(undefined));
+      const timer = clock.setTimer(REQUEST_TIMEOUT_MS, () => resolve(undefined));
       question(node.instance!).then(
         (answer) => {
           timer.cancel();

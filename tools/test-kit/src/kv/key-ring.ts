@@ -1,6 +1,7 @@
 /**
- * The keys that users share. A write of unknown outcome stays open in the history for good, and its
- * check is exponential in those of one key: a key that has had a few is retired for a fresh one.
+ * The keys that the clients of a workload share. A write with an unknown outcome stays open in the
+ * history forever, and checking is exponential in the open writes of one key. A key is therefore
+ * replaced by a fresh one after `maxUnknown` of them.
  */
 export class KeyRing {
   readonly #maxUnknown: number;
@@ -13,12 +14,12 @@ export class KeyRing {
     this.#names = Array.from({ length: size }, () => this.#fresh());
   }
 
-  /** Those that are in use now. */
+  /** The keys currently in use. */
   get names(): readonly string[] {
     return this.#names;
   }
 
-  /** A write of this key ended without an answer. Returns whether it was retired for that. */
+  /** Records a write with an unknown outcome. Returns whether that retired the key. */
   noteUnknown(name: string): boolean {
     const unknown = (this.#unknown.get(name) ?? 0) + 1;
     this.#unknown.set(name, unknown);
@@ -33,5 +34,5 @@ export class KeyRing {
   }
 }
 
-/** What all shared keys begin with, the retired ones too. */
+/** The prefix of all shared keys, including retired ones. */
 export const SHARED_PREFIX = "shared/";

@@ -1,10 +1,15 @@
+import type {
+  CommittedOutcome,
+  Outcome,
+  ReplicationStatus,
+  WaitOptions,
+} from "@quorate/replication";
+import { Ledger } from "@quorate/replication/compliance";
+import type { Change, DrivenNode } from "@quorate/replication/driver";
 import { describe, expect, it } from "vitest";
-import { Ledger } from "../src/compliance/index.ts";
-import type { Change, DrivenNode } from "../src/driver/index.ts";
-import type { CommittedOutcome, Outcome, ReplicationStatus, WaitOptions } from "../src/index.ts";
-import type { VirtualCluster } from "./virtual-cluster.ts";
+import type { VirtualCluster } from "../virtual-cluster.ts";
 
-/** A node whose cluster's members can change. */
+/** A node that supports membership changes and leadership transfer. */
 export interface ReconfigurableNode extends DrivenNode<
   Ledger,
   ReplicationStatus & { readonly isVoter: boolean }
@@ -24,10 +29,13 @@ async function propose(cluster: Cluster, text: string): Promise<void> {
   expect(await cluster.settled(outcome)).toMatchObject(COMMITTED);
 }
 
-/** What every algorithm promises whose voters can change. `started`: three nodes that run. */
+/**
+ * Declares the cases for membership changes, retries, restores and leadership transfer. `started`
+ * must return a running cluster of three nodes.
+ */
 export function memberCases(started: (options: object) => Promise<Cluster>): void {
-  describe("members of a cluster that runs", () => {
-    it("a joiner is fed by itself, a snapshot first, and votes once it is added", async () => {
+  describe("membership changes", () => {
+    it("a new node catches up automatically, from a snapshot, and votes once it is added", async () => {
       const cluster = await started({ snapshotAfterBytes: 2_000, catchUpEntries: 5 });
       for (let at = 0; at < 100; at++) await propose(cluster, `line ${at} ${"x".repeat(50)}`);
       const joiner = await cluster.boot("n4");
@@ -44,17 +52,20 @@ export function memberCases(started: (options: object) => Promise<Cluster>): voi
       await cluster.stop();
     });
 
-    it("a change is rejected where nobody leads, and a second one while one is under way", async () => {
+    it("a change is rejected by a follower, and while another change is in progress", async () => {
       const cluster = await started({});
       const { name: leader, log } = await cluster.leader();
       const follower = cluster.members.find(({ name }) => name !== leader)!;
       await cluster.until(() => follower.log.status().leader === leader);
       expect(await follower.log.reconfigure({ remove: "n3" })).toEqual({
-        ...{ kind: "rejected", reason: "not-leader", leader },
+        kind: "rejected",
+        reason: "not-leader",
+        leader,
       });
       const one = log.reconfigure({ remove: follower.name });
       expect(await log.reconfigure({ add: "n9" })).toEqual({
-        ...{ kind: "rejected", reason: "overloaded" },
+        kind: "rejected",
+        reason: "overloaded",
       });
       expect(await cluster.settled(one)).toMatchObject(COMMITTED);
       for (const voters of [[], ["n1", "n1"]]) {
@@ -63,7 +74,7 @@ export function memberCases(started: (options: object) => Promise<Cluster>): voi
       await cluster.stop();
     });
 
-    it("a node that never answers is not waited for longer than the caller does", async () => {
+    it("adding an unresponsive node is abandoned at the caller's timeout", async () => {
       const cluster = await started({});
       const { log } = await cluster.leader();
       const outcome = log.reconfigure({ add: "n9" }, { timeoutMs: 300 });
@@ -74,8 +85,8 @@ export function memberCases(started: (options: object) => Promise<Cluster>): voi
     });
   });
 
-  describe("a command that comes again", () => {
-    it("is answered by every node that has applied it, and takes no place in the log", async () => {
+  describe("a retry of an applied command", () => {
+    it("gets the original result from every node that applied it, without a new log entry", async () => {
       const cluster = await started({});
       const { log } = await cluster.leader();
       const opened = await cluster.settled(log.openSession());
@@ -95,8 +106,8 @@ export function memberCases(started: (options: object) => Promise<Cluster>): voi
     });
   });
 
-  describe("a command that is asked for again before it is answered", () => {
-    it("waits where it stands in the log already, and is answered there", async () => {
+  describe("a retry of a pending command", () => {
+    it("waits for the existing log entry and gets its result", async () => {
       const cluster = await started({ electionTimeoutMs: 2_000 });
       const leader = await cluster.leader();
       const opened = await cluster.settled(leader.log.openSession());
@@ -120,7 +131,7 @@ export function memberCases(started: (options: object) => Promise<Cluster>): voi
   });
 
   describe("a node that restores its state", () => {
-    /** Until what it returns is called; the node whose machine it is may run meanwhile. */
+    /** Blocks `machine.restore` until the returned function is called. The node keeps running. */
     const hold = (machine: Ledger, begins = (): void => {}): (() => void) => {
       let open = (): void => {};
       const isOpen = new Promise<void>((resolve) => (open = resolve));
@@ -133,7 +144,7 @@ export function memberCases(started: (options: object) => Promise<Cluster>): voi
       return open;
     };
 
-    it("votes for another and keeps what that one writes, and answers nothing itself", async () => {
+    it("votes and stores the leader's entries, but serves no requests", async () => {
       const cluster = await started({ snapshotAfterBytes: 2_000, catchUpEntries: 5 });
       for (let at = 0; at < 100; at++) await propose(cluster, `line ${at} ${"x".repeat(50)}`);
       await cluster.stop();
@@ -158,7 +169,7 @@ export function memberCases(started: (options: object) => Promise<Cluster>): voi
     });
 
     it.each(["before", "while"])(
-      "can be stopped %s it does so: it does not start then, and leaves no file open",
+      "can be stopped %s it restores: the start fails and no file stays open",
       async (when) => {
         const cluster = await started({ snapshotAfterBytes: 2_000, catchUpEntries: 5 });
         for (let at = 0; at < 100; at++) await propose(cluster, `line ${at} ${"x".repeat(50)}`);
@@ -181,8 +192,8 @@ export function memberCases(started: (options: object) => Promise<Cluster>): voi
     );
   });
 
-  describe("a leader that goes", () => {
-    it("hands over on request, and says to whom", async () => {
+  describe("a departing leader", () => {
+    it("transfers leadership on request, and returns the new leader", async () => {
       const cluster = await started({});
       await propose(cluster, "a");
       const first = await cluster.leader();
@@ -193,7 +204,7 @@ export function memberCases(started: (options: object) => Promise<Cluster>): voi
       await cluster.stop();
     });
 
-    it("costs no election timeout when it is stopped, also under load", async () => {
+    it("costs no election timeout when it is stopped, even under load", async () => {
       const cluster = await started({ electionTimeoutMs: 2_000 });
       const first = await cluster.leader();
       await propose(cluster, "a");

@@ -1,37 +1,41 @@
 import type { MemberStatus } from "@quorate/replication/driver";
 import { integerBetween, pick } from "@quorate/runtime";
 import type { NodeEnvironment, SimulatedNode, SwarmContext } from "@quorate/simulation";
-import { currentLeader } from "./current-leader.ts";
+import { currentLeader } from "../leaders.ts";
 import type { LedgerNode } from "./ledger-run.ts";
 import { RoughDisk, SLOW_SNAPSHOT_MS, TROUBLES } from "./rough-disk.ts";
 
-/** Of a large command: a few of them are what `snapshotAfterBytes` asks for. */
+/** Size of a large command. A few of them reach `snapshotAfterBytes`. */
 export const LARGE_BYTES = 400;
-/** Commands of a flood that come at once. */
+/** Commands proposed concurrently in each burst of a flood. */
 const FLOOD = 20;
-/** Long enough for an answer that waits for a slow disk, and too short for another leader. */
+/** Long enough to lose a response that waits for a slow disk, and too short for an election. */
 const CUT_OFF_MS = 300;
-/** For so long at least, writes outrun a snapshot; half of it the one that needs it is away. */
+/** Minimum time for which writes outpace a snapshot. The receiver is down for the first half. */
 const OUTRUN_MS = 8_000;
-/** Of a state that a slow disk takes within that time. */
+/** The state size that a slow disk can receive within `OUTRUN_MS`. */
 const OUTRUN_BYTES = 150_000;
 const WINDOW_MS = 10_000;
-/** Snapshots that a disk may begin and not keep within that time, when all do pause between them. */
-const MOST_IN_VAIN = 40;
+/**
+ * Maximum unfinished snapshots per disk in `WINDOW_MS`, given that nodes back off after a failure.
+ */
+const MAX_UNFINISHED = 40;
 
 /**
- * What goes wrong between a cluster and its disks, beside the faults of every simulated world: disks
- * that are full or slow for snapshots or for the log alone, while more is written than they can take.
+ * Injects faults in addition to the simulator's own: disks that are full or slow only for snapshots
+ * or only for the log, under more writes than they can absorb.
  */
 export class Troubles {
   readonly #context: SwarmContext<LedgerNode>;
   readonly #disks: ReadonlyMap<string, RoughDisk>;
   readonly #isRough: boolean;
-  /** Whether, when all is healed, a snapshot takes so long that much more is written meanwhile. */
+  /**
+   * Whether a snapshot sent after healing is so slow that many writes arrive during the transfer.
+   */
   readonly areSnapshotsSlow: boolean;
-  /** Followers that were seen to go on from where their logs end, since all was healed. */
+  /** Followers that have been seen in normal log replication since healing. */
   readonly #caughtUp = new Set<string>();
-  readonly #inVain = new Map<string, number>();
+  readonly #unfinished = new Map<string, number>();
   #windowEndMs = WINDOW_MS;
   #floods = 0;
   #isOutrunUntilMs = 0;
@@ -45,13 +49,13 @@ export class Troubles {
     this.areSnapshotsSlow = shape.next() < 0.2;
   }
 
-  /** A node's environment, with a disk that has its troubles. */
+  /** Returns the node's environment with its disk wrapped for fault injection. */
   on(environment: NodeEnvironment): NodeEnvironment {
     const { name, fileSystem, clock } = environment;
     return { ...environment, fileSystem: this.#disks.get(name)!.mount(fileSystem, clock) };
   }
 
-  /** In half of the runs, one disk after the other has its troubles, until the cluster is healed. */
+  /** In half of the runs, injects faults into one disk at a time until the cluster is healed. */
   async run(): Promise<void> {
     const { world, random } = this.#context;
     const draws = random.fork("rough");
@@ -71,15 +75,15 @@ export class Troubles {
     }
   }
 
-  /** Whoever fails pauses before the next try. */
+  /** Checks that nodes back off after a failed snapshot. */
   check(): void {
     if (this.#context.world.clock.now() < this.#windowEndMs) return;
     this.#windowEndMs += WINDOW_MS;
-    for (const [name, { begunInVain }] of this.#disks) {
-      const count = begunInVain - (this.#inVain.get(name) ?? 0);
-      this.#inVain.set(name, begunInVain);
-      if (count <= MOST_IN_VAIN) continue;
-      throw new Error(`${name} began ${count} snapshots in vain within ${WINDOW_MS} ms`);
+    for (const [name, { unfinishedSnapshots }] of this.#disks) {
+      const count = unfinishedSnapshots - (this.#unfinished.get(name) ?? 0);
+      this.#unfinished.set(name, unfinishedSnapshots);
+      if (count <= MAX_UNFINISHED) continue;
+      throw new Error(`${name} left ${count} snapshots unfinished within ${WINDOW_MS} ms`);
     }
   }
 
@@ -92,7 +96,7 @@ export class Troubles {
     this.#outrun(late).catch((error: unknown) => world.fail(error));
   }
 
-  /** Nobody of the core who can be reached is sent one snapshot after the other for ever. */
+  /** True once each follower in the core has left snapshot transfer for normal replication. */
   hasCaughtUp(core: readonly SimulatedNode<LedgerNode>[]): boolean {
     if (this.#context.world.clock.now() < this.#isOutrunUntilMs) return false;
     const leading = core.find(({ name }) => name === this.#leader)?.instance?.log.status();
@@ -108,8 +112,8 @@ export class Troubles {
   }
 
   /**
-   * A follower comes back that needs a snapshot, and takes its time; meanwhile the leader's disk hangs
-   * for so long that it steps down, and for no longer, so that it may be elected again.
+   * Restarts a follower that needs a snapshot and receives it slowly. During the transfer, the
+   * leader's disk hangs just long enough for it to step down, so it may be elected again.
    */
   async #leadAgain(): Promise<void> {
     const { world, nemesis, swarm } = this.#context;
@@ -129,7 +133,7 @@ export class Troubles {
     this.#disks.get(late.name)!.calm();
   }
 
-  /** A follower comes back that needs a snapshot, which is cut off over and over. */
+  /** Restarts a follower that needs a snapshot, and interrupts the transfer repeatedly. */
   async #interrupt(): Promise<void> {
     const { world, nemesis } = this.#context;
     const late = this.#context.running().find(({ name }) => name !== this.#leader);
@@ -142,11 +146,12 @@ export class Troubles {
     this.#disks.get(late.name)!.calm();
   }
 
-  /** One that was away for long gets a snapshot slowly, and much more is written than it has. */
+  /** Sends a snapshot slowly to a follower that was down, while heavy writes continue. */
   async #outrun(late: SimulatedNode<LedgerNode>): Promise<void> {
     const { world, nemesis } = this.#context;
     const bytes = late.instance!.machine.lines.join("").length;
-    // A larger state has more pieces. In all it may take so long that the log still has what comes meanwhile.
+    // A larger state has more pieces. Cap the total time so that the log can retain the entries
+    // written during the transfer.
     const slowMs = SLOW_SNAPSHOT_MS * Math.min(1, OUTRUN_BYTES / bytes);
     this.#disks.get(late.name)!.begin("slow snapshots", slowMs);
     late.kill();
@@ -157,7 +162,7 @@ export class Troubles {
     }
   }
 
-  /** More than a slow disk can take, without waiting for answers. */
+  /** Proposes more than a slow disk can absorb, without waiting for outcomes. */
   async #flood(times: number): Promise<void> {
     for (let time = 0; time < times && !this.#context.core; time++) {
       this.#write(FLOOD, LARGE_BYTES);
@@ -176,7 +181,7 @@ export class Troubles {
     }
   }
 
-  /** Whatever is on its way is lost: the rest of a snapshot, or the answer to one that was just kept. */
+  /** Briefly isolates a node, losing the rest of a snapshot or the acknowledgement of one. */
   #cutOff(name: string): void {
     const { network, clock } = this.#context.world;
     const others = this.#context.swarm.names.filter((other) => other !== name);

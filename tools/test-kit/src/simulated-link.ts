@@ -1,9 +1,9 @@
 import { type Clock, integerBetween, type Random } from "@quorate/runtime";
 
-/** How calls fare in one run. */
+/** Fault rates and latency of a link in one run. */
 export interface LinkWeather {
   readonly lossProbability: number;
-  /** That a call is given up, and arrives all the same, this much later at most. */
+  /** Probability that a call times out but still executes, up to `maxLateMs` later. */
   readonly lateProbability: number;
   readonly maxLateMs: number;
   readonly maxLatencyMs: number;
@@ -11,11 +11,14 @@ export interface LinkWeather {
 
 const GOOD: LinkWeather = { lossProbability: 0, lateProbability: 0, maxLateMs: 0, maxLatencyMs: 5 };
 
-/** From a process to a database. What a process has sent when it dies still arrives; it hears of nothing. */
+/**
+ * A faulty connection from a process to a database. Calls sent before the process dies still
+ * execute, but their responses never arrive.
+ */
 export class SimulatedLink {
   weather: LinkWeather;
   isDead = false;
-  /** It does nothing before, and then goes on as if no time had passed. */
+  /** The process is paused until this time, then continues without noticing the pause. */
   pausedUntilMs = 0;
   readonly #random: Random;
   readonly #clock: Clock;
@@ -38,7 +41,7 @@ export class SimulatedLink {
     this.weather = GOOD;
   }
 
-  /** @param broken what the server does when it sees that the connection is gone */
+  /** @param broken Called on the server side when it notices that the connection is lost. */
   async call<T>(work: () => T, broken: () => void = () => {}): Promise<T> {
     const { lossProbability, lateProbability, maxLateMs } = this.weather;
     await this.pass();
@@ -66,13 +69,13 @@ export class SimulatedLink {
       try {
         if (this.#isUp()) work();
       } catch {
-        // What the server refuses, nobody hears.
+        // The caller has timed out, so the error has no recipient.
       }
       broken();
     });
   }
 
-  /** Takes the time that the process takes for anything. A dead one waits for ever. */
+  /** Waits for one random latency and for any pause. Never resolves once the process is dead. */
   async pass(): Promise<void> {
     const ms = integerBetween(this.#random, 0, this.weather.maxLatencyMs);
     await new Promise<void>((resolve) => void this.#clock.setTimer(ms, resolve));

@@ -1,0 +1,9 @@
+export type { WatchedLedger } from "./ledger-oracle.ts";
+export {
+  LEDGER_COVERAGE,
+  type LedgerNode,
+  LedgerRun,
+  type LedgerSettings,
+  MAX_LOG_BYTES,
+} from "./ledger-run.ts";
+export { withBoundedLog } from "./rough-disk.ts";

@@ -1,0 +1,3 @@
+export { driverFaultCases } from "./driver-fault-cases.ts";
+export { memberCases } from "./member-cases.ts";
+export { crashAtEachStep, recoveryCases } from "./recovery-cases.ts";
