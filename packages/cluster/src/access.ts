@@ -3,6 +3,7 @@ import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 /** What the bearer of a token may do: each includes the one before it. */
 export type Role = "read" | "write" | "admin";
 
+/** @internal */
 export const ROLES: readonly Role[] = ["read", "write", "admin"];
 
 /** A token as it is kept: whoever reads this cannot use it. */

@@ -70,7 +70,11 @@ export async function makeCertificates({
   return made;
 }
 
-/** Whom a client has to trust. @throws {ClusterError} `invalid-option`: it is not there. */
+/**
+ * Whom a client has to trust. @throws {ClusterError} `invalid-option`: it is not there.
+ *
+ * @internal
+ */
 export async function readAuthority(folder: string): Promise<Buffer> {
   return read(join(folder, CA));
 }
@@ -99,7 +103,11 @@ export async function readCertificates(folder: string, name: string, host = ""):
   return { ca: ca!, cert: cert!, key: key! };
 }
 
-/** In words, if the certificate ends soon or has ended. */
+/**
+ * In words, if the certificate ends soon or has ended.
+ *
+ * @internal
+ */
 export function expiryWarning({ cert }: Pick<TlsFiles, "cert">, now: Date): string | undefined {
   const endsMs = Date.parse(new X509Certificate(cert).validTo);
   if (endsMs - now.getTime() > (RENEW_BEFORE_DAYS / 2) * DAY_MS) return undefined;

@@ -234,7 +234,11 @@ function fileOf<Kind extends string>(
   };
 }
 
-/** Reads `"HOST:PORT"` or `"HOST"`; an address of IPv6 stands in brackets. */
+/**
+ * Reads `"HOST:PORT"` or `"HOST"`; an address of IPv6 stands in brackets.
+ *
+ * @internal
+ */
 export function placeOf(written: string): Place {
   const [, inBrackets, host = "", port = 0] =
     /^(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(written) ?? [];

@@ -7,7 +7,11 @@ import { makeDurableDirectory } from "@quorate/wal";
 import { ClusterError } from "./cluster-error.ts";
 import { type Founding, type Introduction, type Origin, originOf } from "./core/founding.ts";
 
-/** Whose cluster is to be founded, joined or entered again. */
+/**
+ * Whose cluster is to be founded, joined or entered again.
+ *
+ * @internal
+ */
 export interface EntryOptions {
   /** Of this node; the file `node.json` is kept there. */
   readonly directory: string;
@@ -45,6 +49,7 @@ const NOTHING = new Uint8Array(0);
  *
  * @param transport that has been started
  * @throws {ClusterError} `wrong-folder`: another node's data is there.
+ * @internal
  */
 export async function enterCluster(
   { directory, nodes, settings, onWait }: EntryOptions,
@@ -87,6 +92,7 @@ export async function enterCluster(
  * Asks the nodes how their cluster began, until one knows.
  *
  * @param onWait told each time that nobody does
+ * @internal
  */
 export async function askFounding(
   nodes: readonly string[],

@@ -5,7 +5,11 @@ import { type ClusterHealth, type HealthLimits, healthRules } from "./health-rul
 import type { Log } from "./log.ts";
 import { createWebhook, type Webhook } from "./webhook.ts";
 
-/** Of whose health people are to be told, and how. */
+/**
+ * Of whose health people are to be told, and how.
+ *
+ * @internal
+ */
 export interface HealthWatchOptions {
   /** How the cluster is at this moment. What it rejects with is logged, and the next look is the next chance. */
   readonly look: () => Promise<ClusterHealth>;
@@ -21,7 +25,11 @@ export interface HealthWatchOptions {
 /** Shorter than any rule waits. */
 const LOOK_EVERY_MS = 2_000;
 
-/** Looks at a cluster every two seconds, and tells of alerts by the rules for any cluster. */
+/**
+ * Looks at a cluster every two seconds, and tells of alerts by the rules for any cluster.
+ *
+ * @internal
+ */
 export class HealthWatch {
   readonly #options: HealthWatchOptions;
   readonly #clock: Clock;

@@ -4,7 +4,11 @@ const MICROSECONDS_PER_MS = 1_000;
 /** Longer ones count as this long. */
 const LONGEST_US = 60_000_000;
 
-/** Latencies in milliseconds, kept to three digits in bounded memory. All are 0 while there is none. */
+/**
+ * Latencies in milliseconds, kept to three digits in bounded memory. All are 0 while there is none.
+ *
+ * @internal
+ */
 export class LatencyRecorder {
   readonly #histogram: Histogram = build({
     lowestDiscernibleValue: 1,

@@ -50,12 +50,20 @@ export async function openOwn<Kind extends string>(
   return { id: name, place, reachedBy: format.kinds[kind], file, tls, log };
 }
 
-/** Where it listens: on its own address, unless the file has another for all. */
+/**
+ * Where it listens: on its own address, unless the file has another for all.
+ *
+ * @internal
+ */
 export function listenAt({ file, place }: Pick<OwnProcess, "file" | "place">): TcpAddress {
   return { host: file.listen ?? place.host, port: place.port };
 }
 
-/** Of its transport to the nodes, on which it also listens if others call it. */
+/**
+ * Of its transport to the nodes, on which it also listens if others call it.
+ *
+ * @internal
+ */
 export function transportOptions(own: OwnProcess): TcpTransportOptions {
   const { id: nodeId, file, reachedBy, tls } = own;
   return {
@@ -95,6 +103,7 @@ export async function runOwn(
  * @param kind of the processes, as the file has it
  * @param name if it is known: a machine may have several, or other addresses than it is told by
  * @throws {ClusterError} `invalid-option`: there is none, or more than one.
+ * @internal
  */
 export async function findOwn(
   kind: string,

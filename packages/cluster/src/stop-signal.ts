@@ -1,4 +1,8 @@
-/** What a shell calls the end by Ctrl-C. */
+/**
+ * What a shell calls the end by Ctrl-C.
+ *
+ * @internal
+ */
 export const EXIT_INTERRUPTED = 130;
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;

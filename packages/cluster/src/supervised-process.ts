@@ -284,6 +284,8 @@ export class SupervisedProcess implements AsyncDisposable {
  * The flags of this process that its children need too, so that they run from source when it does.
  * Only these: were `--eval` passed on, each child would run the caller's program in place of its own,
  * and have children in turn.
+ *
+ * @internal
  */
 export function inheritedNodeFlags(flags: readonly string[] = process.execArgv): string[] {
   return flags.filter((flag, at) => {

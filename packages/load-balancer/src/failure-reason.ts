@@ -30,7 +30,11 @@ const REASONS: Readonly<Record<string, Reason>> = {
 
 const DEEPEST_CAUSE = 5;
 
-/** Why a call failed, by the `code` of its error or of what caused it; `error` when unknown. */
+/**
+ * Why a call failed, by the `code` of its error or of what caused it; `error` when unknown.
+ *
+ * @internal
+ */
 export function failureReason(error: unknown): Reason {
   let at = error;
   for (let depth = 0; depth < DEEPEST_CAUSE && at instanceof Error; depth++) {

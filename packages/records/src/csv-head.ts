@@ -179,6 +179,7 @@ function columnNames(fields: readonly string[]): string[] {
  * Where a column is: the one of that name, or the only one of that name but for case and spaces.
  *
  * @throws {RecordsError} `invalid-input` when there is none or more than one; it names those there are.
+ * @internal
  */
 export function columnIndex(columns: readonly string[], name: string): number {
   const index = columns.indexOf(name);

@@ -66,7 +66,11 @@ function booleanOf(text: string): boolean {
   return plain === "true";
 }
 
-/** Whether a row has more than its columns hold: a spreadsheet writes empty cells behind the last one. */
+/**
+ * Whether a row has more than its columns hold: a spreadsheet writes empty cells behind the last one.
+ *
+ * @internal
+ */
 export function isWider(fields: readonly string[], columns: number): boolean {
   return fields.length > columns && fields.some((field, at) => at >= columns && field !== "");
 }

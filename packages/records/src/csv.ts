@@ -101,7 +101,11 @@ function quoted(text: string): string {
   return `"${text.replaceAll('"', '""')}"`;
 }
 
-/** One character that separates fields, and maybe a space. @throws {RecordsError} `invalid-option`. */
+/**
+ * One character that separates fields, and maybe a space. @throws {RecordsError} `invalid-option`.
+ *
+ * @internal
+ */
 export function checkDelimiter(delimiter: string): void {
   if (/^[^"\r\n] ?$/u.test(delimiter)) return;
   const message = `delimiter must be one character, not a quote or an end of line, and is ${JSON.stringify(delimiter)}`;

@@ -67,7 +67,11 @@ export async function openText(bytes: ByteSource, options: TextOptions = {}): Pr
   return { source, head, isWhole, compression, encoding, lineEnd, start };
 }
 
-/** @throws {RecordsError} `invalid-option` */
+/**
+ * @throws {RecordsError} `invalid-option`
+ *
+ * @internal
+ */
 export function checkTextOptions({ encoding }: TextOptions): void {
   if (encoding !== undefined) decoderOf(encoding);
 }

@@ -290,7 +290,11 @@ export class RecordCutter {
   }
 }
 
-/** The line that a record begins in, from 1 on; NaN if nobody knows. */
+/**
+ * The line that a record begins in, from 1 on; NaN if nobody knows.
+ *
+ * @internal
+ */
 export function lineOf(
   { bytes, starts, line }: RecordBatch,
   index: number,

@@ -6,7 +6,11 @@ import { ZstdFrames } from "./zstd-frames.ts";
 
 export type Compression = "none" | "gzip" | "zstd";
 
-/** What the first bytes look like. */
+/**
+ * What the first bytes look like.
+ *
+ * @internal
+ */
 export function compressionOf(head: Uint8Array): Compression {
   if (head[0] === 0x1f && head[1] === 0x8b) return "gzip";
   const isZstd = head[0] === 0x28 && head[1] === 0xb5 && head[2] === 0x2f && head[3] === 0xfd;
@@ -21,6 +25,7 @@ const CHUNK_BYTES = 256 * 1_024;
  *
  * @throws {RecordsError} From its `read`: `invalid-input` when it is cut off or damaged, with the place
  *   in what was unpacked.
+ * @internal
  */
 export function unpacked(source: ByteSource, compression: "gzip" | "zstd"): ByteSource {
   return chunkSource(unpackedChunks(source, compression));

@@ -11,7 +11,11 @@ import { DISPATCH, Dispatcher } from "./dispatcher.ts";
 import type { OrderEvents } from "./events.ts";
 import { CARTS, connectOrders, type ConnectedOrders, type OrderSettings } from "./settings.ts";
 
-/** What the processes of a cluster run, seen from `src` and from `dist` alike. */
+/**
+ * What the processes of a cluster run, seen from `src` and from `dist` alike.
+ *
+ * @internal
+ */
 export const PROGRAM: string = fileURLToPath(new URL("../bin/process.js", import.meta.url));
 /** A dispatcher that died is missed after so long. */
 const LOCK_TTL_MS = 3_000;
@@ -20,7 +24,11 @@ const CART_TIMEOUT_MS = 500;
 
 type Joined = JoinedCluster<OrderSettings>;
 
-/** All processes but nodes and gateways, on whichever machine. Each loads what it needs, and nothing else. */
+/**
+ * All processes but nodes and gateways, on whichever machine. Each loads what it needs, and nothing else.
+ *
+ * @internal
+ */
 export const PARTS: Readonly<Record<"service" | "dispatcher" | "streamer", Part<OrderSettings>>> = {
   service: async (cluster) => {
     const { startRegisteredApi } = await import("@quorate/cluster/http");
@@ -113,7 +121,11 @@ async function eventsIn(
 /** What a node of this cluster is told beside what every node is. */
 export type OrderNodeStart = NodeStart & OrderSettings;
 
-/** What `bin/process.js` runs: a kind of process, and what it is told, as JSON. Until its supervisor ends it. */
+/**
+ * What `bin/process.js` runs: a kind of process, and what it is told, as JSON. Until its supervisor ends it.
+ *
+ * @internal
+ */
 export async function runProcess([kind = "", start = ""]: readonly string[]): Promise<void> {
   const told: unknown = JSON.parse(start);
   if (kind === "node") {

@@ -21,7 +21,11 @@ const job: Job = defineJob<string, ReviewTotals, MerchantRank>({
 
 export default job;
 
-/** What reviews of one merchant come to, in any grouping and order. */
+/**
+ * What reviews of one merchant come to, in any grouping and order.
+ *
+ * @internal
+ */
 export interface ReviewTotals {
   readonly reviews: number;
   readonly stars: number;
@@ -44,6 +48,7 @@ const PRIOR_REVIEWS = 5;
 const PRIOR_STARS = 3;
 const TOP_WORDS = 5;
 
+/** @internal */
 export function totalsOf({ stars, text }: Review): ReviewTotals {
   const words = new Map<string, number>();
   for (const [word] of text.toLowerCase().matchAll(/\p{L}+/gu)) {
@@ -52,6 +57,7 @@ export function totalsOf({ stars, text }: Review): ReviewTotals {
   return { reviews: 1, stars, words: Object.fromEntries(words) };
 }
 
+/** @internal */
 export function added(left: ReviewTotals, right: ReviewTotals): ReviewTotals {
   const words = new Map(Object.entries(left.words));
   for (const [word, count] of Object.entries(right.words)) {
@@ -64,6 +70,7 @@ export function added(left: ReviewTotals, right: ReviewTotals): ReviewTotals {
   };
 }
 
+/** @internal */
 export function rankOf(merchantId: string, { reviews, stars, words }: ReviewTotals): MerchantRank {
   const byCount = Object.entries(words).toSorted(
     ([left, often], [right, seldom]) => seldom - often || (left < right ? -1 : 1),
@@ -77,14 +84,22 @@ export function rankOf(merchantId: string, { reviews, stars, words }: ReviewTota
   };
 }
 
-/** The best first; equals by their ids. */
+/**
+ * The best first; equals by their ids.
+ *
+ * @internal
+ */
 export function ranked(ranks: readonly MerchantRank[]): MerchantRank[] {
   return ranks.toSorted(
     (left, right) => right.score - left.score || (left.merchantId < right.merchantId ? -1 : 1),
   );
 }
 
-/** What the job computes, in one go: the result that it is held to. */
+/**
+ * What the job computes, in one go: the result that it is held to.
+ *
+ * @internal
+ */
 export async function rankInMemory(reviews: AsyncIterable<Review>): Promise<MerchantRank[]> {
   const merchants = new Map<string, ReviewTotals>();
   for await (const review of reviews) {

@@ -54,7 +54,11 @@ export interface Participant<Handle = unknown> {
   inDoubt(prefix: string): Promise<readonly PreparedBranch[]>;
 }
 
-/** Whether a branch of this name was begun by a call: then a number ends it, behind a dot. */
+/**
+ * Whether a branch of this name was begun by a call: then a number ends it, behind a dot.
+ *
+ * @internal
+ */
 export function isCall(branch: string): boolean {
   return /\.\d+$/.test(branch);
 }

@@ -98,12 +98,20 @@ export function fileRoutes(
   });
 }
 
-/** Whoever stops reading it can still answer. */
+/**
+ * Whoever stops reading it can still answer.
+ *
+ * @internal
+ */
 export function bodyOf({ raw }: Pick<FastifyRequest, "raw">): AsyncIterable<Buffer> {
   return raw.iterator({ destroyOnReturn: false });
 }
 
-/** No browser takes it for anything but `type`. */
+/**
+ * No browser takes it for anything but `type`.
+ *
+ * @internal
+ */
 export function sendFile(reply: FastifyReply, file: OpenFile, type: string): FastifyReply {
   const headers = {
     "content-type": type,

@@ -64,6 +64,7 @@ export function failed(
   return problem(500, "the server failed");
 }
 
+/** @internal */
 export function sendAnswer(
   reply: FastifyReply,
   { status, headers, body }: ApiAnswer,
@@ -71,6 +72,7 @@ export function sendAnswer(
   return reply.code(status).headers(headers).send(body);
 }
 
+/** @internal */
 export function sendProblem(
   reply: FastifyReply,
   status: number,

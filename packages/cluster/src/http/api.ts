@@ -117,7 +117,11 @@ export async function askApi(
   return { ...head, body: answer };
 }
 
-/** @param names of the headers that matter; absent: all */
+/**
+ * @param names of the headers that matter; absent: all
+ *
+ * @internal
+ */
 export function apiRequest(
   { params, query, headers, body }: FastifyRequest,
   names: readonly string[] = Object.keys(headers),

@@ -14,7 +14,11 @@ import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import { failed, problem, sendAnswer, sendProblem } from "./answers.ts";
 
-/** Takes what is sent as it is: nothing is converted, filled in or left out. */
+/**
+ * Takes what is sent as it is: nothing is converted, filled in or left out.
+ *
+ * @internal
+ */
 export const ajv: Ajv = new Ajv();
 
 /** What the first error says of `subject`, such as `body.items must be array`. */

@@ -56,6 +56,7 @@ export async function startRegisteredApi(
   };
 }
 
+/** @internal */
 export function healthRoutes(isReady: () => boolean): ApiRoutes {
   const schemas = {};
   const ready = {

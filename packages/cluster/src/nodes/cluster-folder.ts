@@ -94,6 +94,7 @@ export async function openClusterFolder<S extends object>(
  * @param wanted by the same names, and `nodes`; what is undefined is as it is. A script that says with how many nodes
  *   the cluster began is right, too, whoever came later
  * @throws {ClusterError} `wrong-folder`.
+ * @internal
  */
 export function requireOptions(
   { path, nodeIds, founders }: ClusterFolder,
@@ -116,7 +117,11 @@ export function requireOptions(
   }
 }
 
-/** In one step: a kill at any moment leaves the whole file, the one before, or none that counts. */
+/**
+ * In one step: a kill at any moment leaves the whole file, the one before, or none that counts.
+ *
+ * @internal
+ */
 export async function keepFolder(folder: ClusterFolder): Promise<void> {
   const { path, clusterId, nodeIds, founders, formerIds, change, hasStarted, settings } = folder;
   const isAsFounded = nodeIds.join() === founders.join() && formerIds.length === 0 && !change;

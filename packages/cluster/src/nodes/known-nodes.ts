@@ -77,12 +77,20 @@ export class KnownNodes<T extends Dialler = TcpTransport> {
   }
 }
 
-/** Addresses as arguments of a command: `n1=127.0.0.1:7001`. */
+/**
+ * Addresses as arguments of a command: `n1=127.0.0.1:7001`.
+ *
+ * @internal
+ */
 export function addressArguments(nodes: NodeAddresses): string[] {
   return Object.entries(nodes).map(([id, { host, port }]) => `${id}=${host}:${port}`);
 }
 
-/** What `addressArguments` made. @throws {ClusterError} `invalid-option`. */
+/**
+ * What `addressArguments` made. @throws {ClusterError} `invalid-option`.
+ *
+ * @internal
+ */
 export function addressesFrom(peers: readonly string[]): NodeAddresses {
   return Object.fromEntries(
     peers.map((peer) => {

@@ -4,7 +4,11 @@ import type { Unsubscribe } from "@quorate/transport";
 import { WalError } from "@quorate/wal";
 import type { SupervisedProcess } from "../supervised-process.ts";
 
-/** What a node is made of: a member of each shard, and of the configuration's register, and copies of other stores. */
+/**
+ * What a node is made of: a member of each shard, and of the configuration's register, and copies of other stores.
+ *
+ * @internal
+ */
 export interface NodePart {
   start(): Promise<void>;
   stop(): Promise<void>;
@@ -24,7 +28,11 @@ export interface NodeDamage {
   readonly reason: string;
 }
 
-/** The parts of one node, which start, fail and stop together. */
+/**
+ * The parts of one node, which start, fail and stop together.
+ *
+ * @internal
+ */
 export class NodeParts {
   readonly #directory: string;
   readonly #parts: ReadonlyMap<string, NodePart>;
@@ -107,12 +115,20 @@ function damageOf(folder: string, error: unknown): Pick<NodeDamage, "file" | "re
   return { file, reason };
 }
 
-/** Why the process of a node has halted; empty while it has not. */
+/**
+ * Why the process of a node has halted; empty while it has not.
+ *
+ * @internal
+ */
 export function damagesOf({ halted }: Pick<SupervisedProcess, "halted">): readonly NodeDamage[] {
   return (halted ?? []) as readonly NodeDamage[];
 }
 
-/** In one line: every damaged file, whose it is, and why. */
+/**
+ * In one line: every damaged file, whose it is, and why.
+ *
+ * @internal
+ */
 export function damagesInWords(damages: readonly NodeDamage[]): string {
   return [...new Set(damages.map(({ file }) => file))]
     .map((file) => {

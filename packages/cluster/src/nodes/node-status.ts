@@ -36,7 +36,11 @@ export interface ShardStatus<N extends Numbers = Numbers> {
 
 const REPORT_TIMEOUT_MS = 500;
 
-/** Asks all nodes at once; takes half a second at most. */
+/**
+ * Asks all nodes at once; takes half a second at most.
+ *
+ * @internal
+ */
 export function askNodes<N extends Numbers = Numbers>(
   transport: Transport,
   processes: readonly NodeProcess[],
@@ -63,7 +67,11 @@ async function askNode<N extends Numbers>(
   }
 }
 
-/** The shards of these names, by what the nodes say of them. */
+/**
+ * The shards of these names, by what the nodes say of them.
+ *
+ * @internal
+ */
 export function shardsOf<N extends Numbers = Numbers>(
   nodes: readonly Pick<NodeStatus<N>, "report">[],
   names: readonly string[],

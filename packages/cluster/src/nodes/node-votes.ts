@@ -5,7 +5,11 @@ import type { WaitOptions } from "@quorate/replication";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import { CONFIG, type ConfigNode } from "./shared-config.ts";
 
-/** A node's member of a shard. */
+/**
+ * A node's member of a shard.
+ *
+ * @internal
+ */
 export type ShardNode = RaftNode<KvStateMachine> | PaxosLogNode<KvStateMachine>;
 
 /** What is asked of it here. */
@@ -33,7 +37,11 @@ export type VoteRequest =
   | { readonly kind: "admit"; readonly part: string; readonly nodeId: string }
   | { readonly kind: "members"; readonly part: string; readonly voters: readonly string[] };
 
-/** `reason`: why it, or they, do not vote yet. */
+/**
+ * `reason`: why it, or they, do not vote yet.
+ *
+ * @internal
+ */
 export type Admission =
   | { readonly votes: true }
   | { readonly votes: false; readonly reason: string };
@@ -47,7 +55,11 @@ const LOOK_TIMEOUT_MS = 1_000;
 /** Some election timeouts. */
 const HAND_OVER_TIMEOUT_MS = 5_000;
 
-/** Answers for the logs by their names, and for the register. */
+/**
+ * Answers for the logs by their names, and for the register.
+ *
+ * @internal
+ */
 export function serveVotes(
   logs: ReadonlyMap<string, VotingLog>,
   config: Pick<ConfigNode, "votes" | "admitAll" | "changeMembers">,
@@ -134,6 +146,8 @@ export function askAdmission(
 /**
  * Asks `voter` to have `voters` vote, and nobody else, as `askAdmission`. It may be repeated. When the signal
  * aborts, `voter` does no more for it.
+ *
+ * @internal
  */
 export function askMembers(
   transport: Transport,

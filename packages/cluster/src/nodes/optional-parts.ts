@@ -24,6 +24,7 @@ export interface OptionalParts {
   readonly files?: boolean | undefined;
 }
 
+/** @internal */
 export const QUEUE = "queue";
 const WRITE_TIMEOUT_MS = 5_000;
 

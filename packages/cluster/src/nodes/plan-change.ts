@@ -13,7 +13,11 @@ export interface WantedChange {
 /** So many vote in a log, at most. */
 const MAX_NODES = 15;
 
-/** How many of so many nodes may be lost, and the others go on. */
+/**
+ * How many of so many nodes may be lost, and the others go on.
+ *
+ * @internal
+ */
 export function toleratedLosses(nodes: number): number {
   return Math.ceil(nodes / 2) - 1;
 }

@@ -307,7 +307,11 @@ export class RemoteNodes {
   }
 }
 
-/** Repairs nodes that came back with an empty disk, as soon as the others can stand in for them. Returns how to end it. */
+/**
+ * Repairs nodes that came back with an empty disk, as soon as the others can stand in for them. Returns how to end it.
+ *
+ * @internal
+ */
 export function repairLost(
   nodes: Pick<RemoteNodes, "processes">,
   changes: Pick<MemberChanges, "repair">,

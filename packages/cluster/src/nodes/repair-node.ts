@@ -139,7 +139,11 @@ function unreachable(id: string): (error: Error) => never {
   };
 }
 
-/** Gives a folder a name that is free, and returns it; none when there is no folder, as after a repair that broke off. */
+/**
+ * Gives a folder a name that is free, and returns it; none when there is no folder, as after a repair that broke off.
+ *
+ * @internal
+ */
 export async function putAside(folder: string): Promise<readonly string[]> {
   if (!(await exists(folder))) return [];
   let number = 1;

@@ -5,7 +5,11 @@ import type { Transport } from "@quorate/transport";
 import { ClusterError } from "../cluster-error.ts";
 import type { Admission } from "./node-votes.ts";
 
-/** The name of the register that keeps the configuration, and of its folder in a node's. */
+/**
+ * The name of the register that keeps the configuration, and of its folder in a node's.
+ *
+ * @internal
+ */
 export const CONFIG = "config";
 const KEY = "config";
 const PROTOCOL = "quorate/cluster/config";
@@ -51,6 +55,8 @@ type ConfigAnswer<C> =
 /**
  * A node's part in the configuration: an acceptor of a Paxos register, who reads and changes it for others. The
  * register needs no leader, so settings can be changed while shards have none.
+ *
+ * @internal
  */
 export class ConfigNode<C = unknown> {
   readonly #register: RegisterNode;

@@ -50,7 +50,11 @@ export interface NodeOptions<C = unknown> extends NodeStart, OptionalParts {
 /** A node, and by what it keeps its data. */
 type StoredNode<C> = NodeOptions<C> & Pick<ShardOptions, "fileSystem">;
 
-/** The folder of a shard's data, or of the configuration's, in its node's. */
+/**
+ * The folder of a shard's data, or of the configuration's, in its node's.
+ *
+ * @internal
+ */
 export function folderOf(part: string, replication: Replication): string {
   return replication === "multi-raft" && part !== CONFIG && part !== QUEUE ? SHARED_FOLDER : part;
 }

@@ -45,6 +45,7 @@ export interface KafkaServer extends AsyncDisposable {
 
 const MAX_CONNECTIONS = 10_000;
 
+/** @internal */
 export function isLoopback(host: string): boolean {
   return /^(localhost|127(\.\d+){3}|::1)$/.test(host);
 }

@@ -22,7 +22,11 @@ export interface Identity {
 /** Leaves room above for 2^52 starts. */
 const LARGEST_BIRTH = 2 ** 52;
 
-/** The next life of a node whose data has `last`. */
+/**
+ * The next life of a node whose data has `last`.
+ *
+ * @internal
+ */
 export function reborn(last: Identity): Identity {
   return { ...last, incarnation: last.incarnation + 1 };
 }
@@ -30,6 +34,8 @@ export function reborn(last: Identity): Identity {
 /**
  * The first life of a node without data. `isBootstrap` says that it never had any: only then does it
  * vote. Births are drawn from so many numbers that a node which lost its data reuses no ballot either.
+ *
+ * @internal
  */
 export function born(node: string, isBootstrap: boolean, random: Random): Identity {
   const birth = integerBetween(random, 1, LARGEST_BIRTH);

@@ -161,7 +161,11 @@ const NOTHING: Ranges = {
   count: 0,
 };
 
-/** @throws {RecordsError} `invalid-record`, which knows a document that has more than a line. */
+/**
+ * @throws {RecordsError} `invalid-record`, which knows a document that has more than a line.
+ *
+ * @internal
+ */
 export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);

@@ -8,6 +8,8 @@ const SHORT_BYTES = 32;
  * Reads what a `ByteWriter` wrote, from wherever it comes. Past the end, and for what no writer writes,
  * it throws what `failure` makes of a reason: the caller's error, by default a `ReplicationError`
  * with the code `corrupt`.
+ *
+ * @internal
  */
 export class ByteReader {
   readonly #bytes: Uint8Array;

@@ -9,6 +9,8 @@ const MAX_BYTES_PER_CHARACTER = 3;
 /**
  * Writes the fields of messages and records one after the other, little end first, for a `ByteReader`.
  * Its memory grows as needed; where the length is known, `firstBytes` has it at once.
+ *
+ * @internal
  */
 export class ByteWriter {
   #bytes: Uint8Array;

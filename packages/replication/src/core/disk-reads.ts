@@ -29,7 +29,11 @@ export class DiskReads {
   }
 }
 
-/** Cuts entries into runs of at most `maxBytes`, for a message each; a larger entry is alone. */
+/**
+ * Cuts entries into runs of at most `maxBytes`, for a message each; a larger entry is alone.
+ *
+ * @internal
+ */
 export function* inRuns(entries: readonly Entry[], maxBytes: number): Iterable<readonly Entry[]> {
   let start = 0;
   let bytes = 0;

@@ -67,14 +67,22 @@ function memoryFor(length: number): Uint8Array {
   return shared.subarray(sharedEnd - length, sharedEnd);
 }
 
-/** The same entry in memory of its own: what it was read from can be given back. */
+/**
+ * The same entry in memory of its own: what it was read from can be given back.
+ *
+ * @internal
+ */
 export function copiedEntry({ term, kind, record }: Entry): Entry {
   const own = memoryFor(record.length);
   own.set(record);
   return { term, kind, record: own };
 }
 
-/** Reads a record that `createEntry` made; undefined when it is not one. */
+/**
+ * Reads a record that `createEntry` made; undefined when it is not one.
+ *
+ * @internal
+ */
 export function entryOf(record: Uint8Array): Entry | undefined {
   const kind = KINDS[record[0] ?? KINDS.length];
   if (kind === undefined || record.length < HEADER_BYTES) return undefined;
@@ -83,14 +91,22 @@ export function entryOf(record: Uint8Array): Entry | undefined {
   return { term: high * 2 ** 24 + low, kind, record };
 }
 
-/** Record `index` of a log, which must be an entry. @throws {ReplicationError} `damaged`. */
+/**
+ * Record `index` of a log, which must be an entry. @throws {ReplicationError} `damaged`.
+ *
+ * @internal
+ */
 export function storedEntry(index: number, record: Uint8Array): Entry {
   const entry = entryOf(record);
   if (entry) return entry;
   throw new ReplicationError("damaged", `record ${index} of the log is not an entry`);
 }
 
-/** About what entries take on disk: small ones are mostly what a log writes around them. */
+/**
+ * About what entries take on disk: small ones are mostly what a log writes around them.
+ *
+ * @internal
+ */
 export function bytesOnDisk(entries: readonly Entry[]): number {
   let bytes = 0;
   for (const { record } of entries) bytes += record.length + LOG_OVERHEAD_BYTES;

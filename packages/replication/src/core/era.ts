@@ -10,11 +10,14 @@ const MOST_ERAS_AHEAD = 2 ** 15;
  * The first term of the era that `term` is in. A cluster begins in the era of term 0 (a term of Paxos is a
  * round), and the recovery of a lost majority begins a later one: so each message says by its term whether its
  * sender belongs to the cluster as it is now.
+ *
+ * @internal
  */
 export function eraOf(term: number): number {
   return term - (term % TERMS_OF_AN_ERA);
 }
 
+/** @internal */
 export function isOfLaterEra(term: number, than: number): boolean {
   return term > than && eraOf(term) > eraOf(than);
 }
@@ -22,12 +25,18 @@ export function isOfLaterEra(term: number, than: number): boolean {
 /**
  * The first term of a new era. Drawn, so that two survivors which were both recovered do not take each other
  * for members of one cluster.
+ *
+ * @internal
  */
 export function nextEra(term: number, random: Random): number {
   return eraOf(term) + integerBetween(random, 1, MOST_ERAS_AHEAD) * TERMS_OF_AN_ERA;
 }
 
-/** Why a node must not take part whose data is of an earlier era, and what to do. */
+/**
+ * Why a node must not take part whose data is of an earlier era, and what to do.
+ *
+ * @internal
+ */
 export function outlived(nodeId: string, witness: string): ReplicationError {
   return new ReplicationError(
     "wrong-directory",

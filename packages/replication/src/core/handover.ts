@@ -1,4 +1,8 @@
-/** A voter that may lead next. */
+/**
+ * A voter that may lead next.
+ *
+ * @internal
+ */
 export interface Heir {
   readonly id: string;
   /** Whether it answers. */
@@ -7,13 +11,18 @@ export interface Heir {
   readonly reached: number;
 }
 
+/** @internal */
 export interface Successor {
   readonly id: string;
   /** Whether it is to begin before it has everything. */
   readonly isUrgent: boolean;
 }
 
-/** Another voter is to lead (Raft's dissertation, §3.10). If it does not in time, the leader goes on. */
+/**
+ * Another voter is to lead (Raft's dissertation, §3.10). If it does not in time, the leader goes on.
+ *
+ * @internal
+ */
 export class Handover {
   #successor: Successor | undefined;
   #remainingMs = 0;

@@ -23,6 +23,8 @@ export interface CatchUpBytes {
  * The place that a log may begin after when a snapshot covers it up to `snapshotIndex`: `keepEntries`
  * before that, or fewer by their bytes, or more if a follower has all up to `neededAfter` only.
  * `bytesAt` is undefined where the log has no entry.
+ *
+ * @internal
  */
 export function baseBehind(
   snapshotIndex: number,

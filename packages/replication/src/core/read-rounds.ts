@@ -14,6 +14,8 @@ const MAX_ROUNDS_IN_FLIGHT = 2;
  * ReadIndex (dissertation, §6.4): a leader answers a read from its state only after a quorum has
  * said, *later than the read came*, that it still follows. All reads that wait share the next round,
  * and never an earlier one's index.
+ *
+ * @internal
  */
 export class ReadRounds {
   #waiting: number[] = [];

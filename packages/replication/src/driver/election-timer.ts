@@ -1,4 +1,8 @@
-/** How long a follower has heard of no leader, and when that is too long. */
+/**
+ * How long a follower has heard of no leader, and when that is too long.
+ *
+ * @internal
+ */
 export class ElectionTimer {
   readonly #electionTimeoutMs: number;
   #timeoutMs: number;

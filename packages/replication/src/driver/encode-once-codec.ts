@@ -1,6 +1,10 @@
 import type { MessageCodec } from "./consensus-core.ts";
 
-/** Nodes that are equally far are sent the same entries: what is the same as before is encoded once. */
+/**
+ * Nodes that are equally far are sent the same entries: what is the same as before is encoded once.
+ *
+ * @internal
+ */
 export class EncodeOnceCodec<M> implements MessageCodec<M> {
   readonly #codec: MessageCodec<M>;
   readonly #isSame: (message: M, previous: M) => boolean;

@@ -1,4 +1,8 @@
-/** What an engine needs of a core. What it throws, from any input, is a broken invariant. */
+/**
+ * What an engine needs of a core. What it throws, from any input, is a broken invariant.
+ *
+ * @internal
+ */
 export interface DrivenCore<Message, Write, Proof> {
   /** What is to be done, since the last call. */
   ready(): {
@@ -11,7 +15,11 @@ export interface DrivenCore<Message, Write, Proof> {
   tick(elapsedMs: number): boolean | void;
 }
 
-/** What an engine cannot do by itself. */
+/**
+ * What an engine cannot do by itself.
+ *
+ * @internal
+ */
 export interface EngineParts<
   Message,
   Write,
@@ -33,6 +41,8 @@ export interface EngineParts<
  * Drives a core: every input schedules one look at what the core wants done, after all inputs of this
  * turn of the event loop. So a thousand proposals become one write and one message a follower, and a
  * single one waits for nothing.
+ *
+ * @internal
  */
 export class Engine<Message, Write, Proof, Core extends DrivenCore<Message, Write, Proof>> {
   readonly core: Core;

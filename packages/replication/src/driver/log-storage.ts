@@ -11,7 +11,11 @@ export interface StoredLog {
   slice(from: number, to: number): readonly Entry[];
 }
 
-/** The option's value or default, where applied entries may leave the memory since they can be read again. */
+/**
+ * The option's value or default, where applied entries may leave the memory since they can be read again.
+ *
+ * @internal
+ */
 export function bytesInMemory(
   storage: Pick<LogStorage<unknown, never, unknown>, "read">,
   { maxLogBytesInMemory = 16 * 1024 * 1024 }: Pick<NodeOptions, "maxLogBytesInMemory">,

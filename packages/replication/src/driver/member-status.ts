@@ -20,7 +20,11 @@ export interface FollowerStatus {
   readonly isVoter: boolean;
 }
 
-/** That of a node that was not started, or has ended. */
+/**
+ * That of a node that was not started, or has ended.
+ *
+ * @internal
+ */
 export function stoppedStatus(nodeId: string, voters: readonly string[]): MemberStatus {
   return {
     nodeId,
@@ -38,7 +42,11 @@ export function stoppedStatus(nodeId: string, voters: readonly string[]): Member
   };
 }
 
-/** In words: what keeps a node itself from having everything applied that is committed. */
+/**
+ * In words: what keeps a node itself from having everything applied that is committed.
+ *
+ * @internal
+ */
 export function ownTrouble(
   { nodeId, appliedIndex, commitIndex }: MemberStatus,
   diskPendingMs: number,

@@ -117,6 +117,7 @@ const MESSAGE_OVERHEAD_BYTES = 1_024;
  * Every default filled in, every field checked; the fields that an algorithm adds are for it to check.
  *
  * @throws {ReplicationError} `invalid-option`.
+ * @internal
  */
 export function validatedNodeOptions(
   options: NodeOptions,
@@ -165,7 +166,11 @@ export function validatedNodeOptions(
   return all;
 }
 
-/** @throws {ReplicationError} `invalid-option`: nobody, too many, or a name that is empty or twice. */
+/**
+ * @throws {ReplicationError} `invalid-option`: nobody, too many, or a name that is empty or twice.
+ *
+ * @internal
+ */
 export function requireVoters(voters: readonly string[], most: number): void {
   requireThat(
     voters.length >= 1 && voters.length <= most,
@@ -177,7 +182,11 @@ export function requireVoters(voters: readonly string[], most: number): void {
   );
 }
 
-/** @throws {ReplicationError} `invalid-option`. */
+/**
+ * @throws {ReplicationError} `invalid-option`.
+ *
+ * @internal
+ */
 export function requireWhole(name: string, value: number, least: number): void {
   requireThat(
     Number.isSafeInteger(value) && value >= least,
@@ -185,12 +194,20 @@ export function requireWhole(name: string, value: number, least: number): void {
   );
 }
 
-/** @throws {ReplicationError} `invalid-option`. */
+/**
+ * @throws {ReplicationError} `invalid-option`.
+ *
+ * @internal
+ */
 export function requireAtMost(name: string, value: number, most: number): void {
   requireThat(value <= most, `${name} must be at most ${most}, not ${value}`);
 }
 
-/** @throws {ReplicationError} `invalid-option`. */
+/**
+ * @throws {ReplicationError} `invalid-option`.
+ *
+ * @internal
+ */
 export function requireThat(holds: boolean, message: string): void {
   if (!holds) throw new ReplicationError("invalid-option", message);
 }

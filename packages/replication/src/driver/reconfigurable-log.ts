@@ -21,14 +21,22 @@ export interface ChangeEnd {
   readonly index: number | undefined;
 }
 
-/** The names of those that a change lets vote, whoever votes now. */
+/**
+ * The names of those that a change lets vote, whoever votes now.
+ *
+ * @internal
+ */
 export function namesAfter(change: Change, now: readonly string[]): readonly string[] {
   if ("voters" in change) return change.voters;
   if ("remove" in change) return now.filter((node) => node !== change.remove);
   return now.includes(change.add) ? now : [...now, change.add];
 }
 
-/** A core whose voters can change, one change at a time. */
+/**
+ * A core whose voters can change, one change at a time.
+ *
+ * @internal
+ */
 export interface ReconfigurableCore<Message, Write, Proof> extends ConsensusCore<
   Message,
   Write,
@@ -46,7 +54,11 @@ export interface ReconfigurableCore<Message, Write, Proof> extends ConsensusCore
 
 type End = (outcome: Outcome<readonly string[]>) => void;
 
-/** A driven log whose voters can change. */
+/**
+ * A driven log whose voters can change.
+ *
+ * @internal
+ */
 export class ReconfigurableLog<
   S extends StateMachine,
   Recovered,

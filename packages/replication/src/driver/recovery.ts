@@ -50,6 +50,7 @@ export interface Survivor extends Required<RecoverDependencies> {
  *
  * @throws {ReplicationError} `wrong-directory`: there is no data; `damaged`: the snapshot is.
  * @throws {FileSystemError} `in-use`.
+ * @internal
  */
 export function withSurvivor(
   options: RecoverOptions,
@@ -68,6 +69,7 @@ export function withSurvivor(
  *
  * @throws {ReplicationError} `wrong-directory`.
  * @throws {FileSystemError} `in-use`.
+ * @internal
  */
 export async function withStoppedNode<R>(
   { directory }: RecoverOptions,
@@ -99,6 +101,7 @@ async function hasFiles(fileSystem: FileSystem, directory: string): Promise<bool
  * A node reads it at its start, which would be late to find that another survivor is needed. Returns what it covers.
  *
  * @throws {ReplicationError} `damaged`.
+ * @internal
  */
 export async function checkSnapshot(store: SnapshotStore): Promise<LogPosition> {
   await store.load();

@@ -3,6 +3,8 @@ import type { Clock, Timer } from "@quorate/runtime";
 /**
  * Calls `tick` every `stepMs` with the milliseconds that have passed, until it is cancelled. Time is let
  * in in small steps: a process that was paused is told of no more than two of them.
+ *
+ * @internal
  */
 export function startTicking(
   clock: Clock,

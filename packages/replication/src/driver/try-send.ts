@@ -1,6 +1,10 @@
 import { type Transport, TransportError } from "@quorate/transport";
 
-/** Whether it is on its way. One that cannot be sent is one that was lost: cores send it again when they must. */
+/**
+ * Whether it is on its way. One that cannot be sent is one that was lost: cores send it again when they must.
+ *
+ * @internal
+ */
 export function trySend(
   transport: Transport,
   to: string,

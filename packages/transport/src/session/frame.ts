@@ -26,6 +26,7 @@ export const FRAME = {
 
 export type FrameKind = (typeof FRAME)[keyof typeof FRAME];
 
+/** @internal */
 export const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 /**
