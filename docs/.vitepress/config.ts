@@ -1,29 +1,34 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type DefaultTheme, defineConfig } from "vitepress";
+import {
+  entryPointsOf,
+  packagesInDependencyOrder,
+  PUBLIC_DIRECTORY,
+  REPOSITORY,
+} from "./entry-points.ts";
 import { linkWithinSite } from "./links.ts";
+import { responsiveTables, TABLE_STYLES } from "./tables.ts";
 
-const REPOSITORY = join(import.meta.dirname, "../..");
-
-/** In the order in which people look for them. */
-const PACKAGES = [
-  ...[
-    "raft",
-    "paxos",
-    "replication",
-    "kv",
-    "sharding",
-    "leaderless-store",
-    "message-queue",
-    "file-system",
-  ],
-  ...["transactions", "distributed-lock", "registry"],
-  ...["load-balancer", "consistent-hashing", "mapreduce", "stream", "records"],
-  ...["simulation", "transport", "wal", "encryption", "runtime", "cluster", "reference-cluster"],
+const HEADLINE_PACKAGES = [
+  "transport",
+  "paxos",
+  "raft",
+  "consistent-hashing",
+  "distributed-lock",
+  "load-balancer",
+  "mapreduce",
+  "stream",
 ];
+const SUPPORTING_PACKAGES = packagesInDependencyOrder()
+  .filter((name) => !HEADLINE_PACKAGES.includes(name))
+  .toSorted();
 const REFERENCE = readdirSync(join(REPOSITORY, "docs/reference"))
   .filter((file) => file !== "index.md")
   .map((file) => file.slice(0, -".md".length));
+
+/** API pages are static files, so links to them must bypass the VitePress router. */
+const STATIC_PAGE = { target: "_self" };
 
 /** Three nodes, two of them lit: a quorum. */
 const ICON = `data:image/svg+xml,${encodeURIComponent(
@@ -33,15 +38,19 @@ const ICON = `data:image/svg+xml,${encodeURIComponent(
 export default defineConfig({
   title: "Quorate",
   description: "The distributed-systems toolbox of TypeScript",
-  head: [["link", { rel: "icon", href: ICON }]],
+  head: [
+    ["link", { rel: "icon", href: ICON }],
+    ["style", {}, TABLE_STYLES],
+  ],
   cleanUrls: true,
-  // The pages stand beside what they describe: see `rewrites` for where they appear.
+  // READMEs and designs are stored with their packages; `rewrites` gives them their URLs.
   srcDir: "..",
   srcExclude: [
     "*.md",
     ".*/**",
     "tools/**",
     "e2e/**",
+    "docs/public/**",
     "packages/*/!(README|DESIGN).md",
     "packages/*/*/**",
   ],
@@ -50,13 +59,20 @@ export default defineConfig({
     "packages/:name/README.md": "packages/:name.md",
     "packages/:name/DESIGN.md": "design/:name.md",
   },
-  markdown: { config: linkWithinSite },
+  vite: { publicDir: PUBLIC_DIRECTORY },
+  markdown: {
+    config(markdown) {
+      linkWithinSite(markdown);
+      responsiveTables(markdown);
+    },
+  },
   themeConfig: {
     search: { provider: "local" },
     nav: [
       { text: "Getting started", link: "/getting-started" },
       { text: "Architecture", link: "/architecture" },
       { text: "Reference", link: "/reference/" },
+      { text: "API", link: "/api/index.html", ...STATIC_PAGE },
     ],
     sidebar: [
       {
@@ -69,9 +85,12 @@ export default defineConfig({
           { text: "Operations", link: "/operations" },
           { text: "Raft or Paxos?", link: "/raft-or-paxos" },
           { text: "Test your own system", link: "/test-your-own-system" },
+          { text: "Troubleshooting", link: "/troubleshooting" },
+          { text: "Glossary", link: "/glossary" },
         ],
       },
-      { text: "Packages", items: PACKAGES.map(pagesOf) },
+      { text: "Headline packages", items: HEADLINE_PACKAGES.map(pagesOf) },
+      { text: "Supporting packages", items: SUPPORTING_PACKAGES.map(pagesOf) },
       {
         text: "How Quorate is tested",
         items: [
@@ -84,7 +103,7 @@ export default defineConfig({
   },
 });
 
-/** A package's README, and below it the pages of its reference and its design. */
+/** A package's sidebar group: its README, reference pages, design and API pages. */
 function pagesOf(name: string): DefaultTheme.SidebarItem {
   const topics = REFERENCE.filter(
     (page) => page === name || page.startsWith(`${name}-`),
@@ -96,6 +115,14 @@ function pagesOf(name: string): DefaultTheme.SidebarItem {
     items: [
       ...topics.map((page) => ({ text: titleOf(page), link: `/reference/${page}` })),
       { text: "Design", link: `/design/${name}` },
+      {
+        text: "API",
+        items: entryPointsOf(name).map(({ importPath, page }) => ({
+          text: importPath,
+          link: page,
+          ...STATIC_PAGE,
+        })),
+      },
     ],
   };
 }

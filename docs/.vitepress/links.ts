@@ -1,21 +1,21 @@
 import { existsSync } from "node:fs";
 import { posix, relative } from "node:path";
 import type { MarkdownRenderer } from "vitepress";
+import { REPOSITORY } from "./entry-points.ts";
 
-/** Set by GitHub where it builds the site; elsewhere nobody knows where the sources can be seen. */
+/** Set by GitHub Actions. In other builds, the URL of the repository is unknown. */
 const { GITHUB_SERVER_URL: server, GITHUB_REPOSITORY: repository } = process.env;
 
-const REPOSITORY = posix.join(import.meta.dirname, "../..");
-
 /**
- * Links are written as they work in the repository, from file to file. Here they lead to the page that
- * was made of the file; to a file that has no page, they lead into the repository, or nowhere.
+ * Documents link from file to file, so that they work in the repository. This rewrites each link to
+ * the page built from its target. A link to a file without a page points into the repository, or
+ * becomes plain text if the URL of the repository is unknown.
  */
 export function linkWithinSite(markdown: MarkdownRenderer): void {
   markdown.core.ruler.after("inline", "link-within-site", ({ env, tokens }) => {
-    // `path` is where a page appears; `realPath` is its file, when that is another.
+    // `path` is the rewritten path of the page; `realPath` is its source file, if that differs.
     const { path, realPath = path } = env as { readonly path: string; readonly realPath?: string };
-    const folder = posix.dirname(relative(REPOSITORY, realPath));
+    const directory = posix.dirname(relative(REPOSITORY, realPath));
     for (const { children } of tokens) {
       let withoutTarget = false;
       for (const token of children ?? []) {
@@ -23,7 +23,7 @@ export function linkWithinSite(markdown: MarkdownRenderer): void {
         if (token.type !== "link_open") continue;
         const href = token.attrGet("href") ?? "";
         if (/^([a-z]+:|[/#])/.test(href)) continue;
-        const target = destination(folder, href);
+        const target = destination(directory, href);
         withoutTarget = target === undefined;
         if (target === undefined) Object.assign(token, { tag: "span", attrs: [] });
         else token.attrSet("href", target);
@@ -32,9 +32,9 @@ export function linkWithinSite(markdown: MarkdownRenderer): void {
   });
 }
 
-function destination(folder: string, href: string): string | undefined {
+function destination(directory: string, href: string): string | undefined {
   const [path = "", fragment] = href.split("#");
-  const file = posix.join(folder, path);
+  const file = posix.join(directory, path);
   if (!existsSync(posix.join(REPOSITORY, file))) throw new Error(`No ${file} to link to`);
   const hash = fragment === undefined ? "" : `#${fragment}`;
   const [, name, page] = /^packages\/([a-z-]+)\/(README|DESIGN)\.md$/.exec(file) ?? [];

@@ -1,0 +1,78 @@
+/**
+ * Generates the API reference from the doc comments, with TypeDoc and the options in `typedoc.json`.
+ *
+ * TypeDoc writes finished HTML, which VitePress only copies. As Markdown, the reference would be
+ * larger than all other pages together, and VitePress would have to compile it.
+ */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import {
+  Application,
+  type Context,
+  Converter,
+  type DeclarationReflection,
+  ReflectionKind,
+  TypeScript,
+} from "typedoc";
+import {
+  entryPointsOf,
+  packagesInDependencyOrder,
+  PUBLIC_DIRECTORY,
+  REPOSITORY,
+} from "./entry-points.ts";
+
+// TypeDoc documents a re-exported name under the first module that exports it.
+const entryPoints = packagesInDependencyOrder().flatMap(entryPointsOf);
+
+/** The names of the `@internal` exports of each module, according to the compiler. */
+const internalExports = new Map<DeclarationReflection, readonly string[]>();
+
+const typedoc = await Application.bootstrap({
+  options: join(REPOSITORY, "docs/typedoc.json"),
+  entryPoints: entryPoints.map(({ source }) => source),
+});
+typedoc.converter.on(Converter.EVENT_CREATE_DECLARATION, (context, declaration) => {
+  if (declaration.kindOf(ReflectionKind.Module)) registerModule(context, declaration);
+});
+
+const project = await typedoc.convert();
+if (project === undefined) throw new Error("TypeDoc could not read the packages");
+await typedoc.generateDocs(project, join(PUBLIC_DIRECTORY, "api"));
+
+const problems = [...missingPages(), ...leakedInternals()];
+if (problems.length > 0) throw new Error(`Invalid API reference:\n${problems.join("\n")}`);
+if (typedoc.logger.hasErrors()) throw new Error("TypeDoc reported errors");
+
+/** Titles a module by its import path, and records its internal exports. */
+function registerModule(context: Context, module: DeclarationReflection): void {
+  const { checker } = context;
+  const symbol = context.getSymbolFromReflection(module);
+  const file = symbol?.valueDeclaration?.getSourceFile().fileName;
+  const entryPoint = entryPoints.find(({ source }) => file !== undefined && source === join(file));
+  if (symbol === undefined || entryPoint === undefined) return;
+  module.name = entryPoint.importPath;
+
+  const internal = checker.getExportsOfModule(symbol).filter((exported) => {
+    const isAlias = (exported.flags & TypeScript.SymbolFlags.Alias) !== 0;
+    const declared = isAlias ? checker.getAliasedSymbol(exported) : exported;
+    return declared.getJsDocTags(checker).some(({ name }) => name === "internal");
+  });
+  internalExports.set(
+    module,
+    internal.map(({ name }) => name),
+  );
+}
+
+function missingPages(): readonly string[] {
+  return entryPoints
+    .filter(({ page }) => !existsSync(join(PUBLIC_DIRECTORY, page)))
+    .map(({ importPath, page }) => `${importPath} has no page at ${page}`);
+}
+
+function leakedInternals(): readonly string[] {
+  return [...internalExports].flatMap(([module, names]) =>
+    names
+      .filter((name) => module.children?.some((child) => child.name === name))
+      .map((name) => `${module.name} lists the internal export ${name}`),
+  );
+}
