@@ -3,8 +3,9 @@ import type { MarkdownRenderer } from "vitepress";
 /** The width that a table needs is rounded up to one of these, in px. */
 const BREAKPOINTS = Array.from({ length: 16 }, (_, index) => 280 + 40 * index);
 /** Generous averages for the default theme's fonts. */
-const CHARACTER_PX = 7.5;
-const CELL_PADDING_PX = 21;
+const CHARACTER_PX = 7.8;
+/** The padding and border of a cell, and the padding of inline code in it. */
+const CELL_PADDING_PX = 33;
 /** A column of prose becomes hard to read when its longest cell needs more lines than this. */
 const MAX_LINES = 6;
 /** No column needs to be wider than this many characters for its prose alone. */
@@ -50,7 +51,7 @@ export function responsiveTables(markdown: MarkdownRenderer): void {
 
 /** Estimates the smallest width at which a column is readable without breaking words. */
 function columnWidthPx(cells: readonly string[]): number {
-  const words = cells.flatMap((cell) => cell.split(/[ -]/));
+  const words = cells.flatMap((cell) => cell.split(/(?<=-)| /));
   const longestWord = Math.max(...words.map(({ length }) => length));
   const longestCell = Math.max(...cells.map(({ length }) => length));
   const characters = Math.max(longestWord, Math.min(longestCell / MAX_LINES, PROSE_CHARACTERS));

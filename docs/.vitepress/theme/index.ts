@@ -1,4 +1,5 @@
-// oxlint-disable-next-line import/no-unassigned-import -- Vite bundles the style sheet.
+import DefaultTheme from "vitepress/theme";
+// oxlint-disable-next-line import/no-unassigned-import -- Imported last, to override the theme.
 import "./site.css";
 
-export { default } from "vitepress/theme";
+export default DefaultTheme;
