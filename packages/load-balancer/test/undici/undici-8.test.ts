@@ -23,18 +23,14 @@ describe("undici 8", () => {
       const node = await newerNode();
       if (!node) return skip("undici 8 needs Node 22.19, which is not here");
       const [program = "", ...args] = node;
-      const folder = "packages/load-balancer/test";
+      const directory = "packages/load-balancer/test";
       const { stdout } = await run(
         program,
         [
           ...args,
-          ...["node_modules/vitest/vitest.mjs", "run", "--tags-filter", "!long"],
-          ...[
-            "--config",
-            `${folder}/undici/undici-8.config.ts`,
-            `${folder}/undici`,
-            `${folder}/http`,
-          ],
+          `${directory}/undici/run-with-undici-8.js`,
+          `${directory}/undici`,
+          `${directory}/http`,
         ],
         { cwd: ROOT },
       );
