@@ -1,19 +1,19 @@
-/** What runs of the target must have exercised. */
+/** Situations that a simulation campaign must exercise. */
 export const WAL_COVERAGE = [
   "recoveries",
   "clean closes",
-  "torn tails cut",
-  "left-over files removed",
-  "logs of several segments",
+  "torn tails discarded",
+  "leftover files removed",
+  "multi-segment logs",
   "truncations",
   "records dropped",
   "resets",
-  "refused appends",
+  "rejected appends",
   "failed logs",
-  "failed openings",
-  "damage found when opening",
-  "damage found by a read",
-  "damage without effect",
+  "failed opens",
+  "corruption found on open",
+  "corruption found by a read",
+  "harmless corruption",
 ] as const;
 
 export type WalCoverage = (typeof WAL_COVERAGE)[number];

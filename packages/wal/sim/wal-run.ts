@@ -12,36 +12,36 @@ import {
 } from "@quorate/simulation";
 import { openWal, type Wal, WalError } from "../src/index.ts";
 import { LogModel, type LogState, stateOf } from "@quorate/test-kit/log-model";
-import { describeLife, drawLives, type PlannedLife } from "./planned-life.ts";
+import { describeIncarnation, planIncarnations, type PlannedIncarnation } from "./fault-plan.ts";
 import { WAL_COVERAGE, type WalCoverage } from "./wal-coverage.ts";
-import { WalLife } from "./wal-life.ts";
+import { Workload } from "./workload.ts";
 
 interface Opened {
   readonly wal: Wal;
   readonly state: LogState;
 }
 
-/** One machine, on which one process after the other opens the log; then a last, careful one. */
+/** One simulated machine, on which successive processes open the log. The last one has no faults. */
 export class WalRun {
   readonly #seed: string | number;
   readonly #random: Random;
   readonly #world: Simulation;
   readonly #node: SimulatedNode<Opened>;
-  readonly #lives: readonly PlannedLife[];
+  readonly #plan: readonly PlannedIncarnation[];
   readonly #only: readonly number[] | undefined;
   readonly #model = new LogModel();
   readonly #coverage = Object.fromEntries(WAL_COVERAGE.map((name) => [name, 0]));
   readonly #latencyMs: { readonly min: number; readonly max: number };
   #operations = 0;
   #endedCleanly = true;
-  /** Nobody can use a log that was found damaged: the run is over. */
-  #isOver = false;
+  /** Set when corruption is found. The log cannot be used after that, so the run ends. */
+  #isFinished = false;
 
   constructor(seed: string | number, { only }: TargetOptions) {
     this.#seed = seed;
     this.#only = only;
     this.#random = seededRandom(seed).fork("wal");
-    this.#lives = drawLives(this.#random.fork("lives"));
+    this.#plan = planIncarnations(this.#random.fork("lives"));
     this.#latencyMs = pick(this.#random, [
       { min: 0.01, max: 0.1 },
       { min: 0.1, max: 2 },
@@ -60,8 +60,8 @@ export class WalRun {
   async run(): Promise<TargetResult> {
     let failure: TargetFailure | undefined;
     try {
-      for (const life of this.#lives) if (!this.#isOver) await this.#live(life);
-      if (!this.#isOver) await this.#live(undefined);
+      for (const planned of this.#plan) if (!this.#isFinished) await this.#runIncarnation(planned);
+      if (!this.#isFinished) await this.#runIncarnation(undefined);
     } catch (error) {
       failure = this.#explain(error);
     }
@@ -72,9 +72,9 @@ export class WalRun {
       events: this.#world.events,
       simulatedMs: this.#world.clock.now(),
       traceHash: this.#world.trace.hash,
-      plan: this.#lives
-        .filter(({ number }) => this.#happens(number))
-        .map((life) => ({ number: life.number, text: describeLife(life) })),
+      plan: this.#plan
+        .filter(({ number }) => this.#isEnabled(number))
+        .map((planned) => ({ number: planned.number, text: describeIncarnation(planned) })),
     };
     await this.#world[Symbol.asyncDispose]();
     return failure ? { ...result, failure } : result;
@@ -84,27 +84,27 @@ export class WalRun {
     return this.#node.state === "down";
   }
 
-  #happens(number: number): boolean {
+  #isEnabled(number: number): boolean {
     return this.#only?.includes(number) ?? true;
   }
 
-  /** `undefined`: a life in which nothing goes wrong. */
-  async #live(planned: PlannedLife | undefined): Promise<void> {
-    const happens = planned && this.#happens(planned.number) ? planned : undefined;
-    const timer = happens && this.#prepare(happens);
+  /** Runs one incarnation of the process, without faults if `planned` is `undefined`. */
+  async #runIncarnation(planned: PlannedIncarnation | undefined): Promise<void> {
+    const enabled = planned && this.#isEnabled(planned.number) ? planned : undefined;
+    const timer = enabled && this.#injectFault(enabled);
     const opened = await this.#open();
-    if (opened) await this.#use(opened, planned?.number ?? "last", happens);
-    else this.#end(happens);
+    if (opened) await this.#use(opened, planned?.number ?? "last", enabled);
+    else this.#terminate(enabled);
     timer?.cancel();
     this.#node.disk.setFaults({ latencyMs: this.#latencyMs });
     this.#node.disk.fill(false);
   }
 
-  #prepare({ fault }: PlannedLife): { cancel(): void } | undefined {
+  #injectFault({ fault }: PlannedIncarnation): { cancel(): void } | undefined {
     const node = this.#node;
     switch (fault.kind) {
       case "rot-before-opening":
-        this.#rot();
+        this.#corruptSegment();
         return undefined;
       case "rot-while-open":
         return undefined;
@@ -123,21 +123,20 @@ export class WalRun {
   }
 
   /**
-   * In the last segment only after a clean close that nobody has opened since: until then, damage to
-   * the last write cannot be told from a torn one. Nor can it if what was written behind it at the
-   * close is damaged as well.
+   * Corrupts a segment. The last segment qualifies only directly after a clean close, because
+   * otherwise corruption of its last batch cannot be distinguished from a torn write.
    */
-  #rot(): void {
+  #corruptSegment(): void {
     const segments = this.#node.disk.names
       .all()
       .map(([path]) => path)
       .filter((path) => path.endsWith(".wal"))
       .toSorted();
-    const sound = new Set(this.#endedCleanly ? segments : segments.slice(0, -1));
-    this.#node.disk.rot((path) => sound.has(path));
+    const eligible = new Set(this.#endedCleanly ? segments : segments.slice(0, -1));
+    this.#node.disk.rot((path) => eligible.has(path));
   }
 
-  /** Opens the log and checks what it holds; undefined when that failed for a good reason. */
+  /** Opens the log and checks its contents. Returns `undefined` if an injected fault prevents that. */
   async #open(): Promise<Opened | undefined> {
     this.#endedCleanly = false;
     try {
@@ -147,8 +146,8 @@ export class WalRun {
       return opened;
     } catch (error) {
       if (error instanceof SimulationError && error.code === "crashed") return undefined;
-      if (isOfTheDisk(error)) this.#cover("failed openings");
-      else this.#requireDamage(error, "damage found when opening");
+      if (isOfTheDisk(error)) this.#cover("failed opens");
+      else this.#requireInjectedCorruption(error, "corruption found on open");
       return undefined;
     }
   }
@@ -156,20 +155,20 @@ export class WalRun {
   async #use(
     { wal }: Opened,
     name: string | number,
-    planned: PlannedLife | undefined,
+    planned: PlannedIncarnation | undefined,
   ): Promise<void> {
     const random = this.#random.fork(`work ${name}`);
-    const cover = (what: WalCoverage): void => this.#cover(what);
-    const life = new WalLife(wal, this.#model, random, { name: `${name}`, cover });
-    await this.#whileAlive(life.work(integerBetween(random, 0, 30)));
-    this.#operations += life.acknowledged;
-    if (this.#isDown || life.hasFailed) return this.#end(planned);
-    const isRotten = planned?.fault.kind === "rot-while-open" && this.#node.disk.rot(isSegment);
+    const cover = (situation: WalCoverage): void => this.#cover(situation);
+    const workload = new Workload(wal, this.#model, random, { name: `${name}`, cover });
+    await this.#whileAlive(workload.work(integerBetween(random, 0, 30)));
+    this.#operations += workload.acknowledged;
+    if (this.#isDown || workload.hasFailed) return this.#terminate(planned);
+    const isCorrupted = planned?.fault.kind === "rot-while-open" && this.#node.disk.rot(isSegment);
     await this.#whileAlive(this.#checkContent(wal));
-    if (this.#isDown) return this.#end(planned);
+    if (this.#isDown) return this.#terminate(planned);
     await this.#whileAlive(this.#close(wal));
-    if (isRotten) this.#endedCleanly = false;
-    this.#end(planned);
+    if (isCorrupted) this.#endedCleanly = false;
+    this.#terminate(planned);
   }
 
   async #checkContent(wal: Wal): Promise<void> {
@@ -178,10 +177,11 @@ export class WalRun {
       found = await stateOf(wal);
     } catch (error) {
       if (isOfTheDisk(error)) return;
-      return this.#requireDamage(error, "damage found by a read");
+      return this.#requireInjectedCorruption(error, "corruption found by a read");
     }
-    const [text, expected] = [found, this.#model.now].map((state) => JSON.stringify(state));
-    if (text !== expected) throw new Error(`the log reads as ${text}, and should be ${expected}`);
+    const text = JSON.stringify(found);
+    const expected = JSON.stringify(this.#model.now);
+    if (text !== expected) throw new Error(`the log contains ${text}, expected ${expected}`);
   }
 
   async #close(wal: Wal): Promise<void> {
@@ -195,13 +195,13 @@ export class WalRun {
     }
   }
 
-  /** The process ends, if it has not yet; what it closed stays closed. */
-  #end(planned: PlannedLife | undefined): void {
+  /** Terminates the process, if it is still running. */
+  #terminate(planned: PlannedIncarnation | undefined): void {
     if (planned?.thenLosesPower) this.#node.crash();
     else this.#node.kill();
   }
 
-  /** Until the process ends by itself or otherwise: what it waits for may then never come. */
+  /** Waits for `work` or for the death of the process, after which `work` may never settle. */
   async #whileAlive(work: Promise<void>): Promise<void> {
     let isDone = false;
     let failure: unknown;
@@ -216,23 +216,23 @@ export class WalRun {
     if (failure !== undefined) throw failure;
   }
 
-  #requireDamage(error: unknown, found: WalCoverage): void {
+  #requireInjectedCorruption(error: unknown, found: WalCoverage): void {
     const wasDamaged = this.#world.faultAtlas.damaged.size > 0;
     if (!(error instanceof WalError && error.code === "damaged" && wasDamaged)) throw error;
     this.#cover(found);
-    this.#isOver = true;
+    this.#isFinished = true;
   }
 
   #countRecovery({ recovery }: Wal): void {
     if (recovery.segments > 0) this.#cover("recoveries");
-    if (recovery.segments > 1) this.#cover("logs of several segments");
-    if (recovery.cutBytes > 0) this.#cover("torn tails cut");
-    if (recovery.removedFiles.length > 0) this.#cover("left-over files removed");
-    if (this.#world.faultAtlas.damaged.size > 0) this.#cover("damage without effect");
+    if (recovery.segments > 1) this.#cover("multi-segment logs");
+    if (recovery.cutBytes > 0) this.#cover("torn tails discarded");
+    if (recovery.removedFiles.length > 0) this.#cover("leftover files removed");
+    if (this.#world.faultAtlas.damaged.size > 0) this.#cover("harmless corruption");
   }
 
-  #cover(what: WalCoverage): void {
-    this.#coverage[what]!++;
+  #cover(situation: WalCoverage): void {
+    this.#coverage[situation]!++;
   }
 
   #explain(error: unknown): TargetFailure {

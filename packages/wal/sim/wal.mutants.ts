@@ -7,7 +7,7 @@ const mutants: MutantsOfTarget = {
   maxSeeds: 5_000,
   mutants: [
     {
-      bug: "fsync skipped: a batch is acknowledged when the system has it",
+      bug: "fsync skipped: a batch is acknowledged once it is in the page cache",
       file: `${SRC}/log-writer.ts`,
       original: "await this.#file.writeDurably(bytes, this.#position);",
       planted: "await this.#file.write(bytes, this.#position);",
@@ -21,14 +21,14 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a failed write is acknowledged",
       file: `${SRC}/segmented-wal.ts`,
-      original: `      this.#progress = "idle";
+      original: `      this.#state = "idle";
     } catch (error) {
       this.#fail(error);
     }`,
-      planted: `      this.#progress = "idle";
+      planted: `      this.#state = "idle";
     } catch (error) {
-      for (const waiter of this.#queue.completed()) waiter.resolve(waiter.index);
-      this.#progress = "idle";
+      for (const waiter of this.#queue.complete()) waiter.resolve(waiter.index);
+      this.#state = "idle";
     }`,
     },
     {
@@ -38,7 +38,7 @@ const mutants: MutantsOfTarget = {
       planted: "  return fileSystem.open(path);",
     },
     {
-      bug: "a new segment's header is not synced before it gets its name",
+      bug: "a new segment's header is not synced before the rename",
       file: `${SRC}/segment-file.ts`,
       original: "    await file.sync();\n  } finally {",
       planted: "  } finally {",
@@ -46,41 +46,41 @@ const mutants: MutantsOfTarget = {
     {
       bug: "torn tail accepted: the checksums of records are not compared",
       file: `${SRC}/record.ts`,
-      original: "    if (crc !== view.getUint32(at, true)) return { bounds, badAt: at };\n",
+      original: "    if (crc !== view.getUint32(at, true)) return { bounds, invalidAt: at };\n",
       planted: "    crc = view.getUint32(at, true);\n",
     },
     {
-      bug: "the chain is not checked: a segment may follow any end of the one before",
+      bug: "the chain is not checked: a segment need not continue the previous one",
       file: `${SRC}/chain.ts`,
       original: "    return continues;",
       planted: "    return true;",
       firstSeed: 367,
     },
     {
-      bug: "damage to durable batches is taken for a torn tail, and cut away",
+      bug: "corruption of durable batches is mistaken for a torn tail and discarded",
       file: `${SRC}/torn-tail.ts`,
       original: "if (header && header.number > batchNumber)",
       planted: "if (header && header.number > Infinity)",
     },
     {
-      bug: "recovery trusts a batch that a failed sync left in the system's memory",
+      bug: "recovery trusts a batch that a failed sync left in the page cache",
       file: `${SRC}/recovery.ts`,
-      original: "    if (found) await rewriteLastBatch(found);\n",
+      original: "  await rewriteLastBatch(scan, file);\n",
       planted: "",
       firstSeed: 296,
     },
     {
-      bug: "the last batch is not sealed on close: damage to it is taken for a torn write",
+      bug: "the last batch is not sealed on close: its corruption is mistaken for a torn write",
       firstSeed: 44,
-      file: `${SRC}/segmented-wal.ts`,
-      original: "if (!this.#failure) await this.#writer.seal();",
-      planted: "",
+      file: `${SRC}/log-writer.ts`,
+      original: "async finish(): Promise<void> {\n    await this.#seal();",
+      planted: "async finish(): Promise<void> {",
     },
     {
-      bug: "segments are removed though records in them are kept",
+      bug: "segments are deleted although they hold live records",
       file: `${SRC}/log-writer.ts`,
-      original: "const oldest = this.#chain.layout.oldestSegment ?? current;",
-      planted: "const oldest = current;",
+      original: "return this.#chain.layout.oldestSegment ?? this.#segment;",
+      planted: "return this.#segment;",
     },
     {
       bug: "truncated records are read again",
@@ -89,7 +89,7 @@ const mutants: MutantsOfTarget = {
       planted: "",
     },
     {
-      bug: "a segment that a crash brought back is taken for a part of the log",
+      bug: "a deleted segment that reappears after a crash is treated as part of the log",
       file: `${SRC}/recovery.ts`,
       original: "return numbers.slice(Math.max(0, gap));",
       planted: "return numbers;",

@@ -3,9 +3,9 @@ import { WAL_COVERAGE } from "./wal-coverage.ts";
 import { WalRun } from "./wal-run.ts";
 
 /**
- * The log on a disk with faults, against a naive list of records: what was acknowledged is there, what
- * was truncated does not come back, and damage is reported wherever it can be told from a torn write.
- * One machine has no core to heal: both modes are the same.
+ * Runs the log on a faulty disk and compares it with a simple list of records. Acknowledged records
+ * must survive, truncated ones must not reappear, and corruption must be reported wherever it can be
+ * distinguished from a torn write. With a single machine, the safety and liveness modes are the same.
  */
 const target: SimulationTarget = {
   name: "wal",

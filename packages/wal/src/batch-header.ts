@@ -2,22 +2,22 @@ import { crc32 } from "node:zlib";
 import { readUint53, writeUint53 } from "./uint53.ts";
 
 /**
- * What goes before the records of a batch (the records of one durable write). Little-endian:
+ * The header of a batch, which is the unit of one durable write. Little-endian:
  *
- * | at | bytes | |
+ * | offset | bytes | field |
  * |---|---|---|
  * | 0 | 4 | magic |
- * | 4 | 4 | CRC-32 of the bytes from 8 to 48, started from the segment's seed |
- * | 8 | 4 | the field above of the batch before: this chains the batches |
- * | 12 | 4 | the CRC of the last record; 0 without records: this ties the records to their header |
+ * | 4 | 4 | CRC-32 of bytes 8 to 47, started from the segment's seed |
+ * | 8 | 4 | header CRC of the previous batch, which chains the batches |
+ * | 12 | 4 | CRC of the last record (0 if there is none), which ties the records to the header |
  * | 16 | 4 | number of records |
- * | 20 | 4 | bytes of the records |
- * | 24 | 8 | number of this batch: one more than the batch before |
- * | 32 | 8 | from this batch on, records below this index are dropped |
- * | 40 | 8 | index of the first record; records from this index on that came before are truncated |
+ * | 20 | 4 | total size of the records |
+ * | 24 | 8 | batch number: that of the previous batch plus one |
+ * | 32 | 8 | `retainFrom`: records below this index are dropped |
+ * | 40 | 8 | `firstIndex`: index of the first record; earlier records at or above it are truncated |
  *
- * So truncating, dropping and resetting are batches too (without records, or together with those
- * appended next), and as atomic as an append.
+ * Truncations, drops and resets are therefore batches too, and just as atomic. Such a batch is
+ * empty or carries the records that were appended next.
  */
 export interface BatchHeader {
   readonly crc: number;
@@ -26,18 +26,18 @@ export interface BatchHeader {
   readonly recordCount: number;
   readonly bodyBytes: number;
   readonly number: number;
-  readonly keptFrom: number;
+  readonly retainFrom: number;
   readonly firstIndex: number;
 }
 
 export const BATCH_HEADER_BYTES = 48;
-/** Batches and records begin at multiples of this. */
+/** Batches and records start at multiples of this. */
 export const ALIGNMENT_BYTES = 8;
 /** The first four bytes of a batch. */
 export const BATCH_MAGIC: Uint8Array = Uint8Array.of(0x51, 0x57, 0xb1, 0x0d);
 const MAGIC = new DataView(BATCH_MAGIC.buffer).getUint32(0, true);
 
-/** Writes a header to the start of `bytes`; returns its CRC. */
+/** Writes a header to the start of `bytes` and returns its CRC. */
 export function writeBatchHeader(
   bytes: Uint8Array,
   header: Omit<BatchHeader, "crc">,
@@ -50,14 +50,14 @@ export function writeBatchHeader(
   view.setUint32(16, header.recordCount, true);
   view.setUint32(20, header.bodyBytes, true);
   writeUint53(view, 24, header.number);
-  writeUint53(view, 32, header.keptFrom);
+  writeUint53(view, 32, header.retainFrom);
   writeUint53(view, 40, header.firstIndex);
   const crc = crc32(bytes.subarray(8, BATCH_HEADER_BYTES), seed);
   view.setUint32(4, crc, true);
   return crc;
 }
 
-/** The header at `offset`, or `undefined` when magic or CRC are wrong or bytes are missing. */
+/** Parses the header at `offset`. Returns `undefined` if it is incomplete or invalid. */
 export function readBatchHeader(
   bytes: Uint8Array,
   offset: number,
@@ -67,8 +67,9 @@ export function readBatchHeader(
   const view = new DataView(bytes.buffer, bytes.byteOffset + offset, BATCH_HEADER_BYTES);
   const crc = view.getUint32(4, true);
   if (view.getUint32(0, true) !== MAGIC) return undefined;
-  if (crc32(bytes.subarray(offset + 8, offset + BATCH_HEADER_BYTES), seed) !== crc)
+  if (crc32(bytes.subarray(offset + 8, offset + BATCH_HEADER_BYTES), seed) !== crc) {
     return undefined;
+  }
   return {
     crc,
     previousCrc: view.getUint32(8, true),
@@ -76,7 +77,7 @@ export function readBatchHeader(
     recordCount: view.getUint32(16, true),
     bodyBytes: view.getUint32(20, true),
     number: readUint53(view, 24),
-    keptFrom: readUint53(view, 32),
+    retainFrom: readUint53(view, 32),
     firstIndex: readUint53(view, 40),
   };
 }

@@ -2,45 +2,43 @@ import { BATCH_HEADER_BYTES, type BatchHeader, readBatchHeader } from "./batch-h
 import type { FileWindow } from "./file-window.ts";
 import { checkRecords } from "./record.ts";
 
-/** A batch whose every byte was checked. */
-export interface ReadBatch {
+/** A batch whose header and records passed their checksums. */
+export interface ValidBatch {
   readonly header: BatchHeader;
   /** The batch without its header. */
   readonly body: Uint8Array;
-  /** Of each record in `body`, two offsets: where it begins and where it ends. */
+  /** Start and end offset in `body` of each record, interleaved. */
   readonly bounds: readonly number[];
-  /** Where the next batch begins in the file. */
+  /** File offset of the next batch. */
   readonly end: number;
 }
 
-/** What stands where a batch should: the offset, in the file, of the first wrong header or record. */
-export interface BadBatch {
-  readonly badAt: number;
+/** The result when no valid batch is found. */
+export interface InvalidBatch {
+  /** File offset of the first invalid header or record. */
+  readonly invalidAt: number;
 }
 
-/**
- * Reads the batch at `offset`. `expected` are the fields of its header that must follow from the
- * batch before.
- */
+/** Reads and verifies the batch at `offset`. `expected` holds the fields that the chain dictates. */
 export async function readBatch(
   window: FileWindow,
   offset: number,
   seed: number,
   expected: { readonly number?: number; readonly previousCrc?: number } = {},
-): Promise<ReadBatch | BadBatch> {
+): Promise<ValidBatch | InvalidBatch> {
   const head =
-    window.held(offset, BATCH_HEADER_BYTES) ?? (await window.at(offset, BATCH_HEADER_BYTES));
+    window.peek(offset, BATCH_HEADER_BYTES) ?? (await window.read(offset, BATCH_HEADER_BYTES));
   const header = readBatchHeader(head, 0, seed);
-  if (!header || !follows(header, expected)) return { badAt: offset };
+  if (!header || !matches(header, expected)) return { invalidAt: offset };
   const start = offset + BATCH_HEADER_BYTES;
-  const body = window.held(start, header.bodyBytes) ?? (await window.at(start, header.bodyBytes));
-  const { bounds, badAt } = checkRecords(body, header.recordCount, header.bodyCrc);
-  if (badAt !== undefined) return { badAt: start + badAt };
-  if (body.length < header.bodyBytes) return { badAt: start + body.length };
+  const body = window.peek(start, header.bodyBytes) ?? (await window.read(start, header.bodyBytes));
+  const { bounds, invalidAt } = checkRecords(body, header.recordCount, header.bodyCrc);
+  if (invalidAt !== undefined) return { invalidAt: start + invalidAt };
+  if (body.length < header.bodyBytes) return { invalidAt: start + body.length };
   return { header, body, bounds, end: start + header.bodyBytes };
 }
 
-function follows(
+function matches(
   header: BatchHeader,
   { number = header.number, previousCrc = header.previousCrc }: Partial<BatchHeader>,
 ): boolean {

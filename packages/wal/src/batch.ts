@@ -1,29 +1,29 @@
 import { BATCH_HEADER_BYTES, writeBatchHeader } from "./batch-header.ts";
 import { storedBytes, writeRecord } from "./record.ts";
 
-/** Where a batch comes in the chain. */
+/** The position of a batch in the checksum chain. */
 export interface Link {
   readonly seed: number;
   readonly number: number;
   readonly previousCrc: number;
 }
 
-/** Who waits until a batch is durable, to be told `index`. No closure: there is one for each call. */
+/** A call that waits for a batch and resolves to `index`. Storing the index saves a closure. */
 export interface Waiter {
   readonly index: number;
   readonly resolve: (index: number) => void;
   readonly reject: (reason: unknown) => void;
 }
 
-/** The records of one durable write, encoded as they come into one piece of memory. */
+/** The records of one durable write, encoded into a single buffer as they arrive. */
 export class Batch {
   readonly firstIndex: number;
   /** Records below this index are dropped as soon as this batch is durable. */
-  keptFrom: number;
-  /** Of this batch's records, the last that no later call has truncated. */
-  liveUntil: number;
-  readonly waiters: Waiter[] = [];
-  /** Where it was written; -1 until then. */
+  retainFrom: number;
+  /** Index of the last record, up to this batch, that no later call has truncated. */
+  lastLiveIndex: number;
+  waiters: Waiter[] = [];
+  /** Disk address of the batch, or -1 until it is written. */
   place = -1;
   #bytes: Uint8Array;
   #view: DataView;
@@ -31,16 +31,16 @@ export class Batch {
   #count = 0;
   #lastCrc = 0;
 
-  /** `memory` is the batch's own from now on; larger memory replaces it when it is too small. */
-  constructor(firstIndex: number, keptFrom: number, memory: Uint8Array) {
+  /** Takes ownership of `buffer`, and replaces it with a larger one when it is full. */
+  constructor(firstIndex: number, retainFrom: number, buffer: Uint8Array) {
     this.firstIndex = firstIndex;
-    this.keptFrom = keptFrom;
-    this.liveUntil = firstIndex - 1;
-    this.#bytes = memory;
-    this.#view = new DataView(memory.buffer, memory.byteOffset, memory.length);
+    this.retainFrom = retainFrom;
+    this.lastLiveIndex = firstIndex - 1;
+    this.#bytes = buffer;
+    this.#view = new DataView(buffer.buffer, buffer.byteOffset, buffer.length);
   }
 
-  /** Bytes with the header. */
+  /** Size in bytes, including the header. */
   get length(): number {
     return this.#length;
   }
@@ -49,8 +49,8 @@ export class Batch {
     return this.#count;
   }
 
-  /** The memory, to be used again when this batch is done with. */
-  get memory(): Uint8Array {
+  /** The underlying buffer, which can be reused once the batch is written. */
+  get buffer(): Uint8Array {
     return this.#bytes;
   }
 
@@ -61,18 +61,21 @@ export class Batch {
     this.#lastCrc = writeRecord(this.#bytes, this.#view, this.#length, record, this.#lastCrc);
     this.#length = end;
     this.#count++;
-    this.liveUntil++;
+    this.lastLiveIndex++;
   }
 
-  /** Writes the header; `bytes` is then what goes to the file, and `crc` is for the next link. */
-  seal({ seed, number, previousCrc }: Link): { readonly bytes: Uint8Array; readonly crc: number } {
+  /** Fills in the header. Returns the bytes to write and the CRC for the next link. */
+  encode({ seed, number, previousCrc }: Link): {
+    readonly bytes: Uint8Array;
+    readonly crc: number;
+  } {
     const header = {
       previousCrc,
       bodyCrc: this.#lastCrc,
       recordCount: this.#count,
       bodyBytes: this.#length - BATCH_HEADER_BYTES,
       number,
-      keptFrom: this.keptFrom,
+      retainFrom: this.retainFrom,
       firstIndex: this.firstIndex,
     };
     const crc = writeBatchHeader(this.#bytes, header, seed);

@@ -2,69 +2,76 @@ import type { BatchHeader } from "./batch-header.ts";
 import { LogLayout } from "./log-layout.ts";
 import type { SegmentHeader } from "./segment-header.ts";
 
-/** The end of the log as far as it is known: what the next batch, or segment, must continue. */
+/** The state at the end of the log, which the next batch or segment must continue. */
 export class Chain {
   readonly layout: LogLayout;
+  #logId: number;
   #batchNumber: number;
   #previousCrc: number;
-  #sealed = true;
+  #isSealed = true;
 
-  constructor(
-    header: Pick<SegmentHeader, "keptFrom" | "nextIndex" | "batchNumber" | "previousCrc">,
-  ) {
-    this.layout = new LogLayout(header.keptFrom, header.nextIndex);
+  constructor(header: Omit<SegmentHeader, "number" | "seed">) {
+    this.#logId = header.logId;
+    this.layout = new LogLayout(header.retainFrom, header.nextIndex);
     this.#batchNumber = header.batchNumber;
     this.#previousCrc = header.previousCrc;
   }
 
-  /** The number of the last batch; 0 before the first. */
+  /** Number of the last batch, or 0 if there is none. */
   get batchNumber(): number {
     return this.#batchNumber;
   }
 
-  /** The CRC of the last batch; 0 before the first. */
+  /** Header CRC of the last batch, or 0 if there is none. */
   get previousCrc(): number {
     return this.#previousCrc;
   }
 
-  /** Whether nothing is lost with the last batch, because it says nothing new. */
-  get sealed(): boolean {
-    return this.#sealed;
+  /** Whether the log ends with something that changes no records, so losing it would be harmless. */
+  get isSealed(): boolean {
+    return this.#isSealed;
   }
 
-  /** A batch follows, at `offset` of `segment`. */
+  /** Extends the chain with the batch at `offset` in `segment`. */
   add(segment: number, offset: number, header: Omit<BatchHeader, "previousCrc" | "bodyCrc">): void {
     const { firstIndex, lastIndex } = this.layout;
-    this.#sealed =
+    this.#isSealed =
       header.recordCount === 0 &&
       header.firstIndex === lastIndex + 1 &&
-      header.keptFrom === firstIndex;
+      header.retainFrom === firstIndex;
     this.layout.add(segment, offset, header);
     this.#batchNumber = header.number;
     this.#previousCrc = header.crc;
   }
 
-  /** The header of a segment that begins here. */
+  /** Builds the header of the next segment. */
   segmentHeader(number: number, seed: number): SegmentHeader {
     return {
       seed,
       number,
+      logId: this.#logId,
       previousCrc: this.#previousCrc,
       batchNumber: this.#batchNumber,
-      keptFrom: this.layout.firstIndex,
+      retainFrom: this.layout.firstIndex,
       nextIndex: this.layout.lastIndex + 1,
     };
   }
 
-  /** A segment that begins here proves that all before it was durable. */
-  continuesIn(header: SegmentHeader): boolean {
-    const { previousCrc, batchNumber, keptFrom, nextIndex } = this.segmentHeader(0, 0);
+  /**
+   * Extends the chain with a segment, or returns false if its header does not match. A matching
+   * header proves that every earlier batch was durable.
+   */
+  continueWith(header: SegmentHeader): boolean {
+    const { previousCrc, batchNumber, retainFrom, nextIndex } = this.segmentHeader(0, 0);
     const continues =
       header.previousCrc === previousCrc &&
       header.batchNumber === batchNumber &&
-      header.keptFrom === keptFrom &&
+      header.retainFrom === retainFrom &&
       header.nextIndex === nextIndex;
-    if (continues) this.#sealed = true;
+    if (continues) {
+      this.#isSealed = true;
+      this.#logId = header.logId;
+    }
     return continues;
   }
 }

@@ -1,21 +1,23 @@
+import assert from "node:assert/strict";
 import { Batch, type Waiter } from "./batch.ts";
 import { BATCH_HEADER_BYTES } from "./batch-header.ts";
-import type { PlaceNotes } from "./place.ts";
+import type { PlaceCollector } from "./place.ts";
 import { storedBytes } from "./record.ts";
 import { WalError } from "./wal-error.ts";
 
 /** Once a batch has this many bytes, further records go to the next. */
 const BATCH_BYTES = 4 * 2 ** 20;
-/** What a batch begins with; it doubles as needed and is used again. */
-const FIRST_MEMORY_BYTES = 512;
-/** One batch is written while the next one fills: more memory than for two is not kept. */
-const MEMORY_KEPT = 2;
+/** Initial size of a batch's buffer, which doubles as needed. */
+const INITIAL_BUFFER_BYTES = 512;
+/** Buffers retained for reuse: one batch is written while the next one fills. */
+const MAX_FREE_BUFFERS = 2;
 
 /**
- * The core of group commit, without promises or files: calls go in, and come out as batches to write
- * one after the other. Whatever comes while a batch is being written gathers in the next.
+ * Group commit as a state machine without I/O. Turns calls into batches, which are written one at a
+ * time. Calls that arrive during a write accumulate in the next batch.
  *
- * The indices are those that callers see: they change with the call, not when it becomes durable.
+ * `firstIndex` and `lastIndex` are the values that callers see: they change when a call is made,
+ * not when it becomes durable.
  */
 export class CommitQueue {
   readonly #maxQueuedBytes: number;
@@ -25,10 +27,10 @@ export class CommitQueue {
   #durableIndex: number;
   #queuedBytes = 0;
   readonly #waiting: Batch[] = [];
-  #written: Batch | undefined;
-  readonly #memory: Uint8Array[] = [];
+  #inFlight: Batch | undefined;
+  readonly #freeBuffers: Uint8Array[] = [];
 
-  /** `bounds` are the indices of a log that is wholly durable. */
+  /** `bounds` describes the existing records, all of which must be durable. */
   constructor(
     options: { readonly maxQueuedBytes: number; readonly segmentBytes: number },
     bounds: { readonly firstIndex: number; readonly lastIndex: number },
@@ -52,86 +54,95 @@ export class CommitQueue {
     return this.#durableIndex;
   }
 
-  /** Bytes of the batch that is written next. */
-  get nextBytes(): number {
+  /** Size of the batch that will be written next. */
+  get nextBatchBytes(): number {
     return this.#waiting[0]?.length ?? 0;
   }
 
-  /** Takes copies of `records`, and notes where they will be; throws `too-large` or `overloaded`, and then takes none. */
-  append(records: readonly Uint8Array[], notes?: PlaceNotes): void {
+  /** Copies `records` into batches. If it throws, no record was added. */
+  append(records: readonly Uint8Array[], collector?: PlaceCollector): void {
     let bytes = 0;
     for (const record of records) bytes += storedBytes(record.length);
     if (bytes + BATCH_HEADER_BYTES > this.#maxQueuedBytes) {
-      throw new WalError("too-large", `${bytes} bytes in one call: split it`);
+      throw new WalError(
+        "too-large",
+        `one call needs ${bytes + BATCH_HEADER_BYTES} bytes including headers, but ` +
+          `maxQueuedBytes is ${this.#maxQueuedBytes}; split it into several calls`,
+      );
     }
     if (this.#queuedBytes > 0 && this.#queuedBytes + bytes > this.#maxQueuedBytes) {
       throw new WalError(
         "overloaded",
-        `${this.#queuedBytes} bytes are waiting for the disk already`,
+        `the write queue holds ${this.#queuedBytes} bytes and maxQueuedBytes is ` +
+          `${this.#maxQueuedBytes}; await earlier appends, then retry`,
       );
+    }
+    if (records.length > Number.MAX_SAFE_INTEGER - this.#lastIndex) {
+      const message = `appending after index ${this.#lastIndex} would exceed Number.MAX_SAFE_INTEGER`;
+      throw new WalError("out-of-range", message);
     }
     for (const record of records) {
       const batch = this.#batchFor(storedBytes(record.length));
-      notes?.add(batch, batch.length);
+      collector?.add(batch, batch.length);
       batch.add(record);
       this.#lastIndex++;
     }
     this.#queuedBytes += bytes;
   }
 
-  /** Drops the records after `index`, which must be from `firstIndex - 1` to `lastIndex`. */
+  /** Removes the records after `index`, which must be from `firstIndex - 1` to `lastIndex`. */
   truncateAfter(index: number): void {
-    this.#forgetAfter(index);
+    this.#invalidateAfter(index);
     this.#lastIndex = index;
-    this.#beginAfterCut();
+    this.#startTruncatingBatch();
   }
 
-  /** Drops the records before `index`, which must be from `firstIndex` to `lastIndex + 1`. */
+  /** Removes the records before `index`, which must be from `firstIndex` to `lastIndex + 1`. */
   dropBefore(index: number): void {
     this.#firstIndex = index;
-    const batch = this.#waiting.at(-1) ?? this.#begin();
-    batch.keptFrom = index;
+    const batch = this.#waiting.at(-1) ?? this.#startBatch();
+    batch.retainFrom = index;
   }
 
-  /** Drops all records; the next is `nextIndex`, any index. */
+  /** Removes all records. The next record gets `nextIndex`. */
   reset(nextIndex: number): void {
-    this.#forgetAfter(nextIndex - 1);
+    this.#invalidateAfter(nextIndex - 1);
     this.#firstIndex = nextIndex;
     this.#lastIndex = nextIndex - 1;
     this.#durableIndex = nextIndex - 1;
-    this.#beginAfterCut();
+    this.#startTruncatingBatch();
   }
 
-  /** Settles `waiter` with all that was called before: returns false if that is durable already. */
+  /** Attaches `waiter` to the newest pending batch. Returns false if nothing is pending. */
   wait(waiter: Waiter): boolean {
-    const last = this.#waiting.at(-1) ?? this.#written;
+    const last = this.#waiting.at(-1) ?? this.#inFlight;
     last?.waiters.push(waiter);
     return last !== undefined;
   }
 
-  /** The next batch to write. Not before the last one was `completed`. */
+  /** Returns the next batch to write. The previous one must have been completed. */
   take(): Batch | undefined {
-    this.#written = this.#waiting.shift();
-    return this.#written;
+    this.#inFlight = this.#waiting.shift();
+    return this.#inFlight;
   }
 
-  /** The batch that was taken is durable: whom to tell. */
-  completed(): readonly Waiter[] {
-    const batch = this.#written;
-    if (!batch) throw new Error("no batch is being written");
-    this.#written = undefined;
-    this.#durableIndex = Math.max(this.#durableIndex, batch.liveUntil);
+  /** Marks the batch in flight as durable, and returns the waiters to resolve. */
+  complete(): readonly Waiter[] {
+    const batch = this.#inFlight;
+    assert(batch, "no batch is being written");
+    this.#inFlight = undefined;
+    this.#durableIndex = Math.max(this.#durableIndex, batch.lastLiveIndex);
     this.#queuedBytes -= batch.length;
-    if (this.#memory.length < MEMORY_KEPT && batch.memory.length <= 2 * BATCH_BYTES) {
-      this.#memory.push(batch.memory);
+    if (this.#freeBuffers.length < MAX_FREE_BUFFERS && batch.buffer.length <= 2 * BATCH_BYTES) {
+      this.#freeBuffers.push(batch.buffer);
     }
     return batch.waiters;
   }
 
-  /** Gives up all batches: whom to tell. */
+  /** Discards all pending batches, and returns the waiters to reject. */
   abandon(): readonly Waiter[] {
-    const batches = this.#written ? [this.#written, ...this.#waiting] : this.#waiting.slice();
-    this.#written = undefined;
+    const batches = this.#inFlight ? [this.#inFlight, ...this.#waiting] : this.#waiting.slice();
+    this.#inFlight = undefined;
     this.#waiting.length = 0;
     return batches.flatMap((batch) => batch.waiters);
   }
@@ -139,33 +150,36 @@ export class CommitQueue {
   #batchFor(bytes: number): Batch {
     const last = this.#waiting.at(-1);
     const fits = last && (last.recordCount === 0 || last.length + bytes <= this.#batchBytes);
-    return fits ? last : this.#begin();
+    return fits ? last : this.#startBatch();
   }
 
-  #begin(): Batch {
-    const memory = this.#memory.pop() ?? new Uint8Array(FIRST_MEMORY_BYTES);
-    const batch = new Batch(this.#lastIndex + 1, this.#firstIndex, memory);
+  #startBatch(): Batch {
+    const buffer = this.#freeBuffers.pop() ?? new Uint8Array(INITIAL_BUFFER_BYTES);
+    const batch = new Batch(this.#lastIndex + 1, this.#firstIndex, buffer);
     this.#queuedBytes += batch.length;
     this.#waiting.push(batch);
     return batch;
   }
 
-  /** A cut takes the place of an empty batch, so cuts without appends between do not pile up. */
-  #beginAfterCut(): void {
+  /** Replaces a trailing empty batch, so consecutive truncations do not accumulate batches. */
+  #startTruncatingBatch(): void {
     const last = this.#waiting.at(-1);
     if (!last || last.recordCount > 0) {
-      this.#begin();
+      this.#startBatch();
       return;
     }
     this.#waiting.pop();
     this.#queuedBytes -= last.length;
-    this.#begin().waiters.push(...last.waiters);
+    this.#startBatch().waiters = last.waiters;
   }
 
-  /** What is being written, or waits to be, will not count as durable beyond `index`. */
-  #forgetAfter(index: number): void {
+  /** Ensures that pending batches do not advance `durableIndex` beyond `index`. */
+  #invalidateAfter(index: number): void {
     this.#durableIndex = Math.min(this.#durableIndex, index);
-    const batches = this.#written ? [this.#written, ...this.#waiting] : this.#waiting;
-    for (const batch of batches) batch.liveUntil = Math.min(batch.liveUntil, index);
+    // `lastLiveIndex` never decreases along the queue, so the search can stop at the first lower one.
+    const unaffected = this.#waiting.findLastIndex((batch) => batch.lastLiveIndex <= index);
+    for (const batch of this.#waiting.slice(unaffected + 1)) batch.lastLiveIndex = index;
+    if (this.#inFlight)
+      this.#inFlight.lastLiveIndex = Math.min(this.#inFlight.lastLiveIndex, index);
   }
 }

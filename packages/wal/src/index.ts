@@ -1,6 +1,6 @@
 /**
- * A segmented, append-only write-ahead log: chained checksums, group commit, and a recovery that
- * tells a torn write from damage.
+ * A segmented, append-only write-ahead log with chained checksums and group commit. Recovery
+ * discards a torn write and reports corruption.
  *
  * @example
  * ```ts
@@ -17,10 +17,11 @@
  *
  * @packageDocumentation
  */
-export { openWal, type ReadOptions, type Wal, type WalDependencies } from "./wal.ts";
+export { openWal, type Wal } from "./wal.ts";
 export type { IndexedRecord } from "./log-reader.ts";
 export { LogCleaner, type LogCleanerParts } from "./log-cleaner.ts";
-export type { WalOptions } from "./options.ts";
+export type { ReadOptions, WalDependencies, WalOptions } from "./options.ts";
+/** @internal */
 export { makeDurableDirectory } from "@quorate/runtime";
 export type { WalRecovery } from "./recovery.ts";
 export { WalError, type WalErrorCode, type WalPlace } from "./wal-error.ts";

@@ -2,24 +2,31 @@ import type { IndexedRecord } from "./log-reader.ts";
 import { WalError } from "./wal-error.ts";
 import type { Wal } from "./wal.ts";
 
-/** What a cleaner must know of the records. */
+/**
+ * Callbacks through which a `LogCleaner` learns which records are still needed.
+ *
+ * @internal
+ */
 export interface LogCleanerParts {
-  /** How many records are needed. */
+  /** Returns the number of live records. */
   readonly live: () => number;
-  /** The last record of which `isLive` can tell: none behind it is on its way to the disk. */
+  /** Returns the highest index that `isLive` can judge, because no write up to it is in flight. */
   readonly lastSettled: () => number;
-  /** Whether a record that stands at `place` is needed. What it throws is damage. */
+  /** Returns whether the record at `place` is still needed. An exception counts as corruption. */
   readonly isLive: (place: number, record: Uint8Array) => boolean;
-  /** A copy of a record is durable; the first will be dropped. */
+  /** Called when the copy of a record is durable, before the original is dropped. */
   readonly moved: (from: number, to: number, record: Uint8Array) => void;
 }
 
-/** Bytes that are looked at in one step. */
+/** Bytes of records examined in one step. */
 const STEP_BYTES = 1024 * 1024;
 
 /**
- * Keeps a log at most about twice as long as what is needed of it: takes the oldest records, appends
- * those again that still count, and drops all of them. One step at a time, beside the node's own writes.
+ * Compacts a log whose records supersede each other, to at most twice the number of live records
+ * plus `slackRecords`. Each step reads the oldest records, appends the live ones again, and then
+ * drops the originals. Steps run one at a time, concurrently with the owner's writes.
+ *
+ * @internal
  */
 export class LogCleaner {
   readonly #log: Wal;
@@ -27,7 +34,8 @@ export class LogCleaner {
   readonly #parts: LogCleanerParts;
   #running: Promise<void> | undefined;
   #stopped = false;
-  #damage: unknown;
+  /** Wrapped, because a callback may throw `undefined`. */
+  #failure: { readonly error: unknown } | undefined;
 
   constructor(log: Wal, slackRecords: number, parts: LogCleanerParts) {
     this.#log = log;
@@ -35,23 +43,28 @@ export class LogCleaner {
     this.#parts = parts;
   }
 
-  /** Cleans if there is enough waste, and does not already. */
+  /** Starts compacting in the background if that is due and not already in progress. */
   run(): void {
     if (this.#running || this.#stopped || !this.#isDue) return;
     this.#running = this.#clean().then(
       () => (this.#running = undefined),
-      (error: unknown) => this.#failed(error),
+      (error: unknown) => this.#handleError(error),
     );
   }
 
-  /** @throws what was found wrong with the log. */
+  /** Rethrows the corruption or callback error that compaction ran into, if any. */
   requireSound(): void {
-    if (this.#damage !== undefined) throw this.#damage;
+    if (this.#failure) throw this.#failure.error;
   }
 
+  /** Waits for the current step and starts no further one. Does not close the log. */
   async stop(): Promise<void> {
     this.#stopped = true;
     await this.#running;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
   }
 
   get #isDue(): boolean {
@@ -63,14 +76,14 @@ export class LogCleaner {
     while (this.#isDue && !this.#stopped && (await this.#step()));
   }
 
-  /** @returns whether it got on; if not, the write that is in the way runs the cleaner again. */
+  /** Returns false if a write in flight blocks progress. The owner calls `run` when it finishes. */
   async #step(): Promise<boolean> {
     const log = this.#log;
     const read: IndexedRecord[] = [];
     for await (const record of log.read(log.firstIndex, { maxBytes: STEP_BYTES })) {
       read.push(record);
     }
-    // Nothing may come between this look and the copies: what is written later must stand behind them.
+    // No `await` between this check and the append: a newer version must land after the copy.
     const lastSettled = this.#parts.lastSettled();
     const settled = read.filter(({ index }) => index <= lastSettled);
     const last = settled.at(-1);
@@ -84,9 +97,9 @@ export class LogCleaner {
     return true;
   }
 
-  /** A read that failed may go well the next time; a write that failed, every later one shows, too. */
-  #failed(error: unknown): void {
+  /** Other log errors need no record: a read is retried, and a failed log rejects every write. */
+  #handleError(error: unknown): void {
     this.#running = undefined;
-    if (!(error instanceof WalError) || error.code === "damaged") this.#damage = error;
+    if (!(error instanceof WalError) || error.code === "damaged") this.#failure = { error };
   }
 }

@@ -1,80 +1,78 @@
 import type { BatchHeader } from "./batch-header.ts";
 
-/** Bytes between two places of a run that are remembered, and so the most that a read skips. */
-const MARK_EVERY_BYTES = 2 ** 20;
+/** Distance between seek points, and therefore about the most that a read has to skip. */
+const SEEK_POINT_INTERVAL_BYTES = 2 ** 20;
 
-/** A batch's first index, and where the batch begins in its segment. */
-interface Mark {
+/** An entry of the sparse index: the first record index of a batch, and its offset in the segment. */
+interface SeekPoint {
   readonly index: number;
   readonly offset: number;
 }
 
-/**
- * Batches that follow each other in one segment and of whose records those from `firstIndex` to
- * `lastIndex` are alive.
- */
+/** Consecutive batches in one segment, whose records `firstIndex` to `lastIndex` are not truncated. */
 export interface Run {
   readonly segment: number;
   readonly firstIndex: number;
   readonly lastIndex: number;
-  readonly marks: readonly Mark[];
+  readonly seekPoints: readonly SeekPoint[];
 }
 
-interface OpenRun extends Run {
+interface MutableRun extends Run {
   lastIndex: number;
-  readonly marks: Mark[];
+  readonly seekPoints: SeekPoint[];
 }
 
 /**
- * The core of reading: which bytes hold which record, after all truncations. Fed with the header of
- * each batch in the order of the log, both by recovery and by the writer.
+ * Maps record indices to file locations, taking truncations into account. Recovery and the writer
+ * both pass it the header of each durable batch, in log order.
  */
 export class LogLayout {
-  #runs: OpenRun[] = [];
-  #keptFrom: number;
+  #runs: MutableRun[] = [];
+  #retainFrom: number;
   #nextIndex: number;
-  /** Dead batches follow the last run, so what comes next needs a run of its own. */
-  #cut = false;
+  /** Whether truncated batches follow the last run, so that the next batch must start a new one. */
+  #wasTruncated = false;
 
-  constructor(keptFrom: number, nextIndex: number) {
-    this.#keptFrom = keptFrom;
+  constructor(retainFrom: number, nextIndex: number) {
+    this.#retainFrom = retainFrom;
     this.#nextIndex = nextIndex;
   }
 
   get firstIndex(): number {
-    return this.#keptFrom;
+    return this.#retainFrom;
   }
 
   get lastIndex(): number {
     return this.#nextIndex - 1;
   }
 
-  /** The oldest segment with a living record, if there is one. */
+  /** The oldest segment with a live record, if there is one. */
   get oldestSegment(): number | undefined {
     return this.#runs[0]?.segment;
   }
 
-  /** Whether every record from `firstIndex` to `lastIndex` has its place. */
-  get isWhole(): boolean {
+  /** Whether every record from `firstIndex` to `lastIndex` has a known location. */
+  get isComplete(): boolean {
     const first = this.#runs[0];
-    return first ? first.firstIndex <= this.#keptFrom : this.#nextIndex === this.#keptFrom;
+    return first ? first.firstIndex <= this.#retainFrom : this.#nextIndex === this.#retainFrom;
   }
 
-  /** The next batch of the log is at `offset` of `segment`. */
+  /** Applies the next batch of the log, which is stored at `offset` in `segment`. */
   add(
     segment: number,
     offset: number,
-    header: Pick<BatchHeader, "firstIndex" | "recordCount" | "keptFrom">,
+    header: Pick<BatchHeader, "firstIndex" | "recordCount" | "retainFrom">,
   ): void {
     const { firstIndex, recordCount } = header;
     if (firstIndex < this.#nextIndex) this.#truncate(firstIndex);
-    if (recordCount > 0) this.#place(segment, offset, firstIndex, firstIndex + recordCount - 1);
+    if (recordCount > 0)
+      this.#addRecords(segment, offset, firstIndex, firstIndex + recordCount - 1);
     this.#nextIndex = firstIndex + recordCount;
-    this.#keptFrom = header.keptFrom;
-    while (this.#runs[0] && this.#runs[0].lastIndex < this.#keptFrom) this.#runs.shift();
+    this.#retainFrom = header.retainFrom;
+    while (this.#runs[0] && this.#runs[0].lastIndex < this.#retainFrom) this.#runs.shift();
   }
 
-  /** The parts of runs that hold the records `from` to `to`, as they are now. */
+  /** Returns a snapshot of the runs that hold the records `from` to `to`. */
   runsBetween(from: number, to: number): Run[] {
     return this.#runs
       .filter((run) => run.lastIndex >= from && run.firstIndex <= to)
@@ -82,33 +80,34 @@ export class LogLayout {
   }
 
   #truncate(fromIndex: number): void {
-    this.#cut = true;
+    this.#wasTruncated = true;
     while (this.#runs.length > 0 && this.#runs.at(-1)!.firstIndex >= fromIndex) this.#runs.pop();
     const last = this.#runs.at(-1);
     if (last) last.lastIndex = Math.min(last.lastIndex, fromIndex - 1);
   }
 
-  #place(segment: number, offset: number, firstIndex: number, lastIndex: number): void {
-    const mark = { index: firstIndex, offset };
+  #addRecords(segment: number, offset: number, firstIndex: number, lastIndex: number): void {
+    const seekPoint = { index: firstIndex, offset };
     const run = this.#runs.at(-1);
-    if (!run || this.#cut || run.segment !== segment || run.lastIndex !== firstIndex - 1) {
-      this.#runs.push({ segment, firstIndex, lastIndex, marks: [mark] });
-      this.#cut = false;
+    if (!run || this.#wasTruncated || run.segment !== segment || run.lastIndex !== firstIndex - 1) {
+      this.#runs.push({ segment, firstIndex, lastIndex, seekPoints: [seekPoint] });
+      this.#wasTruncated = false;
       return;
     }
     run.lastIndex = lastIndex;
-    if (offset - run.marks.at(-1)!.offset >= MARK_EVERY_BYTES) run.marks.push(mark);
+    if (offset - run.seekPoints.at(-1)!.offset >= SEEK_POINT_INTERVAL_BYTES)
+      run.seekPoints.push(seekPoint);
   }
 }
 
-/** Where to begin to look for `index` in `run`: its batch is there or at most a mark's distance on. */
-export function startOf(run: Run, index: number): Mark {
+/** Finds the last seek point of `run` at or before record `index`, by binary search. */
+export function seekPointFor(run: Run, index: number): SeekPoint {
   let low = 0;
-  let high = run.marks.length - 1;
+  let high = run.seekPoints.length - 1;
   while (low < high) {
     const middle = Math.ceil((low + high) / 2);
-    if (run.marks[middle]!.index <= index) low = middle;
+    if (run.seekPoints[middle]!.index <= index) low = middle;
     else high = middle - 1;
   }
-  return run.marks[low]!;
+  return run.seekPoints[low]!;
 }

@@ -1,71 +1,77 @@
+import assert from "node:assert/strict";
 import { join } from "node:path";
-import { type File, type FileSystem, integerBetween, type Random } from "@quorate/runtime";
+import { type File, integerBetween, type Random } from "@quorate/runtime";
 import { Batch } from "./batch.ts";
 import { BATCH_HEADER_BYTES } from "./batch-header.ts";
 import { Chain } from "./chain.ts";
+import { encodeEndMarker, type SegmentEnd } from "./end-marker.ts";
 import type { LogLayout } from "./log-layout.ts";
-import type { RecoveredLog } from "./recovery.ts";
+import type { Settings } from "./options.ts";
 import { placeOf } from "./place.ts";
+import type { RecoveredLog } from "./recovery.ts";
 import { createSegment } from "./segment-file.ts";
 import { SEGMENT_HEADER_BYTES } from "./segment-header.ts";
 import { segmentName } from "./segment-name.ts";
 
-const LARGEST_SEED = 2 ** 32 - 1;
+const MAX_SEED = 2 ** 32 - 1;
 
-/** What a writer writes to, and how. */
-export interface Place {
-  readonly fileSystem: FileSystem;
-  readonly random: Random;
-  readonly directory: string;
-  readonly segmentBytes: number;
+/** The segment that is being written, and the position of the next batch in it. */
+interface WriteHead extends SegmentEnd {
+  readonly file: File;
 }
 
-/** Puts batches at the end of the log, one after the other: no call before the last one settled. */
+/** Writes batches to the end of the log. A write must settle before the next one starts. */
 export class LogWriter {
-  readonly #place: Place;
+  readonly #settings: Settings;
   readonly #chain: Chain;
-  readonly #segments: number[];
+  /** The files on disk are numbered consecutively from this segment to the current one. */
+  #firstSegment: number;
+  #segment: number;
   #file: File;
   #seed: number;
   #position: number;
+  /** Finished segments that have no end marker yet. */
+  #unmarked: SegmentEnd[] = [];
 
-  private constructor(
-    place: Place,
-    chain: Chain,
-    segments: readonly number[],
-    end: { readonly file: File; readonly seed: number; readonly position: number },
-  ) {
-    this.#place = place;
+  private constructor(settings: Settings, chain: Chain, firstSegment: number, head: WriteHead) {
+    this.#settings = settings;
     this.#chain = chain;
-    this.#segments = [...segments];
-    this.#file = end.file;
-    this.#seed = end.seed;
-    this.#position = end.position;
+    this.#firstSegment = firstSegment;
+    this.#segment = head.segment;
+    this.#file = head.file;
+    this.#seed = head.seed;
+    this.#position = head.position;
   }
 
-  /** Begins a log whose first record will have the index `firstIndex`. */
-  static async create(place: Place, firstIndex: number): Promise<LogWriter> {
-    const start = { keptFrom: firstIndex, nextIndex: firstIndex, batchNumber: 0, previousCrc: 0 };
-    const chain = new Chain(start);
-    const header = chain.segmentHeader(1, newSeed(place.random));
-    const file = await createSegment(place.fileSystem, place.directory, header, place.segmentBytes);
-    const end = { file, seed: header.seed, position: SEGMENT_HEADER_BYTES };
-    return new LogWriter(place, chain, [header.number], end);
-  }
-
-  /** Goes on with a log that was recovered. */
-  static async resume(place: Place, { scan, segments, file }: RecoveredLog): Promise<LogWriter> {
-    const writer = new LogWriter(place, scan.chain, segments, {
-      file,
-      seed: scan.seed,
-      position: scan.position,
+  /** Creates an empty log. The random seed of its first segment doubles as the log's ID. */
+  static async create(settings: Settings): Promise<LogWriter> {
+    const { fileSystem, directory, segmentBytes, firstIndex, random } = settings;
+    const seed = newSeed(random);
+    const chain = new Chain({
+      logId: seed,
+      retainFrom: firstIndex,
+      nextIndex: firstIndex,
+      batchNumber: 0,
+      previousCrc: 0,
     });
+    const header = chain.segmentHeader(1, seed);
+    const file = await createSegment(fileSystem, directory, header, segmentBytes);
+    const head = { segment: 1, seed, position: SEGMENT_HEADER_BYTES, file };
+    return new LogWriter(settings, chain, 1, head);
+  }
+
+  /** Resumes writing to a recovered log. */
+  static async resume(settings: Settings, recovered: RecoveredLog): Promise<LogWriter> {
+    const { scan, firstSegment, file } = recovered;
+    const writer = new LogWriter(settings, scan.chain, firstSegment, { ...scan.end, file });
+    writer.#unmarked = [...scan.unmarked];
     try {
-      if ((await file.size()) < place.segmentBytes) {
-        await file.truncate(place.segmentBytes);
+      // Only ever extends the file: it may hold records beyond the configured size.
+      if ((await file.size()) < settings.segmentBytes) {
+        await file.truncate(settings.segmentBytes);
         await file.sync();
       }
-      await writer.seal();
+      await writer.#seal();
     } catch (error) {
       await writer.close();
       throw error;
@@ -73,68 +79,96 @@ export class LogWriter {
     return writer;
   }
 
+  /** The locations of the durable records. */
   get layout(): LogLayout {
     return this.#chain.layout;
   }
 
-  /** Makes a batch durable; begins the next segment first when this one has no room for it. */
+  get currentSegment(): number {
+    return this.#segment;
+  }
+
+  /** Durable batches have dropped or truncated every record in the segments before this one. */
+  get oldestNeededSegment(): number {
+    return this.#chain.layout.oldestSegment ?? this.#segment;
+  }
+
+  /** Makes a batch durable. Starts a new segment first if the batch does not fit. */
   async write(batch: Batch): Promise<void> {
-    const full = this.#position + batch.length > this.#place.segmentBytes;
-    if (full && this.#position > SEGMENT_HEADER_BYTES) await this.#beginSegment();
+    const isFull = this.#position + batch.length > this.#settings.segmentBytes;
+    if (isFull && this.#position > SEGMENT_HEADER_BYTES) await this.#startSegment();
     const number = this.#chain.batchNumber + 1;
     const link = { seed: this.#seed, number, previousCrc: this.#chain.previousCrc };
-    const { bytes, crc } = batch.seal(link);
+    const { bytes, crc } = batch.encode(link);
     await this.#file.writeDurably(bytes, this.#position);
-    batch.place = placeOf(this.#segments.at(-1)!, this.#position);
-    this.#chain.add(this.#segments.at(-1)!, this.#position, {
+    batch.place = placeOf(this.#segment, this.#position);
+    this.#chain.add(this.#segment, this.#position, {
       crc,
       number,
       recordCount: batch.recordCount,
       bodyBytes: bytes.length - BATCH_HEADER_BYTES,
-      keptFrom: batch.keptFrom,
+      retainFrom: batch.retainFrom,
       firstIndex: batch.firstIndex,
     });
     this.#position += bytes.length;
   }
 
-  /**
-   * Adds an empty batch, unless there is one: it proves that the batch before was durable, so that
-   * damage to that one is told from a torn write.
-   */
-  async seal(): Promise<void> {
-    if (this.#chain.sealed) return;
-    const { firstIndex, lastIndex } = this.#chain.layout;
-    await this.write(new Batch(lastIndex + 1, firstIndex, new Uint8Array(BATCH_HEADER_BYTES)));
+  /** Deletes segments, oldest first, to reclaim their space. */
+  async removeSegmentsBefore(oldest: number): Promise<void> {
+    if (oldest <= this.#firstSegment) return;
+    const { fileSystem, directory } = this.#settings;
+    assert(oldest <= this.oldestNeededSegment, "a segment with live records must not be deleted");
+    this.#unmarked = this.#unmarked.filter(({ segment }) => segment >= oldest);
+    while (this.#firstSegment < oldest) {
+      await fileSystem.remove(join(directory, segmentName(this.#firstSegment++)));
+    }
+    await fileSystem.syncDirectory(directory);
   }
 
-  /** Removes the segments without a living record. Not needed for anything but space. */
-  async removeDropped(): Promise<void> {
-    const current = this.#segments.at(-1)!;
-    const oldest = this.#chain.layout.oldestSegment ?? current;
-    const { fileSystem, directory } = this.#place;
-    const dropped = this.#segments.filter((number) => number < oldest);
-    if (dropped.length === 0) return;
-    this.#segments.splice(0, dropped.length);
-    for (const number of dropped) await fileSystem.remove(join(directory, segmentName(number)));
-    await fileSystem.syncDirectory(directory);
+  /**
+   * Prepares a clean close: writes the evidence that lets recovery detect a corrupt last batch or a
+   * missing last segment.
+   */
+  async finish(): Promise<void> {
+    await this.#seal();
+    const { fileSystem, directory } = this.#settings;
+    for (const { segment, seed, position } of this.#unmarked) {
+      const file = await fileSystem.open(join(directory, segmentName(segment)));
+      try {
+        await file.writeDurably(encodeEndMarker(seed), position);
+      } finally {
+        await file.close();
+      }
+    }
   }
 
   close(): Promise<void> {
     return this.#file.close();
   }
 
-  async #beginSegment(): Promise<void> {
-    const { fileSystem, directory, segmentBytes, random } = this.#place;
-    const header = this.#chain.segmentHeader(this.#segments.at(-1)! + 1, newSeed(random));
-    const file = await createSegment(fileSystem, directory, header, segmentBytes);
-    await this.#file.close();
-    this.#file = file;
+  /**
+   * Appends an empty batch, unless the log already ends with one. It proves that the previous batch
+   * was durable, so corruption of that batch is not mistaken for a torn write.
+   */
+  async #seal(): Promise<void> {
+    if (this.#chain.isSealed) return;
+    const { firstIndex, lastIndex } = this.#chain.layout;
+    await this.write(new Batch(lastIndex + 1, firstIndex, new Uint8Array(BATCH_HEADER_BYTES)));
+  }
+
+  async #startSegment(): Promise<void> {
+    const { fileSystem, directory, segmentBytes, random } = this.#settings;
+    const header = this.#chain.segmentHeader(this.#segment + 1, newSeed(random));
+    const previous = this.#file;
+    this.#file = await createSegment(fileSystem, directory, header, segmentBytes);
+    await previous.close();
+    this.#unmarked.push({ segment: this.#segment, seed: this.#seed, position: this.#position });
+    this.#segment = header.number;
     this.#seed = header.seed;
     this.#position = SEGMENT_HEADER_BYTES;
-    this.#segments.push(header.number);
   }
 }
 
 function newSeed(random: Random): number {
-  return integerBetween(random, 0, LARGEST_SEED);
+  return integerBetween(random, 0, MAX_SEED);
 }

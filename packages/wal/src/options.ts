@@ -1,68 +1,126 @@
+import { type FileSystem, type Random, systemFileSystem, systemRandom } from "@quorate/runtime";
+import { critical, is, type OptionRules, required, Validator } from "@quorate/runtime/options";
 import { WalError } from "./wal-error.ts";
 
 const MIB = 2 ** 20;
-/** Of the option `maxRecordBytes`. */
-export const LARGEST_RECORD_BYTES: number = 64 * MIB;
-const SMALLEST_SEGMENT_BYTES = 512;
-const LARGEST_SEGMENT_BYTES = 1_024 * MIB;
+/** Upper bound and default of `maxRecordBytes`. */
+export const MAX_RECORD_BYTES: number = 64 * MIB;
+/** Room for a batch header, a record header and padding. */
+const MAX_OVERHEAD_BYTES = 64;
 
-/** How a log behaves. All fields are fixed once it is open; all but the first may change later. */
+/** Options for `openWal`. The limits may differ each time the same log is opened. */
 export interface WalOptions {
-  /**
-   * The folder of this log, and of nothing else. Made when missing. One process at a time may have
-   * it open; the log does not check that.
-   */
+  /** Directory for the log's files, created if missing. Each log needs its own. */
   readonly directory: string;
   /**
-   * Bytes of a file after which the next is begun, and by which space is given back: 512 B to 1 GiB.
-   * A larger write gets a file of its own.
+   * Size of a segment file, from 512 B to 1 GiB. Disk space is reclaimed one segment at a time. A
+   * larger write gets a segment of its own.
    *
    * @default 64 MiB
    */
   readonly segmentBytes?: number;
   /**
-   * The largest record that is taken: 1 B to 64 MiB. A larger one already in the log stays readable.
+   * Size of the largest record that `append` accepts, from 1 B to 64 MiB. Larger records that are
+   * already in the log stay readable.
    *
    * @default 64 MiB
    */
   readonly maxRecordBytes?: number;
   /**
-   * Bytes that may wait for the disk, copies that the log holds in memory. An append that would
-   * exceed it rejects with `overloaded`. At least `maxRecordBytes` + 64.
+   * Limit on the bytes that wait in memory to be written. An append that would exceed it rejects
+   * with `overloaded`. At least `maxRecordBytes` + 64.
    *
    * @default 256 MiB
    */
   readonly maxQueuedBytes?: number;
   /**
-   * The index of the first record of a new log; a log that exists keeps its own.
+   * Index of the first record of a new log. Ignored if the log exists.
    *
    * @default 1
    */
   readonly firstIndex?: number;
 }
 
-/** Every default filled in, every field checked; the one place where options are validated. */
-export function validated(options: WalOptions): Required<WalOptions> {
-  const {
-    directory,
-    segmentBytes = 64 * MIB,
-    maxRecordBytes = LARGEST_RECORD_BYTES,
-    maxQueuedBytes = 256 * MIB,
-    firstIndex = 1,
-  } = options;
-  if (typeof directory !== "string" || directory === "") {
-    throw new WalError("invalid-option", "directory must be the path of a folder");
-  }
-  requireBetween("segmentBytes", segmentBytes, SMALLEST_SEGMENT_BYTES, LARGEST_SEGMENT_BYTES);
-  requireBetween("maxRecordBytes", maxRecordBytes, 1, LARGEST_RECORD_BYTES);
-  requireBetween("maxQueuedBytes", maxQueuedBytes, maxRecordBytes + 64, Number.MAX_SAFE_INTEGER);
-  requireBetween("firstIndex", firstIndex, 0, Number.MAX_SAFE_INTEGER);
-  return { directory, segmentBytes, maxRecordBytes, maxQueuedBytes, firstIndex };
+/** The second argument of `openWal`: replacements for system facilities. */
+export interface WalDependencies {
+  /**
+   * Stores the segments. The directory is locked only with the default.
+   *
+   * @default systemFileSystem
+   */
+  readonly fileSystem?: FileSystem;
+  /**
+   * Generates each segment's checksum seed and the log's ID.
+   *
+   * @default systemRandom
+   */
+  readonly random?: Random;
 }
 
-/** Throws `invalid-option` unless `value` is a whole number from `min` to `max`. */
-export function requireBetween(name: string, value: number, min: number, max: number): void {
-  if (Number.isSafeInteger(value) && value >= min && value <= max) return;
-  const range = max === Number.MAX_SAFE_INTEGER ? `from ${min}` : `from ${min} to ${max}`;
-  throw new WalError("invalid-option", `${name} must be a whole number ${range}, not ${value}`);
+/** Options for `Wal.read`. */
+export interface ReadOptions {
+  /**
+   * Stops before the record that would take the total length of the records above this. The first
+   * record is always returned.
+   *
+   * @default Infinity
+   */
+  readonly maxBytes?: number;
+}
+
+/** Validated options and dependencies, with defaults applied. */
+export type Settings = Required<WalOptions & WalDependencies>;
+
+export const validate: Validator = new Validator(
+  (message) => new WalError("invalid-option", message),
+);
+
+const OPTION_RULES: OptionRules<WalOptions> = {
+  directory: required(critical(is.nonEmptyString, ["dir", "path", "folder"])),
+  segmentBytes: is.integer({ min: 512, max: 1_024 * MIB }),
+  maxRecordBytes: is.integer({ min: 1, max: MAX_RECORD_BYTES }),
+  maxQueuedBytes: is.integer({ min: 1 }),
+  firstIndex: is.integer({ min: 0 }),
+};
+
+const DEPENDENCY_RULES: OptionRules<WalDependencies & { readonly clock?: unknown }> = {
+  fileSystem: critical(is.object("a FileSystem", ["open", "list", "syncDirectory"]), ["fs"]),
+  random: is.object("a Random", ["next"]),
+  // Unused, but callers pass one dependencies object to several packages.
+  clock: is.anything,
+};
+
+const READ_RULES: OptionRules<ReadOptions> = { maxBytes: is.number({ max: Infinity }) };
+
+/** Validates the arguments of `openWal` and applies the defaults. */
+export function resolveSettings(options: WalOptions, dependencies?: WalDependencies): Settings {
+  // Ignoring a misplaced `fileSystem` could store records unencrypted.
+  if ((options as WalDependencies | undefined)?.fileSystem && !dependencies?.fileSystem) {
+    const message = "fileSystem is not an option; call openWal(options, { fileSystem })";
+    throw new WalError("invalid-option", message);
+  }
+  const settings = {
+    segmentBytes: 64 * MIB,
+    maxRecordBytes: MAX_RECORD_BYTES,
+    maxQueuedBytes: 256 * MIB,
+    firstIndex: 1,
+    fileSystem: systemFileSystem,
+    random: systemRandom,
+    ...validate.options("openWal", options, OPTION_RULES),
+    ...validate.options("the second argument of openWal", dependencies, DEPENDENCY_RULES),
+  };
+  const { maxQueuedBytes, maxRecordBytes } = settings;
+  if (maxQueuedBytes < maxRecordBytes + MAX_OVERHEAD_BYTES) {
+    throw new WalError(
+      "invalid-option",
+      `maxQueuedBytes must be at least maxRecordBytes (${maxRecordBytes}) + ${MAX_OVERHEAD_BYTES}, ` +
+        `not ${maxQueuedBytes}; raise it or lower maxRecordBytes`,
+    );
+  }
+  return settings;
+}
+
+/** Validates the options of `read` and applies the default. */
+export function resolveReadOptions(options: ReadOptions | undefined): Required<ReadOptions> {
+  return { maxBytes: Infinity, ...validate.options("read", options, READ_RULES) };
 }

@@ -1,12 +1,14 @@
+import { describeValue } from "@quorate/runtime/options";
 import type { Batch } from "./batch.ts";
+import { ALIGNMENT_BYTES } from "./batch-header.ts";
+import { WalError } from "./wal-error.ts";
 
-/** Segments are far smaller. */
+/** Greater than any offset in a segment. */
 const SEGMENT_SPAN = 2 ** 32;
+/** Offsets are multiples of 8, so a double represents places exactly up to this segment. */
+const MAX_SEGMENT = 2 ** 24 - 1;
 
-/**
- * Where bytes stand in the log, as one number: the segment's number times 2^32, and the offset in it.
- * Room for 2^21 segments.
- */
+/** Encodes a disk address as one number: the segment number times 2^32, plus the offset. */
 export function placeOf(segment: number, offset: number): number {
   return segment * SEGMENT_SPAN + offset;
 }
@@ -19,18 +21,34 @@ export function offsetAt(place: number): number {
   return place % SEGMENT_SPAN;
 }
 
-/** Finds out where records come to stand, whose batches are not written yet. */
-export class PlaceNotes {
+/** Throws `out-of-range` unless `place` is an aligned address in a segment up to `lastSegment`. */
+export function requirePlace(place: number, lastSegment: number): void {
+  const isAligned = Number.isInteger(place) && place % ALIGNMENT_BYTES === 0;
+  if (!isAligned || segmentAt(place) < 1 || segmentAt(place) > lastSegment) {
+    throw new WalError(
+      "out-of-range",
+      `readAt takes a place from appendPlaced or read, not ${describeValue(place)}; ` +
+        "to read by index, call read(index)",
+    );
+  }
+  if (segmentAt(place) > MAX_SEGMENT) {
+    const message = `readAt cannot address segments after number ${MAX_SEGMENT}; call read instead`;
+    throw new WalError("out-of-range", message);
+  }
+}
+
+/** Collects the places of records whose batches have not been written yet. */
+export class PlaceCollector {
   readonly #batches: Batch[] = [];
   readonly #offsets: number[] = [];
 
-  /** The next record is at `offset` of `batch`. */
+  /** Registers the next record, at `offset` in `batch`. */
   add(batch: Batch, offset: number): void {
     this.#batches.push(batch);
     this.#offsets.push(offset);
   }
 
-  /** Of each record, in their order; once all their batches are written. */
+  /** The place of each record, in order. Valid once all the batches are written. */
   get places(): Float64Array {
     return Float64Array.from(this.#batches, ({ place }, at) => place + this.#offsets[at]!);
   }

@@ -2,23 +2,23 @@ import { crc32 } from "node:zlib";
 import { ALIGNMENT_BYTES } from "./batch-header.ts";
 
 /**
- * A record as stored, little-endian: CRC-32 (4 bytes), length (4), the record, zeros up to the next
- * multiple of 8. The CRC covers all after itself and starts from the CRC of the record before in
- * its batch (from 0 at the first).
+ * A stored record consists of a CRC-32 (4 bytes), the length (4 bytes), the payload, and zero
+ * padding to a multiple of 8. Integers are little-endian. The CRC covers everything after itself
+ * and starts from the CRC of the previous record in the batch, or from 0 for the first.
  */
 export const RECORD_HEADER_BYTES = 8;
 
-/** Bytes that a record of `length` bytes takes in a batch. */
+/** Stored size of a record whose payload has `length` bytes. */
 export function storedBytes(length: number): number {
   return RECORD_HEADER_BYTES + Math.ceil(length / ALIGNMENT_BYTES) * ALIGNMENT_BYTES;
 }
 
-/** The length of the record whose header `header` begins with. */
+/** Parses the payload length from a record header. */
 export function recordLength(header: Uint8Array): number {
   return new DataView(header.buffer, header.byteOffset, header.length).getUint32(4, true);
 }
 
-/** Writes `record` at `offset` of the bytes under `view`; returns its CRC. */
+/** Encodes `record` at `offset` in `bytes` and returns its CRC. `view` must cover `bytes`. */
 export function writeRecord(
   bytes: Uint8Array,
   view: DataView,
@@ -36,31 +36,32 @@ export function writeRecord(
   return crc;
 }
 
-/** Records found one behind the other; `badAt` is the offset of the first that is wrong. */
-export interface Records {
-  /** Offsets into the bytes, two for each record: where it begins and where it ends. */
+/** The result of verifying the records of a batch. */
+export interface CheckedRecords {
+  /** Start and end offset of each valid payload, interleaved. */
   readonly bounds: readonly number[];
-  readonly badAt: number | undefined;
+  /** Offset of the first invalid record, if there is one. */
+  readonly invalidAt: number | undefined;
 }
 
 /**
- * Checks the `count` records that fill `bytes`, whose last must have the CRC `lastCrc`. Stops at the
- * first wrong one.
+ * Verifies that `bytes` holds exactly `count` records and that the last has the CRC `lastCrc`. Stops
+ * at the first invalid record.
  */
-export function checkRecords(bytes: Uint8Array, count: number, lastCrc: number): Records {
+export function checkRecords(bytes: Uint8Array, count: number, lastCrc: number): CheckedRecords {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const bounds: number[] = [];
   let at = 0;
   let crc = 0;
   for (let record = 0; record < count; record++) {
-    if (at + RECORD_HEADER_BYTES > bytes.length) return { bounds, badAt: at };
+    if (at + RECORD_HEADER_BYTES > bytes.length) return { bounds, invalidAt: at };
     const length = view.getUint32(at + 4, true);
     const end = at + storedBytes(length);
-    if (end > bytes.length) return { bounds, badAt: at };
+    if (end > bytes.length) return { bounds, invalidAt: at };
     crc = crc32(bytes.subarray(at + 4, end), crc);
-    if (crc !== view.getUint32(at, true)) return { bounds, badAt: at };
+    if (crc !== view.getUint32(at, true)) return { bounds, invalidAt: at };
     bounds.push(at + RECORD_HEADER_BYTES, at + RECORD_HEADER_BYTES + length);
     at = end;
   }
-  return { bounds, badAt: crc === lastCrc && at === bytes.length ? undefined : 0 };
+  return { bounds, invalidAt: crc === lastCrc && at === bytes.length ? undefined : 0 };
 }

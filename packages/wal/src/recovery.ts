@@ -1,39 +1,50 @@
+/**
+ * Recovery has two phases. The first only reads: it verifies the log and collects the evidence for
+ * every deletion. The second repairs, and runs only if the first found no corruption. DESIGN.md
+ * lists the evidence that each deletion requires.
+ */
+import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { File, FileSystem } from "@quorate/runtime";
+import { decodeSegmentHeader, SEGMENT_HEADER_BYTES, type SegmentHeader } from "./segment-header.ts";
+import { segmentName, segmentNumber, temporaryName, temporaryNumber } from "./segment-name.ts";
 import { SegmentScan } from "./segment-scan.ts";
-import { segmentName, segmentNumber, UNFINISHED_SUFFIX } from "./segment-name.ts";
 import { damaged, type WalPlace } from "./wal-error.ts";
 
-/** What opening a log found and put in order. */
+/** A report of what `openWal` checked and repaired. */
 export interface WalRecovery {
-  /** Segments read; 0 for a new log. */
+  /** Number of segments read. 0 for a new log. */
   readonly segments: number;
-  /** Bytes of segment headers and whole batches that were read and checked. */
+  /** Bytes of segment headers and complete batches that were verified. */
   readonly checkedBytes: number;
-  /**
-   * Bytes of a write that was under way at a crash, and of which no call was told: cut away. 0 after
-   * a clean close.
-   */
+  /** Bytes discarded from an unacknowledged write that a crash interrupted. 0 after a clean close. */
   readonly cutBytes: number;
-  /** Where they began. */
+  /** Location of the discarded bytes, if there were any. */
   readonly cutAt: WalPlace | undefined;
-  /** Names of files that a crash had left over, and that were removed. */
+  /** Names of the deleted files: unfinished or already dropped segments that a crash left. */
   readonly removedFiles: readonly string[];
 }
 
-/** A log as recovery leaves it: every byte checked and durable. */
+/** A log whose batches are all verified and durable. */
 export interface RecoveredLog {
   readonly scan: SegmentScan;
-  /** The numbers of its segments, ascending. */
-  readonly segments: readonly number[];
-  /** The last segment, which is written to. */
+  readonly firstSegment: number;
+  /** The last segment, open for writing. */
   readonly file: File;
   readonly recovery: WalRecovery;
 }
 
+interface ScannedLog {
+  readonly scan: SegmentScan;
+  readonly file: File;
+  readonly cutBytes: number;
+}
+
 /**
- * Reads and checks the whole log, cuts a torn tail, removes what is left over. Modifies nothing when
- * it throws `damaged` or `unsupported-version`. `undefined`: there is no log in `directory` yet.
+ * Verifies the whole log, truncates a torn tail and deletes leftover files. Modifies nothing if it
+ * throws `damaged` or `unsupported-version`.
+ *
+ * @returns `undefined` if `directory` contains no log.
  */
 export async function recover(
   fileSystem: FileSystem,
@@ -41,25 +52,26 @@ export async function recover(
 ): Promise<RecoveredLog | undefined> {
   const names = await fileSystem.list(directory);
   const present = names.map(segmentNumber).filter((number) => number !== undefined);
-  // Segments are dropped oldest first, but a crash may bring back an older one than it loses.
+  const temporary = names.map(temporaryNumber).filter((number) => number !== undefined);
+  // Segments are deleted oldest first, but a power cut can undo any of the deletions.
   const segments = numbersAfterLastGap(present);
-  const outdated = present.slice(0, present.length - segments.length).map(segmentName);
-  const removedFiles = names.filter((name) => name.endsWith(UNFINISHED_SUFFIX)).concat(outdated);
-  const found = segments.length > 0 ? await scanAll(fileSystem, directory, segments) : undefined;
+  const obsolete = present.slice(0, present.length - segments.length);
+  const removedFiles = [...temporary.map(temporaryName), ...obsolete.map(segmentName)];
+  requireNoLaterSegment(temporary, segments.at(-1) ?? 0);
+  const scanned = segments.length > 0 ? await scanAll(fileSystem, directory, segments) : undefined;
   try {
+    if (scanned) await requireSameLog(fileSystem, directory, obsolete, scanned.scan.firstHeader);
     for (const name of removedFiles) await fileSystem.remove(join(directory, name));
-    if (found && found.cutBytes > 0) await found.file.truncate(found.scan.position);
-    // A process that was killed may leave whole batches, and names, in the system's memory only.
-    await found?.file.sync();
-    if (found) await rewriteLastBatch(found);
+    if (scanned) await repairTail(scanned);
+    // A killed process may have left file names that are only in the page cache.
     await fileSystem.syncDirectory(directory);
   } catch (error) {
-    await found?.file.close();
+    await scanned?.file.close();
     throw error;
   }
-  if (!found) return undefined;
-  const { scan, file, cutBytes } = found;
-  const cutAt = { segment: segmentName(segments.at(-1)!), offset: scan.position };
+  if (!scanned) return undefined;
+  const { scan, file, cutBytes } = scanned;
+  const cutAt = { segment: segmentName(scan.end.segment), offset: scan.end.position };
   const recovery = {
     segments: segments.length,
     checkedBytes: scan.checkedBytes,
@@ -67,27 +79,21 @@ export async function recover(
     cutAt: cutBytes > 0 ? cutAt : undefined,
     removedFiles,
   };
-  return { scan, segments, file, recovery };
+  return { scan, firstSegment: scan.firstHeader.number, file, recovery };
 }
 
-/** The segments that may belong together: numbers without a gap up to the last. */
+/** Returns the longest suffix of consecutive numbers. */
 function numbersAfterLastGap(numbers: readonly number[]): readonly number[] {
   const gap = numbers.findLastIndex((number, at) => at > 0 && numbers[at - 1] !== number - 1);
   return numbers.slice(Math.max(0, gap));
 }
 
-interface Found {
-  readonly scan: SegmentScan;
-  readonly file: File;
-  readonly cutBytes: number;
-}
-
-/** Reads the segments, changes nothing, and leaves the last one open. */
+/** Verifies the segments without modifying them, and leaves the last one open. */
 async function scanAll(
   fileSystem: FileSystem,
   directory: string,
   numbers: readonly number[],
-): Promise<Found> {
+): Promise<ScannedLog> {
   const scan = new SegmentScan();
   let file: File | undefined;
   try {
@@ -96,29 +102,82 @@ async function scanAll(
       file = await fileSystem.open(join(directory, segmentName(number)));
       await scan.read(file, number);
     }
-    const cutBytes = await scan.tornBytes(file!);
-    requireWhole(scan, numbers[0]!);
-    return { scan, file: file!, cutBytes };
+    assert(file, "there must be a segment to scan");
+    const cutBytes = await scan.tornBytes(file);
+    requireAllRecords(scan);
+    return { scan, file, cutBytes };
   } catch (error) {
     await file?.close();
     throw error;
   }
 }
 
-/**
- * A process whose sync failed, and that was then restarted, leaves a batch that is read and is not on
- * disk, and that no sync makes durable any more: only writing it again does. It can be no other than
- * the last, as nothing is written after a failure, and no batch before the one ahead is durable.
- */
-async function rewriteLastBatch({ scan, file }: Found): Promise<void> {
-  const bytes = new Uint8Array(scan.position - scan.lastBatchAt);
-  if (bytes.length === 0) return;
-  await file.read(bytes, scan.lastBatchAt);
-  await file.writeDurably(bytes, scan.lastBatchAt);
+/** A temporary segment is created only while its predecessor exists. */
+function requireNoLaterSegment(temporary: readonly number[], lastSegment: number): void {
+  const orphan = temporary.find((number) => number > lastSegment + 1);
+  if (orphan === undefined) return;
+  const at = { segment: segmentName(orphan - 1), offset: 0 };
+  throw damaged(at, `the segment is missing, but ${temporaryName(orphan)} shows that it existed`);
 }
 
-function requireWhole({ chain: { layout } }: SegmentScan, oldest: number): void {
-  if (layout.isWhole) return;
-  const at = { segment: segmentName(oldest - 1), offset: 0 };
-  throw damaged(at, `the segment is missing, and with it records from ${layout.firstIndex} on`);
+function requireAllRecords({ chain: { layout }, firstHeader }: SegmentScan): void {
+  if (layout.isComplete) return;
+  const at = { segment: segmentName(firstHeader.number - 1), offset: 0 };
+  throw damaged(at, `the segment is missing, so record ${layout.firstIndex} cannot be recovered`);
+}
+
+/**
+ * The segments from `first` on hold every live record, which makes older segments obsolete only if
+ * they are from the same log. Otherwise one stray file could cause the real log to be deleted.
+ */
+async function requireSameLog(
+  fileSystem: FileSystem,
+  directory: string,
+  obsolete: readonly number[],
+  first: SegmentHeader,
+): Promise<void> {
+  for (const number of obsolete) {
+    const header = await readSegmentHeader(fileSystem, directory, number);
+    const isSameId = first.logId === 0 || header.logId === first.logId;
+    if (isSameId && header.batchNumber < first.batchNumber) continue;
+    throw damaged(
+      { segment: segmentName(number), offset: 0 },
+      `this segment and ${segmentName(first.number)} are from different logs; move the stray files away`,
+    );
+  }
+}
+
+async function readSegmentHeader(
+  fileSystem: FileSystem,
+  directory: string,
+  number: number,
+): Promise<SegmentHeader> {
+  const file = await fileSystem.open(join(directory, segmentName(number)));
+  try {
+    const bytes = new Uint8Array(SEGMENT_HEADER_BYTES);
+    return decodeSegmentHeader(bytes.subarray(0, await file.read(bytes, 0)), number);
+  } finally {
+    await file.close();
+  }
+}
+
+/** Truncates the last segment after its last valid batch, and makes the rest durable. */
+async function repairTail({ scan, file, cutBytes }: ScannedLog): Promise<void> {
+  if (cutBytes > 0) await file.truncate(scan.end.position);
+  // A killed process may have left complete batches that are only in the page cache.
+  await file.sync();
+  await rewriteLastBatch(scan, file);
+}
+
+/**
+ * After a failed sync, a batch can be readable from the page cache although it is not on disk and
+ * no later sync will write it. Only rewriting it helps. Just the last batch can be affected, since
+ * a batch is written only after the previous one is durable.
+ */
+async function rewriteLastBatch(scan: SegmentScan, file: File): Promise<void> {
+  const bytes = new Uint8Array(scan.end.position - scan.lastBatchAt);
+  if (bytes.length === 0) return;
+  const bytesRead = await file.read(bytes, scan.lastBatchAt);
+  assert(bytesRead === bytes.length, "the last batch must be read in full before it is rewritten");
+  await file.writeDurably(bytes, scan.lastBatchAt);
 }

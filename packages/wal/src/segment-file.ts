@@ -1,14 +1,14 @@
 import { join } from "node:path";
 import type { File, FileSystem } from "@quorate/runtime";
 import { SEGMENT_HEADER_BYTES, encodeSegmentHeader, type SegmentHeader } from "./segment-header.ts";
-import { segmentName, UNFINISHED_SUFFIX } from "./segment-name.ts";
+import { segmentName, temporaryName } from "./segment-name.ts";
 
 /**
- * Makes a segment of `bytes` bytes and opens it. Under its name it is whole from the start: it is
- * made under another name, synced, renamed, and the directory synced.
+ * Creates and opens a segment of `bytes` bytes. The file is written under a temporary name, synced
+ * and renamed, so a file with a segment's name always has a complete header.
  *
- * The file is extended without writing zeros: then an append changes no size, and needs no second
- * pass over the disk.
+ * The file is extended without writing zeros. Appends then do not change its size, which saves a
+ * metadata update in each sync.
  */
 export async function createSegment(
   fileSystem: FileSystem,
@@ -17,8 +17,8 @@ export async function createSegment(
   bytes: number,
 ): Promise<File> {
   const path = join(directory, segmentName(header.number));
-  const unfinished = join(directory, `${header.number}${UNFINISHED_SUFFIX}`);
-  const file = await fileSystem.open(unfinished, { create: "new" });
+  const temporary = join(directory, temporaryName(header.number));
+  const file = await fileSystem.open(temporary, { create: "new" });
   try {
     await file.write(encodeSegmentHeader(header), 0);
     await file.truncate(Math.max(bytes, SEGMENT_HEADER_BYTES));
@@ -26,7 +26,7 @@ export async function createSegment(
   } finally {
     await file.close();
   }
-  await fileSystem.rename(unfinished, path);
+  await fileSystem.rename(temporary, path);
   await fileSystem.syncDirectory(directory);
   return fileSystem.open(path);
 }

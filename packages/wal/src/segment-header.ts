@@ -1,29 +1,32 @@
 import { crc32 } from "node:zlib";
+import { segmentName } from "./segment-name.ts";
 import { readUint53, writeUint53 } from "./uint53.ts";
 import { damaged, WalError } from "./wal-error.ts";
 
 /**
- * The first bytes of a segment: where the log stood when it was begun. Little-endian:
+ * The header of a segment, which records the state of the log at its creation. Little-endian:
  *
- * | at | bytes | |
+ * | offset | bytes | field |
  * |---|---|---|
  * | 0 | 8 | magic |
  * | 8 | 4 | format version |
- * | 12 | 4 | CRC-32 of all other 60 bytes |
- * | 16 | 4 | seed of the CRCs of this segment's batch headers, random |
+ * | 12 | 4 | CRC-32 of the other 60 bytes |
+ * | 16 | 4 | random seed for the CRCs of this segment's batch headers |
  * | 20 | 4 | CRC of the last batch before this segment |
  * | 24 | 8 | segment number |
  * | 32 | 8 | number of the last batch before this segment |
- * | 40 | 8 | index from which records are kept |
+ * | 40 | 8 | index of the oldest retained record |
  * | 48 | 8 | index of the next record |
- * | 56 | 8 | zeros |
+ * | 56 | 4 | random ID of the log; 0 if unknown |
+ * | 60 | 4 | zeros |
  */
 export interface SegmentHeader {
   readonly seed: number;
+  readonly logId: number;
   readonly previousCrc: number;
   readonly number: number;
   readonly batchNumber: number;
-  readonly keptFrom: number;
+  readonly retainFrom: number;
   readonly nextIndex: number;
 }
 
@@ -40,42 +43,42 @@ export function encodeSegmentHeader(header: SegmentHeader): Uint8Array {
   view.setUint32(20, header.previousCrc, true);
   writeUint53(view, 24, header.number);
   writeUint53(view, 32, header.batchNumber);
-  writeUint53(view, 40, header.keptFrom);
+  writeUint53(view, 40, header.retainFrom);
   writeUint53(view, 48, header.nextIndex);
+  view.setUint32(56, header.logId, true);
   view.setUint32(12, checksum(bytes), true);
   return bytes;
 }
 
 /**
- * The header of the file `name`, whose number must be `number`. Whole or not at all: a segment gets
- * its name only after its header is durable, so one that is wrong was damaged later.
+ * Parses and verifies the header of segment `number`. A segment is named only after its header is
+ * durable, so an invalid header is corruption and never a torn write.
  */
-export function decodeSegmentHeader(
-  bytes: Uint8Array,
-  name: string,
-  number: number,
-): SegmentHeader {
+export function decodeSegmentHeader(bytes: Uint8Array, number: number): SegmentHeader {
+  const name = segmentName(number);
   const at = { segment: name, offset: 0 };
-  if (bytes.length < SEGMENT_HEADER_BYTES) throw damaged(at, "the segment has no whole header");
+  if (bytes.length < SEGMENT_HEADER_BYTES) throw damaged(at, "the segment header is incomplete");
   const view = new DataView(bytes.buffer, bytes.byteOffset, SEGMENT_HEADER_BYTES);
   if (MAGIC.some((byte, index) => bytes[index] !== byte)) {
-    throw damaged(at, "the segment does not begin as one");
+    throw damaged(at, "the file is not a log segment, or its header is corrupt");
   }
-  if (view.getUint32(12, true) !== checksum(bytes)) throw damaged(at, "its header is damaged");
+  if (view.getUint32(12, true) !== checksum(bytes))
+    throw damaged(at, "the segment header is corrupt");
   const version = view.getUint32(8, true);
   if (version !== VERSION) {
-    const message = `${name} has format version ${version}; this package reads ${VERSION}`;
+    const message = `${name} has format version ${version}, but this release reads only version ${VERSION}`;
     throw new WalError("unsupported-version", message, { at });
   }
   const header = {
     seed: view.getUint32(16, true),
+    logId: view.getUint32(56, true),
     previousCrc: view.getUint32(20, true),
     number: readUint53(view, 24),
     batchNumber: readUint53(view, 32),
-    keptFrom: readUint53(view, 40),
+    retainFrom: readUint53(view, 40),
     nextIndex: readUint53(view, 48),
   };
-  if (header.number !== number) throw damaged(at, `the segment is number ${header.number}`);
+  if (header.number !== number) throw damaged(at, `the file contains segment ${header.number}`);
   return header;
 }
 

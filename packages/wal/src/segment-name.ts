@@ -1,16 +1,28 @@
 const DIGITS = 16;
-const NAME = /^(\d{16})\.wal$/;
+const SEGMENT_NAME = /^(\d{16})\.wal$/;
+const TEMPORARY_NAME = /^([1-9]\d{0,14})\.wal\.tmp$/;
 
-/** Files that a crash may leave behind while a segment is made; removed at the next opening. */
-export const UNFINISHED_SUFFIX = ".wal.tmp";
-
-/** Sorted by name is sorted by number. */
+/** Names are zero-padded, so they sort in numeric order. */
 export function segmentName(number: number): string {
   return `${String(number).padStart(DIGITS, "0")}.wal`;
 }
 
-/** The number in a segment's name, or `undefined` for any other name. */
+/** Parses a `segmentName`. Returns `undefined` for any other name. */
 export function segmentNumber(name: string): number | undefined {
-  const digits = NAME.exec(name)?.[1];
+  return parseNumber(SEGMENT_NAME, name);
+}
+
+/** The name of a segment while it is being created. */
+export function temporaryName(number: number): string {
+  return `${number}.wal.tmp`;
+}
+
+/** Parses a `temporaryName`. Returns `undefined` for any other name. */
+export function temporaryNumber(name: string): number | undefined {
+  return parseNumber(TEMPORARY_NAME, name);
+}
+
+function parseNumber(pattern: RegExp, name: string): number | undefined {
+  const digits = pattern.exec(name)?.[1];
   return digits === undefined ? undefined : Number(digits);
 }

@@ -1,17 +1,21 @@
-import { type FileSystem, FileSystemError } from "@quorate/runtime";
+import { basename } from "node:path";
+import { FileSystemError } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
+import { checkedRecords, requireIndex } from "./arguments.ts";
 import type { Waiter } from "./batch.ts";
 import { CommitQueue } from "./commit-queue.ts";
 import type { Run } from "./log-layout.ts";
 import { type IndexedRecord, readRun } from "./log-reader.ts";
 import type { LogWriter } from "./log-writer.ts";
-import { LARGEST_RECORD_BYTES, requireBetween, type WalOptions } from "./options.ts";
-import { PlaceNotes } from "./place.ts";
+import { type ReadOptions, resolveReadOptions, type Settings, validate } from "./options.ts";
+import { PlaceCollector, requirePlace } from "./place.ts";
 import { PlaceReader } from "./place-reader.ts";
 import type { WalRecovery } from "./recovery.ts";
-import type { ReadOptions, Wal } from "./wal.ts";
-import { damagedFile, WalError } from "./wal-error.ts";
+import { segmentNumber } from "./segment-name.ts";
+import type { Wal } from "./wal.ts";
+import { damaged, damagedFile, failed, WalError } from "./wal-error.ts";
 
-const NOTHING_FOUND: WalRecovery = {
+const NEW_LOG_RECOVERY: WalRecovery = {
   segments: 0,
   checkedBytes: 0,
   cutBytes: 0,
@@ -20,37 +24,38 @@ const NOTHING_FOUND: WalRecovery = {
 };
 
 /**
- * Calls of one turn of the event loop gather in one batch. Once they are this many bytes, the write
- * begins without waiting for the rest: the disk then works while the rest is copied.
+ * Calls made synchronously share a batch. Once it has this many bytes, its write starts
+ * immediately, so the disk works while the remaining records are copied.
  */
-const EAGER_BYTES = 2 ** 18;
+const EAGER_WRITE_BYTES = 2 ** 18;
 
-/** The driver: hands the queue's batches to the writer one by one, and tells who waits. */
+/** Implements `Wal`: passes batches from the queue to the writer and settles the callers' promises. */
 export class SegmentedWal implements Wal {
   readonly recovery: WalRecovery;
-  readonly #options: Required<WalOptions>;
-  readonly #fileSystem: FileSystem;
+  readonly #settings: Settings;
   readonly #writer: LogWriter;
   readonly #queue: CommitQueue;
   readonly #places: PlaceReader;
-  #progress: "idle" | "gathering" | "writing" = "idle";
+  readonly #unlock: (() => Promise<void>) | undefined;
+  #state: "idle" | "scheduled" | "writing" = "idle";
+  #writing: Promise<void> = Promise.resolve();
   #removing: Promise<void> = Promise.resolve();
   #failure: WalError | undefined;
   #closing: Promise<void> | undefined;
+  #isSuperseded = false;
 
   constructor(
-    options: Required<WalOptions>,
-    fileSystem: FileSystem,
+    settings: Settings,
     writer: LogWriter,
-    recovery: WalRecovery = NOTHING_FOUND,
+    recovery: WalRecovery = NEW_LOG_RECOVERY,
+    unlock?: () => Promise<void>,
   ) {
     this.recovery = recovery;
-    this.#options = options;
-    this.#fileSystem = fileSystem;
+    this.#settings = settings;
     this.#writer = writer;
-    this.#queue = new CommitQueue(options, writer.layout);
-    // Of larger records that an earlier opening took, too.
-    this.#places = new PlaceReader(fileSystem, options.directory, LARGEST_RECORD_BYTES);
+    this.#queue = new CommitQueue(settings, writer.layout);
+    this.#places = new PlaceReader(settings.fileSystem, settings.directory);
+    this.#unlock = unlock;
   }
 
   get firstIndex(): number {
@@ -70,46 +75,47 @@ export class SegmentedWal implements Wal {
   }
 
   async appendPlaced(records: readonly Uint8Array[]): Promise<Float64Array> {
-    const notes = new PlaceNotes();
-    await this.#append(records, notes);
-    return notes.places;
+    const collector = new PlaceCollector();
+    await this.#append(records, collector);
+    return collector.places;
   }
 
   async readAt(place: number): Promise<Uint8Array> {
     this.#requireOpen();
+    requirePlace(place, this.#writer.currentSegment);
     try {
       return await this.#places.read(place);
     } catch (error) {
-      throw readError(error);
+      throw this.#readError(error);
     }
   }
 
-  read(from: number, { maxBytes = Infinity }: ReadOptions = {}): AsyncIterable<IndexedRecord> {
+  read(from: number, options?: ReadOptions): AsyncIterable<IndexedRecord> {
     this.#requireOpen();
-    requireIndex(from, this.firstIndex, this.lastIndex + 1);
-    const limit = this.durableIndex;
-    const runs = this.#writer.layout.runsBetween(from, limit);
-    return this.#recordsOf(runs, from, maxBytes);
+    requireIndex("read", from, this.firstIndex, this.lastIndex + 1);
+    const { maxBytes } = resolveReadOptions(options);
+    const runs = this.#writer.layout.runsBetween(from, this.durableIndex);
+    return this.#readRuns(runs, from, maxBytes);
   }
 
   truncateAfter(index: number): Promise<void> {
-    return this.#durable(() => {
-      requireIndex(index, this.firstIndex - 1, this.lastIndex);
+    return this.#commit(() => {
+      requireIndex("truncateAfter", index, this.firstIndex - 1, this.lastIndex);
       this.#queue.truncateAfter(index);
     });
   }
 
   async dropBefore(index: number): Promise<void> {
-    await this.#durable(() => {
-      requireIndex(index, 0, this.lastIndex + 1);
+    await this.#commit(() => {
+      requireIndex("dropBefore", index, -Infinity, this.lastIndex + 1);
       if (index > this.firstIndex) this.#queue.dropBefore(index);
     });
     await this.#removeDropped();
   }
 
   async reset(nextIndex: number): Promise<void> {
-    await this.#durable(() => {
-      requireBetween("nextIndex", nextIndex, 0, Number.MAX_SAFE_INTEGER);
+    await this.#commit(() => {
+      validate.argument("nextIndex", nextIndex, is.integer({ min: 0 }));
       this.#queue.reset(nextIndex);
     });
     await this.#removeDropped();
@@ -120,148 +126,158 @@ export class SegmentedWal implements Wal {
     return this.#closing;
   }
 
+  stop(): Promise<void> {
+    return this.close();
+  }
+
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 
-  /** Resolves when what `change` put into the queue, and all before, is durable. */
-  async #durable(change: () => void): Promise<void> {
-    this.#requireOpen();
-    change();
-    await this.#written();
+  /** Closes the log because this process is opening its directory again. */
+  supersede(): Promise<void> {
+    if (!this.#closing) this.#isSuperseded = true;
+    return this.close();
   }
 
-  /** Resolves when all that is in the queue is durable. */
-  #written(): Promise<number> {
+  #append(records: readonly Uint8Array[], collector?: PlaceCollector): Promise<number> {
+    // An exception in the executor rejects the promise, so a call allocates only this one.
+    return new Promise((resolve, reject) => {
+      this.#requireOpen();
+      this.#queue.append(checkedRecords(records, this.#settings.maxRecordBytes), collector);
+      this.#wait({ index: this.#queue.lastIndex, resolve, reject });
+    });
+  }
+
+  /** Applies `change` to the queue. Resolves when it and all earlier changes are durable. */
+  async #commit(change: () => void): Promise<void> {
+    this.#requireOpen();
+    change();
+    await this.#flush();
+  }
+
+  /** Resolves when everything in the queue is durable. */
+  #flush(): Promise<number> {
     return new Promise((resolve, reject) => this.#wait({ index: this.lastIndex, resolve, reject }));
   }
 
   #wait(waiter: Waiter): void {
     if (!this.#queue.wait(waiter)) waiter.resolve(waiter.index);
-    else if (this.#progress === "writing") return;
-    else if (this.#queue.nextBytes >= EAGER_BYTES) void this.#write();
-    else if (this.#progress === "idle") {
-      this.#progress = "gathering";
-      queueMicrotask(() => void this.#write());
+    else if (this.#state === "writing") return;
+    else if (this.#queue.nextBatchBytes >= EAGER_WRITE_BYTES) this.#startWriting();
+    else if (this.#state === "idle") {
+      this.#state = "scheduled";
+      queueMicrotask(() => this.#startWriting());
     }
   }
 
-  /** Writes until nothing waits. Never rejects: whoever waits is told. */
-  async #write(): Promise<void> {
-    if (this.#progress === "writing") return;
-    this.#progress = "writing";
+  #startWriting(): void {
+    if (this.#state === "writing") return;
+    this.#state = "writing";
+    this.#writing = this.#writeBatches();
+  }
+
+  /** Writes until the queue is empty. Never rejects: a failure rejects the waiters instead. */
+  async #writeBatches(): Promise<void> {
     try {
       for (let batch = this.#queue.take(); batch; batch = this.#queue.take()) {
         await this.#writer.write(batch);
         if (this.#failure) return;
-        for (const waiter of this.#queue.completed()) waiter.resolve(waiter.index);
+        for (const waiter of this.#queue.complete()) waiter.resolve(waiter.index);
       }
-      this.#progress = "idle";
+      this.#state = "idle";
     } catch (error) {
       this.#fail(error);
     }
   }
 
-  /** One removal after the other, beside the writing: files that go do not hold up appends. */
+  /** Removals run one at a time, but concurrently with writes, so they do not delay appends. */
   #removeDropped(): Promise<void> {
     this.#removing = this.#removing.then(async () => {
       if (this.#failure) return;
+      const oldest = this.#writer.oldestNeededSegment;
       try {
-        await this.#places.forgetBefore(this.#writer.layout.oldestSegment ?? Infinity);
-        await this.#writer.removeDropped();
+        await this.#places.closeBefore(oldest);
+        await this.#writer.removeSegmentsBefore(oldest);
       } catch (error) {
         this.#fail(error);
       }
     });
-    return this.#removing.then(() => this.#requireWorking());
+    return this.#removing.then(() => this.#requireNotFailed());
   }
 
-  #append(records: readonly Uint8Array[], notes?: PlaceNotes): Promise<number> {
-    // What the executor throws rejects the promise: one promise a call, however many records.
-    return new Promise((resolve, reject) => {
-      this.#requireOpen();
-      for (const record of records) this.#requireRecord(record);
-      this.#queue.append(records, notes);
-      this.#wait({ index: this.#queue.lastIndex, resolve, reject });
-    });
-  }
-
-  async *#recordsOf(
+  async *#readRuns(
     runs: readonly Run[],
     from: number,
     maxBytes: number,
   ): AsyncGenerator<IndexedRecord> {
+    const { fileSystem, directory } = this.#settings;
     let bytes = 0;
-    let first = true;
+    let isFirst = true;
     try {
       for (const run of runs) {
-        for await (const records of readRun(this.#fileSystem, this.#options.directory, run, from)) {
+        for await (const records of readRun(fileSystem, directory, run, from)) {
           for (const indexed of records) {
             bytes += indexed.record.length;
-            if (bytes > maxBytes && !first) return;
-            first = false;
+            if (bytes > maxBytes && !isFirst) return;
+            isFirst = false;
             yield indexed;
           }
         }
       }
     } catch (error) {
-      throw readError(error);
+      throw this.#readError(error);
     }
+  }
+
+  #readError(error: unknown): unknown {
+    if (!(error instanceof FileSystemError)) return error;
+    if (error.code === "damaged") return damagedFile(error);
+    if (error.code !== "not-found") {
+      return new WalError("unreadable", `cannot read the log: ${error.message}`, { cause: error });
+    }
+    const segment = basename(error.path);
+    const isNeeded = (segmentNumber(segment) ?? 0) >= this.#writer.oldestNeededSegment;
+    // After `close`, another instance may have dropped the segment.
+    if (isNeeded && !this.#closing) {
+      return damaged({ segment, offset: 0 }, "the segment was deleted while the log was open");
+    }
+    const message = `the records in ${segment} were dropped before they were read`;
+    return new WalError("out-of-range", message, { cause: error });
   }
 
   async #close(): Promise<void> {
-    await this.#written().catch(() => {}); // those who waited were told
-    await this.#removing;
-    try {
-      if (!this.#failure) await this.#writer.seal();
-      await this.#writer.close();
-      await this.#places.close();
-    } catch (error) {
-      throw this.#fail(error);
-    }
+    // A failure here has already been reported to the calls that caused the writes and removals.
+    await this.#flush().catch(() => {});
+    await this.#writing;
+    await this.#removeDropped().catch(() => {});
+    const errors: unknown[] = [];
+    const collect = (error: unknown): void => void errors.push(error);
+    // A superseded log writes nothing more: its directory may have been deleted and created again.
+    if (!this.#failure && !this.#isSuperseded) await this.#writer.finish().catch(collect);
+    await this.#writer.close().catch(collect);
+    await this.#places.closeBefore(Infinity);
+    await this.#unlock?.();
+    if (errors.length > 0) throw this.#fail(errors[0]);
   }
 
   #fail(cause: unknown): WalError {
-    this.#failure ??= new WalError("failed", "a write failed: the log is not written to any more", {
-      cause,
-    });
+    const { directory } = this.#settings;
+    this.#failure ??= failed(`a write failed, so the log in ${directory} must be reopened`, cause);
     for (const waiter of this.#queue.abandon()) waiter.reject(this.#failure);
     return this.#failure;
   }
 
   #requireOpen(): void {
-    this.#requireWorking();
-    if (this.#closing) throw new WalError("closed", "the log is closed");
+    this.#requireNotFailed();
+    if (!this.#closing) return;
+    const reason = this.#isSuperseded
+      ? " because this process opened the directory again; share one Wal instead"
+      : "";
+    throw new WalError("closed", `the log in ${this.#settings.directory} is closed${reason}`);
   }
 
-  #requireWorking(): void {
+  #requireNotFailed(): void {
     if (this.#failure) throw this.#failure;
   }
-
-  #requireRecord(record: Uint8Array): void {
-    if (!(record instanceof Uint8Array)) {
-      throw new WalError("invalid-option", "a record must be a Uint8Array");
-    }
-    const { maxRecordBytes } = this.#options;
-    if (record.length <= maxRecordBytes) return;
-    throw new WalError(
-      "too-large",
-      `a record of ${record.length} bytes; at most ${maxRecordBytes}`,
-    );
-  }
-}
-
-function requireIndex(index: number, min: number, max: number): void {
-  if (Number.isSafeInteger(index) && index >= min && index <= max) return;
-  throw new WalError("out-of-range", `index ${index} is not in ${min} to ${max}`);
-}
-
-function readError(error: unknown): unknown {
-  if (!(error instanceof FileSystemError)) return error;
-  if (error.code === "damaged") return damagedFile(error);
-  if (error.code !== "not-found") {
-    return new WalError("unreadable", `cannot read the log: ${error.message}`, { cause: error });
-  }
-  const message = "the records were dropped before they were read";
-  return new WalError("out-of-range", message, { cause: error });
 }

@@ -6,22 +6,21 @@ import {
   readBatchHeader,
 } from "./batch-header.ts";
 
-/** Bytes looked through at once. */
+/** Bytes scanned per read. */
 const STEP_BYTES = 2 ** 20;
 
-/** What stands in the last segment from the first byte that is no whole batch. */
+/** The contents of the last segment after its last valid batch. */
 export interface Tail {
-  /** Bytes up to the last that is not zero. */
+  /** Length up to and including the last non-zero byte. */
   readonly usedBytes: number;
-  /** The offset of a batch that proves that the tail was durable once, and is damaged, not torn. */
+  /** Offset of a later batch. If there is one, the tail is corrupt rather than torn. */
   readonly laterBatchAt: number | undefined;
 }
 
 /**
- * Looks through the tail from `start` on, where the batch `batchNumber` should be. A batch is
- * written only after the one before is durable: so a whole header with a higher number proves that
- * batch `batchNumber` was durable. Without one, it may be what a crash left of a write that was not
- * acknowledged.
+ * Scans the file from `start`, where batch `batchNumber` is expected. A batch is written only after
+ * the previous one is durable, so a valid header with a higher number proves that the expected
+ * batch was durable. Without such a header, the tail is treated as an unacknowledged, torn write.
  */
 export async function inspectTail(
   file: File,
@@ -29,39 +28,43 @@ export async function inspectTail(
   batchNumber: number,
   seed: number,
 ): Promise<Tail> {
-  // Steps overlap by a header's length, so that each header is whole in one of them.
-  const left = Math.max(0, (await file.size()) - start);
-  const bytes = new Uint8Array(Math.min(STEP_BYTES, left) + BATCH_HEADER_BYTES);
+  // Steps overlap by a header's length, so every header lies entirely within one step.
+  const remaining = Math.max(0, (await file.size()) - start);
+  const bytes = new Uint8Array(Math.min(STEP_BYTES, remaining) + BATCH_HEADER_BYTES);
   let usedBytes = 0;
   for (let position = start; ; position += STEP_BYTES) {
-    const found = bytes.subarray(0, await file.read(bytes, position));
-    const used = lengthWithoutZeros(found);
+    const chunk = bytes.subarray(0, await file.read(bytes, position));
+    const used = lengthWithoutTrailingZeros(chunk);
     if (used > 0) usedBytes = position + used - start;
-    for (const at of headersIn(found.subarray(0, used + BATCH_HEADER_BYTES), position)) {
-      const header = readBatchHeader(found, at, seed);
+    for (const at of headerCandidates(chunk.subarray(0, used + BATCH_HEADER_BYTES), position)) {
+      const header = readBatchHeader(chunk, at, seed);
       if (header && header.number > batchNumber) return { usedBytes, laterBatchAt: position + at };
     }
-    if (found.length < bytes.length) return { usedBytes, laterBatchAt: undefined };
+    if (chunk.length < bytes.length) return { usedBytes, laterBatchAt: undefined };
   }
 }
 
-function lengthWithoutZeros(bytes: Uint8Array): number {
+function lengthWithoutTrailingZeros(bytes: Uint8Array): number {
   const words = new Float64Array(bytes.buffer, bytes.byteOffset, bytes.length >>> 3);
   let length = bytes.length;
   while (length % 8 !== 0 && bytes[length - 1] === 0) length--;
   if (length % 8 !== 0) return length;
   let word = length >>> 3;
-  // NaN and -0 are not zero bits.
+  // `Object.is` distinguishes -0, which has a bit set.
   while (word > 0 && Object.is(words[word - 1], 0)) word--;
   length = word << 3;
   while (length > 0 && bytes[length - 1] === 0) length--;
   return length;
 }
 
-/** Where a header may begin: offsets into `bytes`, which stand at `position` in the file. */
-function* headersIn(bytes: Uint8Array, position: number): Generator<number> {
-  const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  for (let at = text.indexOf(BATCH_MAGIC); at >= 0; at = text.indexOf(BATCH_MAGIC, at + 1)) {
+/** Yields the offsets in `bytes` where a header may start. `position` is their file offset. */
+function* headerCandidates(bytes: Uint8Array, position: number): Generator<number> {
+  const searchable = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  for (
+    let at = searchable.indexOf(BATCH_MAGIC);
+    at >= 0;
+    at = searchable.indexOf(BATCH_MAGIC, at + 1)
+  ) {
     if ((position + at) % ALIGNMENT_BYTES === 0) yield at;
   }
 }

@@ -1,20 +1,23 @@
 import { basename } from "node:path";
-import type { FileSystemError } from "@quorate/runtime";
+import { FileSystemError } from "@quorate/runtime";
+import { brandError, QuorateError } from "@quorate/runtime/errors";
+import { describeValue } from "@quorate/runtime/options";
 
 /**
- * Why a call failed. A closed list: callers may switch on it exhaustively.
+ * The reason for a `WalError`. The list is closed, so callers may switch on it exhaustively.
  *
- * - `invalid-option`: an option or argument is of the wrong kind or out of its range.
- * - `damaged`: bytes that were acknowledged are wrong or missing; `segment` and `offset` say where.
- *   The log on disk was left as it is.
- * - `unsupported-version`: `segment` was written by a version of this package with another format.
- * - `too-large`: a record is above `maxRecordBytes`, or one call is above `maxQueuedBytes`. Nothing
+ * - `invalid-option`: an option or argument has the wrong type or is outside its range.
+ * - `damaged`: acknowledged data is corrupt or missing; `segment` and `offset` give the location.
+ *   The files were not modified.
+ * - `unsupported-version`: `segment` has a format version that this release cannot read.
+ * - `too-large`: a record exceeds `maxRecordBytes`, or one call exceeds `maxQueuedBytes`. Nothing
  *   was appended.
- * - `overloaded`: `maxQueuedBytes` wait for the disk already. Nothing was appended; try again later.
- * - `out-of-range`: an index is not in the log (any more). Nothing was changed.
- * - `unreadable`: the file system could not read (`cause`); writing goes on.
- * - `failed`: a write, a sync or a change of the directory failed (`cause`). Final: what waited may
- *   or may not be durable, nothing more is written, and every later call rejects with it.
+ * - `overloaded`: the write queue is full (`maxQueuedBytes`). Nothing was appended; retry later.
+ * - `out-of-range`: an index or place is not in the log, or no longer is. Nothing was changed.
+ * - `unreadable`: a read from the file system failed (see `cause`). The log still accepts writes.
+ * - `failed`: the log could not be opened, or a write, sync or directory update failed (see
+ *   `cause`). Pending writes may or may not be durable. Later calls reject with the same error
+ *   until the log is reopened.
  * - `closed`: the log was closed.
  */
 export type WalErrorCode =
@@ -28,23 +31,26 @@ export type WalErrorCode =
   | "failed"
   | "closed";
 
-/** A place in the log. */
+/** A location in the log's files. */
 export interface WalPlace {
-  /** The segment's file name. */
+  /** File name of the segment. */
   readonly segment: string;
-  /** Bytes from the start of that file. */
+  /** Byte offset in that file. */
   readonly offset: number;
 }
 
-/** The only error that this package throws of its own. */
-export class WalError extends Error {
+/** The error class of this package. */
+export class WalError extends QuorateError<WalErrorCode> {
+  static {
+    brandError(this, "WalError");
+  }
+
   override readonly name = "WalError";
-  readonly code: WalErrorCode;
-  /** The file name of the segment concerned. Set for `damaged` and `unsupported-version`. */
+  /** File name of the affected segment. Set for `damaged` and `unsupported-version`. */
   readonly segment: string | undefined;
-  /** Bytes from the start of `segment`. Set together with it. */
+  /** Byte offset in `segment`. Set whenever `segment` is. */
   readonly offset: number | undefined;
-  /** The log's folder, in which `segment` is. Set when the log could not be opened for it. */
+  /** The directory that contains `segment`. Set if the error comes from `openWal`. */
   readonly directory: string | undefined;
 
   constructor(
@@ -52,28 +58,41 @@ export class WalError extends Error {
     message: string,
     options: ErrorOptions & { readonly at?: WalPlace; readonly directory?: string } = {},
   ) {
-    super(message, options.cause === undefined ? undefined : { cause: options.cause });
-    this.code = code;
+    super(code, message, options.cause === undefined ? undefined : { cause: options.cause });
     this.segment = options.at?.segment;
     this.offset = options.at?.offset;
     this.directory = options.directory;
   }
 }
 
-/** The same error, which also names the folder of the log that could not be opened for it. */
-export function openingError(error: WalError, directory: string): WalError {
-  const { code, message, segment, offset } = error;
-  if (segment === undefined || offset === undefined) return error;
-  return new WalError(code, message, { at: { segment, offset }, directory });
+/** Creates a `damaged` error whose message starts with the location. */
+export function damaged(at: WalPlace, problem: string): WalError {
+  return new WalError("damaged", `${at.segment} at byte ${at.offset}: ${problem}`, { at });
 }
 
-/** A `damaged` error that names its place. */
-export function damaged(at: WalPlace, what: string): WalError {
-  return new WalError("damaged", `${at.segment} at byte ${at.offset}: ${what}`, { at });
-}
-
-/** What a file system found damaged that checks what it reads, as one that encrypts. */
+/** Converts corruption that the file system itself detected, as an encrypting one does. */
 export function damagedFile(error: FileSystemError): WalError {
   const at = { segment: basename(error.path), offset: 0 };
   return new WalError("damaged", error.message, { at, cause: error });
+}
+
+/** Creates a `failed` error whose message includes that of its cause. */
+export function failed(summary: string, cause: unknown): WalError {
+  const detail = cause instanceof Error ? cause.message : describeValue(cause);
+  return new WalError("failed", `${summary}: ${detail}`, { cause });
+}
+
+/** Converts any failure of `openWal` to a `WalError` that names the directory. */
+export function openError(thrown: unknown, directory: string): WalError {
+  const summary = `cannot open the log in ${directory}`;
+  const isCorruptFile = thrown instanceof FileSystemError && thrown.code === "damaged";
+  const error = isCorruptFile ? damagedFile(thrown) : thrown;
+  if (!(error instanceof WalError)) return failed(summary, error);
+  const { code, message, segment, offset, cause } = error;
+  if (segment === undefined || offset === undefined) return error;
+  return new WalError(code, `${summary}: ${message}`, {
+    at: { segment, offset },
+    directory,
+    cause,
+  });
 }

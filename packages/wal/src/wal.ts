@@ -1,135 +1,133 @@
-import {
-  type FileSystem,
-  FileSystemError,
-  makeDurableDirectory,
-  type Random,
-  systemFileSystem,
-  systemRandom,
-} from "@quorate/runtime";
+import { makeDurableDirectory, systemFileSystem } from "@quorate/runtime";
+import { openExclusively } from "./exclusive-open.ts";
 import type { IndexedRecord } from "./log-reader.ts";
 import { LogWriter } from "./log-writer.ts";
-import { validated, type WalOptions } from "./options.ts";
+import {
+  type ReadOptions,
+  resolveSettings,
+  type Settings,
+  type WalDependencies,
+  type WalOptions,
+} from "./options.ts";
 import { recover, type WalRecovery } from "./recovery.ts";
 import { SegmentedWal } from "./segmented-wal.ts";
-import { damagedFile, openingError, WalError } from "./wal-error.ts";
-
-/** What a log needs from outside; each has a default. */
-export interface WalDependencies {
-  /** @default systemFileSystem */
-  readonly fileSystem?: FileSystem;
-  /**
-   * Draws the seeds that make one segment's checksums useless in another.
-   *
-   * @default systemRandom
-   */
-  readonly random?: Random;
-}
+import { openError } from "./wal-error.ts";
 
 /**
- * A log of records, numbered without gaps. Calls take effect in the order in which they are made,
- * also when none is awaited; `firstIndex` and `lastIndex` change with the call, what is on disk when
- * its promise resolves. Indices are safe integers.
+ * A durable sequence of records with consecutive integer indices.
  *
- * Every method rejects with a `WalError` (`read` throws it, or rejects on the way); see its codes.
+ * Calls take effect in call order, whether or not they are awaited. `firstIndex` and `lastIndex`
+ * change synchronously; the change is durable when the call's promise resolves.
+ *
+ * Every method rejects with a `WalError`. `read` throws one, at the call or during iteration.
  */
 export interface Wal {
-  /** What opening found. */
+  /** A report of what `openWal` checked, discarded and removed. */
   readonly recovery: WalRecovery;
-  /** The index of the oldest record that is kept; `lastIndex + 1` when there is none. */
+  /** Index of the oldest retained record, or `lastIndex + 1` if the log is empty. */
   readonly firstIndex: number;
-  /** The index of the last record appended, durable or not; `firstIndex - 1` when there is none. */
+  /** Index of the newest record, durable or not, or `firstIndex - 1` if the log is empty. */
   readonly lastIndex: number;
-  /** The index of the last record known durable, at most `lastIndex`. */
+  /** Index of the newest record that is known to be durable. At most `lastIndex`. */
   readonly durableIndex: number;
   /**
-   * Appends records (each of 0 bytes to `maxRecordBytes`) behind each other. They are copied: the
-   * caller may change them as soon as the call returns.
+   * Appends records in order. Each may have 0 to `maxRecordBytes` bytes. The records are copied, so
+   * the caller may reuse its buffers as soon as the call returns.
    *
-   * Resolves, in the order of the calls, to the index of the last of them once all are durable (to
-   * `lastIndex` for an empty batch). After a crash in between, any number of the first of them may be
-   * there. When it rejects with `too-large` or `overloaded`, none was appended.
+   * A call is not atomic: a crash before it resolves can leave any prefix of its records.
+   *
+   * @returns The index of the last record, once all are durable. Calls resolve in call order.
+   * `append([])` waits for all earlier calls and resolves to `lastIndex`.
+   * @throws {WalError} `invalid-option`, `too-large`, `overloaded` or `out-of-range` if nothing was
+   * appended; `failed` if the outcome is unknown.
    */
   append(records: readonly Uint8Array[]): Promise<number>;
-  /** The same, and resolves to where each record stands: for `readAt`, as long as it is not dropped. */
+  /** Same as `append`, but resolves to each record's place: its disk address, for `readAt`. */
   appendPlaced(records: readonly Uint8Array[]): Promise<Float64Array>;
   /**
-   * Reads one record by its place, in time that does not depend on how many there are. Its bytes are
-   * **not checked again**, unlike those that `read` gives: let it carry a checksum of its own.
+   * Reads one record by its place, in constant time. Unlike `read`, this **does not verify the
+   * checksum**, so include your own in the record. A record that was dropped or truncated stays
+   * readable here until its segment is deleted.
    *
-   * @param place From `appendPlaced` or `read`; anything else gives anything.
-   * @throws {WalError} `out-of-range` when its segment was removed, `damaged` where there is no record.
+   * @param place A value from `appendPlaced` or `read`. Other numbers may return arbitrary bytes.
+   * @throws {WalError} `out-of-range` if the segment was deleted or `place` cannot be a place;
+   * `damaged` if no valid record length is stored there.
    */
   readAt(place: number): Promise<Uint8Array>;
   /**
-   * The durable records from `from` on, as the log is at the call: later appends, truncations and
-   * resets do not show. `from` is `firstIndex` to `lastIndex + 1`. Each record's checksum is
-   * checked again.
+   * Iterates over the records that are durable at the time of the call, and verifies their
+   * checksums. Later appends, truncations and resets do not change the result.
    *
-   * A record shares memory with its neighbours (about 1 MiB): copy what is to be kept long.
+   * Each record is a view into a read buffer of about 1 MiB. Copy records that you retain.
    *
-   * @throws {WalError} `out-of-range`, also when a segment is dropped before it was read.
+   * @param from Index of the first record to read, from `firstIndex` to `lastIndex + 1`.
+   * @throws {WalError} `out-of-range`, also if a segment is deleted before the iteration reaches
+   * it; `damaged`; `unreadable`.
    */
   read(from: number, options?: ReadOptions): AsyncIterable<IndexedRecord>;
   /**
-   * Drops the records after `index` (`firstIndex - 1` to `lastIndex`): durable when resolved. A crash
-   * before that leaves all of them (durable ones at least) or none, never mixed with later ones.
+   * Removes the records after `index`. A crash before the promise resolves leaves either all of
+   * those that were durable or none, and never mixes them with records appended later.
+   *
+   * @param index From `firstIndex - 1` to `lastIndex`.
    */
   truncateAfter(index: number): Promise<void>;
   /**
-   * Drops the records before `index` (up to `lastIndex + 1`): durable when resolved, and the segments
-   * that hold nothing else are removed. No effect when `index` is at or below `firstIndex`.
+   * Removes the records before `index`. Resolves when that is durable and the segments that hold
+   * no other records are deleted.
+   *
+   * @param index At most `lastIndex + 1`. Has no effect at or below `firstIndex`.
    */
   dropBefore(index: number): Promise<void>;
   /**
-   * Drops all records; the next one appended gets `nextIndex`, any index from 0. Durable when
-   * resolved; a crash before that leaves the old log or the new, empty one.
+   * Removes all records. A crash before the promise resolves leaves either the old log or the new,
+   * empty one.
+   *
+   * @param nextIndex Index of the next record to be appended: any non-negative safe integer.
    */
   reset(nextIndex: number): Promise<void>;
   /**
-   * Waits until all that was appended is durable, and closes the files. Later calls reject with
-   * `closed`; a second `close` waits for the first.
+   * Waits for pending writes, closes the files and unlocks the directory, also if the log has
+   * failed. Other methods then reject with `closed`. Repeated calls return the same promise.
+   *
+   * @throws {WalError} `failed` if closing itself fails. A pending write that fails rejects its own
+   * promise, not this one.
    */
   close(): Promise<void>;
+  /** Same as `close`. */
+  stop(): Promise<void>;
+  /** Same as `close`, for `await using`. */
   [Symbol.asyncDispose](): Promise<void>;
 }
 
-export interface ReadOptions {
-  /**
-   * Ends before the record with which the sum of the records' lengths would be above this; the first
-   * record is always read.
-   *
-   * @default no limit
-   */
-  readonly maxBytes?: number;
-}
-
 /**
- * Opens the log in `options.directory`, or begins one. Reads and checks all of it, cuts what a crash
- * left of an unacknowledged write, and makes durable what it keeps.
+ * Opens the log in `options.directory`, or creates one. Verifies every record, discards a write
+ * that a crash interrupted, and makes the remaining records durable.
  *
- * @throws {WalError} `invalid-option`; `damaged` or `unsupported-version`, and then nothing on disk
- *   was changed; `failed`: the file system did, `cause` says how.
+ * On the default file system the directory is locked against other processes. If this process
+ * already has the log open, the earlier `Wal` finishes its pending writes and is closed first.
+ *
+ * @throws {WalError} `invalid-option`; `damaged` or `unsupported-version`, with nothing changed on
+ * disk; `failed` if the file system fails or another process has the log open (see `cause`).
  */
-export async function openWal(
-  options: WalOptions,
-  dependencies: WalDependencies = {},
-): Promise<Wal> {
-  const { fileSystem = systemFileSystem, random = systemRandom } = dependencies;
-  const settings = validated(options);
-  const { directory, segmentBytes, firstIndex } = settings;
-  const place = { fileSystem, random, directory, segmentBytes };
+export async function openWal(options: WalOptions, dependencies?: WalDependencies): Promise<Wal> {
+  const settings = resolveSettings(options, dependencies);
+  const { fileSystem, directory } = settings;
   try {
     await makeDurableDirectory(fileSystem, directory);
-    const found = await recover(fileSystem, directory);
-    const writer = found
-      ? await LogWriter.resume(place, found)
-      : await LogWriter.create(place, firstIndex);
-    return new SegmentedWal(settings, fileSystem, writer, found?.recovery);
+    if (fileSystem !== systemFileSystem) return await openLog(settings);
+    return await openExclusively(directory, (realPath, unlock) =>
+      openLog({ ...settings, directory: realPath }, unlock),
+    );
   } catch (error) {
-    if (error instanceof FileSystemError && error.code === "damaged") {
-      throw openingError(damagedFile(error), directory);
-    }
-    if (error instanceof WalError) throw openingError(error, directory);
-    throw new WalError("failed", `cannot open the log in ${directory}`, { cause: error });
+    throw openError(error, directory);
   }
+}
+
+async function openLog(settings: Settings, unlock?: () => Promise<void>): Promise<SegmentedWal> {
+  const recovered = await recover(settings.fileSystem, settings.directory);
+  const writer = recovered
+    ? await LogWriter.resume(settings, recovered)
+    : await LogWriter.create(settings);
+  return new SegmentedWal(settings, writer, recovered?.recovery, unlock);
 }

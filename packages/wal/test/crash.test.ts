@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import { openWal } from "../src/index.ts";
 
 describe("after any crash", () => {
-  it("what was acknowledged is there, what was truncated is not, in order and content", async () => {
+  it("acknowledged records are intact and in order, and truncated ones stay removed", async () => {
     const property = fc.asyncProperty(lives, fc.nat(), async (sequence, seed) => {
       const machine = new Machine(seed, openWal);
       for (const life of sequence) await machine.live(life);
@@ -14,7 +14,7 @@ describe("after any crash", () => {
     await expect(fc.assert(property, { numRuns: 1_000 })).resolves.toBeUndefined();
   });
 
-  it("at every single file operation of a life with every kind of call", async () => {
+  it("the log recovers, whichever file operation of whichever call was interrupted", async () => {
     const calls = [
       intentOf("append", 0, 10, 0, 700),
       intentOf("append", 0, 900),

@@ -1,11 +1,11 @@
 import { seededRandom } from "@quorate/runtime";
-import { MemoryFileSystem } from "@quorate/runtime/testing";
+import { type Fault, MemoryFileSystem } from "@quorate/runtime/testing";
 import { openWal, type Wal, type WalOptions } from "../src/index.ts";
 
 export const SEGMENT_HEADER = 64;
 export const BATCH_HEADER = 48;
 
-/** Bytes that a record of `length` bytes takes on disk. */
+/** Stored size of a record of `length` bytes. */
 export function stored(length: number): number {
   return 8 + Math.ceil(length / 8) * 8;
 }
@@ -26,7 +26,7 @@ export function open(
   );
 }
 
-/** A disk with a log whose batches hold these records; closed cleanly or killed. */
+/** Creates a disk with a log of these batches, then closes the log or kills the process. */
 export async function diskWith(
   batches: readonly (readonly string[])[],
   { closed = true, ...options }: Parameters<typeof open>[1] & { readonly closed?: boolean } = {},
@@ -55,10 +55,25 @@ export function bytesOf(disk: MemoryFileSystem, path: string): Uint8Array {
   return bytes;
 }
 
-/** All files of a disk, to show that nothing was changed. */
+/** A snapshot of the log's files, for asserting that nothing changed. */
 export async function contentOf(disk: MemoryFileSystem): Promise<Map<string, string>> {
   const names = await disk.list("/log");
   return new Map(
     names.map((name) => [name, Buffer.from(bytesOf(disk, `/log/${name}`)).toString("base64")]),
   );
+}
+
+/** Blocks the next `operation` on `disk` until `resume` is called. */
+export function pauseNext(disk: MemoryFileSystem, operation: Fault["operation"]) {
+  let resume!: () => void;
+  const resumed = new Promise<void>((resolve) => (resume = resolve));
+  const reached = new Promise<void>((resolve) => {
+    disk.onOperation = (attempt) => {
+      if (attempt.operation !== operation) return undefined;
+      disk.onOperation = () => {};
+      resolve();
+      return resumed;
+    };
+  });
+  return { reached, resume };
 }

@@ -1,12 +1,13 @@
+import { setImmediate } from "node:timers/promises";
 import { FileSystemError } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
-import { openWal, type Wal, WalError } from "../src/index.ts";
-import { contentOf, open, recordsOf, segment } from "./disk.ts";
+import { type Wal, WalError } from "../src/index.ts";
+import { contentOf, open, pauseNext, recordsOf, segment } from "./disk.ts";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 
-/** Every operation on a disk, in order, by name. */
+/** Records the name of every operation on `disk`, in order. */
 function recorded(disk: MemoryFileSystem): string[] {
   const operations: string[] = [];
   disk.onOperation = ({ operation }) => void operations.push(operation);
@@ -19,7 +20,7 @@ async function newLog(): Promise<{ disk: MemoryFileSystem; wal: Wal }> {
 }
 
 describe("append", () => {
-  it("resolves to the index of the batch's last record, in the order of the calls", async () => {
+  it("resolves to the index of the call's last record, in call order", async () => {
     const { wal } = await newLog();
     const resolved: number[] = [];
     const calls = [["a"], ["b", "c"], [], ["d"]].map(async (batch) => {
@@ -31,7 +32,7 @@ describe("append", () => {
     expect([wal.firstIndex, wal.lastIndex, wal.durableIndex]).toEqual([1, 4, 4]);
   });
 
-  it("group commit: what is called while a write is under way shares the next one", async () => {
+  it("calls made during a write share the next write (group commit)", async () => {
     const { disk, wal } = await newLog();
     const operations = recorded(disk);
     const first = wal.append([bytes("alone")]);
@@ -39,12 +40,12 @@ describe("append", () => {
     const others = Array.from({ length: 1_000 }, (_, index) => wal.append([bytes(`${index}`)]));
     await Promise.all([first, ...others]);
     const writes = operations.filter((name) => name === "writeDurably" || name === "open");
-    // The segments are of 1 KiB, and one write goes to one segment.
+    // A write cannot span segments, which have 1 KiB here.
     expect(writes.length).toBeLessThan(1_000 / 10);
     expect(await recordsOf(wal)).toHaveLength(1_001);
   });
 
-  it("copies: what the caller does with the bytes afterwards does not matter", async () => {
+  it("copies the records, so the caller can reuse its buffer", async () => {
     const { wal } = await newLog();
     const mine = bytes("before");
     const appended = wal.append([mine]);
@@ -53,7 +54,7 @@ describe("append", () => {
     expect(await recordsOf(wal)).toEqual(["before"]);
   });
 
-  it("keeps records of every length, the empty one too", async () => {
+  it("stores records of every length, including 0", async () => {
     const { disk, wal } = await newLog();
     const records = Array.from({ length: 70 }, (_, length) => "x".repeat(length));
     await wal.append(records.map(bytes));
@@ -61,7 +62,7 @@ describe("append", () => {
     expect(await recordsOf(await open(disk))).toEqual(records);
   });
 
-  it("takes a record larger than a segment", async () => {
+  it("accepts a record larger than a segment", async () => {
     const { disk, wal } = await newLog();
     const records = ["small", "x".repeat(5_000), "small too"];
     for (const record of records) await wal.append([bytes(record)]);
@@ -69,7 +70,7 @@ describe("append", () => {
     expect(await recordsOf(await open(disk))).toEqual(records);
   });
 
-  it("rejects with too-large and overloaded, and then appends nothing of the call", async () => {
+  it("rejects with too-large and overloaded without appending any record of the call", async () => {
     const disk = new MemoryFileSystem();
     const wal = await open(disk, { maxRecordBytes: 100, maxQueuedBytes: 400 });
     const large = wal.append([bytes("ok"), new Uint8Array(101)]);
@@ -85,15 +86,52 @@ describe("append", () => {
     expect(wal.lastIndex).toBe(7);
   });
 
-  it("rejects what is not bytes", async () => {
-    const { wal } = await newLog();
-    const text = ["text"] as unknown as Uint8Array[];
-    await expect(wal.append(text)).rejects.toMatchObject({ code: "invalid-option" });
+  it("a record survives a power cut as soon as its append resolves", async () => {
+    const records = ["a", "b".repeat(900), "c".repeat(900)];
+    for (let count = 1; count <= records.length; count++) {
+      const { disk, wal } = await newLog();
+      for (const record of records.slice(0, count)) await wal.append([bytes(record)]);
+      disk.crash();
+      expect(await recordsOf(await open(disk))).toEqual(records.slice(0, count));
+    }
+  });
+
+  it("does not resolve before the sync has finished", async () => {
+    const { disk, wal } = await newLog();
+    const { reached, resume } = pauseNext(disk, "sync");
+    const appended = wal.append([bytes("a")]);
+    await reached;
+    expect(await Promise.race([appended, setImmediate("pending")])).toBe("pending");
+    resume();
+    expect(await appended).toBe(1);
+  });
+
+  it("accepts a record of exactly maxRecordBytes with the smallest allowed queue", async () => {
+    const wal = await open(new MemoryFileSystem(), { maxRecordBytes: 97, maxQueuedBytes: 97 + 64 });
+    expect(await wal.append([new Uint8Array(97)])).toBe(1);
+    await expect(wal.append([new Uint8Array(98)])).rejects.toMatchObject({ code: "too-large" });
+  });
+
+  it("on a full disk fails with the cause, and the log reopens once there is space", async () => {
+    const { disk, wal } = await newLog();
+    await wal.append([bytes("stored")]);
+    disk.onOperation = ({ operation, path }) => {
+      if (operation.startsWith("write")) throw new FileSystemError("no-space", path, "ENOSPC");
+    };
+    const failure = { code: "failed", message: expect.stringMatching(/\/log.*ENOSPC/) };
+    await expect(wal.append([new Uint8Array(2_000)])).rejects.toMatchObject(failure);
+    await wal.close();
+    await expect(open(disk)).rejects.toMatchObject(failure);
+    expect(disk.openFiles).toBe(0);
+    disk.onOperation = () => {};
+    const again = await open(disk);
+    expect(await recordsOf(again)).toEqual(["stored"]);
+    expect(await again.append([new Uint8Array(2_000)])).toBe(2);
   });
 });
 
 describe("truncating, dropping, resetting", () => {
-  it("without awaiting, calls take effect in their order", async () => {
+  it("calls take effect in call order, even if they are not awaited", async () => {
     const { disk, wal } = await newLog();
     const calls = [
       wal.append(["1", "2", "3", "4"].map(bytes)),
@@ -111,7 +149,7 @@ describe("truncating, dropping, resetting", () => {
     expect(await recordsOf(again)).toEqual(["2", "three", "four"]);
   });
 
-  it("durableIndex counts no record that was truncated while it was being written", async () => {
+  it("durableIndex excludes a record that was truncated while it was being written", async () => {
     const { wal } = await newLog();
     const old = wal.append(["1", "2", "3"].map(bytes));
     await Promise.resolve();
@@ -131,7 +169,7 @@ describe("truncating, dropping, resetting", () => {
     expect(operations).toEqual(["writeDurably", "sync"]);
   });
 
-  it("dropBefore removes the segments that hold nothing else; firstIndex is exact", async () => {
+  it("dropBefore deletes the fully dropped segments, and firstIndex is exact", async () => {
     const { disk, wal } = await newLog();
     for (let index = 1; index <= 10; index++) await wal.append([new Uint8Array(400)]);
     const before = (await disk.list("/log")).length;
@@ -141,12 +179,13 @@ describe("truncating, dropping, resetting", () => {
     expect(left.length).toBeLessThan(before);
     expect(left).not.toContain(segment(1));
     await wal.dropBefore(2); // already dropped
+    await wal.dropBefore(wal.lastIndex - 1_000);
     disk.crash();
     const again = await open(disk);
     expect([again.firstIndex, again.lastIndex]).toEqual([6, 10]);
   });
 
-  it("reset leaves an empty log that goes on at any index, also a smaller one", async () => {
+  it("reset leaves an empty log that continues at any index, even a lower one", async () => {
     const { disk, wal } = await newLog();
     await wal.append(["1", "2", "3"].map(bytes));
     await wal.reset(100);
@@ -159,6 +198,32 @@ describe("truncating, dropping, resetting", () => {
     expect(await again.append([bytes("two")])).toBe(2);
   });
 
+  it("a truncation survives a power cut as soon as it resolves", async () => {
+    const { disk, wal } = await newLog();
+    await wal.append(["1", "2", "3"].map(bytes));
+    await wal.truncateAfter(1);
+    disk.crash();
+    expect(await recordsOf(await open(disk))).toEqual(["1"]);
+  });
+
+  it("no segment is deleted before the drop is durable", async () => {
+    const { disk, wal } = await newLog();
+    for (let index = 1; index <= 10; index++) await wal.append([new Uint8Array(400)]);
+    const { reached } = pauseNext(disk, "writeDurably");
+    void wal.dropBefore(9);
+    await reached;
+    await setImmediate();
+    expect(await disk.list("/log")).toContain(segment(1));
+    disk.crash();
+    expect(await recordsOf(await open(disk))).toHaveLength(10);
+  });
+
+  it("150,000 pending truncations all resolve", { tags: "long" }, async () => {
+    const { wal } = await newLog();
+    await Promise.all(Array.from({ length: 150_000 }, () => wal.truncateAfter(0)));
+    expect(await wal.append([bytes("1")])).toBe(1);
+  });
+
   it("an index that is not in the log is out of range, and nothing changes", async () => {
     const { wal } = await newLog();
     await wal.append(["1", "2", "3"].map(bytes));
@@ -168,7 +233,7 @@ describe("truncating, dropping, resetting", () => {
     }
     await expect(wal.dropBefore(5)).rejects.toMatchObject({ code: "out-of-range" });
     await expect(wal.reset(-1)).rejects.toMatchObject({ code: "invalid-option" });
-    for (const from of [1, 5]) expect(() => wal.read(from)).toThrow(/not in 2 to 4/);
+    for (const from of [1, 5]) expect(() => wal.read(from)).toThrow(/from 2 to 4/);
     expect(await recordsOf(wal)).toEqual(["2", "3"]);
   });
 });
@@ -181,7 +246,7 @@ async function indices(wal: Wal, from: number, maxBytes?: number): Promise<numbe
 }
 
 describe("read", () => {
-  it("begins anywhere and ends before maxBytes is passed, but after one record at least", async () => {
+  it("starts at any index and stays within maxBytes, but returns at least one record", async () => {
     const { wal } = await newLog();
     await wal.append(Array.from({ length: 6 }, () => new Uint8Array(300)));
     await wal.append(Array.from({ length: 6 }, () => new Uint8Array(300)));
@@ -191,7 +256,7 @@ describe("read", () => {
     expect(await indices(wal, 13)).toEqual([]);
   });
 
-  it("finds its place among many batches of one segment", async () => {
+  it("finds a record among many batches of one segment", async () => {
     const wal = await open(new MemoryFileSystem(), { segmentBytes: 2 ** 25 });
     for (let batch = 0; batch < 100; batch++) await wal.append([new Uint8Array(100_000)]);
     expect(await indices(wal, 77, 300_000)).toEqual([77, 78, 79]);
@@ -209,7 +274,19 @@ describe("read", () => {
     expect(await recordsOf(wal)).toEqual(["1", "two"]);
   });
 
-  it("does not show what is not durable yet", async () => {
+  it("is not affected by a truncation during the iteration", async () => {
+    const { wal } = await newLog();
+    const records = ["1", "2", "3"].map((digit) => digit.repeat(900));
+    await wal.append(records.map(bytes));
+    const seen: string[] = [];
+    for await (const { record } of wal.read(1)) {
+      seen.push(Buffer.from(record).toString());
+      await Promise.all([wal.truncateAfter(1), wal.append([bytes("replacement")])]);
+    }
+    expect(seen).toEqual(records);
+  });
+
+  it("omits records that are not durable yet", async () => {
     const { wal } = await newLog();
     await wal.append([bytes("1")]);
     const appended = wal.append([bytes("2")]);
@@ -217,7 +294,7 @@ describe("read", () => {
     await appended;
   });
 
-  it("is out of range when its segment is dropped before it gets there", async () => {
+  it("is out of range if a segment is dropped before the iteration reaches it", async () => {
     const { wal } = await newLog();
     for (let index = 1; index <= 10; index++) await wal.append([new Uint8Array(400)]);
     const reading = wal.read(1);
@@ -228,7 +305,7 @@ describe("read", () => {
     await expect(all()).rejects.toMatchObject({ code: "out-of-range" });
   });
 
-  it("a disk that cannot read makes it unreadable; writing goes on", async () => {
+  it("rejects with unreadable on a read error, and the log still accepts writes", async () => {
     const { disk, wal } = await newLog();
     await wal.append([bytes("1")]);
     disk.onOperation = ({ operation, path }) => {
@@ -239,45 +316,48 @@ describe("read", () => {
   });
 });
 
-describe("raft 2: a failed write or sync is final", () => {
+describe("an I/O failure is permanent", () => {
   const failing = ["writeDurably", "sync", "open", "rename", "syncDirectory", "truncate"] as const;
 
-  it.each(failing)("%s", async (operation) => {
-    const { disk, wal } = await newLog();
-    await wal.append([bytes("durable")]);
-    const cause = new FileSystemError("io-error", "/log", "the disk is broken");
-    let operations = 0;
-    disk.onOperation = (attempt) => {
-      if (attempt.operation === operation) throw cause;
-    };
-    // The second does not fit into the segment, so that a new one is made too.
-    const calls = [
-      wal.append([bytes("x")]),
-      wal.append([new Uint8Array(2_000)]),
-      wal.truncateAfter(1),
-    ];
-    const outcomes = await Promise.allSettled(calls);
-    const rejected = outcomes.filter((outcome) => outcome.status === "rejected");
-    expect(rejected.length).toBeGreaterThanOrEqual(2);
-    for (const { reason } of rejected) expect(reason).toMatchObject({ code: "failed", cause });
+  it.each(failing)(
+    "after %s fails, every call rejects and nothing more is written",
+    async (operation) => {
+      const { disk, wal } = await newLog();
+      await wal.append([bytes("durable")]);
+      const cause = new FileSystemError("io-error", "/log", "the disk is broken");
+      let operations = 0;
+      disk.onOperation = (attempt) => {
+        if (attempt.operation === operation) throw cause;
+      };
+      // The second record does not fit, so a new segment is created too.
+      const calls = [
+        wal.append([bytes("x")]),
+        wal.append([new Uint8Array(2_000)]),
+        wal.truncateAfter(1),
+      ];
+      const outcomes = await Promise.allSettled(calls);
+      const rejected = outcomes.filter((outcome) => outcome.status === "rejected");
+      expect(rejected.length).toBeGreaterThanOrEqual(2);
+      for (const { reason } of rejected) expect(reason).toMatchObject({ code: "failed", cause });
 
-    disk.onOperation = () => void operations++;
-    for (const call of [
-      wal.append([bytes("y")]),
-      wal.truncateAfter(0),
-      wal.dropBefore(1),
-      wal.reset(5),
-    ]) {
-      await expect(call).rejects.toMatchObject({ code: "failed", cause });
-    }
-    expect(() => wal.read(1)).toThrow(WalError);
-    await wal.close();
-    expect(operations).toBe(0);
-    disk.crash();
-    expect((await recordsOf(await open(disk)))[0]).toBe("durable");
-  });
+      disk.onOperation = () => void operations++;
+      for (const call of [
+        wal.append([bytes("y")]),
+        wal.truncateAfter(0),
+        wal.dropBefore(1),
+        wal.reset(5),
+      ]) {
+        await expect(call).rejects.toMatchObject({ code: "failed", cause });
+      }
+      expect(() => wal.read(1)).toThrow(WalError);
+      await wal.close();
+      expect(operations).toBe(0);
+      disk.crash();
+      expect((await recordsOf(await open(disk)))[0]).toBe("durable");
+    },
+  );
 
-  it("remove, when segments are dropped", async () => {
+  it("a failure to delete a dropped segment fails the log", async () => {
     const { disk, wal } = await newLog();
     for (let index = 1; index <= 10; index++) await wal.append([new Uint8Array(400)]);
     disk.onOperation = ({ operation, path }) => {
@@ -287,7 +367,7 @@ describe("raft 2: a failed write or sync is final", () => {
     await expect(wal.append([bytes("y")])).rejects.toMatchObject({ code: "failed" });
   });
 
-  it("while opening", async () => {
+  it("a failure while opening rejects with the cause", async () => {
     const disk = new MemoryFileSystem();
     disk.onOperation = ({ operation, path }) => {
       if (operation === "makeDirectory") throw new FileSystemError("not-permitted", path, "no");
@@ -300,7 +380,7 @@ describe("raft 2: a failed write or sync is final", () => {
 });
 
 describe("opening and closing", () => {
-  it("close waits for what was appended; later calls reject with closed", async () => {
+  it("close waits for pending appends; later calls reject with closed", async () => {
     const { disk, wal } = await newLog();
     const appended = wal.append([bytes("1")]);
     const closing = wal.close();
@@ -313,7 +393,7 @@ describe("opening and closing", () => {
     expect(await recordsOf(await open(disk))).toEqual(["1"]);
   });
 
-  it("opening what was closed cleanly writes its last batch again, and nothing else", async () => {
+  it("opening a cleanly closed log only rewrites its last batch", async () => {
     const { disk, wal } = await newLog();
     await wal.append([bytes("1")]);
     await wal.close();
@@ -326,7 +406,7 @@ describe("opening and closing", () => {
     expect(again.recovery).toMatchObject({ segments: 1, cutBytes: 0, cutAt: undefined });
   });
 
-  it("a new log begins at firstIndex; one that exists keeps its own", async () => {
+  it("a new log starts at firstIndex; an existing log ignores the option", async () => {
     const disk = new MemoryFileSystem();
     const wal = await open(disk, { firstIndex: 0 });
     expect([wal.firstIndex, wal.lastIndex]).toEqual([0, -1]);
@@ -335,7 +415,7 @@ describe("opening and closing", () => {
     expect((await open(disk, { firstIndex: 7 })).firstIndex).toBe(0);
   });
 
-  it("a large index survives, up to the largest safe integer", async () => {
+  it("indices work up to the largest safe integer, and appends beyond it are rejected", async () => {
     const disk = new MemoryFileSystem();
     const firstIndex = Number.MAX_SAFE_INTEGER - 3;
     const wal = await open(disk, { firstIndex });
@@ -343,21 +423,60 @@ describe("opening and closing", () => {
     await wal.close();
     const again = await open(disk);
     expect([again.firstIndex, again.lastIndex]).toEqual([firstIndex, firstIndex + 1]);
+    const three = ["c", "d", "e"].map(bytes);
+    await expect(again.append(three)).rejects.toMatchObject({ code: "out-of-range" });
+    expect(await again.append(three.slice(0, 2))).toBe(Number.MAX_SAFE_INTEGER);
+    await again.close();
+    expect(await recordsOf(await open(disk))).toEqual(["a", "b", "c", "d"]);
   });
 
-  it.each([
-    { directory: "" },
-    { segmentBytes: 100 },
-    { segmentBytes: 2 ** 31 },
-    { maxRecordBytes: 0 },
-    { maxRecordBytes: 2 ** 26 + 1 },
-    { maxQueuedBytes: 1_000 },
-    { firstIndex: -1 },
-  ])("refuses the options %j", async (options) => {
-    const opening = openWal(
-      { directory: "/log", ...options },
-      { fileSystem: new MemoryFileSystem() },
-    );
-    await expect(opening).rejects.toMatchObject({ code: "invalid-option" });
+  it("stop and await using close the log", async () => {
+    const { disk, wal } = await newLog();
+    const appended = wal.append([bytes("1")]);
+    await wal.stop();
+    expect(disk.openFiles).toBe(0);
+    expect(await appended).toBe(1);
+    {
+      await using again = await open(disk);
+      expect(again.lastIndex).toBe(1);
+    }
+    expect(disk.openFiles).toBe(0);
+  });
+
+  it("close waits until a pending drop has deleted its segments", async () => {
+    const { disk, wal } = await newLog();
+    for (let index = 1; index <= 10; index++) await wal.append([new Uint8Array(400)]);
+    const { reached, resume } = pauseNext(disk, "remove");
+    const dropping = wal.dropBefore(9);
+    const closing = wal.close();
+    await reached;
+    expect(await Promise.race([closing, setImmediate("pending")])).toBe("pending");
+    resume();
+    await Promise.all([dropping, closing]);
+    expect(await disk.list("/log")).not.toContain(segment(1));
+  });
+
+  it("close releases its files even if its last write fails", async () => {
+    const { disk, wal } = await newLog();
+    const [place] = await wal.appendPlaced([bytes("1")]);
+    await wal.readAt(place!);
+    disk.onOperation = ({ path }) => {
+      throw new FileSystemError("no-space", path, "full");
+    };
+    await expect(wal.close()).rejects.toMatchObject({ code: "failed" });
+    expect(disk.openFiles).toBe(0);
+  });
+
+  it("a batch recovered after a failed sync survives a later power cut", async () => {
+    const { disk, wal } = await newLog();
+    disk.onOperation = ({ operation, path }) => {
+      if (operation === "sync") throw new FileSystemError("io-error", path, "broken");
+    };
+    await expect(wal.append([bytes("1")])).rejects.toMatchObject({ code: "failed" });
+    disk.kill();
+    disk.onOperation = () => {};
+    expect(await recordsOf(await open(disk))).toEqual(["1"]);
+    disk.crash();
+    expect(await recordsOf(await open(disk))).toEqual(["1"]);
   });
 });

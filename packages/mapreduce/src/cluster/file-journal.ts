@@ -14,8 +14,8 @@ const RECORD = 1;
 
 /**
  * A journal in a folder of the machine: a write-ahead log, so that what a crash tears is cut off and
- * what a disk damages is noticed. For one master at a time: two processes that have the same folder open
- * are **not** kept apart; use a `ReplicatedJournal` where that may happen.
+ * what a disk damages is noticed. For one master at a time: the directory is locked on one machine,
+ * but **not** across machines or containers; use a `ReplicatedJournal` where that may happen.
  */
 export function fileJournal(
   directory: string,

@@ -17,7 +17,7 @@ const BATCHES = [["first", ""], ["a record of some length"], ["third", "fourth"]
 const RECORDS = BATCHES.flat();
 const FIRST = `/log/${segment(1)}`;
 
-/** Where each batch header and record of `BATCHES` begins, and where the seal does. */
+/** The offsets of the batch headers and records of `BATCHES`, and of the seal. */
 function places(): { readonly headers: number[]; readonly all: number[]; readonly seal: number } {
   const headers: number[] = [];
   const all = [0];
@@ -47,7 +47,7 @@ describe("a flipped bit", () => {
   const { all, headers, seal } = places();
   const last = headers.at(-1)!;
 
-  it("in what was closed cleanly is refused by segment and offset, whichever bit it is", async () => {
+  it("anywhere in a cleanly closed log is reported with segment and offset", async () => {
     for (let at = 0; at < seal; at++) {
       const disk = await diskWith(BATCHES);
       disk.file(FIRST).flipBit(at, at % 8);
@@ -66,7 +66,7 @@ describe("a flipped bit", () => {
     }
   });
 
-  it("after the last record (in the seal or in what is preallocated) costs nothing", async () => {
+  it("in the seal or the preallocated space loses no record", async () => {
     for (let at = seal; at < seal + BATCH_HEADER + 16; at++) {
       const disk = await diskWith(BATCHES);
       disk.file(FIRST).flipBit(at, at % 8);
@@ -75,7 +75,7 @@ describe("a flipped bit", () => {
     }
   });
 
-  it("in the last write before a kill cuts that write, and no other", async () => {
+  it("in the last write before a kill discards only that write", async () => {
     for (let at = last; at < seal; at++) {
       const disk = await diskWith(BATCHES, { closed: false });
       disk.file(FIRST).flipBit(at, at % 8);
@@ -85,7 +85,7 @@ describe("a flipped bit", () => {
     }
   });
 
-  it("in a write that was followed by another before a kill is refused", async () => {
+  it("in a write that was followed by another before a kill is reported", async () => {
     for (let at = SEGMENT_HEADER; at < last; at++) {
       const disk = await diskWith(BATCHES, { closed: false });
       disk.file(FIRST).flipBit(at, at % 8);
@@ -93,7 +93,7 @@ describe("a flipped bit", () => {
     }
   });
 
-  it("in the last write before a kill is refused once that write was recovered", async () => {
+  it("in the last write before a kill is reported if it flips after recovery", async () => {
     for (let at = last; at < seal; at++) {
       const disk = await diskWith(BATCHES, { closed: false });
       await open(disk);
@@ -103,7 +103,7 @@ describe("a flipped bit", () => {
     }
   });
 
-  it("in an earlier segment is refused, also in its last batch", async () => {
+  it("in an earlier segment is reported, even in its last batch", async () => {
     const disk = await diskWith([["one"], ["two"]], { segmentBytes: 512, closed: false });
     const wal = await open(disk, { segmentBytes: 512 });
     await wal.append([new Uint8Array(500)]);
@@ -118,7 +118,7 @@ describe("a flipped bit", () => {
     });
   });
 
-  it("that happens while the log is open is found by read", async () => {
+  it("is detected by read if it flips while the log is open", async () => {
     const disk = await diskWith(BATCHES);
     const wal = await open(disk);
     disk.file(FIRST).flipBit(headers[1]! + BATCH_HEADER + 9, 3);
@@ -134,7 +134,7 @@ describe("a torn write", () => {
   const { headers, seal } = places();
   const last = headers.at(-1)!;
 
-  it("cut at any byte is cut away; what came before stays", async () => {
+  it("that ends at any byte is discarded, and earlier records remain", async () => {
     for (let at = last; at < seal; at++) {
       const disk = await diskWith(BATCHES, { closed: false });
       disk.file(FIRST).truncate(at);
@@ -144,7 +144,7 @@ describe("a torn write", () => {
     }
   });
 
-  it("zero-filled from any byte is cut away, and the log goes on behind it", async () => {
+  it("that is zero-filled from any byte is discarded, and appending resumes", async () => {
     for (let at = last; at < seal - 2; at++) {
       // the last two bytes are zero anyway
       const disk = await diskWith(BATCHES, { closed: false });
@@ -158,7 +158,7 @@ describe("a torn write", () => {
     }
   });
 
-  it("of which later sectors survived and earlier ones did not is cut, not taken for damage", async () => {
+  it("that lost only its earlier sectors is not mistaken for corruption", async () => {
     const large = [["kept"], ["x".repeat(600), "y".repeat(600), "z".repeat(600)]];
     const disk = await diskWith(large, { closed: false, segmentBytes: 8_192 });
     disk.file(FIRST).write(new Uint8Array(512), 512);
@@ -167,7 +167,7 @@ describe("a torn write", () => {
     expect(wal.recovery.cutBytes).toBeGreaterThan(1_500);
   });
 
-  it("whose record holds the bytes of another log is cut, not taken for damage", async () => {
+  it("whose record contains another log is not mistaken for corruption", async () => {
     const other = await diskWith([["a"], ["b"], ["c"], ["d"]], { seed: 2 });
     const copy = Buffer.from(bytesOf(other, FIRST)).toString("latin1");
     const disk = await diskWith([["kept"]], { closed: false, segmentBytes: 8_192 });
@@ -181,25 +181,78 @@ describe("a torn write", () => {
   });
 });
 
-describe("files of a log", () => {
+describe("segment files", () => {
   const three = [["1".repeat(400)], ["2".repeat(400)], ["3".repeat(400)]];
   const small = { segmentBytes: 512 };
 
-  it("a segment missing in the middle is refused by its name", async () => {
+  it("a missing middle segment is reported by name", async () => {
     const disk = await diskWith(three, small);
     await disk.remove(`/log/${segment(2)}`);
     const error = await errorOf(open(disk, small));
     expect(error).toMatchObject({ code: "damaged", segment: segment(2), offset: 0 });
   });
 
-  it("a segment missing at the front is refused by its name", async () => {
+  it("a missing first segment is reported by name", async () => {
     const disk = await diskWith(three, small);
     await disk.remove(FIRST);
     const error = await errorOf(open(disk, small));
     expect(error).toMatchObject({ code: "damaged", segment: segment(1), offset: 0 });
   });
 
-  it("an older segment that came back after it was dropped is removed", async () => {
+  it.each([1, 2, 3])(
+    "losing the last %i segments after a clean close is reported",
+    async (lost) => {
+      const disk = await diskWith(three, small);
+      const names = (await disk.list("/log")).slice(-lost);
+      for (const name of names) await disk.remove(`/log/${name}`);
+      const before = await contentOf(disk);
+      expect(await errorOf(open(disk, small))).toMatchObject({
+        code: "damaged",
+        segment: names[0],
+      });
+      expect(await contentOf(disk)).toEqual(before);
+    },
+  );
+
+  it("a clean close also protects the segments that a killed process wrote", async () => {
+    const disk = await diskWith(three, { ...small, closed: false });
+    await (await open(disk, small)).close();
+    disk.crash();
+    for (const number of [3, 4]) await disk.remove(`/log/${segment(number)}`);
+    expect(await errorOf(open(disk, small))).toMatchObject({ segment: segment(3) });
+  });
+
+  it("an unfinished segment reveals that its predecessor is missing", async () => {
+    const disk = await diskWith(three, { ...small, closed: false });
+    await disk.open("/log/4.wal.tmp", { create: "new" });
+    await disk.remove(`/log/${segment(3)}`);
+    const error = await errorOf(open(disk, small));
+    expect(error).toMatchObject({ code: "damaged", segment: segment(3) });
+  });
+
+  it("a segment deleted while the log is open is reported as corruption, not as dropped", async () => {
+    const disk = await diskWith(three, small);
+    const wal = await open(disk, small);
+    await disk.remove(`/log/${segment(2)}`);
+    await expect(recordsOf(wal)).rejects.toMatchObject({ code: "damaged", segment: segment(2) });
+  });
+
+  it("a stray segment of another log does not cause this log to be deleted", async () => {
+    const other = await diskWith([...three, ...three, ...three], { ...small, seed: 2 });
+    const otherLog = await open(other, small);
+    await otherLog.dropBefore(10);
+    await otherLog.close();
+    const disk = await diskWith(three, small);
+    for (const name of await other.list("/log")) {
+      const stray = await disk.open(`/log/${name}`, { create: "new" });
+      await stray.write(bytesOf(other, `/log/${name}`), 0);
+    }
+    const before = await contentOf(disk);
+    expect((await errorOf(open(disk, small))).message).toMatch(/from different logs/);
+    expect(await contentOf(disk)).toEqual(before);
+  });
+
+  it("a dropped segment that reappears is deleted again", async () => {
     const disk = await diskWith(three, small);
     const old = bytesOf(disk, FIRST);
     const wal = await open(disk, small);
@@ -212,28 +265,28 @@ describe("files of a log", () => {
     expect(await recordsOf(again)).toEqual(three[2]);
   });
 
-  it.each([0, 1, 63])("a segment of %i bytes is refused", async (bytes) => {
+  it.each([0, 1, 63])("a segment of %i bytes is reported as corrupt", async (bytes) => {
     const disk = await diskWith(three, small);
     disk.file(`/log/${segment(3)}`).truncate(bytes);
     const error = await errorOf(open(disk, small));
     expect(error).toMatchObject({ code: "damaged", segment: segment(3), offset: 0 });
   });
 
-  it("a segment that lost its end is refused when another follows", async () => {
+  it("a truncated segment is reported if another follows it", async () => {
     const disk = await diskWith(three, small);
     disk.file(`/log/${segment(2)}`).truncate(SEGMENT_HEADER);
     const error = await errorOf(open(disk, small));
     expect(error).toMatchObject({ code: "damaged", segment: segment(2), offset: SEGMENT_HEADER });
   });
 
-  it("a segment with the content of another is refused", async () => {
+  it("a segment with the content of another is reported as corrupt", async () => {
     const disk = await diskWith(three, small);
     disk.file(`/log/${segment(2)}`).write(bytesOf(disk, `/log/${segment(3)}`), 0);
     const error = await errorOf(open(disk, small));
     expect(error).toMatchObject({ code: "damaged", segment: segment(2), offset: 0 });
   });
 
-  it("a format of a later version is refused by name, and left alone", async () => {
+  it("a later format version is reported and not modified", async () => {
     const disk = await diskWith(three, small);
     const header = bytesOf(disk, FIRST).subarray(0, SEGMENT_HEADER);
     const view = new DataView(header.buffer, header.byteOffset);
@@ -246,18 +299,19 @@ describe("files of a log", () => {
     expect(await contentOf(disk)).toEqual(before);
   });
 
-  it("a segment that a crash left half made is removed; other files are left alone", async () => {
+  it("an unfinished segment is deleted, and foreign files are not", async () => {
     const disk = await diskWith(three, small);
-    for (const name of ["4.wal.tmp", "notes.txt"]) {
+    const foreign = ["notes.txt", "backup.wal.tmp", "1.wal", `${segment(1)}.tmp`];
+    for (const name of ["5.wal.tmp", ...foreign]) {
       await disk.open(`/log/${name}`, { create: "new" });
     }
     const wal = await open(disk, small);
-    expect(wal.recovery.removedFiles).toEqual(["4.wal.tmp"]);
-    expect(await disk.list("/log")).toContain("notes.txt");
+    expect(wal.recovery.removedFiles).toEqual(["5.wal.tmp"]);
+    expect(await disk.list("/log")).toEqual(expect.arrayContaining(foreign));
     expect(await recordsOf(wal)).toEqual(three.flat());
   });
 
-  it("a half-made segment does not hide damage, nor is it removed then", async () => {
+  it("an unfinished segment is not deleted if the log is corrupt", async () => {
     const disk = await diskWith(three, small);
     await disk.open("/log/4.wal.tmp", { create: "new" });
     disk.file(FIRST).flipBit(100, 1);

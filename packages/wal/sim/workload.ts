@@ -7,25 +7,25 @@ import type { WalCoverage } from "./wal-coverage.ts";
 const KINDS = ["append", "truncateAfter", "dropBefore", "reset"] as const;
 const WEIGHTS = [14, 3, 2, 1];
 
-/** What one process does with the log that it has open: random calls, noted in the model. */
-export class WalLife {
+/** Makes random calls on an open log and records them in the model. */
+export class Workload {
   readonly #wal: Wal;
   readonly #model: LogModel;
   readonly #random: Random;
   readonly #name: string;
-  readonly #cover: (what: WalCoverage) => void;
+  readonly #cover: (situation: WalCoverage) => void;
   readonly #outcomes: Promise<void>[] = [];
   #records = 0;
-  /** The log takes no more calls. */
+  /** Whether a write failed, so that the log rejects further calls. */
   hasFailed: boolean = false;
-  /** Calls that were acknowledged. */
+  /** Number of acknowledged calls. */
   acknowledged: number = 0;
 
   constructor(
     wal: Wal,
     model: LogModel,
     random: Random,
-    { name, cover }: { readonly name: string; readonly cover: (what: WalCoverage) => void },
+    { name, cover }: { readonly name: string; readonly cover: (situation: WalCoverage) => void },
   ) {
     this.#wal = wal;
     this.#model = model;
@@ -34,22 +34,22 @@ export class WalLife {
     this.#cover = cover;
   }
 
-  /** Makes `calls` calls, of which some are awaited; resolves when all have settled. */
+  /** Makes this many calls and awaits some of them. Resolves when all have settled. */
   async work(calls: number): Promise<void> {
     for (let number = 0; number < calls && !this.hasFailed; number++) {
-      const outcome = this.#make(this.#draw());
-      outcome.catch(() => {}); // `work` rejects with it in the end
+      const outcome = this.#execute(this.#randomCall());
+      outcome.catch(() => {}); // rethrown by `Promise.all` below
       this.#outcomes.push(outcome);
       if (this.#random.next() < 0.5) await outcome;
     }
     await Promise.all(this.#outcomes);
   }
 
-  async #make(call: Call): Promise<void> {
+  async #execute(call: Call): Promise<void> {
     const before = this.#wal.lastIndex;
     const promise = make(this.#wal, call);
-    const wasTaken = call.kind !== "append" || this.#wal.lastIndex !== before;
-    const state = wasTaken ? this.#model.call(call) : undefined;
+    const wasAccepted = call.kind !== "append" || this.#wal.lastIndex !== before;
+    const state = wasAccepted ? this.#model.call(call) : undefined;
     try {
       await promise;
       if (state !== undefined) this.#model.acknowledge(state);
@@ -58,27 +58,27 @@ export class WalLife {
       if (call.kind === "dropBefore") this.#cover("records dropped");
       if (call.kind === "reset") this.#cover("resets");
     } catch (error) {
-      this.#refused(error, wasTaken);
+      this.#handleRejection(error, wasAccepted);
     }
   }
 
-  #refused(error: unknown, wasTaken: boolean): void {
+  #handleRejection(error: unknown, wasAccepted: boolean): void {
     const { code } = error as { readonly code?: unknown };
-    if (!wasTaken && (code === "overloaded" || code === "too-large")) {
-      return this.#cover("refused appends");
+    if (!wasAccepted && (code === "overloaded" || code === "too-large")) {
+      return this.#cover("rejected appends");
     }
     if (!(error instanceof WalError && error.code === "failed" && isOfTheDisk(error))) throw error;
     if (!this.hasFailed) this.#cover("failed logs");
     this.hasFailed = true;
   }
 
-  #draw(): Call {
+  #randomCall(): Call {
     const { firstIndex, lastIndex } = this.#wal;
     const at = this.#random.next();
     const count = lastIndex - firstIndex + 1;
-    switch (this.#kind()) {
+    switch (this.#randomKind()) {
       case "append":
-        return { kind: "append", records: this.#drawRecords() };
+        return { kind: "append", records: this.#randomRecords() };
       case "truncateAfter": // most truncations are short
         return { kind: "truncateAfter", index: lastIndex - Math.round(count * at ** 3) };
       case "dropBefore":
@@ -88,16 +88,16 @@ export class WalLife {
     }
   }
 
-  #kind(): Call["kind"] {
-    let left = integerBetween(this.#random, 0, WEIGHTS.reduce((sum, each) => sum + each) - 1);
-    return KINDS[WEIGHTS.findIndex((weight) => (left -= weight) < 0)]!;
+  #randomKind(): Call["kind"] {
+    let remaining = integerBetween(this.#random, 0, WEIGHTS.reduce((sum, each) => sum + each) - 1);
+    return KINDS[WEIGHTS.findIndex((weight) => (remaining -= weight) < 0)]!;
   }
 
-  #drawRecords(): string[] {
+  #randomRecords(): string[] {
     return Array.from({ length: integerBetween(this.#random, 0, 5) }, () => {
       const longest = this.#random.next() < 0.2 ? 1_500 : 40;
       const length = integerBetween(this.#random, 0, longest);
-      // No two are the same, unless they are very short.
+      // Records are unique unless they are very short.
       const text = `${this.#name}.${this.#records++}.`;
       return text.repeat(Math.ceil(length / text.length)).slice(0, length);
     });

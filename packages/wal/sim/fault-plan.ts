@@ -1,17 +1,17 @@
 import { integerBetween, pick, type Random } from "@quorate/runtime";
 import type { DiskOptions } from "@quorate/simulation";
 
-/** What goes wrong in one life of the process that has the log open. */
-export type LifeFault =
+/** The fault injected into one incarnation of the process that has the log open. */
+export type Fault =
   | { readonly kind: "crash" | "kill" | "disk-full"; readonly afterMs: number }
   | { readonly kind: "disk-errors"; readonly disk: DiskOptions; readonly afterMs: number }
   | { readonly kind: "rot-before-opening" | "rot-while-open" };
 
-export interface PlannedLife {
-  /** Names it: `--only 3,7` keeps the faults of these two, and the other lives end cleanly. */
+export interface PlannedIncarnation {
+  /** Identifies the incarnation: `--only 3,7` injects only the faults of these two. */
   readonly number: number;
-  readonly fault: LifeFault;
-  /** Whether the machine loses power, rather than the process ending, after a failed write. */
+  readonly fault: Fault;
+  /** Whether the incarnation ends with a power cut instead of a process kill. */
   readonly thenLosesPower: boolean;
 }
 
@@ -24,40 +24,42 @@ const KINDS = [
   "rot-while-open",
 ] as const;
 
-/** Draws lives; each kind of fault is left out of half of the runs. */
-export function drawLives(random: Random): readonly PlannedLife[] {
+/** Generates a random plan. Each kind of fault is disabled in half of the runs. */
+export function planIncarnations(random: Random): readonly PlannedIncarnation[] {
   const enabled = KINDS.filter(() => random.next() < 0.5);
   if (enabled.length === 0) enabled.push("crash");
   const spanMs = pick(random, [1, 10, 50]);
   return Array.from({ length: integerBetween(random, 2, 12) }, (_, number) => {
-    const own = random.fork(`life ${number}`);
+    const forked = random.fork(`life ${number}`);
     return {
       number,
-      fault: drawFault(own, pick(own, enabled), spanMs),
-      thenLosesPower: own.next() < 0.5,
+      fault: randomFault(forked, pick(forked, enabled), spanMs),
+      thenLosesPower: forked.next() < 0.5,
     };
   });
 }
 
-export function describeLife({ number, fault, thenLosesPower }: PlannedLife): string {
+export function describeIncarnation({ number, fault, thenLosesPower }: PlannedIncarnation): string {
   const after = "afterMs" in fault ? ` after ${fault.afterMs.toFixed(3)} ms` : "";
   const disk = fault.kind === "disk-errors" ? ` ${JSON.stringify(fault.disk)}` : "";
   const then = fault.kind.startsWith("disk") ? `, then ${thenLosesPower ? "crash" : "kill"}` : "";
-  return `life #${number}: ${fault.kind}${disk}${after}${then}`;
+  return `incarnation #${number}: ${fault.kind}${disk}${after}${then}`;
 }
 
-function drawFault(random: Random, kind: (typeof KINDS)[number], spanMs: number): LifeFault {
+function randomFault(random: Random, kind: (typeof KINDS)[number], spanMs: number): Fault {
   if (kind === "rot-before-opening" || kind === "rot-while-open") return { kind };
-  // Some while the log is opening.
+  // Some faults strike while the log is being opened.
   const afterMs = spanMs * random.next();
-  return kind === "disk-errors" ? { kind, disk: drawErrors(random), afterMs } : { kind, afterMs };
+  return kind === "disk-errors"
+    ? { kind, disk: randomDiskErrors(random), afterMs }
+    : { kind, afterMs };
 }
 
-function drawErrors(random: Random): DiskOptions {
-  const which = pick(random, [
+function randomDiskErrors(random: Random): DiskOptions {
+  const setting = pick(random, [
     "readErrorProbability",
     "writeErrorProbability",
     "syncErrorProbability",
   ] as const);
-  return { [which]: pick(random, [0.02, 0.3]) };
+  return { [setting]: pick(random, [0.02, 0.3]) };
 }
