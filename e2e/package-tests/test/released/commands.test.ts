@@ -7,13 +7,13 @@ import { listNames, missing } from "./releases.ts";
 
 const TIMEOUT_MS = 300_000;
 
-describe("what an earlier release could be asked for, it can be asked for today", () => {
-  it("each command with its flags", { timeout: TIMEOUT_MS }, async () => {
+describe("the commands and routes of earlier releases", () => {
+  it("every command and flag still exists", { timeout: TIMEOUT_MS }, async () => {
     expect(listNames()).toContain("commands");
     expect(missing("commands", await commandFlags(ROOT))).toEqual([]);
   });
 
-  it("each HTTP route of the gateway", { timeout: TIMEOUT_MS }, async () => {
+  it("every HTTP route of the gateway still exists", { timeout: TIMEOUT_MS }, async () => {
     expect(listNames()).toContain("routes");
     expect(missing("routes", await gatewayRoutes(ROOT))).toEqual([]);
   });

@@ -3,29 +3,28 @@ import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "vitest";
-import { run } from "../../src/command.ts";
+import { ownPort, run } from "../../src/command.ts";
 import { ROOT } from "../../src/workspace.ts";
-import { releases } from "./releases.ts";
+import { FROM_SOURCE, releases } from "./releases.ts";
 
-/** For what hangs. An example may start a dozen processes, here each from its sources. */
+/** Catches hangs only. An example may start a dozen processes, each from TypeScript sources. */
 const TIMEOUT_MS = 120_000;
-const FROM_SOURCE = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
-/** Examples write modules to their working folder: from here these find the packages, too. */
+/** Examples write modules to their working directory, and these must resolve the packages. */
 const PARENT = join(ROOT, "e2e/package-tests/dist");
 
 const examples = releases("examples").flatMap(({ release, folder }) =>
   readdirSync(folder).map((name) => [release, name, join(folder, name)] as const),
 );
 
-describe.concurrent("what was written for an earlier release runs unchanged", () => {
+describe.concurrent("the README examples of earlier releases run unchanged", () => {
   it.for(examples)(
-    "%s, %s ends by itself and without an error",
+    "%s: %s exits with code 0",
     { timeout: 2 * TIMEOUT_MS },
     async ([_release, _name, path], { expect }) => {
       await mkdir(PARENT, { recursive: true });
       const cwd = await mkdtemp(join(PARENT, "released-"));
       try {
-        const options = { cwd, timeoutMs: TIMEOUT_MS };
+        const options = { cwd, timeoutMs: TIMEOUT_MS, env: ownPort() };
         const ran = await run(process.execPath, [...FROM_SOURCE, path], options);
         expect(ran.exitCode, ran.report).toBe(0);
       } finally {

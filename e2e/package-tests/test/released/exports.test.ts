@@ -1,9 +1,10 @@
+import { basename } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
 import { publicSurface } from "../../src/public-surface.ts";
-import { ROOT } from "../../src/workspace.ts";
+import { publicPackages, ROOT } from "../../src/workspace.ts";
 import { linesOf, listNames, missing } from "./releases.ts";
 
-describe("what programs import from a release's packages", () => {
+describe("the exports of earlier releases", () => {
   const packages = [...listNames()].filter((name) => name !== "commands" && name !== "routes");
   let today: ReturnType<typeof publicSurface>;
 
@@ -11,12 +12,16 @@ describe("what programs import from a release's packages", () => {
     today = publicSurface(ROOT);
   });
 
-  it("is there: each sub-path, name, member, count of arguments and optional option", () => {
-    expect(packages).toContain("raft");
+  it("are recorded for every published package", () => {
+    const published = publicPackages().map(({ folder }) => basename(folder));
+    expect(packages.toSorted()).toEqual(published.toSorted());
+  });
+
+  it("still exist: every subpath, name, member, argument count and optional option", () => {
     expect(packages.flatMap((name) => missing(name, today.get(name)))).toEqual([]);
   });
 
-  it("needs no option that it did not have then", () => {
+  it("have no new required option", () => {
     const required = packages.flatMap((name) => {
       const now = new Set(today.get(name));
       return linesOf(name).flatMap(({ lines }) => {

@@ -45,21 +45,21 @@ async function transport(name: string, network: MemoryNetwork): Promise<Transpor
   return made;
 }
 
-/** The scripts in the release's folder `data` say what was written. */
+/** The scripts in the release's `data` directory wrote these files. */
 describe.each(releases("data"))(
-  "what $release stored is read whole, and written further",
-  (kept) => {
+  "data written by $release opens completely and accepts writes",
+  (recording) => {
     let parent: string;
     let folder: string;
 
     beforeAll(async () => {
-      parent = await unpacked(kept, ["formats", "kv-lmdb", "stream"]);
+      parent = await unpacked(recording, ["formats", "kv-lmdb", "stream"]);
       folder = join(parent, "formats");
     });
 
     afterAll(() => rm(parent, { recursive: true }));
 
-    it("a log of several segments: each record, and no dropped one", async () => {
+    it("a log of several segments has every record, and none that was dropped", async () => {
       const expected = [
         ...Array.from({ length: 40 }, (_, at) => [at + 11, `record ${at + 11}`]),
         [51, "51 anew"],
@@ -82,7 +82,7 @@ describe.each(releases("data"))(
     });
 
     it.each(["raft", "raft-lmdb", "paxos-log"])(
-      "%s: snapshot, log and hard state give each key, revision and lease",
+      "%s: the snapshot, log and hard state restore every key, revision and lease",
       async (kind) => {
         for (const restarts of [0, 1]) {
           await using store = await openStore(join(folder, kind), kind === "paxos-log");
@@ -95,7 +95,7 @@ describe.each(releases("data"))(
       },
     );
 
-    it("a log without a snapshot, and the store that its client wrote: each order, also of the past", async () => {
+    it("a log without a snapshot and its LMDB store have every order, at past revisions too", async () => {
       for (const more of [0, 1]) {
         await using store = await openStore(join(parent, "kv-lmdb"));
         expect(store.machine.revision).toBe(63 + more);
@@ -111,14 +111,14 @@ describe.each(releases("data"))(
       }
     });
 
-    it("a backup of two parts: each key, revision and lease", async () => {
+    it("a backup of two parts restores every key, revision and lease", async () => {
       const machine = new KvStateMachine();
       const parts = [0, 1].map((part) => createReadStream(join(folder, `backup/part-${part}`)));
       await machine.importFrom(parts);
       expectOrders(machine, 0);
     });
 
-    it("the Synod: the value that was chosen, whatever is proposed now", async () => {
+    it("single-decree Paxos returns the chosen value, whatever is proposed now", async () => {
       const network = createMemoryNetwork();
       const quorums = majorityQuorums(NAMES);
       const nodes = await Promise.all(
@@ -136,7 +136,7 @@ describe.each(releases("data"))(
       for (const node of nodes) await node.stop();
     });
 
-    it("the register: each key but the deleted one, and its next version", async () => {
+    it("the Paxos register has every key except the deleted one, and accepts updates", async () => {
       const expected = ["10", ...Array.from({ length: 19 }, (_, at) => `value ${at}`), undefined];
       for (const visits of ["10", "11"]) {
         const nodes = await openRegister(join(folder, "register"));
@@ -154,7 +154,7 @@ describe.each(releases("data"))(
       }
     });
 
-    it("the journal of a job: its plan, and which tasks are committed", async () => {
+    it("a MapReduce journal restores the plan, and only uncommitted tasks run", async () => {
       const network = createMemoryNetwork();
       const ran: number[] = [];
       const committed: number[] = [];
@@ -178,14 +178,17 @@ describe.each(releases("data"))(
           },
         },
       );
-      const plan = () => Promise.reject(new Error("it is planned already"));
+      const plan = () => Promise.reject(new Error("the job is already planned"));
       const master = await startMaster(
         { job: "job", plan, heartbeatMs: 20 },
         {
           transport: await transport("master", network),
           journal: fileJournal(join(folder, "journal")),
           output: {
-            ...{ begin: nothing, discard: nothing, finish: nothing, abort: nothing },
+            begin: nothing,
+            discard: nothing,
+            finish: nothing,
+            abort: nothing,
             commit: async ({ task }) => void committed.push(task),
           },
         },
@@ -198,7 +201,7 @@ describe.each(releases("data"))(
       await worker.stop();
     });
 
-    it("a savepoint: each order is counted once, before it or after", async () => {
+    it("a run from a savepoint counts each order exactly once", async () => {
       const before = JSON.parse(await readFile(join(folder, "savepoint.json"), "utf8")) as {
         readonly totals: number;
         readonly windows: number;
@@ -216,7 +219,7 @@ describe.each(releases("data"))(
       expect(before.windows + windows.committed.length).toBe(3 * Math.ceil(20_000 / 12));
     });
 
-    it("checkpoints: a run resumes behind them, and counts only what is new", async () => {
+    it("a run resumes after its checkpoint and counts only new orders", async () => {
       const dir = join(parent, "stream/checkpoints");
       const run = async (upTo: number) => {
         const { pipeline, totals, windows } = countedOrders(upTo);
@@ -229,7 +232,7 @@ describe.each(releases("data"))(
       expect(await run(150)).toEqual([0, [], []]);
     });
 
-    it("placements: each key is on the node on which it was", async () => {
+    it("serialized placements map every key to the same node as before", async () => {
       const { keys, placed } = JSON.parse(
         await readFile(join(folder, "placements.json"), "utf8"),
       ) as {
@@ -250,7 +253,7 @@ describe.each(releases("data"))(
   },
 );
 
-/** A node of one voter on its folder, once it leads and has applied all. */
+/** Starts a single voter, and waits until it is leader and has applied its whole log. */
 async function openStore(folder: string, isPaxos = false) {
   const store = join(folder, "store");
   const engine = existsSync(store) ? LmdbEngine.open(store) : undefined;
@@ -281,7 +284,7 @@ function ordersAt(machine: KvStateMachine, revision: number): readonly unknown[]
   return result.kvs.map((kv) => [utf8(kv.key), utf8(kv.value), kv.modRevision, kv.version]);
 }
 
-/** What the commands of `data/formats.ts` come to. */
+/** Checks the state that the commands in `data/formats.ts` produce. */
 function expectOrders(machine: KvStateMachine, more: number): void {
   const placed = Array.from({ length: 40 }, (_, at) => {
     return [`order/${String(at).padStart(2, "0")}`, `${at} Käsespätzle`, at + 2, 1];

@@ -9,9 +9,9 @@ import { releases, unpacked } from "./releases.ts";
 
 const GROUPS = ["blue", "green", "red"];
 
-describe.each(releases("groups"))("the groups of a process of $release", (kept) => {
-  it("have every line, and take more", async () => {
-    const folder = await unpacked(kept, ["groups"]);
+describe.each(releases("groups"))("a shared Raft log written by $release", (recording) => {
+  it("restores every entry of every group, and accepts more", async () => {
+    const folder = await unpacked(recording, ["groups"]);
     onTestFinished(() => rm(folder, { recursive: true }));
     const lines = GROUPS.map((group) => Array.from({ length: 20 }, (_, at) => `${group} ${at}`));
     for (const more of ["once", "twice"]) {

@@ -1,5 +1,4 @@
 /** @module-tag long */
-import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { createFileSystem, createStorageNode } from "@quorate/file-system";
 import { createKvClient, KvStateMachine, serveKv } from "@quorate/kv";
@@ -7,17 +6,13 @@ import { createMessageQueue } from "@quorate/message-queue";
 import { createRaftNode } from "@quorate/raft";
 import { createMemoryNetwork } from "@quorate/transport";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { releases, unpacked } from "./releases.ts";
+import { releases, storedData } from "./releases.ts";
 
-describe.each(releases("queue-and-files"))("what $release has stored", (kept) => {
-  async function stored() {
-    const folder = await unpacked(kept, ["stored"]);
-    onTestFinished(() => rm(folder, { recursive: true }));
-    return join(folder, "stored");
-  }
-
-  it("in a queue has every message, and the job that waits", async () => {
-    await using queue = await createMessageQueue({ directory: join(await stored(), "queue") });
+describe.each(releases("queue-and-files"))("data written by $release", (recording) => {
+  it("a queue has every message and its delayed job", async () => {
+    await using queue = await createMessageQueue({
+      directory: join(await storedData(recording), "queue"),
+    });
     const topic = queue.topic("numbers");
     await topic.publish({ value: 100 });
     const values = [];
@@ -26,8 +21,8 @@ describe.each(releases("queue-and-files"))("what $release has stored", (kept) =>
     expect(await queue.lag("workers")).toMatchObject([{ offset: 100, jobs: 1 }]);
   });
 
-  it("in a file system has every byte", async () => {
-    const folder = await stored();
+  it("a file system has every byte of a file", async () => {
+    const folder = await storedData(recording);
     const transport = createMemoryNetwork().transport("n1");
     await transport.start();
     await using raft = createRaftNode(
@@ -36,11 +31,11 @@ describe.each(releases("queue-and-files"))("what $release has stored", (kept) =>
     );
     onTestFinished(serveKv(raft, transport));
     await raft.start();
-    const world = { transport, kv: createKvClient({ nodes: ["n1"] }, { transport }) };
-    onTestFinished(() => world.kv.stop());
-    await using node = createStorageNode({ directory: join(folder, "blocks") }, world);
+    const dependencies = { transport, kv: createKvClient({ nodes: ["n1"] }, { transport }) };
+    onTestFinished(() => dependencies.kv.stop());
+    await using node = createStorageNode({ directory: join(folder, "blocks") }, dependencies);
     await node.start();
-    expect(String(await createFileSystem({}, world).readFile("/logs/today"))).toBe(
+    expect(String(await createFileSystem({}, dependencies).readFile("/logs/today"))).toBe(
       `${"an order\n".repeat(20_000)}one more`,
     );
   });

@@ -1,30 +1,38 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { mkdtemp } from "node:fs/promises";
+import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
+import { onTestFinished } from "vitest";
 import { run } from "../../src/command.ts";
 
-/** A release of which a part was kept. */
-export interface Kept {
+/** Node flags that make a program import the packages' TypeScript sources. */
+export const FROM_SOURCE = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
+
+/** One subdirectory of a release's recordings, such as `b963372/sharding`. */
+export interface Recording {
+  /** The version or commit that wrote it. */
   readonly release: string;
+  /** The absolute path of the subdirectory. */
   readonly folder: string;
 }
 
-/** The releases beside this file that have a folder `part`, in the order of their names. */
-export function releases(part: string): readonly Kept[] {
-  return readdirSync(import.meta.dirname, { withFileTypes: true })
+/** Returns the subdirectory `part` of every release that has one, ordered by release name. */
+export function releases(part: string): readonly Recording[] {
+  const found = readdirSync(import.meta.dirname, { withFileTypes: true })
     .filter((entry) => entry.isDirectory())
     .map(({ name }) => ({ release: name, folder: join(import.meta.dirname, name, part) }))
     .filter(({ folder }) => existsSync(folder));
+  if (found.length === 0) throw new Error(`no release has a directory named ${part}`);
+  return found;
 }
 
-/** The lists of the releases' folders `surface`: those of the packages, `commands` and `routes`. */
+/** Returns the names of the lists in `surface/`: one per package, plus `commands` and `routes`. */
 export function listNames(): ReadonlySet<string> {
   const files = releases("surface").flatMap(({ folder }) => readdirSync(folder));
   return new Set(files.map((file) => basename(file, ".txt")));
 }
 
-/** A list as each release had it. */
+/** Returns the lines of a list for every release that recorded it. */
 export function linesOf(
   list: string,
 ): readonly { readonly release: string; readonly lines: readonly string[] }[] {
@@ -35,21 +43,28 @@ export function linesOf(
   });
 }
 
-/** The lines of a list that are not there today, each with the release that had it. */
+/** Returns the recorded lines of a list that `today` is missing, each with its release. */
 export function missing(list: string, today: readonly string[] = []): readonly string[] {
-  const there = new Set(today);
+  const present = new Set(today);
   return linesOf(list).flatMap(({ release, lines }) =>
-    lines.filter((line) => !there.has(line)).map((line) => `${line} (in ${release})`),
+    lines.filter((line) => !present.has(line)).map((line) => `${line} (in ${release})`),
   );
 }
 
-/** Unpacks `data/<name>.tar.gz` of a release into a folder of their own, for the caller to remove. */
-export async function unpacked(release: Kept, names: readonly string[]): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "quorate-released-"));
+/** Extracts each `<name>.tar.gz` into one new temporary directory. The caller removes it. */
+export async function unpacked(recording: Recording, names: readonly string[]): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), "quorate-released-"));
   for (const name of names) {
-    const args = ["-xzf", join(release.folder, `${name}.tar.gz`)];
-    const { exitCode, report } = await run("tar", args, { cwd: folder, timeoutMs: 60_000 });
+    const args = ["-xzf", join(recording.folder, `${name}.tar.gz`)];
+    const { exitCode, report } = await run("tar", args, { cwd: directory, timeoutMs: 60_000 });
     if (exitCode !== 0) throw new Error(report);
   }
-  return folder;
+  return directory;
+}
+
+/** Extracts `stored.tar.gz` and returns its directory, which is removed when the test ends. */
+export async function storedData(recording: Recording): Promise<string> {
+  const directory = await unpacked(recording, ["stored"]);
+  onTestFinished(() => rm(directory, { recursive: true }));
+  return join(directory, "stored");
 }

@@ -1,0 +1,93 @@
+/** @module-tag long */
+import { createPostgresStore } from "@quorate/distributed-lock/postgres";
+import { noPostgres, type StartedServer, startPostgres } from "@quorate/servers";
+import { postgresSink } from "@quorate/stream/postgres";
+import { postgres, postgresDecisions, postgresOutbox, postgresUndo } from "@quorate/transactions";
+import pg from "pg";
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { run } from "../../src/command.ts";
+import { expectLocksToHold } from "./held-locks.ts";
+import { ORDERS, resumePipeline } from "./interrupted-pipeline.ts";
+import { expectSagasToResume } from "./interrupted-work.ts";
+import { releases, storedData } from "./releases.ts";
+import { expectSqlRecovery, hold } from "./sql-work.ts";
+
+describe.each(releases("postgres"))("PostgreSQL databases written by $release", (recording) => {
+  let server: StartedServer;
+  let transactions: pg.Pool;
+  const pools: pg.Pool[] = [];
+
+  /** Creates the database `name` from `<name>.sql`. */
+  async function load(name: string): Promise<pg.Pool> {
+    const url = `postgres://postgres@127.0.0.1:${server.port}`;
+    const args = ["-X", "-v", "ON_ERROR_STOP=1", "-c", `create database ${name}`];
+    args.push("-c", `\\connect ${name}`, "-f", `${name}.sql`, url);
+    const loaded = await run("psql", args, { cwd: recording.folder, timeoutMs: 60_000 });
+    if (loaded.exitCode !== 0) throw new Error(loaded.report);
+    const pool = new pg.Pool({ connectionString: `${url}/${name}` });
+    // An ended pool may still be closing connections when the server is killed.
+    pool.on("error", () => {});
+    pools.push(pool);
+    return pool;
+  }
+
+  beforeAll(async () => {
+    if (noPostgres) return;
+    server = await startPostgres({ max_prepared_transactions: 10 });
+    transactions = await load("transactions");
+  });
+
+  beforeEach(({ skip }) => skip(noPostgres !== undefined, noPostgres));
+
+  afterAll(async () => {
+    await Promise.all(pools.map((pool) => pool.end()));
+    await server?.stop();
+  });
+
+  it("prepared transactions, actions and undo records follow their decision", async () => {
+    await expectSqlRecovery({
+      decisions: postgresDecisions(transactions),
+      participants: { direct: postgres(transactions, { hold }), undo: postgresUndo(transactions) },
+      query: async (sql) => (await transactions.query(sql)).rows,
+      lockedCode: "55P03",
+    });
+  });
+
+  it("sagas resume at the step that was interrupted", async () => {
+    await expectSagasToResume(postgresDecisions(transactions));
+  });
+
+  it("the outbox delivers its pending messages in order, before new ones", async () => {
+    const pool = await load("outbox");
+    const delivered = [];
+    const outbox = postgresOutbox(pool, { deliver: async (message) => delivered.push(message) });
+    await outbox.start();
+    onTestFinished(() => outbox.stop());
+    await outbox.put(pool, "ordered", { item: 3 });
+    await vi.waitFor(() => expect(delivered).toHaveLength(4), { timeout: 30_000 });
+    expect(delivered).toMatchObject([
+      { id: "2", topic: "ordered", body: { item: 2, dish: "Käse" } },
+      { id: "3", topic: "paid", body: [1, null] },
+      { id: "4", topic: "note", body: "it's late" },
+      { id: "5", topic: "ordered", body: { item: 3 } },
+    ]);
+  });
+
+  it("locks are still held, and fencing tokens keep growing", async () => {
+    const store = createPostgresStore(await load("locks"));
+    onTestFinished(() => store.close());
+    await expectLocksToHold(store, await storedData(recording));
+  });
+
+  it("the stream sink commits its backlog, and writes each record once", async () => {
+    const pool = await load("sink");
+    const orders = async () => (await pool.query("select * from orders order by id")).rows;
+    expect(await orders()).toEqual(ORDERS.slice(0, 3));
+    const insert = "insert into orders select * from json_populate_recordset(null::orders, $1)";
+    const write = (client, rows) => client.query(insert, [JSON.stringify(rows)]);
+    await resumePipeline(await storedData(recording), () => ({
+      postgres: postgresSink(pool, { write }),
+    }));
+    expect(await orders()).toEqual(ORDERS);
+  });
+});

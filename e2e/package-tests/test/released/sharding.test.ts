@@ -1,0 +1,87 @@
+/** @module-tag long */
+import { join } from "node:path";
+import { utf8, withPrefix } from "@quorate/kv";
+import {
+  createShardAdmin,
+  createShardedKv,
+  hashed,
+  inNamespace,
+  type ShardAdmin,
+} from "@quorate/sharding";
+import { describe, expect, it } from "vitest";
+import { releases, storedData } from "./releases.ts";
+import { contents, openKv } from "./stored-kv.ts";
+
+describe.each(releases("sharding"))("a sharded key space written by $release", (recording) => {
+  async function openGroups(...names: readonly string[]) {
+    const directory = await storedData(recording);
+    const groups = names.map(async (name) => [name, await openKv(join(directory, name))]);
+    return Object.fromEntries(await Promise.all(groups));
+  }
+
+  it("serves every key: decided moves complete, and the others roll back", async () => {
+    const groups = await openGroups("g1", "g2");
+    const found = {};
+    for await (const { key, value } of createShardedKv({ groups }).scan(withPrefix(""))) {
+      found[utf8(key)] = utf8(value);
+    }
+    expect(found).toEqual(written("abcdef"));
+    expect(await owners(createShardAdmin({ groups }))).toEqual([
+      ["", "b/", "g1", 5],
+      ["b/", "c/", "g2", 5],
+      ["c/", "d/", "g1", 5],
+      ["d/", "e/", "g1", 5],
+      ["e/", "f/", "g2", 5],
+      ["f/", "", "g2", 5],
+    ]);
+  });
+
+  it("removes the leftovers of interrupted moves, repeats the moves, and accepts writes", async () => {
+    const groups = await openGroups("g1", "g2");
+    const admin = createShardAdmin({ groups });
+    await admin.tidy({ endsMoves: true });
+    expect(await userKeys(groups.g1)).toEqual(written("acd"));
+    expect(await userKeys(groups.g2)).toEqual(written("bef"));
+
+    for (const start of ["c/", "d/"]) {
+      expect(await admin.move(start, { to: "g2" })).toMatchObject({ kind: "moved", keys: 5 });
+    }
+    const db = createShardedKv({ groups });
+    for (const key of ["a/0", "d/0"]) expect((await db.put(key, "new")).kind).toBe("committed");
+    expect(await userKeys(groups.g1)).toEqual({ ...written("a"), "a/0": "new" });
+    expect(await userKeys(groups.g2)).toEqual({ ...written("bcdef"), "d/0": "new" });
+  });
+
+  it("finds hashed keys in a namespace", async () => {
+    const groups = inNamespace(await openGroups("h1", "h2"), "menus/");
+    const db = createShardedKv({ groups });
+    for (let at = 0; at < 10; at++) {
+      expect(utf8(await db.get(hashed(`menu/{${at}}`)))).toBe(`menu ${at}`);
+    }
+    expect(await owners(createShardAdmin({ groups }))).toEqual([
+      ["", "2000", "h1", 4],
+      ["2000", "", "h2", 6],
+    ]);
+  });
+});
+
+/** The keys and values that the writer script stored in the given ranges. */
+function written(ranges: string): Record<string, string> {
+  const entries = {};
+  for (const range of ranges) {
+    for (let at = 0; at < 5; at++) entries[`${range}/${at}`] = `Käse ${range}${at}`;
+  }
+  if (ranges.includes("c")) entries["c/0"] = "changed during the move";
+  return entries;
+}
+
+async function owners(admin: ShardAdmin) {
+  const ranges = await admin.ranges();
+  return ranges.map(({ start, end, group, keys }) => [utf8(start), utf8(end), group, keys]);
+}
+
+/** The contents of one store without the ownership records. */
+async function userKeys(client) {
+  const entries = Object.entries(await contents(client));
+  return Object.fromEntries(entries.filter(([key]) => !key.startsWith("\0")));
+}
