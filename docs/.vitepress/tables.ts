@@ -15,7 +15,8 @@ const PROSE_CHARACTERS = 26;
 const COLUMN_LAYOUT = `
   --table: table; --head: table-header-group; --body: table-row-group; --row: table-row;
   --cell: table-cell; --cell-padding: 8px 10px; --cell-border: 1px;
-  --first-weight: normal; --label: none; --wrap: normal;`;
+  --first-weight: normal; --label: none; --wrap: normal;
+  --heading-background: var(--vp-c-bg-soft);`;
 
 /** One container query per breakpoint. Generated, because a query cannot read a variable. */
 export const TABLE_STYLES: string = BREAKPOINTS.map(
