@@ -277,7 +277,7 @@ describe("health", () => {
     });
     await balancer.start();
     await clock.advance(200);
-    expect(events[0]?.reason).toContain("no answer in 50 ms");
+    expect(events[0]?.reason).toContain("timed out after 50 ms");
     await balancer.stop();
   });
 

@@ -1,23 +1,31 @@
-/** Time as a node sees it. Injected, so that a simulation can bend it. */
+import { is, type Rule } from "./options/rules.ts";
+
+/** A source of time and timers. Inject it so that tests and simulations can control time. */
 export interface Clock {
   /**
-   * Milliseconds since an arbitrary start, with fractions. Never goes back, and is not moved when
-   * someone sets the system's time. The only clock for timeouts, leases and latencies.
+   * Monotonic time: fractional milliseconds since an arbitrary start. It never decreases and does
+   * not follow changes to the system time. Use it for timeouts, leases and latencies.
    */
   now(): number;
-  /**
-   * Milliseconds since 1970-01-01 UTC. May jump either way: for people to read, never to decide by.
-   */
+  /** Milliseconds since 1970-01-01 UTC. It can jump in either direction, so use it for display. */
   wallTime(): number;
   /**
-   * Calls `fire` once, at least `delayMs` milliseconds from now (0 or more; a fraction is rounded
-   * up by the system's clock), never from within this call. What `fire` throws is not caught.
+   * Calls `fire` once, after `delayMs` milliseconds, and never synchronously. A negative delay
+   * counts as 0, and a timer of `Infinity` never fires. Errors thrown by `fire` are not caught.
    */
   setTimer(delayMs: number, fire: () => void): Timer;
 }
 
-/** A timer that was set. */
+/** A handle to a pending timer. */
 export interface Timer {
-  /** The timer will not fire. Has no effect on one that fired or was cancelled. */
+  /** Prevents the timer from firing. Has no effect if it has already fired or been cancelled. */
   cancel(): void;
 }
+
+export const CLOCK: Rule = is.object("a Clock", ["setTimer"]);
+
+/** Negative delays are accepted because callers subtract the time from a deadline. */
+export const DELAY: Rule = {
+  expected: "a number of milliseconds",
+  accepts: (value) => typeof value === "number" && !Number.isNaN(value),
+};

@@ -1,7 +1,10 @@
-/** Castagnoli's, with its bits reversed. */
+import { is } from "./options/rules.ts";
+import { validate } from "./runtime-error.ts";
+
+/** The Castagnoli polynomial, bit-reversed. */
 const POLYNOMIAL = 0x82_f6_3b_78;
 
-/** Eight tables of 256: what a byte adds that has 0 to 7 others behind it. */
+/** Slicing-by-8 tables: table n holds the CRC of each byte value followed by n zero bytes. */
 const TABLES = new Int32Array(8 * 256);
 for (let at = 0; at < TABLES.length; at++) {
   let crc = at < 256 ? at : TABLES[at - 256]!;
@@ -10,10 +13,13 @@ for (let at = 0; at < TABLES.length; at++) {
 }
 
 /**
- * The CRC-32C of bytes (RFC 3720), unsigned, for formats that prescribe it, as Kafka's and Hadoop's do. Where there
- * is a choice, `crc32` of `node:zlib` is faster.
+ * Computes the unsigned CRC-32C checksum (RFC 3720), for formats that require it, such as Kafka's
+ * and Hadoop's. Where the format is your choice, `crc32` from `node:zlib` is faster.
+ *
+ * @throws {RuntimeError} `invalid-option` if `bytes` is not a `Uint8Array`.
  */
 export function crc32c(bytes: Uint8Array): number {
+  validate.argument("bytes", bytes, is.bytes);
   const { length } = bytes;
   const view = new DataView(bytes.buffer, bytes.byteOffset, length);
   let crc = -1;

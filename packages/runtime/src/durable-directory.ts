@@ -1,7 +1,10 @@
 import { dirname } from "node:path";
 import type { FileSystem } from "./file-system.ts";
 
-/** Makes `directory` and what is missing above it; durable when resolved. */
+/**
+ * Creates `directory` and any missing parents, and syncs the parent of each directory that it
+ * creates. Does nothing if `directory` exists.
+ */
 export async function makeDurableDirectory(
   fileSystem: FileSystem,
   directory: string,
@@ -13,7 +16,7 @@ export async function makeDurableDirectory(
   }
   if (missing.length === 0) return;
   await fileSystem.makeDirectory(directory);
-  for (const made of missing.toReversed()) await fileSystem.syncDirectory(dirname(made));
+  for (const created of missing.toReversed()) await fileSystem.syncDirectory(dirname(created));
 }
 
 async function exists(fileSystem: FileSystem, directory: string): Promise<boolean> {

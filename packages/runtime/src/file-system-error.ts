@@ -1,17 +1,18 @@
 import { brandError, QuorateError } from "./errors.ts";
 
 /**
- * Why a file operation failed. A closed list:
+ * The reason a file operation failed:
  *
- * - `not-found`: no such file or directory.
- * - `already-exists`: a file to be created is there already.
- * - `no-space`: the disk, a quota or a size limit is full. Part may have been written.
- * - `not-permitted`: the process lacks the right, or the file system is read-only.
- * - `too-many-open`: the process or the system has no file handle left.
- * - `closed`: the file was closed before.
- * - `in-use`: somebody else has locked the folder; the message has the process id.
- * - `damaged`: a file system that checks what it reads, as one that encrypts, found other bytes than were written.
- * - `io-error`: anything else; `cause` has the system's error. The file's state is unknown.
+ * - `not-found`: the file or directory does not exist.
+ * - `already-exists`: the path to create already exists.
+ * - `no-space`: the disk is full, or a quota or size limit was reached. Some bytes may be written.
+ * - `not-permitted`: the process lacks permission, or the file system is read-only.
+ * - `too-many-open`: the process or the system has run out of file descriptors.
+ * - `closed`: the file is already closed.
+ * - `in-use`: the directory is locked. The message has the holder's process ID if it responds.
+ * - `damaged`: a file system that verifies reads, such as an encrypted one, detected corruption.
+ * - `invalid-option`: an argument has the wrong type or is out of range. Nothing was changed.
+ * - `io-error`: any other failure; `cause` is the system's error. The file's state is unknown.
  */
 export type FileSystemErrorCode =
   | "not-found"
@@ -22,16 +23,17 @@ export type FileSystemErrorCode =
   | "closed"
   | "in-use"
   | "damaged"
+  | "invalid-option"
   | "io-error";
 
-/** The only error that a `FileSystem` rejects with. */
+/** The error class of all `FileSystem` and `File` operations. */
 export class FileSystemError extends QuorateError<FileSystemErrorCode> {
   static {
     brandError(this, "FileSystemError");
   }
 
   override readonly name = "FileSystemError";
-  /** The file or directory that was asked for. */
+  /** The file or directory that the operation was called with. */
   readonly path: string;
 
   constructor(code: FileSystemErrorCode, path: string, message: string, options?: ErrorOptions) {

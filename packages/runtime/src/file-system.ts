@@ -1,30 +1,31 @@
 /**
- * The few file operations that durable storage is built from. Paths are the implementation's own
- * (for the system: what `node:path` takes). Every failure is a `FileSystemError`.
+ * The file operations that durable storage needs. The implementation defines the path syntax;
+ * `systemFileSystem` takes the paths of `node:fs`. Every failure is a `FileSystemError`.
  *
- * What survives a crash of the machine: bytes for which a later `sync` of their file resolved, and
- * names (of files created, renamed or removed) for which a later `syncDirectory` resolved. Anything
- * else may survive, vanish, or survive in part.
+ * Two things survive a power loss: bytes covered by a completed `sync` or `writeDurably`, and
+ * creations, renames and removals covered by a completed `syncDirectory`. Any other change may
+ * survive, vanish, or survive in part.
  */
 export interface FileSystem {
   /** Opens a file for reading and writing. */
   open(path: string, options?: OpenOptions): Promise<File>;
-  /** Gives a file another name, in one step; one that had that name is replaced. */
+  /** Renames a file atomically, replacing any file at `to`. Open handles follow the file. */
   rename(from: string, to: string): Promise<void>;
-  /** The names of what a directory holds, without the path, sorted by UTF-16 code units. */
+  /** Returns the names of a directory's entries, without their path, sorted by UTF-16 code units. */
   list(directory: string): Promise<string[]>;
-  /** Removes a file. `not-found` when there is none. */
+  /** Removes a file. Rejects with `not-found` if it does not exist. */
   remove(path: string): Promise<void>;
-  /** Makes a directory and those above it; one that exists is left as it is. */
+  /** Creates a directory and any missing parents. Does nothing if the directory exists. */
   makeDirectory(path: string): Promise<void>;
-  /** Makes the names in a directory durable. */
+  /** Makes the creations, renames and removals in a directory durable. */
   syncDirectory(path: string): Promise<void>;
 }
 
+/** Options for `FileSystem.open`. */
 export interface OpenOptions {
   /**
-   * - `existing`: `not-found` when the file is missing.
-   * - `new`: `already-exists` when it is not.
+   * - `existing`: opens the file, and rejects with `not-found` if it is missing.
+   * - `new`: creates the file, and rejects with `already-exists` if it exists.
    *
    * @default "existing"
    */
@@ -32,37 +33,40 @@ export interface OpenOptions {
 }
 
 /**
- * An open file. Reads and writes name their position; several may be under way at once, and then
- * those that overlap have no order.
+ * An open file. Each read and write specifies its position, in bytes. Several may be in flight
+ * concurrently, in which case the order of overlapping ones is undefined.
  */
 export interface File {
   /**
-   * Fills `into` from `position` (bytes) on. Resolves to the bytes read: fewer than asked only at
-   * the file's end.
+   * Fills `into` with the bytes from `position`. Resolves to the number of bytes read, which is less
+   * than `into.length` only at the end of the file.
    */
   read(into: Uint8Array, position: number): Promise<number>;
   /**
-   * Writes all of `bytes` at `position`; the file grows as needed. When it rejects, any part may
-   * have been written. `bytes` must not change until it settles.
+   * Writes all of `bytes` at `position`, extending the file as needed. If it rejects, any part may
+   * have been written. Do not modify `bytes` until it settles.
    */
   write(bytes: Uint8Array, position: number): Promise<void>;
   /**
-   * The same as `write` and then `sync`, where the system can do both in one step. Covers the bytes
-   * of this write, and not those of earlier ones.
+   * Writes `bytes` and makes them durable, in one system call where possible. Unlike `sync`, it does
+   * not cover earlier writes.
    */
   writeDurably(bytes: Uint8Array, position: number): Promise<void>;
   /**
-   * Makes durable what was written before this call, and the file's size (fdatasync).
+   * Makes the file's size and all writes completed before this call durable (fdatasync).
    *
-   * A failure is final: the system may have dropped the pages that it could not write and will
-   * report success the next time, so the caller must not trust this file or try again ("Can
-   * Applications Recover from fsync Failures?", Rebello et al., USENIX ATC 2020).
+   * Do not retry after a failure, and do not trust the file: the system may have dropped the pages
+   * that it could not write, and then reports success the next time (Rebello et al., "Can
+   * Applications Recover from fsync Failures?", USENIX ATC 2020).
    */
   sync(): Promise<void>;
-  /** Cuts the file to `size` bytes, or extends it with zeros. */
+  /** Shortens the file to `size` bytes, or extends it with zeros. */
   truncate(size: number): Promise<void>;
-  /** The file's size in bytes. */
+  /** Returns the file's size in bytes. */
   size(): Promise<number>;
-  /** Closes the file; makes nothing durable. A second call has no effect. */
+  /**
+   * Closes the file without making anything durable. Operations in flight either complete or reject
+   * with `closed`. A second call has no effect.
+   */
   close(): Promise<void>;
 }

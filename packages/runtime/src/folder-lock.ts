@@ -5,64 +5,102 @@ import { connect, createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import { CleanupStack } from "./cleanup-stack.ts";
 import { FileSystemError } from "./file-system-error.ts";
-import { fileSystemError, inSystemTerms } from "./system-error.ts";
+import { fileSystemError, translateErrors } from "./system-error.ts";
 
-/** Held until it is disposed of, or until its process ends in whatever way. */
+/** A lock that is held until it is disposed of or its process exits, however that happens. */
 export type FolderLock = AsyncDisposable;
 
+/** How long to wait for the holder's process ID. A suspended or busy holder does not send it. */
+const HOLDER_TIMEOUT_MS = 2_000;
+/** The size of `sun_path` on Linux. */
+const ADDRESS_BYTES = 108;
+
 /**
- * Takes a folder, once: another call for it fails, in this process too, by whatever path it comes. The
- * lock is a listening socket that is named after the folder, so the kernel gives it back even after
- * SIGKILL, and whoever finds it taken can ask by whom. Holds among the programs of one machine and
- * network namespace: not between containers, nor over a network's file system.
+ * Takes an exclusive lock on an existing directory. Any other attempt fails, including one from this
+ * process or through a symbolic link. The lock is a listening socket, so the kernel releases it even
+ * after SIGKILL. It applies within one machine and network namespace, and therefore not between
+ * containers or over a network file system.
  *
- * @throws {FileSystemError} `in-use`, with the process id of who has it; `not-found`
+ * @throws {FileSystemError} `in-use`, with the holder's process ID if it responds; `not-found`.
  */
 export async function lockFolder(folder: string): Promise<FolderLock> {
-  const address = addressOf(await inSystemTerms("lock", folder, () => realpath(folder)));
+  const path = await translateErrors("lock", folder, () => realpath(folder));
+  const lock = new CleanupStack();
   try {
-    return await listen(address);
+    for (const [index, address] of addressesOf(path).entries()) {
+      const server = (await listen(address)) ?? (await replaceStaleSocket(address));
+      if (server) {
+        lock.add(() => close(server));
+        continue;
+      }
+      const holder = await queryHolder(address);
+      // Where the runtime pads addresses, the second one is the socket that was just opened.
+      if (index > 0 && holder === `process ${process.pid}`) continue;
+      throw new FileSystemError("in-use", folder, `${folder} is in use by ${holder}`);
+    }
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code !== "EADDRINUSE") throw fileSystemError("lock", folder, error);
+    await lock.run();
+    throw error instanceof FileSystemError ? error : fileSystemError("lock", folder, error);
   }
-  const holder = await ask(address);
-  if (holder !== undefined) {
-    throw new FileSystemError("in-use", folder, `${folder} is in use by process ${holder}`);
-  }
-  // Nobody answers: a file that a killed process left. Linux and Windows leave none.
-  await unlink(address).catch(() => {});
-  return inSystemTerms("lock", folder, () => listen(address));
+  return { [Symbol.asyncDispose]: () => lock.run() };
 }
 
-function addressOf(path: string): string {
+function addressesOf(path: string): readonly string[] {
   const name = `quorate-${createHash("sha256").update(path).digest("hex").slice(0, 32)}`;
-  if (process.platform === "linux") return `\0${name}`; // the abstract namespace: no file at all
-  return process.platform === "win32" ? `\\\\.\\pipe\\${name}` : join(tmpdir(), `${name}.sock`);
+  if (process.platform === "win32") return [`\\\\.\\pipe\\${name}`];
+  if (process.platform !== "linux") return [join(tmpdir(), `${name}.sock`)];
+  // The abstract namespace has no files. Node.js 20 pads its addresses with zeros and Node.js 22
+  // does not, so only the padded one excludes both. Earlier releases lock only the plain one.
+  return [`\0${name}`.padEnd(ADDRESS_BYTES, "\0"), `\0${name}`];
 }
 
-async function listen(address: string): Promise<FolderLock> {
+/** Resolves to `undefined` if the address is taken. */
+async function listen(address: string): Promise<Server | undefined> {
   const server = createServer((socket) => {
     socket.on("error", () => {});
-    socket.end(String(process.pid));
+    // Waiting for the client to disconnect would let a suspended one block the release.
+    socket.end(String(process.pid), () => socket.destroy());
   });
-  server.listen(address);
-  await once(server, "listening");
-  server.unref(); // holding a folder is no reason to go on
-  return { [Symbol.asyncDispose]: () => close(server) };
+  // Without `exclusive`, all workers of `node:cluster` would share one socket and one lock.
+  server.listen({ path: address, exclusive: true });
+  try {
+    await once(server, "listening");
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "EADDRINUSE") return undefined;
+    throw error;
+  }
+  // A failure to accept a connection does not affect the lock.
+  server.on("error", () => {});
+  return server.unref();
+}
+
+/** Takes over the address only if a refused connection proves that its holder has exited. */
+async function replaceStaleSocket(address: string): Promise<Server | undefined> {
+  const socket = connect(address);
+  try {
+    await once(socket, "connect");
+    return undefined;
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code !== "ECONNREFUSED" && code !== "ENOENT") return undefined;
+  } finally {
+    socket.destroy();
+  }
+  // Linux and Windows leave no file behind, so this may fail.
+  await unlink(address).catch(() => {});
+  return listen(address);
+}
+
+async function queryHolder(address: string): Promise<string> {
+  const socket = connect(address);
+  socket.setTimeout(HOLDER_TIMEOUT_MS, () => socket.destroy());
+  const pid = await text(socket).catch(() => "");
+  return /^\d{1,10}$/.test(pid) ? `process ${pid}` : "a process that does not respond";
 }
 
 async function close(server: Server): Promise<void> {
-  if (!server.listening) return;
   server.close();
   await once(server, "close");
-}
-
-async function ask(address: string): Promise<string | undefined> {
-  try {
-    return await text(connect(address));
-  } catch {
-    return undefined;
-  }
 }

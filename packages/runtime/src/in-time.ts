@@ -1,25 +1,43 @@
-import type { Clock } from "./clock.ts";
+import { CLOCK, type Clock, DELAY } from "./clock.ts";
+import { is } from "./options/rules.ts";
+import { validate } from "./runtime-error.ts";
+
+const CONTROLLER = is.object("an AbortController", ["abort"]);
 
 /**
- * Settles as `call` does, but no later than `ended` aborts, which it does by itself after
- * `timeoutMs`: a call that ignores its signal is not waited for, and what becomes of it is nobody's.
+ * Runs `call` with a timeout. After `timeoutMs`, it aborts `controller`. As soon as the controller
+ * aborts, for that or any other reason, it rejects with the abort reason, even if `call` ignores
+ * its signal; the later outcome of `call` is discarded. If the controller has already aborted,
+ * `call` does not run.
+ *
+ * @throws {RuntimeError} `invalid-option`, as a rejection.
  */
 export async function inTime<T>(
   clock: Clock,
   timeoutMs: number,
-  ended: AbortController,
+  controller: AbortController,
   call: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  const { signal } = ended;
+  validate.argument("clock", clock, CLOCK);
+  validate.argument("timeoutMs", timeoutMs, DELAY);
+  validate.argument("controller", controller, CONTROLLER);
+  validate.argument("call", call, is.function);
+  const { signal } = controller;
+  signal.throwIfAborted();
   const timer = clock.setTimer(timeoutMs, () =>
-    ended.abort(new Error(`no answer in ${timeoutMs} ms`)),
+    controller.abort(new Error(`timed out after ${timeoutMs} ms`)),
   );
+  let onAbort = (): void => {};
   const aborted = new Promise<never>((_resolve, reject) => {
-    signal.addEventListener("abort", () => reject(signal.reason as Error), { once: true });
+    onAbort = () => reject(signal.reason as Error);
   });
+  // `call` may abort and then throw, before the race can handle this rejection.
+  aborted.catch(() => {});
+  signal.addEventListener("abort", onAbort);
   try {
     return await Promise.race([call(signal), aborted]);
   } finally {
     timer.cancel();
+    signal.removeEventListener("abort", onAbort);
   }
 }

@@ -1,12 +1,12 @@
 /**
- * What a node may touch besides the network: clock and timers, randomness, files. Each is a small
- * interface with the system's implementation; `@quorate/runtime/testing` has virtual ones.
+ * Small interfaces for time, randomness and files, with implementations backed by the operating
+ * system. `@quorate/runtime/testing` has a virtual clock and an in-memory file system.
  *
  * @example
  * ```ts
  * import { seededRandom, systemClock } from "@quorate/runtime";
  *
- * const random = seededRandom("2026-11-21").fork("elections");
+ * const random = seededRandom("my seed").fork("elections");
  * const delayMs = 5 + 5 * random.next();
  * const startedAt = systemClock.now();
  * await new Promise<void>((resolve) => systemClock.setTimer(delayMs, resolve));

@@ -1,18 +1,30 @@
+import { is, type Rule } from "./options/rules.ts";
 import type { Random } from "./random.ts";
+import { validate } from "./runtime-error.ts";
+
+/** Other values, such as objects or a missing setting, would all give the same stream. */
+const SEED: Rule = is.either(is.string, {
+  expected: "a number",
+  accepts: (value) =>
+    typeof value === "bigint" || (typeof value === "number" && !Number.isNaN(value)),
+});
 
 /**
- * A stream that is the same for the same seed, on every machine and Node version, for ever (a golden
- * test guards it). Not for secrets: whoever sees some numbers can compute the next.
+ * Creates a reproducible stream: the same seed gives the same numbers on every machine and in every
+ * release. The seeds `1` and `"1"` differ. The output is predictable, so never use it for secrets.
  *
- * Source: sfc32 of C. Doty-Humphrey's PractRand; the seed is spread by MurmurHash3's finaliser.
+ * Source: sfc32 from C. Doty-Humphrey's PractRand, seeded through MurmurHash3's finalizer.
+ *
+ * @throws {RuntimeError} `invalid-option` if `seed` is not a string or a number.
  */
 export function seededRandom(seed: string | number): Random {
-  return new SmallFastCounting(`${typeof seed}:${lengthFirst(String(seed))}`);
+  validate.argument("seed", seed, SEED);
+  return new Sfc32(`${typeof seed}:${lengthPrefixed(String(seed))}`);
 }
 
 const WARM_UP_ROUNDS = 15;
 
-class SmallFastCounting implements Random {
+class Sfc32 implements Random {
   readonly #seed: string;
   #a: number;
   #b: number;
@@ -34,7 +46,8 @@ class SmallFastCounting implements Random {
   }
 
   fork(label: string): Random {
-    return new SmallFastCounting(`${this.#seed}/${lengthFirst(label)}`);
+    validate.argument("label", label, SEED);
+    return new Sfc32(`${this.#seed}/${lengthPrefixed(label)}`);
   }
 
   #next32(): number {
@@ -47,12 +60,12 @@ class SmallFastCounting implements Random {
   }
 }
 
-/** So that no seed or label reads like another one's fork. */
-function lengthFirst(text: string): string {
+/** The prefix keeps a seed or label that contains "/" distinct from a chain of forks. */
+function lengthPrefixed(text: string): string {
   return `${text.length}:${text}`;
 }
 
-/** 32 bits of `text`, different for each `basis`. */
+/** A 32-bit hash of `text`. Each `basis` gives a different hash function. */
 function hash(text: string, basis: number): number {
   let mixed = basis;
   for (let at = 0; at < text.length; at++) {

@@ -1,12 +1,17 @@
-import type { Clock, Timer } from "./clock.ts";
+import { type Clock, DELAY, type Timer } from "./clock.ts";
+import { is } from "./options/rules.ts";
+import { validate } from "./runtime-error.ts";
 
-/** The longest delay that `setTimeout` takes; a longer one would fire at once. */
-const LONGEST_TIMEOUT_MS = 2 ** 31 - 1;
+/** `setTimeout` replaces a longer delay with 1 ms, so longer timers are chained. */
+const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
-/** The global one is a getter, which takes longer than to read the time. */
+/** The global `performance` is a getter that costs more than reading the time. */
 const { performance } = globalThis;
 
-/** The machine's clock. Timers keep the process alive until they fire or are cancelled. */
+/**
+ * The real clock. Timers keep the process alive until they fire or are cancelled. Delays are rounded
+ * up to whole milliseconds; like `setTimeout`, a timer can fire up to 1 ms early by `now()`.
+ */
 export const systemClock: Clock = {
   now: () => performance.now(),
   wallTime: () => Date.now(),
@@ -17,7 +22,9 @@ class SystemTimer implements Timer {
   #timeout: NodeJS.Timeout;
 
   constructor(delayMs: number, fire: () => void) {
-    this.#timeout = this.#wait(Math.ceil(delayMs), fire);
+    validate.argument("delayMs", delayMs, DELAY);
+    validate.argument("fire", fire, is.function);
+    this.#timeout = this.#wait(Math.max(0, Math.ceil(delayMs)), fire);
   }
 
   cancel(): void {
@@ -25,9 +32,9 @@ class SystemTimer implements Timer {
   }
 
   #wait(delayMs: number, fire: () => void): NodeJS.Timeout {
-    if (delayMs <= LONGEST_TIMEOUT_MS) return setTimeout(fire, delayMs);
+    if (delayMs <= MAX_TIMEOUT_MS) return setTimeout(fire, delayMs);
     return setTimeout(() => {
-      this.#timeout = this.#wait(delayMs - LONGEST_TIMEOUT_MS, fire);
-    }, LONGEST_TIMEOUT_MS);
+      this.#timeout = this.#wait(delayMs - MAX_TIMEOUT_MS, fire);
+    }, MAX_TIMEOUT_MS);
   }
 }

@@ -2,14 +2,15 @@ import { mkdirSync, statSync } from "node:fs";
 import { mkdir, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 
-// Node's own `recursive` tries for ever where a directory exists and yet says "no such file" to a new one in it, as
-// /proc does.
+// Node's `recursive` option loops forever if a directory exists but creating an entry in it fails
+// with ENOENT, as in /proc.
 
 /**
- * Makes a directory of the machine and what is missing above it. Resolves with the first that it made.
+ * Creates a directory and any missing parents. Resolves to the first directory created, if any.
  *
- * @param mode of each that it makes, before the umask
- * @throws what `mkdir` of `node:fs` does.
+ * @param mode Permissions of each new directory, before the umask.
+ * @throws The error from `mkdir` of `node:fs`.
+ * @internal
  */
 export async function makeDirectories(path: string, mode?: number): Promise<string | undefined> {
   const make = async (): Promise<string | undefined> => {
@@ -22,13 +23,17 @@ export async function makeDirectories(path: string, mode?: number): Promise<stri
     }
   };
   return make().catch(async (error: unknown) => {
-    const above = await makeDirectories(missingParent(path, error), mode);
+    const firstParent = await makeDirectories(missingParent(path, error), mode);
     const own = await make();
-    return above ?? own;
+    return firstParent ?? own;
   });
 }
 
-/** As `makeDirectories`, and returns when they are there. */
+/**
+ * Synchronous version of `makeDirectories`.
+ *
+ * @internal
+ */
 export function makeDirectoriesSync(path: string): void {
   const make = (): void => {
     try {
@@ -45,7 +50,7 @@ export function makeDirectoriesSync(path: string): void {
   }
 }
 
-/** @throws `error`, unless it may come of a parent that is missing. */
+/** Returns the parent of `path` if its absence could explain `error`, and otherwise throws `error`. */
 function missingParent(path: string, error: unknown): string {
   const parent = dirname(path);
   if ((error as NodeJS.ErrnoException).code === "ENOENT" && parent !== path) return parent;

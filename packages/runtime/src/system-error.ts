@@ -1,4 +1,5 @@
 import { FileSystemError, type FileSystemErrorCode } from "./file-system-error.ts";
+import { describeValue } from "./options/describe-value.ts";
 
 const CODES: Readonly<Record<string, FileSystemErrorCode>> = {
   ENOENT: "not-found",
@@ -12,10 +13,12 @@ const CODES: Readonly<Record<string, FileSystemErrorCode>> = {
   EMFILE: "too-many-open",
   ENFILE: "too-many-open",
   EBADF: "closed",
+  ERR_INVALID_ARG_TYPE: "invalid-option",
+  ERR_INVALID_ARG_VALUE: "invalid-option",
 };
 
-/** Runs `operation`; turns the error that Node gives it into a `FileSystemError`. */
-export async function inSystemTerms<T>(
+/** Runs `operation` and converts its Node.js error into a `FileSystemError`. */
+export async function translateErrors<T>(
   name: string,
   path: string,
   operation: () => Promise<T>,
@@ -28,11 +31,14 @@ export async function inSystemTerms<T>(
 }
 
 /**
- * What an error of `node:fs` is as a `FileSystemError`, for code that calls that module
- * itself; `name` says in words what was tried.
+ * Converts an error from `node:fs` into a `FileSystemError`, for code that calls that module directly.
+ *
+ * @param name The operation, as a verb that completes "cannot ...".
+ * @internal
  */
 export function fileSystemError(name: string, path: string, error: unknown): FileSystemError {
-  const { code = "", message = String(error) } = error as Partial<NodeJS.ErrnoException>;
+  const { code = "", message = describeValue(error) } = (error ??
+    {}) as Partial<NodeJS.ErrnoException>;
   return new FileSystemError(
     CODES[code] ?? "io-error",
     path,

@@ -1,23 +1,23 @@
 import { open, readdir, rename, unlink } from "node:fs/promises";
 import type { FileSystem } from "./file-system.ts";
 import { makeDirectories } from "./system-directories.ts";
-import { inSystemTerms } from "./system-error.ts";
+import { translateErrors } from "./system-error.ts";
 import { openSystemFile } from "./system-file.ts";
 
-/** The machine's file system. */
+/** The real file system. New files are readable and writable by their owner only. */
 export const systemFileSystem: FileSystem = {
-  open: (path, { create = "existing" } = {}) => openSystemFile(path, create),
-  rename: (from, to) => inSystemTerms("rename", from, () => rename(from, to)),
+  open: openSystemFile,
+  rename: (from, to) => translateErrors("rename", from, () => rename(from, to)),
   list: (directory) =>
-    inSystemTerms("list", directory, async () => (await readdir(directory)).sort()),
-  remove: (path) => inSystemTerms("remove", path, () => unlink(path)),
+    translateErrors("list", directory, async () => (await readdir(directory)).sort()),
+  remove: (path) => translateErrors("remove", path, () => unlink(path)),
   makeDirectory: (path) =>
-    inSystemTerms("make directory", path, async () => void (await makeDirectories(path))),
-  syncDirectory: (path) => inSystemTerms("sync directory", path, () => syncDirectory(path)),
+    translateErrors("make directory", path, async () => void (await makeDirectories(path))),
+  syncDirectory: (path) => translateErrors("sync directory", path, () => syncDirectory(path)),
 };
 
 async function syncDirectory(path: string): Promise<void> {
-  // Windows has no handle on a directory; NTFS journals its names by itself.
+  // Windows cannot sync a directory handle. NTFS journals directory entries itself.
   if (process.platform === "win32") return;
   const handle = await open(path, "r");
   try {

@@ -1,29 +1,41 @@
-import { close, constants, fdatasync, fstat, ftruncate, open, read, write } from "node:fs";
-import type { File } from "./file-system.ts";
+import {
+  type BigIntStats,
+  close,
+  constants,
+  fdatasync,
+  fstat,
+  ftruncate,
+  open,
+  read,
+  write,
+} from "node:fs";
+import { checkOpenOptions, checkSize, checkTransfer } from "./file-arguments.ts";
+import type { File, OpenOptions } from "./file-system.ts";
 import { FileSystemError } from "./file-system-error.ts";
 import { fileSystemError } from "./system-error.ts";
 
 /**
- * Only Linux gives O_DSYNC the strength of fdatasync (macOS leaves the bytes in the drive's cache,
- * where libuv's fdatasync does not); there a durable write is one system call and one thread hop.
+ * On Linux, a write through an O_DSYNC descriptor is as strong as fdatasync and takes one system
+ * call. On macOS it leaves the data in the drive's cache, which libuv's fdatasync flushes.
  */
-const WRITES_DURABLY = process.platform === "linux";
+const HAS_STRONG_DSYNC = process.platform === "linux";
 
-/** Opens through callbacks, not `fs/promises`: a `FileHandle` costs about 20 µs more a call. */
-export async function openSystemFile(path: string, create: "existing" | "new"): Promise<File> {
+/** Uses callbacks, because a `FileHandle` from `fs/promises` adds about 20 µs to each call. */
+export async function openSystemFile(path: string, options?: OpenOptions): Promise<File> {
   const { O_RDWR, O_CREAT, O_EXCL } = constants;
-  const descriptor = await openDescriptor(
-    path,
-    create === "new" ? O_RDWR | O_CREAT | O_EXCL : O_RDWR,
-  );
-  return new SystemFile(path, descriptor);
+  const { create } = checkOpenOptions(path, options);
+  const flags = create === "new" ? O_RDWR | O_CREAT | O_EXCL : O_RDWR;
+  return new SystemFile(path, await openDescriptor(path, flags));
 }
 
 class SystemFile implements File {
   readonly #path: string;
   readonly #descriptor: number;
-  #durableDescriptor: number | undefined;
-  #closed = false;
+  /** Opened by the first durable write. Resolves to `undefined` if O_DSYNC is not available. */
+  #dsyncDescriptor: Promise<number | undefined> | undefined;
+  #callsInFlight = 0;
+  #onIdle: (() => void) | undefined;
+  #closing: Promise<void> | undefined;
 
   constructor(path: string, descriptor: number) {
     this.#path = path;
@@ -31,6 +43,8 @@ class SystemFile implements File {
   }
 
   async read(into: Uint8Array, position: number): Promise<number> {
+    checkTransfer(this.#path, into, position);
+    this.#checkOpen("read");
     let filled = 0;
     while (filled < into.length) {
       const count = await this.#call<number>("read", (done) =>
@@ -47,11 +61,9 @@ class SystemFile implements File {
   }
 
   async writeDurably(bytes: Uint8Array, position: number): Promise<void> {
-    if (WRITES_DURABLY) {
-      this.#checkOpen("write");
-      this.#durableDescriptor ??= await this.#openDurable();
-      return this.#writeAll(this.#durableDescriptor, bytes, position);
-    }
+    this.#checkOpen("write");
+    const descriptor = await (this.#dsyncDescriptor ??= this.#openDsync());
+    if (descriptor !== undefined) return this.#writeAll(descriptor, bytes, position);
     await this.write(bytes, position);
     await this.sync();
   }
@@ -60,25 +72,37 @@ class SystemFile implements File {
     return this.#call("sync", (done) => fdatasync(this.#descriptor, done));
   }
 
-  truncate(size: number): Promise<void> {
-    return this.#call("truncate", (done) => ftruncate(this.#descriptor, size, done));
+  async truncate(size: number): Promise<void> {
+    checkSize(this.#path, size);
+    await this.#call("truncate", (done) => ftruncate(this.#descriptor, size, done));
   }
 
   async size(): Promise<number> {
-    return (await this.#call<{ size: number }>("stat", (done) => fstat(this.#descriptor, done)))
-      .size;
+    const stats = await this.#call<{ size: number }>("stat", (done) =>
+      fstat(this.#descriptor, done),
+    );
+    return stats.size;
   }
 
-  async close(): Promise<void> {
-    if (this.#closed) return;
-    this.#closed = true;
-    await callback("close", this.#path, (done) => close(this.#descriptor, done));
-    const durable = this.#durableDescriptor;
-    if (durable === undefined) return;
-    await callback("close", this.#path, (done) => close(durable, done));
+  close(): Promise<void> {
+    if (this.#closing) return this.#closing.catch(() => {});
+    return (this.#closing = this.#close());
+  }
+
+  async #close(): Promise<void> {
+    // The system reuses descriptor numbers, so a call still queued could reach another file.
+    if (this.#callsInFlight > 0) await new Promise<void>((resolve) => (this.#onIdle = resolve));
+    const dsyncDescriptor = await this.#dsyncDescriptor;
+    try {
+      await closeDescriptor(this.#path, this.#descriptor);
+    } finally {
+      if (dsyncDescriptor !== undefined) await closeDescriptor(this.#path, dsyncDescriptor);
+    }
   }
 
   async #writeAll(descriptor: number, bytes: Uint8Array, position: number): Promise<void> {
+    checkTransfer(this.#path, bytes, position);
+    this.#checkOpen("write");
     let written = 0;
     while (written < bytes.length) {
       written += await this.#call<number>("write", (done) =>
@@ -87,22 +111,33 @@ class SystemFile implements File {
     }
   }
 
-  async #openDurable(): Promise<number> {
-    const descriptor = await openDescriptor(this.#path, constants.O_RDWR | constants.O_DSYNC);
-    if (this.#durableDescriptor === undefined) return descriptor;
-    // Another first write opened it meanwhile: one is enough.
-    await callback("close", this.#path, (done) => close(descriptor, done));
-    return this.#durableDescriptor;
+  /** Never rejects: without this descriptor, a durable write falls back to a write and a sync. */
+  async #openDsync(): Promise<number | undefined> {
+    if (!HAS_STRONG_DSYNC) return undefined;
+    const path = this.#path;
+    const flags = constants.O_RDWR | constants.O_DSYNC;
+    const descriptor = await openDescriptor(path, flags).catch(() => undefined);
+    if (descriptor === undefined) return undefined;
+    // After a rename or removal, the path may belong to a different file.
+    if (await isSameFile(path, descriptor, this.#descriptor).catch(() => false)) return descriptor;
+    await closeDescriptor(path, descriptor).catch(() => {});
+    return undefined;
   }
 
-  #call<T = void>(name: string, run: (done: Done<T>) => void): Promise<T> {
+  async #call<T = void>(name: string, run: (done: Done<T>) => void): Promise<T> {
     this.#checkOpen(name);
-    return callback(name, this.#path, run);
+    this.#callsInFlight++;
+    try {
+      return await callback(name, this.#path, run);
+    } finally {
+      if (--this.#callsInFlight === 0) this.#onIdle?.();
+    }
   }
 
   #checkOpen(name: string): void {
-    if (!this.#closed) return;
-    throw new FileSystemError("closed", this.#path, `cannot ${name} ${this.#path}: it is closed`);
+    if (!this.#closing) return;
+    const message = `cannot ${name} ${this.#path}: the file is closed`;
+    throw new FileSystemError("closed", this.#path, message);
   }
 }
 
@@ -110,13 +145,26 @@ type Done<T> = (error: NodeJS.ErrnoException | null, result?: T) => void;
 
 function callback<T>(name: string, path: string, run: (done: Done<T>) => void): Promise<T> {
   return new Promise((resolve, reject) => {
-    run((error, result) => {
-      if (error) reject(fileSystemError(name, path, error));
-      else resolve(result as T);
-    });
+    const fail = (error: unknown): void => reject(fileSystemError(name, path, error));
+    try {
+      run((error, result) => (error ? fail(error) : resolve(result as T)));
+    } catch (error) {
+      fail(error);
+    }
   });
 }
 
 function openDescriptor(path: string, flags: number): Promise<number> {
   return callback("open", path, (done) => open(path, flags, 0o600, done));
+}
+
+function closeDescriptor(path: string, descriptor: number): Promise<void> {
+  return callback("close", path, (done) => close(descriptor, done));
+}
+
+async function isSameFile(path: string, first: number, second: number): Promise<boolean> {
+  const stat = (descriptor: number): Promise<BigIntStats> =>
+    callback("stat", path, (done) => fstat(descriptor, { bigint: true }, done));
+  const [a, b] = await Promise.all([stat(first), stat(second)]);
+  return a.dev === b.dev && a.ino === b.ino;
 }

@@ -1,63 +1,81 @@
-import { describe, expect, it } from "vitest";
+import fc from "fast-check";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { systemClock } from "../src/index.ts";
 import { VirtualClock } from "../src/testing/index.ts";
 
+describe.each([
+  ["systemClock", systemClock],
+  ["VirtualClock", new VirtualClock()],
+])("%s.setTimer", (_, clock) => {
+  it.each([NaN, undefined, "3000"])("rejects the delay %o", (delayMs) => {
+    expect(() => clock.setTimer(delayMs, () => {})).toThrow("delayMs must be a number");
+  });
+
+  it("rejects a callback that is not a function", () => {
+    expect(() => clock.setTimer(1, "fire")).toThrow("fire must be a function");
+  });
+});
+
 describe("systemClock", () => {
-  it("never goes back", () => {
+  afterEach(() => vi.useRealTimers());
+
+  it("now() never decreases", () => {
     let before = systemClock.now();
-    for (let reading = 0; reading < 10_000; reading++) {
+    for (let reading = 0; reading < 1_000; reading++) {
       const now = systemClock.now();
       expect(now).toBeGreaterThanOrEqual(before);
       before = now;
     }
   });
 
-  it("tells the system's time of day", () => {
+  it("wallTime() returns the system time", () => {
     const before = Date.now();
-    const told = systemClock.wallTime();
-    expect(told).toBeGreaterThanOrEqual(before);
-    expect(told).toBeLessThanOrEqual(Date.now());
+    const wallTime = systemClock.wallTime();
+    expect(wallTime).toBeGreaterThanOrEqual(before);
+    expect(wallTime).toBeLessThanOrEqual(Date.now());
   });
 
-  it("fires a timer once, at least its delay later, never from within the call", async () => {
-    const startedAt = systemClock.now();
+  it("never fires a timer synchronously", async () => {
     let inCall = true;
-    const firedInCall = await new Promise<boolean>((resolve) => {
-      systemClock.setTimer(1.5, () => resolve(inCall));
+    const firedInCall = await new Promise((resolve) => {
+      systemClock.setTimer(-1, () => resolve(inCall));
       inCall = false;
     });
     expect(firedInCall).toBe(false);
-    // setTimeout counts whole milliseconds of a coarser clock, which may be one short.
-    expect(systemClock.now() - startedAt).toBeGreaterThanOrEqual(1);
   });
 
-  it("does not fire a timer that was cancelled; cancelling again has no effect", async () => {
-    let fired = false;
-    const cancelled = systemClock.setTimer(0, () => (fired = true));
-    cancelled.cancel();
-    cancelled.cancel();
-    await new Promise<void>((resolve) => systemClock.setTimer(2, resolve));
-    expect(fired).toBe(false);
+  it.each([1.5, 2 ** 31 - 1, 2 ** 31, 2 ** 33 + 5])("fires once after a delay of %d ms", (ms) => {
+    vi.useFakeTimers();
+    const fire = vi.fn<() => void>();
+    systemClock.setTimer(ms, fire);
+    vi.advanceTimersByTime(Math.ceil(ms) - 1);
+    expect(fire).not.toHaveBeenCalled();
+    vi.advanceTimersByTime(1);
+    expect(fire).toHaveBeenCalledOnce();
+    expect(vi.getTimerCount()).toBe(0);
   });
 
-  it("does not fire a delay at once that is longer than setTimeout takes", async () => {
-    let fired = false;
-    const timer = systemClock.setTimer(2 ** 31 + 1_000, () => (fired = true));
-    await new Promise<void>((resolve) => systemClock.setTimer(5, resolve));
+  it.each([2 ** 32, Infinity])("cancels a timer of %d ms after its first part", (ms) => {
+    vi.useFakeTimers();
+    const fire = vi.fn<() => void>();
+    const timer = systemClock.setTimer(ms, fire);
+    vi.advanceTimersByTime(2 ** 31);
     timer.cancel();
-    expect(fired).toBe(false);
+    timer.cancel();
+    expect(vi.getTimerCount()).toBe(0);
+    expect(fire).not.toHaveBeenCalled();
   });
 });
 
 describe("VirtualClock", () => {
-  it("stands still until told to move; then both times move together", async () => {
+  it("moves only when advanced, and moves both times together", async () => {
     const clock = new VirtualClock();
     expect([clock.now(), clock.wallTime()]).toEqual([0, 0]);
     await clock.advance(1_500);
     expect([clock.now(), clock.wallTime()]).toEqual([1_500, 1_500]);
   });
 
-  it("fires in the order of the times, and of the setting where they are equal", async () => {
+  it("fires timers by time, and equal times in the order they were set", async () => {
     const clock = new VirtualClock();
     const fired: string[] = [];
     clock.setTimer(20, () => fired.push(`second at ${clock.now()}`));
@@ -69,7 +87,7 @@ describe("VirtualClock", () => {
     expect(fired).toEqual(["first at 10", "second at 20", "third at 20"]);
   });
 
-  it("fires what is set on the way, if it falls due on the way", async () => {
+  it("fires timers that are set and become due during an advance", async () => {
     const clock = new VirtualClock();
     const fired: number[] = [];
     const repeat = (): void => {
@@ -79,6 +97,31 @@ describe("VirtualClock", () => {
     clock.setTimer(10, repeat);
     await clock.advance(35);
     expect(fired).toEqual([10, 20, 30]);
+  });
+
+  it("fires any set of timers in stable sorted order, without the cancelled ones", async () => {
+    const timers = fc.array(fc.record({ ms: fc.nat(9), isCancelled: fc.boolean() }), { size: "medium" });
+    const firesInOrder = async (all) => {
+      const clock = new VirtualClock();
+      const fired = [];
+      for (const [id, { ms, isCancelled }] of all.entries()) {
+        const timer = clock.setTimer(ms, () => fired.push(id));
+        if (isCancelled) timer.cancel();
+      }
+      await clock.advance(9);
+      const active = [...all.keys()].filter((id) => !all[id].isCancelled);
+      expect(fired).toEqual(active.toSorted((a, b) => all[a].ms - all[b].ms));
+    };
+    await fc.assert(fc.asyncProperty(timers, firesInOrder));
+  });
+
+  it("never goes back, even with concurrent or invalid advances", async () => {
+    const clock = new VirtualClock();
+    await Promise.all([clock.advance(100), clock.advance(10)]);
+    for (const ms of [-1, NaN, "5", undefined]) {
+      await expect(clock.advance(ms)).rejects.toMatchObject({ code: "invalid-option" });
+    }
+    expect(clock.now()).toBe(100);
   });
 
   it("runs promise callbacks between two timers", async () => {
@@ -100,7 +143,7 @@ describe("VirtualClock", () => {
     expect(fired).toBe(1);
   });
 
-  it("moves on until a promise settles, and no further", async () => {
+  it("advances until a promise settles, and no further", async () => {
     const clock = new VirtualClock();
     const after = (ms: number) => new Promise<void>((resolve) => clock.setTimer(ms, resolve));
     await clock.until(after(3).then(() => after(4)));

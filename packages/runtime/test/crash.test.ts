@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { FileSystemError, seededRandom } from "../src/index.ts";
+import { FileSystemError, makeDurableDirectory, seededRandom } from "../src/index.ts";
 import { MemoryFileSystem } from "../src/testing/index.ts";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
@@ -11,7 +11,7 @@ async function contentOf(disk: MemoryFileSystem, path: string): Promise<string> 
   return Buffer.from(into).toString();
 }
 
-/** A disk with the durable file /d/a that holds `text`. */
+/** A disk with the durable file /d/a that contains `text`. */
 async function diskWith(text: string): Promise<MemoryFileSystem> {
   const disk = new MemoryFileSystem();
   await disk.makeDirectory("/d");
@@ -23,7 +23,7 @@ async function diskWith(text: string): Promise<MemoryFileSystem> {
 }
 
 describe("MemoryFileSystem.crash", () => {
-  it("without randomness loses what was not synced: writes, truncations, names", async () => {
+  it("without randomness loses all unsynced writes, truncations and names", async () => {
     const disk = await diskWith("abc");
     const file = await disk.open("/d/a");
     await file.write(bytes("X"), 0);
@@ -35,7 +35,7 @@ describe("MemoryFileSystem.crash", () => {
     expect(await contentOf(disk, "/d/a")).toBe("abc");
   });
 
-  it("keeps what sync, writeDurably and syncDirectory resolved for", async () => {
+  it("preserves everything that sync, writeDurably and syncDirectory covered", async () => {
     for (let seed = 0; seed < 100; seed++) {
       const disk = await diskWith("abcdef");
       const file = await disk.open("/d/a");
@@ -80,7 +80,32 @@ describe("MemoryFileSystem.crash", () => {
     }
   });
 
-  it("tears a durable write that was under way", async () => {
+  it.each([
+    ["/d/", "/d/b"],
+    ["./d", "d//b"],
+    ["/", "/b"],
+    [".", "b"],
+  ])("syncDirectory(%j) makes %j durable", async (directory, path) => {
+    const disk = await diskWith("");
+    await disk.open(path, { create: "new" });
+    await disk.syncDirectory(directory);
+    disk.crash();
+    expect(await disk.list(directory)).toContain("b");
+  });
+
+  it("syncDirectory covers a new file renamed in from another directory, and no other file", async () => {
+    const disk = await diskWith("");
+    await disk.makeDirectory("/tmp");
+    await disk.open("/tmp/b", { create: "new" });
+    await disk.open("/tmp/other", { create: "new" });
+    await disk.rename("/tmp/b", "/d/b");
+    await disk.syncDirectory("/d");
+    disk.crash();
+    expect(await disk.list("/d")).toEqual(["a", "b"]);
+    expect(await disk.list("/tmp")).toEqual([]);
+  });
+
+  it("can lose a durable write that is still in flight", async () => {
     const disk = await diskWith("abc");
     const file = await disk.open("/d/a");
     disk.onOperation = ({ operation }) => {
@@ -90,7 +115,7 @@ describe("MemoryFileSystem.crash", () => {
     expect(await contentOf(disk, "/d/a")).toBe("abc");
   });
 
-  it("closes files that were open; kill does too, and loses nothing", async () => {
+  it("kill closes open files and loses no data", async () => {
     const disk = await diskWith("abc");
     const file = await disk.open("/d/a");
     await file.write(bytes("X"), 0);
@@ -101,7 +126,7 @@ describe("MemoryFileSystem.crash", () => {
 });
 
 describe("MemoryFileSystem", () => {
-  it("an operation whose hook throws fails with that and does nothing", async () => {
+  it("an operation whose hook throws rejects with that error and has no effect", async () => {
     const disk = await diskWith("abc");
     const file = await disk.open("/d/a");
     const broken = new FileSystemError("io-error", "/d/a", "broken");
@@ -114,11 +139,23 @@ describe("MemoryFileSystem", () => {
     expect(await contentOf(disk, "/d/a")).toBe("abc");
   });
 
-  it("flipBit damages what is read, also after a crash", async () => {
+  it("flipBit corrupts the content, and the corruption survives a crash", async () => {
     const disk = await diskWith("abc");
     disk.file("/d/a").flipBit(1, 0);
     expect(await contentOf(disk, "/d/a")).toBe("acc");
     disk.crash();
     expect(await contentOf(disk, "/d/a")).toBe("acc");
+  });
+});
+
+describe("makeDurableDirectory", () => {
+  it("syncs the parent of each directory that it creates", async () => {
+    const disk = await diskWith("");
+    const synced = [];
+    disk.onOperation = ({ operation, path }) => {
+      if (operation === "syncDirectory") synced.push(path);
+    };
+    await makeDurableDirectory(disk, "/d/x/y");
+    expect(synced).toEqual(["/d", "/d/x"]);
   });
 });

@@ -11,13 +11,13 @@ afterEach(async () => {
   for (const cleanUp of cleanUps.splice(0)) await cleanUp();
 });
 
-async function systemWorld(): Promise<FileSystemUnderTest> {
+async function onSystem(): Promise<FileSystemUnderTest> {
   const directory = await mkdtemp(join(tmpdir(), "quorate-runtime-"));
   cleanUps.push(() => rm(directory, { recursive: true, force: true }));
   return { fileSystem: systemFileSystem, directory };
 }
 
-async function memoryWorld(): Promise<FileSystemUnderTest> {
+async function inMemory(): Promise<FileSystemUnderTest> {
   const fileSystem = new MemoryFileSystem();
   await fileSystem.makeDirectory("/directory");
   return { fileSystem, directory: "/directory" };
@@ -25,12 +25,12 @@ async function memoryWorld(): Promise<FileSystemUnderTest> {
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 
-fileSystemCompliance("systemFileSystem", systemWorld);
-fileSystemCompliance("MemoryFileSystem", memoryWorld);
+fileSystemCompliance("systemFileSystem", onSystem);
+fileSystemCompliance("MemoryFileSystem", inMemory);
 
 describe("systemFileSystem", () => {
-  it("io-error: anything else, with the system's error as its cause", async () => {
-    const { directory } = await systemWorld();
+  it("io-error: any other failure, with the system's error as its cause", async () => {
+    const { directory } = await onSystem();
     await expect(systemFileSystem.open(directory)).rejects.toMatchObject({
       code: "io-error",
       path: directory,
@@ -38,8 +38,8 @@ describe("systemFileSystem", () => {
     });
   });
 
-  it("no-space: a write beyond the largest file", async () => {
-    const { directory } = await systemWorld();
+  it("no-space: a size beyond the file system's limit", async () => {
+    const { directory } = await onSystem();
     const file = await systemFileSystem.open(join(directory, "a"), { create: "new" });
     await expect(file.truncate(Number.MAX_SAFE_INTEGER)).rejects.toMatchObject({
       code: "no-space",
@@ -48,9 +48,9 @@ describe("systemFileSystem", () => {
   });
 
   it.skipIf(process.platform !== "linux")(
-    "no-space: a full disk, of which /dev/full is one (only Linux has it)",
+    "no-space: a write to a full device (needs Linux's /dev/full)",
     async () => {
-      const { directory } = await systemWorld();
+      const { directory } = await onSystem();
       await symlink("/dev/full", join(directory, "full"));
       const file = await systemFileSystem.open(join(directory, "full"));
       await expect(file.write(bytes("x"), 0)).rejects.toMatchObject({ code: "no-space" });
@@ -59,9 +59,9 @@ describe("systemFileSystem", () => {
   );
 
   it.skipIf(process.getuid?.() === 0)(
-    "not-permitted: a file without the right to it (the superuser has every right)",
+    "not-permitted: a file without permissions (skipped for root, which ignores them)",
     async () => {
-      const { directory } = await systemWorld();
+      const { directory } = await onSystem();
       const path = join(directory, "a");
       await (await systemFileSystem.open(path, { create: "new" })).close();
       await chmod(path, 0);

@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 const FROM_SOURCE = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
 const TRACED = ["--expose-gc", "--trace-gc-verbose", "--input-type=module"];
 
-/** The factor by which V8 lets the heap grow after the last full collection, with so many objects alive. */
+/** V8's heap growth factor after the last full collection, with this many live objects. */
 async function growth(objects, ...flags) {
   const program = `
     import { leaveRoomForBuffers } from "@quorate/runtime/heap";
@@ -23,11 +23,11 @@ async function growth(objects, ...flags) {
   return Number([...stdout.matchAll(/HeapController\] Limit: .*\(([\d.]+)\)/g)].at(-1)[1]);
 }
 
-it("a small heap gets more room than V8 would give any, and a large one may double", async () => {
+it("a small heap may grow by more than V8's maximum factor, and a large one may double", async () => {
   expect(await growth(0)).toBeGreaterThan(4);
   expect(await growth(2_000_000)).toBe(2);
 });
 
-it("leaves it to whoever has started Node with the flag", async () => {
+it("does not override a flag that Node.js was started with", async () => {
   expect(await growth(0, "--heap-growing-percent=50")).toBe(1.5);
 });

@@ -9,43 +9,43 @@ import {
   systemRandom,
 } from "../src/index.ts";
 
-function draw(random: Random, count: number): number[] {
+function take(random: Random, count: number): number[] {
   return Array.from({ length: count }, () => random.next());
 }
 
 describe("seededRandom", () => {
-  it("golden vector: the same seed gives the same stream for ever", () => {
-    expect(draw(seededRandom("quorate"), 4)).toEqual([
+  it("golden vector: the same seed gives the same stream in every release", () => {
+    expect(take(seededRandom("quorate"), 4)).toEqual([
       0.87797893117753, 0.6975968163791761, 0.31844555434335853, 0.5864981461738326,
     ]);
-    expect(draw(seededRandom(42).fork("elections"), 4)).toEqual([
+    expect(take(seededRandom(42).fork("elections"), 4)).toEqual([
       0.3912611041096561, 0.7668133942806318, 0.5781060814460844, 0.3759928374822272,
     ]);
   });
 
-  it("no seed reads like another one's fork", () => {
-    expect(draw(seededRandom("1/1:a"), 2)).not.toEqual(draw(seededRandom("1").fork("a"), 2));
-    expect(draw(seededRandom("a").fork("b/1:c"), 2)).not.toEqual(
-      draw(seededRandom("a").fork("b").fork("c"), 2),
+  it("a seed never collides with a fork of another seed", () => {
+    expect(take(seededRandom("1/1:a"), 2)).not.toEqual(take(seededRandom("1").fork("a"), 2));
+    expect(take(seededRandom("a").fork("b/1:c"), 2)).not.toEqual(
+      take(seededRandom("a").fork("b").fork("c"), 2),
     );
   });
 
-  it("gives numbers from 0 to below 1, evenly", () => {
+  it("is uniform from 0 to less than 1", () => {
     const counts = Array.from({ length: 10 }, () => 0);
-    for (const number of draw(seededRandom(1), 100_000)) counts[Math.floor(number * 10)]!++;
+    for (const number of take(seededRandom(1), 100_000)) counts[Math.floor(number * 10)]!++;
     expect(counts).toHaveLength(10);
     // Six standard deviations of a binomial count of 10,000 in 100,000.
     for (const count of counts) expect(Math.abs(count - 10_000)).toBeLessThan(6 * 95);
   });
 
-  it("other seeds give other streams, also where they only look alike", () => {
+  it("different seeds give different streams, even if they look alike", () => {
     const seeds = ["1", 1, "", "a", "b", "ab", "ba", 0, -1, 2 ** 32, 2 ** 32 + 1, "a "];
-    const streams = seeds.map((seed) => draw(seededRandom(seed), 3).join());
-    streams.push(draw(seededRandom("a").fork("b"), 3).join());
+    const streams = seeds.map((seed) => take(seededRandom(seed), 3).join());
+    streams.push(take(seededRandom("a").fork("b"), 3).join());
     expect(new Set(streams).size).toBe(streams.length);
   });
 
-  it("a fork depends on seed and label only, not on how much was drawn from either", () => {
+  it("a fork depends on seed and label only, not on how many numbers were consumed", () => {
     fc.assert(
       fc.property(
         fc.string(),
@@ -53,41 +53,53 @@ describe("seededRandom", () => {
         fc.nat(50),
         fc.nat(50),
         (seed, label, before, other) => {
-          const expected = draw(seededRandom(seed).fork(label), 5);
+          const expected = take(seededRandom(seed).fork(label), 5);
           const random = seededRandom(seed);
-          draw(random, before);
-          draw(random.fork("another"), other);
-          expect(draw(random.fork(label), 5)).toEqual(expected);
+          take(random, before);
+          take(random.fork("another"), other);
+          expect(take(random.fork(label), 5)).toEqual(expected);
         },
       ),
     );
   });
 
-  it("forking draws nothing from the stream", () => {
+  it.each([undefined, NaN, {}, null])("rejects %o as a seed or a label", (value) => {
+    expect(() => seededRandom(value)).toThrow("seed must be a string or a number");
+    expect(() => seededRandom(1).fork(value)).toThrow("label must be a string or a number");
+  });
+
+  it("forking consumes nothing from the stream", () => {
     const random = seededRandom(7);
     random.fork("a");
-    expect(draw(random, 3)).toEqual(draw(seededRandom(7), 3));
+    expect(take(random, 3)).toEqual(take(seededRandom(7), 3));
   });
 
   it("forks of different paths differ: (a, b/c) is not (a/b, c)", () => {
     const one = seededRandom(1).fork("a").fork("b/c");
     const other = seededRandom(1).fork("a/b").fork("c");
-    expect(draw(one, 3)).not.toEqual(draw(other, 3));
+    expect(take(one, 3)).not.toEqual(take(other, 3));
   });
 });
 
 describe("integerBetween", () => {
-  it("gives each whole number of the range, both ends included, and nothing else", () => {
+  it("returns every integer in the inclusive range, and nothing else", () => {
     const random = seededRandom(3);
-    const drawn = new Set(Array.from({ length: 1_000 }, () => integerBetween(random, -2, 3)));
-    expect([...drawn].toSorted((a, b) => a - b)).toEqual([-2, -1, 0, 1, 2, 3]);
+    const results = new Set(Array.from({ length: 1_000 }, () => integerBetween(random, -2, 3)));
+    expect([...results].toSorted((a, b) => a - b)).toEqual([-2, -1, 0, 1, 2, 3]);
     expect(integerBetween(random, 5, 5)).toBe(5);
+  });
+
+  it("rejects bounds that are not finite numbers", () => {
+    expect(() => integerBetween(systemRandom, "1", 6)).toThrow(
+      'min must be a finite number, not "1"',
+    );
+    expect(() => integerBetween(systemRandom, 1)).toThrow("max must be a finite number");
   });
 });
 
 describe("systemRandom", () => {
-  it("is a stream of numbers from 0 to below 1", () => {
-    for (const number of draw(systemRandom, 100)) {
+  it("returns numbers from 0 to less than 1", () => {
+    for (const number of take(systemRandom, 100)) {
       expect(number).toBeGreaterThanOrEqual(0);
       expect(number).toBeLessThan(1);
     }
@@ -95,7 +107,7 @@ describe("systemRandom", () => {
 });
 
 describe("pick", () => {
-  it("gives each item, and by one draw, so that a stream goes on as after any other", () => {
+  it("can return every item, and consumes exactly one random number", () => {
     const random = seededRandom(1);
     const picked = new Set(Array.from({ length: 100 }, () => pick(random, ["a", "b", "c"])));
     expect(picked).toEqual(new Set(["a", "b", "c"]));
@@ -104,10 +116,15 @@ describe("pick", () => {
     other.next();
     expect(one.next()).toBe(other.next());
   });
+
+  it("returns undefined for an empty array, and rejects a Set", () => {
+    expect(pick(systemRandom, [])).toBeUndefined();
+    expect(() => pick(systemRandom, new Set([1]))).toThrow("items.length must be");
+  });
 });
 
 describe("shuffled", () => {
-  it("has the same items, in each order about equally often, and leaves the original", () => {
+  it("returns every order about equally often and does not modify its input", () => {
     const random = seededRandom(1);
     const items = ["a", "b", "c"];
     const counts = new Map<string, number>();

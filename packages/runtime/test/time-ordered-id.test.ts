@@ -3,7 +3,7 @@ import { expect, it, vi } from "vitest";
 
 const VERSION_7 = /^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/;
 
-it("ids sort in the order in which they were drawn, also when the clock stands still or goes back", () => {
+it("IDs sort in the order of generation, even if the clock stops or goes back", () => {
   vi.useFakeTimers({ now: 1_800_000_000_000 });
   try {
     const ids: string[] = [];

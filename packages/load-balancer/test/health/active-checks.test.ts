@@ -35,7 +35,7 @@ describe("active checks", () => {
     checks.watch([a]);
     await clock.advance(100 + 50 + 100 + 50);
     expect(begun).toBe(2);
-    expect(verdicts).toEqual(["a:1 false: 2 checks failed, the last one: no answer in 50 ms"]);
+    expect(verdicts).toEqual(["a:1 false: 2 checks failed, the last one: timed out after 50 ms"]);
     hangs = false;
     await clock.advance(100);
     expect(verdicts.at(-1)).toBe("a:1 true: 1 checks succeeded");

@@ -1,15 +1,15 @@
 /**
- * A clock and a disk that a test holds in its hand.
+ * A virtual clock, and an in-memory file system that simulates crashes.
  *
  * @example
  * ```ts
  * import { VirtualClock } from "@quorate/runtime/testing";
  *
  * const clock = new VirtualClock();
- * let rang = false;
- * clock.setTimer(60_000, () => (rang = true));
- * await clock.advance(60_000); // at once
- * console.log(rang); // true
+ * let fired = false;
+ * clock.setTimer(60_000, () => (fired = true));
+ * await clock.advance(60_000); // takes no real time
+ * console.log(fired); // true
  * ```
  *
  * @packageDocumentation

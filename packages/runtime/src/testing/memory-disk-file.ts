@@ -1,37 +1,37 @@
 import type { Random } from "../random.ts";
 
-/** What was done to a file and is not durable yet, in order. */
+/** A change to a file that is not yet durable. */
 type PendingChange =
   | { readonly kind: "write"; readonly position: number; readonly bytes: Uint8Array }
   | { readonly kind: "truncate"; readonly size: number };
 
-/** What torn writes are made of: a disk writes a sector wholly or not at all. */
+/** The unit of atomic writes. A torn write persists some sectors and not others. */
 const SECTOR_BYTES = 512;
 
-/** A file's bytes as programs see them, and as they would be after a crash. */
+/** A file's content, both as programs see it and as it would be after a power loss. */
 export class MemoryDiskFile {
-  readonly #seen = new Content();
+  readonly #visible = new Content();
   readonly #durable = new Content();
   #pending: PendingChange[] = [];
 
   get size(): number {
-    return this.#seen.size;
+    return this.#visible.size;
   }
 
   read(into: Uint8Array, position: number): number {
-    const found = this.#seen.bytes().subarray(position, position + into.length);
+    const found = this.#visible.bytes().subarray(position, position + into.length);
     into.set(found);
     return found.length;
   }
 
   write(bytes: Uint8Array, position: number): void {
-    this.#seen.write(bytes, position);
+    this.#visible.write(bytes, position);
     this.#pending.push({ kind: "write", position, bytes: new Uint8Array(bytes) });
   }
 
   /**
-   * Makes a write durable and no other. Of what earlier ones share with it only its bytes are left;
-   * earlier truncations become durable with it, as a journal keeps their order.
+   * Makes one write durable. Earlier writes stay pending, but only outside its range. Earlier
+   * truncations become durable too, because a journaling file system persists them in order.
    */
   syncWrite(bytes: Uint8Array, position: number): void {
     const end = position + bytes.length;
@@ -53,34 +53,34 @@ export class MemoryDiskFile {
   }
 
   truncate(size: number): void {
-    this.#seen.truncate(size);
+    this.#visible.truncate(size);
     this.#pending.push({ kind: "truncate", size });
   }
 
-  /** Power is lost: with `random`, each pending change survives, vanishes or tears; else all vanish. */
+  /** Simulates a power loss. With `random`, each pending change survives, vanishes or tears; without it, all vanish. */
   crash(random: Random | undefined): void {
-    for (const change of random ? this.#pending : []) this.#survive(change, random!);
+    if (random) for (const change of this.#pending) this.#applyAtCrash(change, random);
     this.#pending = [];
-    this.#seen.become(this.#durable);
+    this.#visible.copyFrom(this.#durable);
   }
 
-  /** Turns over one bit of what is stored, as a disk that rots. */
+  /** Simulates corruption by flipping bit `bit` (0 to 7) of the byte at `position`, if it exists. */
   flipBit(position: number, bit: number): void {
-    for (const content of [this.#seen, this.#durable]) {
+    for (const content of [this.#visible, this.#durable]) {
       const bytes = content.bytes();
       const value = bytes[position];
       if (value !== undefined) bytes[position] = value ^ (1 << bit);
     }
   }
 
-  #survive(change: PendingChange, random: Random): void {
-    const fate = random.next();
-    if (fate < 1 / 3) return;
+  #applyAtCrash(change: PendingChange, random: Random): void {
+    const roll = random.next();
+    if (roll < 1 / 3) return;
     if (change.kind === "truncate") {
       this.#durable.truncate(change.size);
       return;
     }
-    const torn = fate < 2 / 3;
+    const torn = roll < 2 / 3;
     const { position, bytes } = change;
     for (let at = 0; at < bytes.length;) {
       const end = Math.min(bytes.length, at + SECTOR_BYTES - ((position + at) % SECTOR_BYTES));
@@ -90,7 +90,7 @@ export class MemoryDiskFile {
   }
 }
 
-/** Bytes that grow; what lies between what was written reads as zeros. */
+/** A growable byte array whose unwritten gaps read as zeros. */
 class Content {
   #memory = new Uint8Array(0);
   #size = 0;
@@ -104,6 +104,7 @@ class Content {
   }
 
   write(bytes: Uint8Array, position: number): void {
+    if (bytes.length === 0) return;
     const end = position + bytes.length;
     if (end > this.#memory.length) this.#grow(end);
     this.#memory.set(bytes, position);
@@ -117,7 +118,7 @@ class Content {
     this.#size = size;
   }
 
-  become(other: Content): void {
+  copyFrom(other: Content): void {
     this.#memory = new Uint8Array(other.bytes());
     this.#size = other.#size;
   }
@@ -129,7 +130,7 @@ class Content {
   }
 }
 
-/** What `write` leaves outside of the bytes from `start` to `end`. */
+/** The parts of `write` that lie outside the range from `start` to `end`. */
 function outside(
   write: PendingChange & { readonly kind: "write" },
   start: number,

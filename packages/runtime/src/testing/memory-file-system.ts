@@ -1,51 +1,62 @@
+import { checkOpenOptions, checkSize, checkTransfer } from "../file-arguments.ts";
 import type { File, FileSystem, OpenOptions } from "../file-system.ts";
 import { FileSystemError } from "../file-system-error.ts";
-import type { Random } from "../random.ts";
+import { describeValue } from "../options/describe-value.ts";
+import { RANDOM, type Random } from "../random.ts";
+import { validate } from "../runtime-error.ts";
 import { MemoryDiskFile } from "./memory-disk-file.ts";
 
-/** An operation that is about to run: throw from the hook (a `FileSystemError`) to let it fail. */
+/** An operation that is about to run, as passed to `MemoryFileSystem.onOperation`. */
 export interface Fault {
   readonly operation: keyof File | keyof FileSystem;
   readonly path: string;
 }
 
+const ROOT = "/";
+
 /**
- * A disk in memory that keeps apart what was made durable and what was not, so that a test can
- * crash the machine. Paths are POSIX ones; every operation runs at once and resolves in a microtask.
+ * An in-memory file system that tracks which changes are durable, so that a test can simulate a
+ * power loss. Paths are POSIX paths, and relative ones start at the root. Operations use no timers
+ * and settle within a few microtasks.
  */
 export class MemoryFileSystem implements FileSystem {
-  readonly #directories = new Set<string>();
+  readonly #directories = new Set<string>([ROOT]);
   #names = new Map<string, MemoryDiskFile>();
-  #durableNames = new Map<string, MemoryDiskFile>();
-  /** What was done to names and is not durable yet, in order. */
+  readonly #durableNames = new Map<string, MemoryDiskFile>();
+  /** Creations, renames and removals that are not yet durable, in order. */
   #pendingNames: NameChange[] = [];
-  #boots = 0;
   readonly #open = new Set<File>();
 
   /**
-   * Called before each operation; what it throws (or rejects with) is that operation's failure. For
-   * `writeDurably` it is called again, as `sync`, when the bytes are written and not durable yet.
+   * Called before each operation except `close`. To make the operation fail, throw or reject,
+   * normally with a `FileSystemError`. `writeDurably` calls it a second time, as `sync`, when the
+   * bytes are written but not yet durable.
    */
   onOperation: (operation: Fault) => void | Promise<void> = () => {};
 
-  async open(path: string, { create = "existing" }: OpenOptions = {}): Promise<File> {
+  async open(path: string, options?: OpenOptions): Promise<File> {
+    const { create } = checkOpenOptions(path, options);
     await this.onOperation({ operation: "open", path });
     if (create === "new") this.#create(path);
-    return this.#handle(path, this.file(path), this.#boots);
+    return this.#handle(path, this.file(path));
   }
 
   async rename(from: string, to: string): Promise<void> {
     await this.onOperation({ operation: "rename", path: from });
     const file = this.file(from);
-    this.#requireDirectory(to);
-    this.#change({ directories: [parent(from), parent(to)], removed: from, added: [to, file] });
+    const target = normalize(to);
+    this.#requireDirectory(parent(target));
+    if (this.#directories.has(target)) {
+      throw new FileSystemError("io-error", from, `cannot rename ${from}: ${to} is a directory`);
+    }
+    this.#change({ removed: normalize(from), added: { path: target, file } });
   }
 
   async list(directory: string): Promise<string[]> {
     await this.onOperation({ operation: "list", path: directory });
-    this.#requireDirectory(`${directory}/.`);
+    const listed = this.#requireDirectory(directory);
     const children = [...this.#names.keys(), ...this.#directories].filter(
-      (path) => parent(path) === directory,
+      (path) => path !== ROOT && parent(path) === listed,
     );
     return children.map((path) => path.slice(path.lastIndexOf("/") + 1)).sort();
   }
@@ -53,62 +64,70 @@ export class MemoryFileSystem implements FileSystem {
   async remove(path: string): Promise<void> {
     await this.onOperation({ operation: "remove", path });
     this.file(path);
-    this.#change({ directories: [parent(path)], removed: path });
+    this.#change({ removed: normalize(path) });
   }
 
   async makeDirectory(path: string): Promise<void> {
     await this.onOperation({ operation: "makeDirectory", path });
-    for (let at = path; at !== ""; at = parent(at)) this.#directories.add(at);
+    const missing: string[] = [];
+    for (let at = normalize(path); !this.#directories.has(at); at = parent(at)) {
+      if (this.#names.has(at)) {
+        throw new FileSystemError("already-exists", path, `${at} already exists and is a file`);
+      }
+      missing.push(at);
+    }
+    for (const directory of missing) this.#directories.add(directory);
   }
 
   async syncDirectory(path: string): Promise<void> {
     await this.onOperation({ operation: "syncDirectory", path });
-    const pending = this.#pendingNames;
-    this.#pendingNames = pending.filter((change) => !change.directories.includes(path));
-    for (const change of pending) {
-      if (change.directories.includes(path)) apply(change, this.#durableNames);
+    const synced = changesToSync(this.#pendingNames, this.#requireDirectory(path));
+    for (const change of this.#pendingNames) {
+      if (synced.has(change)) apply(change, this.#durableNames);
     }
+    this.#pendingNames = this.#pendingNames.filter((change) => !synced.has(change));
   }
 
   /**
-   * The machine loses power: what was not made durable is lost, or, with `random`, each change of a
-   * name survives or vanishes, and each write survives, vanishes or tears. Open files are closed.
-   * Directories always survive.
+   * Simulates a power loss and closes all open files. Without `random`, every change that is not
+   * durable is lost. With it, each creation, rename and removal survives or vanishes, and each
+   * write survives, vanishes or tears. Directories always survive.
    */
   crash(random?: Random): void {
+    if (random !== undefined) validate.argument("random", random, RANDOM);
     this.kill();
-    for (const change of random ? this.#pendingNames : []) {
-      if (random!.next() < 0.5) apply(change, this.#durableNames);
+    for (const change of this.#pendingNames) {
+      if (random && random.next() < 0.5) apply(change, this.#durableNames);
     }
     this.#pendingNames = [];
     this.#names = new Map(this.#durableNames);
     for (const file of new Set(this.#names.values())) file.crash(random);
   }
 
-  /** The process dies, the machine does not: open files are closed, nothing is lost. */
+  /** Simulates the death of the process: open files are closed and no data is lost. */
   kill(): void {
-    this.#boots++;
     this.#open.clear();
   }
 
-  /** How many files were opened and not closed yet. */
+  /** The number of open file handles. */
   get openFiles(): number {
     return this.#open.size;
   }
 
-  /** The file behind a path, to look at its bytes or to damage them. */
+  /** Gives direct access to a file, to inspect or corrupt its bytes. */
   file(path: string): MemoryDiskFile {
-    const file = this.#names.get(path);
+    const file = this.#names.get(normalize(path));
     if (!file) throw new FileSystemError("not-found", path, `${path} does not exist`);
     return file;
   }
 
   #create(path: string): void {
-    this.#requireDirectory(path);
-    if (this.#names.has(path)) {
-      throw new FileSystemError("already-exists", path, `${path} exists already`);
+    const name = normalize(path);
+    this.#requireDirectory(parent(name));
+    if (this.#names.has(name) || this.#directories.has(name)) {
+      throw new FileSystemError("already-exists", path, `${path} already exists`);
     }
-    this.#change({ directories: [parent(path)], added: [path, new MemoryDiskFile()] });
+    this.#change({ added: { path: name, file: new MemoryDiskFile() } });
   }
 
   #change(change: NameChange): void {
@@ -116,30 +135,49 @@ export class MemoryFileSystem implements FileSystem {
     this.#pendingNames.push(change);
   }
 
-  #requireDirectory(path: string): void {
-    const directory = parent(path);
-    if (directory === "" || this.#directories.has(directory)) return;
-    throw new FileSystemError("not-found", directory, `${directory} does not exist`);
+  /** Returns the normalized path. */
+  #requireDirectory(path: string): string {
+    const directory = normalize(path);
+    if (this.#directories.has(directory)) return directory;
+    throw new FileSystemError("not-found", path, `${path} does not exist`);
   }
 
-  #handle(path: string, file: MemoryDiskFile, boot: number): File {
-    const begin = async (operation: keyof File): Promise<void> => {
+  #handle(path: string, file: MemoryDiskFile): File {
+    const start = async (operation: keyof File): Promise<void> => {
       await this.onOperation({ operation, path });
-      if (this.#open.has(handle) && boot === this.#boots) return;
-      throw new FileSystemError("closed", path, `${path} is closed`);
+      if (!this.#open.has(handle)) throw new FileSystemError("closed", path, `${path} is closed`);
     };
     const handle: File = {
-      read: async (into, position) => (await begin("read"), file.read(into, position)),
-      write: async (bytes, position) => (await begin("write"), file.write(bytes, position)),
-      writeDurably: async (bytes, position) => {
-        await begin("writeDurably");
+      read: async (into, position) => {
+        checkTransfer(path, into, position);
+        await start("read");
+        return file.read(into, position);
+      },
+      write: async (bytes, position) => {
+        checkTransfer(path, bytes, position);
+        await start("write");
         file.write(bytes, position);
-        await begin("sync");
+      },
+      writeDurably: async (bytes, position) => {
+        checkTransfer(path, bytes, position);
+        await start("writeDurably");
+        file.write(bytes, position);
+        await start("sync");
         file.syncWrite(bytes, position);
       },
-      sync: async () => (await begin("sync"), file.sync()),
-      truncate: async (size) => (await begin("truncate"), file.truncate(size)),
-      size: async () => (await begin("size"), file.size),
+      sync: async () => {
+        await start("sync");
+        file.sync();
+      },
+      truncate: async (size) => {
+        checkSize(path, size);
+        await start("truncate");
+        file.truncate(size);
+      },
+      size: async () => {
+        await start("size");
+        return file.size;
+      },
       close: async () => void this.#open.delete(handle),
     };
     this.#open.add(handle);
@@ -147,19 +185,48 @@ export class MemoryFileSystem implements FileSystem {
   }
 }
 
-/** A name that goes, a name that comes, or both in one step. */
+/** A removal, a creation, or both atomically, which is a rename. */
 interface NameChange {
-  readonly directories: readonly string[];
   readonly removed?: string;
-  readonly added?: readonly [path: string, file: MemoryDiskFile];
+  readonly added?: { readonly path: string; readonly file: MemoryDiskFile };
 }
 
-/** Without effect on names whose file did not survive: nothing can be renamed that is not there. */
+/** A rename has no effect if its source did not survive. */
 function apply({ removed, added }: NameChange, names: Map<string, MemoryDiskFile>): void {
-  if (removed !== undefined && !names.delete(removed) && added) return;
-  if (added) names.set(...added);
+  if (removed !== undefined && !names.delete(removed)) return;
+  if (added) names.set(added.path, added.file);
+}
+
+/**
+ * The changes in `directory`, and the earlier ones they depend on: a file that is renamed into the
+ * directory needs its creation in another one.
+ */
+function changesToSync(pending: readonly NameChange[], directory: string): Set<NameChange> {
+  const changes = new Set<NameChange>();
+  const affectedPaths = new Set<string>();
+  for (const change of pending.toReversed()) {
+    const paths = [change.removed, change.added?.path].filter((path) => path !== undefined);
+    if (!paths.some((path) => parent(path) === directory || affectedPaths.has(path))) continue;
+    changes.add(change);
+    for (const path of paths) affectedPaths.add(path);
+  }
+  return changes;
+}
+
+/** Returns an absolute path without ".", "..", or repeated or trailing slashes. */
+function normalize(path: string): string {
+  if (typeof path !== "string") {
+    const value = describeValue(path);
+    throw new FileSystemError("invalid-option", value, `path must be a string, not ${value}`);
+  }
+  const parts: string[] = [];
+  for (const part of path.split("/")) {
+    if (part === "..") parts.pop();
+    else if (part !== "" && part !== ".") parts.push(part);
+  }
+  return ROOT + parts.join("/");
 }
 
 function parent(path: string): string {
-  return path.slice(0, Math.max(0, path.lastIndexOf("/")));
+  return path.slice(0, path.lastIndexOf("/")) || ROOT;
 }

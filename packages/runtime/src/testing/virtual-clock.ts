@@ -1,17 +1,16 @@
-import type { Clock, Timer } from "../clock.ts";
+import { type Clock, DELAY, type Timer } from "../clock.ts";
+import { is } from "../options/rules.ts";
+import { validate } from "../runtime-error.ts";
+import { TimerQueue } from "./timer-queue.ts";
 
-interface Alarm {
-  readonly atMs: number;
-  readonly fire: () => void;
-}
-
-/** Promises that are settled one after the other before the clock moves on. */
+/** The longest chain of promise callbacks that completes before the clock moves again. */
 const MICROTASK_ROUNDS = 20;
+const DURATION = is.number({ min: 0, max: Infinity });
 
-/** A clock that stands still until told to move. Starts at 0, on 1970-01-01. */
+/** A clock that moves only when a test advances it. `now()` and `wallTime()` start at 0. */
 export class VirtualClock implements Clock {
   #nowMs = 0;
-  readonly #alarms = new Set<Alarm>();
+  readonly #timers = new TimerQueue();
 
   now(): number {
     return this.#nowMs;
@@ -22,33 +21,36 @@ export class VirtualClock implements Clock {
   }
 
   setTimer(delayMs: number, fire: () => void): Timer {
-    const alarm = { atMs: this.#nowMs + Math.max(0, delayMs), fire };
-    this.#alarms.add(alarm);
-    return { cancel: () => void this.#alarms.delete(alarm) };
+    validate.argument("delayMs", delayMs, DELAY);
+    validate.argument("fire", fire, is.function);
+    return this.#timers.add(this.#nowMs + Math.max(0, delayMs), fire);
   }
 
   /**
-   * Moves on by `ms` and fires what falls due on the way, in the order of its time, and of its
-   * setting where the times are equal. Between two timers, and at the end, promise callbacks run.
+   * Advances the time by `ms` and fires the timers that become due, earliest first. Timers with the
+   * same time fire in the order they were set. Promise callbacks run before the first timer and
+   * after each one.
    */
   async advance(ms: number): Promise<void> {
-    const untilMs = this.#nowMs + ms;
+    validate.argument("ms", ms, DURATION);
+    const endMs = this.#nowMs + ms;
     await settlePromises();
-    for (let next = this.#earliest(untilMs); next; next = this.#earliest(untilMs)) {
+    for (let next = this.#timers.due(endMs); next; next = this.#timers.due(endMs)) {
       this.#nowMs = next.atMs;
-      this.#alarms.delete(next);
       next.fire();
       await settlePromises();
     }
-    this.#nowMs = untilMs;
+    // A concurrent call may have advanced further.
+    this.#nowMs = Math.max(this.#nowMs, endMs);
   }
 
   /**
-   * Moves on, from one timer to the next, until `promise` settles; its value or its rejection.
+   * Advances from timer to timer until `promise` settles, and returns its outcome.
    *
-   * @throws {Error} when it has not settled by `limitMs` from now.
+   * @throws {Error} If the promise is pending and no timer is due within `limitMs` of the call.
    */
   async until<T>(promise: PromiseLike<T>, limitMs = 600_000): Promise<T> {
+    validate.argument("limitMs", limitMs, DURATION);
     let isSettled = false;
     const settle = (): void => void (isSettled = true);
     promise.then(settle, settle);
@@ -56,18 +58,14 @@ export class VirtualClock implements Clock {
     for (;;) {
       await settlePromises();
       if (isSettled) return promise;
-      const next = this.#earliest(endMs);
-      if (!next) throw new Error(`not settled at ${this.#nowMs} ms, and no timer before ${endMs}`);
+      const next = this.#timers.due(endMs);
+      if (!next) {
+        throw new Error(
+          `the promise has not settled at ${this.#nowMs} ms, and no timer is due by ${endMs} ms`,
+        );
+      }
       await this.advance(next.atMs - this.#nowMs);
     }
-  }
-
-  #earliest(untilMs: number): Alarm | undefined {
-    let earliest: Alarm | undefined;
-    for (const alarm of this.#alarms) {
-      if (alarm.atMs <= untilMs && (!earliest || alarm.atMs < earliest.atMs)) earliest = alarm;
-    }
-    return earliest;
   }
 }
 
