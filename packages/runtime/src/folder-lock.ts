@@ -51,6 +51,8 @@ function addressesOf(path: string): readonly string[] {
   const name = `quorate-${createHash("sha256").update(path).digest("hex").slice(0, 32)}`;
   if (process.platform === "win32") return [`\\\\.\\pipe\\${name}`];
   if (process.platform !== "linux") return [join(tmpdir(), `${name}.sock`)];
+  // Bun rejects an address of the full length.
+  if (process.versions["bun"]) return [`\0${name}`];
   // The abstract namespace has no files. Node.js 20 pads its addresses with zeros and Node.js 22
   // does not, so only the padded one excludes both. Earlier releases lock only the plain one.
   return [`\0${name}`.padEnd(ADDRESS_BYTES, "\0"), `\0${name}`];

@@ -100,7 +100,9 @@ describe("VirtualClock", () => {
   });
 
   it("fires any set of timers in stable sorted order, without the cancelled ones", async () => {
-    const timers = fc.array(fc.record({ ms: fc.nat(9), isCancelled: fc.boolean() }), { size: "medium" });
+    const timers = fc.array(fc.record({ ms: fc.nat(9), isCancelled: fc.boolean() }), {
+      size: "medium",
+    });
     const firesInOrder = async (all) => {
       const clock = new VirtualClock();
       const fired = [];
