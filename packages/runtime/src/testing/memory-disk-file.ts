@@ -104,7 +104,6 @@ class Content {
   }
 
   write(bytes: Uint8Array, position: number): void {
-    if (bytes.length === 0) return;
     const end = position + bytes.length;
     if (end > this.#memory.length) this.#grow(end);
     this.#memory.set(bytes, position);
