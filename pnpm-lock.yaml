@@ -1312,6 +1312,9 @@ importers:
 
   tools/bench:
     dependencies:
+      '@oxc-node/core':
+        specifier: ^0.1.7
+        version: 0.1.7
       '@quorate/command-line':
         specifier: workspace:^
         version: link:../command-line

@@ -1,4 +1,11 @@
-import { type Bench, defineBench, measured, type Row, type Sample } from "@quorate/bench";
+import {
+  type Bench,
+  type BenchOptions,
+  defineBench,
+  measured,
+  type Row,
+  type Sample,
+} from "@quorate/bench";
 import { type Make, nodeNames, OURS, PEERS } from "./contenders.ts";
 import { rate } from "./timing.ts";
 
@@ -10,12 +17,12 @@ const PEERS_OF = {
   jump: ["jumphash"],
 } as const satisfies Partial<Record<keyof typeof OURS, readonly (keyof typeof PEERS)[]>>;
 
-function lookups(make: Make, nodes: number): () => Promise<Sample> {
+function lookups(options: BenchOptions, make: Make, nodes: number): () => Promise<Sample> {
   let made: ReturnType<Make> | undefined;
   return async () => {
     made ??= make(nodeNames(nodes));
     const locator = made;
-    return rate((key) => locator.locate(key));
+    return rate(options, (key) => locator.locate(key));
   };
 }
 
@@ -36,8 +43,10 @@ const bench: Bench = defineBench(async (options) => {
         await measured<string>(options, {
           case: `lookups, ${name}, ${nodes.toLocaleString("en-US")} nodes`,
           unit: "M/s",
-          ours: lookups(make, nodes),
-          peers: Object.fromEntries(against.map((peer) => [peer, lookups(PEERS[peer], nodes)])),
+          ours: lookups(options, make, nodes),
+          peers: Object.fromEntries(
+            against.map((peer) => [peer, lookups(options, PEERS[peer], nodes)]),
+          ),
           ...(least !== undefined && {
             goal: ({ ours, peers }) => {
               const goal = Math.max(least, TIMES_HASHRING * (peers["hashring"] ?? 0));
@@ -52,7 +61,7 @@ const bench: Bench = defineBench(async (options) => {
     await measured(options, {
       case: "lookups, memento, 1,000 nodes of which 100 have left",
       unit: "M/s",
-      ours: lookups(mementoWithLosses, 1_000),
+      ours: lookups(options, mementoWithLosses, 1_000),
     }),
   );
   return rows;

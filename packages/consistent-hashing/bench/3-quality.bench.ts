@@ -1,4 +1,5 @@
 import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { type Bench, defineBench, measured, type Row, type Sample } from "@quorate/bench";
 import { barCharts } from "./bar-charts.ts";
 import { type Make, nodeNames, OURS, PEERS } from "./contenders.ts";
@@ -6,7 +7,6 @@ import { sixteenByteKeys } from "./timing.ts";
 
 const NODES = nodeNames(100);
 const NEW = "10.1.0.0:11211";
-const PLOT = new URL("../../../docs/images/consistent-hashing.svg", import.meta.url);
 
 /** The greatest load over the mean. */
 function maxOverMean(make: Make, keys: readonly string[]): number {
@@ -48,7 +48,7 @@ function movedOverIdeal(make: Make, keys: readonly string[]): number {
 type Measure = (make: Make, keys: readonly string[]) => number;
 
 const bench: Bench = defineBench(async (options) => {
-  const keys = sixteenByteKeys(options.quick ? 20_000 : 400_000, "q");
+  const keys = sixteenByteKeys(options.quick ? 1_000 : 400_000, "q");
   // These do not vary from run to run.
   const once = { ...options, runs: 1 };
   const sample = (measure: Measure, make: Make) => async (): Promise<Sample> => ({
@@ -85,7 +85,9 @@ const bench: Bench = defineBench(async (options) => {
       }),
     );
   }
-  if (!options.quick && options.case === undefined) writeFileSync(PLOT, plot(rows));
+  if (options.imagesDirectory !== undefined && options.case === undefined) {
+    writeFileSync(join(options.imagesDirectory, "consistent-hashing.svg"), plot(rows));
+  }
   return rows;
 });
 export default bench;

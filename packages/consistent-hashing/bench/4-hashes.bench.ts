@@ -18,7 +18,7 @@ const bench: Bench = defineBench(async (options) => {
     const of =
       (hash: (key: string) => unknown): (() => Promise<Sample>) =>
       async () =>
-        rate(hash, keys);
+        rate(options, hash, keys);
     const bytes = `${length.toLocaleString("en-US")} bytes`;
     rows.push(
       await measured(options, {

@@ -1,4 +1,4 @@
-import type { Sample } from "@quorate/bench";
+import type { BenchOptions, Sample } from "@quorate/bench";
 
 const KEYS = 16_384;
 const MAX_WINDOWS = 100;
@@ -21,15 +21,17 @@ const LOOKUP_KEYS = sixteenByteKeys(KEYS);
 
 /**
  * Millions of calls a second of processor time, by the fastest of up to 100 passes over 16,384
- * keys: on a shared machine the slower ones measure the neighbours.
+ * keys: on a shared machine the slower ones measure the neighbours. A quick run makes one pass.
  */
 export function rate(
+  { quick }: BenchOptions,
   call: (key: string) => unknown,
   keys: readonly string[] = LOOKUP_KEYS,
 ): Sample {
   let fastest = Infinity;
   let spent = 0;
-  for (let window = 0; window < MAX_WINDOWS && spent < BUDGET_US; window++) {
+  const windows = quick ? 1 : MAX_WINDOWS;
+  for (let window = 0; window < windows && spent < BUDGET_US; window++) {
     const before = process.cpuUsage();
     for (let at = 0; at < keys.length; at++) sink = call(keys[at] as string);
     const { user, system } = process.cpuUsage(before);

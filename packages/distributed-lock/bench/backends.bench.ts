@@ -1,5 +1,12 @@
 import { once } from "node:events";
-import { type Bench, type BenchOptions, defineBench, measured, type Row } from "@quorate/bench";
+import {
+  type Bench,
+  type BenchOptions,
+  defineBench,
+  measured,
+  reportMissingPeer,
+  type Row,
+} from "@quorate/bench";
 import { Redis } from "ioredis";
 import { Etcd3 } from "etcd3";
 import { createClient } from "node-zookeeper-client";
@@ -50,7 +57,7 @@ const bench: Bench = defineBench(async (options) => {
   const rows: (Row | undefined)[] = [];
   for (const [kind, openBeside] of BESIDE) {
     if (kind.missing !== undefined) {
-      console.error(`without ${kind.name}: ${kind.missing}`);
+      reportMissingPeer(kind.name, kind.missing);
       continue;
     }
     const server = await kind.start();
@@ -77,7 +84,7 @@ function uncontended(
   server: StartedServer,
   { write, peers }: Beside,
 ): Promise<Row | undefined> {
-  const count = options.quick ? 100 : 1_000;
+  const count = options.quick ? 10 : 1_000;
   return measured(options, {
     case: `${kind.name}: acquire and release, nobody else`,
     unit: "ms",
@@ -106,12 +113,13 @@ async function contended(
   kind: ServerKind,
   server: StartedServer,
 ): Promise<Row | undefined> {
+  const waiters = options.quick ? 20 : WAITERS;
   let last: HandedThrough | undefined;
   return measured(options, {
-    case: `${kind.name}: ${WAITERS} wait; how many wake at a release (calls a release as a peer)`,
+    case: `${kind.name}: ${waiters} wait; how many wake at a release (calls a release as a peer)`,
     unit: "waiters",
     ours: async () => {
-      last = await handedThrough(kind, server);
+      last = await handedThrough(kind, server, waiters);
       return { value: last.wokenPerRelease };
     },
     peers: {
@@ -132,7 +140,11 @@ interface HandedThrough {
   readonly renewalsLost: number;
 }
 
-async function handedThrough(kind: ServerKind, server: StartedServer): Promise<HandedThrough> {
+async function handedThrough(
+  kind: ServerKind,
+  server: StartedServer,
+  waiters: number,
+): Promise<HandedThrough> {
   const opened = await Promise.all(
     Array.from({ length: CLIENTS }, () => kind.open(server.port, PATIENCE_MS)),
   );
@@ -142,19 +154,19 @@ async function handedThrough(kind: ServerKind, server: StartedServer): Promise<H
   );
   try {
     const held = await all[0]!.mutex("crowd").acquire();
-    const waiting = Array.from({ length: WAITERS }, (_, at) =>
+    const waiting = Array.from({ length: waiters }, (_, at) =>
       all[at % CLIENTS]!.mutex("crowd").run(() => {}),
     );
     const sum = (of: (store: CountingStore) => number): number =>
       stores.reduce((total, store) => total + of(store), 0);
-    while (sum(({ waits }) => waits) < WAITERS) await new Promise((next) => setTimeout(next, 20));
+    while (sum(({ waits }) => waits) < waiters) await new Promise((next) => setTimeout(next, 20));
     const [woken, calls, startedAt] = [sum((s) => s.woken), sum((s) => s.calls), performance.now()];
     await held.release();
     await Promise.all(waiting);
     return {
-      wokenPerRelease: (sum((s) => s.woken) - woken) / WAITERS,
-      callsPerRelease: (sum((s) => s.calls) - calls) / WAITERS,
-      msPerRelease: (performance.now() - startedAt) / WAITERS,
+      wokenPerRelease: (sum((s) => s.woken) - woken) / waiters,
+      callsPerRelease: (sum((s) => s.calls) - calls) / waiters,
+      msPerRelease: (performance.now() - startedAt) / waiters,
       renewals: sum(({ renewals }) => renewals),
       renewalsLost: sum(({ renewalsLost }) => renewalsLost),
     };
@@ -169,7 +181,7 @@ async function handOver(
   kind: ServerKind,
   server: StartedServer,
 ): Promise<Row | undefined> {
-  const ttlMs = 3_000;
+  const ttlMs = options.quick ? 2_000 : 3_000;
   return measured(options, {
     case: `${kind.name}: from the holder's SIGKILL until the next one holds, ttl ${ttlMs} ms`,
     unit: "ms",

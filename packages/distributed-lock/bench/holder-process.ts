@@ -2,13 +2,18 @@ import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { createLocks } from "../src/index.ts";
-import { ETCD } from "../test/servers/etcd.ts";
-import { POSTGRES } from "../test/servers/postgres.ts";
-import { QUORATE } from "../test/servers/quorate.ts";
-import { REDIS } from "../test/servers/redis.ts";
-import { ZOOKEEPER } from "../test/servers/zookeeper.ts";
+import type { ServerKind } from "../test/servers/server.ts";
 
 const file = fileURLToPath(import.meta.url);
+
+/** Keyed by `ServerKind.name`. Loaded on demand, because each client library is slow to load. */
+const KINDS: Readonly<Record<string, () => Promise<ServerKind>>> = {
+  "node of @quorate/kv": async () => (await import("../test/servers/quorate.ts")).QUORATE,
+  Redis: async () => (await import("../test/servers/redis.ts")).REDIS,
+  etcd: async () => (await import("../test/servers/etcd.ts")).ETCD,
+  PostgreSQL: async () => (await import("../test/servers/postgres.ts")).POSTGRES,
+  ZooKeeper: async () => (await import("../test/servers/zookeeper.ts")).ZOOKEEPER,
+};
 
 /** A process that holds a lock until it is killed. */
 export class HolderProcess {
@@ -38,7 +43,7 @@ export class HolderProcess {
 
 if (process.argv[1] === file) {
   const [kindName, port, lock, ttlMs] = process.argv.slice(2);
-  const kind = [QUORATE, REDIS, ETCD, POSTGRES, ZOOKEEPER].find(({ name }) => name === kindName)!;
+  const kind = await KINDS[kindName!]!();
   const { store } = await kind.open(Number(port));
   await createLocks(store, { ttlMs: Number(ttlMs) })
     .mutex(lock!)

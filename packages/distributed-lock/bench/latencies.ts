@@ -4,7 +4,7 @@ const WARM_UP = 50;
 
 /** Milliseconds of each of `count` calls, one after the other. */
 export async function eachTime(count: number, call: () => Promise<unknown>): Promise<number[]> {
-  for (let at = 0; at < WARM_UP; at++) await call();
+  for (let at = 0; at < Math.min(WARM_UP, count); at++) await call();
   const times: number[] = [];
   for (let at = 0; at < count; at++) {
     const startedAt = performance.now();

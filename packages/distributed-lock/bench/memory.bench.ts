@@ -15,7 +15,7 @@ async function withLocks(run: (locks: Locks) => Promise<Sample>): Promise<Sample
 
 /** What the locks themselves cost: the store is in memory, so that nothing else is measured. */
 const bench: Bench = defineBench(async (options) => {
-  const count = options.quick ? 2_000 : 20_000;
+  const count = options.quick ? 200 : 20_000;
   return [
     await measured(options, {
       case: "acquire and release, one after the other, nobody else, store in memory",

@@ -42,8 +42,8 @@ async function appends(count: number, fileSystem: FileSystem): Promise<{ value: 
 }
 
 export default defineBench(async (options) => {
-  const mebibytes = options.quick ? 50 : 1_000;
-  const count = options.quick ? 2_000 : 50_000;
+  const mebibytes = options.quick ? 5 : 1_000;
+  const count = options.quick ? 200 : 50_000;
   const encrypted = new EncryptedFileSystem({ keys: KEYS });
   return [
     await measured(options, {

@@ -1,11 +1,9 @@
-import { defineBench, measured, type Row, type Sample } from "@quorate/bench";
+import { defineBench, measured, reportMissingPeer, type Row, type Sample } from "@quorate/bench";
 import type { StartedServer } from "@quorate/servers";
-import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { join } from "node:path";
 import { request } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
-import { noHadoop, ROOT, startHdfs, startMachines } from "../test/machines.ts";
+import { noHadoop, startHdfs, startMachines } from "../test/machines.ts";
 
 const CALLERS = 16;
 const SMALL = randomBytes(4_096);
@@ -15,11 +13,11 @@ const LOOK_EVERY_MS = 50;
 /** Three copies, by WebHDFS, beside HDFS as it comes: that syncs its names and not its blocks. */
 export default defineBench(async (options) => {
   if (noHadoop) {
-    console.error(`nothing is measured${noHadoop}`);
+    reportMissingPeer("HDFS", noHadoop);
     return [];
   }
-  execFileSync(process.execPath, [join(ROOT, "tools/one-package/build.js")]);
-  const [megabytes, busyMs] = options.quick ? [8, 300] : [256, 4_000];
+  const megabytes = options.quick ? 1 : 256;
+  const busyMs = options.quick ? 50 : 4_000;
   const large = randomBytes(megabytes * 1e6);
   const servers = await startMachines(3);
   try {

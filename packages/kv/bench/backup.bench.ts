@@ -99,7 +99,7 @@ async function followed(count: number, isFollowed: boolean): Promise<Sample> {
 }
 
 const bench: Bench = defineBench(async (options) => {
-  const count = options.quick ? 10_000 : 200_000;
+  const count = options.quick ? 1_000 : 200_000;
   return [
     await measured(options, {
       case: `full backup of ${count} keys of ${VALUE_BYTES} B through a client, to a folder`,

@@ -74,7 +74,7 @@ async function manyAtOnce(count: number, call: (at: number) => Promise<unknown>)
 }
 
 const bench: Bench = defineBench(async (options) => {
-  const count = options.quick ? 10_000 : 100_000;
+  const count = options.quick ? 1_000 : 100_000;
   const keys = randomKeys(10_000);
   const keyAt = (at: number): string => keys[at % keys.length]!;
   const value = Buffer.alloc(VALUE_BYTES, "v");

@@ -18,7 +18,7 @@ const bench: Bench = defineBench(async (options) => {
   if (options.case && !/LMDB|10 M/.test(options.case)) return [];
   const directory = mkdtempSync(join(tmpdir(), "bench-kv-lmdb-"));
   const isMany = options.case?.includes("10 M") ?? false;
-  const count = options.quick ? 10_000 : 100_000;
+  const count = options.quick ? 1_000 : 100_000;
   const path = join(directory, "store");
   const engine = LmdbEngine.open(path);
   const machine = new KvStateMachine({ quotaBytes: Number.MAX_SAFE_INTEGER }, { engine });

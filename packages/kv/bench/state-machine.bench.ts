@@ -7,7 +7,7 @@ import { batches, filled, perSecond, VALUE_BYTES } from "./workload.ts";
 const RANGE_KEYS = 1_000;
 
 const bench: Bench = defineBench(async (options) => {
-  const keys = randomKeys(options.quick ? 20_000 : 100_000);
+  const keys = randomKeys(options.quick ? 1_000 : 100_000);
   const value = Buffer.alloc(VALUE_BYTES, "v");
   const puts = batches(keys.map((key) => encodeCommand(put(key, value))));
   const gets = keys.map((key) => encodeCommand(range(key)));

@@ -11,7 +11,7 @@ const TAKEN_AFTER = 10_000;
 const MESSAGE_BYTES = 4_194_304;
 
 const bench: Bench = defineBench(async (options) => {
-  const keys = randomKeys(options.quick ? 20_000 : 100_000);
+  const keys = randomKeys(options.quick ? 1_000 : 100_000);
   const value = Buffer.alloc(VALUE_BYTES, "v");
   const puts = batches(keys.map((key) => encodeCommand(put(key, value))));
 

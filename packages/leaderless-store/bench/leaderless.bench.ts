@@ -76,7 +76,7 @@ function repairing(): Sample {
 }
 
 export default defineBench(async (options: BenchOptions) => {
-  const seconds = options.quick ? 0.5 : 3;
+  const seconds = options.quick ? 0.1 : 3;
   return [
     await measured(options, {
       case: `writes of 256 bytes to three nodes, two copies on disks, ${CLIENTS} clients`,

@@ -71,7 +71,7 @@ async function compare(
       time.seconds += processorSeconds(pid) - before;
     };
   }
-  const slices = { count: options.quick ? 2 : 6, requests: options.quick ? 300 : 600 };
+  const slices = options.quick ? { count: 1, requests: 32 } : { count: 6, requests: 600 };
   const { ours, ...peers } = alternating(works, slices).runs as Record<string, Run> & {
     ours: Run;
   };

@@ -2,10 +2,13 @@ import { seededRandom } from "@quorate/runtime";
 import { BalancerCore } from "../src/core/balancer-core.ts";
 import type { PolicyName } from "../src/core/policy-options.ts";
 
+const [size, ...policies] = process.argv.slice(2) as [string, ...PolicyName[]];
+
 const ENDPOINTS = 100;
-const PICKS = 1_000_000;
-const PASSES = 40;
-const PICKS_A_PASS = 50_000;
+const IS_QUICK = size === "quick";
+const PICKS = IS_QUICK ? 1_000 : 1_000_000;
+const PASSES = IS_QUICK ? 1 : 40;
+const PICKS_A_PASS = IS_QUICK ? 1_000 : 50_000;
 const IN_FLIGHT = 64;
 
 /**
@@ -57,4 +60,4 @@ function answerProbes({ policy }: BalancerCore, nowMs: number): void {
   }
 }
 
-console.log(millionPicksPerSecond(process.argv[2] as PolicyName));
+console.log(JSON.stringify(policies.map(millionPicksPerSecond)));

@@ -53,7 +53,7 @@ async function compare(
   balanced: Work,
   bare: Work,
 ): Promise<(Row | undefined)[]> {
-  const slices = { count: options.quick ? 4 : 80, requests: options.quick ? 500 : 400 };
+  const slices = options.quick ? { count: 1, requests: 32 } : { count: 80, requests: 400 };
   const { runs, ratio, processorMicros } = alternating({ balanced, bare }, slices);
   const name = `GET by undici's ${how}, one server, ${CONNECTIONS} connections`;
   const rate = await measured(options, {

@@ -1,4 +1,13 @@
-import { type Bench, defineBench, measured, median, type Row, type Run } from "@quorate/bench";
+import { spawnSync } from "node:child_process";
+import {
+  type Bench,
+  defineBench,
+  measured,
+  median,
+  reportMissingPeer,
+  type Row,
+  type Run,
+} from "@quorate/bench";
 import { randomRecords, zipfText } from "./corpus.ts";
 import { type Measured, runOurs, runProgram, runShell } from "./in-process-of-its-own.ts";
 
@@ -44,20 +53,22 @@ function peakRow(name: string, peaks: Peaks, goal: number): Row[] {
 }
 
 const bench: Bench = defineBench(async (options) => {
-  const megabytes = options.quick ? 50 : 500;
+  const megabytes = options.quick ? 1 : 500;
   const words = zipfText(megabytes);
   const counting: Peaks = new Map();
   const sorting: Peaks = new Map();
-  const records = options.quick ? 500_000 : 5_000_000;
+  const records = options.quick ? 10_000 : 5_000_000;
   const toSort = randomRecords(records);
-  const [small, large] = options.quick ? [20, 200] : [100, 2_000];
+  const [small, large] = options.quick ? [1, 2] : [100, 2_000];
   const count = (input: string, more: object = {}) =>
     runOurs("count-words", input, { ...TWO, ...more });
+  const hasMawk = spawnSync("mawk", ["-W", "version"]).error === undefined;
+  if (!hasMawk) reportMissingPeer("mawk", "not installed (apt-get install mawk)");
   const flat: number[] = [];
   /** What 512 MiB are in megabytes, and the fifth more that is allowed. */
   const most = (1.2 * MEMORY_BYTES) / 1e6;
   const rows: (Row | undefined)[] = [
-    await measured(options, {
+    await measured<string>(options, {
       case: `word count of ${megabytes} MB, built-in mapper, 2 threads`,
       unit: "MB/s",
       ours: rate(
@@ -65,10 +76,12 @@ const bench: Bench = defineBench(async (options) => {
         noted(counting, "ours", () => count(words)),
       ),
       peers: {
-        mawk: rate(
-          megabytes,
-          noted(counting, "mawk", () => runShell(`${MAWK} ${words} > $out`)),
-        ),
+        ...(hasMawk && {
+          mawk: rate(
+            megabytes,
+            noted(counting, "mawk", () => runShell(`${MAWK} ${words} > $out`)),
+          ),
+        }),
         "GNU sort | uniq -c": rate(
           megabytes,
           noted(counting, "GNU sort | uniq -c", () =>
@@ -85,9 +98,9 @@ const bench: Bench = defineBench(async (options) => {
       goal: ({ ours, peers }) => {
         const goal = Math.max(
           120,
-          4 * peers.mawk,
-          5 * peers["GNU sort | uniq -c"],
-          peers["DuckDB, 2 threads"] / 1.2,
+          4 * (peers["mawk"] ?? 0),
+          5 * peers["GNU sort | uniq -c"]!,
+          peers["DuckDB, 2 threads"]! / 1.2,
         );
         return { goal, met: ours >= goal };
       },

@@ -9,7 +9,7 @@ const value = "x".repeat(100);
 /** One node in a folder, and its users in the same process. */
 export default defineBench(async (options) => {
   const count = options.quick ? 2_000 : 100_000;
-  const directory = await mkdtemp(join(import.meta.dirname, ".data-"));
+  const directory = await mkdtemp(join(options.dataDirectory, "queue-"));
   const queue = await createMessageQueue({ directory });
   const topic = queue.topic("t", text());
   const publish = async (): Promise<void> => {

@@ -1,4 +1,12 @@
-import { type BenchOptions, defineBench, measured, type Row, type Sample } from "@quorate/bench";
+import {
+  type BenchOptions,
+  defineBench,
+  measured,
+  reportMissingPeer,
+  type Row,
+  type Run,
+  type Sample,
+} from "@quorate/bench";
 import {
   freePort,
   kafkaTool,
@@ -13,26 +21,27 @@ import { execFile, execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
-/** As it is installed: from sources it would start more slowly, and take more memory. */
-const ROOT = join(import.meta.dirname, "../../..");
-const COMMAND = join(ROOT, "dist/packages/message-queue/bin/quorate-queue.js");
+/** Runs the built package, as users do: the sources would start more slowly and use more memory. */
+const COMMAND = join(import.meta.dirname, "../bin/quorate-queue.js");
 const PLAIN = "Kafka, which never syncs";
 const FLUSHING = "Kafka, flush.messages=1";
 
 /** Beside Apache Kafka, by Kafka's own tools: acks=all, records of 100 bytes, one partition with a copy on each node. */
 export default defineBench(async (options) => {
   if (noKafka) {
-    console.error(`nothing is measured${noKafka}`);
+    reportMissingPeer("Kafka", noKafka);
     return [];
   }
-  execFileSync(process.execPath, [join(ROOT, "tools/one-package/build.js")]);
   const rows = [];
-  for (const nodes of options.quick ? [1] : [1, 3]) {
+  for (const nodes of [1, 3]) {
     const servers: StartedServer[] = [];
     try {
       servers.push(...(await startOurs(nodes)));
-      servers.push(...(await startKafka({ nodes, ready: (port) => answering(port, nodes) })));
-      rows.push(...(await compared(options, servers[0]!, servers[nodes]!, nodes)));
+      // Three brokers take too long to start for a quick run, which compares with one only.
+      if (nodes === 1 || !options.quick) {
+        servers.push(...(await startKafka({ nodes, ready: (port) => answering(port, nodes) })));
+      }
+      rows.push(...(await compared(options, servers[0]!, servers[nodes], nodes)));
     } finally {
       await Promise.all(servers.map((server) => server.stop()));
     }
@@ -43,18 +52,19 @@ export default defineBench(async (options) => {
 async function compared(
   options: BenchOptions,
   ours: StartedServer,
-  kafka: StartedServer,
+  kafka: StartedServer | undefined,
   nodes: number,
 ): Promise<(Row | undefined)[]> {
   const on = nodes === 1 ? "one node" : `${nodes} nodes`;
-  const records = options.quick ? 20_000 : 1_000_000;
+  const records = options.quick ? 100 : 1_000_000;
+  const roundTrips = options.quick ? 10 : 1_500;
   const atMost = (
     name: string,
     unit: string,
     goal: number,
     measure: (server: StartedServer) => Promise<Sample>,
   ) =>
-    nodes > 1
+    nodes > 1 || !kafka
       ? undefined
       : measured(options, {
           case: `${name}, ${on}`,
@@ -68,33 +78,39 @@ async function compared(
     await atMost("memory when idle", "MB", 100, memory),
   ];
   await createTopic(ours, "plain", nodes);
-  await createTopic(kafka, "plain", nodes);
-  await createTopic(kafka, "flushing", nodes);
+  if (kafka) {
+    await createTopic(kafka, "plain", nodes);
+    await createTopic(kafka, "flushing", nodes);
+  }
+  const kafkaRuns = (
+    measure: (server: StartedServer, topic: string) => Promise<Sample>,
+  ): Record<string, Run> =>
+    kafka
+      ? { [PLAIN]: () => measure(kafka, "plain"), [FLUSHING]: () => measure(kafka, "flushing") }
+      : {};
   return [
     ...idle,
-    await measured(options, {
+    await measured<string>(options, {
       case: `records of 100 bytes, ${on}`,
       unit: "records/s",
       ours: () => produce(ours, "plain", records),
-      peers: {
-        [PLAIN]: () => produce(kafka, "plain", records),
-        [FLUSHING]: () => produce(kafka, "flushing", records),
-      },
-      goal: ({ ours: value, peers }) => {
-        const goal = Math.max(0.5 * peers[PLAIN], 2.5 * peers[FLUSHING]);
-        return { goal, met: value >= goal };
-      },
+      peers: kafkaRuns((server, topic) => produce(server, topic, records)),
+      ...(kafka && {
+        goal: ({ ours: value, peers }) => {
+          const goal = Math.max(0.5 * peers[PLAIN]!, 2.5 * peers[FLUSHING]!);
+          return { goal, met: value >= goal };
+        },
+      }),
     }),
     await atMost("memory after that", "MB", 250, memory),
-    await measured(options, {
+    await measured<string>(options, {
       case: `from producer to consumer, mean, ${on}`,
       unit: "ms",
-      ours: () => endToEnd(ours, "plain"),
-      peers: {
-        [PLAIN]: () => endToEnd(kafka, "plain"),
-        [FLUSHING]: () => endToEnd(kafka, "flushing"),
-      },
-      goal: ({ ours: value, peers }) => ({ goal: peers[PLAIN], met: value <= peers[PLAIN] }),
+      ours: () => endToEnd(ours, "plain", roundTrips),
+      peers: kafkaRuns((server, topic) => endToEnd(server, topic, roundTrips)),
+      ...(kafka && {
+        goal: ({ ours: value, peers }) => ({ goal: peers[PLAIN]!, met: value <= peers[PLAIN]! }),
+      }),
     }),
   ];
 }
@@ -178,11 +194,11 @@ async function produce({ port }: StartedServer, topic: string, records: number):
   return { value: value! };
 }
 
-async function endToEnd({ port }: StartedServer, topic: string): Promise<Sample> {
+async function endToEnd({ port }: StartedServer, topic: string, count: number): Promise<Sample> {
   const found = /Avg latency: ([\d.]+).*50th = (\d+), 99th = (\d+)/s;
   const [value, p50Ms, p99Ms] = await run(
     "EndToEndLatency",
-    `127.0.0.1:${port} ${topic} 1500 all 100`,
+    `127.0.0.1:${port} ${topic} ${count} all 100`,
     found,
   );
   return { value: value!, p50Ms: p50Ms!, p99Ms: p99Ms! };

@@ -1,34 +1,43 @@
 import { mkdtemp, rm } from "node:fs/promises";
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
 import { type BenchOptions, defineBench, measured, type Row } from "@quorate/bench";
 import { open as openLmdb } from "lmdb";
 import { Write } from "../src/core/persistence.ts";
 import { LogRegisterStorage, type RegisterRecord } from "../src/register/index.ts";
 
-const KEYS = 100_000;
 const BATCH = 1_000;
-const BATCHES = 60;
 const VALUE = new Uint8Array(256).fill(120);
 const NODE = "n1";
 const LMDB = "lmdb 3.5";
+
+interface Size {
+  readonly keys: number;
+  /** Number of batches that are timed. */
+  readonly batches: number;
+}
 
 /** A disk's part of the register: random keys are written over, and each batch is synced. */
 export default defineBench(async (options) => [await upserts(options)]);
 
 /** Shows why the register keeps its keys in a log of its own rather than in LMDB. */
 function upserts(options: BenchOptions): Promise<Row | undefined> {
+  const size = options.quick ? { keys: 1_000, batches: 2 } : { keys: 100_000, batches: 60 };
+  const keys = size.keys.toLocaleString("en-US");
   return measured(options, {
-    case: "register: durable upserts of 256 bytes, 100,000 keys, 1,000 a batch",
+    case: `register: durable upserts of 256 bytes, ${keys} keys, 1,000 a batch`,
     unit: "upserts/s",
-    ours: () => inFolder(byLog),
-    peers: { [LMDB]: () => inFolder(byLmdb) },
+    ours: () => inDirectory(options, (directory) => byLog(directory, size)),
+    peers: { [LMDB]: () => inDirectory(options, (directory) => byLmdb(directory, size)) },
     goal: ({ ours, peers }) => ({ goal: 2 * peers[LMDB], met: ours >= 2 * peers[LMDB] }),
   });
 }
 
-async function byLog(directory: string): Promise<number> {
+async function byLog(directory: string, size: Size): Promise<number> {
   const storage = new LogRegisterStorage({
-    ...{ directory, nodeId: NODE, bootstrap: true, members: [NODE] },
+    directory,
+    nodeId: NODE,
+    bootstrap: true,
+    members: [NODE],
   });
   await storage.load();
   let sequence = 0;
@@ -36,16 +45,16 @@ async function byLog(directory: string): Promise<number> {
     await storage.persist(new Write(++sequence, keys.map(recordOf)));
   };
   try {
-    return await perSecond(write);
+    return await perSecond(size, write);
   } finally {
     await storage.close();
   }
 }
 
-async function byLmdb(path: string): Promise<number> {
+async function byLmdb(path: string, size: Size): Promise<number> {
   const store = openLmdb<Uint8Array, string>({ path, encoding: "binary", overlappingSync: false });
   try {
-    return await perSecond((keys) =>
+    return await perSecond(size, (keys) =>
       store.transaction(() => {
         for (const key of keys) void store.put(key, VALUE);
       }),
@@ -56,15 +65,20 @@ async function byLmdb(path: string): Promise<number> {
 }
 
 /** All keys in their order first, so that later ones are overwritten. */
-async function perSecond(write: (keys: readonly string[]) => Promise<unknown>): Promise<number> {
-  for (let from = 0; from < KEYS; from += BATCH) {
+async function perSecond(
+  size: Size,
+  write: (keys: readonly string[]) => Promise<unknown>,
+): Promise<number> {
+  for (let from = 0; from < size.keys; from += BATCH) {
     await write(Array.from({ length: BATCH }, (_, at) => `order/${from + at}`));
   }
   const startedMs = performance.now();
-  for (let batch = 0; batch < BATCHES; batch++) {
-    await write(Array.from({ length: BATCH }, () => `order/${Math.floor(Math.random() * KEYS)}`));
+  for (let batch = 0; batch < size.batches; batch++) {
+    await write(
+      Array.from({ length: BATCH }, () => `order/${Math.floor(Math.random() * size.keys)}`),
+    );
   }
-  return (1_000 * BATCHES * BATCH) / (performance.now() - startedMs);
+  return (1_000 * size.batches * BATCH) / (performance.now() - startedMs);
 }
 
 function recordOf(key: string): RegisterRecord {
@@ -73,9 +87,11 @@ function recordOf(key: string): RegisterRecord {
   return { kind: "key", key, state: { promised: ballot, accepted: { ballot, value: cell } } };
 }
 
-/** Beside this file, since a folder for temporary files may be in memory. */
-async function inFolder(run: (directory: string) => Promise<number>): Promise<{ value: number }> {
-  const directory = await mkdtemp(fileURLToPath(new URL(".data-", import.meta.url)));
+async function inDirectory(
+  { dataDirectory }: BenchOptions,
+  run: (directory: string) => Promise<number>,
+): Promise<{ value: number }> {
+  const directory = await mkdtemp(join(dataDirectory, "register-"));
   try {
     return { value: await run(directory) };
   } finally {

@@ -49,7 +49,7 @@ const sum = (rows: readonly { readonly total: string | number }[]): number =>
 
 /** Two of five fields, from bytes to their sum. */
 const bench: Bench = defineBench(async (options) => {
-  const all = orders(options.quick ? 20_000 : 200_000);
+  const all = orders(options.quick ? 1_000 : 200_000);
   const line = ({ id, city, total, note, at }: Order): string =>
     `${id},${city},${total},${quoted(note)},${at}\n`;
   const csv = Buffer.from(`id,city,total,note,at\n${all.map(line).join("")}`);

@@ -7,15 +7,17 @@ import { generateOrders } from "../src/demo/order-generator.ts";
 const CALLERS = 256;
 
 /**
- * A cluster with so many orders, in a process of its own without a loader of TypeScript, which its nodes would
- * inherit. Told to, it kills all nodes at once, and tells how many milliseconds passed until each shard has
- * committed a new order.
+ * The program that starts a cluster and stores `count` orders. On each message it kills all nodes
+ * and replies with the time, in ms, until each shard committed a new order.
  */
 const [dataDirectory, consensus, count] = process.argv.slice(2) as [
   string,
   "raft" | "paxos",
   string,
 ];
+
+// Nodes inherit these flags. Without the TypeScript loader they run the built packages, as users do.
+process.execArgv = [];
 
 const parts = { services: 1, dispatchers: 0, live: false, port: 0 };
 const cluster = await startCluster({ dataDirectory, consensus, ...parts });

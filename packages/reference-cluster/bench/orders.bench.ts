@@ -1,4 +1,4 @@
-import { type Bench, defineBench, measured, type Sample } from "@quorate/bench";
+import { type Bench, defineBench, measured, reportMissingPeer, type Sample } from "@quorate/bench";
 import { systemClock } from "@quorate/runtime";
 import {
   hasProgram,
@@ -16,8 +16,10 @@ import { Client } from "pg";
 import { LatencyRecorder } from "@quorate/cluster/metrics";
 import { HttpCaller } from "../src/demo/workload.ts";
 import { generateOrders } from "../src/demo/order-generator.ts";
-import { BuiltCommand } from "../test/built-command.ts";
+import { Child } from "../test/child.ts";
 
+/** Runs the built packages, as users do. */
+const COMMAND = join(import.meta.dirname, "../bin/quorate.js");
 const CALLERS = 64;
 const WARM_MS = 20_000;
 const MEASURED_MS = 15_000;
@@ -28,12 +30,12 @@ const GOAL_PER_SECOND = 3_000;
  * limit is a bare `node:http` server that keeps nothing, asked by the same callers.
  */
 const bench: Bench = defineBench(async (options) => {
-  const [warmMs, measuredMs] = options.quick ? [1_000, 1_000] : [WARM_MS, MEASURED_MS];
-  const built = await BuiltCommand.build();
+  const warmMs = options.quick ? 0 : WARM_MS;
+  const measuredMs = options.quick ? 200 : MEASURED_MS;
 
   const ours = async (): Promise<Sample> => {
-    const data = await mkdtemp(join(import.meta.dirname, ".data-"));
-    const cluster = built.start("up", "--no-workload", "--port", "0", "--data", data);
+    const data = await mkdtemp(join(options.dataDirectory, "orders-"));
+    const cluster = new Child([COMMAND, "up", "--no-workload", "--port", "0", "--data", data]);
     try {
       return await load(await cluster.url(), warmMs, measuredMs);
     } finally {
@@ -78,27 +80,23 @@ const bench: Bench = defineBench(async (options) => {
     }
   };
 
-  if (noPostgres) console.error(`without PostgreSQL beside: ${noPostgres}`);
+  if (noPostgres) reportMissingPeer("PostgreSQL", noPostgres);
   const hasEtcd = hasProgram("etcd");
-  if (!hasEtcd) console.error("without etcd beside: apt-get install etcd-server");
+  if (!hasEtcd) reportMissingPeer("etcd", "not installed (apt-get install etcd-server)");
   const peers: Record<string, () => Promise<Sample>> = {
     ...(!noPostgres && { "PostgreSQL, synchronous standby": postgres }),
     ...(hasEtcd && { "etcd, three members": etcd }),
   };
-  try {
-    return [
-      await measured(options, {
-        case: `orders over HTTP, ${CALLERS} callers`,
-        unit: "orders/s",
-        ours,
-        peers,
-        limit: async () => (await peer("nothing")).value,
-        goal: ({ ours: value }) => ({ goal: GOAL_PER_SECOND, met: value >= GOAL_PER_SECOND }),
-      }),
-    ];
-  } finally {
-    await built.remove();
-  }
+  return [
+    await measured(options, {
+      case: `orders over HTTP, ${CALLERS} callers`,
+      unit: "orders/s",
+      ours,
+      peers,
+      limit: async () => (await peer("nothing")).value,
+      goal: ({ ours: value }) => ({ goal: GOAL_PER_SECOND, met: value >= GOAL_PER_SECOND }),
+    }),
+  ];
 });
 export default bench;
 

@@ -3,9 +3,6 @@ import { type KvClient, withPrefix } from "@quorate/kv";
 import { startLocalKv } from "@quorate/kv/local";
 import { createRegistry, type Registration, type ServiceInstance } from "../src/index.ts";
 
-const ROUNDS = 300;
-const INSTANCES = 1_000;
-
 function instance(id: string): ServiceInstance {
   return { service: "orders", id, host: "127.0.0.1", port: 8080, zone: "a" };
 }
@@ -21,13 +18,13 @@ function median(values: readonly number[]): number {
 }
 
 /** From a change of health to the snapshot that tells it. */
-async function changeToSnapshot(): Promise<{ value: number }> {
+async function changeToSnapshot(rounds: number): Promise<{ value: number }> {
   return withClients(async (writer, reader) => {
     const registration = await createRegistry(writer).register(instance("a"));
     const watch = createRegistry(reader).watch("orders");
     await watch.next();
     const times: number[] = [];
-    for (let round = 0; round < ROUNDS; round++) {
+    for (let round = 0; round < rounds; round++) {
       const sentAtMs = performance.now();
       registration.report(round % 2 === 0 ? "warning" : "passing");
       await watch.next();
@@ -40,12 +37,12 @@ async function changeToSnapshot(): Promise<{ value: number }> {
 }
 
 /** The same by hand: a put, and the event of a watch. */
-async function putToEvent(): Promise<{ value: number }> {
+async function putToEvent(rounds: number): Promise<{ value: number }> {
   return withClients(async (writer, reader) => {
     const watch = reader.watch(withPrefix("orders/"));
     await watch.started;
     const times: number[] = [];
-    for (let round = 0; round < ROUNDS; round++) {
+    for (let round = 0; round < rounds; round++) {
       const sentAtMs = performance.now();
       void writer.put("orders/a", JSON.stringify(instance(`${round}`)));
       await watch.next();
@@ -56,30 +53,34 @@ async function putToEvent(): Promise<{ value: number }> {
   });
 }
 
-async function manyRegister(): Promise<{ value: number }> {
+async function manyRegister(instances: number): Promise<{ value: number }> {
   return withClients(async (writer) => {
     const registry = createRegistry(writer);
     const beganAtMs = performance.now();
-    const registering = Array.from({ length: INSTANCES }, (_, at) =>
+    const registering = Array.from({ length: instances }, (_, at) =>
       registry.register(instance(`i${at}`)),
     );
     const all: Registration[] = await Promise.all(registering);
     const elapsedMs = performance.now() - beganAtMs;
     await Promise.all(all.map((registration) => registration.deregister()));
-    return { value: (1_000 * INSTANCES) / elapsedMs };
+    return { value: (1_000 * instances) / elapsedMs };
   });
 }
 
-export default defineBench(async (options) => [
-  await measured(options, {
-    case: "a change of health, until another process's snapshot tells it",
-    unit: "ms",
-    ours: changeToSnapshot,
-    peers: { "bare put and watch": putToEvent },
-  }),
-  await measured(options, {
-    case: "1,000 instances of one process register at once",
-    unit: "registrations/s",
-    ours: manyRegister,
-  }),
-]);
+export default defineBench(async (options) => {
+  const rounds = options.quick ? 10 : 300;
+  const instances = options.quick ? 50 : 1_000;
+  return [
+    await measured(options, {
+      case: "a change of health, until another process's snapshot tells it",
+      unit: "ms",
+      ours: () => changeToSnapshot(rounds),
+      peers: { "bare put and watch": () => putToEvent(rounds) },
+    }),
+    await measured(options, {
+      case: `${instances.toLocaleString("en-US")} instances of one process register at once`,
+      unit: "registrations/s",
+      ours: () => manyRegister(instances),
+    }),
+  ];
+});

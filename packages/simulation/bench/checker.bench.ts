@@ -17,7 +17,7 @@ const GOAL_MS = 500;
 type KeyValueOperation = Operation<KeyValueInput, KeyValueOutput>;
 
 const bench: Bench = defineBench(async (options) => {
-  const count = options.quick ? 10_000 : 100_000;
+  const count = options.quick ? 5_000 : 100_000;
   const healthy = recorded(count, 200, 0);
   const shaken = recorded(count, 200, 0.005);
   const violating = withStaleRead(healthy);

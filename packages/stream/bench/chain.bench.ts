@@ -1,4 +1,4 @@
-import { defineBench, measured, type Sample } from "@quorate/bench";
+import { type BenchOptions, defineBench, measured, type Sample } from "@quorate/bench";
 import { filter, groupBy, map, mergeMap, Observable, scan } from "rxjs";
 import {
   boundedDisorder,
@@ -35,9 +35,9 @@ export default defineBench(async (options) => [
   await measured(options, {
     case: "map, filter, keyed sum",
     unit: "M/s",
-    ours: async () => timed(ours()),
-    peers: { rxjs: async () => timed(rxjs()) },
-    limit: async () => timed(plainLoop()).value,
+    ours: async () => timed(options, ours()),
+    peers: { rxjs: async () => timed(options, rxjs()) },
+    limit: async () => timed(options, plainLoop()).value,
     goal: ({ ours: value, peers }) => {
       const goal = Math.max(20, 3 * peers["rxjs"]);
       return { goal, met: value >= goal };
@@ -46,23 +46,29 @@ export default defineBench(async (options) => [
   await measured(options, {
     case: "map, filter, keyed sum, with timestamps",
     unit: "M/s",
-    ours: async () => timed(ours(({ atMs }) => atMs)),
-    peers: { rxjs: async () => timed(rxjs()) },
+    ours: async () =>
+      timed(
+        options,
+        ours(({ atMs }) => atMs),
+      ),
+    peers: { rxjs: async () => timed(options, rxjs()) },
   }),
   await measured(options, {
     case: "sum by key and second, a watermark for each record",
     unit: "M/s",
-    ours: async () => timed(windowed()),
+    ours: async () => timed(options, windowed()),
     peers: {},
   }),
 ]);
 
-function timed(push: (batch: readonly Bid[]) => void): Sample {
-  for (let at = 0; at < 1_000; at++) push(batches[at % 8] as readonly Bid[]);
+function timed({ quick }: BenchOptions, push: (batch: readonly Bid[]) => void): Sample {
+  const warmUp = quick ? 0 : 1_000;
+  const count = quick ? 20 : BATCHES;
+  for (let at = 0; at < warmUp; at++) push(batches[at % 8] as readonly Bid[]);
   const before = process.cpuUsage();
-  for (let at = 0; at < BATCHES; at++) push(batches[at % 8] as readonly Bid[]);
+  for (let at = 0; at < count; at++) push(batches[at % 8] as readonly Bid[]);
   const { user, system } = process.cpuUsage(before);
-  return { value: (BATCHES * BATCH) / (user + system) };
+  return { value: (count * BATCH) / (user + system) };
 }
 
 function ours(timestampOf: (bid: Bid) => number = () => 0): (batch: readonly Bid[]) => void {

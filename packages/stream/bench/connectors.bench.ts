@@ -1,4 +1,11 @@
-import { type Bench, type BenchOptions, defineBench, measured, type Row } from "@quorate/bench";
+import {
+  type Bench,
+  type BenchOptions,
+  defineBench,
+  measured,
+  reportMissingPeer,
+  type Row,
+} from "@quorate/bench";
 import { noKafka } from "@quorate/servers";
 import { Broker } from "../test/connectors/kafka/broker.ts";
 import { KafkaWork } from "./connectors/kafka-work.ts";
@@ -25,7 +32,7 @@ function isWanted({ case: part = "" }: BenchOptions, name: string): boolean {
 }
 
 async function lines(options: BenchOptions): Promise<Row | undefined> {
-  const work = await LinesWork.of(options.quick ? 400_000 : 2_000_000);
+  const work = await LinesWork.of(options.quick ? 4_000 : 2_000_000);
   try {
     return await measured(options, {
       case: LINES,
@@ -44,12 +51,12 @@ async function lines(options: BenchOptions): Promise<Row | undefined> {
 
 async function kafka(options: BenchOptions): Promise<readonly (Row | undefined)[]> {
   if (noKafka !== "") {
-    console.error(`without Kafka:${noKafka}`);
+    reportMissingPeer("Kafka", noKafka);
     return [];
   }
   const broker = await Broker.kafka();
   try {
-    const work = await KafkaWork.of(broker, options.quick ? 100_000 : 500_000);
+    const work = await KafkaWork.of(broker, options.quick ? 1_000 : 500_000);
     return [
       await measured(options, {
         case: READ,

@@ -21,12 +21,14 @@ const WARM_UP_MS = 1_000;
  * has it, through keyed state, with a checkpoint in files each 5 s (goal: p99 of 10 ms).
  */
 export default defineBench(async (options) => {
-  const runMs = options.runs === 1 ? 6_000 : 12_000;
+  const fullMs = options.runs === 1 ? 6_000 : 12_000;
+  const runMs = options.quick ? 200 : fullMs;
+  const warmUpMs = options.quick ? 0 : WARM_UP_MS;
   return [
     await measured(options, {
       case: "source to sink at 100,000 events/s, p99",
       unit: "ms",
-      ours: () => latency(runMs),
+      ours: () => latency(runMs, warmUpMs),
       peers: {},
       goal: ({ ours }) => ({ goal: 10, met: ours <= 10 }),
     }),
@@ -38,7 +40,7 @@ interface Event {
   readonly dueAtMs: number;
 }
 
-async function latency(runMs: number): Promise<Sample> {
+async function latency(runMs: number, warmUpMs: number): Promise<Sample> {
   const dir = await mkdtemp(join(tmpdir(), "quorate-stream-latency-"));
   const latencies: number[] = [];
   const pipeline = createPipeline();
@@ -46,7 +48,7 @@ async function latency(runMs: number): Promise<Sample> {
     .from(paced(runMs))
     .keyBy(({ key }) => key)
     .reduce((_, event) => event)
-    .to(measuring(latencies), "sink");
+    .to(measuring(latencies, warmUpMs), "sink");
   await runPipeline(pipeline, {
     checkpoints: fileCheckpoints({ dir }),
     checkpointIntervalMs: CHECKPOINT_MS,
@@ -76,14 +78,14 @@ function paced(runMs: number): Source<Event> {
   };
 }
 
-function measuring(latencies: number[]): Sink<Event> {
+function measuring(latencies: number[], warmUpMs: number): Sink<Event> {
   const startMs = systemClock.now();
   return {
     recover: () => {},
     open: () => ({
       write: (records) => {
         const nowMs = systemClock.now();
-        if (nowMs - startMs < WARM_UP_MS) return;
+        if (nowMs - startMs < warmUpMs) return;
         for (const { dueAtMs } of records) latencies.push(nowMs - dueAtMs);
       },
       prepare: () => undefined,

@@ -42,6 +42,7 @@ interface Query {
 
 const BATCH = 1_024;
 const BATCHES = 480;
+const JSON_BATCHES = 240;
 /** As a job takes one every 10 s; a run that is shorter has one, when it has most state. */
 const CHECKPOINT_EVERY_MS = 10_000;
 const WATERMARK_EVERY_MS = 100;
@@ -116,8 +117,8 @@ const queries: readonly Query[] = [
  * with many pipelines does. Flink's figures are read, not measured here.
  */
 export default defineBench(async (options) => {
-  const inMemory = batchesOf(new NexmarkGenerator());
-  const lines = inMemory.slice(0, options.quick ? 48 : 240).map(linesOf);
+  const inMemory = batchesOf(new NexmarkGenerator(), options.quick ? 2 : BATCHES);
+  const lines = inMemory.slice(0, JSON_BATCHES).map(linesOf);
   const rows: (Row | undefined)[] = [];
   for (const { name, goal, flink, fields, start } of queries) {
     const peers: Record<string, Run> = {};
@@ -142,8 +143,11 @@ export default defineBench(async (options) => {
   return rows;
 });
 
-function batchesOf(generator: NexmarkGenerator): readonly (readonly NexmarkEvent[])[] {
-  return Array.from({ length: BATCHES }, (_, at) => [
+function batchesOf(
+  generator: NexmarkGenerator,
+  count: number,
+): readonly (readonly NexmarkEvent[])[] {
+  return Array.from({ length: count }, (_, at) => [
     ...generator.events(at * BATCH, (at + 1) * BATCH),
   ]);
 }

@@ -27,12 +27,13 @@ interface Measured {
 }
 
 /**
- * A keyed state of 1 GB (with --quick 100 MB) of which a tenth of the rows is in memory, against all of it:
+ * A keyed state of 1 GB (with --runs 1, 100 MB) of which a tenth of the rows is in memory, against all of it:
  * updates of keys in any order, checkpoints in files between them, and until a new process has its state:
  * from the file that LMDB has, or from the checkpoint. Each in a process of its own.
  */
 export default defineBench(async (options) => {
-  const keys = options.runs === 1 ? 100_000 : 1_000_000;
+  const fullKeys = options.runs === 1 ? 100_000 : 1_000_000;
+  const keys = options.quick ? 2_000 : fullKeys;
   const size = `${(keys * VALUE_BYTES) / 1e9} GB`;
   const once = { ...options, runs: 1 };
   const results = new Map<Part, Measured>();

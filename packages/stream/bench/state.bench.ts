@@ -15,13 +15,14 @@ const CHANGED_SHARE = 0.01;
 const BATCH = 1_024;
 
 /**
- * A keyed state of 1 GB (with --quick 100 MB) in memory, a hundredth of which changes between two
+ * A keyed state of 1 GB (with --runs 1, 100 MB) in memory, a hundredth of which changes between two
  * checkpoints in files: what share of the processor time of 10 s the second one takes, and how long a
  * new process takes until it has the state again. And for how long a chain stands still at a time: at
  * the barrier, or for a piece of the rows that changed (all of them, at the first checkpoint).
  */
 export default defineBench(async (options) => {
-  const keys = options.runs === 1 ? 100_000 : 1_000_000;
+  const fullKeys = options.runs === 1 ? 100_000 : 1_000_000;
+  const keys = options.quick ? 2_000 : fullKeys;
   const size = `${(keys * VALUE_BYTES) / 1e9} GB`;
   const once = { ...options, runs: 1 };
   const results = await inFiles(keys);

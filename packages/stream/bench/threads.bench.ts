@@ -6,7 +6,8 @@ const BATCH = 1_024;
 
 /** Lines of JSON, parsed, filtered (a tenth passes) and counted by key, on one thread and on two. */
 export default defineBench(async (options) => {
-  const batches = options.runs === 1 ? 1_000 : 4_000;
+  const fullBatches = options.runs === 1 ? 1_000 : 4_000;
+  const batches = options.quick ? 50 : fullBatches;
   return [
     await measured(options, {
       case: "parse, filter, exchange, count on two threads",

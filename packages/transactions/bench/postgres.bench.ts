@@ -1,4 +1,10 @@
-import { type BenchOptions, defineBench, measured, type Row } from "@quorate/bench";
+import {
+  type BenchOptions,
+  defineBench,
+  measured,
+  reportMissingPeer,
+  type Row,
+} from "@quorate/bench";
 import { hasProgram, noPostgres } from "@quorate/servers";
 import { execFileSync } from "node:child_process";
 import type pg from "pg";
@@ -58,7 +64,10 @@ async function rows(options: BenchOptions, bank: Bank): Promise<(Row | undefined
   };
   const { tx, transfer: ours } = await begin(postgres, "accounts");
   const { tx: undoing, transfer: undone } = await begin(postgresUndo, "guarded");
-  const count = options.quick ? 200 : 2_000;
+  const count = options.quick ? 16 : 2_000;
+  const serialCount = options.quick ? 5 : 100;
+  const hasPgbench = hasProgram(PGBENCH);
+  if (!hasPgbench) reportMissingPeer(PGBENCH, "not installed (apt-get install postgresql)");
   const found = [
     await measured(options, {
       case: `transfers between two PostgreSQL servers, ${CLIENTS} clients`,
@@ -77,15 +86,15 @@ async function rows(options: BenchOptions, bank: Bank): Promise<(Row | undefined
     await measured(options, {
       case: "writes to the disk for a transfer, one client",
       unit: "syncs",
-      ours: () => syncsEach(bank, 100, ours),
+      ours: () => syncsEach(bank, serialCount, ours),
       peers: {
-        "ours, by postgresUndo": () => syncsEach(bank, 100, undone),
-        "2PC by hand": () => syncsEach(bank, 100, bank.byHand),
-        "two plain commits": () => syncsEach(bank, 100, bank.plain),
+        "ours, by postgresUndo": () => syncsEach(bank, serialCount, undone),
+        "2PC by hand": () => syncsEach(bank, serialCount, bank.byHand),
+        "two plain commits": () => syncsEach(bank, serialCount, bank.plain),
       },
       goal: ({ ours: value }) => ({ goal: 3.2, met: value <= 3.2 }),
     }),
-    hasProgram(PGBENCH)
+    hasPgbench
       ? await measured(options, {
           case: `updates by a program outside, of a table under triggers, ${CLIENTS} clients`,
           unit: "updates/s",
@@ -104,7 +113,7 @@ async function rows(options: BenchOptions, bank: Bank): Promise<(Row | undefined
 
 export default defineBench(async (options) => {
   if (noPostgres) {
-    console.error(`nothing is measured: ${noPostgres}`);
+    reportMissingPeer("PostgreSQL", noPostgres);
     return [];
   }
   return Bank.with((bank) => rows(options, bank));

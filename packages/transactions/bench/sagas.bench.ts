@@ -2,7 +2,14 @@ import { randomUUID } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type BenchOptions, defineBench, measured, type Row, type Run } from "@quorate/bench";
+import {
+  type BenchOptions,
+  defineBench,
+  measured,
+  reportMissingPeer,
+  type Row,
+  type Run,
+} from "@quorate/bench";
 import { noPostgres } from "@quorate/servers";
 import {
   createTransactions,
@@ -38,7 +45,7 @@ async function compare(
   options: BenchOptions,
   tellers: Readonly<Record<string, Teller>>,
 ): Promise<Row | undefined> {
-  const count = options.quick ? 200 : 2_000;
+  const count = options.quick ? 16 : 2_000;
   const runs = Object.entries(tellers).map(([name, { transfer }]): [string, Run] => {
     return [name, () => rate(count, transfer)];
   });
@@ -56,11 +63,11 @@ async function compare(
 
 export default defineBench(async (options) => {
   if (noPostgres) {
-    console.error(`nothing is measured: ${noPostgres}`);
+    reportMissingPeer("PostgreSQL", noPostgres);
     return [];
   }
   for (const [name, { isThere }] of Object.entries({ DBOS: dbos, Restate: restate })) {
-    if (!isThere) console.error(`no ${name}: run packages/transactions/test/peers/fetch`);
+    if (!isThere) reportMissingPeer(name, "run packages/transactions/test/peers/fetch");
   }
   const directory = await mkdtemp(join(tmpdir(), "quorate-decisions-"));
   const log = logDecisions(directory);

@@ -10,10 +10,10 @@ const MESSAGES_A_TURN = 1_000;
 
 export default defineBench(async (options) => {
   const clients = await openClients();
-  const count = options.quick ? 50_000 : 2_000_000;
-  const roundTrips = options.quick ? 500 : 5_000;
-  const requests = options.quick ? 20_000 : 200_000;
-  const streamBytes = (options.quick ? 16 : 256) * 1_024 * 1_024;
+  const count = options.quick ? 2_000 : 2_000_000;
+  const roundTrips = options.quick ? 20 : 5_000;
+  const requests = options.quick ? 1_000 : 200_000;
+  const streamBytes = (options.quick ? 1 : 256) * 1_024 * 1_024;
   try {
     return [
       await measured(options, {

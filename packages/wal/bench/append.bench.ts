@@ -35,8 +35,8 @@ function manyWriters(count: number): Promise<Sample> {
 }
 
 const bench: Bench = defineBench(async (options) => {
-  const appends = options.quick ? 300 : 3_000;
-  const many = options.quick ? 50_000 : 500_000;
+  const appends = options.quick ? 20 : 3_000;
+  const many = options.quick ? 2_000 : 500_000;
   const bare = (preallocated: boolean) => () =>
     inFolder((folder) => bareSync(join(folder, "bare"), RECORD, appends, { preallocated }));
   return [

@@ -60,10 +60,14 @@ async function secondsToChecksum(folder: string): Promise<number> {
   return (performance.now() - startedAt) / 1_000;
 }
 
-function checksumRate(length: number, checksum: (bytes: Uint8Array, start: number) => number) {
+function checksumRate(
+  totalBytes: number,
+  length: number,
+  checksum: (bytes: Uint8Array, start: number) => number,
+) {
   return async (): Promise<Sample> => {
     const bytes = Buffer.alloc(length, 7);
-    const rounds = Math.ceil((256 * MIB) / Math.max(length, 256));
+    const rounds = Math.ceil(totalBytes / Math.max(length, 256));
     let crc = 0;
     const startedAt = performance.now();
     for (let round = 0; round < rounds; round++) crc = checksum(bytes, crc);
@@ -73,7 +77,8 @@ function checksumRate(length: number, checksum: (bytes: Uint8Array, start: numbe
 }
 
 const bench: Bench = defineBench(async (options) => {
-  const bytes = (options.quick ? 64 : 1_024) * MIB;
+  const bytes = (options.quick ? 2 : 1_024) * MIB;
+  const checksumBytes = (options.quick ? 1 : 256) * MIB;
   const rows = [
     await measured(options, {
       case: "recovery: open and check records of 1 KiB",
@@ -92,10 +97,10 @@ const bench: Bench = defineBench(async (options) => {
       await measured(options, {
         case: `zlib.crc32 of ${length} bytes`,
         unit: "MB/s",
-        ours: checksumRate(length, crc32),
+        ours: checksumRate(checksumBytes, length, crc32),
         peers: {
-          "@node-rs/crc32 crc32c": checksumRate(length, nodeRsCrc32c),
-          "@node-rs/crc32 crc32": checksumRate(length, nodeRsCrc32),
+          "@node-rs/crc32 crc32c": checksumRate(checksumBytes, length, nodeRsCrc32c),
+          "@node-rs/crc32 crc32": checksumRate(checksumBytes, length, nodeRsCrc32),
         },
       }),
     );

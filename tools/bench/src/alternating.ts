@@ -1,26 +1,27 @@
 import type { Run } from "./measured.ts";
 import { median } from "./percentile.ts";
 
-/** Does `requests` requests; resolves when all are answered. */
+/** Sends this many requests and resolves when all have completed. */
 export type Work = (requests: number) => Promise<void>;
 
-/** How one comparison is measured. */
+/** The number of slices in one run, and the number of requests in each slice. */
 export interface Slices {
   readonly count: number;
   readonly requests: number;
 }
 
-/** Works measured by turns. */
+/** The results of workloads that are measured in alternating slices. */
 export interface Alternation<Name extends string> {
-  /** Each work's requests/s, the median over the slices of one run. */
+  /** For each workload, a run that returns its median requests/s over the slices of that run. */
   readonly runs: Readonly<Record<Name, Run>>;
-  /** Throughput of the first work over another's, the median over the pairs of all runs so far. */
+  /** Throughput of the first workload divided by another's: the median over all slices so far. */
   readonly ratio: (to: Name) => number;
-  /** Processor time of this process for a request of a work, microseconds, over all runs so far. */
+  /** CPU time of this process per request of a workload, in microseconds, over all runs so far. */
   readonly processorMicros: (name: Name) => number;
 }
 
 interface Measured {
+  /** Requests/s of each slice of the current run. */
   readonly rates: number[];
   /** Requests/s of every slice so far. */
   readonly all: number[];
@@ -29,9 +30,9 @@ interface Measured {
 }
 
 /**
- * Runs that share their time: each run of the first measures all, in short slices that take turns,
- * since on a shared machine a difference of 5 % drowns in what a second changes. The others hand
- * over what that run has measured.
+ * Interleaves workloads in short slices. The speed of a shared machine varies from second to second
+ * by enough to hide a difference of 5 %. The run of the first workload measures all of them; the
+ * other runs return the figures that it recorded.
  */
 export function alternating<Name extends string>(
   works: Readonly<Record<Name, Work>>,
@@ -46,7 +47,7 @@ export function alternating<Name extends string>(
     for (const [name, work] of entries) {
       const { rates, all } = measured[name];
       rates.length = 0;
-      // For connections; at first also for compiled code, which takes some ten thousand calls.
+      // Warms up connections. The first run also warms up the JIT, which takes some 10,000 calls.
       await work(all.length === 0 ? count * requests : requests);
     }
     for (let slice = 0; slice < count; slice++) {
@@ -82,12 +83,12 @@ async function timed(work: Work, requests: number, into: Measured): Promise<void
   into.requests += requests;
 }
 
-/** `concurrency` callers, each with its next request as soon as the last is answered. */
-export function closedLoop(concurrency: number, ask: () => Promise<unknown>): Work {
+/** A workload of `concurrency` callers. Each sends its next request when its last one completes. */
+export function closedLoop(concurrency: number, send: () => Promise<unknown>): Work {
   return async (requests) => {
     let left = requests;
     const caller = async (): Promise<void> => {
-      while (left-- > 0) await ask();
+      while (left-- > 0) await send();
     };
     await Promise.all(Array.from({ length: concurrency }, caller));
   };

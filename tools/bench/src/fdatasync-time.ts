@@ -5,11 +5,11 @@ import { median } from "./percentile.ts";
 
 const WRITES = 50;
 
-/** Milliseconds of writing 4 KiB at the end of a file and fdatasync, in the temporary folder. */
+/** Median time to append 4 KiB to a file in the temporary directory and fdatasync it, in ms. */
 export async function fdatasyncMs(): Promise<number> {
-  const folder = await mkdtemp(join(tmpdir(), "quorate-bench-"));
+  const directory = await mkdtemp(join(tmpdir(), "quorate-bench-"));
   try {
-    const file = await open(join(folder, "probe"), "w");
+    const file = await open(join(directory, "probe"), "w");
     const block = Buffer.alloc(4_096, 1);
     const samples: number[] = [];
     for (let written = 0; written < WRITES; written++) {
@@ -21,6 +21,6 @@ export async function fdatasyncMs(): Promise<number> {
     await file.close();
     return median(samples);
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 }

@@ -1,7 +1,11 @@
 /**
- * How this repository measures: ours and the peers do the same work alternately in one run, and
- * what is reported is the median. A package's benchmark is a default export in
- * `packages/<package>/bench/*.bench.ts`, run by `pnpm bench <package>`.
+ * The benchmark harness. Our implementation ("ours") and its peers (other libraries or servers)
+ * take turns doing the same work, and the median of each is reported.
+ *
+ * A benchmark is the default export of a `*.bench.ts` file in `packages/<package>/bench`, or in
+ * `e2e/benchmarks/src/<package>` if it needs several packages. `pnpm bench <package>` runs both.
+ * `pnpm bench --smoke` runs every file with `options.quick` and fails if one throws, hangs, returns
+ * no row or reports a figure that is not finite.
  *
  * @example
  * ```ts
@@ -34,5 +38,6 @@ export {
   type Run,
   type Sample,
 } from "./measured.ts";
+export { reportMissingPeer } from "./missing-peer.ts";
 export { median, percentile } from "./percentile.ts";
 export { randomKeys } from "./random-keys.ts";

@@ -5,7 +5,7 @@ import { median } from "./percentile.ts";
 const ROUND_TRIPS = 1_000;
 const MESSAGE_BYTES = 256;
 
-/** Milliseconds that 256 bytes take to a bare echo server on 127.0.0.1 and back. */
+/** Median round-trip time of 256 bytes to a plain echo server on 127.0.0.1, in ms. */
 export async function loopbackRttMs(): Promise<number> {
   const server = createServer({ noDelay: true }, (socket) => socket.pipe(socket));
   server.listen(0, "127.0.0.1");

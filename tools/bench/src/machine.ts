@@ -2,18 +2,18 @@ import { cpus } from "node:os";
 import { fdatasyncMs } from "./fdatasync-time.ts";
 import { loopbackRttMs } from "./loopback-round-trip.ts";
 
-/** What a figure was measured on: figures compare only beside it. */
+/** The machine that ran the benchmarks. Figures are comparable only on similar machines. */
 export interface Machine {
   readonly cpu: string;
   readonly cores: number;
   readonly node: string;
-  /** A 4-KiB write and its fdatasync in the temporary folder, median. */
+  /** Median time of a 4 KiB write and its fdatasync in the temporary directory. */
   readonly fdatasyncMs: number;
-  /** 256 bytes to an echo server of `node:net` on 127.0.0.1 and back, median. */
+  /** Median round-trip time of 256 bytes to a `node:net` echo server on 127.0.0.1. */
   readonly loopbackRttMs: number;
 }
 
-/** Takes well under a second. */
+/** Measures the disk and the loopback interface, which takes well under a second. */
 export async function describeMachine(): Promise<Machine> {
   return {
     cpu: cpus()[0]?.model.trim() ?? "unknown",
@@ -24,7 +24,7 @@ export async function describeMachine(): Promise<Machine> {
   };
 }
 
-// A thousandth of a millisecond is as fine as these two repeat.
+// Neither measurement is repeatable to better than a microsecond.
 function rounded(ms: number): number {
   return Math.round(ms * 1_000) / 1_000;
 }

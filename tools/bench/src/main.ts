@@ -1,36 +1,60 @@
 import { Console } from "node:console";
-import { pathToFileURL } from "node:url";
 import { runMain, UsageError } from "@quorate/command-line";
 import colors from "picocolors";
-import { parseCommand, USAGE } from "./arguments.ts";
+import { type MeasureCommand, parseCommand, type SmokeCommand, USAGE } from "./arguments.ts";
 import { benchFiles, packagesWithBenches } from "./bench-files.ts";
-import type { Bench } from "./define-bench.ts";
 import { describeMachine } from "./machine.ts";
 import type { Row } from "./measured.ts";
 import { table } from "./report.ts";
+import { runFile } from "./run-file.ts";
+import { smoke } from "./smoke.ts";
 
 /** pnpm runs the `bench` script in the root of the repository. */
 const ROOT = process.cwd();
+/** Long enough for the slowest file on an overloaded machine: it only detects a hang. */
+const SMOKE_DEADLINE_MS = 240_000;
 
-/** `pnpm bench`: stdout gets the report and nothing else. An unmet goal is no failure. */
-async function main(): Promise<void> {
-  const command = parseCommand(process.argv.slice(2));
-  const files = benchFiles(ROOT, command.package);
-  if (files.length === 0) {
-    const others = packagesWithBenches(ROOT).join(", ") || "none";
-    throw new UsageError(`no bench for "${command.package}"; packages that have one: ${others}`);
-  }
-  // What a bench or a peer prints must not end up inside the JSON.
+/** Writes only the report to stdout. A missed goal is not a failure. */
+async function measure(command: MeasureCommand): Promise<void> {
+  const files = filesOf(command.package);
+  // Keeps the logs of benchmarks and peers out of the JSON.
   globalThis.console = new Console(process.stderr, process.stderr);
   const machine = await describeMachine();
   const rows: Row[] = [];
-  for (const file of files) {
-    const { default: bench } = (await import(pathToFileURL(file).href)) as { default: Bench };
-    for (const row of await bench(command.options)) if (row) rows.push(row);
+  for (const file of files) rows.push(...(await runFile(ROOT, file, command.options)));
+  if (rows.length === 0) {
+    const filter = command.options.case;
+    throw new UsageError(filter ? `no case name contains "${filter}"` : "no case could run");
   }
-  if (rows.length === 0) throw new UsageError(`no case contains "${command.options.case}"`);
   const report = { package: command.package, machine, rows };
-  process.stdout.write(`${command.json ? JSON.stringify(report) : table(report, colors)}\n`);
+  printLine(command.json ? JSON.stringify(report) : table(report, colors));
 }
 
-await runMain(main, USAGE);
+async function check(command: SmokeCommand): Promise<void> {
+  const names = command.package === undefined ? packagesWithBenches(ROOT) : [command.package];
+  if (names.length === 0) throw new UsageError(`no benchmarks found under ${ROOT}`);
+  // Each file has its own process group, which a signal to this process does not reach.
+  const interruption = new AbortController();
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
+    process.on(signal, () => interruption.abort());
+  }
+  const options = { root: ROOT, deadlineMs: SMOKE_DEADLINE_MS, signal: interruption.signal };
+  const passed = await smoke(names.flatMap(filesOf), options, printLine);
+  if (!passed) process.exitCode = 1;
+}
+
+function filesOf(name: string): readonly string[] {
+  const files = benchFiles(ROOT, name);
+  if (files.length > 0) return files;
+  const others = packagesWithBenches(ROOT).join(", ") || "none";
+  throw new UsageError(`package "${name}" has no benchmarks; these do: ${others}`);
+}
+
+function printLine(line: string): void {
+  process.stdout.write(`${line}\n`);
+}
+
+await runMain(async () => {
+  const command = parseCommand(process.argv.slice(2));
+  await (command.kind === "smoke" ? check(command) : measure(command));
+}, USAGE);

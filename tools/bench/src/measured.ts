@@ -1,16 +1,16 @@
-import type { BenchOptions } from "./define-bench.ts";
+import type { RunOptions } from "./define-bench.ts";
 import { median } from "./percentile.ts";
 
-/** What one run measured. */
+/** The result of one run. */
 export interface Sample {
-  /** In the case's unit. */
+  /** The measured figure, in the case's unit. */
   readonly value: number;
-  /** Latency of one operation, milliseconds, where the case has such. */
+  /** Latency of one operation, if the case measures it. */
   readonly p50Ms?: number;
   readonly p99Ms?: number;
 }
 
-/** Does the work once, set-up and cleaning up included, and times only the work. */
+/** Performs the work once, including setup and cleanup, and times only the work. */
 export type Run = () => Promise<Sample>;
 
 /** Medians over all runs, in the case's unit. */
@@ -21,27 +21,27 @@ export interface Medians<Peer extends string> {
   readonly limit: number;
 }
 
-/** What was aimed at, in the case's unit, and whether it was reached. */
+/** The target figure, in the case's unit, and whether it was met. */
 export interface Goal {
   readonly goal: number;
   readonly met: boolean;
 }
 
-/** One piece of work, done by us and by the peers. */
+/** One workload, run on our implementation and on its peers. */
 export interface Case<Peer extends string> {
   /** Names the work and its size: "durable append, one writer". */
   readonly case: string;
-  /** "ms", "appends/s", "MB/s", "M/s" and the like. */
+  /** The unit of the figures, such as "ms", "appends/s", "MB/s" or "M/s". */
   readonly unit: string;
   readonly ours: Run;
-  /** The same work by others, each under the name that users know it by. */
+  /** The same work on other implementations, keyed by their commonly known names. */
   readonly peers?: Readonly<Record<Peer, Run>>;
-  /** What the machine can do at most, in the same unit; measured in every run, as peers are. */
+  /** Measures the best that the machine can do, in the same unit. Called in every run. */
   readonly limit?: () => Promise<number>;
   readonly goal?: (medians: Medians<Peer>) => Goal;
 }
 
-/** One line of the result; `--json` prints it as it is. */
+/** One row of the report. `--json` prints it unchanged. */
 export interface Row {
   readonly case: string;
   readonly value: number;
@@ -55,12 +55,13 @@ export interface Row {
 }
 
 /**
- * Runs ours, then each peer, then the limit, and that `options.runs` times over: what slows the
- * machine down for a while slows all of them. Resolves with the medians, or with `undefined` when
- * `options.case` asks for another case. Progress goes to stderr. Rejects with what a run threw.
+ * Runs ours, then each peer, then the limit, and repeats that `options.runs` times, so that a
+ * temporary slowdown of the machine affects all of them. Resolves with the medians, or with
+ * `undefined` if `options.case` excludes this case. Prints progress to stderr. Rejects if a run
+ * throws.
  */
 export async function measured<Peer extends string = never>(
-  options: BenchOptions,
+  options: RunOptions,
   work: Case<Peer>,
 ): Promise<Row | undefined> {
   if (options.case && !work.case.toLowerCase().includes(options.case.toLowerCase())) {
@@ -68,15 +69,17 @@ export async function measured<Peer extends string = never>(
   }
   const peers = Object.entries<Run>(work.peers ?? {});
   const ours: Sample[] = [];
-  const ofPeers = new Map(peers.map(([name]) => [name, [] as number[]]));
+  const peerValues = new Map(peers.map(([name]) => [name, [] as number[]]));
   const limits: number[] = [];
   for (let run = 1; run <= options.runs; run++) {
     process.stderr.write(`${work.case}: run ${run} of ${options.runs}\n`);
     ours.push(await work.ours());
-    for (const [name, peer] of peers) ofPeers.get(name)?.push((await peer()).value);
+    for (const [name, peer] of peers) peerValues.get(name)?.push((await peer()).value);
     if (work.limit) limits.push(await work.limit());
   }
-  const medianOfPeers = Object.fromEntries([...ofPeers].map(([name, all]) => [name, median(all)]));
+  const medianOfPeers = Object.fromEntries(
+    [...peerValues].map(([name, all]) => [name, median(all)]),
+  );
   return row(work, ours, medianOfPeers as Record<Peer, number>, limits);
 }
 

@@ -1,14 +1,14 @@
 /**
  * The smallest sample that at least `percent` % of all samples do not exceed (nearest rank, so
- * always a value that was measured). `percent` is 0 to 100; `samples` need not be sorted and are
- * left as they are.
+ * always a measured value). `percent` is 0 to 100. `samples` need not be sorted and are not
+ * modified.
  *
- * @throws {RangeError} when there is no sample, or `percent` is out of its range.
+ * @throws {RangeError} if `samples` is empty or `percent` is out of range.
  */
 export function percentile(samples: Iterable<number>, percent: number): number {
   const sorted = Float64Array.from(samples).toSorted();
   if (!(percent >= 0 && percent <= 100)) {
-    throw new RangeError(`percent must be 0 to 100, not ${percent}`);
+    throw new RangeError(`percent must be 0 to 100, got ${percent}`);
   }
   const rank = Math.max(1, Math.ceil((percent / 100) * sorted.length));
   const found = sorted[rank - 1];
@@ -19,7 +19,7 @@ export function percentile(samples: Iterable<number>, percent: number): number {
 /**
  * The middle sample, or the mean of the two in the middle.
  *
- * @throws {RangeError} when there is no sample.
+ * @throws {RangeError} if `samples` is empty.
  */
 export function median(samples: Iterable<number>): number {
   const sorted = Float64Array.from(samples).toSorted();

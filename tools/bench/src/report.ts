@@ -5,14 +5,14 @@ import type { Row } from "./measured.ts";
 
 type Colors = ReturnType<typeof colorsOfTerminal.createColors>;
 
-/** All that one call of the command found; `--json` prints it as it is. */
+/** The results of one `pnpm bench` command. `--json` prints them unchanged. */
 export interface Report {
   readonly package: string;
   readonly machine: Machine;
   readonly rows: readonly Row[];
 }
 
-/** The report as a table for people. */
+/** Formats the report as a human-readable table. */
 export function table(report: Report, colors: Colors): string {
   const { cpu, cores, node, fdatasyncMs, loopbackRttMs } = report.machine;
   const heads = ["case", "ours", "p50 / p99 ms", "peers", "ours ÷ peer", "limit", "goal", "met"];
@@ -38,7 +38,7 @@ function cells(row: Row, colors: Colors): string[] {
   ];
 }
 
-/** Three significant digits, thousands grouped; a dash where nothing was measured. */
+/** Formats a figure: three significant digits, a grouped integer from 1,000, a dash if absent. */
 export function figure(value: number | undefined): string {
   if (value === undefined) return "–";
   if (Math.abs(value) >= 1_000) return Math.round(value).toLocaleString("en-US");

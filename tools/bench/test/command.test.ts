@@ -7,11 +7,15 @@ import { parseCommand } from "../src/arguments.ts";
 import { benchFiles, packagesWithBenches } from "../src/bench-files.ts";
 
 describe("parseCommand", () => {
-  it("runs five times unless told otherwise, and once when it must be quick", () => {
-    const { options } = parseCommand(["wal"]);
-    expect(options).toEqual({ runs: 5, quick: false });
-    expect(parseCommand(["wal", "--quick"]).options).toEqual({ runs: 1, quick: true });
-    expect(parseCommand(["wal", "--runs", "9"]).options.runs).toBe(9);
+  it("runs five times by default, and once with --quick", () => {
+    expect(parseCommand(["wal"])).toHaveProperty("options", { runs: 5, quick: false });
+    expect(parseCommand(["wal", "--quick"])).toHaveProperty("options", { runs: 1, quick: true });
+    expect(parseCommand(["wal", "--runs", "9"])).toHaveProperty("options.runs", 9);
+  });
+
+  it("accepts --smoke with or without a package", () => {
+    expect(parseCommand(["--smoke"])).toEqual({ kind: "smoke", package: undefined });
+    expect(parseCommand(["--smoke", "wal"])).toEqual({ kind: "smoke", package: "wal" });
   });
 
   it("takes the package with or without its scope", () => {
@@ -19,12 +23,15 @@ describe("parseCommand", () => {
     expect(command).toMatchObject({ package: "raft", json: true, options: { case: "commit" } });
   });
 
-  it.each([[[]], [["wal", "raft"]], [["wal", "--runs", "0"]], [["wal", "--jsn"]]])(
-    "refuses %j with a message for the one who typed it",
-    (args) => {
-      expect(() => parseCommand(args)).toThrow(UsageError);
-    },
-  );
+  it.each([
+    [[]],
+    [["wal", "raft"]],
+    [["wal", "--runs", "0"]],
+    [["wal", "--jsn"]],
+    [["--smoke", "--case", "append"]],
+  ])("rejects %j with a usage error", (args) => {
+    expect(() => parseCommand(args)).toThrow(UsageError);
+  });
 });
 
 describe("bench files", () => {

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { measured, type BenchOptions, type Sample } from "../src/index.ts";
+import { measured, type Sample } from "../src/index.ts";
 
-const options: BenchOptions = { runs: 3, quick: false };
+const options = { runs: 3, quick: false };
 
-/** Gives the values in turn, and notes in `order` that it ran. */
+/** A run that returns the values one by one and appends its name to `order`. */
 function run(name: string, values: readonly number[], order: string[]): () => Promise<Sample> {
   const left = [...values];
   return async () => {
@@ -47,7 +47,7 @@ describe("measured", () => {
     expect(row).toEqual({ case: "work", value: 1, unit: "ms", p50Ms: 1, p99Ms: 6, peers: {} });
   });
 
-  it("leaves out a case that --case does not name, without running it", async () => {
+  it("does not run a case that --case excludes", async () => {
     const order: string[] = [];
     const work = { case: "Durable append", unit: "ms", ours: run("ours", [1], order) };
     expect(await measured({ ...options, case: "request" }, work)).toBeUndefined();

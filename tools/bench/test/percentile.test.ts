@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { median, percentile } from "../src/index.ts";
 
-// Rates and times: there is no -0 among them, which toBe() holds to be another number than 0.
+// Like rates and times, these exclude -0, which toBe() distinguishes from 0.
 const samples = fc.array(fc.double({ noNaN: true, min: 0, max: 1e6 }), { minLength: 1 });
 
 describe("percentile", () => {
@@ -22,14 +22,14 @@ describe("percentile", () => {
     expect([percentile(all, 50), percentile(all, 99), percentile(all, 100)]).toEqual([50, 99, 100]);
   });
 
-  it("refuses no samples and a percentage out of range", () => {
+  it("rejects empty samples and a percentage out of range", () => {
     expect(() => percentile([], 50)).toThrow(RangeError);
     expect(() => percentile([1], 101)).toThrow(RangeError);
   });
 });
 
 describe("median", () => {
-  it("has as many samples above as below, and leaves the samples as they are", () => {
+  it("has as many samples above as below, and does not modify them", () => {
     fc.assert(
       fc.property(samples, (all) => {
         const before = [...all];

@@ -8,6 +8,9 @@ import { integerBetween, systemRandom } from "@quorate/runtime";
  */
 const [FIRST_PORT, LAST_PORT] = [20_000, 31_999];
 
+/** Ports are tried in sequence, so that two servers that do not listen yet never get the same one. */
+let nextPort = integerBetween(systemRandom, FIRST_PORT, LAST_PORT);
+
 /**
  * A port of 127.0.0.1 that is free at this moment, for servers that cannot choose one themselves (port
  * 0) or keep theirs through restarts; another program may take it meanwhile.
@@ -15,7 +18,8 @@ const [FIRST_PORT, LAST_PORT] = [20_000, 31_999];
 export async function freePort(): Promise<number> {
   for (;;) {
     const server = createServer();
-    const port = integerBetween(systemRandom, FIRST_PORT, LAST_PORT);
+    const port = nextPort;
+    nextPort = port === LAST_PORT ? FIRST_PORT : port + 1;
     try {
       await once(server.listen(port, "127.0.0.1"), "listening");
     } catch {

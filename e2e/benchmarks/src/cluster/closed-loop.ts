@@ -1,4 +1,4 @@
-import { percentile } from "@quorate/bench";
+import { type BenchOptions, percentile } from "@quorate/bench";
 
 export interface LoopResult {
   readonly perSecond: number;
@@ -6,7 +6,12 @@ export interface LoopResult {
   readonly p99Ms: number;
 }
 
-/** So many callers, each with one operation under way at a time, until the time is over. */
+/** The duration of a load that lasts `seconds` in a full run. */
+export function loadSeconds({ quick }: BenchOptions, seconds: number): number {
+  return quick ? 0.05 : seconds;
+}
+
+/** Runs `callers` callers for `seconds`. Each has one operation in flight, and completes at least one. */
 export async function closedLoop(
   callers: number,
   seconds: number,
@@ -16,12 +21,13 @@ export async function closedLoop(
   const startedMs = performance.now();
   const endMs = startedMs + seconds * 1_000;
   const caller = async (): Promise<void> => {
-    for (let beginMs = performance.now(); beginMs < endMs;) {
+    let beginMs = performance.now();
+    do {
       await operation();
       const nowMs = performance.now();
       latenciesMs.push(nowMs - beginMs);
       beginMs = nowMs;
-    }
+    } while (beginMs < endMs);
   };
   await Promise.all(Array.from({ length: callers }, caller));
   const elapsedSeconds = (performance.now() - startedMs) / 1_000;

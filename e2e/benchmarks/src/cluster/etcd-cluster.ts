@@ -1,20 +1,17 @@
 import { type ChildProcess, execFile, spawn } from "node:child_process";
+import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, rm } from "node:fs/promises";
-import { homedir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { freePort } from "@quorate/servers";
+import { type BenchOptions, reportMissingPeer } from "@quorate/bench";
+import { freePort, PEERS } from "@quorate/servers";
 import type { LoopResult } from "./closed-loop.ts";
 import { ended } from "./process-cluster.ts";
 
 const run = promisify(execFile);
 const NAMES = ["e1", "e2", "e3"];
 const SERVER = "go.etcd.io/etcd/server/v3";
-const PROGRAMS = join(
-  process.env["QUORATE_CACHE"] ??
-    join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "quorate"),
-  "etcd",
-);
+const PROGRAMS = join(PEERS, "etcd");
 
 /** etcd, three nodes with their data on this disk, and a load by its own client. */
 export class EtcdCluster {
@@ -34,20 +31,14 @@ export class EtcdCluster {
     this.#peerUrls = peerUrls;
   }
 
-  /**
-   * Builds etcd and the load, in the versions of `etcd-load/go.mod`, which takes a minute or two the first
-   * time, and starts the nodes. Undefined, with a printed reason, where that does not work.
-   */
-  static async start(): Promise<EtcdCluster | undefined> {
-    try {
-      await mkdir(PROGRAMS, { recursive: true });
-      const cwd = join(import.meta.dirname, "etcd-load");
-      await run("go", ["build", "-o", `${PROGRAMS}/`, ".", SERVER], { cwd });
-    } catch (error) {
-      console.error(`without etcd beside: it is built by Go 1.26 or later (${String(error)})`);
+  /** Starts the nodes. Prints the reason and returns `undefined` if etcd is not available. */
+  static async start(options: BenchOptions): Promise<EtcdCluster | undefined> {
+    const problem = options.quick ? checkPrograms() : await buildPrograms();
+    if (problem !== undefined) {
+      reportMissingPeer("etcd", problem);
       return undefined;
     }
-    const directory = await mkdtemp(join(import.meta.dirname, ".data-etcd-"));
+    const directory = await mkdtemp(join(options.dataDirectory, "etcd-"));
     const cluster = new EtcdCluster(directory, await freeUrls(), await freeUrls());
     for (const name of NAMES) cluster.startNode(name);
     await cluster.findLeader();
@@ -110,6 +101,27 @@ export class EtcdCluster {
     await Promise.all([...this.#processes.values()].map(ended));
     await rm(this.#directory, { recursive: true, force: true });
   }
+}
+
+/**
+ * Builds etcd and the load generator in the versions of `etcd-load/go.mod`, which takes a minute or
+ * two the first time. Returns the reason if that fails.
+ */
+async function buildPrograms(): Promise<string | undefined> {
+  try {
+    await mkdir(PROGRAMS, { recursive: true });
+    const cwd = join(import.meta.dirname, "etcd-load");
+    await run("go", ["build", "-o", `${PROGRAMS}/`, ".", SERVER], { cwd });
+    return undefined;
+  } catch (error) {
+    return `building it needs Go 1.26 or later (${String(error)})`;
+  }
+}
+
+/** A quick run downloads and builds nothing, so it can only use the programs of a full run. */
+function checkPrograms(): string | undefined {
+  const isBuilt = ["server", "etcd-load"].every((name) => existsSync(join(PROGRAMS, name)));
+  return isBuilt ? undefined : "not built yet (a full `pnpm bench raft` builds it with Go)";
 }
 
 async function freeUrls(): Promise<Record<string, string>> {

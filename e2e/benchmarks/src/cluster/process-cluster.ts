@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import type { BenchOptions } from "@quorate/bench";
 import { freePort } from "@quorate/servers";
 import { createTcpTransport, type TcpTransport } from "@quorate/transport/tcp";
 
@@ -38,14 +39,14 @@ export class ProcessCluster {
     this.client = this.createClient("client");
   }
 
-  /** `program` is given `NodeArguments`, and says when it is ready. Its data is beside it. */
+  /** `program` receives `NodeArguments` as JSON and sends a message when it is ready. */
   static async start(
+    { dataDirectory }: BenchOptions,
     program: URL,
     options: NodeArguments["options"] = {},
     names: readonly string[] = NAMES,
   ): Promise<ProcessCluster> {
-    // Beside the program, since a folder for temporary files may be in memory.
-    const directory = await mkdtemp(fileURLToPath(new URL(".data-", program)));
+    const directory = await mkdtemp(join(dataDirectory, "cluster-"));
     const peers: Record<string, { host: string; port: number }> = {};
     for (const nodeId of names) peers[nodeId] = { host: "127.0.0.1", port: await freePort() };
     const cluster = new ProcessCluster(program, directory, { peers, options });

@@ -1,3 +1,4 @@
+import type { BenchOptions } from "@quorate/bench";
 import type { TcpTransport } from "@quorate/transport/tcp";
 import { type NodeArguments, ProcessCluster } from "./process-cluster.ts";
 
@@ -16,10 +17,11 @@ export class RaftCluster {
 
   /** `program` runs a node, by `serveBenchNode`. */
   static async start(
+    options: BenchOptions,
     program: URL = RAFT_NODE,
-    options?: NodeArguments["options"],
+    nodeOptions?: NodeArguments["options"],
   ): Promise<RaftCluster> {
-    const nodes = await ProcessCluster.start(program, options);
+    const nodes = await ProcessCluster.start(options, program, nodeOptions);
     return new RaftCluster(nodes, await findLeader(nodes));
   }
 

@@ -1,5 +1,5 @@
 import { type Bench, defineBench, measured, randomKeys, type Run } from "@quorate/bench";
-import { closedLoop, type LoopResult } from "../cluster/closed-loop.ts";
+import { closedLoop, loadSeconds, type LoopResult } from "../cluster/closed-loop.ts";
 import { EtcdCluster } from "../cluster/etcd-cluster.ts";
 import { ProcessCluster } from "../cluster/process-cluster.ts";
 import { RaftCluster } from "../cluster/raft-cluster.ts";
@@ -15,9 +15,9 @@ const RAFT = "bare Raft";
 /** Three processes and one client on this machine, over TCP, fdatasync on; bare Raft and etcd beside. */
 const bench: Bench = defineBench(async (options) => {
   if (options.case && !/through the client/.test(options.case)) return [];
-  const cluster = await ProcessCluster.start(KV_NODE);
-  const raft = await RaftCluster.start();
-  const etcd = await EtcdCluster.start();
+  const cluster = await ProcessCluster.start(options, KV_NODE);
+  const raft = await RaftCluster.start(options);
+  const etcd = await EtcdCluster.start(options);
   const kv = createKvClient({ nodes: cluster.names }, { transport: cluster.client });
   const keys = randomKeys(10_000);
   const value = Buffer.alloc(VALUE_BYTES, "v");
@@ -30,16 +30,22 @@ const bench: Bench = defineBench(async (options) => {
   const propose = (): Promise<unknown> =>
     raft.client.request(raft.leader, "bench/propose", new Uint8Array(VALUE_BYTES));
   const besides = (reads: boolean): Record<string, Run> =>
-    etcd ? { [ETCD]: async () => asRate(await etcd.measure(OUTSTANDING, SECONDS, reads)) } : {};
+    etcd
+      ? {
+          [ETCD]: async () =>
+            asRate(await etcd.measure(OUTSTANDING, loadSeconds(options, SECONDS), reads)),
+        }
+      : {};
   try {
-    for (const run of [put, propose]) await closedLoop(OUTSTANDING, 2, run);
+    for (const run of [put, propose]) await closedLoop(OUTSTANDING, loadSeconds(options, 2), run);
     return [
       await measured(options, {
         case: `puts of ${VALUE_BYTES} B through the client, ${OUTSTANDING} outstanding, 3 nodes`,
         unit: "commits/s",
-        ours: async () => asRate(await closedLoop(OUTSTANDING, SECONDS, put)),
+        ours: async () => asRate(await closedLoop(OUTSTANDING, loadSeconds(options, SECONDS), put)),
         peers: {
-          [RAFT]: async () => asRate(await closedLoop(OUTSTANDING, SECONDS, propose)),
+          [RAFT]: async () =>
+            asRate(await closedLoop(OUTSTANDING, loadSeconds(options, SECONDS), propose)),
           ...besides(false),
         },
         goal: ({ ours, peers }) => {
@@ -50,7 +56,7 @@ const bench: Bench = defineBench(async (options) => {
       await measured(options, {
         case: `linearizable gets through the client, ${OUTSTANDING} outstanding, 3 nodes`,
         unit: "gets/s",
-        ours: async () => asRate(await closedLoop(OUTSTANDING, SECONDS, get)),
+        ours: async () => asRate(await closedLoop(OUTSTANDING, loadSeconds(options, SECONDS), get)),
         peers: besides(true),
         goal: ({ ours }) => ({ goal: 100_000, met: ours >= 100_000 }),
       }),

@@ -1,5 +1,5 @@
 import { type BenchOptions, defineBench, measured, type Row } from "@quorate/bench";
-import { closedLoop } from "../cluster/closed-loop.ts";
+import { closedLoop, loadSeconds } from "../cluster/closed-loop.ts";
 import { RaftCluster } from "../cluster/raft-cluster.ts";
 
 const SECONDS = 3;
@@ -11,11 +11,12 @@ const LEAST_SHARE = 0.8;
 
 /** Three processes and their load on this machine, fdatasync on, 256-byte commands; Raft beside. */
 export default defineBench(async (options) => {
-  const log = await RaftCluster.start(LOG_NODE);
-  const raft = await RaftCluster.start();
+  const log = await RaftCluster.start(options, LOG_NODE);
+  const raft = await RaftCluster.start(options);
   try {
     // So that code is compiled and files are allocated.
-    for (const cluster of [log, raft]) await closedLoop(1_000, 1, propose(cluster));
+    for (const cluster of [log, raft])
+      await closedLoop(1_000, loadSeconds(options, 1), propose(cluster));
     return [
       await throughput(options, log, raft),
       await latency(options, log, raft),
@@ -33,7 +34,11 @@ function throughput(
   raft: RaftCluster,
 ): Promise<Row | undefined> {
   const run = (cluster: RaftCluster) => async () => {
-    const { perSecond, p50Ms, p99Ms } = await closedLoop(1_000, SECONDS, propose(cluster));
+    const { perSecond, p50Ms, p99Ms } = await closedLoop(
+      1_000,
+      loadSeconds(options, SECONDS),
+      propose(cluster),
+    );
     return { value: perSecond, p50Ms, p99Ms };
   };
   return measured(options, {
@@ -54,7 +59,7 @@ function latency(
   raft: RaftCluster,
 ): Promise<Row | undefined> {
   const run = (cluster: RaftCluster) => async () => {
-    const { p50Ms, p99Ms } = await closedLoop(1, SECONDS, propose(cluster));
+    const { p50Ms, p99Ms } = await closedLoop(1, loadSeconds(options, SECONDS), propose(cluster));
     return { value: p50Ms, p50Ms, p99Ms };
   };
   return measured(options, {
@@ -73,7 +78,11 @@ function reads(
   const run = (cluster: RaftCluster) => async () => {
     const read = (): Promise<unknown> =>
       cluster.client.request(cluster.leader, "bench/read", new Uint8Array(0));
-    const { perSecond, p50Ms, p99Ms } = await closedLoop(1_000, SECONDS, read);
+    const { perSecond, p50Ms, p99Ms } = await closedLoop(
+      1_000,
+      loadSeconds(options, SECONDS),
+      read,
+    );
     return { value: perSecond, p50Ms, p99Ms };
   };
   return measured(options, {

@@ -1,3 +1,4 @@
+import type { BenchOptions } from "@quorate/bench";
 import { TransportError } from "@quorate/transport";
 import type { ProcessCluster } from "../cluster/process-cluster.ts";
 
@@ -23,11 +24,12 @@ export function updates(cluster: ProcessCluster, route: Route): () => Promise<un
 }
 
 /** Updates each key once, where it will be updated later: its first update takes a round trip more. */
-export async function fill(cluster: ProcessCluster): Promise<void> {
+export async function fill({ quick }: BenchOptions, cluster: ProcessCluster): Promise<void> {
+  const keys = quick ? 100 : KEYS;
   const requests = requestsFor(VALUE_BYTES);
   let next = 0;
   const caller = async (): Promise<void> => {
-    while (next < KEYS) {
+    while (next < keys) {
       const key = next++;
       await cluster.client.request(byKey(key, cluster.names), "bench/update", requests[key]!);
     }
@@ -51,13 +53,19 @@ const CALLERS = 200;
  * Kills a node under load, or none: the longest time, in milliseconds, in which nobody got an answer.
  * The keys of the one that is gone go to the others; theirs stay where they were.
  */
-export async function longestGapMs(cluster: ProcessCluster, victim?: string): Promise<number> {
+export async function longestGapMs(
+  { quick }: BenchOptions,
+  cluster: ProcessCluster,
+  victim?: string,
+): Promise<number> {
+  const killAfterMs = quick ? 50 : KILL_AFTER_MS;
+  const watchMs = quick ? 200 : WATCH_MS;
   let left = cluster.names;
   const requests = requestsFor(VALUE_BYTES);
   let lastMs = performance.now();
   let longestMs = 0;
   let isWatched = false;
-  const endMs = lastMs + KILL_AFTER_MS + WATCH_MS;
+  const endMs = lastMs + killAfterMs + watchMs;
   const caller = async (): Promise<void> => {
     while (performance.now() < endMs) {
       const key = Math.floor(Math.random() * KEYS);
@@ -76,7 +84,7 @@ export async function longestGapMs(cluster: ProcessCluster, victim?: string): Pr
     }
   };
   const callers = Array.from({ length: CALLERS }, caller);
-  await pause(KILL_AFTER_MS);
+  await pause(killAfterMs);
   isWatched = true;
   if (victim) cluster.kill(victim);
   await Promise.all(callers);

@@ -1,5 +1,5 @@
 import { type BenchOptions, defineBench, measured, percentile, type Row } from "@quorate/bench";
-import { closedLoop, type LoopResult } from "../cluster/closed-loop.ts";
+import { closedLoop, loadSeconds, type LoopResult } from "../cluster/closed-loop.ts";
 import { ProcessCluster } from "../cluster/process-cluster.ts";
 import { RaftCluster } from "../cluster/raft-cluster.ts";
 import { anywhere, byKey, fill, longestGapMs, reads, updates } from "./register-load.ts";
@@ -14,13 +14,13 @@ const COMMAND = new Uint8Array(256).fill(120);
 
 /** The set-up of Raft's bench: three processes and their load on this machine, fdatasync on. */
 export default defineBench(async (options) => {
-  const register = await ProcessCluster.start(PROGRAM);
-  const raft = await RaftCluster.start();
+  const register = await ProcessCluster.start(options, PROGRAM);
+  const raft = await RaftCluster.start(options);
   try {
     // So that code is compiled, files are allocated, and all keys are there with their promises.
-    await fill(register);
-    await closedLoop(1_000, options.quick ? 3 : WARM_UP_SECONDS, updates(register, byKey));
-    await closedLoop(1_000, 1, propose(raft));
+    await fill(options, register);
+    await closedLoop(1_000, loadSeconds(options, WARM_UP_SECONDS), updates(register, byKey));
+    await closedLoop(1_000, loadSeconds(options, 1), propose(raft));
     return [
       await latency(options, register, raft),
       await throughput(options, register, raft),
@@ -42,8 +42,12 @@ function latency(
   return measured(options, {
     case: "register: update of 256 bytes, 1 outstanding, p50",
     unit: "ms",
-    ours: async () => asLatency(await closedLoop(1, SECONDS, updates(register, byKey))),
-    peers: { [RAFT]: async () => asLatency(await closedLoop(1, SECONDS, propose(raft))) },
+    ours: async () =>
+      asLatency(await closedLoop(1, loadSeconds(options, SECONDS), updates(register, byKey))),
+    peers: {
+      [RAFT]: async () =>
+        asLatency(await closedLoop(1, loadSeconds(options, SECONDS), propose(raft))),
+    },
     goal: ({ ours, peers }) => {
       const goal = 1.3 * peers[RAFT];
       return { goal, met: ours <= goal };
@@ -59,8 +63,12 @@ function throughput(
   return measured(options, {
     case: "register: updates of 10,000 keys, each from one node, 1,000 outstanding",
     unit: "operations/s",
-    ours: async () => asRate(await closedLoop(1_000, SECONDS, updates(register, byKey))),
-    peers: { [RAFT]: async () => asRate(await closedLoop(1_000, SECONDS, propose(raft))) },
+    ours: async () =>
+      asRate(await closedLoop(1_000, loadSeconds(options, SECONDS), updates(register, byKey))),
+    peers: {
+      [RAFT]: async () =>
+        asRate(await closedLoop(1_000, loadSeconds(options, SECONDS), propose(raft))),
+    },
     goal: ({ ours }) => ({ goal: 40_000, met: ours >= 40_000 }),
   });
 }
@@ -69,7 +77,8 @@ function elsewhere(options: BenchOptions, register: ProcessCluster): Promise<Row
   return measured(options, {
     case: "register: updates of 10,000 keys, each from any node, 1,000 outstanding",
     unit: "operations/s",
-    ours: async () => asRate(await closedLoop(1_000, SECONDS, updates(register, anywhere))),
+    ours: async () =>
+      asRate(await closedLoop(1_000, loadSeconds(options, SECONDS), updates(register, anywhere))),
   });
 }
 
@@ -80,30 +89,41 @@ function linearizableReads(
   return measured(options, {
     case: "register: linearizable reads of 10,000 keys, 1,000 outstanding",
     unit: "reads/s",
-    ours: async () => asRate(await closedLoop(1_000, SECONDS, reads(register, byKey))),
+    ours: async () =>
+      asRate(await closedLoop(1_000, loadSeconds(options, SECONDS), reads(register, byKey))),
   });
 }
 
 /** No leader, no election: nobody should notice but who had asked that very node. */
 function gap(options: BenchOptions): Promise<Row | undefined> {
+  const victims = options.quick ? ["n1"] : ["n1", "n2", "n3"];
   return measured(options, {
     case: "register: longest time without an answer when a node is killed",
     unit: "ms",
-    ours: () => longestGapOf(["n1", "n2", "n3"]),
+    ours: () => longestGapOf(options, victims),
     // What the machine and its disk do by themselves.
-    peers: { [NOBODY]: () => longestGapOf([undefined, undefined, undefined]) },
+    peers: {
+      [NOBODY]: () =>
+        longestGapOf(
+          options,
+          victims.map(() => undefined),
+        ),
+    },
     goal: ({ ours }) => ({ goal: 100, met: ours <= 100 }),
   });
 }
 
-async function longestGapOf(victims: readonly (string | undefined)[]): Promise<{ value: number }> {
+async function longestGapOf(
+  options: BenchOptions,
+  victims: readonly (string | undefined)[],
+): Promise<{ value: number }> {
   const gapsMs: number[] = [];
   for (const victim of victims) {
-    const cluster = await ProcessCluster.start(PROGRAM);
+    const cluster = await ProcessCluster.start(options, PROGRAM);
     try {
-      await fill(cluster);
-      await closedLoop(200, 2, updates(cluster, byKey));
-      gapsMs.push(await longestGapMs(cluster, victim));
+      await fill(options, cluster);
+      await closedLoop(200, loadSeconds(options, 2), updates(cluster, byKey));
+      gapsMs.push(await longestGapMs(options, cluster, victim));
     } finally {
       await cluster.stop();
     }

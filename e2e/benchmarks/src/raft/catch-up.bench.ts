@@ -1,4 +1,4 @@
-import { defineBench, measured, type Sample } from "@quorate/bench";
+import { type BenchOptions, defineBench, measured, type Sample } from "@quorate/bench";
 import type { TcpTransport } from "@quorate/transport/tcp";
 import { RaftCluster } from "../cluster/raft-cluster.ts";
 
@@ -10,18 +10,18 @@ const LARGE_LOG = { snapshotAfterBytes: 1024 ** 3 };
 
 /** A follower's process was killed, and starts again when much was committed without it. */
 export default defineBench(async (options) => {
-  const missed = options.quick ? 100_000 : 1_000_000;
+  const missed = options.quick ? 2_000 : 1_000_000;
   const row = await measured(options, {
     case: `catch-up of a follower, ${missed.toLocaleString("en-US")} entries behind`,
     unit: "entries/s",
-    ours: () => catchUp(missed),
+    ours: () => catchUp(options, missed),
     goal: ({ ours }) => ({ goal: LEAST_PER_SECOND, met: ours >= LEAST_PER_SECOND }),
   });
   return [row];
 });
 
-async function catchUp(missed: number): Promise<Sample> {
-  const raft = await RaftCluster.start(undefined, LARGE_LOG);
+async function catchUp(options: BenchOptions, missed: number): Promise<Sample> {
+  const raft = await RaftCluster.start(options, undefined, LARGE_LOG);
   const { nodes, leader } = raft;
   const client = nodes.createClient("observer");
   try {

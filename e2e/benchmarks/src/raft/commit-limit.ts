@@ -1,8 +1,8 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { percentile } from "@quorate/bench";
+import { type BenchOptions, percentile } from "@quorate/bench";
 import { systemFileSystem } from "@quorate/runtime";
-import { closedLoop } from "../cluster/closed-loop.ts";
+import { closedLoop, loadSeconds } from "../cluster/closed-loop.ts";
 import type { RaftCluster } from "../cluster/raft-cluster.ts";
 
 const DISKS = 3;
@@ -14,14 +14,18 @@ const RECORD = new Uint8Array(320).fill(120);
  * What a commit cannot be below on one machine: two round trips (client and leader, leader and
  * follower) and a durable write, of three at once since three nodes share this disk. Milliseconds.
  */
-export async function commitLimitMs({ client, leader }: RaftCluster): Promise<number> {
+export async function commitLimitMs(
+  options: BenchOptions,
+  { client, leader }: RaftCluster,
+): Promise<number> {
   const ping = (): Promise<unknown> => client.request(leader, "bench/leader", new Uint8Array(0));
-  const { p50Ms } = await closedLoop(1, 1, ping);
-  return 2 * p50Ms + (await durableWriteMs());
+  const { p50Ms } = await closedLoop(1, loadSeconds(options, 1), ping);
+  return 2 * p50Ms + (await durableWriteMs(options));
 }
 
-async function durableWriteMs(): Promise<number> {
-  const directory = await mkdtemp(join(import.meta.dirname, ".data-limit-"));
+async function durableWriteMs({ dataDirectory, quick }: BenchOptions): Promise<number> {
+  const writes = quick ? 10 : WRITES;
+  const directory = await mkdtemp(join(dataDirectory, "limit-"));
   const files = await Promise.all(
     Array.from({ length: DISKS }, async (_, at) => {
       const file = await systemFileSystem.open(join(directory, `${at}`), { create: "new" });
@@ -30,7 +34,7 @@ async function durableWriteMs(): Promise<number> {
     }),
   );
   const samplesMs: number[] = [];
-  for (let at = 0; at < WRITES; at++) {
+  for (let at = 0; at < writes; at++) {
     const beginMs = performance.now();
     const write = async (file: (typeof files)[number]): Promise<void> => {
       await file.writeDurably(RECORD, at * RECORD.length);

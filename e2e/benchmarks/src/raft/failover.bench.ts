@@ -20,8 +20,8 @@ interface Cluster {
 
 /** From the kill of the leader's process to the first commit by another. */
 export default defineBench(async (options) => {
-  const raft = await RaftCluster.start();
-  const etcd = await EtcdCluster.start();
+  const raft = await RaftCluster.start(options);
+  const etcd = await EtcdCluster.start(options);
   const kills = options.quick ? 1 : KILLS;
   try {
     const row = await measured(options, {

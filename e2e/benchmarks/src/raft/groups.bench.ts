@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { defineBench, measured } from "@quorate/bench";
-import { closedLoop } from "../cluster/closed-loop.ts";
+import { type BenchOptions, defineBench, measured } from "@quorate/bench";
+import { closedLoop, loadSeconds } from "../cluster/closed-loop.ts";
 import type { Usage } from "./host-process.ts";
 import { ProcessCluster } from "../cluster/process-cluster.ts";
 
@@ -14,32 +14,41 @@ const MOST_FILES = 100;
 
 /** Three processes, each with a node of every group. */
 export default defineBench(async (options) => {
+  const groups = options.quick ? 30 : GROUPS;
+  const size = groups.toLocaleString("en-US");
   const program = new URL("host-process.ts", import.meta.url);
-  const cluster = await ProcessCluster.start(program, { groups: GROUPS });
+  const cluster = await ProcessCluster.start(options, program, { groups });
   try {
     while (!(await usages(cluster)).every(({ haveLeaders }) => haveLeaders)) await sleep(100);
     return [
       await measured(options, {
-        case: "commits in 1,000 groups, 1,000 outstanding",
+        case: `commits in ${size} groups, 1,000 outstanding`,
         unit: "commits/s",
         ours: async () => {
+          const current = await usages(cluster);
+          // With few groups, a process may lead none and could not propose.
+          const leaders = cluster.names.filter((_, at) => current[at]!.groupsLed > 0);
           let turn = 0;
           const propose = (): Promise<unknown> => {
-            const node = cluster.names[turn++ % cluster.names.length]!;
+            const node = leaders[turn++ % leaders.length]!;
             return cluster.client.request(node, "bench/propose", COMMAND);
           };
-          const { perSecond, p50Ms, p99Ms } = await closedLoop(1_000, SECONDS, propose);
+          const { perSecond, p50Ms, p99Ms } = await closedLoop(
+            1_000,
+            loadSeconds(options, SECONDS),
+            propose,
+          );
           return { value: perSecond, p50Ms, p99Ms };
         },
       }),
       await measured(options, {
-        case: "1,000 idle groups, of a core",
+        case: `${size} idle groups, of a core`,
         unit: "%",
-        ours: async () => ({ value: await idleShare(cluster) }),
+        ours: async () => ({ value: await idleShare(options, cluster) }),
         goal: ({ ours }) => ({ goal: MOST_SHARE, met: ours <= MOST_SHARE }),
       }),
       await measured(options, {
-        case: "1,000 groups, open files",
+        case: `${size} groups, open files`,
         unit: "files",
         ours: async () => ({
           value: Math.max(...(await usages(cluster)).map(({ openFiles }) => openFiles)),
@@ -53,11 +62,11 @@ export default defineBench(async (options) => {
 });
 
 /** The processor time of the busiest process, in percent of the time that passed. */
-async function idleShare(cluster: ProcessCluster): Promise<number> {
-  await sleep(QUIET_AFTER_MS);
+async function idleShare(options: BenchOptions, cluster: ProcessCluster): Promise<number> {
+  if (!options.quick) await sleep(QUIET_AFTER_MS);
   const before = await usages(cluster);
   const beginMs = performance.now();
-  await sleep(1_000 * SECONDS);
+  await sleep(1_000 * loadSeconds(options, SECONDS));
   const after = await usages(cluster);
   const passedMs = performance.now() - beginMs;
   const spentMs = after.map(({ processorMs }, at) => processorMs - before[at]!.processorMs);

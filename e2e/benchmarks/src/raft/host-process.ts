@@ -8,6 +8,7 @@ import type { NodeArguments } from "../cluster/process-cluster.ts";
 export interface Usage {
   /** Whether each group has a leader, as far as this process knows. */
   readonly haveLeaders: boolean;
+  readonly groupsLed: number;
   readonly processorMs: number;
   readonly openFiles: number;
 }
@@ -46,6 +47,7 @@ transport.onRequest("bench/usage", () => {
   const { user, system } = process.cpuUsage();
   const usage: Usage = {
     haveLeaders: nodes.every((node) => leaders.get(node) !== undefined),
+    groupsLed: led.length,
     processorMs: (user + system) / 1_000,
     openFiles: readdirSync("/proc/self/fd").length,
   };

@@ -1,5 +1,5 @@
 import { type BenchOptions, defineBench, measured, type Row, type Run } from "@quorate/bench";
-import { closedLoop, type LoopResult } from "../cluster/closed-loop.ts";
+import { closedLoop, loadSeconds, type LoopResult } from "../cluster/closed-loop.ts";
 import { commitLimitMs } from "./commit-limit.ts";
 import { EtcdCluster } from "../cluster/etcd-cluster.ts";
 import { RaftCluster } from "../cluster/raft-cluster.ts";
@@ -11,14 +11,14 @@ const PEER = "etcd, 3 nodes";
 
 /** Three processes and their load on this machine, fdatasync on, 256-byte commands. */
 export default defineBench(async (options) => {
-  const raft = await RaftCluster.start();
-  const leasing = await RaftCluster.start(undefined, { readLeases: true });
-  const etcd = await EtcdCluster.start();
+  const raft = await RaftCluster.start(options);
+  const leasing = await RaftCluster.start(options, undefined, { readLeases: true });
+  const etcd = await EtcdCluster.start(options);
   try {
     // So that code is compiled and files are allocated.
-    await closedLoop(MANY, 1, () => raft.propose(COMMAND));
-    await closedLoop(MANY, 1, () => leasing.read());
-    await etcd?.measure(MANY, 1);
+    await closedLoop(MANY, loadSeconds(options, 1), () => raft.propose(COMMAND));
+    await closedLoop(MANY, loadSeconds(options, 1), () => leasing.read());
+    await etcd?.measure(MANY, loadSeconds(options, 1));
     return [
       await latency(options, raft, etcd),
       await throughput(options, raft, etcd),
@@ -40,9 +40,12 @@ function latency(
   return measured<string>(options, {
     case: "commit, 1 outstanding",
     unit: "ms",
-    ours: async () => asLatency(await closedLoop(1, SECONDS, () => raft.propose(COMMAND))),
-    limit: () => commitLimitMs(raft),
-    peers: peer(etcd, async (cluster) => asLatency(await cluster.measure(1, SECONDS))),
+    ours: async () =>
+      asLatency(await closedLoop(1, loadSeconds(options, SECONDS), () => raft.propose(COMMAND))),
+    limit: () => commitLimitMs(options, raft),
+    peers: peer(etcd, async (cluster) =>
+      asLatency(await cluster.measure(1, loadSeconds(options, SECONDS))),
+    ),
     ...(etcd && {
       goal: ({ ours, peers }) => {
         const goal = 0.7 * peers[PEER]!;
@@ -60,8 +63,11 @@ function throughput(
   return measured<string>(options, {
     case: "commits, 1,000 outstanding",
     unit: "commits/s",
-    ours: async () => asRate(await closedLoop(MANY, SECONDS, () => raft.propose(COMMAND))),
-    peers: peer(etcd, async (cluster) => asRate(await cluster.measure(MANY, SECONDS))),
+    ours: async () =>
+      asRate(await closedLoop(MANY, loadSeconds(options, SECONDS), () => raft.propose(COMMAND))),
+    peers: peer(etcd, async (cluster) =>
+      asRate(await cluster.measure(MANY, loadSeconds(options, SECONDS))),
+    ),
     goal: ({ ours, peers }) => {
       const goal = Math.max(70_000, 6 * (peers[PEER] ?? 0));
       return { goal, met: ours >= goal };
@@ -78,8 +84,11 @@ function reads(
   return measured<string>(options, {
     case: name,
     unit: "reads/s",
-    ours: async () => asRate(await closedLoop(MANY, SECONDS, () => raft.read())),
-    peers: peer(etcd, async (cluster) => asRate(await cluster.measure(MANY, SECONDS, true))),
+    ours: async () =>
+      asRate(await closedLoop(MANY, loadSeconds(options, SECONDS), () => raft.read())),
+    peers: peer(etcd, async (cluster) =>
+      asRate(await cluster.measure(MANY, loadSeconds(options, SECONDS), true)),
+    ),
     ...(etcd && {
       goal: ({ ours, peers }) => {
         const goal = 5 * peers[PEER]!;

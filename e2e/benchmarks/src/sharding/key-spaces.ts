@@ -2,6 +2,7 @@ import { execFile, fork } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import type { BenchOptions } from "@quorate/bench";
 import { createKvClient } from "@quorate/kv";
 import { Cluster } from "ioredis";
 import { RedisCluster } from "@quorate/servers/redis-cluster";
@@ -37,8 +38,8 @@ export async function inMemory(): Promise<KeySpace> {
 }
 
 /** Two stores of one node each, with fdatasync, and the mover: each a process, over TCP. */
-export async function inProcesses(): Promise<KeySpace> {
-  const start = (): Promise<ProcessCluster> => ProcessCluster.start(NODE, {}, ["n1"]);
+export async function inProcesses(options: BenchOptions): Promise<KeySpace> {
+  const start = (): Promise<ProcessCluster> => ProcessCluster.start(options, NODE, {}, ["n1"]);
   const clusters = await Promise.all([start(), start()]);
   const clientOf = ({ names, client }: ProcessCluster) =>
     createKvClient({ nodes: names }, { transport: client });

@@ -3,6 +3,7 @@ import {
   type BenchOptions,
   defineBench,
   measured,
+  reportMissingPeer,
   type Row,
   type Run,
 } from "@quorate/bench";
@@ -27,13 +28,15 @@ const FIGURES = [
 
 /** What a move costs those who write the keys that move, as fast as they can. */
 const bench: Bench = defineBench(async (options) => {
-  const keys = options.quick ? 2_000 : 20_000;
+  const keys = options.quick ? 200 : 20_000;
   await using memory = new Trials(inMemory, keys);
-  await using processes = new Trials(inProcesses, keys);
+  await using processes = new Trials(() => inProcesses(options), keys);
   await using redis = new Trials(inRedisCluster, keys);
+  const hasRedis = hasProgram("redis-server") && hasProgram("redis-cli");
+  if (!hasRedis) reportMissingPeer(REDIS, "not installed (apt-get install redis-server)");
   return [
     ...(await rows(options, "in memory", memory, undefined)),
-    ...(await rows(options, "processes", processes, hasProgram("redis-cli") ? redis : undefined)),
+    ...(await rows(options, "processes", processes, hasRedis ? redis : undefined)),
   ];
 });
 

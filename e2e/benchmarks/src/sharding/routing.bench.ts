@@ -8,7 +8,7 @@ const ONE_STORE = "the same keys in one store";
 
 /** What the way to the stores costs. */
 const bench: Bench = defineBench(async (options) => {
-  const keys = options.quick ? 2_000 : 20_000;
+  const keys = options.quick ? 200 : 20_000;
   const [sharded, plain] = await Promise.all([storesInMemory(4), storesInMemory(1)]);
   const client = plain.groups["g1"]!;
   const db = createShardedKv({ groups: sharded.groups });
@@ -20,7 +20,8 @@ const bench: Bench = defineBench(async (options) => {
     sharded: by((at) => db.put(key(at), VALUE)),
     plain: by((at) => client.put(key(at), VALUE)),
   };
-  const { runs } = alternating(works, { count: options.quick ? 1 : 10, requests: 2_000 });
+  const slices = options.quick ? { count: 1, requests: 200 } : { count: 10, requests: 2_000 };
+  const { runs } = alternating(works, slices);
   try {
     await admin.found("g1");
     for (const work of Object.values(works)) await work(keys);

@@ -56,7 +56,7 @@ export async function runLoadedCluster(
   };
   for (let number = 0; number < CLIENTS; number++) void client();
   for (let at = 0; world.clock.now() < simulatedMs; at++) {
-    await world.run(10_000);
+    await world.run(Math.min(10_000, simulatedMs));
     await nodes[at % nodes.length]!.restart();
   }
   await world[Symbol.asyncDispose]();

@@ -11,8 +11,9 @@ async function minutesPerMinute(opsPerSecond: number, seconds: number): Promise<
 }
 
 export default defineBench(async (options) => {
-  const seconds = options.quick ? 20 : 120;
-  await minutesPerMinute(100, 20); // compiled once, as in a campaign of many seeds
+  const seconds = options.quick ? 3 : 120;
+  // Warms up the JIT, as a campaign of many seeds does.
+  if (!options.quick) await minutesPerMinute(100, 20);
   return [
     await measured(options, {
       case: "five Raft nodes, 100 proposals/s, 1 % loss, restarts",

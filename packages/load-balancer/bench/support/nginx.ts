@@ -1,13 +1,14 @@
 import { spawnSync } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { reportMissingPeer } from "@quorate/bench";
 import { startServer } from "@quorate/servers";
 import type { Child } from "./child.ts";
 
 /** nginx with one worker in front of a port; undefined, and a word why, where it is not installed. */
 export async function startNginx(upstreamPort: number): Promise<Child | undefined> {
   if (spawnSync("nginx", ["-v"]).error) {
-    process.stderr.write("without nginx: it is not installed (apt-get install nginx-light)\n");
+    reportMissingPeer("nginx", "not installed (apt-get install nginx-light)");
     return undefined;
   }
   const nginx = await startServer("nginx", async (folder, port) => {
