@@ -2,8 +2,8 @@ import { Simulation } from "./world/simulation.ts";
 import type { SimulationOptions } from "./world/simulation-options.ts";
 
 /**
- * Makes a world. Nodes are added with `node`; nothing happens in it but while somebody waits for `run`,
- * `runUntil` or `settled`.
+ * Creates a simulated world. Add nodes with `node()`. Simulated time advances only while `run()`,
+ * `runUntil()`, `settled()` or a node's `start()` or `stop()` is pending.
  *
  * @throws {SimulationError} `invalid-option`.
  */

@@ -1,6 +1,7 @@
 /**
- * A seeded world for tests of distributed systems: virtual clocks, a network and disks with faults,
- * nodes that crash, swarms of faults. `@quorate/simulation/checker` has histories and their checker.
+ * Deterministic simulation for testing distributed systems: virtual clocks, a faulty network and
+ * faulty disks, node crashes and randomized fault plans, all derived from one seed.
+ * `@quorate/simulation/checker` records histories and checks them for linearizability.
  *
  * @example
  * ```ts
@@ -11,14 +12,14 @@
  *   clock.setTimer(3_600_000, () => console.log("an hour later"));
  * });
  * await node.start();
- * await world.run(3_600_000); // at once
+ * await world.run(3_600_000); // takes no real time
  * console.log(world.trace.hash); // the same in every run
  * ```
  *
  * @packageDocumentation
  */
 export { createSimulation } from "./create-simulation.ts";
-export type { Simulation } from "./world/simulation.ts";
+export type { Simulation, WaitOptions } from "./world/simulation.ts";
 export type { ClockOptions, SimulationOptions } from "./world/simulation-options.ts";
 export type {
   NodeEnvironment,
@@ -33,12 +34,14 @@ export {
 } from "./network/simulated-network.ts";
 export type { DiskOptions } from "./disk/disk-options.ts";
 export type { SimulatedDisk } from "./disk/simulated-disk.ts";
-export { isOfTheDisk } from "./disk/is-of-the-disk.ts";
+export { isDiskError, isOfTheDisk } from "./disk/is-disk-error.ts";
 export { FaultAtlas } from "./disk/fault-atlas.ts";
 export { Trace, type TraceEvent } from "./trace/trace.ts";
 export { SimulationError, type SimulationErrorCode } from "./simulation-error.ts";
 export {
+  type DirectedLink,
   drawPartition,
+  generatePartition,
   PARTITION_SHAPES,
   type PartitionShape,
   type Way,
@@ -50,7 +53,7 @@ export {
   type FaultKind,
   type PlannedFault,
 } from "./swarm/fault.ts";
-export { drawSwarm, type Swarm, type SwarmBounds } from "./swarm/draw-swarm.ts";
+export { drawSwarm, generateSwarm, type Swarm, type SwarmBounds } from "./swarm/generate-swarm.ts";
 export { Nemesis, type NemesisOptions } from "./swarm/nemesis.ts";
 export { shrink } from "./swarm/shrink.ts";
 export { sequenceDiagram } from "./report/sequence-diagram.ts";

@@ -8,18 +8,18 @@ import {
   swarmTarget,
 } from "../src/index.ts";
 
-/** One member of a replicated counter whose first node leads for ever. */
+/** One node of a replicated counter whose first node is always the leader. */
 export interface CounterNode {
   readonly value: () => number;
-  /** Resolves to the new value once it is counted. */
+  /** Resolves to the new value when the increment is acknowledged. */
   readonly increment: () => Promise<number>;
 }
 
 const EMPTY = new Uint8Array(0);
 
 /**
- * A toy: the leader writes its count to its disk and copies it to all others. `acknowledge` says
- * when an increment is called done; "before replication" is the bug that is planted.
+ * A toy system: the leader writes its count to disk and replicates it to all other nodes.
+ * Acknowledging "before replication" is the planted bug.
  */
 export function counterTarget(
   acknowledge: "after replication" | "before replication",
@@ -49,22 +49,22 @@ class CounterRun implements SwarmRun<CounterNode> {
 
   async boot({ name, transport, fileSystem }: NodeEnvironment): Promise<CounterNode> {
     const file = await fileSystem.open("/count").catch(async () => {
-      const made = await fileSystem.open("/count", { create: "new" });
+      const created = await fileSystem.open("/count", { create: "new" });
       await fileSystem.syncDirectory("");
-      return made;
+      return created;
     });
     const found = new Uint8Array(4);
     await file.read(found, 0);
     let value = new DataView(found.buffer).getUint32(0);
-    const keep = async (count: number): Promise<void> => {
+    const persist = async (count: number): Promise<void> => {
       if (count <= value) return;
       value = count;
       const bytes = new Uint8Array(4);
       new DataView(bytes.buffer).setUint32(0, count);
       await file.writeDurably(bytes, 0);
     };
-    transport.onRequest("keep", async (_, message) => {
-      await keep(new DataView(message.buffer, message.byteOffset).getUint32(0));
+    transport.onRequest("persist", async (_, message) => {
+      await persist(new DataView(message.buffer, message.byteOffset).getUint32(0));
       return EMPTY;
     });
     await transport.start();
@@ -73,10 +73,10 @@ class CounterRun implements SwarmRun<CounterNode> {
       const count = value + 1;
       const message = new Uint8Array(4);
       new DataView(message.buffer).setUint32(0, count);
-      await keep(count);
-      const copies = others.map((to) => transport.request(to, "keep", message));
-      if (this.#acknowledge === "after replication") await Promise.all(copies);
-      else for (const copy of copies) copy.catch(() => {});
+      await persist(count);
+      const replications = others.map((to) => transport.request(to, "persist", message));
+      if (this.#acknowledge === "after replication") await Promise.all(replications);
+      else for (const replication of replications) replication.catch(() => {});
       return count;
     };
     return { value: () => value, increment };
@@ -92,15 +92,17 @@ class CounterRun implements SwarmRun<CounterNode> {
     return core.every(({ state }) => state === "running");
   }
 
-  /** The leader is gone for good: whoever takes over must have all that was acknowledged. */
+  /** Any node that could take over from the leader must have every acknowledged increment. */
   checkEnd(core: readonly SimulatedNode<CounterNode>[]): void {
     this.#context.cover("takeovers");
     const { random } = this.#context;
-    const heirs = core.filter(({ name }) => name !== "n1");
-    const heir = pick(random, heirs);
-    const value = heir.instance!.value();
+    const followers = core.filter(({ name }) => name !== "n1");
+    const successor = pick(random, followers);
+    const value = successor.instance!.value();
     if (value >= this.#acknowledged) return;
-    throw new Error(`${heir.name} counted ${value}, and ${this.#acknowledged} was acknowledged`);
+    throw new Error(
+      `${successor.name} counted ${value}, and ${this.#acknowledged} was acknowledged`,
+    );
   }
 
   async #increment(): Promise<never> {
@@ -109,10 +111,10 @@ class CounterRun implements SwarmRun<CounterNode> {
       await world.sleep(20);
       const [leader] = nodes;
       if (leader?.state !== "running" || this.#context.core) continue;
-      // A leader that crashes answers never.
-      const gaveUp = world.sleep(1_000).then(() => undefined);
-      const answer = leader.instance!.increment().catch(() => undefined);
-      const value = await Promise.race([answer, gaveUp]);
+      // A leader that crashes never responds.
+      const timeout = world.sleep(1_000).then(() => undefined);
+      const response = leader.instance!.increment().catch(() => undefined);
+      const value = await Promise.race([response, timeout]);
       if (value === undefined) continue;
       this.#acknowledged = Math.max(this.#acknowledged, value);
       this.#context.operations++;

@@ -28,13 +28,13 @@ async function contentOf(file: File): Promise<Uint8Array> {
   return bytes.subarray(0, await file.read(bytes, 0));
 }
 
-async function take(step: Exclude<Step, { kind: "crash" }>, file: File, fill: number) {
+async function applyStep(step: Exclude<Step, { kind: "crash" }>, file: File, fill: number) {
   if (step.kind === "sync") return file.sync();
   if (step.kind === "truncate") return file.truncate(step.size);
   return file[step.kind](new Uint8Array(step.length).fill(fill), step.position);
 }
 
-async function made(fileSystem: FileSystem): Promise<void> {
+async function createFile(fileSystem: FileSystem): Promise<void> {
   await fileSystem.makeDirectory("/d");
   const file = await fileSystem.open("/d/file", { create: "new" });
   await fileSystem.syncDirectory("/d");
@@ -53,15 +53,15 @@ async function withDisk(
 
 describe("a simulated disk", () => {
   it(
-    "reads, and loses at a crash, what the disk in memory of @quorate/runtime does",
+    "agrees with MemoryFileSystem on reads and on data lost in a crash",
     { tags: "long" },
     async () => {
       await fc.assert(
         fc.asyncProperty(steps, async (program) => {
           const { world, node } = await withDisk({ atPowerLoss: "vanish" });
           const model = new MemoryFileSystem();
-          await world.settled(made(node.instance!));
-          await made(model);
+          await world.settled(createFile(node.instance!));
+          await createFile(model);
           for (const [at, step] of program.entries()) {
             if (step.kind === "crash") {
               await node.restart();
@@ -69,8 +69,8 @@ describe("a simulated disk", () => {
               continue;
             }
             const ours = await world.settled(node.instance!.open("/d/file"));
-            await world.settled(take(step, ours, at + 1));
-            await take(step, await model.open("/d/file"), at + 1);
+            await world.settled(applyStep(step, ours, at + 1));
+            await applyStep(step, await model.open("/d/file"), at + 1);
           }
           const ours = await world.settled(node.instance!.open("/d/file"));
           const found = await world.settled(contentOf(ours));
@@ -81,16 +81,44 @@ describe("a simulated disk", () => {
     },
   );
 
-  it("takes its time for an operation, and has its effect at the end of it", async () => {
+  it.each([
+    ["/file", "/"],
+    ["file", "."],
+    ["/d/file", "/d/"],
+    ["/d//./file", "/d"],
+  ])("persists and lists %s in the directory %s", async (path, directory) => {
+    const { world, node } = await withDisk({ atPowerLoss: "vanish" });
+    await world.settled(node.instance!.makeDirectory("/d"));
+    await world.settled(node.instance!.makeDirectory("/"));
+    await world.settled(node.instance!.open(path, { create: "new" }));
+    await world.settled(node.instance!.syncDirectory(directory));
+    await node.restart();
+    expect(await world.settled(node.instance!.list(directory))).toContain("file");
+  });
+
+  it("rejects the sync of a directory that does not exist", async () => {
+    const { world, node } = await withDisk({});
+    const syncing = world.settled(node.instance!.syncDirectory("/missing"));
+    await expect(syncing).rejects.toMatchObject({ code: "not-found" });
+  });
+
+  it("rejects a write without a position or with a string for bytes", async () => {
+    const { world, node } = await withDisk({});
+    const file = await world.settled(node.instance!.open("/file", { create: "new" }));
+    expect(() => file.write(Uint8Array.of(1), undefined as never)).toThrow("position must be");
+    expect(() => file.writeDurably("text" as never, 0)).toThrow("must be a Uint8Array");
+  });
+
+  it("takes the configured latency for an operation", async () => {
     const { world, node } = await withDisk({ latencyMs: { min: 5, max: 5 } });
     const before = world.clock.now();
     await world.settled(node.instance!.makeDirectory("/d"));
     expect(world.clock.now() - before).toBe(5);
   });
 
-  it("at a crash, lets what was not durable survive, vanish or tear", async () => {
+  it("lets unsynced writes survive, vanish or tear in a crash", async () => {
     const { world, node } = await withDisk({});
-    await world.settled(made(node.instance!));
+    await world.settled(createFile(node.instance!));
     for (let round = 0; round < 20; round++) {
       const file = await world.settled(node.instance!.open("/d/file"));
       await world.settled(file.write(new Uint8Array(4_096).fill(round), 0));
@@ -102,13 +130,51 @@ describe("a simulated disk", () => {
     }
   });
 
-  it("a write that is under way at a crash fares as one that is not durable", async () => {
+  it("tears an unsynced write at sector boundaries", async () => {
+    const { world, node } = await withDisk({});
+    await world.settled(createFile(node.instance!));
+    let tornWrites = 0;
+    for (let round = 1; round <= 20; round++) {
+      const file = await world.settled(node.instance!.open("/d/file"));
+      await world.settled(file.write(new Uint8Array(4_096).fill(round), 0));
+      await node.restart();
+      const content = await world.settled(node.instance!.open("/d/file").then(contentOf));
+      const written = content.filter((byte) => byte === round).length;
+      expect(written % 512).toBe(0);
+      if (written > 0 && written < 4_096) tornWrites++;
+    }
+    expect(tornWrites).toBeGreaterThan(0);
+  });
+
+  it("retains synced writes in a crash, and loses unsynced writes and names", async () => {
+    const { world, node } = await withDisk({ atPowerLoss: "vanish" });
+    await world.settled(createFile(node.instance!));
+    const file = await world.settled(node.instance!.open("/d/file"));
+    await world.settled(file.write(Uint8Array.of(1), 0));
+    await world.settled(file.sync());
+    await world.settled(file.write(Uint8Array.of(2), 1));
+    await world.settled(node.instance!.open("/d/unsynced", { create: "new" }));
+    await node.restart();
+    expect(await world.settled(node.instance!.list("/d"))).toEqual(["file"]);
+    const content = await world.settled(node.instance!.open("/d/file").then(contentOf));
+    expect(content).toEqual(Uint8Array.of(1));
+  });
+
+  it("misdirects no write unless damagedNodes allows it", async () => {
+    const { world, node } = await withDisk({ misdirectProbability: 1 });
+    const file = await world.settled(node.instance!.open("/file", { create: "new" }));
+    await world.settled(file.writeDurably(new Uint8Array(100_000), 0));
+    await world.settled(file.writeDurably(Uint8Array.of(42), 7));
+    expect((await world.settled(contentOf(file))).indexOf(42)).toBe(7);
+  });
+
+  it("treats a write in flight during a crash as unsynced", async () => {
     const kept = new Set<number>();
     for (let seed = 0; seed < 12; seed++) {
       const world = createSimulation({ seed, disk: { latencyMs: { min: 5, max: 5 } } });
       const node = world.node("a", ({ fileSystem }) => fileSystem);
       await node.start();
-      await world.settled(made(node.instance!));
+      await world.settled(createFile(node.instance!));
       const file = await world.settled(node.instance!.open("/d/file"));
       void file.writeDurably(Uint8Array.of(1), 0);
       await world.run(2);
@@ -119,9 +185,9 @@ describe("a simulated disk", () => {
     expect(kept).toEqual(new Set([0, 1]));
   });
 
-  it("a process that is killed loses nothing that was written", async () => {
+  it("loses no completed write when the process is killed", async () => {
     const { world, node } = await withDisk({});
-    await world.settled(made(node.instance!));
+    await world.settled(createFile(node.instance!));
     const file = await world.settled(node.instance!.open("/d/file"));
     await world.settled(file.write(Uint8Array.of(1, 2, 3), 0));
     node.kill();
@@ -130,22 +196,22 @@ describe("a simulated disk", () => {
     expect(await world.settled(contentOf(again))).toEqual(Uint8Array.of(1, 2, 3));
   });
 
-  it("what a program asks for after its end never happens", async () => {
+  it("ignores operations submitted after the process died", async () => {
     const { world, node } = await withDisk({});
-    await world.settled(made(node.instance!));
+    await world.settled(createFile(node.instance!));
     const file = await world.settled(node.instance!.open("/d/file"));
     node.kill();
     for (let position = 0; position < 20; position++) void file.write(Uint8Array.of(1), position);
     await node.start();
-    node.kill(); // what is under way may happen
+    node.kill(); // writes in flight may take effect here
     await node.start();
     const again = await world.settled(node.instance!.open("/d/file"));
     expect(await world.settled(contentOf(again))).toEqual(new Uint8Array());
   });
 
-  it("after a sync that failed, no later sync makes durable what was lost", async () => {
+  it("never persists data whose sync failed, even after a later sync", async () => {
     const { world, node } = await withDisk({ atPowerLoss: "vanish" });
-    await world.settled(made(node.instance!));
+    await world.settled(createFile(node.instance!));
     const file = await world.settled(node.instance!.open("/d/file"));
     await world.settled(file.write(Uint8Array.of(1), 0));
     node.disk.setFaults({ syncErrorProbability: 1, atPowerLoss: "vanish" });
@@ -163,9 +229,9 @@ describe("a simulated disk", () => {
     ["read error", { readErrorProbability: 1 }, (f) => f.read(new Uint8Array(1), 0), "io-error"],
     ["write error", { writeErrorProbability: 1 }, (f) => f.write(Uint8Array.of(1), 0), "io-error"],
     ["write without space", { capacityBytes: 0 }, (f) => f.write(Uint8Array.of(1), 0), "no-space"],
-  ])("%s: is counted, and rejects", async (fault, options, act, code) => {
+  ])("%s: rejects the operation and is counted", async (fault, options, act, code) => {
     const { world, node } = await withDisk({});
-    await world.settled(made(node.instance!));
+    await world.settled(createFile(node.instance!));
     const file = await world.settled(node.instance!.open("/d/file"));
     node.disk.setFaults(options);
     await expect(world.settled(act(file))).rejects.toMatchObject({ code });
@@ -173,12 +239,12 @@ describe("a simulated disk", () => {
     expect(world.trace.counts()[fault]).toBe(2);
   });
 
-  it("damage comes only where the fault atlas allows it", async () => {
+  it("corrupts data on at most damagedNodes nodes", async () => {
     const world = createSimulation({ seed: 1, damagedNodes: 1 });
     const nodes = ["a", "b"].map((name) => world.node(name, ({ fileSystem }) => fileSystem));
     for (const node of nodes) {
       await node.start();
-      await world.settled(made(node.instance!));
+      await world.settled(createFile(node.instance!));
       const file = await world.settled(node.instance!.open("/d/file"));
       await world.settled(file.writeDurably(new Uint8Array(1_000), 0));
     }
@@ -197,9 +263,9 @@ describe("a simulated disk", () => {
     expect(world.trace.counts()).toMatchObject({ "bit rot": 1, "disk wiped": 1 });
   });
 
-  it("a misdirected write is said to be done, and is elsewhere", async () => {
+  it("reports success for a misdirected write that lands elsewhere", async () => {
     const { world, node } = await withDisk({}, 1);
-    await world.settled(made(node.instance!));
+    await world.settled(createFile(node.instance!));
     const file = await world.settled(node.instance!.open("/d/file"));
     await world.settled(file.writeDurably(new Uint8Array(100_000), 0));
     node.disk.setFaults({ misdirectProbability: 1 });

@@ -1,12 +1,19 @@
+import { randomFillSync } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { createSimulation, SimulationError } from "../src/index.ts";
 
-const { setTimeout: original } = globalThis;
+const { setTimeout: original, Date: OriginalDate } = globalThis;
 
-/** What `act` throws when a node's timer runs it. */
-async function insideOfANode(act: () => unknown, guard = true): Promise<unknown> {
+/** Waits until the pump is idle and the guard has been removed. */
+async function guardRemoval(): Promise<void> {
+  await new Promise(setImmediate);
+  await new Promise(setImmediate);
+}
+
+/** Returns the error that `act` throws when it runs in a node's timer. */
+async function errorInNode(act: () => unknown, guard = true): Promise<unknown> {
   const world = createSimulation({ seed: 1, guard });
   let thrown: unknown;
   const node = world.node("a", ({ clock }) => {
@@ -28,35 +35,82 @@ describe("the guard", () => {
     ["setImmediate", () => setImmediate(() => {}), "Clock"],
     ["Date.now", () => Date.now(), "Clock"],
     ["new Date()", () => new Date(), "Clock"],
+    ["Date()", () => Date(), "Clock"],
+    ["process.hrtime", () => process.hrtime(), "Clock"],
+    ["process.hrtime.bigint", () => process.hrtime.bigint(), "Clock"],
+    ["crypto.randomFillSync", () => randomFillSync(new Uint8Array(1)), "Random"],
     ["performance.now", () => performance.now(), "Clock"],
     ["AbortSignal.timeout", () => AbortSignal.timeout(1), "Clock"],
     ["Math.random", () => Math.random(), "Random"],
     ["crypto.randomUUID", () => crypto.randomUUID(), "Random"],
-    ["fetch", () => fetch("http://127.0.0.1:1"), "Transport"],
+    ["fetch", () => fetch("data:,"), "Transport"],
     ["net.connect", () => connect(1, "127.0.0.1"), "Transport"],
     ["fs.readFileSync", () => readFileSync("/dev/null"), "FileSystem"],
-  ])("inside of a simulation %s throws, and says what to use instead", async (_, act, instead) => {
-    const thrown = await insideOfANode(act);
+  ])("rejects %s in simulated code and names the replacement", async (_, act, replacement) => {
+    const thrown = await errorInNode(act);
     expect(thrown).toBeInstanceOf(SimulationError);
-    expect(thrown).toMatchObject({ code: "real-world", message: expect.stringContaining(instead) });
+    expect(thrown).toMatchObject({
+      code: "real-world",
+      message: expect.stringContaining(replacement),
+    });
   });
 
-  it("lets everything through that decides nothing: new Date(0), queueMicrotask", async () => {
-    const thrown = await insideOfANode(() => queueMicrotask(() => new Date(0)));
+  it("allows deterministic calls such as new Date(0) and queueMicrotask", async () => {
+    const thrown = await errorInNode(() => queueMicrotask(() => new Date(0)));
     expect(thrown).toBeUndefined();
   });
 
-  it("does not concern the test itself, before, between and after runs", async () => {
+  it("does not affect the test itself before, between or after runs", async () => {
     const world = createSimulation({ seed: 1 });
     await world.run(10);
     expect(Date.now()).toBeGreaterThan(0);
     await world.run(10);
     expect(Math.random()).toBeLessThan(1);
-    await new Promise((resolve) => original(resolve, 0));
+    await guardRemoval();
     expect(globalThis.setTimeout).toBe(original);
   });
 
-  it("may be switched off", async () => {
-    expect(await insideOfANode(() => Math.random(), false)).toBeUndefined();
+  it.each([
+    ["before its first await", () => Math.random()],
+    ["after an await that takes no simulated time", () => Promise.resolve().then(() => Date.now())],
+  ])("applies to a starting program %s", async (_, program) => {
+    const node = createSimulation({ seed: 1 }).node("a", program);
+    await expect(node.start()).rejects.toMatchObject({ code: "real-world" });
+  });
+
+  it("applies to an instance's stop()", async () => {
+    const node = createSimulation({ seed: 1 }).node("a", () => ({ stop: () => Date.now() }));
+    await node.start();
+    await expect(node.stop()).rejects.toMatchObject({ code: "real-world" });
+  });
+
+  it("does not apply to the test while it starts a node", async () => {
+    const node = createSimulation({ seed: 1 }).node("a", () => {});
+    const starting = node.start();
+    expect(Date.now()).toBeGreaterThan(0);
+    await starting;
+    expect(Date.now()).toBeGreaterThan(0);
+  });
+
+  it("restores the globals after a failed run", async () => {
+    const world = createSimulation({ seed: 1 });
+    await expect(world.runUntil(() => Math.random() > 1)).rejects.toThrow("Math.random");
+    await guardRemoval();
+    expect(globalThis.setTimeout).toBe(original);
+    expect(globalThis.Date).toBe(OriginalDate);
+  });
+
+  it("does not reinstall fake timers that were removed after a run", async () => {
+    await guardRemoval();
+    vi.useFakeTimers({ toFake: ["setTimeout", "Date"] });
+    await createSimulation({ seed: 1 }).run(10);
+    vi.useRealTimers();
+    await guardRemoval();
+    expect(globalThis.setTimeout).toBe(original);
+    expect(globalThis.Date).toBe(OriginalDate);
+  });
+
+  it("can be disabled", async () => {
+    expect(await errorInNode(() => Math.random(), false)).toBeUndefined();
   });
 });

@@ -9,7 +9,7 @@ describe("leader-cut-off", () => {
     ["from-leader", ["a→b", "a→c"]],
     ["to-leader", ["b→a", "c→a"]],
   ] as const)(
-    "%s: blocks whoever leads when it comes, for its time",
+    "%s: isolates the current leader for the duration of the fault",
     async (direction, blocked) => {
       await using world = createSimulation({ seed: 1 });
       for (const name of NODES) world.node(name, () => {});
@@ -28,16 +28,16 @@ describe("leader-cut-off", () => {
       leader = "a";
       await world.run(200);
       leader = undefined;
-      expect(waysThatAreNotClear(world)).toEqual(blocked);
+      expect(faultyLinks(world)).toEqual(blocked);
       await world.run(500);
-      expect(waysThatAreNotClear(world)).toEqual([]);
+      expect(faultyLinks(world)).toEqual([]);
       await world.run(500);
-      expect(waysThatAreNotClear(world)).toEqual([]); // nobody led when the second one came
+      expect(faultyLinks(world)).toEqual([]); // there was no leader when the second fault started
     },
   );
 });
 
-function waysThatAreNotClear({ network }: ReturnType<typeof createSimulation>): string[] {
-  const ways = NODES.flatMap((from) => NODES.map((to) => [from, to] as const));
-  return ways.filter(([from, to]) => !network.isClear(from, to)).map((way) => way.join("→"));
+function faultyLinks({ network }: ReturnType<typeof createSimulation>): string[] {
+  const links = NODES.flatMap((from) => NODES.map((to) => [from, to] as const));
+  return links.filter(([from, to]) => !network.isClear(from, to)).map((link) => link.join("→"));
 }

@@ -3,7 +3,7 @@ import type { Transport } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
 import {
   createSimulation,
-  drawPartition,
+  generatePartition,
   type NetworkOptions,
   PARTITION_SHAPES,
   type Simulation,
@@ -13,7 +13,7 @@ interface Pair {
   readonly world: Simulation;
   readonly a: Transport;
   readonly b: Transport;
-  /** Numbers that b received from a, and when. */
+  /** The numbers that b received from a, with their arrival times. */
   readonly received: { readonly number: number; readonly atMs: number }[];
 }
 
@@ -47,7 +47,7 @@ async function sendHundred({ world, a }: Pair): Promise<void> {
 }
 
 describe("a simulated network", () => {
-  it("without faults delivers all, once and in order, each after its latency", async () => {
+  it("delivers every message once and in order when there are no faults", async () => {
     const fixture = await pair({ latencyMs: { min: 2, mean: 10, max: 30 } });
     await sendHundred(fixture);
     const numbers = fixture.received.map(({ number }) => number);
@@ -63,20 +63,22 @@ describe("a simulated network", () => {
       (numbers) => numbers.length === 100 && numbers.some((each, at) => each < numbers[at - 1]!),
     ],
   ])(
-    "%s: happens, and is counted; requests still come once each",
+    "%s: occurs and is counted, while requests still arrive exactly once",
     async (fault, options, holds) => {
       const fixture = await pair(options);
       await sendHundred(fixture);
       expect(holds(fixture.received.map(({ number }) => number))).toBe(true);
       expect(fixture.world.trace.counts()[fault]).toBeGreaterThan(10);
       const { world, a } = fixture;
-      const answers = Array.from({ length: 50 }, (_, at) => a.request("b", "r", Uint8Array.of(at)));
-      const all = await world.settled(Promise.all(answers));
-      expect(all.map((answer) => answer[0])).toEqual(Array.from({ length: 50 }, (_, at) => at));
+      const responses = Array.from({ length: 50 }, (_, at) =>
+        a.request("b", "r", Uint8Array.of(at)),
+      );
+      const all = await world.settled(Promise.all(responses));
+      expect(all.map((response) => response[0])).toEqual(Array.from({ length: 50 }, (_, at) => at));
     },
   );
 
-  it("a clogged way delivers nothing, then all", async () => {
+  it("holds back messages on a clogged link and then delivers all of them", async () => {
     const fixture = await pair();
     const { world, received } = fixture;
     const untilMs = world.clock.now() + 500;
@@ -86,7 +88,7 @@ describe("a simulated network", () => {
     expect(received[0]!.atMs).toBeGreaterThanOrEqual(untilMs);
   });
 
-  it("a slow way carries so many bytes a second, and its queue fills up", async () => {
+  it("limits the bandwidth of a slow link, whose queue fills up", async () => {
     const { world, a, received } = await pair({
       maxMessageBytes: 100_000,
       maxQueuedBytesPerPeer: 200_000,
@@ -99,7 +101,7 @@ describe("a simulated network", () => {
     world.network.heal();
   });
 
-  it("a partition of both ways loses messages, and breaks the connection after a silence", async () => {
+  it("drops messages in a two-way partition, and breaks the connection after silenceMs", async () => {
     const { world, a, received } = await pair({ silenceMs: { min: 2_000, max: 2_000 } });
     const states: string[] = [];
     a.onPeer(({ state }) => states.push(state));
@@ -123,7 +125,17 @@ describe("a simulated network", () => {
     expect(world.trace.counts()["message lost in a partition"]).toBe(1);
   });
 
-  it("a way that is blocked in one direction still carries the other; requests wait for its end", async () => {
+  it("drops 150,000 messages that are in flight in a partition", { tags: "long" }, async () => {
+    const { world, a } = await pair({ latencyMs: { min: 10, mean: 10, max: 10 } });
+    world.network.block("a", "b");
+    a.send("b", "m", new Uint8Array());
+    await world.run(1);
+    for (let sent = 0; sent < 150_000; sent++) a.send("b", "m", new Uint8Array());
+    await world.run(100);
+    expect(world.trace.counts()["message lost in a partition"]).toBe(150_001);
+  });
+
+  it("holds back requests on a link blocked in one direction, and delivers the reverse", async () => {
     const { world, a, b, received } = await pair();
     const back: number[] = [];
     a.onMessage("m", (_, message) => back.push(message[0]!));
@@ -138,10 +150,10 @@ describe("a simulated network", () => {
     expect(await world.settled(request)).toEqual(Uint8Array.of(3));
   });
 
-  it("a node that crashed is missed after a silence, one that was killed at once", async () => {
-    for (const [how, leastMs] of [
-      ["crash", 1_000],
-      ["kill", 0],
+  it("detects a crashed peer after silenceMs and a killed peer promptly", async () => {
+    for (const [how, minMs, maxMs] of [
+      ["crash", 1_000, 5_001],
+      ["kill", 0, 100],
     ] as const) {
       const { world, a } = await pair();
       let downAtMs = Number.NaN;
@@ -151,23 +163,23 @@ describe("a simulated network", () => {
       const beginMs = world.clock.now();
       world.nodes[1]![how]();
       await world.run(10_000);
-      expect(downAtMs - beginMs).toBeGreaterThanOrEqual(leastMs);
-      expect(downAtMs - beginMs).toBeLessThan(leastMs + 5_000);
+      expect(downAtMs - beginMs).toBeGreaterThanOrEqual(minMs);
+      expect(downAtMs - beginMs).toBeLessThan(maxMs);
     }
   });
 });
 
 describe("a partition", () => {
   const nodes = ["a", "b", "c", "d", "e"];
-  const drawn = (shape: (typeof PARTITION_SHAPES)[number], seed: number) =>
-    drawPartition(seededRandom(seed), nodes, shape, "both");
-  /** Whom each node can still talk to, itself among them. */
-  const sees = (ways: readonly (readonly [string, string])[]): string[][] =>
-    nodes.map((from) => nodes.filter((to) => !ways.some(([f, t]) => f === from && t === to)));
+  const generate = (shape: (typeof PARTITION_SHAPES)[number], seed: number) =>
+    generatePartition(seededRandom(seed), nodes, shape, "both");
+  /** The nodes that each node can reach, including itself. */
+  const sees = (links: readonly (readonly [string, string])[]): string[][] =>
+    nodes.map((from) => nodes.filter((to) => !links.some(([f, t]) => f === from && t === to)));
 
-  it.each([...Array(20).keys()])("has the sizes that its shape says (seed %i)", (seed) => {
+  it.each([...Array(20).keys()])("produces the group sizes of its shape (seed %i)", (seed) => {
     const sizes = (shape: (typeof PARTITION_SHAPES)[number]): number[] =>
-      sees(drawn(shape, seed))
+      sees(generate(shape, seed))
         .map(({ length }) => length)
         .toSorted((a, b) => a - b);
     expect(sizes("one-node")).toEqual([1, 4, 4, 4, 4]);
@@ -176,15 +188,15 @@ describe("a partition", () => {
       [2, 2, 3, 3, 3],
     ]).toContainEqual(sizes("minority"));
     expect(sizes("bridge")).toEqual([3, 3, 3, 3, 5]);
-    const ring = sees(drawn("majorities-ring", seed));
+    const ring = sees(generate("majorities-ring", seed));
     expect(ring.map(({ length }) => length)).toEqual([3, 3, 3, 3, 3]);
     expect(new Set(ring.map((seen) => seen.join())).size).toBe(5);
   });
 
-  it("one way: of each pair that is cut off, one still hears the other", () => {
+  it("one-way: blocks exactly one direction of each separated pair", () => {
     for (const shape of PARTITION_SHAPES) {
-      const both = drawn(shape, 1);
-      const oneWay = drawPartition(seededRandom(1), nodes, shape, "one-way");
+      const both = generate(shape, 1);
+      const oneWay = generatePartition(seededRandom(1), nodes, shape, "one-way");
       expect(oneWay).toHaveLength(both.length / 2);
       for (const [from, to] of oneWay) {
         expect(oneWay.some(([f, t]) => f === to && t === from)).toBe(false);

@@ -17,7 +17,7 @@ async function firstFailure(
 
 describe("a swarm", () => {
   it(
-    "finds a counter that acknowledges before it replicates; its report replays, shrunk",
+    "finds a counter that acknowledges before replicating, and reports a shrunk replay",
     { tags: "long" },
     async () => {
       const target = counterTarget("before replication");
@@ -25,10 +25,10 @@ describe("a swarm", () => {
       const options = { mode: "safety" } as const;
       const report = await reportFailure(target, seed, options, result, { commit: "abc123" });
       expect(report.reason).toMatch(/n[23] counted \d+, and \d+ was acknowledged/);
-      for (const part of [`seed ${seed}`, "commit abc123", report.replay, "the last events"]) {
+      for (const part of [`seed ${seed}`, "commit abc123", report.replay, "last events"]) {
         expect(report.text).toContain(part);
       }
-      // The line itself says all that is needed.
+      // The replay command alone reproduces the failure.
       const [, only = ""] = /--only ([\d,]+)/.exec(report.replay) ?? [];
       const kept = only.split(",").map(Number);
       expect(kept.length).toBeLessThan(Math.max(2, result.plan.length));
@@ -39,20 +39,16 @@ describe("a swarm", () => {
     },
   );
 
-  it(
-    "finds nothing wrong with the counter that replicates first, and exercises it",
-    { tags: "long" },
-    async () => {
-      const target = counterTarget("after replication");
-      expect(await firstFailure(target)).toBeUndefined();
-      const { coverage, faults, operations } = await target.run(1, { mode: "liveness" });
-      expect(coverage["increments"]).toBe(operations);
-      expect(operations).toBeGreaterThan(0);
-      expect(Object.keys(faults).length).toBeGreaterThan(0);
-    },
-  );
+  it("passes and exercises a counter that replicates first", { tags: "long" }, async () => {
+    const target = counterTarget("after replication");
+    expect(await firstFailure(target)).toBeUndefined();
+    const { coverage, faults, operations } = await target.run(1, { mode: "liveness" });
+    expect(coverage["increments"]).toBe(operations);
+    expect(operations).toBeGreaterThan(0);
+    expect(Object.keys(faults).length).toBeGreaterThan(0);
+  });
 
-  it("runs the same for the same seed, whatever ran before", async () => {
+  it("gives the same result for the same seed, regardless of earlier runs", async () => {
     const target = counterTarget("after replication");
     const first = await target.run(5, { mode: "safety" });
     await target.run(6, { mode: "safety" });
@@ -62,7 +58,7 @@ describe("a swarm", () => {
 });
 
 describe("shrink", () => {
-  it("finds exactly the items that matter, whatever they are", async () => {
+  it("returns exactly the items that the failure needs", async () => {
     await fc.assert(
       fc.asyncProperty(fc.integer({ min: 1, max: 60 }), fc.array(fc.nat(59)), async (size, all) => {
         const items = [...Array(size).keys()];

@@ -11,7 +11,7 @@ const EVENTS: readonly Omit<TraceEvent, "sequence">[] = [
 ];
 
 describe("a sequence diagram", () => {
-  it("has a lane for each node, arrows for what arrived, and words for the rest", () => {
+  it("has a column per node, arrows for delivered messages and labels for other events", () => {
     const events = EVENTS.map((event, sequence) => ({ ...event, sequence }));
     expect(`\n${sequenceDiagram(events, ["a", "b", "c"])}\n`).toBe(`
          ms  a                     b                     c

@@ -1,15 +1,15 @@
 import { describe, expect, it } from "vitest";
 import { createSimulation, type NodeEnvironment, type Simulation } from "../src/index.ts";
 
-/** Sends its name round in a ring, for ever, with a pause that it draws. */
+/** Sends messages to the other nodes forever, at random intervals. */
 async function gossip({ name, clock, random, transport, fileSystem }: NodeEnvironment) {
-  let heard = 0;
+  let receivedBytes = 0;
   await transport.start();
   await fileSystem.makeDirectory("/data");
   const file = await fileSystem.open(`/data/${random.next()}`, { create: "new" });
   transport.onMessage("gossip", (_, message) => {
-    heard += message.length;
-    void file.writeDurably(message, heard);
+    receivedBytes += message.length;
+    void file.writeDurably(message, receivedBytes);
   });
   const others = ["a", "b", "c"].filter((other) => other !== name);
   const again = (): void => {
@@ -17,10 +17,10 @@ async function gossip({ name, clock, random, transport, fileSystem }: NodeEnviro
     clock.setTimer(10 * random.next(), again);
   };
   again();
-  return { heard: () => heard };
+  return { receivedBytes: () => receivedBytes };
 }
 
-async function gossiped(seed: number): Promise<Simulation> {
+async function runGossip(seed: number): Promise<Simulation> {
   const world = createSimulation({
     seed,
     network: { lossProbability: 0.1, duplicationProbability: 0.1, reorderProbability: 0.1 },
@@ -40,22 +40,22 @@ async function gossiped(seed: number): Promise<Simulation> {
 }
 
 describe("a simulation", () => {
-  it("has the same trace for the same seed, also after others ran in this process", async () => {
-    const first = await gossiped(1);
-    const other = await gossiped(2);
-    const again = await gossiped(1);
+  it("produces the same trace for the same seed, regardless of earlier runs", async () => {
+    const first = await runGossip(1);
+    const other = await runGossip(2);
+    const again = await runGossip(1);
     expect(first.trace.length).toBeGreaterThan(1_000);
     expect(again.trace.hash).toBe(first.trace.hash);
     expect(again.events).toBe(first.events);
     expect(other.trace.hash).not.toBe(first.trace.hash);
   });
 
-  it("has the same trace when two run at once", async () => {
-    const [one, two] = await Promise.all([gossiped(3), gossiped(3)]);
+  it("produces the same trace when two simulations run concurrently", async () => {
+    const [one, two] = await Promise.all([runGossip(3), runGossip(3)]);
     expect(one.trace.hash).toBe(two.trace.hash);
   });
 
-  it("runs events in the order of their time, and of their scheduling where it is equal", async () => {
+  it("runs events in time order, and in scheduling order at equal times", async () => {
     const world = createSimulation({ seed: 1 });
     const order: string[] = [];
     for (const [name, ms] of [
@@ -73,7 +73,7 @@ describe("a simulation", () => {
     expect(world.clock.now()).toBe(100);
   });
 
-  it("settles every promise that follows from an event before the next, however long the chain", async () => {
+  it("drains all promise callbacks of an event before the next event", async () => {
     const world = createSimulation({ seed: 1 });
     let settledAtMs = Number.NaN;
     world.clock.setTimer(5, () => {
@@ -87,7 +87,7 @@ describe("a simulation", () => {
     expect(settledAtMs).toBe(5);
   });
 
-  it("a condition that does not come true is not-reached, and names the seed", async () => {
+  it("rejects with not-reached and the seed when a condition stays false", async () => {
     const world = createSimulation({ seed: "lost" });
     const waiting = world.runUntil(() => false, { withinMs: 50 });
     await expect(waiting).rejects.toMatchObject({
@@ -97,7 +97,7 @@ describe("a simulation", () => {
     expect(world.clock.now()).toBe(50);
   });
 
-  it("what a timer throws reaches whoever waits", async () => {
+  it("rejects current and later waits with the error that a timer throws", async () => {
     const world = createSimulation({ seed: 1 });
     world.clock.setTimer(1, () => {
       throw new Error("a bug");
@@ -105,10 +105,68 @@ describe("a simulation", () => {
     await expect(world.run(10)).rejects.toThrow("a bug");
     await expect(world.run(10)).rejects.toThrow("a bug");
   });
+
+  it.each([undefined, null])("fails when a timer throws %s", async (thrown) => {
+    const world = createSimulation({ seed: 1 });
+    world.clock.setTimer(1, () => {
+      throw thrown;
+    });
+    await expect(world.run(10)).rejects.toMatchObject({ code: "program-threw" });
+  });
+
+  it("rejects runUntil with the error that its condition throws", async () => {
+    const world = createSimulation({ seed: 1 });
+    const waiting = world.runUntil(() => {
+      throw "a string";
+    });
+    await expect(waiting).rejects.toBe("a string");
+  });
+
+  it("ends a wait without a time limit when no event is left", async () => {
+    const world = createSimulation({ seed: 1 });
+    void world.sleep(70);
+    void world.sleep(Infinity);
+    await world.run(Infinity);
+    expect(world.clock.now()).toBe(70);
+    const waiting = world.runUntil(() => false, { withinMs: Infinity });
+    await expect(waiting).rejects.toMatchObject({ code: "not-reached" });
+  });
+
+  it("runs maxEventsPerInstant events at one time, and fails with stalled on one more", async () => {
+    const world = createSimulation({ seed: 1, maxEventsPerInstant: 100 });
+    for (let event = 0; event < 200; event++) void world.sleep(1 + (event % 2));
+    await world.run(10);
+    for (let event = 0; event < 101; event++) void world.sleep(1);
+    await expect(world.run(10)).rejects.toMatchObject({ code: "stalled" });
+  });
+
+  it("rejects pending waits with disposed when it is stopped", async () => {
+    const world = createSimulation({ seed: 1 });
+    const waiting = expect(world.run(10)).rejects.toMatchObject({ code: "disposed" });
+    await world.stop();
+    await waiting;
+  });
+
+  it("includes the content of messages and writes in the trace hash", async () => {
+    async function hashOf(message: number, written: number): Promise<string> {
+      const world = createSimulation({ seed: 1 });
+      await world
+        .node("a", async ({ transport, fileSystem }) => {
+          await transport.start();
+          transport.send("a", "m", Uint8Array.of(message));
+          const file = await fileSystem.open("/file", { create: "new" });
+          await file.write(Uint8Array.of(written), 0);
+        })
+        .start();
+      return world.trace.hash;
+    }
+    const hashes = [await hashOf(1, 1), await hashOf(2, 1), await hashOf(1, 2)];
+    expect(new Set(hashes).size).toBe(3);
+  });
 });
 
 describe("a node", () => {
-  it("that crashed does nothing more: no timer, no message, no file, no promise", async () => {
+  it("receives no timers, messages or I/O results after a crash", async () => {
     const world = createSimulation({ seed: 1 });
     const after: string[] = [];
     const node = world.node("a", async ({ clock, transport, fileSystem }) => {
@@ -116,7 +174,7 @@ describe("a node", () => {
       const log = (what: string) => () => void after.push(what);
       return () => {
         clock.setTimer(5, log("timer"));
-        transport.request("b", "r", new Uint8Array(1)).then(log("answer"), log("no answer"));
+        transport.request("b", "r", new Uint8Array(1)).then(log("response"), log("no response"));
         fileSystem.makeDirectory("/x").then(log("directory"), log("no directory"));
         return { clock, transport, fileSystem, log };
       };
@@ -130,9 +188,9 @@ describe("a node", () => {
     await world.run(100);
     const act = node.instance!();
     node.crash();
-    // What still runs somewhere of a dead program has no effect either.
+    // Code of the dead process that is still running has no effect either.
     expect(act.transport.send("b", "m", new Uint8Array(1))).toBe(false);
-    act.clock.setTimer(1, act.log("timer of the dead"));
+    act.clock.setTimer(1, act.log("timer set after the crash"));
     act.fileSystem.list("/").then(act.log("list"), act.log("no list"));
     act.transport.request("b", "r", new Uint8Array(1)).then(act.log("a"), act.log("b"));
     await world.run(60_000);
@@ -141,13 +199,13 @@ describe("a node", () => {
     expect(node.instance).toBeUndefined();
   });
 
-  it("keeps what it made durable, and may start again", async () => {
+  it("retains durable data across restarts", async () => {
     const world = createSimulation({ seed: 1, disk: { atPowerLoss: "vanish" } });
     const node = world.node("a", async ({ fileSystem }) => {
       const boots = await fileSystem.open("/boots").catch(async () => {
-        const made = await fileSystem.open("/boots", { create: "new" });
+        const created = await fileSystem.open("/boots", { create: "new" });
         await fileSystem.syncDirectory("");
-        return made;
+        return created;
       });
       const count = (await boots.size()) + 1;
       await boots.writeDurably(Uint8Array.of(count), count - 1);
@@ -159,7 +217,7 @@ describe("a node", () => {
     expect(await node.restart()).toBe(3);
   });
 
-  it("whose program throws at its start is down; one that crashes while it starts says so", async () => {
+  it("is down after a failed start, and rejects start() if it crashes during startup", async () => {
     const world = createSimulation({ seed: 1 });
     const failing = world.node("a", () => Promise.reject(new Error("no configuration")));
     await expect(failing.start()).rejects.toThrow("no configuration");
@@ -178,7 +236,7 @@ describe("a node", () => {
     await expect(slow.start()).rejects.toMatchObject({ code: "wrong-state" });
   });
 
-  it("that is paused sees one leap of time: what fell due happens when it goes on", async () => {
+  it("runs the timers that became due during a pause when it resumes", async () => {
     const world = createSimulation({ seed: 1 });
     const fired: number[] = [];
     const node = world.node("a", ({ clock }) => {
@@ -194,11 +252,12 @@ describe("a node", () => {
     expect(fired).toEqual([100, 100, 500]);
   });
 
-  it("has a clock of its own: skewed within bounds, and a wall clock that jumps", async () => {
+  it("has its own clock with bounded drift, and a wall clock that can jump", async () => {
     const world = createSimulation({ seed: 5, clocks: { skewPpm: 10_000 } });
     const node = world.node("a", ({ clock }) => clock);
     const clock = await node.start();
-    const [startMs, startWallMs] = [clock.now(), clock.wallTime()];
+    const startMs = clock.now();
+    const startWallMs = clock.wallTime();
     await world.run(100_000);
     const passedMs = clock.now() - startMs;
     expect(passedMs).not.toBe(100_000);
@@ -207,15 +266,15 @@ describe("a node", () => {
     expect(clock.wallTime() - startWallMs).toBeLessThan(0);
     expect(clock.now() - startMs).toBe(passedMs);
     node.setClockRate(2);
-    let rang = false;
-    clock.setTimer(1_000, () => (rang = true));
+    let hasFired = false;
+    clock.setTimer(1_000, () => (hasFired = true));
     await world.run(499);
-    expect(rang).toBe(false);
+    expect(hasFired).toBe(false);
     await world.run(2);
-    expect(rang).toBe(true);
+    expect(hasFired).toBe(true);
   });
 
-  it("is asked to stop by its instance, and is down then", async () => {
+  it("calls stop() on its instance and then goes down", async () => {
     const world = createSimulation({ seed: 1 });
     let stopped = false;
     const node = world.node("a", () => ({ stop: async () => void (stopped = true) }));
@@ -223,5 +282,28 @@ describe("a node", () => {
     await node.stop();
     expect(stopped).toBe(true);
     expect(node.state).toBe("down");
+  });
+
+  it("goes down even if its instance's stop() throws synchronously", async () => {
+    const node = createSimulation({ seed: 1 }).node("a", () => ({
+      stop() {
+        throw new Error("a bug");
+      },
+    }));
+    await node.start();
+    await expect(node.stop()).rejects.toThrow("a bug");
+    expect(node.state).toBe("down");
+  });
+
+  it("rejects a pending start() when it is stopped", async () => {
+    const node = createSimulation({ seed: 1 }).node("a", () => new Promise(() => {}));
+    const starting = expect(node.start()).rejects.toMatchObject({ code: "crashed" });
+    await node[Symbol.asyncDispose]();
+    await starting;
+  });
+
+  it("is named in the error when its startup hangs", async () => {
+    const node = createSimulation({ seed: 1 }).node("a", () => new Promise(() => {}));
+    await expect(node.start()).rejects.toThrow("start() of node a did not settle within 60000 ms");
   });
 });

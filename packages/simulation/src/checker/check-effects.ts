@@ -1,35 +1,56 @@
-/** What clients were told of the effects that they asked for, and what is there in the end. */
+import { critical, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { validate } from "./checker-error.ts";
+
+/** The outcomes that clients saw for their requests, and the effects found afterward. */
 export interface Effects<Effect> {
-  /** Surely done, once each. */
+  /** Effects that must be present exactly once. */
   readonly acknowledged: Iterable<Effect>;
-  /** Surely not done. */
+  /** Effects that must be absent. */
   readonly rejected: Iterable<Effect>;
-  /** Perhaps done, once at most. */
+  /** Effects with an unknown outcome, which may be present at most once. */
   readonly unknown: Iterable<Effect>;
-  /** What is there, an entry for each time: all rows of a table, all messages that arrived. */
+  /**
+   * The effects found, one entry per occurrence: every row of a table or every message received.
+   */
   readonly found: Iterable<Effect>;
 }
 
+/** The result of `checkEffects`. */
 export interface EffectsReport<Effect> {
-  /** Nothing is lost, duplicated or unexpected. */
+  /** True if no effect is lost, duplicated or unexpected. */
   readonly ok: boolean;
-  /** Acknowledged, and not there. */
+  /** Effects that were acknowledged but not found. */
   readonly lost: readonly Effect[];
-  /** There more than once, each named once. */
+  /** Effects found more than once, each listed once. */
   readonly duplicated: readonly Effect[];
-  /** There, though rejected, or never asked for. */
+  /** Effects found although they were rejected or never requested. */
   readonly unexpected: readonly Effect[];
-  /** How many of the unknown ones turned out to be there. */
+  /** The number of effects with an unknown outcome that were found. */
   readonly unknownDone: number;
 }
 
+const LIST: Rule = {
+  expected: "an array or another iterable",
+  accepts: (value) => typeof value === "object" && value !== null && Symbol.iterator in value,
+};
+const RULES: OptionRules<Partial<Effects<unknown>>> = {
+  acknowledged: required(LIST),
+  rejected: LIST,
+  unknown: critical(LIST),
+  found: required(LIST),
+};
+
 /**
- * Whether every effect is there as often as its client was told. Give each effect a name of its own
- * (a string or number; objects are told apart by identity). One that was attempted several times
- * counts as acknowledged if one attempt was, else as unknown if one was. The lists are in the order
- * in which their effects came in.
+ * Checks that no acknowledged effect was lost and none was applied twice, ignoring order.
+ *
+ * Identify each effect with a unique string or number, because objects are compared by identity. An
+ * effect that was attempted several times counts as acknowledged if any attempt was, and otherwise
+ * as unknown if any attempt was. The reported lists follow the order of the input.
+ *
+ * @throws {CheckerError} `invalid-option`.
  */
 export function checkEffects<Effect>(effects: Effects<Effect>): EffectsReport<Effect> {
+  validate.options<Partial<Effects<unknown>>>("checkEffects", effects, RULES);
   const acknowledged = new Set(effects.acknowledged);
   const unknown = new Set(effects.unknown);
   const times = new Map<Effect, number>();

@@ -1,28 +1,36 @@
+import { brandError, QuorateError } from "@quorate/runtime/errors";
+import { Validator } from "@quorate/runtime/options";
+
 /**
- * Why a history could not be recorded, read or checked. A closed list:
+ * The `code` of a `CheckerError`:
  *
- * - `invalid-option`: an option or argument is out of its range; the message names it.
- * - `already-settled`: an operation is to be completed or failed that was before, or never invoked.
- * - `history-full`: `maxOperations` are recorded. The operation was not, and must not be started.
- * - `malformed-history`: a line is no operation, or an operation returns before it is called.
- * - `unknown-operation`: the model has no such operation.
- * - `invalid-model`: a model breaks its contract; the message says how.
+ * - `invalid-option`: an option or argument has the wrong type or range. The message names it.
+ * - `already-settled`: the operation was already completed or failed, or was never invoked.
+ * - `history-full`: the history has `maxOperations` operations. The new operation was not recorded
+ *   and must not be started.
+ * - `history-too-short`: fewer than `minCompletedOperations` operations completed.
+ * - `malformed-history`: an operation has a missing or invalid field, or returns before its call.
+ * - `unknown-operation`: the model does not define the operation.
+ * - `invalid-model`: the model violates the `Model` contract. The message explains how.
  */
 export type CheckerErrorCode =
   | "invalid-option"
   | "already-settled"
   | "history-full"
+  | "history-too-short"
   | "malformed-history"
   | "unknown-operation"
   | "invalid-model";
 
-/** The only error that histories and checkers throw of their own. */
-export class CheckerError extends Error {
-  override readonly name = "CheckerError";
-  readonly code: CheckerErrorCode;
-
-  constructor(code: CheckerErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
+/** An error in recording, parsing or checking a history. A violation is a result, not an error. */
+export class CheckerError extends QuorateError<CheckerErrorCode> {
+  static {
+    brandError(this, "CheckerError");
   }
+
+  override readonly name = "CheckerError";
 }
+
+export const validate: Validator = new Validator(
+  (message) => new CheckerError("invalid-option", message),
+);

@@ -1,25 +1,28 @@
 import type { Scalar } from "../models/model.ts";
 
-/** An entry: its hash, its length in words, the state's number, the first word, then the words. */
+/** Layout of an entry: hash, length in words, state number, index of the first word, the words. */
 const HASH = 0;
 const LENGTH = 1;
 const STATE = 2;
 const FROM = 3;
 const HEADER_WORDS = 4;
-const BYTES_A_WORD = 4;
-/** What a map's entry of one state takes, about, beside its key's characters. */
-const BYTES_A_STATE = 100;
+const BYTES_PER_WORD = 4;
+const INITIAL_TABLE_SLOTS = 1_024;
+const INITIAL_ARENA_WORDS = 8_192;
+/** Approximate size of one state's map entry, excluding the characters of its key. */
+const BYTES_PER_STATE = 100;
 
 /**
- * The configurations that a search has been in: which operations were placed, and the state that
- * they led to. Exact: where hashes are equal, the sets are compared. Kept in two flat arrays, so that
- * millions cost the garbage collector nothing and memory can be counted and bounded.
+ * The configurations that a search has visited. A configuration is a set of placed operations and
+ * the resulting state. Lookups are exact, because entries with equal hashes are compared in full.
+ * The data is in two flat arrays, so it costs the garbage collector nothing and its size can be
+ * limited.
  */
 export class ConfigurationMemo {
   readonly #maxBytes: number;
-  #table = new Int32Array(1_024);
-  #arena = new Int32Array(8_192);
-  #usedWords = 1; // the table's 0 means free, so no entry begins there
+  #table = new Int32Array(INITIAL_TABLE_SLOTS);
+  #arena = new Int32Array(INITIAL_ARENA_WORDS);
+  #usedWords = 1; // 0 marks a free slot in the table, so no entry starts there
   #size = 0;
   #states = new Map<Scalar, number>();
   #stateBytes = 0;
@@ -29,14 +32,19 @@ export class ConfigurationMemo {
     this.#maxBytes = maxBytes;
   }
 
-  /** Whether `maxBytes` was reached: from then on, nothing is to be concluded. */
+  /** Whether `maxBytes` was reached. The search must then stop without a verdict. */
   get full(): boolean {
     return this.#full;
   }
 
-  /** Forgets everything, and keeps the memory for the next search. */
+  /**
+   * Removes all entries. Arrays that have grown are released, so that one large partition does not
+   * use up the memory limit of the next or make every later `clear` slow.
+   */
   clear(): void {
-    this.#table.fill(0);
+    if (this.#table.length > INITIAL_TABLE_SLOTS) this.#table = new Int32Array(INITIAL_TABLE_SLOTS);
+    else this.#table.fill(0);
+    if (this.#arena.length > INITIAL_ARENA_WORDS) this.#arena = new Int32Array(INITIAL_ARENA_WORDS);
     this.#usedWords = 1;
     this.#size = 0;
     this.#states.clear();
@@ -44,11 +52,11 @@ export class ConfigurationMemo {
     this.#full = false;
   }
 
-  /** The number of a state: the same for equal keys. */
+  /** Interns a state: equal keys get the same number. */
   numberOf(stateKey: Scalar): number {
     const known = this.#states.get(stateKey);
     if (known !== undefined) return known;
-    this.#stateBytes += BYTES_A_STATE;
+    this.#stateBytes += BYTES_PER_STATE;
     if (typeof stateKey === "string") this.#stateBytes += 2 * stateKey.length;
     if (this.#bytes() > this.#maxBytes) this.#full = true;
     const next = this.#states.size;
@@ -57,9 +65,9 @@ export class ConfigurationMemo {
   }
 
   /**
-   * Remembers a configuration; `false` if it was there already. The set is all words of `placed`
-   * from `from` to `to`, both included (those before are full, those behind empty), and all of
-   * `open`.
+   * Adds a configuration, and returns false if it was already present. The set consists of all of
+   * `open` and the words `from` to `to` of `placed`, inclusive. Earlier words are full, and later
+   * ones empty.
    */
   add(state: number, placed: Int32Array, from: number, to: number, open: Int32Array): boolean {
     const length = Math.max(0, to - from + 1) + open.length;
@@ -79,39 +87,40 @@ export class ConfigurationMemo {
     return true;
   }
 
-  /** Puts the entry at its place in the table, unless an equal one is there. */
+  /** Inserts the entry into the hash table, unless an equal one is present. */
   #insert(entry: number): boolean {
     const arena = this.#arena;
     const mask = this.#table.length - 1;
     let slot = (arena[entry + HASH] as number) & mask;
     for (;;) {
-      const there = this.#table[slot] as number;
-      if (there === 0) break;
-      if (areEqual(arena, there, entry)) return false;
+      const existing = this.#table[slot] as number;
+      if (existing === 0) break;
+      if (areEqual(arena, existing, entry)) return false;
       slot = (slot + 1) & mask;
     }
     this.#table[slot] = entry;
     return true;
   }
 
-  /** Makes room for an entry; `false`, and the memo is full, where `maxBytes` forbids it. */
+  /** Reserves space for an entry. Returns false and sets `full` if that would exceed `maxBytes`. */
   #reserve(words: number): boolean {
     if (this.#usedWords + words > this.#arena.length) {
       const wanted = Math.max(2 * this.#arena.length, this.#usedWords + words);
-      const spareWords = Math.floor((this.#maxBytes - this.#bytes()) / BYTES_A_WORD);
+      const spareWords = Math.floor((this.#maxBytes - this.#bytes()) / BYTES_PER_WORD);
       const length = Math.min(wanted, this.#arena.length + spareWords);
-      if (length < this.#usedWords + words) return this.#refuse();
+      if (length < this.#usedWords + words) return this.#markFull();
       const larger = new Int32Array(length);
       larger.set(this.#arena);
       this.#arena = larger;
     }
     if (2 * this.#size < this.#table.length) return true;
-    if (this.#bytes() + this.#table.length * BYTES_A_WORD > this.#maxBytes) return this.#refuse();
+    if (this.#bytes() + this.#table.length * BYTES_PER_WORD > this.#maxBytes)
+      return this.#markFull();
     this.#enlargeTable();
     return true;
   }
 
-  #refuse(): false {
+  #markFull(): false {
     this.#full = true;
     return false;
   }
@@ -126,11 +135,11 @@ export class ConfigurationMemo {
   }
 
   #bytes(): number {
-    return (this.#table.length + this.#arena.length) * BYTES_A_WORD + this.#stateBytes;
+    return (this.#table.length + this.#arena.length) * BYTES_PER_WORD + this.#stateBytes;
   }
 }
 
-/** MurmurHash3 of words `from` to `to`, the last not included. */
+/** MurmurHash3 of the words from `from` up to but excluding `to`. */
 function hashOf(words: Int32Array, from: number, to: number): number {
   let hash = 0;
   for (let at = from; at < to; at++) {

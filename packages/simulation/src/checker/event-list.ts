@@ -1,32 +1,30 @@
-import { CheckerError } from "./checker-error.ts";
 import type { Invocation, Operation } from "../history/operation.ts";
 
 /**
- * The calls and returns of one object's history in the order of time, as a doubly linked list from
- * which an operation is lifted when it is placed, and put back where it was when that is undone.
+ * The calls and returns of one partition in time order, as a doubly linked list. The search lifts
+ * an operation out of the list when it places it, and puts it back when it backtracks.
  *
- * Nodes are numbers. Of `m` completed operations, numbered by their calls, `id` is the call and
- * `m + id` the return; `head` is before the first. Open operations are not in the list: they never
- * return, so each may take effect anywhere behind its call.
+ * Nodes are integers. With `m` completed operations numbered in call order, node `id` is a call and
+ * node `m + id` is its return. `head` precedes the first node. Open operations are not in the list,
+ * because they can take effect at any point after their call.
  *
- * Source: G. Lowe, "Testing for linearizability", Concurrency and Computation 29(4), 2017, §4; the
- * list is that of A. Athalye's porcupine.
+ * Source: G. Lowe, "Testing for linearizability", Concurrency and Computation 29(4), 2017, §4. The
+ * list follows A. Athalye's porcupine.
  */
 export class EventList<Input extends Invocation, Output> {
-  /** Those that returned, by their calls. */
+  /** The operations that returned, sorted by call. */
   readonly completed: readonly Operation<Input, Output>[];
-  /** Those that never did, by their calls. */
+  /** The operations that never returned, sorted by call. */
   readonly open: readonly Operation<Input, Output>[];
   readonly head: number;
-  /** The place of each return, by id, among all calls and returns. */
+  /** The position of each return among all calls and returns, indexed by id. */
   readonly returnRank: Int32Array;
-  /** The place of each open operation's call among all calls and returns. */
+  /** The position of each open operation's call among all calls and returns. */
   readonly openRank: Int32Array;
   readonly next: Int32Array;
   readonly #previous: Int32Array;
 
   constructor(operations: readonly Operation<Input, Output>[]) {
-    for (const operation of operations) checkTimes(operation);
     const byCall = isSorted(operations) ? operations : operations.toSorted(callsFirst);
     this.completed = byCall.filter((operation) => operation.return !== null);
     this.open = byCall.filter((operation) => operation.return === null);
@@ -39,7 +37,7 @@ export class EventList<Input extends Invocation, Output> {
     this.#link(byCall);
   }
 
-  /** Takes a call and its return out; the node that followed the call, if not that very return. */
+  /** Unlinks a call and its return. Returns the next remaining node after the call. */
   lift(id: number): number {
     const returned = id + this.completed.length;
     const before = this.#previous[id] as number;
@@ -48,7 +46,7 @@ export class EventList<Input extends Invocation, Output> {
     return this.next[before] as number;
   }
 
-  /** Puts them back; in the reverse order of `lift`. */
+  /** Relinks a call and its return. Calls must be in the reverse order of `lift`. */
   putBack(id: number): void {
     const returned = id + this.completed.length;
     this.next[this.#previous[returned] as number] = returned;
@@ -57,7 +55,7 @@ export class EventList<Input extends Invocation, Output> {
     this.#previous[this.next[id] as number] = id;
   }
 
-  /** A call and a return at one time overlap, as nobody can tell: so calls come first. */
+  /** A call and a return with equal times count as concurrent, so calls are linked first. */
   #link(byCall: readonly Operation<Input, Output>[]): void {
     const count = this.completed.length;
     const returns = returnOrder(this.completed);
@@ -106,10 +104,4 @@ function isSorted(operations: readonly Operation[]): boolean {
     if ((operations[at - 1] as Operation).call > (operations[at] as Operation).call) return false;
   }
   return true;
-}
-
-function checkTimes({ client, input, call, return: returned }: Operation): void {
-  if (returned === null ? !Number.isNaN(call) : call <= returned) return;
-  const message = `${client}'s ${input.op} is called at ${call} and returns at ${returned}`;
-  throw new CheckerError("malformed-history", message);
 }

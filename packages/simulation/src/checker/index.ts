@@ -1,6 +1,6 @@
 /**
- * Histories of what clients did, and checks of them: is there an order that explains every result?
- * Pure TypeScript, without Node: a browser can check what a server's clients recorded.
+ * Records histories of client operations and checks them for linearizability. Uses no Node.js API,
+ * so it also runs in a browser.
  *
  * @example
  * ```ts
@@ -16,7 +16,7 @@
  * const write = history.invoke("ada", { op: "write", key: "x", value: 1 });
  * history.complete(write);
  * const read = history.invoke("bob", { op: "read", key: "x" });
- * history.complete(read, null); // the write was acknowledged, and is not seen
+ * history.complete(read, null); // the read misses an acknowledged write
  * console.log(checkLinearizability(history.operations, registerModel()).kind); // violation
  * ```
  *

@@ -1,36 +1,43 @@
-import { CheckerError } from "./checker-error.ts";
+import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { validate } from "./checker-error.ts";
 
-/** Bounds of a check. Where one is met, the result is `undecided`, never a guess. */
+/** Options for `checkLinearizability`. A check that reaches a limit returns `undecided`. */
 export interface CheckOptions {
   /**
-   * Most memory for the configurations that the search of one partition remembers, in bytes, about;
-   * freed when the check ends. A whole number from 65536.
+   * Approximate memory limit for the search of one partition, in bytes. At least 65,536.
    *
    * @default 268_435_456 (256 MiB)
    */
   readonly maxMemoryBytes?: number;
   /**
-   * Most calls of the model's `step` in all partitions together: the bound on time, of which one
-   * million takes about 0.1 to 0.5 s. Counted and not timed, so that a check gives the same verdict
-   * every time. Making a violation small takes up to five million more. A whole number from 1.
+   * Maximum number of calls of the model's `step` in the search, over all partitions. Counting
+   * steps instead of time makes the verdict the same on every machine. Minimizing a violation has a
+   * separate budget of five million steps.
    *
    * @default 100_000_000
    */
   readonly maxSteps?: number;
+  /**
+   * The check throws `history-too-short` if fewer operations completed. An empty history is
+   * linearizable, and so is one in which everything timed out, so set this in tests.
+   *
+   * @default 0
+   */
+  readonly minCompletedOperations?: number;
 }
 
-const SMALLEST_MEMORY_BYTES = 65_536;
+const RULES: OptionRules<CheckOptions> = {
+  maxMemoryBytes: is.integer({ min: 65_536 }),
+  maxSteps: is.integer({ min: 1 }),
+  minCompletedOperations: critical(is.integer({ min: 0 }), ["minOperations", "minCompleted"]),
+};
 
-/** Every default filled in, every field checked. */
-export function validated(options: CheckOptions): Required<CheckOptions> {
-  const { maxMemoryBytes = 256 * 1_024 * 1_024, maxSteps = 100_000_000 } = options;
-  if (!(Number.isInteger(maxMemoryBytes) && maxMemoryBytes >= SMALLEST_MEMORY_BYTES)) {
-    const message = `maxMemoryBytes must be a whole number from ${SMALLEST_MEMORY_BYTES}, not `;
-    throw new CheckerError("invalid-option", message + maxMemoryBytes);
-  }
-  if (!(Number.isInteger(maxSteps) && maxSteps >= 1)) {
-    const message = `maxSteps must be a whole number from 1, not ${maxSteps}`;
-    throw new CheckerError("invalid-option", message);
-  }
-  return { maxMemoryBytes, maxSteps };
+/** Validates the options and applies defaults. */
+export function checkedOptions(options: CheckOptions): Required<CheckOptions> {
+  return {
+    maxMemoryBytes: 256 * 1_024 * 1_024,
+    maxSteps: 100_000_000,
+    minCompletedOperations: 0,
+    ...validate.options("checkLinearizability", options, RULES),
+  };
 }

@@ -1,43 +1,46 @@
 import type { Invocation, Operation } from "../history/operation.ts";
 import type { Model } from "../models/model.ts";
-import { CheckerError } from "./checker-error.ts";
+import { invalidModel, synchronous } from "../models/model-contract.ts";
 import type { ConfigurationMemo } from "./configuration-memo.ts";
 import { EventList } from "./event-list.ts";
 
-/** What stopped a search before it knew. */
+/** The limit that stopped a search before it reached a verdict. */
 export type SearchBound = "maxMemoryBytes" | "maxSteps";
 
 export type SearchResult<Input extends Invocation, Output> =
   | {
-      /** All completed operations have a place. */
+      /** All completed operations were placed. */
       readonly kind: "placed";
-      /** An order that explains them, with the open operations that it needs. */
+      /** A valid order, including the open operations that it needs. */
       readonly order: readonly Operation<Input, Output>[];
     }
   | {
       readonly kind: "stuck";
-      /** Whatever the order, an operation has no place when this one returns, or before that. */
+      /** The latest return that any order reached. No order gets past it. */
       readonly at: Operation<Input, Output>;
-      /** The longest order that reaches that return. Empty unless asked for. */
+      /** The longest order that reaches that return. Empty unless `keepLongest` was set. */
       readonly longest: readonly Operation<Input, Output>[];
     }
   | { readonly kind: "bounded"; readonly bound: SearchBound };
 
 export interface SearchLimits {
-  /** Counts down; shared by searches that share a bound. */
+  /** Decremented on each step. Searches that share a budget share this object. */
   stepsLeft: number;
 }
 
-const NOTHING_LEFT = -1;
+const EXHAUSTED = -1;
 const WORD_BITS = 32;
 
 /**
- * Looks for an order of one object's operations that keeps the order of time and that the model
- * accepts: Wing and Gong's search with Lowe's memo, depth first, without recursion.
+ * Searches for an order of one partition's operations that respects real time and that the model
+ * accepts. This is Wing and Gong's depth-first search with Lowe's memoization, without recursion.
+ * To "place" an operation is to append it to the order being built.
  *
- * Beyond Lowe: an operation that changes nothing is placed as soon as it fits, and never tried
- * elsewhere (an order with it elsewhere is as good with it here); open operations are tried only
- * after the completed ones, may stay away, and of equal ones the earliest called goes first.
+ * Three further rules prune the search without losing a valid order:
+ *
+ * - A read-only operation is placed as soon as it fits, and never tried at a later position.
+ * - Open operations are tried after completed ones, and may be left out.
+ * - Of several equal open operations, the one called first is placed first.
  *
  * Sources: J. Wing, C. Gong, "Testing and verifying concurrent objects", JPDC 17, 1993; G. Lowe,
  * "Testing for linearizability", Concurrency and Computation 29(4), 2017.
@@ -49,23 +52,25 @@ export class Search<State, Input extends Invocation, Output> {
   readonly #events: EventList<Input, Output>;
   readonly #count: number;
   readonly #isReadOnly: Uint8Array;
-  /** By open operation: the equal one that was called last before it, or -1. */
-  readonly #twin: Int32Array;
+  /** For each open operation, the index of the previous one with an equal input, or -1. */
+  readonly #previousEqual: Int32Array;
 
-  /** Bits of the placed completed operations; words before `#from` are full, after `#to` empty. */
+  /**
+   * Bit set of the placed completed operations. Words before `#from` are full, after `#to` empty.
+   */
   readonly #placed: Int32Array;
   readonly #placedOpen: Int32Array;
   #from = 0;
   #to = -1;
-  #left: number;
+  #unplaced: number;
   #state: State;
   #stateNumber: number;
 
-  /** What was placed, in order: ids, and `#count + open` for open operations. */
+  /** The current order: ids of completed operations, and `#count + index` for open ones. */
   readonly #stack: Int32Array;
   readonly #statesBefore: State[] = [];
   readonly #stateNumbersBefore: Int32Array;
-  /** Up to which rank open operations were candidates when this one was placed. */
+  /** For each placed open operation, the rank below which open operations were candidates. */
   readonly #rankLimits: Int32Array;
   #depth = 0;
 
@@ -79,46 +84,46 @@ export class Search<State, Input extends Invocation, Output> {
     limits: SearchLimits,
   ) {
     const isReadOnly = ({ input, output }: Operation<Input, Output>): boolean =>
-      model.readOnly?.(input, output) ?? false;
-    // An open read tells nothing, and does nothing.
-    const telling = operations.filter((each) => each.return !== null || !isReadOnly(each));
+      synchronous(model, "readOnly", model.readOnly?.(input, output)) ?? false;
+    // An open read has no result to check and no effect.
+    const relevant = operations.filter((each) => each.return !== null || !isReadOnly(each));
     memo.clear();
     this.#model = model;
     this.#memo = memo;
     this.#limits = limits;
-    this.#events = new EventList(telling);
+    this.#events = new EventList(relevant);
     const { completed, open } = this.#events;
     this.#count = completed.length;
-    this.#left = completed.length;
+    this.#unplaced = completed.length;
     this.#isReadOnly = Uint8Array.from(completed, (each) => (isReadOnly(each) ? 1 : 0));
-    this.#twin = twins(open);
+    this.#previousEqual = previousEqualIndexes(open);
     this.#placed = new Int32Array(Math.ceil(completed.length / WORD_BITS));
     this.#placedOpen = new Int32Array(Math.ceil(open.length / WORD_BITS));
-    this.#stack = new Int32Array(telling.length);
-    this.#stateNumbersBefore = new Int32Array(telling.length);
-    this.#rankLimits = new Int32Array(telling.length);
+    this.#stack = new Int32Array(relevant.length);
+    this.#stateNumbersBefore = new Int32Array(relevant.length);
+    this.#rankLimits = new Int32Array(relevant.length);
     this.#state = model.initial;
-    this.#stateNumber = memo.numberOf(model.stateKey(model.initial));
+    this.#stateNumber = this.#numberOf(model.initial);
   }
 
-  /** Once. With `keepLongest`, a search that is stuck tells how far it came, at some cost. */
+  /** Runs the search; call it once. `keepLongest` records the longest order, at some cost. */
   run(keepLongest: boolean): SearchResult<Input, Output> {
     const { next, head, returnRank } = this.#events;
     this.#placeReads();
     let node = next[head] as number;
-    while (this.#left > 0) {
+    while (this.#unplaced > 0) {
       if (this.#memo.full) return { kind: "bounded", bound: "maxMemoryBytes" };
       if (this.#limits.stepsLeft <= 0) return { kind: "bounded", bound: "maxSteps" };
       if (node < this.#count) {
         node = this.#placeWrite(node) ? (next[head] as number) : (next[node] as number);
         continue;
       }
-      // The return of an operation that has no place yet: only an open one can help before it.
+      // This is the return of an unplaced operation. Only placing an open operation can help.
       const rank = returnRank[node - this.#count] as number;
       if (!this.#placeOpen(0, rank)) {
-        this.#noteDeadEnd(node - this.#count, rank, keepLongest);
-        node = this.#goBack();
-        if (node === NOTHING_LEFT) return this.#stuck();
+        this.#recordDeadEnd(node - this.#count, rank, keepLongest);
+        node = this.#backtrack();
+        if (node === EXHAUSTED) return this.#stuck();
       } else {
         node = next[head] as number;
       }
@@ -126,14 +131,13 @@ export class Search<State, Input extends Invocation, Output> {
     return { kind: "placed", order: this.#operations(this.#stack.subarray(0, this.#depth)) };
   }
 
-  /** Places a completed operation that may change the state, and all reads that fit behind it. */
+  /** Tries to place a completed write, followed by all reads that then fit. */
   #placeWrite(id: number): boolean {
-    if (this.#isReadOnly[id] === 1) return false; // it was tried in this state
+    if (this.#isReadOnly[id] === 1) return false; // #placeReads has tried it in this state
     const { input, output } = this.#events.completed[id] as Operation<Input, Output>;
-    this.#limits.stepsLeft--;
-    const after = this.#model.step(this.#state, input, output);
+    const after = this.#step(input, output);
     if (after === undefined) return false;
-    const stateNumber = this.#memo.numberOf(this.#model.stateKey(after));
+    const stateNumber = this.#numberOf(after);
     this.#mark(id);
     if (!this.#isNew(stateNumber)) {
       this.#unmark(id);
@@ -141,12 +145,12 @@ export class Search<State, Input extends Invocation, Output> {
     }
     this.#push(id, after, stateNumber, 0);
     this.#events.lift(id);
-    this.#left--;
+    this.#unplaced--;
     this.#placeReads();
     return true;
   }
 
-  /** Places every completed operation that changes nothing and fits the state, as far as it goes. */
+  /** Places every completed read-only operation that is eligible and fits the current state. */
   #placeReads(): void {
     const { next, head, completed } = this.#events;
     let node = next[head] as number;
@@ -158,30 +162,28 @@ export class Search<State, Input extends Invocation, Output> {
       this.#mark(node);
       this.#push(node, this.#state, this.#stateNumber, 0);
       node = this.#events.lift(node);
-      this.#left--;
+      this.#unplaced--;
     }
   }
 
   #fits({ input, output }: Operation<Input, Output>): boolean {
-    this.#limits.stepsLeft--;
-    const after = this.#model.step(this.#state, input, output);
+    const after = this.#step(input, output);
     if (after === undefined) return false;
     if (after !== this.#state) this.#checkReadOnly(after, input);
     return true;
   }
 
-  /** Places the first open operation from `first` on that was called before `rank` and matters. */
+  /** Places the first open operation from `first` on that precedes `rank` and changes the state. */
   #placeOpen(first: number, rank: number): boolean {
     const { open, openRank } = this.#events;
     for (let at = first; at < open.length && (openRank[at] as number) < rank; at++) {
       if (this.#isPlacedOpen(at)) continue;
-      const twin = this.#twin[at] as number;
-      if (twin >= 0 && !this.#isPlacedOpen(twin)) continue;
+      const previous = this.#previousEqual[at] as number;
+      if (previous >= 0 && !this.#isPlacedOpen(previous)) continue;
       const { input } = open[at] as Operation<Input, Output>;
-      this.#limits.stepsLeft--;
-      const after = this.#model.step(this.#state, input, undefined);
+      const after = this.#step(input, undefined);
       if (after === undefined) continue;
-      const stateNumber = this.#memo.numberOf(this.#model.stateKey(after));
+      const stateNumber = this.#numberOf(after);
       if (stateNumber === this.#stateNumber) continue;
       this.#toggleOpen(at);
       if (this.#isNew(stateNumber)) {
@@ -194,8 +196,10 @@ export class Search<State, Input extends Invocation, Output> {
     return false;
   }
 
-  /** Undoes placements until one can be made differently; the node to go on from. */
-  #goBack(): number {
+  /**
+   * Undoes placements until one has an untried alternative, and returns the node to resume from.
+   */
+  #backtrack(): number {
     const { next, head } = this.#events;
     while (this.#depth > 0) {
       const last = this.#pop();
@@ -208,10 +212,21 @@ export class Search<State, Input extends Invocation, Output> {
       }
       this.#events.putBack(last);
       this.#unmark(last);
-      this.#left++;
+      this.#unplaced++;
       if (this.#isReadOnly[last] === 0) return next[last] as number;
     }
-    return NOTHING_LEFT;
+    return EXHAUSTED;
+  }
+
+  #step(input: Input, output: Output | undefined): State | undefined {
+    this.#limits.stepsLeft--;
+    return synchronous(this.#model, "step", this.#model.step(this.#state, input, output));
+  }
+
+  #numberOf(state: State): number {
+    const key = synchronous(this.#model, "stateKey", this.#model.stateKey(state));
+    if (key === undefined) throw invalidModel(this.#model, "stateKey() returned undefined");
+    return this.#memo.numberOf(key);
   }
 
   #push(entry: number, after: State, stateNumber: number, rankLimit: number): void {
@@ -257,7 +272,7 @@ export class Search<State, Input extends Invocation, Output> {
     this.#placedOpen[at >>> 5] = (this.#placedOpen[at >>> 5] as number) ^ (1 << (at & 31));
   }
 
-  #noteDeadEnd(id: number, rank: number, keepLongest: boolean): void {
+  #recordDeadEnd(id: number, rank: number, keepLongest: boolean): void {
     const furthest = this.#stuckAt < 0 ? -1 : (this.#events.returnRank[this.#stuckAt] as number);
     if (rank < furthest) return;
     const isLonger = rank > furthest || this.#depth > this.#longest.length;
@@ -273,26 +288,46 @@ export class Search<State, Input extends Invocation, Output> {
   #operations(entries: Int32Array): Operation<Input, Output>[] {
     const { completed, open } = this.#events;
     return Array.from(entries, (entry) => {
-      return (entry < this.#count ? completed[entry] : open[entry - this.#count]) as Operation<
-        Input,
-        Output
-      >;
+      const operation = entry < this.#count ? completed[entry] : open[entry - this.#count];
+      return operation as Operation<Input, Output>;
     });
   }
 
   #checkReadOnly(after: State, input: Input): void {
     if (this.#model.stateKey(after) === this.#model.stateKey(this.#state)) return;
-    const operation = `${this.#model.name}: ${input.op}`;
-    throw new CheckerError("invalid-model", `${operation} is read-only, and changes the state`);
+    throw invalidModel(this.#model, `readOnly() is true for ${input.op}, but it changes the state`);
   }
 }
 
-function twins(open: readonly Operation[]): Int32Array {
+function previousEqualIndexes(open: readonly Operation[]): Int32Array {
   const lastEqual = new Map<string, number>();
   return Int32Array.from(open, ({ input }, at) => {
-    const key = JSON.stringify([input.op, input.key, input.value]);
-    const twin = lastEqual.get(key) ?? -1;
+    const key = inputKey(input);
+    if (key === undefined) return -1;
+    const previous = lastEqual.get(key) ?? -1;
     lastEqual.set(key, at);
-    return twin;
+    return previous;
   });
+}
+
+/**
+ * A string that is equal only for equal inputs, including any fields that a custom model adds.
+ * Returns `undefined` for an input that JSON cannot represent exactly, such as a Map or a bigint.
+ */
+function inputKey(input: Invocation): string | undefined {
+  let isExact = true;
+  const key = JSON.stringify(input, (_, value: unknown) => {
+    isExact &&= isJsonValue(value);
+    return isExact ? value : undefined;
+  });
+  return isExact ? key : undefined;
+}
+
+function isJsonValue(value: unknown): boolean {
+  if (typeof value === "number") return Number.isFinite(value);
+  if (typeof value === "string" || typeof value === "boolean" || value === undefined) return true;
+  if (typeof value !== "object") return false;
+  if (value === null || Array.isArray(value)) return true;
+  const prototype: unknown = Object.getPrototypeOf(value);
+  return prototype === null || Object.getPrototypeOf(prototype) === null;
 }

@@ -1,16 +1,16 @@
 import type { Random } from "@quorate/runtime";
 import { SparseContent } from "./sparse-content.ts";
 
-/** What was done to a file and is not durable yet. */
+/** A change to a file that is not yet durable. */
 export type Change =
   | { readonly kind: "write"; readonly position: number; readonly bytes: Uint8Array }
   | { readonly kind: "truncate"; readonly size: number };
 
-/** What torn writes are made of: a disk writes a sector wholly or not at all. */
+/** The unit of atomic writes. A torn write persists some sectors and not others. */
 export const SECTOR_BYTES = 512;
 
-/** What became, at a crash, of the changes that were not durable. */
-export interface Fates {
+/** Counts of what happened to unsynced changes in a power loss. */
+export interface CrashOutcomes {
   readonly survived: number;
   readonly vanished: number;
   readonly torn: number;
@@ -21,48 +21,48 @@ interface Pending {
   readonly change: Change;
 }
 
-/** A file's bytes as programs see them, and as they would be after a crash. */
+/** A file's content, both as programs see it and as it would be after a power loss. */
 export class DiskFile {
-  readonly #seen = new SparseContent();
+  readonly #visible = new SparseContent();
   readonly #durable = new SparseContent();
-  /** What the device was told and has not answered yet: at a crash it fares as what is pending. */
-  readonly #underWay = new Set<Change>();
+  /** Changes submitted but not completed. A power loss treats them like unsynced changes. */
+  readonly #inFlight = new Set<Change>();
   #pending: Pending[] = [];
   #changes = 0;
 
   get size(): number {
-    return this.#seen.size;
+    return this.#visible.size;
   }
 
   get usedBytes(): number {
-    return this.#seen.usedBytes;
+    return this.#visible.usedBytes;
   }
 
-  /** Changes made so far: what a `sync` that begins now will cover. */
+  /** The number of changes applied so far. A `sync` that starts now covers these. */
   get changes(): number {
     return this.#changes;
   }
 
   read(into: Uint8Array, position: number): number {
-    return this.#seen.read(into, position);
+    return this.#visible.read(into, position);
   }
 
-  /** A change was asked for; `apply` follows, or `abandon`, or a crash. */
+  /** Registers a submitted change. It ends with `apply`, `abandon` or a crash. */
   begin(change: Change): void {
-    this.#underWay.add(change);
+    this.#inFlight.add(change);
   }
 
   abandon(change: Change): void {
-    this.#underWay.delete(change);
+    this.#inFlight.delete(change);
   }
 
   apply(change: Change): void {
-    this.#underWay.delete(change);
-    applyTo(this.#seen, change);
+    this.#inFlight.delete(change);
+    applyTo(this.#visible, change);
     this.#pending.push({ number: this.#changes++, change: copied(change) });
   }
 
-  /** Makes durable what was changed before there were `changes` changes. */
+  /** Makes the first `changes` changes durable. */
   sync(changes: number): void {
     for (const { number, change } of this.#pending) {
       if (number < changes) applyTo(this.#durable, change);
@@ -70,19 +70,19 @@ export class DiskFile {
     this.#pending = this.#pending.filter(({ number }) => number >= changes);
   }
 
-  /** What a failed sync leaves: still seen, never durable, and no later sync will know of it. */
-  forgetPending(): void {
+  /** Models a failed sync: unsynced changes stay readable, but no later sync persists them. */
+  dropPending(): void {
     this.#pending = [];
   }
 
-  /** A write that is durable at once; of what was pending, only what lies outside of it still is. */
+  /** Applies a durable write. Earlier unsynced writes stay pending only outside its range. */
   applyDurably(change: Change & { readonly kind: "write" }): void {
-    this.#underWay.delete(change);
+    this.#inFlight.delete(change);
     const { bytes, position } = change;
     const pending = this.#pending;
     this.#pending = [];
     for (const { number, change: earlier } of pending) {
-      // As a journal keeps the order of changes of the size.
+      // A journaling file system persists size changes in order.
       if (earlier.kind === "truncate") this.#durable.truncate(earlier.size);
       else {
         for (const part of outside(earlier, position, position + bytes.length)) {
@@ -90,46 +90,50 @@ export class DiskFile {
         }
       }
     }
-    this.#seen.write(bytes, position);
+    this.#visible.write(bytes, position);
     this.#durable.write(bytes, position);
     this.#changes++;
   }
 
-  /** Power is lost: each pending change survives, vanishes or tears; without `random` all vanish. */
-  crash(random: Random | undefined): Fates {
-    const fates = { survived: 0, vanished: 0, torn: 0 };
-    const pending = [...this.#pending.map(({ change }) => change), ...this.#underWay];
-    for (const change of pending) fates[random ? this.#meetFate(change, random) : "vanished"]++;
+  /**
+   * Models a power loss: each unsynced change survives, vanishes or tears. Without `random`, all
+   * vanish.
+   */
+  crash(random: Random | undefined): CrashOutcomes {
+    const outcomes = { survived: 0, vanished: 0, torn: 0 };
+    const pending = [...this.#pending.map(({ change }) => change), ...this.#inFlight];
+    for (const change of pending)
+      outcomes[random ? this.#applyAtCrash(change, random) : "vanished"]++;
     this.#pending = [];
-    this.#underWay.clear();
-    this.#seen.become(this.#durable);
-    return fates;
+    this.#inFlight.clear();
+    this.#visible.copyFrom(this.#durable);
+    return outcomes;
   }
 
-  /** The program is killed, the machine is not: what was under way happens wholly or not at all. */
+  /** Models a killed process: each change in flight is applied completely or not at all. */
   kill(random: Random): void {
-    for (const change of [...this.#underWay]) {
+    for (const change of [...this.#inFlight]) {
       if (random.next() < 0.5) this.apply(change);
     }
-    this.#underWay.clear();
+    this.#inFlight.clear();
   }
 
-  /** One bit is another than was written, from now on and after any crash. */
+  /** Flips one bit in both the visible and the durable content. */
   flipBit(position: number, bit: number): void {
-    this.#seen.flipBit(position, bit);
+    this.#visible.flipBit(position, bit);
     this.#durable.flipBit(position, bit);
   }
 
-  /** A write that the device put at the wrong place, and says that it is durable at the right one. */
+  /** Applies a durable write at the wrong position. */
   misdirect(bytes: Uint8Array, position: number): void {
-    this.#seen.write(bytes, position);
+    this.#visible.write(bytes, position);
     this.#durable.write(bytes, position);
   }
 
-  #meetFate(change: Change, random: Random): keyof Fates {
-    const fate = random.next();
-    if (fate < 1 / 3) return "vanished";
-    if (fate < 2 / 3 || change.kind === "truncate" || change.bytes.length <= 1) {
+  #applyAtCrash(change: Change, random: Random): keyof CrashOutcomes {
+    const roll = random.next();
+    if (roll < 1 / 3) return "vanished";
+    if (roll < 2 / 3 || change.kind === "truncate" || change.bytes.length <= 1) {
       applyTo(this.#durable, change);
       return "survived";
     }
@@ -140,7 +144,7 @@ export class DiskFile {
   }
 }
 
-/** A write as the device does it: sector by sector. */
+/** Splits a write at sector boundaries. */
 export function* sectorsOf({
   position,
   bytes,
@@ -161,7 +165,7 @@ function copied(change: Change): Change {
   return change.kind === "truncate" ? change : { ...change, bytes: new Uint8Array(change.bytes) };
 }
 
-/** What `write` leaves outside of the bytes from `start` to `end`. */
+/** The parts of `write` that lie outside the range from `start` to `end`. */
 function outside(
   write: Change & { readonly kind: "write" },
   start: number,

@@ -1,47 +1,65 @@
-import { checkOrder, checkProbability } from "../network/network-options.ts";
+import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { checkRange, DURATION, PROBABILITY, validate } from "../validation.ts";
 
-/** How a disk behaves all the time; damage by `rot`, `wipe` and `fill` comes on top. */
+/** Steady-state behavior of a disk. Other faults are injected with `rot`, `wipe` and `fill`. */
 export interface DiskOptions {
   /**
-   * Milliseconds that an operation takes: evenly drawn.
+   * Duration of one operation, in ms. Uniformly distributed.
    *
    * @default { min: 0.05, max: 0.5 }
    */
   readonly latencyMs?: { readonly min: number; readonly max: number };
-  /** Operations that take `slowMs` instead, 0 to 1. @default 0 */
+  /** Probability that an operation takes `slowMs` instead. @default 0 */
   readonly slowProbability?: number;
-  /** Milliseconds of such an operation. @default 100 */
+  /** Duration of a slow operation, in ms. @default 100 */
   readonly slowMs?: number;
-  /** Reads that fail with `io-error`, 0 to 1. @default 0 */
+  /** Probability that a read or `open` fails with `io-error`. @default 0 */
   readonly readErrorProbability?: number;
-  /** Writes that fail with `io-error` after some of their sectors, 0 to 1. @default 0 */
+  /** Probability that a write fails with `io-error` after writing some sectors. @default 0 */
   readonly writeErrorProbability?: number;
   /**
-   * Syncs and durable writes that fail with `io-error`, 0 to 1. As on Linux, what was not durable is
-   * still read afterwards, and no later sync makes it durable.
+   * Probability that a sync or durable write fails with `io-error`. As on Linux, the unsynced data
+   * stays readable, but no later sync makes it durable.
    *
    * @default 0
    */
   readonly syncErrorProbability?: number;
   /**
-   * Writes that end up elsewhere in their file, and are said to be done, 0 to 1. Only where the fault
-   * atlas allows damage.
+   * Probability that a durable write reports success but lands elsewhere in its file. Has no effect
+   * unless `damagedNodes` allows corruption on this node.
    *
    * @default 0
    */
   readonly misdirectProbability?: number;
-  /** Bytes that fit; more fail with `no-space`. @default Infinity */
+  /** Size of the disk. Writes beyond it fail with `no-space`. @default Infinity */
   readonly capacityBytes?: number;
   /**
-   * What becomes of changes that were not durable when power is lost: `random` lets each survive,
-   * vanish or tear, `vanish` loses all.
+   * Effect of a power loss on unsynced changes. With `random`, each one survives, vanishes or
+   * tears. With `vanish`, all are lost.
    *
    * @default "random"
    */
   readonly atPowerLoss?: "random" | "vanish";
 }
 
-/** Every default filled in, every field checked. @throws {SimulationError} `invalid-option`. */
+export const DISK_RULES: OptionRules<DiskOptions> = {
+  latencyMs: critical(is.options({ min: required(DURATION), max: required(DURATION) })),
+  slowProbability: critical(PROBABILITY),
+  slowMs: critical(DURATION),
+  readErrorProbability: critical(PROBABILITY, ["readError", "readErrors", "readErrorRate"]),
+  writeErrorProbability: critical(PROBABILITY, [
+    "writeError",
+    "writeErrors",
+    "writeErrorRate",
+    "errorProbability",
+  ]),
+  syncErrorProbability: critical(PROBABILITY, ["syncError", "syncErrors", "syncErrorRate"]),
+  misdirectProbability: critical(PROBABILITY, ["misdirect"]),
+  capacityBytes: critical(is.number({ min: 0, max: Infinity })),
+  atPowerLoss: critical(is.oneOf("random", "vanish"), ["powerLoss"]),
+};
+
+/** Validates the options and applies defaults. @throws {SimulationError} `invalid-option`. */
 export function checkedDiskOptions(options: DiskOptions): Required<DiskOptions> {
   const checked = {
     latencyMs: { min: 0.05, max: 0.5 },
@@ -53,18 +71,8 @@ export function checkedDiskOptions(options: DiskOptions): Required<DiskOptions> 
     misdirectProbability: 0,
     capacityBytes: Infinity,
     atPowerLoss: "random",
-    ...options,
+    ...validate.options("the simulated disk", options, DISK_RULES),
   } satisfies Required<DiskOptions>;
-  checkOrder("latencyMs", [0, checked.latencyMs.min, checked.latencyMs.max]);
-  checkOrder("slowMs", [0, checked.slowMs]);
-  for (const name of [
-    "slowProbability",
-    "readErrorProbability",
-    "writeErrorProbability",
-    "syncErrorProbability",
-    "misdirectProbability",
-  ] as const) {
-    checkProbability(name, checked[name]);
-  }
+  checkRange("latencyMs", checked.latencyMs);
   return checked;
 }

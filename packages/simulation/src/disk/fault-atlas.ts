@@ -1,28 +1,33 @@
+import { is } from "@quorate/runtime/options";
+import { validate } from "../validation.ts";
+
 /**
- * Which nodes may lose what they were told is durable. It keeps what the protocol needs recoverable,
- * so that a loss is the program's fault: a replicated log may lose the disks of a minority and no
- * more. The first nodes that are damaged use the allowance up; the others' disks then only do what
- * every correct program must stand (delays, errors, and the loss of what was not durable).
+ * Limits how many nodes can lose durable data, so that any data loss a test finds is the program's
+ * fault. A replicated log, for example, survives corruption on a minority of nodes and no more.
  *
- * After TigerBeetle's `ClusterFaultAtlas`, which does the same sector by sector.
+ * The first nodes to be corrupted use up the limit. The other disks then show only faults that
+ * every correct program must tolerate: delays, I/O errors and the loss of unsynced data.
+ *
+ * Modeled on TigerBeetle's `ClusterFaultAtlas`, which applies the same idea per sector.
  */
 export class FaultAtlas {
-  readonly #most: number;
+  readonly #maxNodes: number;
   readonly #damaged = new Set<string>();
 
-  /** `most`: nodes that may be damaged; 0 keeps every disk sound. */
-  constructor(most: number) {
-    this.#most = most;
+  /** @param maxNodes Maximum number of nodes to corrupt. 0 keeps every disk intact. */
+  constructor(maxNodes: number) {
+    validate.argument("maxNodes", maxNodes, is.integer({ min: 0, max: Infinity }));
+    this.#maxNodes = maxNodes;
   }
 
-  /** Nodes whose durable data was damaged. */
+  /** Names of the nodes whose durable data has been corrupted or wiped. */
   get damaged(): ReadonlySet<string> {
     return this.#damaged;
   }
 
-  /** Takes the allowance for `node`; false when that would be one too many. */
+  /** Adds `node` to `damaged` and returns true, or returns false if that would exceed the limit. */
   mayDamage(node: string): boolean {
-    if (!this.#damaged.has(node) && this.#damaged.size >= this.#most) return false;
+    if (!this.#damaged.has(node) && this.#damaged.size >= this.#maxNodes) return false;
     this.#damaged.add(node);
     return true;
   }

@@ -1,23 +1,31 @@
 import { type File, type FileSystem, FileSystemError, type OpenOptions } from "@quorate/runtime";
-import type { Life } from "../world/life.ts";
+import { is } from "@quorate/runtime/options";
+import { validate } from "../validation.ts";
+import type { Incarnation } from "../world/incarnation.ts";
 import type { Change, DiskFile } from "./disk-file.ts";
-import { parentOf } from "./names.ts";
+import { asParent, normalizePath, parentOf } from "./names.ts";
 import type { SimulatedDisk } from "./simulated-disk.ts";
 
+const OFFSET = is.integer({ min: 0 });
+const CREATE_MODE = is.oneOf("existing", "new");
+
 /**
- * A disk as one life of a node sees it. Each operation takes its time, and has its effect at its end;
- * what a crash interrupts never settles, and may or may not have had its effect.
+ * The `FileSystem` of one incarnation. Each operation takes simulated time and has its effect when
+ * it completes. An operation interrupted by a crash never settles, and may or may not take effect.
+ * Invalid arguments throw synchronously.
  */
 export class MountedFileSystem implements FileSystem {
   readonly #disk: SimulatedDisk;
-  readonly #life: Life;
+  readonly #incarnation: Incarnation;
 
-  constructor(disk: SimulatedDisk, life: Life) {
+  constructor(disk: SimulatedDisk, incarnation: Incarnation) {
     this.#disk = disk;
-    this.#life = life;
+    this.#incarnation = incarnation;
   }
 
-  open(path: string, { create = "existing" }: OpenOptions = {}): Promise<File> {
+  open(givenPath: string, { create = "existing" }: OpenOptions = {}): Promise<File> {
+    const path = checkedPath(givenPath);
+    validate.argument("create", create, CREATE_MODE);
     return this.operate(() => {
       this.#disk.failRead(path);
       if (create !== "new") return this.#handle(path, this.#disk.names.file(path));
@@ -28,7 +36,9 @@ export class MountedFileSystem implements FileSystem {
     });
   }
 
-  rename(from: string, to: string): Promise<void> {
+  rename(fromPath: string, toPath: string): Promise<void> {
+    const from = checkedPath(fromPath);
+    const to = checkedPath(toPath);
     return this.operate(() => {
       const file = this.#disk.names.file(from);
       this.#disk.names.requireDirectory(parentOf(to));
@@ -38,11 +48,13 @@ export class MountedFileSystem implements FileSystem {
     });
   }
 
-  list(directory: string): Promise<string[]> {
+  list(givenPath: string): Promise<string[]> {
+    const directory = checkedPath(givenPath);
     return this.operate(() => this.#disk.names.list(directory));
   }
 
-  remove(path: string): Promise<void> {
+  remove(givenPath: string): Promise<void> {
+    const path = checkedPath(givenPath);
     return this.operate(() => {
       this.#disk.names.file(path);
       this.#disk.changeNames({ directories: [parentOf(path)], removed: path });
@@ -50,33 +62,38 @@ export class MountedFileSystem implements FileSystem {
     });
   }
 
-  makeDirectory(path: string): Promise<void> {
+  makeDirectory(givenPath: string): Promise<void> {
+    const path = checkedPath(givenPath);
     return this.operate(() => this.#disk.names.makeDirectory(path));
   }
 
-  syncDirectory(path: string): Promise<void> {
+  syncDirectory(givenPath: string): Promise<void> {
+    const path = checkedPath(givenPath);
     return this.operate(() => {
+      this.#disk.names.requireDirectory(asParent(path));
       this.#disk.failSync(path, undefined);
       this.#disk.names.sync(path);
     });
   }
 
-  /** @internal What a program asks for after its end, no device hears of. */
+  /** False once the process has died. Its later operations never reach the disk. */
   get isAlive(): boolean {
-    return this.#life.isAlive;
+    return this.#incarnation.isAlive;
   }
 
-  /** @internal Does `act` when the device has taken its time, and tells the program, if it lives. */
-  operate<T>(act: () => T): Promise<T> {
+  /**
+   * Runs `operation` after the disk's latency and reports its result, unless the process has died.
+   */
+  operate<T>(operation: () => T): Promise<T> {
     return new Promise((resolve, reject) => {
-      if (!this.#life.isAlive) return;
+      if (!this.#incarnation.isAlive) return;
       this.#disk.scheduler.setTimer(this.#disk.drawLatencyMs(), () => {
-        if (!this.#life.isAlive) return;
+        if (!this.#incarnation.isAlive) return;
         try {
-          const result = act();
-          this.#life.enter(() => resolve(result));
+          const result = operation();
+          this.#incarnation.enter(() => resolve(result));
         } catch (error) {
-          this.#life.enter(() => reject(error));
+          this.#incarnation.enter(() => reject(error));
         }
       });
     });
@@ -102,6 +119,7 @@ class OpenFile implements File {
   }
 
   read(into: Uint8Array, position: number): Promise<number> {
+    checkBuffer(into, position);
     return this.#operate(() => {
       this.#disk.failRead(this.#path);
       return this.#file.read(into, position);
@@ -109,6 +127,7 @@ class OpenFile implements File {
   }
 
   write(bytes: Uint8Array, position: number): Promise<void> {
+    checkBuffer(bytes, position);
     const change = { kind: "write", position, bytes } as const;
     return this.#change(change, () => {
       this.#requireSpaceFor(change);
@@ -119,6 +138,7 @@ class OpenFile implements File {
   }
 
   writeDurably(bytes: Uint8Array, position: number): Promise<void> {
+    checkBuffer(bytes, position);
     const change = { kind: "write", position, bytes } as const;
     return this.#change(change, () => {
       this.#requireSpaceFor(change);
@@ -145,6 +165,7 @@ class OpenFile implements File {
   }
 
   truncate(size: number): Promise<void> {
+    validate.argument("size", size, OFFSET);
     const change = { kind: "truncate", size } as const;
     return this.#change(change, () => {
       if (size > this.#file.size) this.#disk.requireSpace(this.#path, 0);
@@ -162,24 +183,24 @@ class OpenFile implements File {
     return this.#mount.operate(() => {});
   }
 
-  #change(change: Change, act: () => void): Promise<void> {
+  #change(change: Change, operation: () => void): Promise<void> {
     if (!this.#closed && this.#mount.isAlive) this.#file.begin(change);
     return this.#operate(() => {
       try {
-        act();
+        operation();
       } finally {
         this.#file.abandon(change);
       }
     });
   }
 
-  /** As with `sync`: the bytes are seen, and will not be durable. */
+  /** May inject a sync failure, which leaves the bytes readable but never durable. */
   #failSync(change: Change): void {
     try {
       this.#disk.failSync(this.#path, this.#file);
     } catch (error) {
       this.#file.apply(change);
-      this.#file.forgetPending();
+      this.#file.dropPending();
       throw error;
     }
   }
@@ -189,11 +210,21 @@ class OpenFile implements File {
     this.#disk.requireSpace(this.#path, grows ? bytes.length : 0);
   }
 
-  #operate<T>(act: () => T): Promise<T> {
+  #operate<T>(operation: () => T): Promise<T> {
     if (this.#closed) {
       const message = `${this.#path} is closed`;
       return Promise.reject(new FileSystemError("closed", this.#path, message));
     }
-    return this.#mount.operate(act);
+    return this.#mount.operate(operation);
   }
+}
+
+function checkedPath(path: string): string {
+  validate.argument("path", path, is.string);
+  return normalizePath(path);
+}
+
+function checkBuffer(bytes: Uint8Array, position: number): void {
+  validate.argument("the buffer", bytes, is.bytes);
+  validate.argument("position", position, OFFSET);
 }

@@ -1,38 +1,46 @@
+import { posix } from "node:path";
 import { FileSystemError, type Random } from "@quorate/runtime";
 import { DiskFile } from "./disk-file.ts";
 
-/** A name that goes, a name that comes, or both in one step. */
+const NEEDS_NORMALIZING = /(?:^|\/)\.\.?(?:\/|$)|\/\/|\/$/;
+
+/** An atomic change to directory entries: a removal, a creation, or both for a rename. */
 export interface NameChange {
   readonly directories: readonly string[];
   readonly removed?: string;
   readonly added?: readonly [path: string, file: DiskFile];
 }
 
-/** Which path names which file: as programs see it, and as it would be after a crash. */
+/**
+ * The mapping from paths to files, both as programs see it and as it would be after a power loss.
+ */
 export class Names {
   readonly #directories = new Set<string>();
-  #seen = new Map<string, DiskFile>();
+  #visible = new Map<string, DiskFile>();
   #durable = new Map<string, DiskFile>();
   #pending: NameChange[] = [];
 
   /** @throws {FileSystemError} `not-found`. */
   file(path: string): DiskFile {
-    const file = this.#seen.get(path);
+    const file = this.#visible.get(path);
     if (!file) throw notFound(path);
     return file;
   }
 
   all(): [path: string, file: DiskFile][] {
-    return [...this.#seen];
+    return [...this.#visible];
   }
 
+  /**
+   * `/` is `not-found` until it is created explicitly. `makeDurableDirectory` probes it, so
+   * changing that would change the schedule of every recorded seed.
+   */
   list(directory: string): string[] {
     this.requireDirectory(directory);
-    const prefix = `${directory}/`;
-    const children = [...this.#seen.keys(), ...this.#directories].filter(
-      (path) => path.startsWith(prefix) && !path.includes("/", prefix.length),
-    );
-    return children.map((path) => path.slice(prefix.length)).sort();
+    const paths = [...this.#visible.keys(), ...this.#directories];
+    const parent = asParent(directory);
+    const children = paths.filter((path) => path !== "/" && parentOf(path) === parent);
+    return children.map((path) => path.slice(path.lastIndexOf("/") + 1)).sort();
   }
 
   makeDirectory(path: string): void {
@@ -47,8 +55,8 @@ export class Names {
   /** @throws {FileSystemError} `already-exists`, `not-found`. */
   create(path: string): DiskFile {
     this.requireDirectory(parentOf(path));
-    if (this.#seen.has(path)) {
-      throw new FileSystemError("already-exists", path, `${path} exists already`);
+    if (this.#visible.has(path)) {
+      throw new FileSystemError("already-exists", path, `${path} already exists`);
     }
     const file = new DiskFile();
     this.change({ directories: [parentOf(path)], added: [path, file] });
@@ -56,35 +64,48 @@ export class Names {
   }
 
   change(change: NameChange): void {
-    apply(change, this.#seen);
+    apply(change, this.#visible);
     this.#pending.push(change);
   }
 
   sync(directory: string): void {
-    const isOurs = ({ directories }: NameChange): boolean => directories.includes(directory);
-    for (const change of this.#pending) if (isOurs(change)) apply(change, this.#durable);
-    this.#pending = this.#pending.filter((change) => !isOurs(change));
+    const parent = asParent(directory);
+    const isInDirectory = ({ directories }: NameChange): boolean => directories.includes(parent);
+    for (const change of this.#pending) if (isInDirectory(change)) apply(change, this.#durable);
+    this.#pending = this.#pending.filter((change) => !isInDirectory(change));
   }
 
   /**
-   * Power is lost: what was not synced vanishes or, with `random`, some of it survives. Directories
-   * always survive. Returns the files that are left.
+   * Models a power loss: unsynced entries vanish or, with `random`, survive at random. Directories
+   * always survive. Returns the remaining files.
    */
   crash(random: Random | undefined): [path: string, file: DiskFile][] {
     for (const change of random ? this.#pending : []) {
       if (random!.next() < 0.5) apply(change, this.#durable);
     }
     this.#pending = [];
-    this.#seen = new Map(this.#durable);
+    this.#visible = new Map(this.#durable);
     return this.all();
   }
+}
+
+/** Resolves `.`, `..` and extra slashes, so that all spellings of a path name the same entry. */
+export function normalizePath(path: string): string {
+  if (!NEEDS_NORMALIZING.test(path)) return path;
+  const normalized = posix.normalize(path).replace(/(?<=.)\/$/, "");
+  return normalized === "." ? "" : normalized;
+}
+
+/** The form in which `parentOf` returns a directory: the root is the empty string. */
+export function asParent(directory: string): string {
+  return directory === "/" ? "" : directory;
 }
 
 export function parentOf(path: string): string {
   return path.slice(0, Math.max(0, path.lastIndexOf("/")));
 }
 
-/** Without effect on names whose file did not survive: nothing can be renamed that is not there. */
+/** Applies a change. A rename has no effect if its source did not survive. */
 function apply({ removed, added }: NameChange, names: Map<string, DiskFile>): void {
   if (removed !== undefined && !names.delete(removed) && added) return;
   if (added) names.set(...added);

@@ -1,6 +1,8 @@
 import { crc32 } from "node:zlib";
 import { FileSystemError, integerBetween, pick, type Random } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
 import type { Trace } from "../trace/trace.ts";
+import { validate } from "../validation.ts";
 import type { Scheduler } from "../world/scheduler.ts";
 import { type Change, type DiskFile, SECTOR_BYTES, sectorsOf } from "./disk-file.ts";
 import { checkedDiskOptions, type DiskOptions } from "./disk-options.ts";
@@ -9,10 +11,13 @@ import { type NameChange, Names } from "./names.ts";
 
 type Write = Change & { readonly kind: "write" };
 
-/** The disk of one node: outlives its program, and remembers what is durable. */
+/** One node's disk. It outlives the node's process and tracks which data is durable. */
 export class SimulatedDisk {
+  /** The name of the node that owns this disk. */
   readonly node: string;
+  /** @internal */
   readonly scheduler: Scheduler;
+  /** @internal */
   readonly trace: Trace;
   readonly #random: Random;
   readonly #atlas: FaultAtlas;
@@ -20,6 +25,7 @@ export class SimulatedDisk {
   #names = new Names();
   #isFull = false;
 
+  /** @internal */
   constructor(
     node: string,
     options: DiskOptions,
@@ -38,27 +44,32 @@ export class SimulatedDisk {
     this.#atlas = parts.atlas;
   }
 
+  /** @internal */
   get names(): Names {
     return this.#names;
   }
 
-  /** Changes how this disk behaves from now on; what is not named goes back to its default. */
+  /** Replaces the disk's latency and fault rates. Omitted options return to their defaults. */
   setFaults(options: DiskOptions): void {
     this.#options = checkedDiskOptions(options);
   }
 
-  /** As long as it is full, every write and every new file fails with `no-space`. */
+  /**
+   * Makes the disk full, or frees it. While it is full, writes and new files fail with `no-space`.
+   */
   fill(isFull: boolean): void {
+    validate.argument("the argument of fill()", isFull, is.boolean);
     this.#isFull = isFull;
     this.trace.record(this.node, isFull ? "disk full" : "disk has space", "");
     if (isFull) this.trace.count("disk full");
   }
 
   /**
-   * Turns over a bit of durable data, in one of the files that `among` accepts. False when there is
-   * none, or the fault atlas does not allow it.
+   * Flips one random bit in a non-empty file whose path `among` accepts. Returns false and does
+   * nothing if there is no such file or `damagedNodes` does not allow it.
    */
   rot(among: (path: string) => boolean = () => true): boolean {
+    validate.argument("the argument of rot()", among, is.function);
     const files = this.#names.all().filter(([path, file]) => among(path) && file.size > 0);
     if (files.length === 0 || !this.#atlas.mayDamage(this.node)) return false;
     const [path, file] = pick(this.#random, files);
@@ -69,7 +80,7 @@ export class SimulatedDisk {
     return true;
   }
 
-  /** The disk is replaced by an empty one. False when the fault atlas does not allow it. */
+  /** Erases the disk. Returns false and does nothing if `damagedNodes` does not allow it. */
   wipe(): boolean {
     if (!this.#atlas.mayDamage(this.node)) return false;
     this.#names = new Names();
@@ -78,12 +89,20 @@ export class SimulatedDisk {
     return true;
   }
 
-  /** The program is killed; the operating system lives, and keeps what it was given. */
+  /**
+   * Models the death of the process. The operating system retains completed writes.
+   *
+   * @internal
+   */
   killProgram(): void {
     for (const [, file] of this.#names.all()) file.kill(this.#random);
   }
 
-  /** The machine loses power: what was not durable survives, vanishes or tears. */
+  /**
+   * Models a power loss: unsynced changes survive, vanish or tear.
+   *
+   * @internal
+   */
   losePower(): void {
     const random = this.#options.atPowerLoss === "random" ? this.#random : undefined;
     for (const [path, file] of this.#names.crash(random)) {
@@ -96,7 +115,11 @@ export class SimulatedDisk {
     }
   }
 
-  /** How long the next operation takes. */
+  /**
+   * Picks the duration of the next operation.
+   *
+   * @internal
+   */
   drawLatencyMs(): number {
     const { latencyMs, slowMs, slowProbability } = this.#options;
     if (!this.#happens(slowProbability)) {
@@ -106,19 +129,31 @@ export class SimulatedDisk {
     return slowMs;
   }
 
-  /** @throws {FileSystemError} `io-error`. */
+  /**
+   * May inject a read error.
+   *
+   * @internal
+   */
   failRead(path: string): void {
     this.#fail(this.#options.readErrorProbability, "read", path);
   }
 
-  /** A failed sync: what was pending will never be durable. @throws {FileSystemError} `io-error`. */
+  /**
+   * May inject a sync error, after which the unsynced changes never become durable.
+   *
+   * @internal
+   */
   failSync(path: string, file: DiskFile | undefined): void {
     if (!this.#happens(this.#options.syncErrorProbability)) return;
-    file?.forgetPending();
+    file?.dropPending();
     this.#failNow("sync", path);
   }
 
-  /** A failed write, of which some sectors are there. @throws {FileSystemError} `io-error`. */
+  /**
+   * May inject a write error, after writing some of the sectors.
+   *
+   * @internal
+   */
   failWrite(path: string, file: DiskFile, change: Write): void {
     if (!this.#happens(this.#options.writeErrorProbability)) return;
     file.abandon(change);
@@ -126,7 +161,11 @@ export class SimulatedDisk {
     this.#failNow("write", path);
   }
 
-  /** @throws {FileSystemError} `no-space`. */
+  /**
+   * Throws `no-space` unless `bytes` more bytes fit.
+   *
+   * @internal
+   */
   requireSpace(path: string, bytes: number): void {
     const { capacityBytes } = this.#options;
     const isFull = this.#isFull || this.#usedBytes(capacityBytes) + bytes > capacityBytes;
@@ -136,7 +175,11 @@ export class SimulatedDisk {
     throw new FileSystemError("no-space", path, `ENOSPC: no space left for ${path}`);
   }
 
-  /** Where a write goes that the device misdirects; undefined for all others. */
+  /**
+   * May misdirect a write. Returns the wrong position, or `undefined` for a normal write.
+   *
+   * @internal
+   */
   misdirected({ position, bytes }: Write, file: DiskFile, path: string): number | undefined {
     if (!this.#happens(this.#options.misdirectProbability)) return undefined;
     const sectors = Math.floor((file.size - bytes.length) / SECTOR_BYTES);
@@ -148,10 +191,12 @@ export class SimulatedDisk {
     return elsewhere;
   }
 
+  /** @internal */
   recordWrite(kind: string, path: string, { position, bytes }: Write): void {
     this.trace.record(this.node, kind, path, position, crc32(bytes));
   }
 
+  /** @internal */
   changeNames(change: NameChange): void {
     this.#names.change(change);
   }

@@ -1,6 +1,6 @@
 const PAGE_BYTES = 4_096;
 
-/** A file's bytes; what was never written costs no memory and reads as zeros. */
+/** A sparse byte array. Pages that were never written use no memory and read as zeros. */
 export class SparseContent {
   readonly #pages = new Map<number, Uint8Array>();
   #size = 0;
@@ -9,12 +9,12 @@ export class SparseContent {
     return this.#size;
   }
 
-  /** Bytes that take up space. */
+  /** The size of the allocated pages. */
   get usedBytes(): number {
     return this.#pages.size * PAGE_BYTES;
   }
 
-  /** Fills `into`; returns how many bytes there were. */
+  /** Reads into `into` and returns the number of bytes read. */
   read(into: Uint8Array, position: number): number {
     const count = Math.max(0, Math.min(into.length, this.#size - position));
     for (let at = 0; at < count;) {
@@ -51,13 +51,13 @@ export class SparseContent {
     this.#size = size;
   }
 
-  become(other: SparseContent): void {
+  copyFrom(other: SparseContent): void {
     this.#pages.clear();
     for (const [number, page] of other.#pages) this.#pages.set(number, page.slice());
     this.#size = other.#size;
   }
 
-  /** Turns over one bit; has no effect beyond the end. */
+  /** Flips one bit. Has no effect beyond the end of the content. */
   flipBit(position: number, bit: number): void {
     if (position >= this.#size) return;
     const page = this.#page(Math.floor(position / PAGE_BYTES));
@@ -67,8 +67,8 @@ export class SparseContent {
   #page(number: number): Uint8Array {
     const known = this.#pages.get(number);
     if (known) return known;
-    const made = new Uint8Array(PAGE_BYTES);
-    this.#pages.set(number, made);
-    return made;
+    const created = new Uint8Array(PAGE_BYTES);
+    this.#pages.set(number, created);
+    return created;
   }
 }

@@ -1,118 +1,130 @@
 import { createRequire, syncBuiltinESMExports } from "node:module";
 import { SimulationError } from "../simulation-error.ts";
 
-/** A way to the real world, and what to use in its place. */
+/** A nondeterministic function to intercept, and the replacement to suggest. */
 interface GuardedFunction {
   readonly holder: Record<string, unknown>;
   readonly name: string;
-  readonly called: string;
-  readonly instead: string;
+  readonly label: string;
+  readonly advice: string;
 }
 
-const CLOCK = "use the Clock that the node was given";
-const RANDOM = "use the Random that the node was given";
-const FILES = "use the FileSystem that the node was given";
-const NETWORK = "use the Transport that the node was given";
+const CLOCK = "use the Clock from the node's environment";
+const RANDOM = "use the Random from the node's environment";
+const FILES = "use the FileSystem from the node's environment";
+const NETWORK = "use the Transport from the node's environment";
 
-/** Whose own calls are let through: a test runner's console looks at the time, for one. */
-const RUNNERS = /[/\\]node_modules[/\\](?:\.pnpm[/\\])?@?vitest/;
+/** Callers that are exempt. Vitest's console, for example, reads the clock. */
+const EXEMPT_CALLERS = /[/\\]node_modules[/\\](?:\.pnpm[/\\])?@?vitest/;
 
-let insideOf = 0;
+let depth = 0;
 let users = 0;
-let undo: readonly (() => void)[] | undefined;
+let restorers: readonly (() => void)[] | undefined;
 let removal: NodeJS.Immediate | undefined;
 
-/** Taken before the guard is in their place. */
-const { setImmediate: afterTurn, clearImmediate: cancelAfterTurn } = globalThis;
+/** Captured before the guard replaces them. */
+const { setImmediate: realSetImmediate, clearImmediate: realClearImmediate } = globalThis;
 
 /**
- * As long as code of a simulation runs, whatever reaches for the real world throws `real-world`: what
- * it gets from there would be another thing in the next run. Everything else in the process, and the
- * world itself between two events, is not concerned.
+ * Makes real timers, clocks, randomness and I/O throw `real-world` while simulated code runs,
+ * because their results would differ between runs. Code that runs at any other time is unaffected.
  */
 export const guard = {
-  /** Puts the guard in place; nothing throws before `enter`. Nests. */
+  /** Installs the wrappers. Nothing throws until `enter`. Calls can be nested. */
   begin(): void {
     users++;
-    if (removal) cancelAfterTurn(removal);
+    if (removal) realClearImmediate(removal);
     removal = undefined;
-    undo ??= install();
+    restorers ??= install();
   },
-  /** The guard goes with the next turn of the event loop: putting it in place takes milliseconds. */
+  /**
+   * Removes the wrappers on the next turn of the event loop. The delay lets consecutive runs share
+   * them, because installing them takes milliseconds.
+   */
   end(): void {
     users--;
     if (users > 0) return;
-    removal = afterTurn(() => {
-      for (const restore of undo?.toReversed() ?? []) restore();
-      undo = undefined;
+    removal = realSetImmediate(() => {
+      for (const restore of restorers?.toReversed() ?? []) restore();
+      restorers = undefined;
       removal = undefined;
       syncBuiltinESMExports();
     });
   },
   enter(): void {
-    insideOf++;
+    depth++;
   },
   leave(): void {
-    insideOf = Math.max(0, insideOf - 1);
+    depth = Math.max(0, depth - 1);
   },
 };
 
 function install(): readonly (() => void)[] {
-  const restorers = [...guardedFunctions().map(putGuard), guardedDate()];
+  const installed = [...guardedFunctions().map(guardFunction), guardDate()];
   syncBuiltinESMExports();
-  return restorers;
+  return installed;
 }
 
-function putGuard({ holder, name, called, instead }: GuardedFunction): () => void {
+function guardFunction({ holder, name, label, advice }: GuardedFunction): () => void {
   const descriptor = Object.getOwnPropertyDescriptor(holder, name);
   const original = holder[name] as ((...values: unknown[]) => unknown) | undefined;
   if (typeof original !== "function") return () => {};
   const guarded = function (this: unknown, ...values: unknown[]): unknown {
-    if (insideOf > 0) refuse(called, instead, guarded);
+    if (depth > 0) throwUnlessExempt(label, advice, guarded);
     return Reflect.apply(original, this, values);
   };
-  // `promisify(setTimeout)` and the like look for symbols on the function.
+  // `promisify(setTimeout)` and `hrtime.bigint` rely on properties of the function.
   Object.defineProperties(guarded, Object.getOwnPropertyDescriptors(original));
   Object.defineProperty(holder, name, { configurable: true, writable: true, value: guarded });
   return () => {
+    // Fake timers or a spy may have replaced the wrapper since. Leave their function in place.
+    if (holder[name] !== guarded) return;
     if (descriptor) Object.defineProperty(holder, name, descriptor);
     else delete holder[name];
   };
 }
 
-/** `new Date()` reads the clock, `new Date(0)` does not. */
-function guardedDate(): () => void {
+/** Guards `new Date()` and `Date()`, which read the clock. `new Date(0)` is allowed. */
+function guardDate(): () => void {
   const { Date: original } = globalThis;
   const guarded: DateConstructor = new Proxy(original, {
     construct(target, values, newTarget) {
-      if (values.length === 0 && insideOf > 0) refuse("new Date()", CLOCK, guarded);
+      if (values.length === 0 && depth > 0) throwUnlessExempt("new Date()", CLOCK, guarded);
       return Reflect.construct(target, values, newTarget) as object;
+    },
+    apply(target) {
+      if (depth > 0) throwUnlessExempt("Date()", CLOCK, guarded);
+      return target();
     },
   });
   globalThis.Date = guarded;
   return () => {
-    globalThis.Date = original;
+    if (globalThis.Date === guarded) globalThis.Date = original;
   };
 }
 
-function refuse(called: string, instead: string, above: (...values: never[]) => unknown): void {
+function throwUnlessExempt(
+  label: string,
+  advice: string,
+  wrapper: (...values: never[]) => unknown,
+): void {
   const error = new SimulationError(
     "real-world",
-    `${called} inside of a simulation: ${instead}. Its result would differ from run to run.`,
+    `${label} is not deterministic and cannot be called in a simulation; ${advice}`,
   );
-  Error.captureStackTrace(error, above);
+  Error.captureStackTrace(error, wrapper);
   const frames = error.stack?.split("\n    at ").slice(1) ?? [];
-  // What Node does by itself, with nobody of the simulation above it, is not the program's doing.
+  // Calls that Node makes internally, with no user code on the stack, are allowed.
   const caller = frames.find((frame) => !/^node:|\(node:/.test(frame));
-  if (caller !== undefined && !RUNNERS.test(caller)) throw error;
+  if (caller !== undefined && !EXEMPT_CALLERS.test(caller)) throw error;
 }
 
 function guardedFunctions(): GuardedFunction[] {
   const all: GuardedFunction[] = [];
-  const add = (holder: unknown, prefix: string, names: string, instead: string): void => {
+  const add = (holder: unknown, prefix: string, names: string, advice: string): void => {
     for (const name of names.split(" ")) {
-      const called = `${prefix}${name}()`;
-      all.push({ holder: holder as Record<string, unknown>, name, called, instead });
+      const label = `${prefix}${name}()`;
+      all.push({ holder: holder as Record<string, unknown>, name, label, advice });
     }
   };
   const timers = "setTimeout setInterval setImmediate";
@@ -120,6 +132,8 @@ function guardedFunctions(): GuardedFunction[] {
   add(globalThis, "", "fetch", NETWORK);
   add(Date, "Date.", "now", CLOCK);
   add(performance, "performance.", "now", CLOCK);
+  add(process.hrtime, "process.hrtime.", "bigint", CLOCK);
+  add(process, "process.", "hrtime", CLOCK);
   add(AbortSignal, "AbortSignal.", "timeout", CLOCK);
   add(Math, "Math.", "random", RANDOM);
   const crypto = globalThis.crypto as unknown;
@@ -128,7 +142,12 @@ function guardedFunctions(): GuardedFunction[] {
   const builtIn = (name: string): Record<string, unknown> => load(name) as Record<string, unknown>;
   add(builtIn("node:timers"), "timers.", timers, CLOCK);
   add(builtIn("node:timers/promises"), "timers.promises.", timers, CLOCK);
-  add(builtIn("node:crypto"), "crypto.", "randomBytes randomInt randomUUID", RANDOM);
+  add(
+    builtIn("node:crypto"),
+    "crypto.",
+    "randomBytes randomFill randomFillSync randomInt randomUUID",
+    RANDOM,
+  );
   add(prototypeOf(builtIn("node:net")["Socket"]), "net.Socket.", "connect", NETWORK);
   add(prototypeOf(builtIn("node:net")["Server"]), "net.Server.", "listen", NETWORK);
   add(prototypeOf(builtIn("node:dgram")["Socket"]), "dgram.Socket.", "bind send", NETWORK);

@@ -1,11 +1,17 @@
-import { CheckerError } from "../checker/checker-error.ts";
+import { describeValue, is } from "@quorate/runtime/options";
+import { CheckerError, validate } from "../checker/checker-error.ts";
+import { OPERATIONS } from "./check-operations.ts";
 import type { Invocation, Operation } from "./operation.ts";
 
 /**
- * A history as text, a line of JSON an operation, in the order given:
- * `{"client","op","key","value"?,"output"?,"call","return"|null}`. Ends with a newline unless empty.
+ * Formats a history as JSON Lines, one operation per line, in the given order. Each line ends with
+ * a newline and has the fields `client`, `op`, `key`, `value`, `output`, `call` and `return`. Other
+ * fields of an input are not written.
+ *
+ * @throws {CheckerError} `invalid-option`.
  */
 export function formatHistory(operations: readonly Operation[]): string {
+  validate.argument("operations", operations, OPERATIONS);
   return operations.map((operation) => `${formatOperation(operation)}\n`).join("");
 }
 
@@ -15,14 +21,15 @@ function formatOperation({ client, input, output, call, return: returned }: Oper
 }
 
 /**
- * Reads what `formatHistory` writes, or another tool; empty lines are skipped, other fields ignored,
- * a client's number is taken for its name. Whether a model knows the operations shows in the check.
+ * Parses the format that `formatHistory` writes. Skips empty lines, ignores unknown fields, and
+ * converts numeric client names to strings. Operation names are validated later, by the model.
  *
- * @throws {CheckerError} `malformed-history`; the message has the number of the line.
+ * @throws {CheckerError} `malformed-history`, with the line number in the message.
  */
 export function parseHistory<Input extends Invocation = Invocation, Output = unknown>(
   text: string,
 ): Operation<Input, Output>[] {
+  validate.argument("text", text, is.string);
   return text.split("\n").flatMap((line, index) => {
     return line.trim() === "" ? [] : [parseOperation(line, index + 1) as Operation<Input, Output>];
   });
@@ -30,14 +37,18 @@ export function parseHistory<Input extends Invocation = Invocation, Output = unk
 
 function parseOperation(line: string, lineNumber: number): Operation {
   const { client, op, key, value, output, call, return: returned } = parseObject(line, lineNumber);
-  const check = (is: boolean, what: string): void => {
-    if (!is) throw new CheckerError("malformed-history", `line ${lineNumber}: ${what}`);
+  const check = (isValid: boolean, requirement: string, actual: unknown): void => {
+    if (isValid) return;
+    const message = `line ${lineNumber}: ${requirement}, not ${describeValue(actual)}`;
+    throw new CheckerError("malformed-history", message);
   };
-  check(typeof client === "string" || typeof client === "number", "client is no string or number");
-  check(typeof op === "string", "op is no string");
-  check(typeof key === "string", "key is no string");
-  check(typeof call === "number", "call is no number");
-  check(returned === null || typeof returned === "number", "return is no number and not null");
+  const isName = typeof client === "string" || typeof client === "number";
+  check(isName, "client must be a string or number", client);
+  check(typeof op === "string", "op must be a string", op);
+  check(typeof key === "string", "key must be a string", key);
+  check(typeof call === "number", "call must be a number", call);
+  const isTime = returned === null || typeof returned === "number";
+  check(isTime, "return must be a number or null", returned);
   return {
     client: String(client),
     input: { op: op as string, key: key as string, ...(value !== undefined && { value }) },
@@ -52,7 +63,7 @@ function parseObject(line: string, lineNumber: number): Readonly<Record<string, 
     const parsed: unknown = JSON.parse(line);
     if (typeof parsed === "object" && parsed !== null) return parsed as Record<string, unknown>;
   } catch (cause) {
-    throw new CheckerError("malformed-history", `line ${lineNumber}: no JSON`, { cause });
+    throw new CheckerError("malformed-history", `line ${lineNumber}: invalid JSON`, { cause });
   }
-  throw new CheckerError("malformed-history", `line ${lineNumber}: no object`);
+  throw new CheckerError("malformed-history", `line ${lineNumber}: expected a JSON object`);
 }

@@ -1,25 +1,25 @@
-/** What a client asked for. A model narrows `op` and `value` to what it knows. */
+/** A client's request. Each model narrows `op` and `value` to the operations that it defines. */
 export interface Invocation {
   readonly op: string;
-  /** What it is about: the register, key, queue or lock. Objects of other keys are independent. */
+  /** The register, key, queue or lock that the operation applies to. Keys are independent. */
   readonly key: string;
-  /** What it gave along. Of JSON's kinds, so that a history can be written down. */
+  /** The operation's argument. Use JSON values, so that the history can be saved. */
   readonly value?: unknown;
 }
 
 /**
- * One operation of a history. `call` and `return` are points in the order of all operations: of one
- * clock, or of one sequence; what their unit is does not matter.
+ * One operation of a history. `call` and `return` can be in any unit, but all operations must use
+ * the same clock or sequence.
  */
 export interface Operation<Input extends Invocation = Invocation, Output = unknown> {
   readonly client: string;
   readonly input: Input;
-  /** What it returned. `undefined`: nothing, or its outcome is unknown; any result would do. */
+  /** The result. `undefined` matches any result, so record a missing value as `null`. */
   readonly output?: Output | undefined;
   readonly call: number;
   /**
-   * Not before `call`. `null`: it never returned, so its outcome is unknown: it may have taken
-   * effect at any time after `call`, may still do so, or never.
+   * The time of the response, at or after `call`. `null` marks an open operation, whose outcome is
+   * unknown: it can take effect at any time after `call`, or never.
    */
   readonly return: number | null;
 }

@@ -1,13 +1,14 @@
-import { byKey, type Model, type Scalar, unknownOperation } from "./model.ts";
+import { byKey, checkValue, NUMBER, type Model, type Scalar, unknownOperation } from "./model.ts";
 
+/** The operations of `counterModel`. */
 export type CounterInput =
   | { readonly op: "read"; readonly key: string }
   | { readonly op: "add"; readonly key: string; readonly value: number };
 
-/** Of a read the total; of an add the total after it, or `undefined` where it does not tell. */
+/** The total that a `read` returned, or the total after an `add`. */
 export type CounterOutput = number;
 
-/** Counters that start at 0. `value` may be negative; totals are exact up to 2^53. */
+/** A counter per key, starting at 0. `value` may be negative. Totals are exact up to 2^53. */
 export function counterModel(): Model<number, CounterInput, CounterOutput> {
   return { name: "counter", initial: 0, step, stateKey, partition: byKey, readOnly };
 }
@@ -21,6 +22,7 @@ function step(
     case "read":
       return output === undefined || output === state ? state : undefined;
     case "add": {
+      checkValue(input, NUMBER);
       const total = state + input.value;
       return output === undefined || output === total ? total : undefined;
     }

@@ -1,26 +1,38 @@
-import { byKey, type Model, type Scalar, unknownOperation } from "./model.ts";
+import {
+  byKey,
+  checkValue,
+  EXPECTED_AND_UPDATE,
+  SCALAR,
+  type Model,
+  type Scalar,
+  unknownOperation,
+} from "./model.ts";
 
+/** The operations of `keyValueModel`. */
 export type KeyValueInput =
   | { readonly op: "get" | "delete"; readonly key: string }
   | { readonly op: "put" | "append"; readonly key: string; readonly value: string }
   | {
       readonly op: "compareAndSet";
       readonly key: string;
-      /** `expected: null`: the key must not be there. */
+      /** An `expected` of `null` requires the key to be absent. */
       readonly value: { readonly expected: string | null; readonly update: string };
     };
 
 /**
- * Of a get the value, or `null` where the key is not there; of a delete whether it was; of a
- * compareAndSet whether it matched; of an append the whole value after it. Of a put it is not looked
- * at, and of the others, `undefined` says nothing.
+ * The result of an operation. The result of a `put` is ignored.
+ *
+ * - `get`: the value, or `null` if the key is absent.
+ * - `delete`: whether the key existed.
+ * - `compareAndSet`: whether the value matched.
+ * - `append`: the complete new value.
  */
 export type KeyValueOutput = string | boolean | null;
 
-/** What a key holds; `null` where it is not there. */
+/** The value of a key, or `null` if it is absent. */
 export type KeyValueState = string | null;
 
-/** A key-value store, each key on its own: no ranges and no transactions over several keys. */
+/** A key-value store with independent keys. Does not model ranges or multi-key transactions. */
 export function keyValueModel(): Model<KeyValueState, KeyValueInput, KeyValueOutput> {
   return { name: "key-value", initial: null, step, stateKey, partition: byKey, readOnly, values };
 }
@@ -32,18 +44,21 @@ function step(
 ): KeyValueState | undefined {
   switch (input.op) {
     case "get":
-      return answers(output, state) ? state : undefined;
+      return outputMatches(output, state) ? state : undefined;
     case "put":
+      checkValue(input, SCALAR);
       return input.value;
     case "delete":
-      return answers(output, state !== null) ? null : undefined;
+      return outputMatches(output, state !== null) ? null : undefined;
     case "append": {
+      checkValue(input, SCALAR);
       const appended = (state ?? "") + input.value;
-      return answers(output, appended) ? appended : undefined;
+      return outputMatches(output, appended) ? appended : undefined;
     }
     case "compareAndSet": {
+      checkValue(input, EXPECTED_AND_UPDATE);
       const matches = state === input.value.expected;
-      if (!answers(output, matches)) return undefined;
+      if (!outputMatches(output, matches)) return undefined;
       return matches ? input.value.update : state;
     }
     default:
@@ -51,7 +66,7 @@ function step(
   }
 }
 
-function answers(output: KeyValueOutput | undefined, expected: KeyValueOutput): boolean {
+function outputMatches(output: KeyValueOutput | undefined, expected: KeyValueOutput): boolean {
   return output === undefined || output === expected;
 }
 
@@ -74,7 +89,7 @@ function values(
     case "put":
       return [input.value];
     case "delete":
-      // One that found the key says that any value was there.
+      // A delete that found the key depends on some value having been written.
       return output === true ? "all" : [null];
     case "append":
       return "all";

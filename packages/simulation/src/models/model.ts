@@ -1,53 +1,83 @@
+import { describeValue, type Rule } from "@quorate/runtime/options";
 import { CheckerError } from "../checker/checker-error.ts";
 import type { Invocation } from "../history/operation.ts";
 
-/** A value that is told apart by itself, as a `Map` does its keys. */
+/** A primitive value, which can be compared with `===`. */
 export type Scalar = string | number | boolean | null;
 
 /**
- * What a sequential object does: the specification that a history is held to. All functions are
- * pure, and states are never changed.
+ * The sequential specification that a history is checked against. All functions must be pure and
+ * synchronous, and must not modify a state.
  */
 export interface Model<State, Input extends Invocation = Invocation, Output = unknown> {
   readonly name: string;
-  /** Not `undefined`, as no state is. */
+  /** The initial state. No state may be `undefined`. */
   readonly initial: State;
   /**
-   * The state after `input` took effect in `state` with the result `output`; `undefined` where that
-   * cannot be. An `output` of `undefined` stands for any result.
+   * Returns the state after `input` takes effect in `state` with the result `output`, or
+   * `undefined` if that is impossible. Any other value, including `false` and `null`, counts as a
+   * state. An `output` of `undefined` matches any result.
    *
-   * @throws {CheckerError} `unknown-operation`
+   * @throws {CheckerError} `unknown-operation`.
    */
   step(state: State, input: Input, output: Output | undefined): State | undefined;
-  /** The same for equal states, and for no others. */
+  /** Returns a key that is equal for two states exactly when the states are equal. */
   stateKey(state: State): Scalar;
   /**
-   * Which of several independent objects the operation is about; each has its own state. By far the
-   * best help to the checker. Without it, all operations are about one object.
+   * Returns the name of the independent object that the operation applies to. Each partition has
+   * its own state and is checked separately, which is by far the largest speedup. By default, all
+   * operations share one state.
    */
   partition?(input: Input): string;
   /**
-   * Whether the operation, with this result, leaves every state as it is: a read, a refused
-   * compareAndSet. Spares the search branches, and lets such operations be left out of a picture.
-   * Without it, none does.
+   * Whether the operation, with this result, leaves every state unchanged, like a read or a failed
+   * compareAndSet. This prunes the search and allows smaller violations. By default, no operation
+   * is read-only.
    */
   readOnly?(input: Input, output: Output | undefined): boolean;
   /**
-   * The values that the operation writes, took or saw: used to make the picture of a violation
-   * small. The promise is that a linearizable history stays so when *every* operation that has a
-   * value, or shares one with such an operation, is left out. `"all"`: that is not so while this
-   * operation is there. An empty list: this operation stays, and does not hinder. Without it: "all".
+   * Returns the values that the operation writes, removes or observes, for minimizing violations. A
+   * linearizable history must stay linearizable when all operations connected by shared values are
+   * removed together. Return `"all"`, the default, if this operation makes that untrue. An
+   * operation with an empty list is never removed and does not prevent removing others.
    */
   values?(input: Input, output: Output | undefined): readonly Scalar[] | "all";
 }
 
-/** Operations on different keys are independent. */
+/** Partitions operations by their key. */
 export function byKey(input: Invocation): string {
   return input.key;
 }
 
-/** What a model throws at an operation that it does not have. */
+/** The error for an operation that a built-in model does not define. */
 export function unknownOperation(model: string, input: Invocation): CheckerError {
-  const operation = JSON.stringify(input);
-  return new CheckerError("unknown-operation", `the model of a ${model} has no ${operation}`);
+  const message = `the ${model} model has no operation ${describeValue(input.op)}`;
+  return new CheckerError("unknown-operation", message);
+}
+
+/** Objects and NaN are excluded because `===` would report equal values as different. */
+export const SCALAR: Rule = {
+  expected: "a string, number, boolean or null",
+  accepts: (value) =>
+    value === null || (value !== undefined && typeof value !== "object" && !Number.isNaN(value)),
+};
+
+export const NUMBER: Rule = { expected: "a finite number", accepts: Number.isFinite };
+
+export const EXPECTED_AND_UPDATE: Rule = {
+  expected: `{ expected, update }, each ${SCALAR.expected}`,
+  accepts(value) {
+    const { expected, update } = (value ?? {}) as Record<string, unknown>;
+    return SCALAR.accepts(expected) && SCALAR.accepts(update);
+  },
+};
+
+/** Throws `malformed-history` unless `rule` accepts the operation's `value`. */
+export function checkValue({ op, key, value }: Invocation, rule: Rule): void {
+  if (rule.accepts(value)) return;
+  throw new CheckerError(
+    "malformed-history",
+    `the value of ${op} on ${describeValue(key)} must be ${rule.expected}, ` +
+      `not ${describeValue(value)}`,
+  );
 }

@@ -1,38 +1,46 @@
-import { byKey, type Model, type Scalar, unknownOperation } from "./model.ts";
+import { CheckerError } from "../checker/checker-error.ts";
+import { byKey, checkValue, NUMBER, type Model, type Scalar, unknownOperation } from "./model.ts";
 
+/** The operations of `mutexModel`. */
 export type MutexInput =
-  /** Takes the lock. */
+  /** Acquires the lock. */
   | { readonly op: "acquire"; readonly key: string }
-  /** Gives the lock back that was taken with the token `value`. */
+  /** Releases the lock that was acquired with the token `value`. */
   | { readonly op: "release"; readonly key: string; readonly value: number }
   /**
-   * The lock is taken away from the holder of the token `value` (`null`: from one whose acquire
-   * never returned). Record it, and leave it open, with each acquire of a lock that has a lease: so
-   * it may be lost at any time from then on.
+   * Revokes the lock from the holder of the token `value`, or with `null` from a holder whose
+   * `acquire` never returned. For a lock with a lease, record an open `expire` with each `acquire`,
+   * so that the lock can be lost at any later time.
    */
   | { readonly op: "expire"; readonly key: string; readonly value: number | null }
-  /** A write to what the lock protects, which carries the token `value`. */
+  /** Writes to the protected resource with the fencing token `value`. */
   | { readonly op: "use"; readonly key: string; readonly value: number };
 
 /**
- * Of an acquire the fencing token, or `null` where another holds the lock (one that gave up for
- * another reason had no effect: record it as failed); of a release whether the lock was held with
- * that token; of a use whether it was let through.
+ * The result of an operation.
+ *
+ * - `acquire`: the fencing token, or `null` if another client holds the lock. Record an `acquire`
+ *   that had no effect for any other reason with `History.fail`.
+ * - `release`: whether the lock was held with that token.
+ * - `use`: whether the resource accepted the write.
  */
 export type MutexOutput = number | boolean | null;
 
+/** The state of one lock in `mutexModel`. */
 export interface MutexState {
-  /** The holder's token; `"unknown"` where its acquire never returned; `null` while free. */
+  /**
+   * The holder's token, `"unknown"` if its `acquire` never returned, or `null` if the lock is free.
+   */
   readonly held: number | "unknown" | null;
-  /** The greatest token given out. */
+  /** The highest token issued. */
   readonly given: number;
-  /** The greatest token that was used. */
+  /** The highest token that the resource accepted. */
   readonly used: number;
 }
 
 /**
- * Locks with fencing tokens above 0: at most one holder, each token greater than all before it, and
- * no use let through with a token smaller than one used before.
+ * A lock per key, with fencing tokens above 0. There is at most one holder, each token is higher
+ * than all earlier ones, and the resource rejects a token lower than one it has accepted.
  *
  * Source: M. Kleppmann, "How to do distributed locking", 2016.
  */
@@ -50,13 +58,16 @@ function step(
     case "acquire":
       return acquire(state, output);
     case "release":
+      checkValue(input, NUMBER);
       if (output === false) return state.held === input.value ? undefined : state;
       if (!mayHold(state, input.value)) return output === undefined ? state : undefined;
       return free(state, input.value);
     case "expire":
       if (input.value === null) return state.held === "unknown" ? free(state, 0) : undefined;
+      checkValue(input, NUMBER);
       return mayHold(state, input.value) ? free(state, input.value) : undefined;
     case "use": {
+      checkValue(input, NUMBER);
       const passes = input.value >= state.used;
       if (output !== undefined && output !== passes) return undefined;
       return passes ? { ...state, used: input.value } : state;
@@ -67,6 +78,10 @@ function step(
 }
 
 function acquire(state: MutexState, output: MutexOutput | undefined): MutexState | undefined {
+  if (typeof output === "bigint") {
+    const message = "the output of acquire is a bigint; record the token as Number(token)";
+    throw new CheckerError("malformed-history", message);
+  }
   if (output === null) return state.held === null ? undefined : state;
   if (state.held !== null) return undefined;
   if (output === undefined) return { ...state, held: "unknown" };
@@ -74,7 +89,9 @@ function acquire(state: MutexState, output: MutexOutput | undefined): MutexState
   return { ...state, held: output, given: output };
 }
 
-/** An acquire that never returned may have got any new token, and its client may know it by now. */
+/**
+ * An `acquire` that never returned may have been issued any new token, which its client may know.
+ */
 function mayHold({ held, given }: MutexState, token: number): boolean {
   return held === token || (held === "unknown" && token > given);
 }

@@ -1,19 +1,24 @@
-import { byKey, type Model, type Scalar, unknownOperation } from "./model.ts";
+import type { Rule } from "@quorate/runtime/options";
+import { CheckerError } from "../checker/checker-error.ts";
+import { byKey, checkValue, type Model, type Scalar, unknownOperation } from "./model.ts";
 
+/** The operations of `queueModel`. */
 export type QueueInput =
   | { readonly op: "enqueue"; readonly key: string; readonly value: Scalar }
   | { readonly op: "dequeue"; readonly key: string };
 
-/** Of a dequeue the value, or `null` where the queue is empty; of an enqueue not looked at. */
+/** The value that a `dequeue` returned, or `null` if the queue was empty. Ignored for `enqueue`. */
 export type QueueOutput = Scalar;
 
 /**
- * What waits, first in first out: each value as JSON, which has no newline, and a newline behind it.
- * So a state is its own key, and taking the head copies nothing.
+ * The queued values, oldest first, each as JSON followed by a newline. A state is therefore its own
+ * key, and a dequeue copies nothing.
  */
 export type QueueState = string;
 
-/** Unbounded queues, first in first out, empty at first. `null` cannot be enqueued. */
+const ELEMENT: Rule = { expected: "defined", accepts: (value) => value !== undefined };
+
+/** An unbounded FIFO queue per key, initially empty. `null` cannot be enqueued. */
 export function queueModel(): Model<QueueState, QueueInput, QueueOutput> {
   return { name: "queue", initial: "", step, stateKey, partition: byKey, readOnly, values };
 }
@@ -25,7 +30,11 @@ function step(
 ): QueueState | undefined {
   switch (input.op) {
     case "enqueue":
-      if (input.value === null) throw unknownOperation("queue", input);
+      if (input.value === null) {
+        const message = "cannot enqueue null, because a dequeue returns null for an empty queue";
+        throw new CheckerError("unknown-operation", message);
+      }
+      checkValue(input, ELEMENT);
       return `${state}${JSON.stringify(input.value)}\n`;
     case "dequeue": {
       if (output === null) return state === "" ? state : undefined;

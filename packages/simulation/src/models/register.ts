@@ -1,5 +1,15 @@
-import { byKey, type Model, type Scalar, unknownOperation } from "./model.ts";
+import { validate } from "../checker/checker-error.ts";
+import {
+  byKey,
+  checkValue,
+  EXPECTED_AND_UPDATE,
+  SCALAR,
+  type Model,
+  type Scalar,
+  unknownOperation,
+} from "./model.ts";
 
+/** The operations of `registerModel`. */
 export type RegisterInput =
   | { readonly op: "read"; readonly key: string }
   | { readonly op: "write"; readonly key: string; readonly value: Scalar }
@@ -9,13 +19,16 @@ export type RegisterInput =
       readonly value: { readonly expected: Scalar; readonly update: Scalar };
     };
 
-/** Of a read the value, of a compareAndSet whether it matched; of a write it is not looked at. */
+/**
+ * The value that a `read` returned, or whether a `compareAndSet` matched. Ignored for a `write`.
+ */
 export type RegisterOutput = Scalar;
 
-/** Registers that are read, written, and compared and set. `initial` is what each holds at first. */
+/** A register per key, with read, write and compare-and-set. Each one starts as `initial`. */
 export function registerModel(
   initial: Scalar = null,
 ): Model<Scalar, RegisterInput, RegisterOutput> {
+  validate.argument("initial", initial, SCALAR);
   return { name: "register", initial, step, stateKey, partition: byKey, readOnly, values };
 }
 
@@ -28,8 +41,10 @@ function step(
     case "read":
       return output === undefined || output === state ? state : undefined;
     case "write":
+      checkValue(input, SCALAR);
       return input.value;
     case "compareAndSet": {
+      checkValue(input, EXPECTED_AND_UPDATE);
       const matches = state === input.value.expected;
       if (output !== undefined && output !== matches) return undefined;
       return matches ? input.value.update : state;
@@ -57,7 +72,7 @@ function values(
     case "write":
       return [input.value];
     case "compareAndSet":
-      // One that did not match says that any other value was there.
+      // A failed compareAndSet depends on some other value having been written.
       return output === false ? "all" : [input.value.expected, input.value.update];
     default:
       throw unknownOperation("register", input);

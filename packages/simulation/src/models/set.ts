@@ -1,16 +1,20 @@
-import { byKey, type Model, type Scalar, unknownOperation } from "./model.ts";
+import { byKey, checkValue, SCALAR, type Model, type Scalar, unknownOperation } from "./model.ts";
 
+/** The operations of `setModel`. */
 export type SetInput =
   | { readonly op: "add" | "remove" | "contains"; readonly key: string; readonly value: Scalar }
   | { readonly op: "read"; readonly key: string };
 
 /**
- * Of a read the elements, in any order, each once; of a contains whether it is in; of an add or
- * remove whether that changed the set, or `undefined` where it does not tell.
+ * The result of an operation.
+ *
+ * - `read`: all elements, once each and in any order.
+ * - `contains`: whether the value is in the set.
+ * - `add` and `remove`: whether the set changed.
  */
 export type SetOutput = boolean | readonly Scalar[];
 
-/** Sets of values, empty at first. */
+/** A set per key, initially empty. */
 export function setModel(): Model<ReadonlySet<Scalar>, SetInput, SetOutput> {
   const initial = new Set<Scalar>();
   return { name: "set", initial, step, stateKey, partition: byKey, readOnly, values };
@@ -21,15 +25,18 @@ function step(
   input: SetInput,
   output: SetOutput | undefined,
 ): ReadonlySet<Scalar> | undefined {
-  if (input.op === "read") return isContent(output, state) ? state : undefined;
+  if (input.op === "read") return listsElements(output, state) ? state : undefined;
   const has = state.has(input.value);
   switch (input.op) {
     case "contains":
+      checkValue(input, SCALAR);
       return output === undefined || output === has ? state : undefined;
     case "add":
+      checkValue(input, SCALAR);
       if (output !== undefined && output === has) return undefined;
       return has ? state : new Set(state).add(input.value);
     case "remove":
+      checkValue(input, SCALAR);
       if (output !== undefined && output !== has) return undefined;
       return has ? new Set([...state].filter((each) => each !== input.value)) : state;
     default:
@@ -37,7 +44,7 @@ function step(
   }
 }
 
-function isContent(output: SetOutput | undefined, state: ReadonlySet<Scalar>): boolean {
+function listsElements(output: SetOutput | undefined, state: ReadonlySet<Scalar>): boolean {
   if (output === undefined) return true;
   if (!Array.isArray(output) || output.length !== state.size) return false;
   const read = new Set<Scalar>(output);

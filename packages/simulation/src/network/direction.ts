@@ -3,27 +3,29 @@ import type { Trace } from "../trace/trace.ts";
 import type { CheckedNetworkOptions } from "./network-options.ts";
 
 /**
- * What a slow way holds back at most: else what was sent in some seconds could keep it busy for minutes
- * after it is fast again, which no network does.
+ * Maximum queueing delay on a throttled link. Without it, a few seconds of traffic could delay the
+ * link for minutes after it recovers, which real networks do not do.
  */
 const MAX_QUEUE_MS = 10_000;
 
-/** What the way from one node to another is like at present; outlives the connections on it. */
+/**
+ * The current faults of the link from one node to another. Outlives the connections that use it.
+ */
 export class Direction {
   readonly from: string;
   readonly to: string;
   readonly trace: Trace;
   readonly random: Random;
   readonly #options: () => CheckedNetworkOptions;
-  /** Nothing gets through. */
+  /** Whether the link delivers nothing. */
   blocked = false;
   /** Nothing arrives before this time. */
   cloggedUntilMs = 0;
-  /** Undefined: as much as is given to it. */
+  /** The bandwidth limit, or `undefined` for none. */
   bytesPerSecond: number | undefined;
-  /** Messages are neither lost nor duplicated nor overtaken, whatever the options say. */
+  /** Whether loss, duplication and reordering are disabled, regardless of the options. */
   isCalm = false;
-  /** Told when one of the above changes. */
+  /** Called after the link is blocked, unblocked, clogged or restored. */
   onChange: () => void = () => {};
   #freeAtMs = 0;
 
@@ -41,7 +43,7 @@ export class Direction {
     this.trace = trace;
   }
 
-  /** A node's way to itself has no faults. */
+  /** The link from a node to itself has no faults. */
   get isLoopback(): boolean {
     return this.from === this.to;
   }
@@ -54,7 +56,7 @@ export class Direction {
     return probability > 0 && !this.isLoopback && !this.isCalm && this.random.next() < probability;
   }
 
-  /** When a frame of this size that is sent now arrives, if nothing else holds it up. */
+  /** The arrival time of a frame of `bytes` sent now, ignoring clogs and partitions. */
   arrivalMs(nowMs: number, bytes: number): number {
     if (this.isLoopback) return nowMs;
     let departsAtMs = nowMs;

@@ -12,28 +12,27 @@ interface Frame {
   readonly arrivesAtMs: number;
 }
 
-/** What is at one end of a link. */
-export interface End {
+/** One endpoint of a link. */
+export interface Endpoint {
   readonly session: Session;
-  /** Runs `act` as something that happens to this end's program. */
-  readonly enter: (act: () => void) => void;
+  /** Runs a callback in this endpoint's process. See `Incarnation.enter`. */
+  readonly enter: (callback: () => void) => void;
 }
 
-/** What a frame counts beside its payload, so that the queue of empty ones is bounded too. */
+/** Bytes charged per frame on top of its payload, so that empty frames also fill the queue. */
 const FRAME_OVERHEAD_BYTES = 12;
 
 /**
- * One direction of one connection. Frames arrive in order, but for messages that are lost, come
- * twice or are overtaken; whatever belongs to a request or a stream arrives in order and once, or its
- * connection breaks.
+ * One direction of one connection. One-way messages can be lost, duplicated or reordered. Request
+ * and stream frames arrive in order and exactly once, unless the connection breaks.
  */
 export class FaultyLink implements Link {
   readonly #clock: Clock;
   readonly #direction: Direction;
   readonly #queue: Frame[] = [];
-  readonly #strays = new Set<Timer>();
-  #sender: End | undefined;
-  #receiver: End | undefined;
+  readonly #outOfOrderTimers = new Set<Timer>();
+  #sender: Endpoint | undefined;
+  #receiver: Endpoint | undefined;
   #queuedBytes = 0;
   #lastArrivesAtMs = 0;
   #timer: Timer | undefined;
@@ -41,19 +40,19 @@ export class FaultyLink implements Link {
   constructor(clock: Clock, direction: Direction) {
     this.#clock = clock;
     this.#direction = direction;
-    direction.onChange = () => this.#arm();
+    direction.onChange = () => this.#scheduleDelivery();
   }
 
   get queuedBytes(): number {
     return this.#queuedBytes;
   }
 
-  /** When all that is under way has arrived, as far as one can tell now. */
+  /** The scheduled arrival time of the last queued frame. */
   get emptyAtMs(): number {
     return this.#lastArrivesAtMs;
   }
 
-  connect(sender: End, receiver: End): void {
+  connect(sender: Endpoint, receiver: Endpoint): void {
     this.#sender = sender;
     this.#receiver = receiver;
   }
@@ -61,7 +60,7 @@ export class FaultyLink implements Link {
   push(kind: FrameKind, number: number, id: number, payload: Uint8Array): void {
     const receiver = this.#receiver;
     if (!receiver) return;
-    // What a protocol's number stands for is no message of anybody's: it must never be overtaken.
+    // NAME frames define protocol numbers. They bypass the faults so that no message overtakes one.
     if (kind === FRAME.NAME) return receiver.session.receive(kind, number, id, payload);
     const { from, to, trace } = this.#direction;
     const checksum = crc32(payload);
@@ -72,31 +71,31 @@ export class FaultyLink implements Link {
     else this.#pushReliable(frame);
   }
 
-  /** What is under way is lost. */
+  /** Drops all frames in flight. */
   cut(): void {
     this.#timer?.cancel();
-    for (const stray of this.#strays) stray.cancel();
-    this.#strays.clear();
+    for (const timer of this.#outOfOrderTimers) timer.cancel();
+    this.#outOfOrderTimers.clear();
     this.#queue.length = 0;
     this.#receiver = undefined;
     this.#sender = undefined;
   }
 
-  /** The program that sends is dead: what it sent still arrives. */
+  /** Detaches a sender that has died. Frames it already sent still arrive. */
   orphan(): void {
     this.#sender = undefined;
   }
 
   #pushMessage(frame: Frame): void {
     const { options, trace } = this.#direction;
-    if (this.#direction.happens(options.lossProbability)) return this.#lose("message lost");
+    if (this.#direction.happens(options.lossProbability)) return this.#recordLoss("message lost");
     if (this.#direction.happens(options.duplicationProbability)) {
       trace.count("message duplicated");
-      this.#stray(frame);
+      this.#deliverOutOfOrder(frame);
     }
     if (this.#direction.happens(options.reorderProbability)) {
       trace.count("message reordered");
-      this.#stray(frame);
+      this.#deliverOutOfOrder(frame);
     } else {
       this.#enqueue(frame);
     }
@@ -113,23 +112,23 @@ export class FaultyLink implements Link {
     this.#lastArrivesAtMs = Math.max(this.#lastArrivesAtMs, frame.arrivesAtMs);
     this.#queuedBytes += frame.payload.length + FRAME_OVERHEAD_BYTES;
     this.#queue.push({ ...frame, arrivesAtMs: this.#lastArrivesAtMs });
-    if (this.#queue.length === 1) this.#arm();
+    if (this.#queue.length === 1) this.#scheduleDelivery();
   }
 
-  /** Comes late, and by itself. */
-  #stray(frame: Frame): void {
+  /** Delivers a frame late, outside the ordered queue. */
+  #deliverOutOfOrder(frame: Frame): void {
     const { random, options } = this.#direction;
     const atMs = frame.arrivesAtMs + random.next() * options.reorderWindowMs;
     const timer = this.#clock.setTimer(Math.max(0, atMs - this.#clock.now()), () => {
-      this.#strays.delete(timer);
+      this.#outOfOrderTimers.delete(timer);
       const receiver = this.#receiver;
-      if (this.#direction.blocked) this.#lose("message lost in a partition");
-      else receiver?.enter(() => this.#hand(frame));
+      if (this.#direction.blocked) this.#recordLoss("message lost in a partition");
+      else receiver?.enter(() => this.#receive(frame));
     });
-    this.#strays.add(timer);
+    this.#outOfOrderTimers.add(timer);
   }
 
-  #arm(): void {
+  #scheduleDelivery(): void {
     this.#timer?.cancel();
     const [next] = this.#queue;
     const { blocked, cloggedUntilMs } = this.#direction;
@@ -141,18 +140,27 @@ export class FaultyLink implements Link {
     });
   }
 
-  /** In a partition messages are lost, when they would arrive; the rest waits for its end. */
+  /** During a partition, drops the messages that are due. Other frames wait until it ends. */
   #dropMessages(): void {
     const nowMs = this.#clock.now();
-    const kept = this.#queue.filter(
-      ({ kind, arrivesAtMs }) => kind !== FRAME.MESSAGE || arrivesAtMs > nowMs,
-    );
-    for (const frame of this.#queue) if (!kept.includes(frame)) this.#forget(frame);
-    const lost = this.#queue.length - kept.length;
-    this.#queue.splice(0, this.#queue.length, ...kept);
-    if (lost > 0) this.#lose("message lost in a partition", lost);
-    const later = kept.find(({ kind }) => kind === FRAME.MESSAGE);
-    if (later) this.#timer = this.#clock.setTimer(later.arrivesAtMs - nowMs, () => this.#arm());
+    const queue = this.#queue;
+    let held = 0;
+    let lost = 0;
+    // The queue is sorted by arrival time. Frames that are held back move to its front.
+    for (const frame of queue) {
+      if (frame.arrivesAtMs > nowMs) break;
+      if (frame.kind === FRAME.MESSAGE) {
+        this.#releaseBytes(frame);
+        lost++;
+      } else {
+        queue[held++] = frame;
+      }
+    }
+    queue.splice(held, lost);
+    if (lost > 0) this.#recordLoss("message lost in a partition", lost);
+    const later = queue.find(({ kind }) => kind === FRAME.MESSAGE);
+    if (later)
+      this.#timer = this.#clock.setTimer(later.arrivesAtMs - nowMs, () => this.#scheduleDelivery());
   }
 
   #deliver(): void {
@@ -160,33 +168,33 @@ export class FaultyLink implements Link {
     for (let next = this.#queue[0]; next; next = this.#queue[0]) {
       if (next.arrivesAtMs > nowMs || this.#direction.blocked || !this.#receiver) break;
       this.#queue.shift();
-      this.#forget(next);
-      this.#hand(next);
+      this.#releaseBytes(next);
+      this.#receive(next);
     }
-    this.#arm();
+    this.#scheduleDelivery();
     const sender = this.#sender;
     sender?.enter(() => this.#sender && sender.session.drained());
   }
 
-  #hand({ kind, number, id, payload, checksum }: Frame): void {
+  #receive({ kind, number, id, payload, checksum }: Frame): void {
     if (!this.#receiver) return;
     const { from, to, trace } = this.#direction;
     trace.record(to, RECEIVED[kind] ?? "receive", from, payload.length, checksum);
     this.#receiver.session.receive(kind, number, id, payload);
   }
 
-  #forget({ payload }: Frame): void {
+  #releaseBytes({ payload }: Frame): void {
     this.#queuedBytes -= payload.length + FRAME_OVERHEAD_BYTES;
   }
 
-  #lose(how: string, count: number = 1): void {
+  #recordLoss(counter: string, count: number = 1): void {
     const { from, to, trace } = this.#direction;
     trace.record(from, "lost", to, count);
-    trace.count(how, count);
+    trace.count(counter, count);
   }
 }
 
-/** What the trace calls the frames that a reader wants to tell apart. */
+/** Trace event kinds by frame kind. */
 const SENT: Partial<Record<FrameKind, string>> = {
   [FRAME.MESSAGE]: "send",
   [FRAME.REQUEST]: "send request",

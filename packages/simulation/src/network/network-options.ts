@@ -1,50 +1,55 @@
+import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import type { LimitOptions } from "@quorate/transport";
-import { SimulationError } from "../simulation-error.ts";
+import { checkRange, DURATION, PROBABILITY, validate } from "../validation.ts";
 
-/** How a network behaves all the time; partitions, clogs and slow links come on top by method. */
+/**
+ * Steady-state behavior of the network. Partitions, clogs and bandwidth limits are injected with
+ * the methods of `SimulatedNetwork`.
+ */
 export interface NetworkOptions extends LimitOptions {
   /**
-   * Milliseconds that a frame is under way, from 0: at least `min`, on average `mean`, exponentially
-   * distributed above `min`, and cut at `max`.
+   * One-way latency, in ms: `min` plus an exponential delay, averaging `mean` and capped at `max`.
    *
    * @default { min: 0, mean: 1, max: 20 }
    */
   readonly latencyMs?: LatencyOptions;
   /**
-   * Messages that are lost, 0 to 1. What belongs to a request or a stream is not lost but comes late
-   * (by `retransmitMs`), as over TCP.
+   * Probability that a message is lost. As with TCP, a lost request or stream frame arrives
+   * `retransmitMs` late instead.
    *
    * @default 0
    */
   readonly lossProbability?: number;
   /**
-   * Messages that arrive a second time, 0 to 1. **No `Transport` may do this**: leave it 0 for a
-   * protocol that relies on "once or not at all". Raft and Paxos must stand it.
+   * Probability that a message arrives twice. **This violates the `Transport` contract**, so leave
+   * it at 0 for a protocol that relies on at-most-once delivery. Raft and Paxos must tolerate it.
    *
    * @default 0
    */
   readonly duplicationProbability?: number;
   /**
-   * Messages that are overtaken by later ones, 0 to 1. No `Transport` may do this either.
+   * Probability that a message is delayed so that later ones can overtake it. This also violates
+   * the `Transport` contract.
    *
    * @default 0
    */
   readonly reorderProbability?: number;
-  /** A message that is overtaken or duplicated comes up to so many milliseconds late. @default 50 */
+  /** Maximum extra delay of a reordered or duplicated message, in ms. @default 50 */
   readonly reorderWindowMs?: number;
-  /** How late a part of a request or stream comes when it was lost at first. @default 200 */
+  /** Extra delay of a lost request or stream frame, in ms. @default 200 */
   readonly retransmitMs?: number;
-  /** Milliseconds that a connection takes to come about, or to come back. @default 1 */
+  /** Time to establish or re-establish a connection, in ms. @default 1 */
   readonly connectMs?: number;
   /**
-   * Milliseconds until a connection that carries nothing either way, or whose other machine has lost
-   * power, is given up: drawn evenly.
+   * Time until a connection breaks when it is blocked in both directions or the peer has lost
+   * power, in ms. Uniformly distributed.
    *
    * @default { min: 1_000, max: 5_000 }
    */
   readonly silenceMs?: { readonly min: number; readonly max: number };
 }
 
+/** A latency distribution, in ms. Requires `0 <= min <= mean <= max`. */
 export interface LatencyOptions {
   readonly min: number;
   readonly mean: number;
@@ -53,7 +58,40 @@ export interface LatencyOptions {
 
 export type CheckedNetworkOptions = Required<Omit<NetworkOptions, keyof LimitOptions>>;
 
-/** Every default filled in, every field checked. @throws {SimulationError} `invalid-option`. */
+const BOUND = required(DURATION);
+
+export const NETWORK_RULES: OptionRules<NetworkOptions> = {
+  latencyMs: critical(is.options<LatencyOptions>({ min: BOUND, mean: BOUND, max: BOUND }), [
+    "delay",
+    "delayMs",
+  ]),
+  lossProbability: critical(PROBABILITY, [
+    "loss",
+    "lossRate",
+    "packetLoss",
+    "drop",
+    "dropRate",
+    "dropProbability",
+  ]),
+  duplicationProbability: critical(PROBABILITY, [
+    "duplicate",
+    "duplication",
+    "duplicateProbability",
+  ]),
+  reorderProbability: critical(PROBABILITY, ["reorder", "reordering", "reorderingProbability"]),
+  reorderWindowMs: critical(DURATION),
+  retransmitMs: critical(DURATION),
+  connectMs: critical(DURATION),
+  silenceMs: critical(is.options({ min: BOUND, max: BOUND })),
+  // The transport validates its own limits.
+  maxMessageBytes: is.anything,
+  maxQueuedBytesPerPeer: is.anything,
+  maxRequestsInFlightPerPeer: is.anything,
+  maxStreamsPerPeer: is.anything,
+  streamWindowBytes: is.anything,
+};
+
+/** Validates the options and applies defaults. @throws {SimulationError} `invalid-option`. */
 export function checkedNetworkOptions(options: NetworkOptions): CheckedNetworkOptions {
   const {
     latencyMs = { min: 0, mean: 1, max: 20 },
@@ -64,15 +102,9 @@ export function checkedNetworkOptions(options: NetworkOptions): CheckedNetworkOp
     retransmitMs = 200,
     connectMs = 1,
     silenceMs = { min: 1_000, max: 5_000 },
-  } = options;
-  checkProbability("lossProbability", lossProbability);
-  checkProbability("duplicationProbability", duplicationProbability);
-  checkProbability("reorderProbability", reorderProbability);
-  checkOrder("latencyMs", [0, latencyMs.min, latencyMs.mean, latencyMs.max]);
-  checkOrder("silenceMs", [0, silenceMs.min, silenceMs.max]);
-  checkOrder("reorderWindowMs", [0, reorderWindowMs]);
-  checkOrder("retransmitMs", [0, retransmitMs]);
-  checkOrder("connectMs", [0, connectMs]);
+  } = validate.options("the simulated network", options, NETWORK_RULES);
+  checkRange("latencyMs", latencyMs);
+  checkRange("silenceMs", silenceMs);
   return {
     latencyMs,
     lossProbability,
@@ -83,21 +115,4 @@ export function checkedNetworkOptions(options: NetworkOptions): CheckedNetworkOp
     connectMs,
     silenceMs,
   };
-}
-
-export function checkProbability(name: string, value: number): void {
-  if (value >= 0 && value <= 1) return;
-  throw new SimulationError("invalid-option", `${name} must be from 0 to 1, not ${value}`);
-}
-
-/** Throws `invalid-option` unless the numbers are finite and none is below the one before it. */
-export function checkOrder(name: string, values: readonly number[]): void {
-  const isFine = values.every(
-    (value, at) => Number.isFinite(value) && value >= (values[at - 1] ?? 0),
-  );
-  if (isFine) return;
-  throw new SimulationError(
-    "invalid-option",
-    `${name} must be finite numbers in rising order from 0, not ${values.slice(1).join(", ")}`,
-  );
 }

@@ -1,16 +1,19 @@
 import { integerBetween, type Random, shuffled } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
+import { validate } from "../validation.ts";
 
 /**
- * Who is cut off from whom, after Jepsen's nemeses.
+ * The topology of a partition, modeled on Jepsen's nemeses.
  *
- * - `one-node`: one against all others.
- * - `minority`: a random minority against the rest.
- * - `bridge`: two halves that only one node can talk to both of.
- * - `majorities-ring`: each node sees a majority, and no two see the same one. Of fewer than five
- *   nodes none is cut off so; then it is `one-node`.
+ * - `one-node`: one node is isolated from all others.
+ * - `minority`: a random minority is isolated from the rest.
+ * - `bridge`: two halves are separated, and one node can reach both.
+ * - `majorities-ring`: every node reaches a different majority. With fewer than five nodes, this is
+ *   the same as `one-node`.
  */
 export type PartitionShape = "one-node" | "minority" | "bridge" | "majorities-ring";
 
+/** All partition shapes. */
 export const PARTITION_SHAPES: readonly PartitionShape[] = [
   "one-node",
   "minority",
@@ -18,34 +21,47 @@ export const PARTITION_SHAPES: readonly PartitionShape[] = [
   "majorities-ring",
 ];
 
-/** A way that is blocked: from one node to another. */
-export type Way = readonly [from: string, to: string];
+/** One direction of the link between two nodes. */
+export type DirectedLink = readonly [from: string, to: string];
+
+/** @deprecated Use `DirectedLink`. */
+export type Way = DirectedLink;
 
 /**
- * The ways that a partition of this shape blocks. `both`: the two sides hear nothing of each other;
- * `one-way`: one side, drawn at random, still hears the other.
+ * Generates a random partition and returns the links to pass to `network.partition`. With `both`,
+ * separated nodes are blocked in both directions. With `one-way`, one randomly chosen direction
+ * stays open.
+ *
+ * @throws {SimulationError} `invalid-option`.
  */
-export function drawPartition(
+export function generatePartition(
   random: Random,
   nodes: readonly string[],
   shape: PartitionShape,
   direction: "both" | "one-way",
-): readonly Way[] {
+): readonly DirectedLink[] {
+  validate.argument("random", random, is.object("a Random", ["next"]));
+  validate.argument("nodes", nodes, is.arrayOf(is.string));
+  validate.argument("shape", shape, is.oneOf(...PARTITION_SHAPES));
+  validate.argument("direction", direction, is.oneOf("both", "one-way"));
   const order = shuffled(random, nodes);
-  const isCut = cut(random, order, shape);
+  const isSeparated = separation(random, order, shape);
   const flipped = random.next() < 0.5;
-  const ways: Way[] = [];
+  const links: DirectedLink[] = [];
   for (const [at, from] of order.entries()) {
     for (const [other, to] of order.entries()) {
-      if (at === other || !isCut(at, other)) continue;
-      if (direction === "both" || at < other === flipped) ways.push([from, to]);
+      if (at === other || !isSeparated(at, other)) continue;
+      if (direction === "both" || at < other === flipped) links.push([from, to]);
     }
   }
-  return ways;
+  return links;
 }
 
-/** Whether the nodes at two places of the order are cut off from each other. */
-function cut(
+/** @deprecated Use `generatePartition`. */
+export const drawPartition: typeof generatePartition = generatePartition;
+
+/** Returns a function that reports whether the nodes at two indexes of `order` are separated. */
+function separation(
   random: Random,
   order: readonly string[],
   shape: PartitionShape,
@@ -63,10 +79,8 @@ function cut(
     }
     case "majorities-ring": {
       if (count < 5) return split(1);
-      const reach = Math.floor(count / 4); // each way: with itself, a majority
+      const reach = Math.floor(count / 4); // neighbors on each side
       return (a, b) => Math.min((a - b + count) % count, (b - a + count) % count) > reach;
     }
-    default:
-      throw new Error(`no partition has the shape ${String(shape)}`);
   }
 }

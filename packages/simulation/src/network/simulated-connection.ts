@@ -2,19 +2,19 @@ import type { Clock } from "@quorate/runtime";
 import { Session } from "@quorate/transport/session";
 import type { TransportError } from "@quorate/transport";
 import type { Direction } from "./direction.ts";
-import { type End, FaultyLink } from "./faulty-link.ts";
+import { type Endpoint, FaultyLink } from "./faulty-link.ts";
 import type { SimulatedTransport } from "./simulated-transport.ts";
 
 /** One side of a connection. */
-export interface Side extends End {
+export interface Side extends Endpoint {
   readonly transport: SimulatedTransport;
-  /** To the other side. */
+  /** The link to the other side. */
   readonly link: FaultyLink;
-  /** False once its program is dead or has given it up. */
+  /** False once this side's process has died or closed the connection. */
   isOpen: boolean;
 }
 
-/** Two sessions with a faulty link each way. */
+/** Two transport sessions joined by one faulty link in each direction. */
 export class SimulatedConnection {
   readonly dialler: Side;
   readonly acceptor: Side;
@@ -22,11 +22,11 @@ export class SimulatedConnection {
   constructor(
     from: SimulatedTransport,
     to: SimulatedTransport,
-    ways: { readonly there: Direction; readonly back: Direction },
+    directions: { readonly forward: Direction; readonly back: Direction },
     clock: Clock,
   ) {
-    this.dialler = side(from, to, new FaultyLink(clock, ways.there), true);
-    this.acceptor = side(to, from, new FaultyLink(clock, ways.back), false);
+    this.dialler = side(from, to, new FaultyLink(clock, directions.forward), true);
+    this.acceptor = side(to, from, new FaultyLink(clock, directions.back), false);
     this.dialler.link.connect(this.dialler, this.acceptor);
     this.acceptor.link.connect(this.acceptor, this.dialler);
   }
@@ -40,8 +40,8 @@ export class SimulatedConnection {
   }
 
   /**
-   * The program of this side is gone: nothing reaches it any more, what it sent is still under way,
-   * and the other side knows nothing yet.
+   * Handles the death of one side's process. It receives nothing more, the frames it sent stay in
+   * flight, and the other side is not notified yet.
    */
   abandon(transport: SimulatedTransport): void {
     const gone = this.sideOf(transport);
@@ -50,7 +50,7 @@ export class SimulatedConnection {
     this.otherSideOf(transport).link.cut();
   }
 
-  /** This side gives the connection up: what is under way to it is lost. */
+  /** Closes one side of the connection and drops the frames in flight to it. */
   close(at: Side, error: TransportError): void {
     if (!at.isOpen) return;
     at.isOpen = false;
@@ -72,6 +72,6 @@ function side(
     remote.sessionContext.limits,
     dialled,
   );
-  const enter = (act: () => void): void => local.program.enter(act);
+  const enter = (callback: () => void): void => local.program.enter(callback);
   return { session, enter, transport: local, link, isOpen: true };
 }

@@ -1,7 +1,10 @@
 import { type Clock, type Random, seededRandom, systemClock } from "@quorate/runtime";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import { type Transport, TransportError } from "@quorate/transport";
 import { checkedLimits, type Route, type SessionLimits } from "@quorate/transport/session";
+import { emitWarning } from "../emit-warning.ts";
 import { Trace } from "../trace/trace.ts";
+import { DURATION_OR_INFINITY, validate } from "../validation.ts";
 import { Direction } from "./direction.ts";
 import {
   type CheckedNetworkOptions,
@@ -11,26 +14,38 @@ import {
 import { type Side, SimulatedConnection } from "./simulated-connection.ts";
 import { type NetworkSwitch, type Program, SimulatedTransport } from "./simulated-transport.ts";
 
-/** What a simulated network needs from outside; inside of a simulation, the world gives it. */
+/** Dependencies of a standalone `SimulatedNetwork`. A simulation supplies its own. */
 export interface SimulatedNetworkDependencies {
   /** @default systemClock */
   readonly clock?: Clock;
-  /** @default seeded with 0 */
+  /** @default seededRandom(0) */
   readonly random?: Random;
-  /** @default a trace that nobody looks at */
+  /** @default a private trace */
   readonly trace?: Trace;
 }
 
-const ALWAYS_ALIVE: Program = { isAlive: true, enter: (act) => act() };
+const DEPENDENCY_RULES: OptionRules<SimulatedNetworkDependencies> = {
+  clock: is.object("a Clock", ["now", "setTimer"]),
+  random: is.object("a Random", ["next", "fork"]),
+  trace: is.object("a Trace", ["record", "count"]),
+};
+const LINKS = is.object("an array of [from, to] pairs");
+const LINK: Rule = {
+  expected: "a [from, to] pair of node names",
+  accepts: (value) => Array.isArray(value) && value.length === 2,
+};
+
+const ALWAYS_ALIVE: Program = { isAlive: true, enter: (callback) => callback() };
 
 /**
- * A network that loses, delays, duplicates and reorders messages, whose ways clog and slow down, and
- * whose nodes can be cut off from each other, one way or both.
+ * A network that can lose, delay, duplicate and reorder messages. Each direction of each link can
+ * be blocked, clogged or throttled.
  *
- * **Requests and streams** are carried whole and in order, or their connection breaks: a way that is
- * blocked holds them back; one that is blocked both ways for `silenceMs` breaks the connection, and
- * so does a machine without power. A way that is blocked in one direction breaks nothing: what waits
- * there is held back for as long as it lasts, and messages that way are lost.
+ * **Requests and streams** arrive complete and in order, unless their connection breaks. A blocked
+ * link holds them back and drops one-way messages. A connection breaks after `silenceMs` if it is
+ * blocked in both directions or the peer has lost power. Blocking one direction never breaks it.
+ *
+ * Nodes are identified by name. A fault that names an unknown node emits a process warning.
  */
 export class SimulatedNetwork implements NetworkSwitch {
   readonly #limits: SessionLimits;
@@ -38,139 +53,176 @@ export class SimulatedNetwork implements NetworkSwitch {
   readonly #random: Random;
   readonly #trace: Trace;
   readonly #names = new Set<string>();
+  readonly #unknownNames = new Set<string>();
   readonly #transports = new Map<string, SimulatedTransport>();
   readonly #directions = new Map<string, Direction>();
   readonly #connections = new Map<string, SimulatedConnection>();
   #options: CheckedNetworkOptions;
 
   constructor(options: NetworkOptions = {}, dependencies: SimulatedNetworkDependencies = {}) {
-    const { clock = systemClock, random = seededRandom(0) } = dependencies;
+    const {
+      clock = systemClock,
+      random = seededRandom(0),
+      trace,
+    } = validate.options("SimulatedNetwork", dependencies, DEPENDENCY_RULES);
     this.#options = checkedNetworkOptions(options);
     this.#limits = checkedLimits(options);
     this.#clock = clock;
     this.#random = random;
-    this.#trace = dependencies.trace ?? new Trace(() => clock.now());
+    this.#trace = trace ?? new Trace(() => clock.now());
   }
 
   /**
-   * The transport of a node. In a simulation the node is given its own: this is for tests of a
-   * transport's user without a world.
+   * Creates a transport, for using the network without a simulation. A simulated node receives its
+   * transport in its environment.
    */
   transport(nodeId: string): Transport {
+    validate.argument("nodeId", nodeId, is.nonEmptyString);
     return this.attach(nodeId, this.#clock, ALWAYS_ALIVE);
   }
 
-  /** @internal A node of this name exists, whether it runs or not. */
-  introduce(nodeId: string): void {
+  /**
+   * Registers a node name, whether or not the node is running.
+   *
+   * @internal
+   */
+  register(nodeId: string): void {
     this.#names.add(nodeId);
   }
 
-  /** @internal The transport of one life of a node. */
+  /**
+   * Creates the transport for one incarnation of a node.
+   *
+   * @internal
+   */
   attach(nodeId: string, clock: Clock, program: Program): SimulatedTransport {
     this.#names.add(nodeId);
     return new SimulatedTransport(nodeId, this.#limits, clock, program, this);
   }
 
-  /** Changes how the whole network behaves from now on; what is not named goes back to its default. */
+  /** Replaces the network's latency and fault rates. Omitted options return to their defaults. */
   setFaults(options: Omit<NetworkOptions, keyof SessionLimits>): void {
     this.#options = checkedNetworkOptions(options);
   }
 
-  /** Nothing gets from `from` to `to` any more. What is under way there is lost, or held back. */
+  /** Blocks the link from `from` to `to`, including frames in flight. The reverse stays open. */
   block(from: string, to: string): void {
-    const way = this.#direction(from, to);
-    if (way.blocked || way.isLoopback) return;
-    way.blocked = true;
+    this.#checkNames(from, to);
+    const link = this.#direction(from, to);
+    if (link.blocked || link.isLoopback) return;
+    link.blocked = true;
     this.#trace.record(from, "blocked", to);
-    way.onChange();
+    link.onChange();
     const connection = this.#connections.get(pair(from, to));
     if (!connection || !this.#direction(to, from).blocked) return;
-    this.#afterSilence(connection, () => this.#isCut(from, to));
+    this.#breakAfterSilence(connection, () => this.#isCut(from, to));
   }
 
-  /** Ends `block`. */
+  /** Reverses `block`. */
   unblock(from: string, to: string): void {
-    const way = this.#direction(from, to);
-    if (!way.blocked) return;
-    way.blocked = false;
+    this.#checkNames(from, to);
+    const link = this.#direction(from, to);
+    if (!link.blocked) return;
+    link.blocked = false;
     this.#trace.record(from, "unblocked", to);
-    way.onChange();
+    link.onChange();
     this.#connectSoon(from, to);
   }
 
-  /** Blocks all of these ways. */
-  partition(ways: Iterable<readonly [from: string, to: string]>): void {
-    for (const [from, to] of ways) this.block(from, to);
+  /** Blocks each `[from, to]` link. To separate two nodes completely, list both directions. */
+  partition(links: Iterable<readonly [from: string, to: string]>): void {
+    validate.argument("the argument of partition()", links, LINKS);
+    const pairs = Array.from(links);
+    for (const link of pairs) validate.argument("each link of a partition", link, LINK);
+    for (const [from, to] of pairs) this.block(from, to);
     this.#trace.count("partition");
   }
 
-  /** Unblocks, unclogs and speeds up every way. */
+  /** Removes all blocks, clogs and bandwidth limits. Loss and other fault rates still apply. */
   heal(): void {
-    for (const way of [...this.#directions.values()]) this.#restore(way);
+    for (const link of [...this.#directions.values()]) this.#restore(link);
   }
 
-  /** Between these nodes nothing goes wrong any more, whatever the network does elsewhere. */
+  /**
+   * Heals the links among `nodes` and permanently exempts them from loss, duplication and
+   * reordering.
+   */
   calm(nodes: readonly string[]): void {
+    validate.argument("the argument of calm()", nodes, is.arrayOf(is.string));
     for (const from of nodes) {
       for (const to of nodes) {
-        const way = this.#direction(from, to);
-        way.isCalm = true;
-        this.#restore(way);
+        const link = this.#direction(from, to);
+        link.isCalm = true;
+        this.#restore(link);
       }
     }
   }
 
-  /** Whether nothing is wrong with this way at present: not blocked, nor clogged, nor slow. */
+  /** Whether the link is currently free of blocks, clogs and bandwidth limits. */
   isClear(from: string, to: string): boolean {
     const { blocked, cloggedUntilMs, bytesPerSecond } = this.#direction(from, to);
     return !blocked && cloggedUntilMs <= this.#clock.now() && bytesPerSecond === undefined;
   }
 
-  /** Nothing arrives on this way for `ms`; then all of it does. */
+  /** Holds back all frames on the link for `ms`, then delivers them. */
   clog(from: string, to: string, ms: number): void {
-    const way = this.#direction(from, to);
-    way.cloggedUntilMs = Math.max(way.cloggedUntilMs, this.#clock.now() + ms);
+    this.#checkNames(from, to);
+    validate.argument("the duration of a clog", ms, DURATION_OR_INFINITY);
+    const link = this.#direction(from, to);
+    link.cloggedUntilMs = Math.max(link.cloggedUntilMs, this.#clock.now() + ms);
     this.#trace.record(from, "clogged", to, ms);
     this.#trace.count("link clogged");
-    way.onChange();
+    link.onChange();
   }
 
-  /** This way carries only so much; undefined ends it. */
+  /** Limits the link's bandwidth. `undefined` removes the limit. */
   slow(from: string, to: string, bytesPerSecond: number | undefined): void {
+    this.#checkNames(from, to);
+    if (bytesPerSecond !== undefined) {
+      validate.argument("bytesPerSecond", bytesPerSecond, is.positiveNumber);
+    }
     this.#direction(from, to).bytesPerSecond = bytesPerSecond;
     this.#trace.record(from, "slow", to, bytesPerSecond ?? 0);
     if (bytesPerSecond !== undefined) this.#trace.count("link slow");
   }
 
-  /** Breaks the connection of the two once: both see `down`, later `up`. */
+  /** Breaks the connection between two nodes once. Both see the peer go `down` and then `up`. */
   disconnect(a: string, b: string): void {
+    this.#checkNames(a, b);
     const connection = this.#connections.get(pair(a, b));
     if (!connection) return;
     this.#trace.count("connection broken");
     this.#break(connection, `${a} and ${b} were disconnected`);
   }
 
-  /** @internal The node's program is dead; `silently` when its machine is, too. */
+  /**
+   * Removes a node whose process died. If `silently`, the machine lost power and closes no
+   * connection.
+   *
+   * @internal
+   */
   crash(nodeId: string, silently: boolean): void {
     const transport = this.#transports.get(nodeId);
     if (transport) this.#depart(transport, silently);
   }
 
+  /** @internal */
   join(transport: SimulatedTransport): void {
     const { nodeId } = transport;
     if (this.#transports.has(nodeId)) {
-      throw new TransportError("refused", `there is a node named ${nodeId} already`);
+      throw new TransportError("refused", `a node named ${nodeId} is already running`);
     }
     this.#transports.set(nodeId, transport);
     for (const other of this.#transports.keys()) this.#connectSoon(nodeId, other);
   }
 
+  /** @internal */
   leave(transport: SimulatedTransport, error: TransportError): void {
-    if (this.#transports.get(transport.nodeId) !== transport) return; // was never started
+    if (this.#transports.get(transport.nodeId) !== transport) return; // never started
     for (const connection of this.#connections.values()) {
       const { dialler, acceptor } = connection;
       if (dialler.transport !== transport && acceptor.transport !== transport) continue;
-      // Both sides, when the node was connected with itself.
+      // A loopback connection has this transport on both sides.
       for (const side of [dialler, acceptor]) {
         if (side.transport === transport) side.session.close(error);
       }
@@ -178,6 +230,7 @@ export class SimulatedNetwork implements NetworkSwitch {
     this.#depart(transport, false);
   }
 
+  /** @internal */
   route(from: SimulatedTransport, to: string): Route {
     const connection = this.#connections.get(pair(from.nodeId, to));
     const side = connection?.sideOf(from);
@@ -186,11 +239,25 @@ export class SimulatedNetwork implements NetworkSwitch {
     throw new TransportError("unknown-peer", `no node is named ${to}`);
   }
 
-  #restore(way: Direction): void {
-    this.unblock(way.from, way.to);
-    way.cloggedUntilMs = 0;
-    way.bytesPerSecond = undefined;
-    way.onChange();
+  /** An unknown name is only a warning, because the node may be added later. */
+  #checkNames(...names: readonly string[]): void {
+    for (const name of names) {
+      validate.argument("a node name", name, is.string);
+      if (this.#names.has(name) || this.#unknownNames.has(name)) continue;
+      this.#unknownNames.add(name);
+      const known = [...this.#names].join(", ");
+      emitWarning(
+        "QUORATE_UNKNOWN_NODE",
+        `a network fault names the unknown node "${name}"; the nodes are: ${known}`,
+      );
+    }
+  }
+
+  #restore(link: Direction): void {
+    this.unblock(link.from, link.to);
+    link.cloggedUntilMs = 0;
+    link.bytesPerSecond = undefined;
+    link.onChange();
   }
 
   #depart(transport: SimulatedTransport, silently: boolean): void {
@@ -199,30 +266,33 @@ export class SimulatedNetwork implements NetworkSwitch {
       const { dialler, acceptor } = connection;
       if (dialler.transport !== transport && acceptor.transport !== transport) continue;
       connection.abandon(transport);
-      if (dialler.transport === acceptor.transport) this.#forget(connection);
-      else if (silently) this.#afterSilence(connection, () => true);
-      else this.#afterFarewell(connection, transport);
+      if (dialler.transport === acceptor.transport) this.#remove(connection);
+      else if (silently) this.#breakAfterSilence(connection, () => true);
+      else this.#breakAfterLastFrame(connection, transport);
     }
   }
 
-  /** The operating system of a dead program still says that the connection is closed. */
-  #afterFarewell(connection: SimulatedConnection, gone: SimulatedTransport): void {
-    const { link, transport } = connection.sideOf(gone);
+  /** Models the operating system closing a dead process's connection after the data it had sent. */
+  #breakAfterLastFrame(connection: SimulatedConnection, departed: SimulatedTransport): void {
+    const { link, transport } = connection.sideOf(departed);
     const nowMs = this.#clock.now();
-    const way = this.#direction(transport.nodeId, connection.otherSideOf(gone).transport.nodeId);
-    if (way.blocked) return this.#afterSilence(connection, () => true);
-    const atMs = Math.max(link.emptyAtMs, way.arrivalMs(nowMs, 0), way.cloggedUntilMs);
+    const direction = this.#direction(
+      transport.nodeId,
+      connection.otherSideOf(departed).transport.nodeId,
+    );
+    if (direction.blocked) return this.#breakAfterSilence(connection, () => true);
+    const atMs = Math.max(link.emptyAtMs, direction.arrivalMs(nowMs, 0), direction.cloggedUntilMs);
     this.#clock.setTimer(atMs - nowMs, () =>
-      this.#break(connection, `${transport.nodeId} is gone`),
+      this.#break(connection, `${transport.nodeId} stopped`),
     );
   }
 
-  #afterSilence(connection: SimulatedConnection, isStillSilent: () => boolean): void {
+  #breakAfterSilence(connection: SimulatedConnection, isStillSilent: () => boolean): void {
     const { min, max } = this.#options.silenceMs;
     const { dialler, acceptor } = connection;
     const random = this.#direction(dialler.transport.nodeId, acceptor.transport.nodeId).random;
     this.#clock.setTimer(min + (max - min) * random.next(), () => {
-      if (isStillSilent()) this.#break(connection, "nothing was heard of it");
+      if (isStillSilent()) this.#break(connection, "peer stopped responding");
     });
   }
 
@@ -231,14 +301,16 @@ export class SimulatedNetwork implements NetworkSwitch {
     const ms = a === b ? 0 : this.#options.connectMs;
     if (ms === 0) return this.#connect(a, b);
     this.#clock.setTimer(ms, () => {
-      const [dialler, acceptor] = [this.#transports.get(a), this.#transports.get(b)];
-      // A program that is paused accepts nothing until it runs again.
+      const dialler = this.#transports.get(a);
+      const acceptor = this.#transports.get(b);
+      // A paused process accepts no connection until it resumes.
       dialler?.program.enter(() => acceptor?.program.enter(() => this.#connect(a, b)));
     });
   }
 
   #canConnect(a: string, b: string): boolean {
-    const [dialler, acceptor] = [this.#transports.get(a), this.#transports.get(b)];
+    const dialler = this.#transports.get(a);
+    const acceptor = this.#transports.get(b);
     if (!dialler || !acceptor || this.#direction(a, b).blocked) return false;
     if (this.#direction(b, a).blocked) return false;
     const current = this.#connections.get(pair(a, b));
@@ -248,12 +320,13 @@ export class SimulatedNetwork implements NetworkSwitch {
   #connect(a: string, b: string): void {
     if (!this.#canConnect(a, b)) return;
     const stale = this.#connections.get(pair(a, b));
-    if (stale) this.#close(stale, "its program was started anew");
-    const [dialler, acceptor] = [this.#transports.get(a)!, this.#transports.get(b)!];
-    const ways = { there: this.#direction(a, b), back: this.#direction(b, a) };
+    if (stale) this.#close(stale, "the peer's process restarted");
+    const dialler = this.#transports.get(a)!;
+    const acceptor = this.#transports.get(b)!;
+    const links = { forward: this.#direction(a, b), back: this.#direction(b, a) };
     this.#connections.set(
       pair(a, b),
-      new SimulatedConnection(dialler, acceptor, ways, this.#clock),
+      new SimulatedConnection(dialler, acceptor, links, this.#clock),
     );
     if (a === b) return;
     this.#trace.record(a, "connected", b);
@@ -261,29 +334,30 @@ export class SimulatedNetwork implements NetworkSwitch {
     acceptor.sessionContext.handlers.emitPeer(a, "up");
   }
 
-  #break(connection: SimulatedConnection, why: string): void {
-    const [a, b] = [connection.dialler.transport.nodeId, connection.acceptor.transport.nodeId];
+  #break(connection: SimulatedConnection, reason: string): void {
+    const a = connection.dialler.transport.nodeId;
+    const b = connection.acceptor.transport.nodeId;
     if (this.#connections.get(pair(a, b)) !== connection) return;
-    this.#close(connection, why);
+    this.#close(connection, reason);
     this.#connectSoon(a, b);
   }
 
-  #close(connection: SimulatedConnection, why: string): void {
+  #close(connection: SimulatedConnection, reason: string): void {
     const { dialler, acceptor } = connection;
-    this.#forget(connection);
+    this.#remove(connection);
     this.#trace.record(dialler.transport.nodeId, "disconnected", acceptor.transport.nodeId);
-    this.#closeSide(connection, dialler, why);
-    this.#closeSide(connection, acceptor, why);
+    this.#closeSide(connection, dialler, reason);
+    this.#closeSide(connection, acceptor, reason);
   }
 
-  #closeSide(connection: SimulatedConnection, side: Side, why: string): void {
+  #closeSide(connection: SimulatedConnection, side: Side, reason: string): void {
     if (!side.isOpen) return;
     const { nodeId } = connection.otherSideOf(side.transport).transport;
-    connection.close(side, new TransportError("connection-lost", `${nodeId}: ${why}`));
+    connection.close(side, new TransportError("connection-lost", `${nodeId}: ${reason}`));
     side.enter(() => side.transport.sessionContext.handlers.emitPeer(nodeId, "down"));
   }
 
-  #forget({ dialler, acceptor }: SimulatedConnection): void {
+  #remove({ dialler, acceptor }: SimulatedConnection): void {
     this.#connections.delete(pair(dialler.transport.nodeId, acceptor.transport.nodeId));
   }
 
@@ -296,9 +370,9 @@ export class SimulatedNetwork implements NetworkSwitch {
     const known = this.#directions.get(name);
     if (known) return known;
     const random = this.#random.fork(name);
-    const made = new Direction(from, to, () => this.#options, random, this.#trace);
-    this.#directions.set(name, made);
-    return made;
+    const created = new Direction(from, to, () => this.#options, random, this.#trace);
+    this.#directions.set(name, created);
+    return created;
   }
 }
 
@@ -306,9 +380,9 @@ function pair(a: string, b: string): string {
   return a < b ? `${a.length}:${a}${b}` : `${b.length}:${b}${a}`;
 }
 
-function unreachable(why: string): Route {
+function unreachable(reason: string): Route {
   const fail = (): never => {
-    throw new TransportError("unreachable", why);
+    throw new TransportError("unreachable", reason);
   };
   return { send: () => false, request: fail, openStream: fail };
 }

@@ -7,23 +7,27 @@ import {
   SessionTransport,
 } from "@quorate/transport/session";
 
-/** What a transport asks of its network. */
+/** The operations that a transport needs from its network. */
 export interface NetworkSwitch {
   join(transport: SimulatedTransport): void;
   leave(transport: SimulatedTransport, error: TransportError): void;
   route(from: SimulatedTransport, to: string): Route;
 }
 
-/** The program that a transport belongs to. */
+/** The process that owns a transport. */
 export interface Program {
   readonly isAlive: boolean;
-  /** Runs `act` as something that happens to the program: later when paused, never when dead. */
-  enter(act: () => void): void;
+  /**
+   * Runs `callback` now, queues it if the process is paused, or drops it if the process is dead.
+   */
+  enter(callback: () => void): void;
 }
 
 const NEVER: Promise<never> = new Promise(() => {});
 
-/** What code that outlived its own crash is given. */
+/**
+ * The route for code that still runs after its process died: nothing is sent and nothing settles.
+ */
 const DEAD: Route = { send: () => false, request: () => NEVER, openStream: () => NEVER };
 
 export class SimulatedTransport extends SessionTransport {

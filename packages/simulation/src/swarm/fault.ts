@@ -1,30 +1,33 @@
+import { is, type Rule } from "@quorate/runtime/options";
 import type { DiskOptions } from "../disk/disk-options.ts";
-import type { PartitionShape, Way } from "../network/partition.ts";
+import type { PartitionShape, DirectedLink } from "../network/partition.ts";
 
-/** One thing that goes wrong, and for how long. All of it is drawn before the run begins. */
+/**
+ * One fault and, as `forMs`, its duration. All of its parameters are fixed before the run starts.
+ */
 export type Fault =
   | { readonly kind: "crash" | "kill" | "pause"; readonly node: string; readonly forMs: number }
   | {
       readonly kind: "partition";
       readonly shape: PartitionShape;
-      readonly ways: readonly Way[];
+      readonly ways: readonly DirectedLink[];
       readonly forMs: number;
     }
   | {
-      /** Whoever leads when it comes, alone against the others; one who does not hear, or is not heard. */
+      /** Isolates the node that is leader when the fault starts, in one or both directions. */
       readonly kind: "leader-cut-off";
       readonly among: readonly string[];
       readonly direction: "both" | "to-leader" | "from-leader";
       readonly forMs: number;
     }
-  | { readonly kind: "clog"; readonly way: Way; readonly forMs: number }
+  | { readonly kind: "clog"; readonly way: DirectedLink; readonly forMs: number }
   | {
       readonly kind: "slow";
-      readonly way: Way;
+      readonly way: DirectedLink;
       readonly bytesPerSecond: number;
       readonly forMs: number;
     }
-  | { readonly kind: "disconnect"; readonly way: Way }
+  | { readonly kind: "disconnect"; readonly way: DirectedLink }
   | {
       readonly kind: "clock-rate";
       readonly node: string;
@@ -42,13 +45,15 @@ export type Fault =
   | {
       readonly kind: "bit-rot";
       readonly node: string;
-      /** Whether the process is killed then, so that what starts next reads its files. */
+      /** Whether to kill the process too, so that the restart reads the corrupt file. */
       readonly thenKill: boolean;
     }
   | { readonly kind: "wipe"; readonly node: string };
 
+/** The name of a kind of fault. */
 export type FaultKind = Fault["kind"];
 
+/** All kinds of fault. */
 export const FAULT_KINDS: readonly FaultKind[] = [
   "crash",
   "kill",
@@ -66,19 +71,21 @@ export const FAULT_KINDS: readonly FaultKind[] = [
   "leader-cut-off",
 ];
 
-/** A fault and when it comes. Its number in the plan names it: `--only 3,7` keeps these two. */
+export const FAULT_KIND: Rule = is.oneOf(...FAULT_KINDS);
+
+/** A scheduled fault. `number` identifies it in `TargetOptions.only`. */
 export interface PlannedFault {
   readonly number: number;
   readonly atMs: number;
   readonly fault: Fault;
 }
 
-/** A line for people. */
+/** Formats a planned fault as one human-readable line. */
 export function describeFault({ number, atMs, fault }: PlannedFault): string {
-  return `#${number} at ${(atMs / 1_000).toFixed(3)} s: ${inWords(fault)}`;
+  return `#${number} at ${(atMs / 1_000).toFixed(3)} s: ${formatFault(fault)}`;
 }
 
-function inWords(fault: Fault): string {
+function formatFault(fault: Fault): string {
   const { kind } = fault;
   const time = "forMs" in fault ? ` for ${(fault.forMs / 1_000).toFixed(3)} s` : "";
   if (kind === "partition") {
@@ -94,6 +101,6 @@ function inWords(fault: Fault): string {
   return `${kind} ${fault.node}${time}`;
 }
 
-function arrow([from, to]: Way): string {
+function arrow([from, to]: DirectedLink): string {
   return `${from}→${to}`;
 }

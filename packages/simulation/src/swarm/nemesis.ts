@@ -1,63 +1,93 @@
 import type { Timer } from "@quorate/runtime";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import type { DiskOptions } from "../disk/disk-options.ts";
-import type { Way } from "../network/partition.ts";
+import type { DirectedLink } from "../network/partition.ts";
+import { SimulationError } from "../simulation-error.ts";
+import { DURATION, DURATION_OR_INFINITY, validate } from "../validation.ts";
 import type { SimulatedNode } from "../world/simulated-node.ts";
 import type { Simulation } from "../world/simulation.ts";
-import type { Fault, PlannedFault } from "./fault.ts";
+import { type Fault, FAULT_KIND, type FaultKind, type PlannedFault } from "./fault.ts";
 
-/** What the nemesis must know of the program. */
+/** Information about the program under test that a `Nemesis` needs. */
 export interface NemesisOptions {
-  /** How the disks behave when nothing is wrong with them. */
+  /** The normal disk options, which are restored after a `disk-errors` fault. */
   readonly disk: DiskOptions;
-  /** In which files bits may rot. */
+  /** Whether `bit-rot` may corrupt the given file. */
   readonly mayRot: (node: string, path: string) => boolean;
   /**
-   * A node could not start. `retry` tries again later; `leave` lets it stay down for good; anything
-   * that is thrown ends the run.
+   * Called when a node fails to restart. Return `retry` to retry after one second, or `leave` to
+   * leave it down permanently. Throwing fails the simulation.
    */
   readonly onStartFailed: (node: SimulatedNode, error: unknown) => "retry" | "leave";
-  /** Who leads now, if the program has leaders: for `leader-cut-off`, which does nothing without. */
+  /** Returns the current leader. Without a leader, `leader-cut-off` does nothing. */
   readonly leader?: () => string | undefined;
 }
 
 const RETRY_START_MS = 1_000;
 
-/** Carries out a plan of faults, and undoes each when its time is over. */
-export class Nemesis {
+const RULES: OptionRules<Partial<NemesisOptions>> = {
+  disk: is.object(),
+  mayRot: is.function,
+  onStartFailed: is.function,
+  leader: is.function,
+};
+const PLAN: Rule = is.arrayOf(is.object("a PlannedFault"));
+/** The kinds of fault that have no `forMs`. */
+const INSTANT_FAULTS: ReadonlySet<FaultKind> = new Set([
+  "disconnect",
+  "clock-jump",
+  "bit-rot",
+  "wipe",
+]);
+
+/** Injects the faults of a plan, and reverts each one when its duration has elapsed. */
+export class Nemesis implements AsyncDisposable {
   readonly #world: Simulation;
   readonly #options: NemesisOptions;
   readonly #timers = new Set<Timer>();
-  /** How many partitions block each way at present. */
+  /** The number of active partitions that block each link. */
   readonly #blocked = new Map<string, number>();
   readonly #lost = new Set<SimulatedNode>();
 
   constructor(world: Simulation, options: NemesisOptions) {
+    validate.argument("world", world, is.object("a Simulation", ["node", "run"]));
+    validate.options<Partial<NemesisOptions>>("Nemesis", options, RULES);
     this.#world = world;
     this.#options = options;
   }
 
-  /** Nodes that will not come back. */
+  /** Nodes that were left down permanently. */
   get lost(): ReadonlySet<SimulatedNode> {
     return this.#lost;
   }
 
+  /** Schedules the faults. Their `atMs` is relative to the current time. */
   start(plan: readonly PlannedFault[]): void {
-    for (const { atMs, fault } of plan) this.#after(atMs, () => this.#inflict(fault));
+    checkPlan(plan);
+    for (const { atMs, fault } of plan) this.#after(atMs, () => this.#inject(fault));
   }
 
-  /** Nothing more goes wrong, and what is wrong stays. */
+  /** Cancels the rest of the plan. Active faults are not reverted. */
   stop(): void {
     for (const timer of this.#timers) timer.cancel();
     this.#timers.clear();
   }
 
-  /** Starts a node that is down, as often as it takes. */
+  /** Same as `stop`. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.stop();
+  }
+
+  /** Starts a node if it is down. `onStartFailed` decides whether a failed start is retried. */
   boot(node: SimulatedNode): void {
     if (node.state !== "down" || this.#lost.has(node)) return;
     node.start().catch((error: unknown) => this.#startFailed(node, error));
   }
 
-  /** Everything is well again among these nodes; the others stay as they are. */
+  /**
+   * Removes all faults on and among `nodes`, and starts those that are down. Other nodes are
+   * unaffected.
+   */
   heal(nodes: readonly SimulatedNode[]): void {
     const { network } = this.#world;
     network.calm(nodes.map(({ name }) => name));
@@ -70,7 +100,7 @@ export class Nemesis {
     }
   }
 
-  #inflict(fault: Fault): void {
+  #inject(fault: Fault): void {
     switch (fault.kind) {
       case "partition":
         return this.#partition(fault.ways, fault.forMs);
@@ -92,11 +122,11 @@ export class Nemesis {
       case "disk-errors":
       case "bit-rot":
       case "wipe":
-        return this.#inflictOn(this.#node(fault.node), fault);
+        return this.#injectOnNode(this.#node(fault.node), fault);
     }
   }
 
-  #inflictOn(node: SimulatedNode, fault: Extract<Fault, { readonly node: string }>): void {
+  #injectOnNode(node: SimulatedNode, fault: Extract<Fault, { readonly node: string }>): void {
     const { disk } = node;
     switch (fault.kind) {
       case "crash":
@@ -124,7 +154,7 @@ export class Nemesis {
         node.kill();
         return this.#after(RETRY_START_MS, () => this.boot(node));
       case "wipe":
-        // Nobody takes the disk out of a machine that runs.
+        // A disk is replaced only while its machine is off.
         if (!this.#world.faultAtlas.mayDamage(node.name)) return undefined;
         node.crash();
         disk.wipe();
@@ -136,13 +166,15 @@ export class Nemesis {
     const leader = this.#options.leader?.();
     if (leader === undefined) return;
     const others = among.filter((name) => name !== leader);
-    const from: Way[] = direction === "to-leader" ? [] : others.map((other) => [leader, other]);
-    const to: Way[] = direction === "from-leader" ? [] : others.map((other) => [other, leader]);
+    const from: DirectedLink[] =
+      direction === "to-leader" ? [] : others.map((other) => [leader, other]);
+    const to: DirectedLink[] =
+      direction === "from-leader" ? [] : others.map((other) => [other, leader]);
     this.#world.trace.count("leader cut off");
     this.#partition([...from, ...to], forMs);
   }
 
-  #partition(ways: readonly Way[], forMs: number): void {
+  #partition(ways: readonly DirectedLink[], forMs: number): void {
     for (const way of ways) {
       const name = way.join("→");
       this.#blocked.set(name, (this.#blocked.get(name) ?? 0) + 1);
@@ -151,15 +183,16 @@ export class Nemesis {
     this.#after(forMs, () => {
       for (const way of ways) {
         const name = way.join("→");
-        const left = (this.#blocked.get(name) ?? 1) - 1;
-        this.#blocked.set(name, left);
-        if (left === 0) this.#world.network.unblock(...way);
+        const remaining = (this.#blocked.get(name) ?? 1) - 1;
+        this.#blocked.set(name, remaining);
+        if (remaining === 0) this.#world.network.unblock(...way);
       }
     });
   }
 
   #startFailed(node: SimulatedNode, error: unknown): void {
-    if ((error as { code?: unknown } | undefined)?.code === "crashed") return; // somebody else's turn
+    // The fault that crashed the node also restarts it.
+    if (error instanceof SimulationError && error.code === "crashed") return;
     try {
       if (this.#options.onStartFailed(node, error) === "leave") this.#lost.add(node);
       else this.#after(RETRY_START_MS, () => this.boot(node));
@@ -169,14 +202,28 @@ export class Nemesis {
   }
 
   #node(name: string): SimulatedNode {
-    return this.#world.nodes.find((node) => node.name === name)!;
+    const node = this.#world.nodes.find((each) => each.name === name);
+    if (node) return node;
+    throw new SimulationError("invalid-option", `the fault plan names the unknown node "${name}"`);
   }
 
-  #after(ms: number, act: () => void): void {
+  #after(ms: number, callback: () => void): void {
     const timer = this.#world.clock.setTimer(ms, () => {
       this.#timers.delete(timer);
-      act();
+      callback();
     });
     this.#timers.add(timer);
+  }
+}
+
+function checkPlan(plan: readonly PlannedFault[]): void {
+  validate.argument("plan", plan, PLAN);
+  for (const [index, { atMs, fault }] of plan.entries()) {
+    validate.argument(`plan[${index}].atMs`, atMs, DURATION);
+    validate.argument(`plan[${index}].fault`, fault, is.object("a Fault"));
+    validate.argument(`plan[${index}].fault.kind`, fault.kind, FAULT_KIND);
+    if (INSTANT_FAULTS.has(fault.kind)) continue;
+    const { forMs } = fault as { readonly forMs?: number };
+    validate.argument(`plan[${index}].fault.forMs`, forMs, DURATION_OR_INFINITY);
   }
 }

@@ -1,6 +1,9 @@
+import { is } from "@quorate/runtime/options";
+import { validate } from "../validation.ts";
+
 /**
- * The smallest set of items that still fails, as far as `maxRuns` runs show: removes halves, then
- * quarters, and so on, as long as what is left fails.
+ * Reduces `items` to a small subset for which `stillFails` is true. Removes halves, then quarters
+ * and so on, until no single item can be removed or `stillFails` has been called `maxRuns` times.
  *
  * Source: A. Zeller, R. Hildebrandt, "Simplifying and isolating failure-inducing input", IEEE TSE
  * 28(2), 2002 (ddmin).
@@ -10,6 +13,9 @@ export async function shrink<T>(
   stillFails: (kept: readonly T[]) => Promise<boolean>,
   maxRuns: number = 100,
 ): Promise<readonly T[]> {
+  validate.argument("items", items, is.arrayOf(is.anything));
+  validate.argument("stillFails", stillFails, is.function);
+  validate.argument("maxRuns", maxRuns, is.integer({ min: 0, max: Infinity }));
   let kept = items;
   let runs = 0;
   for (let parts = 1; kept.length > 0 && runs < maxRuns;) {

@@ -1,46 +1,52 @@
-/** A program that `pnpm sim <name>` can run in a world drawn from a seed. */
+/** A complete simulation test that can be run with any seed. `swarmTarget` creates one. */
 export interface SimulationTarget {
   readonly name: string;
-  /** What a set of runs must have exercised: each is in `TargetResult.coverage`. */
+  /** Names of the situations that a set of runs should exercise. See `TargetResult.coverage`. */
   readonly coverage: readonly string[];
-  /** Never rejects for what the program does wrong: that is in the result. */
+  /** Runs one seed. A failure of the program is reported in the result, not as a rejection. */
   run(seed: string | number, options: TargetOptions): Promise<TargetResult>;
 }
 
 /**
- * - `safety`: faults all the way; nothing may ever be wrong.
- * - `liveness`: after a while a random core (a majority) is healed, all other faults stay for good,
- *   and the core must make progress. Faults that always heal everywhere hide livelocks.
+ * The kind of property that a run tests.
+ *
+ * - `safety`: after the faults, all nodes are healed and the final check must pass.
+ * - `liveness`: only a random majority, the core, is healed. All other faults remain, and the core
+ *   must make progress. Healing everything would hide livelocks.
  */
 export type SimulationMode = "safety" | "liveness";
 
+/** Options for one run of a target. */
 export interface TargetOptions {
   readonly mode: SimulationMode;
-  /** Numbers of the planned faults that happen; the others do not. @default all */
+  /** Numbers of the planned faults to inject. The others are skipped. @default all */
   readonly only?: readonly number[];
 }
 
+/** The outcome of one run of a target. */
 export interface TargetResult {
+  /** Absent if the run passed. */
   readonly failure?: TargetFailure;
-  /** What the program's users asked for and got. */
+  /** The number of client operations that completed. */
   readonly operations: number;
-  /** What the world did wrong, by kind. */
+  /** Counts of the injected faults, by kind. */
   readonly faults: Readonly<Record<string, number>>;
-  /** What was exercised, by name. */
+  /** Counts of the exercised situations, by name. */
   readonly coverage: Readonly<Record<string, number>>;
   readonly events: number;
   readonly simulatedMs: number;
-  /** Equal for two runs of one seed, or something in the program is not deterministic. */
+  /** The trace hash. If two runs of one seed differ, the program is not deterministic. */
   readonly traceHash: string;
-  /** The faults that were planned, by number and in words. */
+  /** The planned faults, each with its number and a description. */
   readonly plan: readonly { readonly number: number; readonly text: string }[];
 }
 
+/** The description of a failed run. */
 export interface TargetFailure {
-  /** One line: what is wrong. */
+  /** A one-line summary. */
   readonly reason: string;
-  /** The stack, the cause, what else helps. */
+  /** The state of each node, and the error's stack and causes. */
   readonly details: string;
-  /** The last events of each node. */
+  /** A sequence diagram of the last events. */
   readonly diagram: string;
 }

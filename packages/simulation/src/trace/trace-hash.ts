@@ -1,4 +1,4 @@
-/** A running hash of 64 bits over numbers and strings; equal inputs in equal order, equal hash. */
+/** An order-sensitive, incremental 64-bit hash of numbers and strings. */
 export class TraceHash {
   readonly #float = new Float64Array(1);
   readonly #words = new Int32Array(this.#float.buffer);
@@ -11,7 +11,7 @@ export class TraceHash {
     this.#mix(this.#words[1]!);
   }
 
-  addText(text: string): void {
+  addString(text: string): void {
     let hash = text.length;
     for (let at = 0; at < text.length; at++)
       hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);

@@ -1,23 +1,23 @@
 import { TraceHash } from "./trace-hash.ts";
 
-/** Something that happened, in the order in which it did. */
+/** One entry of a trace. */
 export interface TraceEvent {
   readonly sequence: number;
   readonly atMs: number;
-  /** Where; the world itself when empty. */
+  /** The node on which the event happened, or an empty string for the simulation itself. */
   readonly node: string;
   readonly kind: string;
-  /** The other node, a file's path, or words. */
+  /** The peer's name, a file path or free text. */
   readonly detail: string;
-  /** A length, a position, a checksum: what the kind makes of it. */
+  /** `a` and `b` depend on `kind`: a length, a file position or a checksum. */
   readonly a: number;
   readonly b: number;
 }
 
-/** How many of its last events a node keeps to be looked at. */
-const KEPT_EVENTS_A_NODE = 64;
+/** Minimum number of recent events retained per node, for failure reports. */
+const RECENT_EVENTS_PER_NODE = 64;
 
-/** Everything that happened, as a hash; the last events of each node, and counts by kind. */
+/** The record of a run: a hash of all events, each node's recent events, and named counters. */
 export class Trace {
   readonly #now: () => number;
   readonly #hash = new TraceHash();
@@ -29,44 +29,47 @@ export class Trace {
     this.#now = now;
   }
 
-  /** Equal for two runs in which the same happened, bit for bit. 16 hexadecimal digits. */
+  /** A hash of all events so far, as 16 hexadecimal digits. Identical runs have equal hashes. */
   get hash(): string {
     return this.#hash.digest();
   }
 
+  /** The number of events recorded. */
   get length(): number {
     return this.#sequence;
   }
 
+  /** Adds an event at the current time. See `TraceEvent` for the parameters. */
   record(node: string, kind: string, detail: string, a: number = 0, b: number = 0): void {
     const event = { sequence: this.#sequence++, atMs: this.#now(), node, kind, detail, a, b };
     this.#hash.addNumber(event.atMs);
-    this.#hash.addText(node);
-    this.#hash.addText(kind);
-    this.#hash.addText(detail);
+    this.#hash.addString(node);
+    this.#hash.addString(kind);
+    this.#hash.addString(detail);
     this.#hash.addNumber(a);
     this.#hash.addNumber(b);
-    this.#keep(event);
+    this.#retain(event);
   }
 
-  /** Counts something that does not belong in the trace itself. */
+  /** Increments a named counter. Counters are not part of the hash. */
   count(kind: string, by: number = 1): void {
     this.#counts.set(kind, (this.#counts.get(kind) ?? 0) + by);
   }
 
-  /** What was counted by name, sorted. */
+  /** The counters, sorted by name. */
   counts(): Readonly<Record<string, number>> {
     return Object.fromEntries([...this.#counts].toSorted(([a], [b]) => (a < b ? -1 : 1)));
   }
 
-  /** The last events of every node, in their order. */
+  /** The recent events of all nodes, oldest first. */
   recent(): readonly TraceEvent[] {
     return [...this.#recent.values()].flat().toSorted((a, b) => a.sequence - b.sequence);
   }
 
-  #keep(event: TraceEvent): void {
-    const kept = this.#recent.get(event.node);
-    if (!kept) this.#recent.set(event.node, [event]);
-    else if (kept.push(event) >= 2 * KEPT_EVENTS_A_NODE) kept.splice(0, KEPT_EVENTS_A_NODE);
+  #retain(event: TraceEvent): void {
+    const events = this.#recent.get(event.node);
+    if (!events) this.#recent.set(event.node, [event]);
+    else if (events.push(event) >= 2 * RECENT_EVENTS_PER_NODE)
+      events.splice(0, RECENT_EVENTS_PER_NODE);
   }
 }

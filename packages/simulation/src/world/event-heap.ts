@@ -1,8 +1,8 @@
-/** Something that will happen; of two at one time, the one that was scheduled first comes first. */
+/** A scheduled callback. Events with equal times run in the order in which they were scheduled. */
 export interface ScheduledEvent {
   readonly atMs: number;
   readonly sequence: number;
-  /** Undefined once cancelled: the heap forgets it when its time comes. */
+  /** Set to `undefined` to cancel. The entry is discarded when it reaches the top of the heap. */
   run: (() => void) | undefined;
 }
 

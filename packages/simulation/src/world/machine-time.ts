@@ -1,8 +1,8 @@
 import type { Clock, Timer } from "@quorate/runtime";
-import type { Life } from "./life.ts";
-import { onGrid, type Scheduler } from "./scheduler.ts";
+import type { Incarnation } from "./incarnation.ts";
+import { checkTimer, roundUpToTick, type Scheduler } from "./scheduler.ts";
 
-/** What the hardware of one node makes of the world's time. Goes on while the node is down. */
+/** One node's hardware clock, derived from simulated time. Keeps running while the node is down. */
 export class MachineTime {
   readonly #scheduler: Scheduler;
   #rate = 1;
@@ -12,7 +12,7 @@ export class MachineTime {
 
   constructor(scheduler: Scheduler, startMs: number, rate: number) {
     this.#scheduler = scheduler;
-    this.#baseMs = onGrid(startMs);
+    this.#baseMs = roundUpToTick(startMs);
     this.#rate = rate;
   }
 
@@ -24,7 +24,7 @@ export class MachineTime {
     return Math.round(this.now() + this.#wallOffsetMs);
   }
 
-  /** From now on it runs at `rate` times the world's speed. */
+  /** Makes the clock run at `rate` times the speed of simulated time. */
   setRate(rate: number): void {
     this.#baseMs = this.now();
     this.#sinceMs = this.#scheduler.now();
@@ -35,25 +35,26 @@ export class MachineTime {
     this.#wallOffsetMs += byMs;
   }
 
-  /** The world's time at which this clock will have shown `delayMs` more: never too early. */
+  /** The simulated time at which this clock has advanced by at least `delayMs`. */
   worldTimeAfter(delayMs: number): number {
     const target = this.now() + Math.max(0, delayMs);
-    let atMs = onGrid(this.#scheduler.now() + Math.max(0, delayMs) / this.#rate);
-    while (this.#baseMs + (atMs - this.#sinceMs) * this.#rate < target) atMs = onGrid(atMs + 2e-4);
+    let atMs = roundUpToTick(this.#scheduler.now() + Math.max(0, delayMs) / this.#rate);
+    while (this.#baseMs + (atMs - this.#sinceMs) * this.#rate < target)
+      atMs = roundUpToTick(atMs + 2e-4);
     return atMs;
   }
 }
 
-/** The clock of one life of a node: its timers die with it. */
+/** The `Clock` of one incarnation. Its timers never fire after the process dies. */
 export class NodeClock implements Clock {
   readonly #time: MachineTime;
   readonly #scheduler: Scheduler;
-  readonly #life: Life;
+  readonly #incarnation: Incarnation;
 
-  constructor(time: MachineTime, scheduler: Scheduler, life: Life) {
+  constructor(time: MachineTime, scheduler: Scheduler, incarnation: Incarnation) {
     this.#time = time;
     this.#scheduler = scheduler;
-    this.#life = life;
+    this.#incarnation = incarnation;
   }
 
   now(): number {
@@ -65,13 +66,14 @@ export class NodeClock implements Clock {
   }
 
   setTimer(delayMs: number, fire: () => void): Timer {
+    checkTimer(delayMs, fire);
     let cancelled = false;
-    // A timer that fell due while the program was paused may still be cancelled before it fires.
+    // A timer that became due during a pause can still be cancelled before it fires.
     const due = (): void => {
       if (!cancelled) fire();
     };
     const event = this.#scheduler.at(this.#time.worldTimeAfter(delayMs), () =>
-      this.#life.enter(due),
+      this.#incarnation.enter(due),
     );
     return {
       cancel: () => {

@@ -1,10 +1,10 @@
-import { SimulationError } from "../simulation-error.ts";
+import { SimulationError, toFailure } from "../simulation-error.ts";
 import type { Scheduler } from "./scheduler.ts";
 
-/** Events after which the real event loop gets a turn, for progress bars and Ctrl-C. */
+/** The real event loop gets a turn after this many events, for progress bars and Ctrl-C. */
 const EVENTS_PER_TURN = 1_000;
 
-/** What a caller waits for: the pump runs as long as somebody waits. */
+/** A condition that a caller is waiting for. The pump runs while there is at least one. */
 interface Goal {
   readonly isReached: () => boolean;
   readonly untilMs: number;
@@ -13,57 +13,87 @@ interface Goal {
   readonly failed: (error: unknown) => void;
 }
 
-/** Told what the pump is about to do: the guard against the real world stands there. */
-export interface Surroundings {
-  /** Somebody begins to wait. */
+/** Hooks through which the pump controls the determinism guard. */
+export interface GuardHooks {
+  /** Called when the pump starts running. */
   readonly begin: () => void;
-  /** Events run from here on, and what follows from them. */
+  /** Called before simulated code runs. */
   readonly enter: () => void;
-  /** Code that is not of the world may run from here on. */
+  /** Called before code outside the simulation can run. */
   readonly leave: () => void;
-  /** Nobody waits any more. */
+  /** Called when the pump stops running. */
   readonly end: () => void;
 }
 
 /**
- * Runs events one after the other, and all promise callbacks that follow from one before the next.
+ * Runs events one at a time, and drains all promise callbacks caused by an event before the next.
  *
- * `process.nextTick` from within a microtask runs when the microtask queue is empty, however long the
- * chains in it: that is the only thing it is used for, and decides nothing. (A turn of the event loop
- * by `setImmediate` would do the same, at twice the price.)
+ * A `process.nextTick` callback scheduled from a microtask runs once the microtask queue is empty,
+ * however long its promise chains are. `setImmediate` would also work, at twice the cost.
  */
 export class Pump {
   readonly #scheduler: Scheduler;
-  readonly #around: Surroundings;
+  readonly #guard: GuardHooks;
+  readonly #maxEventsPerInstant: number;
   readonly #goals = new Set<Goal>();
   #running = false;
   #inside = false;
   #events = 0;
+  #eventsThisInstant = 0;
   #failure: unknown;
 
-  constructor(scheduler: Scheduler, around: Surroundings) {
+  constructor(scheduler: Scheduler, guard: GuardHooks, maxEventsPerInstant: number) {
     this.#scheduler = scheduler;
-    this.#around = around;
+    this.#guard = guard;
+    this.#maxEventsPerInstant = maxEventsPerInstant;
   }
 
-  /** Events that were run. */
+  /** The number of events run so far. */
   get events(): number {
     return this.#events;
   }
 
-  /** Whether the code that asks is run by the world. */
+  /** Whether the calling code was invoked by the simulation. */
   get isInside(): boolean {
     return this.#inside;
   }
 
-  /** Everybody who waits, now or later, gets this error. The first one counts. */
-  fail(error: unknown): void {
-    this.#failure ??= error;
+  /** The error that ended the simulation, if any. */
+  get failure(): unknown {
+    return this.#failure;
   }
 
   /**
-   * Lets events happen until `isReached` (looked at after each event, and the promises that follow
-   * from it), at most until `untilMs`; false when that came first.
+   * Calls simulated code on behalf of the test, such as a program's startup. The guard applies to
+   * the call and to the promise callbacks that follow it, but not to the rest of the caller.
+   */
+  callGuarded<T>(callback: () => T): T {
+    if (this.#inside) return callback();
+    const guard = this.#guard;
+    guard.begin();
+    queueMicrotask(() => {
+      guard.enter();
+      process.nextTick(() => {
+        guard.leave();
+        guard.end();
+      });
+    });
+    guard.enter();
+    try {
+      return callback();
+    } finally {
+      guard.leave();
+    }
+  }
+
+  /** Rejects all current and future goals with `error`. Only the first failure is kept. */
+  fail(error: unknown): void {
+    this.#failure ??= toFailure(error);
+  }
+
+  /**
+   * Runs events until `isReached` returns true or the time is `untilMs`, and resolves to whether
+   * the goal was reached. `isReached` is called after each event and must not throw.
    */
   run(isReached: () => boolean, untilMs: number): Promise<boolean> {
     return new Promise((resolve, reject) => {
@@ -76,30 +106,31 @@ export class Pump {
       });
       if (this.#running) return;
       this.#running = true;
-      this.#around.begin();
-      this.#afterMicrotasks(this.#goOn);
+      this.#guard.begin();
+      this.#afterMicrotasks(this.#resume);
     });
   }
 
-  /** Whoever waits is told that it was in vain. */
+  /** Rejects all current and future goals with `disposed`. */
   stop(): void {
     this.fail(new SimulationError("disposed", "the simulation has ended"));
   }
 
-  /** Those who waited go on, outside of the world. */
-  readonly #turn = (): void => {
+  /** Resumes the callers whose goals have finished, outside the guard. */
+  readonly #yieldToCallers = (): void => {
     this.#leave();
+    this.#eventsThisInstant = 0;
     this.#settleGoals();
-    this.#afterMicrotasks(this.#goOn);
+    this.#afterMicrotasks(this.#resume);
   };
 
-  readonly #goOn = (): void => {
+  readonly #resume = (): void => {
     if (this.#goals.size === 0) {
       this.#running = false;
-      this.#around.end();
+      this.#guard.end();
       return;
     }
-    if (this.#hasSettled()) return this.#turn();
+    if (this.#hasSettled()) return this.#yieldToCallers();
     this.#enter();
     this.#step();
   };
@@ -109,6 +140,8 @@ export class Pump {
     const goalMs = this.#earliestGoal();
     if (next > goalMs) {
       this.#scheduler.moveTo(goalMs);
+    } else if (this.#isStalled(next)) {
+      this.fail(this.#stalledError());
     } else {
       this.#events++;
       try {
@@ -122,26 +155,41 @@ export class Pump {
   };
 
   readonly #afterEvent = (): void => {
-    if (this.#hasSettled()) this.#turn();
+    if (this.#hasSettled()) this.#yieldToCallers();
     else this.#step();
   };
+
+  /** Counts an event due at `atMs` against the limit for that instant. */
+  #isStalled(atMs: number): boolean {
+    if (atMs > this.#scheduler.now()) this.#eventsThisInstant = 0;
+    return ++this.#eventsThisInstant > this.#maxEventsPerInstant;
+  }
+
+  #stalledError(): SimulationError {
+    return new SimulationError(
+      "stalled",
+      `simulated time is stuck at ${this.#scheduler.now()} ms after ` +
+        `${this.#maxEventsPerInstant} events; look for a retry loop with no delay, ` +
+        "or raise maxEventsPerInstant",
+    );
+  }
 
   #pauseForEventLoop(): void {
     this.#afterMicrotasks(() => {
       this.#leave();
-      setRealImmediate(this.#goOn);
+      setRealImmediate(this.#resume);
     });
   }
 
   #enter(): void {
     this.#inside = true;
-    this.#around.enter();
+    this.#guard.enter();
   }
 
   #leave(): void {
     if (!this.#inside) return;
     this.#inside = false;
-    this.#around.leave();
+    this.#guard.leave();
   }
 
   #afterMicrotasks(next: () => void): void {
@@ -150,7 +198,7 @@ export class Pump {
 
   #hasSettled(): boolean {
     if (this.#failure !== undefined) return true;
-    for (const goal of this.#goals) if (this.#isOver(goal)) return true;
+    for (const goal of this.#goals) if (this.#hasFinished(goal)) return true;
     return false;
   }
 
@@ -158,16 +206,17 @@ export class Pump {
     for (const goal of this.#goals) {
       if (this.#failure !== undefined) goal.failed(this.#failure);
       else if (goal.isReached()) goal.reached();
-      else if (this.#isOver(goal)) goal.missed();
+      else if (this.#hasFinished(goal)) goal.missed();
       else continue;
       this.#goals.delete(goal);
     }
   }
 
-  #isOver(goal: Goal): boolean {
+  #hasFinished(goal: Goal): boolean {
     const next = this.#scheduler.nextAtMs() ?? Infinity;
     const isTimeUp = this.#scheduler.now() >= goal.untilMs && next > goal.untilMs;
-    return isTimeUp || goal.isReached();
+    const wouldWaitForever = next === Infinity && goal.untilMs === Infinity;
+    return isTimeUp || wouldWaitForever || goal.isReached();
   }
 
   #earliestGoal(): number {
@@ -177,5 +226,5 @@ export class Pump {
   }
 }
 
-/** Taken before any guard can be in its place. */
+/** Captured before the guard replaces it. */
 const setRealImmediate = setImmediate;

@@ -1,10 +1,18 @@
 import type { Clock, Timer } from "@quorate/runtime";
+import { is, type Rule } from "@quorate/runtime/options";
+import { validate } from "../validation.ts";
 import { EventHeap, type ScheduledEvent } from "./event-heap.ts";
 
-/** Times are multiples of this (2^-10 ms), so that sums and differences of them are exact. */
+/** Times are multiples of 2^-10 ms, so that their sums and differences are exact. */
 const TICKS_PER_MS = 1_024;
 
-/** The world's own time, which only events move on, and what is to happen in it. */
+/** A negative delay counts as 0, and an infinite one never elapses. */
+const DELAY: Rule = {
+  expected: "a number of milliseconds",
+  accepts: (value) => typeof value === "number" && !Number.isNaN(value),
+};
+
+/** Simulated time and the queue of pending events. */
 export class Scheduler implements Clock {
   readonly #heap = new EventHeap();
   #nowMs = 0;
@@ -19,18 +27,23 @@ export class Scheduler implements Clock {
   }
 
   setTimer(delayMs: number, fire: () => void): Timer {
+    checkTimer(delayMs, fire);
     const event = this.at(this.#nowMs + Math.max(0, delayMs), fire);
     return { cancel: () => void (event.run = undefined) };
   }
 
-  /** Schedules `run` at `atMs`, or now when that is past. */
+  /** Schedules `run` for `atMs`, or for the current time if `atMs` has passed. */
   at(atMs: number, run: () => void): ScheduledEvent {
-    const event = { atMs: Math.max(this.#nowMs, onGrid(atMs)), sequence: this.#sequence++, run };
+    const event = {
+      atMs: Math.max(this.#nowMs, roundUpToTick(atMs)),
+      sequence: this.#sequence++,
+      run,
+    };
     this.#heap.push(event);
     return event;
   }
 
-  /** When the next event is due; undefined when there is none. */
+  /** The time of the next event, or `undefined` if there is none. */
   nextAtMs(): number | undefined {
     for (let next = this.#heap.peek(); next; next = this.#heap.peek()) {
       if (next.run) return next.atMs;
@@ -39,7 +52,7 @@ export class Scheduler implements Clock {
     return undefined;
   }
 
-  /** Moves on to the next event, which must be there, and runs it. */
+  /** Advances to the next event, which must exist, and runs it. */
   step(): void {
     const event = this.#heap.pop()!;
     this.#nowMs = event.atMs;
@@ -48,13 +61,18 @@ export class Scheduler implements Clock {
     run?.();
   }
 
-  /** Moves on to `atMs`, before the next event. */
+  /** Advances to `atMs`, which must not be after the next event. */
   moveTo(atMs: number): void {
     this.#nowMs = Math.max(this.#nowMs, atMs);
   }
 }
 
-/** The next multiple of the grid from `ms` on. */
-export function onGrid(ms: number): number {
+export function roundUpToTick(ms: number): number {
   return Math.ceil(ms * TICKS_PER_MS) / TICKS_PER_MS;
+}
+
+/** Validates the arguments of `setTimer`. A delay of NaN would corrupt the order of all events. */
+export function checkTimer(delayMs: number, fire: () => void): void {
+  validate.argument("the timer's delay", delayMs, DELAY);
+  validate.argument("the timer's callback", fire, is.function);
 }

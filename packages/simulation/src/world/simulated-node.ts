@@ -1,30 +1,32 @@
 import type { Clock, FileSystem, Random } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
 import type { Transport } from "@quorate/transport";
 import { MountedFileSystem } from "../disk/mounted-file-system.ts";
 import type { SimulatedDisk } from "../disk/simulated-disk.ts";
 import type { SimulatedNetwork } from "../network/simulated-network.ts";
 import { SimulationError } from "../simulation-error.ts";
 import type { Trace } from "../trace/trace.ts";
-import { Life } from "./life.ts";
+import { validate } from "../validation.ts";
+import { Incarnation } from "./incarnation.ts";
 import { type MachineTime, NodeClock } from "./machine-time.ts";
 import type { Scheduler } from "./scheduler.ts";
 
-/** What a node's program is given in place of the real world. */
+/** The simulated clock, randomness, network and disk passed to a node's program. */
 export interface NodeEnvironment {
   readonly name: string;
   readonly clock: Clock;
-  /** Another stream in each life of the node. */
+  /** A different stream after each restart. */
   readonly random: Random;
-  /** Not started yet. */
+  /** The program must call `transport.start()`. */
   readonly transport: Transport;
-  /** Keeps its files from one life to the next. */
+  /** Files persist across restarts. */
   readonly fileSystem: FileSystem;
 }
 
-/** Starts a node's program. What it resolves to is the node's `instance`. */
+/** Starts a node's program. The result becomes the node's `instance`. */
 export type NodeProgram<T> = (environment: NodeEnvironment) => Promise<T> | T;
 
-/** What a node needs of its world. */
+/** The parts of the simulation that a node uses. */
 export interface NodeParts {
   readonly scheduler: Scheduler;
   readonly network: SimulatedNetwork;
@@ -32,23 +34,28 @@ export interface NodeParts {
   readonly time: MachineTime;
   readonly random: Random;
   readonly trace: Trace;
-  /** Lets the world go on until the promise has settled. */
-  readonly settled: <R>(promise: Promise<R>) => Promise<R>;
+  /** Advances time until `promise` settles, unless called from simulated code. */
+  readonly settled: <R>(promise: Promise<R>, subject: string) => Promise<R>;
+  /** Calls into the program with the determinism guard active. */
+  readonly callGuarded: <R>(callback: () => R) => R;
 }
 
+/** The lifecycle state of a node. */
 export type NodeState = "down" | "starting" | "running" | "paused";
 
-/** A machine with a disk and a clock, and the program that runs on it. */
-export class SimulatedNode<T = unknown> {
+/** A simulated machine with a disk, a clock and one program. */
+export class SimulatedNode<T = unknown> implements AsyncDisposable {
   readonly name: string;
   readonly #parts: NodeParts;
   readonly #program: NodeProgram<T>;
-  #life: Life | undefined;
-  #lives = 0;
+  #incarnation: Incarnation | undefined;
+  #starts = 0;
   #instance: T | undefined;
   #hasInstance = false;
-  #onEnd: (error: SimulationError) => void = () => {};
+  /** Rejects the `start` and `stop` calls that are still pending when the process ends. */
+  readonly #rejectOnEnd: ((error: SimulationError) => void)[] = [];
 
+  /** @internal */
   constructor(name: string, program: NodeProgram<T>, parts: NodeParts) {
     this.name = name;
     this.#program = program;
@@ -56,12 +63,12 @@ export class SimulatedNode<T = unknown> {
   }
 
   get state(): NodeState {
-    if (!this.#life) return "down";
-    if (this.#life.isPaused) return "paused";
+    if (!this.#incarnation) return "down";
+    if (this.#incarnation.isPaused) return "paused";
     return this.#hasInstance ? "running" : "starting";
   }
 
-  /** What the program resolved to; undefined while the node is down or starting. */
+  /** The program's result, or `undefined` while the node is down or starting. */
   get instance(): T | undefined {
     return this.#instance;
   }
@@ -71,142 +78,167 @@ export class SimulatedNode<T = unknown> {
   }
 
   /**
-   * Starts the program. From outside of the world, lets the world go on until it has started.
+   * Starts the program and resolves to its instance. When called from the test, advances time until
+   * startup finishes, for up to 60 simulated seconds. When called from simulated code, a failure is
+   * reported only through the returned promise.
    *
-   * @throws {SimulationError} `wrong-state` when it runs, `crashed` when the node crashes meanwhile.
-   * @throws what the program throws: the node is down again.
+   * @throws {SimulationError} `wrong-state` if the node is not down, `crashed` if it goes down
+   * during startup, `not-reached`.
+   * @throws The error that the program throws. The node is then down.
    */
   start(): Promise<T> {
-    if (this.#life) return refused(`${this.name} is ${this.state} already`);
-    const life = new Life();
-    this.#life = life;
+    if (this.#incarnation) {
+      const message = `cannot start node ${this.name} because it is ${this.state}`;
+      return markHandled(Promise.reject(new SimulationError("wrong-state", message)));
+    }
+    const incarnation = new Incarnation();
+    this.#incarnation = incarnation;
     this.#record("start");
     const started = new Promise<T>((resolve, reject) => {
-      this.#onEnd = reject;
-      this.#run(life).then(
-        (instance) => {
-          if (!life.isAlive) return;
-          this.#instance = instance;
-          this.#hasInstance = true;
-          this.#record("started");
-          resolve(instance);
-        },
-        (error: unknown) => {
-          if (!life.isAlive) return;
-          reject(error);
-          this.#end("start failed", false);
-          this.#parts.disk.killProgram();
-        },
-      );
+      this.#rejectOnEnd.push(reject);
+      this.#parts
+        .callGuarded(() => this.#run(incarnation))
+        .then(
+          (instance) => {
+            if (!incarnation.isAlive) return;
+            this.#instance = instance;
+            this.#hasInstance = true;
+            this.#record("started");
+            resolve(instance);
+          },
+          (error: unknown) => {
+            if (!incarnation.isAlive) return;
+            reject(error);
+            this.#end("start failed", false);
+            this.#parts.disk.killProgram();
+          },
+        );
     });
-    return this.#parts.settled(quiet(started));
+    return this.#parts.settled(markHandled(started), `start() of node ${this.name}`);
   }
 
   /**
-   * The program is asked to end: `instance.stop()` if there is one, then the process ends. From
-   * outside of the world, lets the world go on until then.
+   * Shuts the node down gracefully: calls `instance.stop()` if it exists, then ends the process,
+   * even if that call fails. Advances time in the same way as `start`. Has no effect if the node is
+   * down.
    */
   stop(): Promise<void> {
-    const life = this.#life;
-    if (!life) return Promise.resolve();
+    const incarnation = this.#incarnation;
+    if (!incarnation) return Promise.resolve();
     const stopped = new Promise<void>((resolve, reject) => {
-      this.#onEnd = reject;
-      const { stop } = (this.#instance ?? {}) as { stop?: () => unknown };
-      const ended = Promise.resolve(stop?.call(this.#instance));
+      this.#rejectOnEnd.push(reject);
+      const ended = this.#parts.callGuarded(() => this.#stopInstance());
       const end = (): void => {
-        if (this.#life !== life) return;
+        if (this.#incarnation !== incarnation) return;
         this.#end("stop", false);
         this.#parts.disk.killProgram();
       };
       ended.then(() => resolve(), reject);
       ended.then(end, end);
     });
-    return this.#parts.settled(quiet(stopped));
+    return this.#parts.settled(markHandled(stopped), `stop() of node ${this.name}`);
+  }
+
+  /** Same as `stop`. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
   }
 
   /**
-   * The machine loses power. The program does nothing more: its timers never fire, its promises never
-   * settle. What its disk had not made durable may be lost; what it sent is still under way; others
-   * notice after the network's `silenceMs`. No effect when it is down.
+   * Cuts the power. The program's timers never fire and its pending I/O never settles. Data that
+   * was not synced may be lost, messages already sent still arrive, and peers notice after the
+   * network's `silenceMs`. Has no effect if the node is down.
    */
   crash(): void {
-    if (!this.#life) return;
+    if (!this.#incarnation) return;
     this.#parts.trace.count("crash");
     this.#end("crash", true);
     this.#parts.disk.losePower();
   }
 
   /**
-   * The process dies, as by SIGKILL; the machine does not: nothing that was written is lost, and the
-   * others see their connections close. No effect when it is down.
+   * Kills the process, like SIGKILL. Completed writes are not lost, and peers see their connections
+   * close. Has no effect if the node is down.
    */
   kill(): void {
-    if (!this.#life) return;
+    if (!this.#incarnation) return;
     this.#parts.trace.count("kill");
     this.#end("kill", false);
     this.#parts.disk.killProgram();
   }
 
-  /** Crashes, if it runs, and starts again. */
+  /** Calls `crash` and then `start`. */
   restart(): Promise<T> {
     this.crash();
     this.#parts.trace.count("restart");
     return this.start();
   }
 
-  /** The program stands still, as by SIGSTOP or a long garbage collection; its clock goes on. */
+  /** Suspends the process, like SIGSTOP or a long garbage collection. Its clock keeps running. */
   pause(): void {
-    if (!this.#life || this.#life.isPaused) return;
-    this.#life.pause();
+    if (!this.#incarnation || this.#incarnation.isPaused) return;
+    this.#incarnation.pause();
     this.#parts.trace.count("pause");
     this.#record("pause");
   }
 
-  /** What should have happened during the pause happens now, in its order. */
+  /** Resumes a paused process. Events that became due during the pause run now, in order. */
   resume(): void {
-    const life = this.#life;
-    if (!life?.isPaused) return;
+    const incarnation = this.#incarnation;
+    if (!incarnation?.isPaused) return;
     this.#record("resume");
-    for (const act of life.resume()) {
-      this.#parts.scheduler.setTimer(0, () => life.enter(act));
+    for (const callback of incarnation.resume()) {
+      this.#parts.scheduler.setTimer(0, () => incarnation.enter(callback));
     }
   }
 
-  /** From now on its clock runs at `rate` times the world's time; 1 is exact. */
+  /** Makes the node's clock run at `rate` times the speed of simulated time. Must be above 0. */
   setClockRate(rate: number): void {
+    validate.argument("the clock rate", rate, is.positiveNumber);
     this.#parts.time.setRate(rate);
     this.#parts.trace.record(this.name, "clock rate", "", rate);
     this.#parts.trace.count("clock skew");
   }
 
-  /** Somebody sets the machine's wall clock. The monotonic clock is not touched. */
+  /** Moves the wall clock forward or back. The monotonic clock is unaffected. */
   jumpWallClock(byMs: number): void {
+    validate.argument("the wall clock jump", byMs, is.number());
     this.#parts.time.jumpWallTime(byMs);
     this.#parts.trace.record(this.name, "clock jump", "", byMs);
     this.#parts.trace.count("clock jump");
   }
 
-  async #run(life: Life): Promise<T> {
+  async #run(incarnation: Incarnation): Promise<T> {
     const { network, disk, time, scheduler, random } = this.#parts;
-    const clock = new NodeClock(time, scheduler, life);
+    const clock = new NodeClock(time, scheduler, incarnation);
     return this.#program({
       name: this.name,
       clock,
-      random: random.fork(`life ${this.#lives++}`),
-      transport: network.attach(this.name, clock, life),
-      fileSystem: new MountedFileSystem(disk, life),
+      random: random.fork(`life ${this.#starts++}`),
+      transport: network.attach(this.name, clock, incarnation),
+      fileSystem: new MountedFileSystem(disk, incarnation),
     });
   }
 
-  #end(how: string, silently: boolean): void {
-    this.#life?.end();
-    this.#life = undefined;
+  #stopInstance(): Promise<unknown> {
+    const { stop } = (this.#instance ?? {}) as { stop?: () => unknown };
+    try {
+      return Promise.resolve(stop?.call(this.#instance));
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  #end(reason: string, silently: boolean): void {
+    this.#incarnation?.end();
+    this.#incarnation = undefined;
     this.#instance = undefined;
     this.#hasInstance = false;
-    this.#record(how);
+    this.#record(reason);
     this.#parts.network.crash(this.name, silently);
-    this.#onEnd(new SimulationError("crashed", `${this.name} crashed meanwhile (${how})`));
-    this.#onEnd = () => {};
+    const message = `node ${this.name} went down while starting or stopping (${reason})`;
+    const error = new SimulationError("crashed", message);
+    for (const reject of this.#rejectOnEnd.splice(0)) reject(error);
   }
 
   #record(kind: string): void {
@@ -214,12 +246,8 @@ export class SimulatedNode<T = unknown> {
   }
 }
 
-/** Whoever does not wait for it need not handle its failure. */
-function quiet<R>(promise: Promise<R>): Promise<R> {
+/** Marks a rejection as handled, for callers that do not await the promise. */
+function markHandled<R>(promise: Promise<R>): Promise<R> {
   promise.catch(() => {});
   return promise;
-}
-
-function refused(message: string): Promise<never> {
-  return quiet(Promise.reject(new SimulationError("wrong-state", message)));
 }

@@ -1,46 +1,102 @@
-import type { DiskOptions } from "../disk/disk-options.ts";
-import type { NetworkOptions } from "../network/network-options.ts";
-import { SimulationError } from "../simulation-error.ts";
+import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { checkedDiskOptions, DISK_RULES, type DiskOptions } from "../disk/disk-options.ts";
+import { NETWORK_RULES, type NetworkOptions } from "../network/network-options.ts";
+import { DURATION, SEED, validate } from "../validation.ts";
 
-/** A world, and how hard it is to live in. Without options, nothing fails. */
+/** Options for `createSimulation`. By default no faults are injected. */
 export interface SimulationOptions {
-  /** Everything that is drawn is drawn from it: same seed, same program, same run. */
+  /** The source of all randomness. The same seed and program produce the same run. */
   readonly seed: string | number;
+  /** Latency and fault rates of the network. */
   readonly network?: NetworkOptions;
-  /** How the disks of all nodes behave at first. */
+  /** Initial latency and fault rates of every node's disk. */
   readonly disk?: DiskOptions;
-  /** How the nodes' clocks differ. */
+  /** Differences between the nodes' clocks. */
   readonly clocks?: ClockOptions;
-  /** Nodes whose durable data may be damaged; see `FaultAtlas`. @default 0 */
+  /**
+   * Maximum number of nodes whose durable data may be corrupted or wiped. See `FaultAtlas`.
+   *
+   * @default 0
+   */
   readonly damagedNodes?: number;
   /**
-   * Whether code in the world that reaches for the real one throws `real-world`.
+   * Whether real timers, clocks, randomness and I/O throw `real-world` in simulated code.
    *
    * @default true
    */
   readonly guard?: boolean;
+  /**
+   * Maximum number of consecutive events at one simulated time. One more fails the simulation with
+   * `stalled`, so that a retry loop with no delay cannot hang the test.
+   *
+   * @default 1_000_000
+   */
+  readonly maxEventsPerInstant?: number;
 }
 
+/** Differences between the nodes' clocks. */
 export interface ClockOptions {
   /**
-   * Each node's clock runs faster or slower by up to so many parts in a million; real ones stay
-   * below some 200.
+   * Maximum drift of each node's clock, fast or slow, in parts per million. Must be below 500,000.
+   * Real clocks stay below about 200.
    *
    * @default 0
    */
   readonly skewPpm?: number;
-  /** How far the wall clocks of two nodes are apart at first, in milliseconds. @default 0 */
+  /**
+   * Width of the range from which each node's wall clock offset is picked, in ms. Clocks also
+   * start up to one second apart regardless of this option.
+   *
+   * @default 0
+   */
   readonly wallOffsetMs?: number;
 }
 
-/** Every default filled in. @throws {SimulationError} `invalid-option`. */
-export function checkedClockOptions(options: ClockOptions = {}): Required<ClockOptions> {
-  const { skewPpm = 0, wallOffsetMs = 0 } = options;
-  if (!(skewPpm >= 0 && skewPpm < 500_000)) {
-    throw new SimulationError("invalid-option", `skewPpm must be 0 to 500,000, not ${skewPpm}`);
-  }
-  if (!(wallOffsetMs >= 0 && Number.isFinite(wallOffsetMs))) {
-    throw new SimulationError("invalid-option", `wallOffsetMs must be from 0, not ${wallOffsetMs}`);
-  }
-  return { skewPpm, wallOffsetMs };
+export interface CheckedSimulationOptions extends Required<SimulationOptions> {
+  readonly clocks: Required<ClockOptions>;
+}
+
+const CLOCK_RULES: OptionRules<ClockOptions> = {
+  skewPpm: critical(
+    {
+      expected: "a number of at least 0 and below 500000",
+      accepts: (value) => typeof value === "number" && value >= 0 && value < 500_000,
+    },
+    ["skew", "drift", "driftPpm"],
+  ),
+  wallOffsetMs: critical(DURATION, ["offset", "offsetMs"]),
+};
+
+// Fault options are critical: ignoring a misspelled one would pass a test that injected nothing.
+const RULES: OptionRules<SimulationOptions> = {
+  seed: required(SEED),
+  network: critical(is.object(), ["net", "faults", ...Object.keys(NETWORK_RULES)]),
+  disk: critical(is.object(), ["storage", ...Object.keys(DISK_RULES)]),
+  clocks: critical(is.options(CLOCK_RULES), Object.keys(CLOCK_RULES)),
+  damagedNodes: critical(is.integer({ min: 0, max: Infinity })),
+  guard: is.boolean,
+  maxEventsPerInstant: is.integer({ min: 1, max: Infinity }),
+};
+
+/** Validates the options and applies defaults. @throws {SimulationError} `invalid-option`. */
+export function checkedSimulationOptions(options: SimulationOptions): CheckedSimulationOptions {
+  const {
+    seed,
+    network = {},
+    disk = {},
+    clocks = {},
+    damagedNodes = 0,
+    guard = true,
+    maxEventsPerInstant = 1_000_000,
+  } = validate.options("createSimulation", options, RULES);
+  const { skewPpm = 0, wallOffsetMs = 0 } = clocks;
+  return {
+    seed,
+    network,
+    disk: checkedDiskOptions(disk),
+    clocks: { skewPpm, wallOffsetMs },
+    damagedNodes,
+    guard,
+    maxEventsPerInstant,
+  };
 }

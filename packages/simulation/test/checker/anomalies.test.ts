@@ -34,13 +34,13 @@ function register(...operations: Operation<RegisterInput, Scalar>[]): CheckResul
   return checkLinearizability(operations, registerModel());
 }
 
-function small(result: CheckResult): string[] {
+function describeViolation(result: CheckResult): string[] {
   if (result.kind !== "violation") return [result.kind];
   return result.subHistory.map((each) => `${each.client} ${describeOperation(each)}`);
 }
 
 describe("anomalies of a register", () => {
-  it("stale read: what was overwritten before the read began is read", () => {
+  it("stale read: a read returns a value that was overwritten before it started", () => {
     const result = register(
       at("ada", 0, 10, write(1)),
       at("bob", 12, 18, read, 1),
@@ -51,12 +51,12 @@ describe("anomalies of a register", () => {
       at("ada", 80, 90, write(4)),
     );
     expect(result).toMatchObject({ kind: "violation", partition: "x", operations: 7 });
-    // Both writes are there: without that of 1, the read would seem to be of a value from nowhere.
-    expect(small(result)).toEqual(["ada write(1)", "ada write(2)", "bob read → 1"]);
+    // Both writes remain. Without the first, the read would return a value that was never written.
+    expect(describeViolation(result)).toEqual(["ada write(1)", "ada write(2)", "bob read → 1"]);
     expect(result).toMatchObject({ unplaced: { client: "bob", call: 60 } });
   });
 
-  it("a read that overlaps a write may see it or not", () => {
+  it("a read concurrent with a write may return the old or the new value", () => {
     const during: Operation<RegisterInput, Scalar>[] = [
       at("ada", 0, 10, write(1)),
       at("ada", 20, 40, write(2)),
@@ -66,33 +66,41 @@ describe("anomalies of a register", () => {
     expect(register(...during, at("bob", 25, 35, read, null)).kind).toBe("violation");
   });
 
-  it("new then old: two reads during one write see it and then do not", () => {
+  it("new then old: during one write, a later read returns the older value", () => {
     const result = register(
       at("ada", 0, 100, write(1)),
       at("bob", 10, 20, read, 1),
       at("bob", 30, 40, read, null),
     );
-    expect(small(result)).toEqual(["ada write(1) → ?", "bob read → 1", "bob read → null"]);
+    expect(describeViolation(result)).toEqual([
+      "ada write(1) → ?",
+      "bob read → 1",
+      "bob read → null",
+    ]);
   });
 
-  it("lost update: two compareAndSet from one value both succeed", () => {
+  it("lost update: two compareAndSet calls with the same expected value both succeed", () => {
     const result = register(
       at("ada", 0, 10, write(1)),
       at("ada", 20, 40, compareAndSet(1, 2), true),
       at("bob", 20, 40, compareAndSet(1, 3), true),
     );
-    expect(small(result)).toHaveLength(3);
+    expect(describeViolation(result)).toHaveLength(3);
   });
 
-  it("dirty read: a write of unknown outcome is seen, and then never was", () => {
+  it("dirty read: a write with an unknown outcome is observed and then disappears", () => {
     const unknown = at<RegisterInput, Scalar>("ada", 0, null, write(1));
     const seen = at<RegisterInput, Scalar>("bob", 10, 20, read, 1);
     expect(register(unknown, seen).kind).toBe("linearizable");
     const result = register(unknown, seen, at("bob", 30, 40, read, null));
-    expect(small(result)).toEqual(["ada write(1) → ?", "bob read → 1", "bob read → null"]);
+    expect(describeViolation(result)).toEqual([
+      "ada write(1) → ?",
+      "bob read → 1",
+      "bob read → null",
+    ]);
   });
 
-  it("a write of unknown outcome may take effect late, or never", () => {
+  it("a write with an unknown outcome may take effect late or never", () => {
     const unknown = at<RegisterInput, Scalar>("ada", 0, null, write(1));
     const before = at<RegisterInput, Scalar>("bob", 10, 20, read, null);
     expect(register(unknown, before).kind).toBe("linearizable");
@@ -106,16 +114,20 @@ describe("anomalies of a key-value store", () => {
     checkLinearizability(operations, keyValueModel());
   const put = (value: string): KeyValueInput => ({ op: "put", key, value });
 
-  it("resurrected key: a deleted key is there again", () => {
+  it("resurrected key: a deleted key is read again", () => {
     const result = check(
       at("ada", 0, 10, put("a")),
       at("ada", 20, 30, { op: "delete", key }, true),
       at("bob", 40, 50, { op: "get", key }, "a"),
     );
-    expect(small(result)).toEqual(['ada put("a")', "ada delete → true", 'bob get → "a"']);
+    expect(describeViolation(result)).toEqual([
+      'ada put("a")',
+      "ada delete → true",
+      'bob get → "a"',
+    ]);
   });
 
-  it("an append that is done twice, by a retry without a session", () => {
+  it("duplicate append: a retry is applied twice", () => {
     const result = check(
       at("ada", 0, 10, { op: "append", key, value: "a" }),
       at("bob", 20, 30, { op: "get", key }, "aa"),
@@ -123,7 +135,7 @@ describe("anomalies of a key-value store", () => {
     expect(result.kind).toBe("violation");
   });
 
-  it("keys are independent: one is violated, the other is not", () => {
+  it("a violation is attributed to its own key", () => {
     const result = check(
       at("ada", 0, 10, put("a")),
       at("ada", 0, 10, { op: "put", key: "y", value: "b" }),
@@ -141,18 +153,18 @@ describe("anomalies of a mutex", () => {
     return { op, key, value };
   };
 
-  it("split brain: two hold the lock at once", () => {
+  it("split brain: two clients hold the lock simultaneously", () => {
     const result = check(at("ada", 0, 10, acquire, 1), at("bob", 20, 30, acquire, 2));
-    expect(small(result)).toEqual(["ada acquire → 1", "bob acquire → 2"]);
+    expect(describeViolation(result)).toEqual(["ada acquire → 1", "bob acquire → 2"]);
   });
 
-  it("a lock whose lease may have run out may have a second holder", () => {
+  it("a lock whose lease may have expired can be acquired again", () => {
     const lease = at<MutexInput, MutexOutput>("lease", 10, null, withToken("expire", 1));
     const result = check(at("ada", 0, 10, acquire, 1), lease, at("bob", 20, 30, acquire, 2));
     expect(result.kind).toBe("linearizable");
   });
 
-  it("a token that does not grow", () => {
+  it("a fencing token that does not increase is a violation", () => {
     const result = check(
       at("ada", 0, 10, acquire, 2),
       at("ada", 20, 30, withToken("release", 2), true),
@@ -161,7 +173,7 @@ describe("anomalies of a mutex", () => {
     expect(result.kind).toBe("violation");
   });
 
-  it("a late write of the former holder is let through", () => {
+  it("accepting a late write from the previous holder is a violation", () => {
     const history = [
       at<MutexInput, MutexOutput>("ada", 0, 10, acquire, 1),
       at<MutexInput, MutexOutput>("lease", 10, null, withToken("expire", 1)),
@@ -170,16 +182,18 @@ describe("anomalies of a mutex", () => {
     ];
     const late = withToken("use", 1);
     expect(check(...history, at("ada", 60, 70, late, false)).kind).toBe("linearizable");
-    expect(small(check(...history, at("ada", 60, 70, late, true)))).toContain("ada use(1) → true");
+    expect(describeViolation(check(...history, at("ada", 60, 70, late, true)))).toContain(
+      "ada use(1) → true",
+    );
   });
 
-  it("refused as taken, though nobody can hold it", () => {
+  it("rejecting an acquire is a violation if no client can hold the lock", () => {
     expect(check(at("ada", 0, 10, acquire, null)).kind).toBe("violation");
     const unknown = at<MutexInput, MutexOutput>("bob", 0, null, acquire);
     expect(check(unknown, at("ada", 0, 10, acquire, null)).kind).toBe("linearizable");
   });
 
-  it("a violation stays the same one while it is made small: what was refused took nothing", () => {
+  it("minimizing does not turn a rejected acquire into one that took the lock", () => {
     const result = check(
       at("ada", 0, 0, withToken("release", 1), false),
       at("ada", 10, 10, withToken("use", 1), true),
@@ -189,7 +203,7 @@ describe("anomalies of a mutex", () => {
       at("bob", 50, 50, acquire, null),
       at("dan", 60, 60, withToken("release", 3), false),
     );
-    expect(small(result)).toContain("bob acquire → null");
+    expect(describeViolation(result)).toContain("bob acquire → null");
   });
 });
 
@@ -197,7 +211,7 @@ describe("anomalies of queues, sets and counters", () => {
   const enqueue = (value: string): QueueInput => ({ op: "enqueue", key, value });
   const dequeue: QueueInput = { op: "dequeue", key };
 
-  it("duplicated dequeue: two get the same message; those before do not matter", () => {
+  it("duplicate dequeue: two clients receive one message, and earlier ones are omitted", () => {
     const result = checkLinearizability<string, QueueInput, Scalar>(
       [
         at("ada", 0, 10, enqueue("a")),
@@ -208,10 +222,14 @@ describe("anomalies of queues, sets and counters", () => {
       ],
       queueModel(),
     );
-    expect(small(result)).toEqual(['ada enqueue("b")', 'bob dequeue → "b"', 'cyd dequeue → "b"']);
+    expect(describeViolation(result)).toEqual([
+      'ada enqueue("b")',
+      'bob dequeue → "b"',
+      'cyd dequeue → "b"',
+    ]);
   });
 
-  it("lost message: the queue is empty before all came out", () => {
+  it("lost message: the queue is empty before every message was dequeued", () => {
     const result = checkLinearizability<string, QueueInput, Scalar>(
       [at("ada", 0, 10, enqueue("a")), at("bob", 20, 30, dequeue, null)],
       queueModel(),
@@ -219,7 +237,7 @@ describe("anomalies of queues, sets and counters", () => {
     expect(result.kind).toBe("violation");
   });
 
-  it("reordered messages", () => {
+  it("reordered messages: a later message is dequeued first", () => {
     const result = checkLinearizability<string, QueueInput, Scalar>(
       [
         at("ada", 0, 10, enqueue("a")),
@@ -228,10 +246,14 @@ describe("anomalies of queues, sets and counters", () => {
       ],
       queueModel(),
     );
-    expect(small(result)).toEqual(['ada enqueue("a")', 'ada enqueue("b")', 'bob dequeue → "b"']);
+    expect(describeViolation(result)).toEqual([
+      'ada enqueue("a")',
+      'ada enqueue("b")',
+      'bob dequeue → "b"',
+    ]);
   });
 
-  it("an element that was added is not in the set", () => {
+  it("lost element: a read misses an element that was added", () => {
     const add = (value: number): SetInput => ({ op: "add", key, value });
     const result = checkLinearizability<ReadonlySet<Scalar>, SetInput, SetOutput>(
       [
@@ -244,7 +266,7 @@ describe("anomalies of queues, sets and counters", () => {
     expect(result.kind).toBe("violation");
   });
 
-  it("lost update: two adds, and the counter counts one", () => {
+  it("lost update: the counter reflects only one of two adds", () => {
     const add: CounterInput = { op: "add", key, value: 1 };
     const history = (total: number): Operation<CounterInput, number>[] => [
       at("ada", 0, 10, add),

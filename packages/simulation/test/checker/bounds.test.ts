@@ -13,7 +13,7 @@ import {
 import { ConfigurationMemo } from "../../src/checker/configuration-memo.ts";
 import { at } from "./recorder.ts";
 
-/** Adds of different powers of two, all at once, and a read that no sum gives: nothing to prune. */
+/** Concurrent adds of distinct powers of two and an impossible read, so nothing can be pruned. */
 function explosive(adds: number, returned: number | null): Operation<CounterInput, number>[] {
   const all = Array.from({ length: adds }, (_, power) => {
     const input: CounterInput = { op: "add", key: "x", value: 2 ** power };
@@ -22,20 +22,20 @@ function explosive(adds: number, returned: number | null): Operation<CounterInpu
   return [...all, at("reader", 1, 50, { op: "read", key: "x" }, 0.5)];
 }
 
-describe("bounds of a check", () => {
-  it("undecided, and not a guess, where maxMemoryBytes is met", () => {
+describe("the limits of a check", () => {
+  it("returns undecided when maxMemoryBytes is reached", () => {
     const result = checkLinearizability(explosive(30, 100), counterModel(), {
       maxMemoryBytes: 1_000_000,
     });
     expect(result).toEqual({ kind: "undecided", reason: "maxMemoryBytes", partition: "x" });
   });
 
-  it("undecided where maxSteps is met", () => {
+  it("returns undecided when maxSteps is reached", () => {
     const result = checkLinearizability(explosive(30, null), counterModel(), { maxSteps: 10_000 });
     expect(result).toEqual({ kind: "undecided", reason: "maxSteps", partition: "x" });
   });
 
-  it("a violation elsewhere is found all the same", () => {
+  it("finds a violation in another partition after one is undecided", () => {
     const bad = at<CounterInput, number>("ada", 0, 10, { op: "read", key: "y" }, 7);
     const result = checkLinearizability([...explosive(30, 100), bad], counterModel(), {
       maxMemoryBytes: 1_000_000,
@@ -43,7 +43,60 @@ describe("bounds of a check", () => {
     expect(result).toMatchObject({ kind: "violation", partition: "y" });
   });
 
-  it("equal operations of unknown outcome do not multiply", () => {
+  it("gives each partition the full memory limit", () => {
+    const add: CounterInput = { op: "add", key: "y", value: 1 };
+    const later = Array.from({ length: 1_000 }, (_, index) =>
+      at("ada", index, index, add, index + 1),
+    );
+    later.push(at("ada", 1_000, 1_000, add, 0));
+    const result = checkLinearizability([...explosive(30, 100), ...later], counterModel(), {
+      maxMemoryBytes: 1_000_000,
+    });
+    expect(result).toMatchObject({ kind: "violation", partition: "y" });
+  });
+
+  it("returns undecided or the violation for every value of maxSteps", () => {
+    const history = explosive(4, 100);
+    const kinds = new Set<string>();
+    for (let maxSteps = 1; maxSteps <= 200; maxSteps++) {
+      kinds.add(checkLinearizability(history, counterModel(), { maxSteps }).kind);
+    }
+    expect(kinds).toEqual(new Set(["undecided", "violation"]));
+  });
+
+  it("limits the work of minimizing a violation in a long history", { tags: "long" }, () => {
+    const length = 20_000;
+    const history = Array.from({ length }, (_, step): Operation<RegisterInput, Scalar> => {
+      const value = { expected: step, update: step + 1 };
+      return at("ada", 3 * step, 3 * step + 1, { op: "compareAndSet", key: "x", value }, true);
+    });
+    history.push(at("bob", 3 * length, 3 * length, { op: "read", key: "x" }, 1));
+    expect(checkLinearizability(history, registerModel(0)).kind).toBe("violation");
+  });
+
+  it("distinguishes open operations by fields that a custom model adds", () => {
+    const model: Model<number, Invocation & { readonly amount?: number | bigint }, number> = {
+      name: "account",
+      initial: 0,
+      step(state, { amount }, output) {
+        if (amount !== undefined) return state + Number(amount);
+        return output === undefined || output === state ? state : undefined;
+      },
+      stateKey: (state) => state,
+    };
+    for (const amounts of [
+      [1, 2],
+      [1n, 2n],
+    ]) {
+      const deposits = amounts.map((amount, call) =>
+        at<Invocation, number>("ada", call, null, { op: "add", key: "x", amount } as Invocation),
+      );
+      const read = at("bob", 5, 6, { op: "read", key: "x" }, 2);
+      expect(checkLinearizability([...deposits, read], model).kind).toBe("linearizable");
+    }
+  });
+
+  it("checks equal open operations without exponential search", () => {
     const add: CounterInput = { op: "add", key: "x", value: 1 };
     const open = Array.from({ length: 500 }, (_, call) =>
       at<CounterInput, number>("a", call, null, add),
@@ -53,7 +106,7 @@ describe("bounds of a check", () => {
     expect(result.kind).toBe("violation");
   });
 
-  it("reads that overlap do not multiply", () => {
+  it("checks concurrent reads without exponential search", () => {
     const read: RegisterInput = { op: "read", key: "x" };
     const seen = Array.from({ length: 200 }, (_, each) => {
       return at<RegisterInput, Scalar>(`reader ${each}`, 0, 100, read, each % 2);
@@ -65,7 +118,7 @@ describe("bounds of a check", () => {
     expect(check(at("reader", 200, 300, read, 0))).toBe("violation");
   });
 
-  it("operations of unknown outcome that would change nothing do not multiply", () => {
+  it("checks open operations that have no effect without exponential search", () => {
     const key = "x";
     const unmatched = Array.from({ length: 40 }, (_, each) => {
       const value = { expected: 1_000 + each, update: 1 };
@@ -78,7 +131,7 @@ describe("bounds of a check", () => {
     expect(result.kind).toBe("violation");
   });
 
-  it("refuses options out of their range, histories that go back in time, unknown operations", () => {
+  it("rejects invalid options, invalid times and unknown operations", () => {
     const check = (operation: Operation, options = {}): unknown =>
       checkLinearizability(
         [operation as Operation<RegisterInput, Scalar>],
@@ -88,14 +141,14 @@ describe("bounds of a check", () => {
     const read = at("ada", 1, 2, { op: "read", key: "x" });
     expect(() => check(read, { maxMemoryBytes: 1 })).toThrow("maxMemoryBytes");
     expect(() => check(read, { maxSteps: 0 })).toThrow("maxSteps");
-    expect(() => check({ ...read, call: 3 })).toThrow("called at 3 and returns at 2");
-    expect(() => check({ ...read, call: Number.NaN })).toThrow("called at NaN");
+    expect(() => check({ ...read, call: 3 })).toThrow("return (2) is before call (3)");
+    expect(() => check({ ...read, call: Number.NaN })).toThrow("call must be a number, not NaN");
     expect(() => check(at("ada", 1, 2, { op: "pop", key: "x" }))).toThrow(
       expect.objectContaining({ code: "unknown-operation" }),
     );
   });
 
-  it("catches a model that says of a write that it is read-only", () => {
+  it("rejects a model that declares a write read-only", () => {
     const model: Model<number, Invocation, number> = {
       name: "wrong",
       initial: 0,
@@ -103,12 +156,12 @@ describe("bounds of a check", () => {
       stateKey: (state) => state,
       readOnly: () => true,
     };
-    expect(() => checkLinearizability([at("ada", 1, 2, { op: "read", key: "x" })], model)).toThrow(
-      expect.objectContaining({ code: "invalid-model" }),
-    );
+    expect(() =>
+      checkLinearizability([at("ada", 1, 2, { op: "read", key: "x" }, 0)], model),
+    ).toThrow(expect.objectContaining({ code: "invalid-model" }));
   });
 
-  it("operations of one partition are about one object", () => {
+  it("shares one state among the operations of a partition", () => {
     const model = { ...registerModel(), partition: () => "" };
     const history: Operation<RegisterInput, Scalar>[] = [
       at("ada", 0, 10, { op: "write", key: "x", value: 1 }),
@@ -118,7 +171,7 @@ describe("bounds of a check", () => {
     expect(checkLinearizability(history, registerModel())).toMatchObject({ partition: "y" });
   });
 
-  it("an empty history, and one in which nothing returned, are linearizable", () => {
+  it("accepts an empty history and one with only open operations by default", () => {
     expect(checkLinearizability([], registerModel()).kind).toBe("linearizable");
     const open = at<RegisterInput, Scalar>("a", 0, null, { op: "write", key: "x", value: 1 });
     expect(checkLinearizability([open], registerModel())).toEqual({
@@ -129,7 +182,7 @@ describe("bounds of a check", () => {
 });
 
 describe("ConfigurationMemo", () => {
-  it("tells configurations apart by state, words, and where the words begin", () => {
+  it("distinguishes configurations by state, words and word offset", () => {
     const memo = new ConfigurationMemo(1_000_000);
     const words = Int32Array.of(5, 0, 5);
     const none = new Int32Array(0);
@@ -142,7 +195,7 @@ describe("ConfigurationMemo", () => {
     expect(memo.add(1, words, 0, 0, none)).toBe(true);
   });
 
-  it("agrees with a set of strings, through every enlargement", () => {
+  it("agrees with a set of strings as it grows", () => {
     const memo = new ConfigurationMemo(100_000_000);
     const known = new Set<string>();
     const open = new Int32Array(1);

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { checkEffects } from "../../src/checker/index.ts";
 
 describe("checkEffects", () => {
-  it("names what is lost, duplicated and unexpected", () => {
+  it("reports lost, duplicated and unexpected effects", () => {
     const report = checkEffects({
       acknowledged: ["a", "b", "c"],
       rejected: ["d", "e"],
@@ -19,20 +19,20 @@ describe("checkEffects", () => {
     });
   });
 
-  it("what is unknown may be there or not, but not twice", () => {
+  it("allows an effect with an unknown outcome at most once", () => {
     const none = { acknowledged: [], rejected: [], unknown: [1] };
     expect(checkEffects({ ...none, found: [] })).toMatchObject({ ok: true, unknownDone: 0 });
     expect(checkEffects({ ...none, found: [1] })).toMatchObject({ ok: true, unknownDone: 1 });
     expect(checkEffects({ ...none, found: [1, 1] })).toMatchObject({ ok: false, duplicated: [1] });
   });
 
-  it("one attempt that was acknowledged outweighs others that were not", () => {
+  it("treats an effect as acknowledged if any attempt was", () => {
     const effects = { acknowledged: [1], rejected: [1], unknown: [1] };
     expect(checkEffects({ ...effects, found: [1] })).toMatchObject({ ok: true, unknownDone: 0 });
     expect(checkEffects({ ...effects, found: [] })).toMatchObject({ lost: [1] });
   });
 
-  it("agrees with counting each effect by itself", () => {
+  it("agrees with counting each effect separately", () => {
     const some = fc.array(fc.nat(9));
     const effects = fc.record({ acknowledged: some, rejected: some, unknown: some, found: some });
     fc.assert(

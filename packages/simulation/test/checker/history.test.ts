@@ -6,7 +6,7 @@ const read = { op: "read", key: "x" };
 const write = { op: "write", key: "x", value: 1 };
 
 describe("History", () => {
-  it("keeps what completed with its result, what is open without, and drops what failed", () => {
+  it("lists completed and open operations, and omits failed ones", () => {
     const history = new History();
     const writing = history.invoke("ada", write);
     const failing = history.invoke("bob", write);
@@ -22,7 +22,7 @@ describe("History", () => {
     ]);
   });
 
-  it("takes its times from the clock that it is given", () => {
+  it("uses the clock that it is given", () => {
     let nowMs = 100;
     const history = new History({}, { now: () => nowMs });
     const reading = history.invoke("ada", read);
@@ -31,17 +31,17 @@ describe("History", () => {
     expect(history.operations).toMatchObject([{ call: 100, return: 250 }]);
   });
 
-  it("refuses to settle an operation twice, or one that was never invoked", () => {
+  it("rejects settling an operation twice or one that was never invoked", () => {
     const history = new History();
     const reading = history.invoke("ada", read);
     history.complete(reading, 1);
-    expect(() => history.complete(reading, 2)).toThrow("operation 0 is completed");
+    expect(() => history.complete(reading, 2)).toThrow("operation 0 has already completed");
     expect(() => history.fail(reading)).toThrow(CheckerError);
     expect(() => history.fail(7)).toThrow(expect.objectContaining({ code: "already-settled" }));
     expect(history.operations).toMatchObject([{ output: 1 }]);
   });
 
-  it("is bounded: one operation more than maxOperations is not recorded", () => {
+  it("records exactly maxOperations operations and rejects the next", () => {
     const history = new History({ maxOperations: 1 });
     const reading = history.invoke("ada", read);
     const full = expect.objectContaining({ code: "history-full" });
@@ -71,7 +71,7 @@ describe("histories as JSON lines", () => {
     )
     .map((each) => JSON.parse(JSON.stringify(each)) as typeof each);
 
-  it("reads back what was written", () => {
+  it("parses what it formats", () => {
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 5 }), (operations) => {
         expect(parseHistory(formatHistory(operations))).toEqual(operations);
@@ -79,7 +79,7 @@ describe("histories as JSON lines", () => {
     );
   });
 
-  it("has a line of the published fields an operation", () => {
+  it("writes one line per operation with the documented fields", () => {
     const history = new History();
     const writing = history.invoke("ada", write);
     history.invoke("bob", read);
@@ -90,7 +90,7 @@ describe("histories as JSON lines", () => {
     );
   });
 
-  it("takes what other tools write: clients by number, more fields, empty lines", () => {
+  it("accepts numeric clients, extra fields and empty lines", () => {
     const line = '{"client":3,"op":"read","key":"x","call":1.5,"return":2,"node":"n1"}';
     expect(parseHistory(`\n${line}\r\n\n`)).toEqual([
       { client: "3", input: { op: "read", key: "x" }, call: 1.5, return: 2 },
@@ -98,14 +98,14 @@ describe("histories as JSON lines", () => {
   });
 
   it.each([
-    ["[]x", "line 2: no JSON"],
-    ["7", "line 2: no object"],
+    ["[]x", "line 2: invalid JSON"],
+    ["7", "line 2: expected a JSON object"],
     ['{"client":true}', "line 2: client"],
     ['{"client":"a","key":"x","call":1,"return":2}', "line 2: op"],
     ['{"client":"a","op":"get","call":1,"return":2}', "line 2: key"],
     ['{"client":"a","op":"get","key":"x","return":2}', "line 2: call"],
     ['{"client":"a","op":"get","key":"x","call":1}', "line 2: return"],
-  ])("refuses %s and names the line", (line, message) => {
+  ])("rejects %s and reports the line number", (line, message) => {
     expect(() => parseHistory(`\n${line}\n`)).toThrow(message);
     expect(() => parseHistory(line)).toThrow(
       expect.objectContaining({ code: "malformed-history" }),

@@ -1,14 +1,20 @@
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { checkLinearizability, type Model, type Operation } from "../../src/checker/index.ts";
-import { isLinearizableByBruteForce, linearizableHistory, spoilt } from "./random-history.ts";
+import { isLinearizableByBruteForce, linearizableHistory, corrupted } from "./random-history.ts";
 import { CASES } from "./references.ts";
 
 const SMALL = 7;
 const LARGE = 60;
 
+beforeEach(() => {
+  // The generated histories include reads without an output, which cause a warning.
+  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  return () => warn.mockRestore();
+});
+
 describe.each(CASES)("linearizability of a $name", ({ model, reference, input, output }) => {
-  it("accepts every history in which operations took effect one after the other", () => {
+  it("accepts every history that is linearizable by construction", () => {
     fc.assert(
       fc.property(linearizableHistory(reference, input, LARGE), (history) => {
         expect(checkLinearizability(history, model)).toMatchObject({ kind: "linearizable" });
@@ -16,7 +22,7 @@ describe.each(CASES)("linearizability of a $name", ({ model, reference, input, o
     );
   });
 
-  it("gives an order that keeps the order of time and that the model accepts", () => {
+  it("returns an order that respects real time and that the model accepts", () => {
     fc.assert(
       fc.property(linearizableHistory(reference, input, LARGE), (history) => {
         const result = checkLinearizability(history, model);
@@ -29,9 +35,9 @@ describe.each(CASES)("linearizability of a $name", ({ model, reference, input, o
     );
   });
 
-  it("agrees with trying every permutation, whatever was answered", () => {
+  it("agrees with a brute-force search on corrupted histories", () => {
     let violations = 0;
-    const histories = spoilt(linearizableHistory(reference, input, SMALL), output);
+    const histories = corrupted(linearizableHistory(reference, input, SMALL), output);
     fc.assert(
       fc.property(histories, (history) => {
         const expected = isLinearizableByBruteForce(history, model);
@@ -44,8 +50,8 @@ describe.each(CASES)("linearizability of a $name", ({ model, reference, input, o
     expect(violations).toBeGreaterThan(20);
   });
 
-  it("makes a violation small, by leaving out what cannot have brought it about", () => {
-    const histories = spoilt(linearizableHistory(reference, input, SMALL), output);
+  it("minimizes a violation to a sub-history that still fails and has no unneeded read", () => {
+    const histories = corrupted(linearizableHistory(reference, input, SMALL), output);
     fc.assert(
       fc.property(histories, (history) => {
         const result = checkLinearizability(history, model);
@@ -55,8 +61,8 @@ describe.each(CASES)("linearizability of a $name", ({ model, reference, input, o
         expect(subHistory).toContain(unplaced);
         expect(longestOrder).not.toContain(unplaced);
         expectOrder(longestOrder, model);
-        for (const [at, { input: asked, output: got }] of subHistory.entries()) {
-          if (!model.readOnly?.(asked, got)) continue;
+        for (const [at, { input: request, output: response }] of subHistory.entries()) {
+          if (!model.readOnly?.(request, response)) continue;
           expect(isLinearizableByBruteForce(subHistory.toSpliced(at, 1), model)).toBe(true);
         }
       }),
@@ -65,15 +71,15 @@ describe.each(CASES)("linearizability of a $name", ({ model, reference, input, o
   });
 });
 
-describe("linearizability behind many operations", () => {
+describe("linearizability after many operations", () => {
   const register = CASES.filter(({ name }) => name === "register");
 
   it.each(register)(
-    "is decided as without them, over a word of the bit set",
+    "gives the same verdict when the history crosses a word of the bit set",
     { tags: "long" },
     (object) => {
       const { model, reference, input, output } = object;
-      const histories = spoilt(linearizableHistory(reference, input, SMALL), output);
+      const histories = corrupted(linearizableHistory(reference, input, SMALL), output);
       fc.assert(
         fc.property(histories, fc.integer({ min: 24, max: 34 }), (history, before) => {
           const reads = Array.from({ length: before }, (_, at): Operation<never, never> => {
@@ -93,7 +99,7 @@ describe("linearizability behind many operations", () => {
 const WITH_VALUES = CASES.filter(({ model }) => "values" in model);
 
 describe.each(WITH_VALUES)("values of a $name", ({ model, reference, input }) => {
-  it("what shares a value can be left out of a linearizable history together", () => {
+  it("a history stays linearizable when operations connected by values are removed", () => {
     const histories = linearizableHistory(reference, input, 10);
     fc.assert(
       fc.property(histories, fc.nat(9), (history, at) => {
@@ -108,7 +114,7 @@ describe.each(WITH_VALUES)("values of a $name", ({ model, reference, input }) =>
   });
 });
 
-/** Leaves out every operation with one of `chosen`, or that shares a value with such a one. */
+/** Removes every operation connected to one of the `chosen` values through shared values. */
 function withoutConnected<O>(
   history: readonly O[],
   values: readonly (readonly unknown[])[],

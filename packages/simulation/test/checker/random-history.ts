@@ -1,25 +1,25 @@
 import fc from "fast-check";
 import type { Invocation, Model, Operation } from "../../src/checker/index.ts";
 
-/** What one operation of a really linearizable execution is made from. */
+/** The random choices for one operation of a linearizable execution. */
 interface Step<Input extends Invocation> {
   readonly input: Input;
   readonly client: number;
-  /** How long before it takes effect it was called, and how long after it returns. */
+  /** Time from the call to the effect. `returnAfter` is the time from the effect to the return. */
   readonly callBefore: number;
   readonly returnAfter: number;
   readonly outcome: "returns" | "unknown, took effect" | "unknown, no effect";
 }
 
-/** An object that really exists: what it answers, and what it becomes. */
+/** A reference implementation, which returns the next state and the output. */
 export interface Reference<State, Input extends Invocation, Output> {
   readonly initial: State;
   readonly apply: (state: State, input: Input) => readonly [State, Output | undefined];
 }
 
 /**
- * Histories of an execution in which every operation takes effect at one point, one after the other:
- * linearizable by construction, with overlaps and unknown outcomes.
+ * Generates histories that are linearizable by construction, with concurrent operations and unknown
+ * outcomes.
  */
 export function linearizableHistory<State, Input extends Invocation, Output>(
   reference: Reference<State, Input, Output>,
@@ -53,39 +53,39 @@ export function linearizableHistory<State, Input extends Invocation, Output>(
   });
 }
 
-/** The history with some outputs replaced by others of `output`, some moved in time. */
-export function spoilt<Input extends Invocation, Output>(
+/** Replaces the outputs of some operations and shifts some of them in time. */
+export function corrupted<Input extends Invocation, Output>(
   history: fc.Arbitrary<Operation<Input, Output>[]>,
   output: fc.Arbitrary<Output | undefined>,
 ): fc.Arbitrary<Operation<Input, Output>[]> {
   const change = fc.record({ at: fc.nat(6), output, shift: fc.constantFrom(0, 0, -40, 40) });
   return fc.tuple(history, fc.array(change, { maxLength: 3 })).map(([operations, changes]) => {
-    const spoiltOperations = [...operations];
+    const changed = [...operations];
     for (const { at, output: other, shift } of changes) {
-      const operation = spoiltOperations[at];
+      const operation = changed[at];
       if (!operation || operation.return === null) continue;
       const call = operation.call + shift;
-      spoiltOperations[at] = {
+      changed[at] = {
         ...operation,
         output: other,
         call,
         return: operation.return + shift,
       };
     }
-    return spoiltOperations;
+    return changed;
   });
 }
 
 /**
- * The definition, word by word, and nothing clever: is there a permutation of all completed and some
- * of the open operations that keeps the order of time and that the model accepts?
+ * Applies the definition directly: searches for a permutation of all completed and some open
+ * operations that respects real time and that the model accepts.
  */
 export function isLinearizableByBruteForce<State, Input extends Invocation, Output>(
   operations: readonly Operation<Input, Output>[],
   model: Model<State, Input, Output>,
 ): boolean {
-  const isOver = operations.every((each) => each.return === null);
-  if (isOver) return true;
+  const isComplete = operations.every((each) => each.return === null);
+  if (isComplete) return true;
   return operations.some((first, at) => {
     const others = operations.toSpliced(at, 1);
     const mustWait = others.some((each) => each.return !== null && each.return < first.call);

@@ -1,9 +1,6 @@
 import type { Invocation, Operation } from "../../src/checker/index.ts";
 
-/**
- * A history as it is drawn on a board: who, from when to when (`null`: never returned), what, and
- * the answer.
- */
+/** Builds an operation. A `returned` of `null` makes it open. */
 export function at<Input extends Invocation, Output>(
   client: string,
   call: number,

@@ -21,7 +21,7 @@ import {
 } from "../../src/checker/index.ts";
 import type { Reference } from "./random-history.ts";
 
-/** A model, an independent implementation of the same object, and what clients may ask and get. */
+/** A model, an independent implementation of it, and generators of inputs and outputs. */
 export interface Case<State, ReferenceState, Input extends Invocation, Output> {
   readonly name: string;
   readonly model: Model<State, Input, Output>;
@@ -176,7 +176,9 @@ const counter: Case<number, number, CounterInput, number> = {
   output: fc.constantFrom(0, 1, 2, 3, undefined),
 };
 
-/** Tokens 1, 2, 3 …; 0 stands for no holder, and a client may also use a token that it made up. */
+/**
+ * Tokens count from 1, and 0 means no holder. Clients may also use tokens that were never issued.
+ */
 interface Lock {
   readonly holder: number;
   readonly last: number;
@@ -214,7 +216,7 @@ const mutex: Case<never, Lock, MutexInput, MutexOutput> = {
   output: fc.constantFrom<(MutexOutput | undefined)[]>(1, 2, 3, null, true, false, undefined),
 };
 
-/** Every model with what is needed to test it; of different types, so each is opaque to the other. */
+/** One case per built-in model. The types are erased so that they fit in one array. */
 export const CASES: readonly Case<never, never, Invocation, never>[] = [
   register,
   keyValue,

@@ -28,7 +28,7 @@ describe("violationPage", () => {
     at("bob", 40, 50, read, 1),
   ]);
 
-  it("marks the longest order by numbers, and the operation without a place", () => {
+  it("numbers the longest order and marks the unplaced operation", () => {
     expect(stale.match(/class="placed"/g)).toHaveLength(2);
     expect(stale.match(/class="unplaced"/g)).toHaveLength(1);
     expect(stale).toMatch(/class="unplaced"><title>bob: read → 1/);
@@ -36,19 +36,19 @@ describe("violationPage", () => {
     expect(stale).toContain("<td>2</td><td>ada</td><td>write(2)</td><td>2</td>");
   });
 
-  it("is self-contained: no script, nothing fetched", () => {
+  it("is self-contained, with no scripts or external resources", () => {
     expect(stale).not.toMatch(/<script|<link|src=|url\(|https?:/);
     expect(stale).toContain("prefers-color-scheme: dark");
   });
 
-  it("escapes what clients wrote", () => {
+  it("escapes client names and values", () => {
     const html = page([at("<b>", 0, 10, read, '"><script>&')]);
     expect(html).not.toContain("<b>");
     expect(html).not.toContain("<script>");
     expect(html).toContain("&quot;&gt;&lt;script&gt;&amp;");
   });
 
-  it("draws the last 500 operations of a longer sub-history, and says so", () => {
+  it("draws the last 500 operations of a longer sub-history and reports the rest", () => {
     const chain = Array.from({ length: 600 }, (_, step): Operation<RegisterInput, Scalar> => {
       const value = { expected: step === 0 ? null : step - 1, update: step };
       return at("ada", 2 * step, 2 * step + 1, { op: "compareAndSet", key, value }, true);
@@ -60,8 +60,8 @@ describe("violationPage", () => {
   });
 });
 
-describe("lanes of a picture", () => {
-  it("a lane a client, one more where its operations overlap, columns in the order of time", () => {
+describe("lanesOf", () => {
+  it("uses a lane per client, extra lanes for overlaps, and columns in time order", () => {
     const { bars, clients, columns } = lanesOf([
       at("ada", 0, 1_000_000, read),
       at("bob", 5, null, read),

@@ -3,10 +3,10 @@ import { describeOperation } from "./describe-operation.ts";
 import { escapeHtml } from "./escape-html.ts";
 import { type Bar, lanesOf } from "./lanes.ts";
 
-/** Pixels. */
+/** All sizes are in pixels. */
 const NARROWEST_COLUMN = 58;
 const WIDEST_COLUMN = 130;
-/** To which a picture of few operations is spread. */
+/** The width that a diagram with few operations is stretched to. */
 const PAGE = 900;
 const LANE = 46;
 const BAR = 30;
@@ -14,17 +14,17 @@ const TOP = 12;
 const CHARACTER = 7.3;
 const BADGE = 9;
 const PADDING = 10;
-/** Beyond the last column, so that bars without a return show it. */
+/** Extra width after the last column, which only the bars of open operations reach. */
 const OPEN_END = 70;
 
-/** What is told about an operation by colour and mark. */
+/** The operations to highlight. */
 export interface Marks {
-  /** The place, from 1, of each operation of the longest order. */
+  /** The 1-based position of each operation in the longest order. */
   readonly places: ReadonlyMap<Operation, number>;
   readonly unplaced: Operation;
 }
 
-/** An SVG element: a lane a client, a bar an operation, its full text where the pointer rests. */
+/** Renders an SVG timeline with a lane per client, and a bar with a tooltip per operation. */
 export function drawing(operations: readonly Operation[], marks: Marks): string {
   const { bars, clients, columns } = lanesOf(operations);
   const longestName = Math.max(...clients.map((client) => client.length));
@@ -45,7 +45,7 @@ ${[...names, ...drawn].join("\n")}
 </svg>`;
 }
 
-/** Pixels: where the columns begin, how wide each is, and where the picture ends. */
+/** The x coordinate of the first column, the column width, and the right edge. */
 interface Scale {
   readonly left: number;
   readonly column: number;
@@ -64,17 +64,17 @@ function drawBar({ operation, lane, from, to }: Bar, scale: Scale, marks: Marks)
   const text = describeOperation(operation);
   const kind = isUnplaced ? "unplaced" : place === undefined ? "other" : "placed";
   const open = to === null ? " open" : "";
-  const label = fitted(text, width - textFrom - PADDING / 2);
+  const label = truncate(text, width - textFrom - PADDING / 2);
   const circle = `<circle cx="${x + PADDING + BADGE}" cy="${y + BAR / 2}" r="${BADGE}"/>
 <text class="badge" x="${x + PADDING + BADGE}" y="${y + BAR / 2}">${badge}</text>`;
-  const full = hover(operation, text, place, isUnplaced);
+  const full = tooltip(operation, text, place, isUnplaced);
   return `<g class="${kind}${open}"><title>${escapeHtml(full)}</title>
 <rect x="${x}" y="${y}" width="${width}" height="${BAR}" rx="5"/>
 ${badge === "" ? "" : circle}
 <text x="${x + textFrom}" y="${y + BAR / 2}">${escapeHtml(label)}</text></g>`;
 }
 
-function hover(
+function tooltip(
   operation: Operation,
   text: string,
   place: number | undefined,
@@ -83,12 +83,13 @@ function hover(
   const { client, input, call, return: returned } = operation;
   const time =
     returned === null ? `called at ${call}, never returned` : `from ${call} to ${returned}`;
-  const placing = place === undefined ? "not in the longest order" : `place ${place} in the order`;
+  const placing =
+    place === undefined ? "not in the longest order" : `position ${place} in the order`;
   const lines = [`${client}: ${text}`, `key ${JSON.stringify(input.key)}, ${time}`];
-  return [...lines, isUnplaced ? "no order has a place for this" : placing].join("\n");
+  return [...lines, isUnplaced ? "cannot be placed in any order" : placing].join("\n");
 }
 
-function fitted(text: string, width: number): string {
+function truncate(text: string, width: number): string {
   const characters = Math.floor(width / CHARACTER);
   if (text.length <= characters) return text;
   return characters < 3 ? "" : `${text.slice(0, characters - 1)}…`;

@@ -1,4 +1,4 @@
-/** Of a violation's page. Colours follow the reader's light or dark scheme. */
+/** The style sheet of the violation page. Colors follow the reader's light or dark mode. */
 export const STYLE = `
 :root { color-scheme: light dark; --back: #ffffff; --text: #1c2128; --faint: #59636e; --line: #d8dee4;
   --placed: #dcefe3; --placed-edge: #2f7d4f; --other: #e9ecf0; --other-edge: #818b98;

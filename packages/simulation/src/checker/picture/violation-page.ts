@@ -1,23 +1,31 @@
+import { is } from "@quorate/runtime/options";
 import type { Invocation, Operation } from "../../history/operation.ts";
 import type { Model } from "../../models/model.ts";
+import { checkModel } from "../../models/model-contract.ts";
 import type { Violation } from "../check-linearizability.ts";
+import { validate } from "../checker-error.ts";
 import { describeOperation } from "./describe-operation.ts";
 import { drawing } from "./drawing.ts";
 import { escapeHtml } from "./escape-html.ts";
 import { STYLE } from "./style.ts";
 
-/** More are not drawn: then only the last called, and the page says so. */
+/** Maximum number of operations to draw. The page reports how many earlier ones it omits. */
 const MAX_DRAWN = 500;
 
 /**
- * A violation as a page of HTML: a lane for each client, a bar for each operation, the longest order
- * that works numbered, and in red the operation that has no place. Self-contained: no script, nothing
- * is fetched. Not for very long sub-histories: the last 500 operations are drawn.
+ * Renders a violation as a self-contained HTML page with no scripts. The page has a lane per client
+ * and a bar per operation. It numbers the longest valid order, and shows the operation that cannot
+ * be placed in red. Only the last 500 operations are drawn.
+ *
+ * @throws {CheckerError} `invalid-option` if `violation` is another kind of result.
  */
 export function violationPage<State, Input extends Invocation, Output>(
   violation: Violation<Input, Output>,
   model: Model<State, Input, Output>,
 ): string {
+  validate.argument("violation", violation, is.object("a result of checkLinearizability"));
+  validate.argument("violation.kind", violation.kind, is.oneOf("violation"));
+  checkModel(model);
   const { partition, subHistory, longestOrder, unplaced, operations } = violation;
   const drawn = withUnplaced(subHistory.slice(-MAX_DRAWN), unplaced);
   const places = new Map<Operation, number>(longestOrder.map((each, at) => [each, at + 1]));
@@ -36,12 +44,13 @@ export function violationPage<State, Input extends Invocation, Output>(
 <body>
 <h1>${title}</h1>
 <p>No order explains these results. When <strong>${escapeHtml(unplaced.client)}</strong>’s
-<code>${escapeHtml(describeOperation(unplaced))}</code> (✗) returns, all that has returned must have
-a place between its call and its return; the longest order that works, numbered, has none for it.</p>
+<code>${escapeHtml(describeOperation(unplaced))}</code> (✗) returns, every operation that has returned
+must have taken effect between its call and its return. The longest valid order, numbered below,
+cannot include this one.</p>
 <p class="faint">${count(subHistory.length)} of the ${operations} on this ${escapeHtml(model.name)};
-the other ${left} do not matter. ${undrawn > 0 ? `The first ${undrawn} are not drawn.` : ""}
-Dashed: running when the contradiction is complete, or of unknown outcome. Widths show the order of
-time, not its length.</p>
+the other ${left} are not needed to show the violation. ${undrawn > 0 ? `The first ${undrawn} are not drawn.` : ""}
+Dashed operations were still in flight at the contradiction, or have an unknown outcome. Widths show
+the order of events, not durations.</p>
 <div class="drawing">
 ${drawing(drawn, { places, unplaced })}
 </div>
@@ -59,23 +68,23 @@ function count(operations: number): string {
   return operations === 1 ? "One operation" : `${operations} operations`;
 }
 
-/** The longest order, with the state behind each step; from its end, what does not fit. */
+/** A table of the longest order with the state after each step, then the unplaced operation. */
 function orderTable<State, Input extends Invocation, Output>(
   { longestOrder, unplaced }: Violation<Input, Output>,
   model: Model<State, Input, Output>,
 ): string {
   let state = model.initial;
-  const rows = [row("", "", "at first", JSON.stringify(model.stateKey(state)))];
+  const rows = [row("", "", "initial state", JSON.stringify(model.stateKey(state)))];
   for (const [at, operation] of longestOrder.entries()) {
     state = model.step(state, operation.input, operation.output) ?? state;
     const after = JSON.stringify(model.stateKey(state));
     rows.push(row(String(at + 1), operation.client, describeOperation(operation), after));
   }
-  const wrong = row("✗", unplaced.client, describeOperation(unplaced), "cannot be");
+  const wrong = row("✗", unplaced.client, describeOperation(unplaced), "impossible");
   const skipped = Math.max(0, rows.length - MAX_DRAWN);
-  const note = skipped > 0 ? `<p class="faint">The first ${skipped} steps are left out.</p>` : "";
+  const note = skipped > 0 ? `<p class="faint">The first ${skipped} steps are omitted.</p>` : "";
   return `${note}<table>
-<tr><th></th><th>client</th><th>operation</th><th>state after it</th></tr>
+<tr><th>step</th><th>client</th><th>operation</th><th>resulting state</th></tr>
 ${rows.slice(skipped).join("\n")}
 ${wrong.replace("<tr>", '<tr class="wrong">')}
 </table>`;

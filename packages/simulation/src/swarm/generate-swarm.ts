@@ -1,65 +1,88 @@
 import { integerBetween, pick, type Random } from "@quorate/runtime";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { DiskOptions } from "../disk/disk-options.ts";
 import type { NetworkOptions } from "../network/network-options.ts";
-import { drawPartition, PARTITION_SHAPES, type Way } from "../network/partition.ts";
+import { generatePartition, PARTITION_SHAPES, type DirectedLink } from "../network/partition.ts";
+import { DURATION, validate } from "../validation.ts";
 import type { ClockOptions } from "../world/simulation-options.ts";
-import type { Fault, FaultKind, PlannedFault } from "./fault.ts";
+import { type Fault, FAULT_KIND, type FaultKind, type PlannedFault } from "./fault.ts";
 
-/** What one seed has drawn: a world, and what goes wrong in it. */
+/** The configuration generated from one seed: the cluster, its environment and its fault plan. */
 export interface Swarm {
+  /** Node names: `n1`, `n2` and so on. */
   readonly names: readonly string[];
   readonly network: NetworkOptions;
   readonly disk: DiskOptions;
   readonly clocks: ClockOptions;
-  /** In the order of time. */
+  /** The faults, sorted by time. */
   readonly plan: readonly PlannedFault[];
 }
 
-/** What a swarm may draw from. */
+/** The choices available to `generateSwarm`. */
 export interface SwarmBounds {
-  /** One of these is drawn. */
+  /** Cluster sizes, of which one is picked. */
   readonly clusterSizes: readonly number[];
+  /** Length of the period in which faults start, in ms. */
   readonly durationMs: number;
-  /** What may go wrong with this program at all. */
+  /** The kinds of fault that the program must tolerate. */
   readonly faults: readonly FaultKind[];
-  /** Whether messages may be lost, come twice or be overtaken. */
+  /** Whether messages may be lost, duplicated or reordered. */
   readonly unreliableMessages: boolean;
 }
 
-const MOST_FAULTS = 200;
+const MAX_FAULTS = 200;
+
+export const BOUNDS_RULES: OptionRules<SwarmBounds> = {
+  clusterSizes: required({
+    expected: "a non-empty array",
+    accepts: (value) => Array.isArray(value) && value.length > 0,
+    items: is.integer({ min: 1 }),
+  }),
+  durationMs: required(DURATION),
+  faults: required(is.arrayOf(FAULT_KIND)),
+  unreliableMessages: required(is.boolean),
+};
 
 /**
- * Draws a world. Each kind of fault is left out of half of the runs: what never happens together is
- * found only where other things do not happen ("Swarm testing", Groce et al., ISSTA 2012).
+ * Generates a random configuration. Each kind of fault is left out of half of the runs, because one
+ * kind can mask the bugs that another would expose ("Swarm testing", Groce et al., ISSTA 2012). A
+ * plan has at most 200 faults.
+ *
+ * @throws {SimulationError} `invalid-option`.
  */
-export function drawSwarm(random: Random, bounds: SwarmBounds): Swarm {
+export function generateSwarm(random: Random, bounds: SwarmBounds): Swarm {
+  validate.argument("random", random, is.object("a Random", ["next", "fork"]));
+  validate.options("generateSwarm", bounds, BOUNDS_RULES);
   const shape = random.fork("shape");
   const size = pick(shape, bounds.clusterSizes);
   const names = Array.from({ length: size }, (_, at) => `n${at + 1}`);
   return {
     names,
-    network: drawNetwork(random.fork("network"), bounds.unreliableMessages),
-    disk: drawDisk(random.fork("disk")),
-    clocks: drawClocks(random.fork("clocks")),
-    plan: drawPlan(random.fork("plan"), names, bounds),
+    network: generateNetwork(random.fork("network"), bounds.unreliableMessages),
+    disk: generateDisk(random.fork("disk")),
+    clocks: generateClocks(random.fork("clocks")),
+    plan: generatePlan(random.fork("plan"), names, bounds),
   };
 }
 
-function drawNetwork(random: Random, unreliable: boolean): NetworkOptions {
+/** @deprecated Use `generateSwarm`. */
+export const drawSwarm: typeof generateSwarm = generateSwarm;
+
+function generateNetwork(random: Random, unreliable: boolean): NetworkOptions {
   const mean = pick(random, [0.2, 1, 5, 20]);
-  const often = (most: number): number =>
-    unreliable && random.next() < 0.5 ? most * random.next() : 0;
+  const faultRate = (max: number): number =>
+    unreliable && random.next() < 0.5 ? max * random.next() : 0;
   return {
     latencyMs: { min: mean / 4, mean, max: mean * pick(random, [4, 20]) },
-    lossProbability: often(pick(random, [0.02, 0.3])),
-    duplicationProbability: often(pick(random, [0.05, 0.5])),
-    reorderProbability: often(pick(random, [0.05, 0.5])),
+    lossProbability: faultRate(pick(random, [0.02, 0.3])),
+    duplicationProbability: faultRate(pick(random, [0.05, 0.5])),
+    reorderProbability: faultRate(pick(random, [0.05, 0.5])),
     reorderWindowMs: pick(random, [5, 50, 500]),
     connectMs: pick(random, [1, 20]),
   };
 }
 
-function drawDisk(random: Random): DiskOptions {
+function generateDisk(random: Random): DiskOptions {
   return {
     latencyMs: pick(random, [
       { min: 0.01, max: 0.1 },
@@ -71,11 +94,11 @@ function drawDisk(random: Random): DiskOptions {
   };
 }
 
-function drawClocks(random: Random): ClockOptions {
+function generateClocks(random: Random): ClockOptions {
   return { skewPpm: pick(random, [0, 100, 10_000]), wallOffsetMs: pick(random, [0, 1e3, 1e7]) };
 }
 
-function drawPlan(
+function generatePlan(
   random: Random,
   names: readonly string[],
   { durationMs, faults }: SwarmBounds,
@@ -85,20 +108,20 @@ function drawPlan(
   const meanGapMs = pick(random, [500, 2_000, 8_000]);
   const plan: PlannedFault[] = [];
   let atMs = 0;
-  for (let number = 0; number < MOST_FAULTS; number++) {
+  for (let number = 0; number < MAX_FAULTS; number++) {
     atMs += -meanGapMs * Math.log(1 - random.next());
     if (atMs >= durationMs) break;
-    // A stream each: so that what one fault draws does not change the next.
-    const fault = drawFault(random.fork(`fault ${number}`), pick(random, enabled), names);
+    // Each fault has its own stream, so its random choices do not affect the next fault.
+    const fault = generateFault(random.fork(`fault ${number}`), pick(random, enabled), names);
     plan.push({ number, atMs, fault });
   }
   return plan;
 }
 
-function drawFault(random: Random, kind: FaultKind, names: readonly string[]): Fault {
+function generateFault(random: Random, kind: FaultKind, names: readonly string[]): Fault {
   const node = pick(random, names);
   const others = names.filter((name) => name !== node);
-  const way: Way = [node, others.length > 0 ? pick(random, others) : node];
+  const way: DirectedLink = [node, others.length > 0 ? pick(random, others) : node];
   const forMs = pick(random, [100, 1_000, 5_000]) * (0.5 + random.next());
   switch (kind) {
     case "crash":
@@ -113,7 +136,7 @@ function drawFault(random: Random, kind: FaultKind, names: readonly string[]): F
     case "partition": {
       const shape = pick(random, PARTITION_SHAPES);
       const direction = random.next() < 0.7 ? "both" : "one-way";
-      return { kind, shape, ways: drawPartition(random, names, shape, direction), forMs };
+      return { kind, shape, ways: generatePartition(random, names, shape, direction), forMs };
     }
     case "leader-cut-off": {
       const direction = pick(random, ["both", "both", "to-leader", "from-leader"] as const);
@@ -130,13 +153,11 @@ function drawFault(random: Random, kind: FaultKind, names: readonly string[]): F
     case "clock-jump":
       return { kind, node, byMs: integerBetween(random, -3_600_000, 3_600_000) };
     case "disk-errors":
-      return { kind, node, disk: drawDiskErrors(random), forMs };
-    default:
-      throw new Error(`no fault is of kind ${String(kind)}`);
+      return { kind, node, disk: generateDiskErrors(random), forMs };
   }
 }
 
-function drawDiskErrors(random: Random): DiskOptions {
+function generateDiskErrors(random: Random): DiskOptions {
   const probability = pick(random, [0.01, 0.2]);
   const which = pick(random, [
     "readErrorProbability",
