@@ -14,5 +14,8 @@ export function isDiskError(error: unknown): boolean {
   return false;
 }
 
-/** @deprecated Use `isDiskError`. */
+/**
+ * @deprecated Use `isDiskError`.
+ * @alias
+ */
 export const isOfTheDisk: typeof isDiskError = isDiskError;

@@ -57,7 +57,10 @@ export function generatePartition(
   return links;
 }
 
-/** @deprecated Use `generatePartition`. */
+/**
+ * @deprecated Use `generatePartition`.
+ * @alias
+ */
 export const drawPartition: typeof generatePartition = generatePartition;
 
 /** Returns a function that reports whether the nodes at two indexes of `order` are separated. */

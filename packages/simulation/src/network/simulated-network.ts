@@ -86,7 +86,7 @@ export class SimulatedNetwork implements NetworkSwitch {
    *
    * @internal
    */
-  register(nodeId: string): void {
+  introduce(nodeId: string): void {
     this.#names.add(nodeId);
   }
 

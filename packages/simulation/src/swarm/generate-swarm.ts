@@ -65,7 +65,10 @@ export function generateSwarm(random: Random, bounds: SwarmBounds): Swarm {
   };
 }
 
-/** @deprecated Use `generateSwarm`. */
+/**
+ * @deprecated Use `generateSwarm`.
+ * @alias
+ */
 export const drawSwarm: typeof generateSwarm = generateSwarm;
 
 function generateNetwork(random: Random, unreliable: boolean): NetworkOptions {
