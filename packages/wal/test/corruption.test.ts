@@ -1,4 +1,5 @@
 import { crc32 } from "node:zlib";
+import type { MemoryFileSystem } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { WalError } from "../src/index.ts";
 import {
@@ -32,6 +33,15 @@ function places(): { readonly headers: number[]; readonly all: number[]; readonl
     }
   }
   return { headers, all, seal: at };
+}
+
+/** Sets a 32-bit field of a segment header and updates the header's checksum. */
+function patchHeader(disk: MemoryFileSystem, path: string, offset: number, value: number): void {
+  const header = bytesOf(disk, path).subarray(0, SEGMENT_HEADER);
+  const view = new DataView(header.buffer, header.byteOffset);
+  view.setUint32(offset, value, true);
+  view.setUint32(12, crc32(header.subarray(16), crc32(header.subarray(0, 12))), true);
+  disk.file(path).write(header, 0);
 }
 
 async function errorOf(opening: Promise<unknown>): Promise<WalError> {
@@ -165,6 +175,8 @@ describe("a torn write", () => {
     const wal = await open(disk);
     expect(await recordsOf(wal)).toEqual(["kept"]);
     expect(wal.recovery.cutBytes).toBeGreaterThan(1_500);
+    await wal.close();
+    expect((await open(disk)).recovery.cutBytes).toBe(0);
   });
 
   it("whose record contains another log is not mistaken for corruption", async () => {
@@ -237,6 +249,19 @@ describe("segment files", () => {
     await expect(recordsOf(wal)).rejects.toMatchObject({ code: "damaged", segment: segment(2) });
   });
 
+  it("a log whose segments have no log ID opens, and its obsolete segments are deleted", async () => {
+    const disk = await diskWith(three, small);
+    for (const name of await disk.list("/log")) patchHeader(disk, `/log/${name}`, 56, 0);
+    const old = bytesOf(disk, FIRST);
+    const wal = await open(disk, small);
+    await wal.dropBefore(3);
+    await wal.close();
+    await (await disk.open(FIRST, { create: "new" })).write(old, 0);
+    const again = await open(disk, small);
+    expect(again.recovery.removedFiles).toEqual([segment(1)]);
+    expect(await recordsOf(again)).toEqual(three[2]);
+  });
+
   it("a stray segment of another log does not cause this log to be deleted", async () => {
     const other = await diskWith([...three, ...three, ...three], { ...small, seed: 2 });
     const otherLog = await open(other, small);
@@ -288,11 +313,7 @@ describe("segment files", () => {
 
   it("a later format version is reported and not modified", async () => {
     const disk = await diskWith(three, small);
-    const header = bytesOf(disk, FIRST).subarray(0, SEGMENT_HEADER);
-    const view = new DataView(header.buffer, header.byteOffset);
-    view.setUint32(8, 2, true);
-    view.setUint32(12, crc32(header.subarray(16), crc32(header.subarray(0, 12))), true);
-    disk.file(FIRST).write(header, 0);
+    patchHeader(disk, FIRST, 8, 2);
     const before = await contentOf(disk);
     const error = await errorOf(open(disk, small));
     expect(error).toMatchObject({ code: "unsupported-version", segment: segment(1) });
