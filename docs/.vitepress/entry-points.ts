@@ -38,12 +38,15 @@ export function packagesInDependencyOrder(): readonly string[] {
   return [...ordered];
 }
 
-/** Reads a package's entry points from the `@quorate/source` conditions of its manifest. */
+/**
+ * Reads a package's entry points from the `@quorate/source` conditions of its manifest. The subpath
+ * `./internal` is for this repository only and is left out.
+ */
 export function entryPointsOf(name: string): readonly EntryPoint[] {
   const manifest = manifestOf(name);
   return Object.entries(manifest.exports).flatMap(([subpath, target]) => {
     const source = typeof target === "string" ? undefined : target["@quorate/source"];
-    if (source === undefined) return [];
+    if (source === undefined || subpath === "./internal") return [];
     const importPath = posix.join(manifest.name, subpath);
     return {
       importPath,
