@@ -3,11 +3,13 @@
  *
  * @packageDocumentation
  */
+import { checkPackageFile, moduleUrl } from "@quorate/runtime/package-files";
 import { createHash } from "node:crypto";
 import { readdir, readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { extname, posix } from "node:path";
 import { fileURLToPath } from "node:url";
+import { ClusterError } from "./cluster-error.ts";
 
 export { listed, type Outage, seconds, type Succession } from "./core/outages.ts";
 export { type Drill, DRILLS, Drills } from "./drills.ts";
@@ -35,7 +37,7 @@ export interface PageFile {
 }
 
 /** Seen from `src` and from `dist` alike. */
-const FRAME = new URL("../page/", import.meta.url);
+const FRAME = new URL("../page/", moduleUrl(import.meta.url));
 /** Three nodes, two of them lit: a quorum. */
 const ICON = `data:image/svg+xml,${encodeURIComponent(
   `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32" fill="#3451b2"><circle cx="16" cy="8" r="6"/><circle cx="8" cy="23" r="6"/><circle cx="24" cy="23" r="6" opacity=".3"/></svg>`,
@@ -61,6 +63,10 @@ export async function dashboardFiles({
   path = "/",
   filesPath = "/dashboard/",
 }: DashboardOptions = {}): Promise<ReadonlyMap<string, PageFile>> {
+  checkPackageFile(
+    new URL("cluster-page.js", FRAME),
+    (message) => new ClusterError("invalid-option", message),
+  );
   const files = new Map<string, PageFile>();
   const add = async (name: string, from: URL | string): Promise<string> => {
     const type = TYPES[extname(name)] ?? "application/octet-stream";
@@ -68,7 +74,7 @@ export async function dashboardFiles({
     files.set(at, { headers: headersOf(type), body: await readFile(from) });
     return at;
   };
-  const { resolve } = createRequire(import.meta.url);
+  const { resolve } = createRequire(FRAME);
   const imports: Record<string, string> = {};
   for (const [name, file] of Object.entries(LIBRARIES)) {
     imports[name] = await add(`libraries/${name}.js`, resolve(file));

@@ -14,6 +14,7 @@ import {
 } from "@quorate/cluster/nodes";
 import { BalancedServices, type ServiceStatus } from "@quorate/cluster/services";
 import type { HealthEvent } from "@quorate/load-balancer";
+import { checkPackageFile } from "@quorate/runtime/package-files";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { CleanupStack } from "@quorate/runtime";
@@ -158,6 +159,7 @@ async function assemble(
   }: ClusterOptions,
   cleanup: CleanupStack,
 ): Promise<Cluster> {
+  checkPackageFile(PROGRAM, (message) => new ClusterError("node-failed", message));
   const path = await makeFolder(dataDirectory);
   const lock = await lockFolder(path);
   cleanup.add(() => lock[Symbol.asyncDispose]());

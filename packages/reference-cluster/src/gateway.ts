@@ -24,6 +24,7 @@ import {
 } from "@quorate/cluster/services";
 import { pipelineProcess } from "@quorate/cluster/stream";
 import type { Locator } from "@quorate/consistent-hashing";
+import { moduleUrl } from "@quorate/runtime/package-files";
 import type { FastifyInstance } from "fastify";
 import { CART_ORDER, CART_ROUTES } from "./carts.ts";
 import { countedOrders, liveReport, type LiveStatus, type StreamerStatus } from "./live-report.ts";
@@ -75,7 +76,7 @@ export interface Gateway extends GatewayReports {
 }
 
 /** The folder of the page, seen from `src` and from `dist` alike. */
-export const DASHBOARD: URL = new URL("../dashboard/", import.meta.url);
+export const DASHBOARD: URL = new URL("../dashboard/", moduleUrl(import.meta.url));
 /** Of the counts on the page of the whole cluster. */
 const PAGE_MINUTES = 15;
 const NEW_ORDERS = ["POST /orders", "PUT /orders/:id", "PUT /purchases/:id", CART_ORDER];

@@ -4,6 +4,7 @@ import type { NodeStart } from "@quorate/cluster/nodes";
 import { type JoinedCluster, type Part, type PartStart, runPart } from "@quorate/cluster/parts";
 import { fromJSON } from "@quorate/consistent-hashing";
 import { makeDirectories, systemClock, systemRandom } from "@quorate/runtime";
+import { moduleUrl } from "@quorate/runtime/package-files";
 import { constants, setPriority } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -16,7 +17,9 @@ import { CARTS, connectOrders, type ConnectedOrders, type OrderSettings } from "
  *
  * @internal
  */
-export const PROGRAM: string = fileURLToPath(new URL("../bin/process.js", import.meta.url));
+export const PROGRAM: string = fileURLToPath(
+  new URL("../bin/process.js", moduleUrl(import.meta.url)),
+);
 /** A dispatcher that died is missed after so long. */
 const LOCK_TTL_MS = 3_000;
 /** For so long a cart waits for the nodes of a majority, before it does with those that answer. */

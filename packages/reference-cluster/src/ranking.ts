@@ -1,6 +1,7 @@
 import { startJob } from "@quorate/cluster/mapreduce";
 import type { DistributedFileSystem } from "@quorate/file-system";
 import { type KvInputOptions, kvSplits } from "@quorate/kv/mapreduce";
+import { moduleUrl } from "@quorate/runtime/package-files";
 import { randomUUID } from "node:crypto";
 import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -9,7 +10,7 @@ import { REVIEWS } from "./reviews.ts";
 import { PROGRAM } from "./processes.ts";
 
 /** What workers load, seen from `src` and from `dist` alike. */
-const RANKING_JOB = new URL("../bin/ranking-job.js", import.meta.url);
+const RANKING_JOB = new URL("../bin/ranking-job.js", moduleUrl(import.meta.url));
 
 /** A ranking under way. */
 export interface Ranking {

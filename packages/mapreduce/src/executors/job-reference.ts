@@ -1,3 +1,4 @@
+import { KEEP_EXTERNAL } from "@quorate/runtime/package-files";
 import { isChain, type Chain } from "../job/chain.ts";
 import { isJob, type Job } from "../job/job.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
@@ -29,10 +30,20 @@ export async function loadJobModule(url: string): Promise<Job | Chain> {
   const exported = await loadModule(url);
   const job = (exported as { readonly default?: unknown }).default;
   if (isJob(job) || isChain(job)) return job;
+  if (looksLikeJob(job)) {
+    const cause = "defines its job with another copy of the package, as happens in a bundle";
+    const remedy = `install one version of the package and ${KEEP_EXTERNAL}`;
+    throw new MapReduceError("invalid-job", `${url} ${cause}; ${remedy}`);
+  }
   throw new MapReduceError(
     "invalid-job",
     `${url} has no job: its default export must be what defineJob, defineMapJob or defineChain returns`,
   );
+}
+
+/** `defineJob`, `defineMapJob` and `defineChain` return frozen objects with a `kind`. */
+function looksLikeJob(value: unknown): boolean {
+  return typeof value === "object" && value !== null && Object.isFrozen(value) && "kind" in value;
 }
 
 export function jobOfStep(job: Job | Chain, { number, previous, input }: JobStep): Job {

@@ -38,7 +38,7 @@ function reasonOf(error: unknown, path: string): string {
 
 async function importModule(url: string): Promise<unknown> {
   try {
-    return await import(/* @vite-ignore */ url);
+    return await import(/* @vite-ignore */ /* webpackIgnore: true */ url);
   } catch (error) {
     if (!isUnknownExtension(error)) throw error;
     const { createJiti } = await import("jiti");

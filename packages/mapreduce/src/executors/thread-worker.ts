@@ -16,6 +16,7 @@ interface Running {
  * `process.exit`, or runs out of heap) takes its attempt with it, and nothing else.
  */
 export class ThreadWorker implements Worker {
+  readonly #program = threadProgram();
   readonly #data: ThreadData;
   #thread: Thread | undefined;
   #running: Running | undefined;
@@ -40,7 +41,7 @@ export class ThreadWorker implements Worker {
   }
 
   #start(): Thread {
-    const { program, options } = threadProgram();
+    const { program, options } = this.#program;
     const thread = new Thread(program, {
       ...options,
       workerData: this.#data,

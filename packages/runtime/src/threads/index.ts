@@ -1,5 +1,5 @@
 /**
- * Threads of `node:worker_threads` whose program is a module of the same package.
+ * Starts worker threads whose program is a module of the calling package.
  *
  * @packageDocumentation
  */

@@ -2,29 +2,32 @@ import { createRequire } from "node:module";
 import { pathToFileURL } from "node:url";
 import type { WorkerOptions } from "node:worker_threads";
 
-/** What a thread is to run: paths relative to the module that asks. */
+/** Not written as a literal in the call, where webpack would try to bundle it. */
+const LOADER = "@oxc-node/core";
+
+/** The location of a thread's main module, relative to the calling module. */
 export interface ThreadModule {
-  /** From the module's source: `./thread-main.ts`. */
+  /** Path in the sources, such as `./thread-main.ts`. */
   readonly source: string;
-  /** From what it is built into, which is another place when a bundler makes chunks. */
+  /** Path in the build output, relative to the chunk that contains the calling module. */
   readonly built: string;
 }
 
-/** For `new Worker(program, options)`. */
+/** Arguments for `new Worker(program, options)`. */
 export interface ThreadProgram {
   readonly program: URL | string;
   readonly options: WorkerOptions;
 }
 
 /**
- * The program of a thread, whether the package is built or runs from its sources, as in its own tests.
+ * Returns the program of a worker thread, for a package that runs either built or from its sources.
  *
- * Built, it is the module and nothing else. Node 20 cannot load a thread's `.ts`, whatever the process
- * was started with, so from source a line of code loads `@oxc-node/core` first, a development
- * dependency of the package that asks, and the condition `@quorate/source` is set.
+ * For a built package, the program is the module's URL. Node.js 20 cannot load TypeScript in a
+ * worker, whatever flags the process has. From the sources, the program is therefore a line of code
+ * that first registers `@oxc-node/core`, and the export condition `@quorate/source` is set.
  *
- * @param url `import.meta.url` of the module that asks.
- * @throws Error `MODULE_NOT_FOUND`, from source, without `@oxc-node/core`.
+ * @param url `import.meta.url` of the calling module.
+ * @throws Error `MODULE_NOT_FOUND` if the package runs from its sources without `@oxc-node/core`.
  * @example
  * ```ts
  * const { program, options } = threadProgram(import.meta.url, {
@@ -36,8 +39,8 @@ export interface ThreadProgram {
  */
 export function threadProgram(url: string, { source, built }: ThreadModule): ThreadProgram {
   if (!url.endsWith(".ts")) return { program: new URL(built, url), options: {} };
-  // Its sub-path is for `import` alone, which in code that is a string looks from the working folder.
-  const core = createRequire(url).resolve("@oxc-node/core");
+  // Evaluated code resolves imports from the working directory, so it needs an absolute URL.
+  const core = createRequire(url).resolve(LOADER);
   const loader = JSON.stringify(new URL("register.mjs", pathToFileURL(core)).href);
   const module = JSON.stringify(new URL(source, url).href);
   return {

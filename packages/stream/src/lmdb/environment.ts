@@ -1,4 +1,5 @@
 import { makeDirectoriesSync } from "@quorate/runtime";
+import { moduleUrl } from "@quorate/runtime/package-files";
 import {
   closeSync,
   existsSync,
@@ -18,7 +19,7 @@ import { bootId } from "./boot.ts";
 export type Environment = RootDatabase<Buffer, Buffer>;
 
 const MAX_DATABASES = 8;
-const required = createRequire(import.meta.url);
+const required = createRequire(moduleUrl(import.meta.url));
 const LOCK = "-lock";
 const BOOT = "-boot";
 /** In the header of the first page, after that of all pages. */

@@ -14,6 +14,7 @@
  *
  * @packageDocumentation
  */
+import { moduleUrl } from "@quorate/runtime/package-files";
 import type { StateBackend } from "../core/state/state-backend.ts";
 import { lmdbBackend, type LmdbStateOptions } from "./lmdb-state.ts";
 
@@ -28,7 +29,7 @@ export type { LmdbStateOptions } from "./lmdb-state.ts";
  * @throws {StreamError} `invalid-option`
  */
 export function lmdbState(options: LmdbStateOptions): StateBackend {
-  return lmdbBackend(options, import.meta.url);
+  return lmdbBackend(options, moduleUrl(import.meta.url));
 }
 
 /** What a thread makes its backend by, from `StateBackend.options`. @internal */

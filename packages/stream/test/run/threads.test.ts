@@ -128,8 +128,6 @@ describe("a program on threads", () => {
       outfile: bundled,
     });
     const { stdout } = await promisify(execFile)(process.execPath, [bundled]);
-    expect(stdout).toMatch(
-      /thread-main.js is not there: .*leave it out \(esbuild: --packages=external\)/,
-    );
+    expect(stdout).toMatch(/thread-main.js not found, .*bundled.*\(esbuild: --packages=external\)/);
   });
 });

@@ -47,7 +47,7 @@ const BUNDLED =
 
 async function imported(url: string): Promise<unknown> {
   try {
-    return await import(/* @vite-ignore */ url);
+    return await import(/* @vite-ignore */ /* webpackIgnore: true */ url);
   } catch (cause) {
     const isMissing = (cause as NodeJS.ErrnoException)?.code === "ERR_MODULE_NOT_FOUND";
     const reason = `${(cause as Error)?.message ?? cause}${isMissing ? `; ${BUNDLED}` : ""}`;

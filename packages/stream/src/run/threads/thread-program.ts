@@ -1,17 +1,17 @@
-import { existsSync } from "node:fs";
+import { checkPackageFile, moduleUrl } from "@quorate/runtime/package-files";
 import { type ThreadProgram, threadProgram as programOf } from "@quorate/runtime/threads";
 import { StreamError } from "../../stream-error.ts";
 
 /**
- * What a thread runs: `thread-main`.
+ * The program of a worker thread.
  *
- * @throws {StreamError} `worker-failed` if a bundler has left it out, as nothing imports it
+ * @throws {StreamError} `worker-failed` if a bundler left it out.
  */
 export function threadProgram(): ThreadProgram {
   const built = "./run/threads/thread-main.js";
-  const found = programOf(import.meta.url, { source: "./thread-main.ts", built });
-  if (!(found.program instanceof URL) || existsSync(found.program)) return found;
-  const advice =
-    "a bundler has put the package into the program: leave it out (esbuild: --packages=external)";
-  throw new StreamError("worker-failed", `${found.program.href} is not there: ${advice}`);
+  const found = programOf(moduleUrl(import.meta.url), { source: "./thread-main.ts", built });
+  if (found.program instanceof URL) {
+    checkPackageFile(found.program, (message) => new StreamError("worker-failed", message));
+  }
+  return found;
 }
