@@ -10,7 +10,6 @@ nodeVersion: 22.19.0
 publicHoistPattern:
   - "@arethetypeswrong/cli"
   - "@changesets/cli"
-  - "@oxc-node/core"
   - "@types/node"
   - "@vitest/coverage-v8"
   - fast-check
@@ -19,7 +18,7 @@ publicHoistPattern:
   - oxlint
   - oxlint-tsgolint
   - publint
-  - tsup
+  - turbo
   - vitest
   # Optional clients that examples use, found from the one package.
   - lmdb

@@ -1,29 +1,76 @@
-import { defineConfig } from "tsup";
-import { withConstants } from "./tools/one-package/constants.js";
+/** Builds the package in the working directory into `dist`: ES modules, CommonJS and declarations. */
+import { readFileSync, rmSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { defineConfig, type Options } from "tsup";
+import { toCommonJs } from "./tools/packaging/src/build/commonjs.ts";
+import { emitDeclarations } from "./tools/packaging/src/build/declarations.ts";
+import { restoreConstants } from "./tools/packaging/src/build/edit-module.ts";
+
+type Exports = Readonly<Record<string, string | { readonly "@quorate/source": string }>>;
+
+/** The source file of each entry point of a package, by subpath. */
+function sourcesOf(manifest: string | URL): readonly (readonly [string, string])[] {
+  const { exports } = JSON.parse(readFileSync(manifest, "utf8")) as { readonly exports: Exports };
+  return Object.entries(exports).flatMap(([subpath, target]) =>
+    typeof target === "string" ? [] : [[subpath, target["@quorate/source"]] as const],
+  );
+}
 
 /**
- * JavaScript only; declarations come from `tsc` (TypeScript 7 has no JavaScript API for tsup to call).
- * The entry points are the source files that package.json exports.
+ * A package that must install alone lists `runtime` as a development dependency, and tsup inlines
+ * the parts it uses. An install from a git URL has no workspace links, so they are found by path.
  */
-export default defineConfig(async () => {
-  const { readFile } = await import("node:fs/promises");
-  const manifest = JSON.parse(await readFile("package.json", "utf8")) as {
-    readonly exports: Record<string, string | { readonly "@quorate/source"?: string }>;
-  };
-  const entry = Object.values(manifest.exports).flatMap((target) =>
-    typeof target === "object" && target["@quorate/source"] ? [target["@quorate/source"]] : [],
+function runtimeSources(): Record<string, string> {
+  const manifest = new URL("packages/runtime/package.json", import.meta.url);
+  return Object.fromEntries(
+    sourcesOf(manifest).map(([subpath, source]) => [
+      `@quorate/runtime${subpath.slice(1)}`,
+      fileURLToPath(new URL(source, manifest)),
+    ]),
   );
-  return {
+}
+
+export default defineConfig(() => {
+  const entry = sourcesOf("package.json").map(([, source]) => source);
+  const runtime = runtimeSources();
+  const common: Options = {
     entry,
     format: "esm",
     target: "node20",
-    sourcemap: true,
-    // The maps lead to `src`, which is published beside them.
-    esbuildOptions: (options) => {
-      options.sourcesContent = false;
-    },
-    plugins: [{ name: "constants", renderChunk: (code) => ({ code: withConstants(code) }) }],
-    clean: true,
-    dts: false,
+    removeNodeProtocol: false,
+    silent: true,
+    esbuildPlugins: [
+      {
+        name: "inline-runtime",
+        setup: (build) =>
+          build.onResolve({ filter: /^@quorate\/runtime/ }, ({ path }) => ({
+            path: runtime[path] ?? path,
+          })),
+      },
+    ],
   };
+  // tsup runs both builds concurrently, so neither can clean the directory.
+  rmSync("dist", { recursive: true, force: true });
+  return [
+    {
+      ...common,
+      sourcemap: true,
+      // The maps point to `src`, which is published with them.
+      esbuildOptions: (options) => void (options.sourcesContent = false),
+      plugins: [
+        {
+          name: "constants",
+          renderChunk: (code, { path }) => ({ code: restoreConstants({ path, code }) }),
+        },
+        { name: "declarations", buildEnd: () => emitDeclarations(entry) },
+      ],
+    },
+    {
+      ...common,
+      outExtension: () => ({ js: ".cjs" }),
+      plugins: [
+        { name: "commonjs", renderChunk: async (code) => ({ code: await toCommonJs(code) }) },
+      ],
+    },
+  ];
 });

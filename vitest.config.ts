@@ -1,8 +1,7 @@
+import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitest/config";
 
-/** Where `.ci/run` wants the results as JSON, too. */
-const report = process.env["QUORATE_TEST_REPORT"];
-
+/** For the whole workspace, and for one package when vitest runs in its directory. */
 export default defineConfig({
   ssr: { resolve: { conditions: ["@quorate/source"] } },
   test: {
@@ -10,19 +9,18 @@ export default defineConfig({
     pool: "threads",
     // Every core: the default leaves one out, which is half of a small machine.
     maxWorkers: "100%",
-    include: ["{packages,tools,e2e}/*/test/**/*.test.ts"],
+    include: ["test/**/*.test.ts", "{packages,tools,e2e}/*/test/**/*.test.ts"],
     exclude: ["**/node_modules/**", "**/dist/**"],
-    setupFiles: ["vitest.setup.ts"],
-    reporters: report ? ["default", ["json", { outputFile: report }]] : ["default"],
+    setupFiles: [fileURLToPath(new URL("vitest.setup.ts", import.meta.url))],
     tags: [
       { name: "long", description: "Takes seconds: not in `pnpm test`, but in `pnpm test:long`." },
     ],
     // A test that asserts nothing fails, whatever helpers its assertions are in.
     expect: { requireAssertions: true },
-    // For what hangs, not for what is slow: a busy machine takes its time.
+    // These catch hangs. They are generous because a busy machine is slow.
     testTimeout: 120_000,
     hookTimeout: 120_000,
-    // Of tests marked concurrent: they start processes, and two of those fill a small machine.
+    // Concurrent tests start processes, and two of them saturate a small machine.
     maxConcurrency: 2,
   },
 });

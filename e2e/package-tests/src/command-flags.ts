@@ -1,6 +1,6 @@
 import { basename, join } from "node:path";
 import { run } from "./command.ts";
-import { publicPackages } from "./workspace.ts";
+import { publicPackages } from "@quorate/packaging/workspace";
 
 /** For what hangs. */
 const HELP_TIMEOUT_MS = 60_000;

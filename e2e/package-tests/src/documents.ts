@@ -1,6 +1,6 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { publicPackages, ROOT } from "./workspace.ts";
+import { publicPackages, ROOT } from "@quorate/packaging/workspace";
 
 /** The Markdown documents at the root, in the packages and under `docs/`, except generated files. */
 export function documents(): readonly string[] {

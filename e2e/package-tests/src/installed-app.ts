@@ -1,22 +1,27 @@
-import { mkdir, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { copyFile, mkdir, writeFile } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { ROOT } from "@quorate/packaging/workspace";
 import { type CommandResult, ownPort, run } from "./command.ts";
-import { ROOT } from "./workspace.ts";
 
 const INSTALL_TIMEOUT_MS = 600_000;
-const COMPILE_TIMEOUT_MS = 120_000;
-const RUN_TIMEOUT_MS = 120_000;
+const RUN_TIMEOUT_MS = 240_000;
 
-/** Of a careful user's app; declarations of libraries are checked, so ours as well. */
+/** The settings of a careful user. Without `skipLibCheck`, our declarations are checked too. */
 const TSCONFIG = {
   compilerOptions: {
-    ...{ target: "es2022", module: "nodenext", types: ["node"], noEmit: true },
-    ...{ strict: true, noImplicitAny: false, allowJs: true, checkJs: true },
+    target: "es2022",
+    module: "nodenext",
+    types: ["node"],
+    noEmit: true,
+    strict: true,
+    noImplicitAny: false,
+    allowJs: true,
+    checkJs: true,
   },
   include: ["*.mjs"],
 };
 
-/** An app outside the repository, made as `npm init -y` makes one. */
+/** An application outside the repository, as `npm init -y` creates it. */
 export class InstalledApp {
   readonly folder: string;
 
@@ -24,7 +29,7 @@ export class InstalledApp {
     this.folder = folder;
   }
 
-  /** @param fields Of its package.json, beside those of `npm init -y`. */
+  /** @param fields Additional fields of its package.json. */
   static async create(folder: string, fields: object = {}): Promise<InstalledApp> {
     await mkdir(folder);
     const app = { name: "app", version: "1.0.0", type: "commonjs", ...fields };
@@ -32,30 +37,51 @@ export class InstalledApp {
     return new InstalledApp(folder);
   }
 
-  /** Runs a package manager here. @throws Error with all that it said, when it fails */
+  /** Runs a package manager in the app. @throws Error with its output, if it fails. */
   async install(command: string, ...args: readonly string[]): Promise<void> {
     const options = { cwd: this.folder, timeoutMs: INSTALL_TIMEOUT_MS };
     const { exitCode, report } = await run(command, args, options);
     if (exitCode !== 0) throw new Error(report);
   }
 
+  /** Runs `npm install` without requests that the installation does not need. */
+  npmInstall(...specs: readonly string[]): Promise<void> {
+    return this.install("npm", "install", "--no-audit", "--no-fund", "--prefer-offline", ...specs);
+  }
+
+  /** Writes a file of the app. An object is written as JSON. */
+  async write(file: string, content: string | object): Promise<void> {
+    const path = join(this.folder, file);
+    await mkdir(dirname(path), { recursive: true });
+    await writeFile(path, typeof content === "string" ? content : JSON.stringify(content));
+  }
+
+  /** Copies a file into the app's directory. */
+  copy(path: string): Promise<void> {
+    return copyFile(path, join(this.folder, basename(path)));
+  }
+
   /** Saves `code` as `example.mjs`, and runs it. */
   async example(code: string): Promise<CommandResult> {
-    await writeFile(join(this.folder, "example.mjs"), code);
+    await this.write("example.mjs", code);
     const options = { cwd: this.folder, timeoutMs: RUN_TIMEOUT_MS, env: ownPort() };
     return run(process.execPath, ["example.mjs"], options);
   }
 
-  /** Type-checks the example that was saved last. It needs `@types/node` in the app. */
+  /** Type-checks the example that was saved last. The app needs `@types/node`. */
   async typeCheck(): Promise<CommandResult> {
-    await writeFile(join(this.folder, "tsconfig.json"), JSON.stringify(TSCONFIG));
-    const options = { cwd: this.folder, timeoutMs: COMPILE_TIMEOUT_MS };
-    return run(process.execPath, [join(ROOT, "node_modules/typescript/bin/tsc")], options);
+    await this.write("tsconfig.json", TSCONFIG);
+    return this.node([join(ROOT, "node_modules/typescript/bin/tsc")]);
   }
 
-  /** Runs a file of the app, or what is installed in it, with Node. */
+  /** Runs Node.js in the app's directory. */
   node(args: readonly string[], input = ""): Promise<CommandResult> {
-    const options = { cwd: this.folder, timeoutMs: RUN_TIMEOUT_MS, input };
-    return run(process.execPath, args, options);
+    return run(process.execPath, args, { cwd: this.folder, timeoutMs: RUN_TIMEOUT_MS, input });
+  }
+
+  /** Runs a command that a package of the app provides. */
+  bin(name: string, ...args: readonly string[]): Promise<CommandResult> {
+    const options = { cwd: this.folder, timeoutMs: RUN_TIMEOUT_MS };
+    return run(join(this.folder, "node_modules/.bin", name), args, options);
   }
 }

@@ -9,7 +9,7 @@ import { examplesIn, withScopedNames } from "./code-blocks.ts";
 import { commandFlags } from "./command-flags.ts";
 import { gatewayRoutes } from "./gateway-routes.ts";
 import { publicSurface } from "./public-surface.ts";
-import { publicPackages } from "./workspace.ts";
+import { publicPackages } from "@quorate/packaging/workspace";
 
 const [checkout, folder] = process.argv.slice(2);
 if (checkout === undefined || folder === undefined) throw new Error("usage: CHECKOUT FOLDER");

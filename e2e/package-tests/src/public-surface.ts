@@ -11,7 +11,7 @@ import {
   SymbolFlags,
   type Type,
 } from "typescript/unstable/sync";
-import { publicPackages, type WorkspacePackage } from "./workspace.ts";
+import { publicPackages, type WorkspacePackage } from "@quorate/packaging/workspace";
 
 /**
  * What programs can import from each package of the checkout in `root`, by the name of its folder. A

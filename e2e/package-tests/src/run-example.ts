@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { transform } from "esbuild";
 import type { Example } from "./code-blocks.ts";
 import { type CommandResult, ownPort, run } from "./command.ts";
-import { ROOT } from "./workspace.ts";
+import { ROOT } from "@quorate/packaging/workspace";
 
 /** For what hangs. An example may start several processes. */
 export const EXAMPLE_TIMEOUT_MS = 60_000;

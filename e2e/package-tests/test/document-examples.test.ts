@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { examplesIn } from "../src/code-blocks.ts";
 import { documents } from "../src/documents.ts";
 import { EXAMPLE_TIMEOUT_MS, runExample } from "../src/run-example.ts";
-import { ROOT } from "../src/workspace.ts";
+import { ROOT } from "@quorate/packaging/workspace";
 
 const examples = documents().flatMap((path) =>
   examplesIn(readFileSync(path, "utf8")).map((example, index) => {

@@ -3,7 +3,7 @@ import { dirname, join, relative } from "node:path";
 import { lexer, walkTokens } from "marked";
 import { describe, expect, it } from "vitest";
 import { documents } from "../src/documents.ts";
-import { ROOT } from "../src/workspace.ts";
+import { ROOT } from "@quorate/packaging/workspace";
 
 /** As GitHub and the site name a heading's anchor. */
 function anchorOf(heading) {

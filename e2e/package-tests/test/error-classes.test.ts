@@ -5,7 +5,7 @@ import { compileFunction } from "node:vm";
 import { QuorateError } from "@quorate/runtime/errors";
 import { build } from "esbuild";
 import { beforeAll, describe, expect, it } from "vitest";
-import { publicPackages } from "../src/workspace.ts";
+import { publicPackages } from "@quorate/packaging/workspace";
 
 const ERROR_CLASS = /^export class (\w+) extends \w*Error\b/gm;
 

@@ -1,13 +1,13 @@
 /** @module-tag long */
-import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { packAllInOne } from "../src/all-in-one.ts";
 import { examplesIn } from "../src/code-blocks.ts";
 import { InstalledApp } from "../src/installed-app.ts";
-import { publicPackages, ROOT } from "../src/workspace.ts";
+import { publicPackages, ROOT } from "@quorate/packaging/workspace";
 
 const TIMEOUT_MS = 900_000;
 const IMPORTS = `
@@ -55,10 +55,10 @@ describe("all packages as one, installed by npm from a git URL", () => {
 });
 
 describe("the tarball of `pnpm pack:all`", () => {
-  const tarball = () => join(folder, "quorate.tgz");
+  let tarball;
 
-  beforeAll(() => {
-    execFileSync("pnpm", ["pack", "--out", tarball()], { cwd: ROOT });
+  beforeAll(async () => {
+    tarball = await packAllInOne(folder);
   }, TIMEOUT_MS);
 
   it.each([
@@ -73,7 +73,7 @@ describe("the tarball of `pnpm pack:all`", () => {
       ...Object.entries(env).map(([key, value]) => `${key}=${value}`),
       command,
       ...args,
-      tarball(),
+      tarball,
     );
     const ran = await app.example(IMPORTS);
     expect(ran.stdout, ran.report).toBe("function function\n");

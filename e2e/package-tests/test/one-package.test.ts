@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { publicPackages, ROOT } from "../src/workspace.ts";
+import { publicPackages, ROOT } from "@quorate/packaging/workspace";
 
 const one = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
 const packages = publicPackages().map(({ manifest }) => manifest);

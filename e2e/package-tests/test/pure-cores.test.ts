@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { run } from "../src/command.ts";
-import { ROOT } from "../src/workspace.ts";
+import { ROOT } from "@quorate/packaging/workspace";
 
 const TIMEOUT_MS = 120_000;
 

@@ -10,7 +10,7 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join, posix } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { ROOT } from "../src/workspace.ts";
+import { ROOT } from "@quorate/packaging/workspace";
 
 const PACKAGE_PARENTS = ["packages", "tools", "e2e"];
 const GENERATED_DIRECTORIES = new Set(["node_modules", "dist", "coverage"]);

@@ -1,9 +1,9 @@
 import { freePort, hasProgram, PEERS, type StartedServer, startServer } from "@quorate/servers";
 import { existsSync } from "node:fs";
-import { copyFile, mkdir, symlink } from "node:fs/promises";
+import { mkdir, readdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
-export const ROOT: string = join(import.meta.dirname, "../../..");
+const PACKAGE = join(import.meta.dirname, "..");
 export const CLIENTS: string = join(PEERS, "webhdfs");
 
 /** A part of a title: why Hadoop cannot run here; empty when it can. */
@@ -24,10 +24,14 @@ export function hadoop(...args: readonly string[]): string[] {
   ];
 }
 
-/** Has programs in a folder find `quorate`, as it was built last. */
+/** Lets the programs in a directory import this package and its dependencies, as last built. */
 export async function install(folder: string): Promise<void> {
-  await mkdir(join(folder, "node_modules"));
-  await symlink(ROOT, join(folder, "node_modules/quorate"));
+  const scope = "node_modules/@quorate";
+  await mkdir(join(folder, scope), { recursive: true });
+  await symlink(PACKAGE, join(folder, scope, "file-system"));
+  for (const name of await readdir(join(PACKAGE, scope))) {
+    await symlink(join(PACKAGE, scope, name), join(folder, scope, name));
+  }
 }
 
 /** Processes of the example, n0 and so on, each with WebHDFS at its port. */
@@ -41,10 +45,8 @@ export async function startMachines(
   const start = (_node: string, at: number): Promise<StartedServer> =>
     startServer("files", async (folder, port) => {
       await install(folder);
-      await copyFile(
-        join(import.meta.dirname, "../examples/machine.mjs"),
-        join(folder, "machine.mjs"),
-      );
+      const example = await readFile(join(PACKAGE, "examples/machine.mjs"), "utf8");
+      await writeFile(join(folder, "machine.mjs"), example.replaceAll('"quorate/', '"@quorate/'));
       return {
         command: [
           process.execPath,

@@ -9,7 +9,7 @@ import { promisify } from "node:util";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { bytesOf, until } from "./fixtures.ts";
-import { CLIENTS, hadoop, install, noHadoop, ROOT, startHdfs, startMachines } from "./machines.ts";
+import { CLIENTS, hadoop, install, noHadoop, startHdfs, startMachines } from "./machines.ts";
 
 let machines, folder;
 beforeAll(async () => {
@@ -122,8 +122,8 @@ describe("MapReduce", () => {
       line.repeat(300_000),
     );
     await ask(machines[0], "PUT", "/texts/short.gz?op=CREATE", new Blob([gzipSync(line)]));
-    const job = `import { textLines } from "quorate/mapreduce";
-      import { wordCount } from "quorate/mapreduce/jobs";
+    const job = `import { textLines } from "@quorate/mapreduce";
+      import { wordCount } from "@quorate/mapreduce/jobs";
       export default wordCount({ input: textLines("dfs:/texts") });`;
     await writeFile(join(folder, "job.mjs"), job);
   });
@@ -143,7 +143,7 @@ describe("MapReduce", () => {
   it("reads and writes dfs: from the command line, and replaces only a result, if it may", async () => {
     const command = [
       process.execPath,
-      join(ROOT, "dist/packages/mapreduce/bin/quorate-mapreduce.js"),
+      "node_modules/@quorate/mapreduce/bin/quorate-mapreduce.js",
       "run",
       "job.mjs",
     ];

@@ -5,10 +5,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { printable } from "../src/commands/lines.ts";
 
-const COMMAND = join(
-  import.meta.dirname,
-  "../../../dist/packages/message-queue/bin/quorate-queue.js",
-);
+const COMMAND = join(import.meta.dirname, "../bin/quorate-queue.js");
 
 it("keeps the lines of a file from Windows through kill -9, and names what is wrong", async () => {
   const server = await startServer("queue", (_, port) => ({

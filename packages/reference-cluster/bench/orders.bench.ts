@@ -16,7 +16,7 @@ import { Client } from "pg";
 import { LatencyRecorder } from "@quorate/cluster/metrics";
 import { HttpCaller } from "../src/demo/workload.ts";
 import { generateOrders } from "../src/demo/order-generator.ts";
-import { Child } from "../test/child.ts";
+import { Child } from "@quorate/test-kit/built-command";
 
 /** Runs the built packages, as users do. */
 const COMMAND = join(import.meta.dirname, "../bin/quorate.js");

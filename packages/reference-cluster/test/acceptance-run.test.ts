@@ -3,22 +3,21 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { firstOrders } from "../src/demo/order-generator.ts";
-import { BuiltCommand } from "./built-command.ts";
-import { type TemporaryFolder, temporaryFolder } from "./child.ts";
+import { BuiltCommand } from "@quorate/test-kit/built-command";
+import { COMMAND, type TemporaryFolder, temporaryFolder } from "./child.ts";
 
 const TIMEOUT_MS = 180_000;
 
 describe("the acceptance run of a cluster", { timeout: TIMEOUT_MS }, () => {
-  let quorate: BuiltCommand;
+  const quorate = new BuiltCommand(COMMAND);
   let folder: TemporaryFolder;
 
   beforeAll(async () => {
-    quorate = await BuiltCommand.build();
     folder = await temporaryFolder();
   });
 
   afterAll(async () => {
-    await quorate.remove();
+    await quorate.killAll();
     await folder.remove();
   });
 

@@ -1,24 +1,23 @@
 /** @module-tag long */
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import type { LiveStatus } from "../src/live-report.ts";
-import { BuiltCommand } from "./built-command.ts";
-import { type Child, type TemporaryFolder, temporaryFolder } from "./child.ts";
+import { BuiltCommand, type Child } from "@quorate/test-kit/built-command";
+import { COMMAND, type TemporaryFolder, temporaryFolder } from "./child.ts";
 import { place } from "./gateway-calls.ts";
 
 const TIMEOUT_MS = 240_000;
 const SOON = { timeout: 120_000, interval: 200 };
 
 describe("a backup of a running cluster", { timeout: TIMEOUT_MS }, () => {
-  let quorate: BuiltCommand;
+  const quorate = new BuiltCommand(COMMAND);
   let folders: readonly TemporaryFolder[];
 
   beforeAll(async () => {
-    quorate = await BuiltCommand.build();
     folders = await Promise.all([temporaryFolder(), temporaryFolder(), temporaryFolder()]);
   }, TIMEOUT_MS);
 
   afterAll(async () => {
-    await quorate.remove();
+    await quorate.killAll();
     for (const folder of folders) await folder.remove();
   });
 

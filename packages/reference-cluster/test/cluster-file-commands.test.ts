@@ -5,20 +5,19 @@ import { freePorts } from "@quorate/cluster";
 import { drawToken } from "@quorate/cluster/machines";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import type { ClusterStatus } from "../src/gateway.ts";
-import { BuiltCommand } from "./built-command.ts";
-import { type Child, temporaryFolder, type TemporaryFolder } from "./child.ts";
+import { BuiltCommand, type Child } from "@quorate/test-kit/built-command";
+import { COMMAND, temporaryFolder, type TemporaryFolder } from "./child.ts";
 
 const SOON = { timeout: 100_000, interval: 300 };
 const NODES = ["n1", "n2", "n3"];
 
 describe("the processes of a cluster's file", { timeout: 300_000 }, () => {
   const admin = drawToken("test", "admin");
-  let quorate: BuiltCommand;
+  const quorate = new BuiltCommand(COMMAND);
   let folder: TemporaryFolder;
   let file: string;
 
   beforeAll(async () => {
-    quorate = await BuiltCommand.build();
     folder = await temporaryFolder();
     file = join(folder.path, "cluster.toml");
     const ports = await freePorts(5);
@@ -35,7 +34,7 @@ describe("the processes of a cluster's file", { timeout: 300_000 }, () => {
 
   afterAll(async () => {
     vi.unstubAllEnvs();
-    await quorate.remove();
+    await quorate.killAll();
     await folder.remove();
   });
 

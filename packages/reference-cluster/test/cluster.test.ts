@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import type { ClusterStatus } from "../src/gateway.ts";
 import type { LockStatus } from "@quorate/cluster/administration";
-import { BuiltCommand } from "./built-command.ts";
-import { type Child, type TemporaryFolder, temporaryFolder } from "./child.ts";
+import { BuiltCommand, type Child } from "@quorate/test-kit/built-command";
+import { COMMAND, type TemporaryFolder, temporaryFolder } from "./child.ts";
 import { ordersIn, place, post, putOrder, statusOf } from "./gateway-calls.ts";
 import type { LiveStatus } from "../src/live-report.ts";
 
@@ -14,14 +14,13 @@ const SOON = { timeout: 120_000, interval: 100 };
 
 /** One cluster for all: each test finds it whole, and leaves it so, with more orders in it. */
 describe("a cluster of processes", { timeout: TIMEOUT_MS }, () => {
-  let quorate: BuiltCommand;
+  const quorate = new BuiltCommand(COMMAND);
   let folder: TemporaryFolder;
   let cluster: Child;
   let url: string;
   let at: readonly ["--port", string];
 
   beforeAll(async () => {
-    quorate = await BuiltCommand.build();
     folder = await temporaryFolder();
     const options = ["--no-workload", "--shards", "5", "--services", "2"];
     cluster = quorate.start("up", "--port", "0", "--data", folder.path, ...options);
@@ -31,7 +30,7 @@ describe("a cluster of processes", { timeout: TIMEOUT_MS }, () => {
 
   afterAll(async () => {
     await cluster.interrupt();
-    await quorate.remove();
+    await quorate.killAll();
     await folder.remove();
   });
 

@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, beforeEach } from "vitest";
-import { BuiltCommand } from "./built-command.ts";
-import { type Child, temporaryFolder, type TemporaryFolder } from "./child.ts";
+import { afterAll, afterEach, beforeEach } from "vitest";
+import { BuiltCommand, type Child } from "@quorate/test-kit/built-command";
+import { COMMAND, temporaryFolder, type TemporaryFolder } from "./child.ts";
 
 /** The command `quorate`, and clusters in a folder that each test has for itself. */
 export interface CommandInFolder {
@@ -19,14 +19,10 @@ export interface CommandInFolder {
  * @param common options of every `quorate up`
  */
 export function commandInFolder(...common: readonly string[]): CommandInFolder {
-  let quorate: BuiltCommand;
+  const quorate = new BuiltCommand(COMMAND);
   let folder: TemporaryFolder;
 
-  beforeAll(async () => {
-    quorate = await BuiltCommand.build();
-  });
-
-  afterAll(() => quorate.remove());
+  afterAll(() => quorate.killAll());
 
   beforeEach(async () => {
     folder = await temporaryFolder();

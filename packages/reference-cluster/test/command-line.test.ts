@@ -4,22 +4,18 @@ import { mkdir, readdir, writeFile } from "node:fs/promises";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { lockFolder } from "@quorate/cluster";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { BuiltCommand } from "./built-command.ts";
-import { temporaryFolder } from "./child.ts";
+import { afterAll, afterEach, beforeEach, describe, expect, it } from "vitest";
+import { BuiltCommand } from "@quorate/test-kit/built-command";
+import { COMMAND, temporaryFolder } from "./child.ts";
 import { openOrderFolder } from "../src/settings.ts";
 
 const TIMEOUT_MS = 120_000;
 
 describe("the command line", { timeout: TIMEOUT_MS }, () => {
-  let quorate: BuiltCommand;
+  const quorate = new BuiltCommand(COMMAND);
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
 
-  beforeAll(async () => {
-    quorate = await BuiltCommand.build();
-  });
-
-  afterAll(() => quorate.remove());
+  afterAll(() => quorate.killAll());
 
   beforeEach(async () => {
     folder = await temporaryFolder();

@@ -1,7 +1,7 @@
 /** @module-tag long */
 import { open } from "node:fs/promises";
 import { describe, expect, it, vi } from "vitest";
-import type { Child } from "./child.ts";
+import type { Child } from "@quorate/test-kit/built-command";
 import { commandInFolder } from "./command-in-folder.ts";
 import { place, statusOf } from "./gateway-calls.ts";
 

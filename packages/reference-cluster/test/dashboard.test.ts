@@ -6,8 +6,8 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } 
 import type { PageState } from "@quorate/cluster/administration";
 import type { LiveStatus } from "../src/live-report.ts";
 import { CHROMIUM, complaintsOf, launch, WHERE_CHROMIUM } from "./browser.ts";
-import { BuiltCommand } from "./built-command.ts";
-import { temporaryFolder } from "./child.ts";
+import { BuiltCommand } from "@quorate/test-kit/built-command";
+import { COMMAND, temporaryFolder } from "./child.ts";
 import { DASHBOARD } from "../src/gateway.ts";
 
 const NASTY = `<img src=x onerror="document.title='pressed'">`;
@@ -179,7 +179,7 @@ describe.skipIf(!CHROMIUM)(`the dashboard, ${WHERE_CHROMIUM}`, () => {
   });
 
   it("explains what follows when its button kills the leader: who takes over, and that no order is lost", async () => {
-    const quorate = await BuiltCommand.build();
+    const quorate = new BuiltCommand(COMMAND);
     const folder = await temporaryFolder();
     try {
       const cluster = quorate.start("up", "--port", "0", "--rate", "20", "--data", folder.path);
@@ -202,7 +202,7 @@ describe.skipIf(!CHROMIUM)(`the dashboard, ${WHERE_CHROMIUM}`, () => {
       expect(await health.innerText()).toMatch(/n\d( and n\d)? took over from n\d after/);
       expect(await cluster.interrupt()).toBe(0);
     } finally {
-      await quorate.remove();
+      await quorate.killAll();
       await folder.remove();
     }
   });

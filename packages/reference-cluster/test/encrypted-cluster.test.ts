@@ -2,7 +2,7 @@
 import { open, readdir, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it, vi } from "vitest";
-import type { Child } from "./child.ts";
+import type { Child } from "@quorate/test-kit/built-command";
 import { commandInFolder } from "./command-in-folder.ts";
 import { statusOf } from "./gateway-calls.ts";
 

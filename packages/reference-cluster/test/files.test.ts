@@ -4,15 +4,16 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { firstOrders } from "../src/demo/order-generator.ts";
-import { BuiltCommand } from "./built-command.ts";
-import { temporaryFolder } from "./child.ts";
+import { BuiltCommand } from "@quorate/test-kit/built-command";
+import { COMMAND, temporaryFolder } from "./child.ts";
 
 it(
   "keeps photos, rankings and anybody's files, encrypted, while a node is replaced",
   { timeout: 240_000 },
   async () => {
-    const [quorate, folder] = await Promise.all([BuiltCommand.build(), temporaryFolder()]);
-    onTestFinished(() => quorate.remove().then(() => folder.remove()));
+    const quorate = new BuiltCommand(COMMAND);
+    const folder = await temporaryFolder();
+    onTestFinished(() => quorate.killAll().then(() => folder.remove()));
     const local = (name) => join(folder.path, name);
     await quorate.run("keys", "create", local("keys"));
     const few = ["--no-workload", "--no-live", "--services", "1", "--dispatchers", "0"];

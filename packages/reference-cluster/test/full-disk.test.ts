@@ -4,8 +4,8 @@ import { mkdir, open, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import type { NodeStatus } from "../src/gateway.ts";
-import { BuiltCommand } from "./built-command.ts";
-import { type Child, temporaryFolder, type TemporaryFolder } from "./child.ts";
+import { BuiltCommand, type Child } from "@quorate/test-kit/built-command";
+import { COMMAND, temporaryFolder, type TemporaryFolder } from "./child.ts";
 import { statusOf } from "./gateway-calls.ts";
 
 const TIMEOUT_MS = 120_000;
@@ -37,19 +37,18 @@ async function fill(path: string): Promise<void> {
 }
 
 describe("a node whose disk is full", { timeout: TIMEOUT_MS }, () => {
-  let quorate: BuiltCommand;
+  const quorate = new BuiltCommand(COMMAND);
   let folder: TemporaryFolder;
   let disk: string;
   let isMounted = false;
 
   beforeAll(async () => {
-    quorate = await BuiltCommand.build();
     folder = await temporaryFolder();
     disk = join(folder.path, "n1");
   });
 
   afterAll(async () => {
-    await quorate.remove();
+    await quorate.killAll();
     if (isMounted) execFileSync("umount", ["--lazy", disk]);
     await folder.remove();
   });

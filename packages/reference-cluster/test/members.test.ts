@@ -2,7 +2,7 @@
 import { readFile, rename, rm } from "node:fs/promises";
 import { describe, expect, it, vi } from "vitest";
 import type { ChangedMembers } from "@quorate/cluster/nodes";
-import type { Child } from "./child.ts";
+import type { Child } from "@quorate/test-kit/built-command";
 import { commandInFolder } from "./command-in-folder.ts";
 import { putOrder, statusOf } from "./gateway-calls.ts";
 

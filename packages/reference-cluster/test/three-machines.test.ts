@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { drawToken, makeCertificates } from "@quorate/cluster/machines";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import type { ClusterStatus } from "../src/gateway.ts";
-import { BuiltCommand } from "./built-command.ts";
-import { temporaryFolder, type TemporaryFolder } from "./child.ts";
+import { BuiltCommand } from "@quorate/test-kit/built-command";
+import { COMMAND, temporaryFolder, type TemporaryFolder } from "./child.ts";
 import { closeNetwork, Host, openNetwork } from "./namespaces.ts";
 
 const TIMEOUT_MS = 400_000;
@@ -15,14 +15,13 @@ const FAULT_ORDERS = 200;
 describe("a cluster on three machines", { timeout: TIMEOUT_MS }, () => {
   const hosts = new Map<number, Host>();
   const admin = drawToken("test", "admin");
-  let quorate: BuiltCommand;
+  const quorate = new BuiltCommand(COMMAND);
   let folder: TemporaryFolder;
   let obstacle: string | undefined;
 
   beforeAll(async () => {
     obstacle = openNetwork();
     if (obstacle !== undefined) return;
-    quorate = await BuiltCommand.build({ caller: "test/order-caller.ts" });
     folder = await temporaryFolder();
     for (const number of [1, 2, 3, 4, 5]) hosts.set(number, new Host(number));
     const at = (number: number, port: number) => `"${hosts.get(number)!.address}:${port}"`;
@@ -55,7 +54,7 @@ describe("a cluster on three machines", { timeout: TIMEOUT_MS }, () => {
     if (obstacle !== undefined) return;
     for (const host of hosts.values()) await host.remove();
     closeNetwork();
-    await quorate.remove();
+    await quorate.killAll();
     await folder.remove();
   });
 
@@ -107,12 +106,15 @@ describe("a cluster on three machines", { timeout: TIMEOUT_MS }, () => {
     const env = {
       QUORATE_TOKEN: admin.token,
       NODE_EXTRA_CA_CERTS: join(folderOf(4), "certificates/authority.crt"),
+      NODE_OPTIONS: "--import @oxc-node/core/register",
     };
     const url = `https://${hosts.get(4)!.address}:8443`;
-    const caller = hosts.get(4)!.run(quorate.program("caller"), [url], env, (text) => {
-      placed = Number(/(\d+) placed\n$/.exec(text)?.[1] ?? placed);
-      result ??= /^result (.*)$/m.exec(text)?.[1];
-    });
+    const caller = hosts
+      .get(4)!
+      .run(join(import.meta.dirname, "order-caller.ts"), [url], env, (text) => {
+        placed = Number(/(\d+) placed\n$/.exec(text)?.[1] ?? placed);
+        result ??= /^result (.*)$/m.exec(text)?.[1];
+      });
     const more = async (): Promise<void> => {
       const before = placed;
       await vi.waitFor(() => expect(placed).toBeGreaterThan(before + FAULT_ORDERS), SOON);

@@ -2,7 +2,8 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { BuiltCommand } from "../../../../packages/reference-cluster/test/built-command.ts";
+import { BuiltCommand } from "@quorate/test-kit/built-command";
+import { COMMAND } from "../../src/all-in-one.ts";
 import { releases, unpacked } from "./releases.ts";
 
 const TIMEOUT_MS = 180_000;
@@ -34,13 +35,9 @@ const clusters = [
   ...releases("clusters").map((kept) => [kept, "raft"] as const),
 ].map(([kept, consensus]) => ({ release: kept.release, kept, consensus }));
 
-let quorate: BuiltCommand;
+const quorate = new BuiltCommand(COMMAND);
 
-beforeAll(async () => {
-  quorate = await BuiltCommand.build();
-}, TIMEOUT_MS);
-
-afterAll(() => quorate.remove());
+afterAll(() => quorate.killAll());
 
 describe.each(clusters)(
   "a cluster of $release on $consensus is started again",

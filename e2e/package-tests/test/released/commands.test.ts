@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { commandFlags } from "../../src/command-flags.ts";
 import { gatewayRoutes } from "../../src/gateway-routes.ts";
-import { ROOT } from "../../src/workspace.ts";
+import { ROOT } from "@quorate/packaging/workspace";
 import { listNames, missing } from "./releases.ts";
 
 const TIMEOUT_MS = 300_000;

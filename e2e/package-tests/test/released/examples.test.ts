@@ -4,7 +4,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "vitest";
 import { ownPort, run } from "../../src/command.ts";
-import { ROOT } from "../../src/workspace.ts";
+import { ROOT } from "@quorate/packaging/workspace";
 import { FROM_SOURCE, releases } from "./releases.ts";
 
 /** Catches hangs only. An example may start a dozen processes, each from TypeScript sources. */

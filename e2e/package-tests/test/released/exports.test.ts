@@ -1,7 +1,7 @@
 import { basename } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
 import { publicSurface } from "../../src/public-surface.ts";
-import { publicPackages, ROOT } from "../../src/workspace.ts";
+import { publicPackages, ROOT } from "@quorate/packaging/workspace";
 import { linesOf, listNames, missing } from "./releases.ts";
 
 describe("the exports of earlier releases", () => {

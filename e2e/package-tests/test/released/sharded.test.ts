@@ -6,22 +6,22 @@ import { Archive, folderObjects, storesIn } from "@quorate/kv/archive";
 import { startLocalKv } from "@quorate/kv/local";
 import { createShardAdmin, createShardedKv } from "@quorate/sharding";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { BuiltCommand } from "../../../../packages/reference-cluster/test/built-command.ts";
+import { BuiltCommand } from "@quorate/test-kit/built-command";
+import { COMMAND } from "../../src/all-in-one.ts";
 import { releases, unpacked } from "./releases.ts";
 
 const TIMEOUT_MS = 180_000;
 const [first] = releases("data");
 
-let quorate: BuiltCommand;
+const quorate = new BuiltCommand(COMMAND);
 let folder: string;
 
 beforeAll(async () => {
-  quorate = await BuiltCommand.build();
   folder = await unpacked(first!, ["cluster-raft"]);
 }, TIMEOUT_MS);
 
 afterAll(async () => {
-  await quorate.remove();
+  await quorate.killAll();
   await rm(folder, { recursive: true });
 });
 

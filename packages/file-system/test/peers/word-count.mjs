@@ -2,15 +2,15 @@
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { resolve } from "node:path";
-import { copyToDfs } from "quorate/mapreduce";
+import { copyToDfs } from "@quorate/mapreduce";
 import {
   clusterJob,
   fileJournal,
   startMaster,
   startWorker,
   threadTasks,
-} from "quorate/mapreduce/cluster";
-import { createTcpTransport } from "quorate/transport/tcp";
+} from "@quorate/mapreduce/cluster";
+import { createTcpTransport } from "@quorate/transport/tcp";
 
 const [nodeId, port, ...machines] = process.argv.slice(2);
 const names = ["master", "n0", "n1", "n2"];

@@ -1,1 +1,0 @@
-export function withConstants(code: string): string;

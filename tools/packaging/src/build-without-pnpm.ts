@@ -1,0 +1,29 @@
+/**
+ * The root's `prepare` script, which npm runs when it installs this repository from a git URL.
+ * There is no pnpm in that case, and so no turbo and no workspace links. This runs the same two
+ * steps directly: tsup in every package, then the assembly.
+ */
+import { execFile } from "node:child_process";
+import { availableParallelism } from "node:os";
+import { basename, join } from "node:path";
+import { promisify } from "node:util";
+import { publicPackages, ROOT } from "./workspace.ts";
+
+const TSUP = join(ROOT, "node_modules/tsup/dist/cli-default.js");
+const CONFIG = join(ROOT, "tsup.config.ts");
+
+async function buildPackages(): Promise<void> {
+  const remaining = publicPackages().values();
+  const worker = async (): Promise<void> => {
+    for (const { folder } of remaining) {
+      await promisify(execFile)(process.execPath, [TSUP, "--config", CONFIG], { cwd: folder });
+    }
+  };
+  await Promise.all(Array.from({ length: availableParallelism() }, worker));
+}
+
+// pnpm also runs `prepare`, after every install. There, turbo builds what a command needs.
+if (!basename(process.env["npm_execpath"] ?? "").includes("pnpm")) {
+  await buildPackages();
+  await import("./assemble.ts");
+}

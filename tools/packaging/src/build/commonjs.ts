@@ -1,0 +1,26 @@
+import { transform } from "esbuild";
+import { requireLazyImports } from "./edit-module.ts";
+
+const OWN_URL = 'const importMetaUrl = require("node:url").pathToFileURL(__filename).href;\n';
+
+/**
+ * Converts one chunk of an ES module build to CommonJS.
+ *
+ * A package's entry points must share chunks, or each would have its own copy of every class.
+ * esbuild splits only ES modules, and tsup's own conversion also rewrites class fields and every
+ * `import()`, which changes behavior.
+ */
+export async function toCommonJs(code: string): Promise<string> {
+  // The extension also gives default imports the meaning that they have in Node.js.
+  const path = "chunk.mjs";
+  const prologue = code.includes("import.meta.url") ? OWN_URL : "";
+  const converted = await transform(prologue + requireLazyImports({ path, code }), {
+    sourcefile: path,
+    format: "cjs",
+    platform: "node",
+    target: "node20",
+    define: { "import.meta.url": "importMetaUrl" },
+    banner: '"use strict";',
+  });
+  return converted.code;
+}

@@ -1,0 +1,61 @@
+import { posix } from "node:path";
+
+/** The public repository of the sources. */
+export interface Repository {
+  /** `https://host/owner/name`, without a trailing slash. */
+  readonly url: string;
+  readonly branch: string;
+}
+
+/** The manifest fields that the registry shows next to the README. */
+export interface RegistryFields {
+  readonly repository: { readonly type: "git"; readonly url: string; readonly directory: string };
+  readonly homepage: string;
+  readonly bugs: string;
+}
+
+/** npm accepts provenance only if `repository` names the repository whose workflow publishes. */
+export function registryFields(name: string, { url, branch }: Repository): RegistryFields {
+  const directory = `packages/${name}`;
+  return {
+    repository: { type: "git", url: `git+${url}.git`, directory },
+    homepage: `${url}/tree/${branch}/${directory}#readme`,
+    bugs: `${url}/issues`,
+  };
+}
+
+/**
+ * Rewrites a package's README for the registry. Links point into the repository, and packages are
+ * installed and imported by their published names.
+ *
+ * @param names The names of all packages. Other strings that start with `quorate/` stay unchanged.
+ * @throws {Error} if the README has no "Install" section.
+ */
+export function registryPage(
+  readme: string,
+  name: string,
+  names: readonly string[],
+  repository: Repository,
+): string {
+  const scoped = new RegExp(`(["'\`])quorate/(?=(?:${names.join("|")})\\b)`, "g");
+  const renamed = readme.replaceAll(scoped, "$1@quorate/");
+  // Code blocks are matched too, so that brackets inside them are not taken for links.
+  const page = renamed.replaceAll(/```[^]*?```|\]\(([^)\s]+)\)/g, (match, href?: string) =>
+    href === undefined ? match : `](${absolute(href, name, repository)})`,
+  );
+  const install = /^## Install\n[^]*?(?=^## )/m;
+  if (!install.test(page)) throw new Error(`the README of ${name} has no section "## Install"`);
+  const command = `npm install ${[...importedBy(page, name)].join(" ")}`;
+  return page.replace(install, `## Install\n\n\`\`\`sh\n${command}\n\`\`\`\n\n`);
+}
+
+/** The package itself, then the others that its examples import. */
+function importedBy(page: string, name: string): ReadonlySet<string> {
+  const imported = [...page.matchAll(/from "(@quorate\/[a-z-]+)/g)].map(([, found]) => found!);
+  return new Set([`@quorate/${name}`, ...imported.toSorted()]);
+}
+
+function absolute(href: string, name: string, { url, branch }: Repository): string {
+  if (/^([a-z]+:|#)/.test(href)) return href;
+  return `${url}/blob/${branch}/${posix.join("packages", name, href)}`;
+}
