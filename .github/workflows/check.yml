@@ -34,6 +34,7 @@ jobs:
         with:
           node-version: 22
       - run: npx -y pnpm@12 test:long
+      - run: npx -y pnpm@12 bench --smoke
   simulation:
     name: simulation, and the bugs planted in it
     runs-on: ubuntu-24.04
