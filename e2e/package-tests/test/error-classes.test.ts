@@ -16,7 +16,6 @@ const ERROR_CLASS = /^export class (\w+) extends \w*Error\b/gm;
 async function exportedErrorClasses() {
   const found = [];
   for (const { folder, manifest } of publicPackages()) {
-    if (manifest.name === "@quorate/simulation") continue;
     const entries = Object.values(manifest.exports).flatMap((to) => to["@quorate/source"] ?? []);
     const text = entries.map((entry) => readFileSync(join(folder, entry), "utf8")).join("");
     const exported = (text.match(/^export (\{[^}]*\}|class \w+)/gm) ?? []).join().split(/\W/);
