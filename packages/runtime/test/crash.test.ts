@@ -105,6 +105,17 @@ describe("MemoryFileSystem.crash", () => {
     expect(await disk.list("/tmp")).toEqual([]);
   });
 
+  it("does not restore truncated bytes after a durable write and a sync", async () => {
+    const disk = await diskWith("");
+    const file = await disk.open("/d/a");
+    await file.write(bytes("abcdef"), 0);
+    await file.truncate(2);
+    await file.writeDurably(bytes("X"), 0);
+    await file.sync();
+    disk.crash();
+    expect(await contentOf(disk, "/d/a")).toBe("Xb");
+  });
+
   it("can lose a durable write that is still in flight", async () => {
     const disk = await diskWith("abc");
     const file = await disk.open("/d/a");

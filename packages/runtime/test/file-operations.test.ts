@@ -78,6 +78,11 @@ describe.each([
     expect(await file.size()).toBe(6);
   });
 
+  it("does not extend a file by an empty write", async () => {
+    await file.write(new Uint8Array(), 100);
+    expect(await file.size()).toBe(3);
+  });
+
   it("rejects, and does not throw, when a closed file is synced", async () => {
     await file.close();
     await expect(file.sync()).rejects.toMatchObject({ code: "closed" });

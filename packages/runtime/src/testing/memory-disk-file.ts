@@ -38,8 +38,15 @@ export class MemoryDiskFile {
     const pending = this.#pending;
     this.#pending = [];
     for (const change of pending) {
-      if (change.kind === "truncate") this.#durable.truncate(change.size);
-      else this.#pending.push(...outside(change, position, end));
+      if (change.kind === "write") {
+        this.#pending.push(...outside(change, position, end));
+        continue;
+      }
+      this.#durable.truncate(change.size);
+      // A later sync must not restore bytes that the truncation removed.
+      this.#pending = this.#pending.flatMap((earlier) =>
+        earlier.kind === "write" ? outside(earlier, change.size, Infinity) : [],
+      );
     }
     this.#durable.write(bytes, position);
   }
@@ -104,6 +111,7 @@ class Content {
   }
 
   write(bytes: Uint8Array, position: number): void {
+    if (bytes.length === 0) return;
     const end = position + bytes.length;
     if (end > this.#memory.length) this.#grow(end);
     this.#memory.set(bytes, position);

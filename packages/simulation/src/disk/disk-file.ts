@@ -83,7 +83,7 @@ export class DiskFile {
     this.#pending = [];
     for (const { number, change: earlier } of pending) {
       // A journaling file system persists size changes in order.
-      if (earlier.kind === "truncate") this.#durable.truncate(earlier.size);
+      if (earlier.kind === "truncate") this.#truncateDurably(earlier.size);
       else {
         for (const part of outside(earlier, position, position + bytes.length)) {
           this.#pending.push({ number, change: part });
@@ -128,6 +128,15 @@ export class DiskFile {
   misdirect(bytes: Uint8Array, position: number): void {
     this.#visible.write(bytes, position);
     this.#durable.write(bytes, position);
+  }
+
+  /** Also shortens pending writes, so that a later sync does not restore the removed bytes. */
+  #truncateDurably(size: number): void {
+    this.#durable.truncate(size);
+    this.#pending = this.#pending.flatMap(({ number, change }) => {
+      const parts = change.kind === "write" ? outside(change, size, Infinity) : [];
+      return parts.map((part) => ({ number, change: part }));
+    });
   }
 
   #applyAtCrash(change: Change, random: Random): keyof CrashOutcomes {

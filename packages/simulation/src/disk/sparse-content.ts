@@ -29,6 +29,7 @@ export class SparseContent {
   }
 
   write(bytes: Uint8Array, position: number): void {
+    if (bytes.length === 0) return;
     for (let at = 0; at < bytes.length;) {
       const offset = (position + at) % PAGE_BYTES;
       const length = Math.min(bytes.length - at, PAGE_BYTES - offset);
