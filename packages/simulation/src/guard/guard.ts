@@ -1,3 +1,4 @@
+import { moduleUrl } from "@quorate/runtime/package-files";
 import { createRequire, syncBuiltinESMExports } from "node:module";
 import { SimulationError } from "../simulation-error.ts";
 
@@ -138,7 +139,7 @@ function guardedFunctions(): GuardedFunction[] {
   add(Math, "Math.", "random", RANDOM);
   const crypto = globalThis.crypto as unknown;
   add(crypto, "crypto.", "getRandomValues randomUUID", RANDOM);
-  const load = createRequire(import.meta.url);
+  const load = createRequire(moduleUrl(import.meta.url));
   const builtIn = (name: string): Record<string, unknown> => load(name) as Record<string, unknown>;
   add(builtIn("node:timers"), "timers.", timers, CLOCK);
   add(builtIn("node:timers/promises"), "timers.promises.", timers, CLOCK);
