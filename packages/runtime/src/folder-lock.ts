@@ -23,13 +23,15 @@ const ADDRESS_BYTES = 108;
  * after SIGKILL. It applies within one machine and network namespace, and therefore not between
  * containers or over a network file system.
  *
+ * @param scope Locks with different scopes do not exclude each other. A library passes its own
+ * scope so that its caller can lock the same directory.
  * @throws {FileSystemError} `in-use`, with the holder's process ID if it responds; `not-found`.
  */
-export async function lockFolder(folder: string): Promise<FolderLock> {
+export async function lockFolder(folder: string, scope = ""): Promise<FolderLock> {
   const path = await translateErrors("lock", folder, () => realpath(folder));
   const lock = new CleanupStack();
   try {
-    for (const [index, address] of addressesOf(path).entries()) {
+    for (const [index, address] of addressesOf(path + (scope && `\0${scope}`)).entries()) {
       const server = (await listen(address)) ?? (await replaceStaleSocket(address));
       if (server) {
         lock.add(() => close(server));
@@ -47,8 +49,8 @@ export async function lockFolder(folder: string): Promise<FolderLock> {
   return { [Symbol.asyncDispose]: () => lock.run() };
 }
 
-function addressesOf(path: string): readonly string[] {
-  const name = `quorate-${createHash("sha256").update(path).digest("hex").slice(0, 32)}`;
+function addressesOf(key: string): readonly string[] {
+  const name = `quorate-${createHash("sha256").update(key).digest("hex").slice(0, 32)}`;
   if (process.platform === "win32") return [`\\\\.\\pipe\\${name}`];
   if (process.platform !== "linux") return [join(tmpdir(), `${name}.sock`)];
   // Bun rejects an address of the full length.

@@ -1,18 +1,10 @@
 /**
  * Ensures that a directory has one writer. Two writers would overwrite each other's acknowledged
  * records.
- *
- * The lock is a listening local socket, which the kernel releases when the process dies. Its name
- * differs from the one that `lockFolder` uses, because a caller may hold that lock on the same
- * directory.
  */
-import { createHash } from "node:crypto";
-import { once } from "node:events";
-import { realpath, rm } from "node:fs/promises";
-import { connect, createServer, type Server } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { realpath } from "node:fs/promises";
 import { FileSystemError } from "@quorate/runtime";
+import { type FolderLock, lockFolder } from "@quorate/runtime/folder-lock";
 import type { SegmentedWal } from "./segmented-wal.ts";
 
 /** The logs that this process has open or is opening, by real path. */
@@ -32,9 +24,9 @@ export async function openExclusively(
 ): Promise<SegmentedWal> {
   const path = await realpath(directory);
   const previous = openLogs.get(path);
-  let lock: Server | undefined;
+  let lock: FolderLock | undefined;
   const unlock = async (): Promise<void> => {
-    if (lock) await once(lock.close(), "close");
+    await lock?.[Symbol.asyncDispose]();
     if (openLogs.get(path) === opening) openLogs.delete(path);
   };
   const lockAndOpen = async (): Promise<SegmentedWal> => {
@@ -54,39 +46,16 @@ export async function openExclusively(
 }
 
 /** Resolves to `undefined`, with a warning, where local sockets are unavailable. */
-async function acquireLock(path: string): Promise<Server | undefined> {
-  const server = createServer((socket) => socket.destroy()).unref();
+async function acquireLock(path: string): Promise<FolderLock | undefined> {
   try {
-    // Without `exclusive`, the workers of `node:cluster` would share the socket.
-    server.listen({ path: await lockAddress(path), exclusive: true });
-    await once(server, "listening");
-    return server;
+    return await lockFolder(path, "wal");
   } catch (error) {
-    const { code, message } = error as NodeJS.ErrnoException;
-    if (code === "EADDRINUSE") {
-      const reason = "another process or thread has it open; give each its own directory";
-      throw new FileSystemError("in-use", path, reason);
-    }
+    if (error instanceof FileSystemError && error.code === "in-use") throw error;
+    const { message } = error as Error;
     process.emitWarning(`the log in ${path} is not locked against other processes: ${message}`, {
       type: "QuorateWarning",
       code: "QUORATE_WAL_NOT_LOCKED",
     });
     return undefined;
   }
-}
-
-/** Linux and Windows need no file. Elsewhere, removes a socket file that a dead process left. */
-async function lockAddress(path: string): Promise<string> {
-  const name = `quorate-wal-${createHash("sha256").update(path).digest("hex").slice(0, 32)}`;
-  if (process.platform === "linux") return `\0${name}`;
-  if (process.platform === "win32") return `\\\\.\\pipe\\${name}`;
-  const file = join(tmpdir(), name);
-  const probe = connect(file);
-  try {
-    await once(probe, "connect");
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ECONNREFUSED") await rm(file, { force: true });
-  }
-  probe.destroy();
-  return file;
 }
