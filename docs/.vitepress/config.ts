@@ -79,6 +79,8 @@ export default defineConfig({
         text: "Guides",
         items: [
           { text: "Getting started", link: "/getting-started" },
+          { text: "Installing", link: "/installing" },
+          { text: "Runtimes and bundlers", link: "/runtimes" },
           { text: "Architecture", link: "/architecture" },
           { text: "Several machines", link: "/several-machines" },
           { text: "From the demo to three machines", link: "/three-machines" },
