@@ -39,21 +39,29 @@ export function packagesInDependencyOrder(): readonly string[] {
 }
 
 /**
- * Reads a package's entry points from the `@quorate/source` conditions of its manifest. The subpath
- * `./internal` is for this repository only and is left out.
+ * Reads a package's entry points from the `@quorate/source` conditions of its manifest. Modules
+ * that are internal as a whole are left out.
  */
 export function entryPointsOf(name: string): readonly EntryPoint[] {
   const manifest = manifestOf(name);
   return Object.entries(manifest.exports).flatMap(([subpath, target]) => {
     const source = typeof target === "string" ? undefined : target["@quorate/source"];
-    if (source === undefined || subpath === "./internal") return [];
+    if (source === undefined) return [];
+    const path = join(REPOSITORY, "packages", name, source);
+    if (isInternalModule(path)) return [];
     const importPath = posix.join(manifest.name, subpath);
     return {
       importPath,
-      source: join(REPOSITORY, "packages", name, source),
+      source: path,
       page: `/api/modules/${importPath.replaceAll(/[@/]/g, "_")}.html`,
     };
   });
+}
+
+/** Whether the module's own doc comment, the one with `@packageDocumentation`, marks it internal. */
+function isInternalModule(path: string): boolean {
+  const comment = /^\/\*\*.*?\*\//s.exec(readFileSync(path, "utf8"))?.[0] ?? "";
+  return comment.includes("@packageDocumentation") && comment.includes("@internal");
 }
 
 function manifestOf(name: string): Manifest {

@@ -3,7 +3,7 @@ import { relative } from "node:path";
 import { lexer, walkTokens } from "marked";
 import { describe, expect, it } from "vitest";
 import { documents } from "../src/documents.ts";
-import { ROOT } from "../src/workspace.ts";
+import { ROOT } from "@quorate/packaging/workspace";
 
 /** The header row of every table in a document, as the text of its cells. */
 function headerRows(path) {
