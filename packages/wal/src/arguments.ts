@@ -3,8 +3,18 @@ import { WalError } from "./wal-error.ts";
 
 const EMPTY = new Uint8Array(0);
 
-/** Validates the argument of `append`. An iterable other than an array is consumed exactly once. */
-export function checkedRecords(records: unknown, maxRecordBytes: number): readonly Uint8Array[] {
+/**
+ * Validates the arguments of `append`. An iterable other than an array is consumed exactly once.
+ * A second argument may be the index that `map` passes, but not further records.
+ */
+export function checkedRecords(
+  records: unknown,
+  secondArgument: unknown,
+  maxRecordBytes: number,
+): readonly Uint8Array[] {
+  if (Array.isArray(secondArgument) || ArrayBuffer.isView(secondArgument)) {
+    throw new WalError("invalid-option", "append takes all records in one array: append([a, b])");
+  }
   const array: readonly unknown[] = Array.isArray(records) ? records : toArray(records);
   for (let at = 0; at < array.length; at++) requireRecord(array[at], at, maxRecordBytes);
   return array as readonly Uint8Array[];

@@ -70,13 +70,13 @@ export class SegmentedWal implements Wal {
     return this.#queue.durableIndex;
   }
 
-  append(records: readonly Uint8Array[]): Promise<number> {
-    return this.#append(records);
+  append(records: readonly Uint8Array[], unexpected?: unknown): Promise<number> {
+    return this.#append(records, unexpected);
   }
 
-  async appendPlaced(records: readonly Uint8Array[]): Promise<Float64Array> {
+  async appendPlaced(records: readonly Uint8Array[], unexpected?: unknown): Promise<Float64Array> {
     const collector = new PlaceCollector();
-    await this.#append(records, collector);
+    await this.#append(records, unexpected, collector);
     return collector.places;
   }
 
@@ -140,11 +140,12 @@ export class SegmentedWal implements Wal {
     return this.close();
   }
 
-  #append(records: readonly Uint8Array[], collector?: PlaceCollector): Promise<number> {
+  #append(records: unknown, unexpected: unknown, collector?: PlaceCollector): Promise<number> {
     // An exception in the executor rejects the promise, so a call allocates only this one.
     return new Promise((resolve, reject) => {
       this.#requireOpen();
-      this.#queue.append(checkedRecords(records, this.#settings.maxRecordBytes), collector);
+      const checked = checkedRecords(records, unexpected, this.#settings.maxRecordBytes);
+      this.#queue.append(checked, collector);
       this.#wait({ index: this.#queue.lastIndex, resolve, reject });
     });
   }

@@ -125,3 +125,13 @@ describe("indices and places", () => {
     },
   );
 });
+
+it("append rejects records in a second argument instead of dropping them", async () => {
+  await using wal = await openWal({ directory }, { fileSystem: new MemoryFileSystem() });
+  const record = Uint8Array.of(1);
+  await expect(wal.append([record], [record])).rejects.toMatchObject(
+    errorWith("invalid-option", "all records in one array"),
+  );
+  expect(wal.lastIndex).toBe(0);
+  expect(await Promise.all([[record], [record]].map(wal.append.bind(wal)))).toEqual([1, 2]);
+});

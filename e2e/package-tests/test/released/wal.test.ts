@@ -15,9 +15,7 @@ describe.each(releases("wal"))("a write-ahead log written by $release", (recordi
     await using wal = await openWal({ directory: await logDirectory() });
     await wal.append([Buffer.from("record 101")]);
     const texts = [];
-    for await (const batch of wal.read(1)) {
-      texts.push(...batch.map(({ bytes }) => Buffer.from(bytes).toString().trimEnd()));
-    }
+    for await (const { record } of wal.read(1)) texts.push(String(Buffer.from(record)).trimEnd());
     expect(texts).toEqual(Array.from({ length: 101 }, (_, at) => `record ${at + 1}`));
   });
 
