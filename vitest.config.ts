@@ -1,10 +1,16 @@
 import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitest/config";
 
-/** For the whole workspace, and for one package when vitest runs in its directory. */
-export default defineConfig({
-  ssr: { resolve: { conditions: ["@quorate/source"] } },
+/**
+ * For the whole workspace, and for one package when vitest runs in its directory.
+ *
+ * By default, other packages are imported from their sources, so a test needs no build. The scripts
+ * that turbo runs pass `--mode built`: they import the build output, which needs no transformation.
+ */
+export default defineConfig(({ mode }) => ({
+  ...(mode !== "built" && { ssr: { resolve: { conditions: ["@quorate/source"] } } }),
   test: {
+    server: { deps: { external: [/\/packages\/[^/]+\/dist\//] } },
     isolate: false,
     pool: "threads",
     // Every core: the default leaves one out, which is half of a small machine.
@@ -23,4 +29,4 @@ export default defineConfig({
     // Concurrent tests start processes, and two of them saturate a small machine.
     maxConcurrency: 2,
   },
-});
+}));
