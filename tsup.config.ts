@@ -69,7 +69,12 @@ export default defineConfig(() => {
       ...common,
       outExtension: () => ({ js: ".cjs" }),
       plugins: [
-        { name: "commonjs", renderChunk: async (code) => ({ code: await toCommonJs(code) }) },
+        {
+          name: "commonjs",
+          renderChunk: async (code, { entryPoint }) => ({
+            code: await toCommonJs(code, entryPoint !== undefined),
+          }),
+        },
       ],
     },
   ];

@@ -18,7 +18,7 @@ let workspace;
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "quorate-release-"));
   workspace = await WorkspaceCopy.create(join(directory, "workspace"));
-  // The first release is rehearsed from the changesets, so nothing is built twice.
+  // A new version invalidates the build, so the versions are set first.
   await workspace.run("pnpm", ["version-packages"]);
   await workspace.run("pnpm", ["build:packages"]);
 }, TIMEOUT_MS);
@@ -93,6 +93,12 @@ describe("`pnpm pack:one`", { timeout: TIMEOUT_MS }, () => {
     await workspace.run("pnpm", ["pack:one", "@quorate/wal", "--out", "../my vendor"]);
     const files = readdirSync(join(directory, "my vendor"));
     expect(files).toEqual(["quorate-runtime.tgz", "quorate-wal.tgz"]);
+  });
+
+  it("rejects a file as --out", async () => {
+    await expect(workspace.run("pnpm", ["pack:one", "wal", "--out", "README.md"])).rejects.toThrow(
+      "--out must be a directory",
+    );
   });
 
   it("rejects an unknown package and lists the others", async () => {

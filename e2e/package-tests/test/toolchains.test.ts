@@ -78,9 +78,13 @@ async function bundle(contents, format, { where = join(directory, "out"), ...opt
 }
 
 describe("CommonJS", { timeout: TIMEOUT_MS }, () => {
-  it("every entry point loads under Jest's default settings", async () => {
+  it("every entry point loads, and can be spied on, under Jest's default settings", async () => {
     const test = `test.each(${JSON.stringify(ENTRY_POINTS)})("%s", (entry) => {
       expect(Object.keys(require(entry))).not.toEqual([]);
+    });
+    test("an export can be spied on", () => {
+      jest.spyOn(require("quorate/wal"), "openWal").mockReturnValue("mocked");
+      expect(require("quorate/wal").openWal()).toBe("mocked");
     });`;
     await app.write("plain/entries.test.js", test);
     const ran = await app.bin("jest", "--runInBand", "plain");

@@ -1,5 +1,6 @@
 /** `pnpm pack:one`: packs the named packages and their dependencies, ready for `npm install`. */
-import { execFileSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
+import { statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parsed, runMain, UsageError } from "@quorate/command-line";
 import { publicPackages, ROOT, withDependencies, type WorkspacePackage } from "./workspace.ts";
@@ -18,6 +19,9 @@ async function main(): Promise<void> {
     values.out === undefined
       ? join(ROOT, "tarballs", wanted.map(({ name }) => name).join("+"))
       : resolve(process.env["INIT_CWD"] ?? ".", values.out);
+  if (statSync(directory, { throwIfNoEntry: false })?.isDirectory() === false) {
+    throw new UsageError(`--out must be a directory, but ${directory} is a file`);
+  }
 
   const packages = withDependencies(wanted);
   const filters = packages.map(({ manifest }) => `--filter=${manifest.name}`);
@@ -46,12 +50,13 @@ function packagesNamed(names: readonly string[]): readonly WorkspacePackage[] {
 
 /** Runs the pnpm that started this script. Its output is shown only if it fails. */
 function pnpm(...args: readonly string[]): void {
-  try {
-    execFileSync(process.env["npm_execpath"] ?? "pnpm", args, { cwd: ROOT, stdio: "pipe" });
-  } catch (error) {
-    process.stderr.write((error as { readonly stdout?: Buffer }).stdout ?? "");
-    throw error;
-  }
+  const program = process.env["npm_execpath"] ?? "pnpm";
+  const { error, status, stdout, stderr } = spawnSync(program, args, {
+    cwd: ROOT,
+    encoding: "utf8",
+  });
+  if (error) throw error;
+  if (status !== 0) throw new Error(`pnpm ${args.join(" ")} failed:\n${stdout}${stderr}`);
 }
 
 function shellWord(path: string): string {

@@ -31,8 +31,9 @@ export async function loadJobModule(url: string): Promise<Job | Chain> {
   const job = (exported as { readonly default?: unknown }).default;
   if (isJob(job) || isChain(job)) return job;
   if (looksLikeJob(job)) {
-    const cause = "defines its job with another copy of the package, as happens in a bundle";
-    const remedy = `install one version of the package and ${KEEP_EXTERNAL}`;
+    const cause =
+      "defines its job with another copy of the package (a bundle, a second installation, or an ES module under Jest)";
+    const remedy = `install one version, use one module format, and ${KEEP_EXTERNAL}`;
     throw new MapReduceError("invalid-job", `${url} ${cause}; ${remedy}`);
   }
   throw new MapReduceError(

@@ -2,6 +2,9 @@ import { transform } from "esbuild";
 import { requireLazyImports } from "./edit-module.ts";
 
 const OWN_URL = 'const importMetaUrl = require("node:url").pathToFileURL(__filename).href;\n';
+/** Replaces esbuild's getters with ordinary properties, which `jest.spyOn` can redefine. */
+const PLAIN_EXPORTS =
+  'module.exports = Object.defineProperty({ ...module.exports }, "__esModule", { value: true });';
 
 /**
  * Converts one chunk of an ES module build to CommonJS.
@@ -10,7 +13,7 @@ const OWN_URL = 'const importMetaUrl = require("node:url").pathToFileURL(__filen
  * esbuild splits only ES modules, and tsup's own conversion also rewrites class fields and every
  * `import()`, which changes behavior.
  */
-export async function toCommonJs(code: string): Promise<string> {
+export async function toCommonJs(code: string, isEntryPoint: boolean): Promise<string> {
   // The extension also gives default imports the meaning that they have in Node.js.
   const path = "chunk.mjs";
   const prologue = code.includes("import.meta.url") ? OWN_URL : "";
@@ -21,6 +24,7 @@ export async function toCommonJs(code: string): Promise<string> {
     target: "node20",
     define: { "import.meta.url": "importMetaUrl" },
     banner: '"use strict";',
+    footer: isEntryPoint ? PLAIN_EXPORTS : "",
   });
   return converted.code;
 }
