@@ -1,7 +1,6 @@
 import { is, type OptionRules, required } from "./options/rules.ts";
 import { RANDOM, type Random } from "./random.ts";
 import { RuntimeError, validate } from "./runtime-error.ts";
-import { systemRandom } from "./system-random.ts";
 
 /** Options for `Backoff`. */
 export interface BackoffOptions {
@@ -24,6 +23,9 @@ const RULES: OptionRules<BackoffOptions> = {
   jitter: is.number({ min: 0, max: 1 }),
 };
 
+/** The simulator rejects `Math.random`, so a forgotten `random` cannot change a seeded run. */
+const DEFAULT_RANDOM: Random = { next: () => Math.random(), fork: () => DEFAULT_RANDOM };
+
 /**
  * Computes retry delays by exponential backoff with jitter, so that clients that failed together do
  * not retry together. It does not wait; pass the delay to `pause`.
@@ -36,8 +38,11 @@ export class Backoff {
   readonly #random: Random;
   #boundMs: number;
 
-  /** @throws {RuntimeError} `invalid-option` */
-  constructor(options: BackoffOptions, random: Random = systemRandom) {
+  /**
+   * @param random The source of jitter. Defaults to `Math.random`, so pass it in a simulation.
+   * @throws {RuntimeError} `invalid-option`
+   */
+  constructor(options: BackoffOptions, random: Random = DEFAULT_RANDOM) {
     this.#options = validate.options("Backoff", options, RULES);
     validate.argument("random", random, RANDOM);
     const { minBackoffMs, maxBackoffMs } = this.#options;
@@ -49,11 +54,12 @@ export class Backoff {
     this.#boundMs = minBackoffMs;
   }
 
-  /** Returns the next delay, in ms. Consumes exactly one random number. */
+  /** Returns the next delay, in ms. Consumes exactly one number of an injected `random`. */
   next(): number {
     const { maxBackoffMs, jitter = 1 } = this.#options;
     const boundMs = this.#boundMs;
     this.#boundMs = Math.min(Math.max(1, 2 * boundMs), maxBackoffMs);
+    if (jitter === 0 && this.#random === DEFAULT_RANDOM) return boundMs;
     return boundMs * (1 - jitter + jitter * this.#random.next());
   }
 

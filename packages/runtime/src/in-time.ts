@@ -10,6 +10,7 @@ const CONTROLLER = is.object("an AbortController", ["abort"]);
  * its signal; the later outcome of `call` is discarded. If the controller has already aborted,
  * `call` does not run.
  *
+ * @throws {Error} With the `code` `timeout`, after `timeoutMs`.
  * @throws {RuntimeError} `invalid-option`, as a rejection.
  */
 export async function inTime<T>(
@@ -24,9 +25,7 @@ export async function inTime<T>(
   validate.argument("call", call, is.function);
   const { signal } = controller;
   signal.throwIfAborted();
-  const timer = clock.setTimer(timeoutMs, () =>
-    controller.abort(new Error(`timed out after ${timeoutMs} ms`)),
-  );
+  const timer = clock.setTimer(timeoutMs, () => controller.abort(timeoutError(timeoutMs)));
   let onAbort = (): void => {};
   const aborted = new Promise<never>((_resolve, reject) => {
     onAbort = () => reject(signal.reason as Error);
@@ -40,4 +39,8 @@ export async function inTime<T>(
     timer.cancel();
     signal.removeEventListener("abort", onAbort);
   }
+}
+
+function timeoutError(timeoutMs: number): Error {
+  return Object.assign(new Error(`timed out after ${timeoutMs} ms`), { code: "timeout" });
 }

@@ -18,7 +18,8 @@ const BOUND = is.number();
 
 /**
  * Returns a uniformly distributed integer from `min` to `max`, inclusive. Both must be integers,
- * and `min` at most `max`. Consumes exactly one random number.
+ * and `min` at most `max`. This is not checked: other bounds give a fraction or a number outside
+ * the range. Consumes exactly one random number.
  *
  * @throws {RuntimeError} `invalid-option` if a bound is not a finite number.
  */

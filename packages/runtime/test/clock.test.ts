@@ -154,3 +154,15 @@ describe("VirtualClock", () => {
     await expect(clock.until(after(11), 10)).rejects.toThrow("not settled at 7 ms");
   });
 });
+
+describe("VirtualClock.until with no timer due", () => {
+  it("waits for a long chain of promise callbacks, and for a timer set at its end", async () => {
+    const clock = new VirtualClock();
+    const work = async () => {
+      for (let step = 0; step < 5_000; step++) await Promise.resolve();
+      await new Promise<void>((resolve) => clock.setTimer(10, resolve));
+    };
+    await clock.until(work());
+    expect(clock.now()).toBe(10);
+  });
+});

@@ -54,6 +54,7 @@ describe("inTime", () => {
     const controller = new AbortController();
     const result = clock.until(inTime(clock, 100, controller, never));
     await expect(result).rejects.toThrow("timed out after 100 ms");
+    await expect(result).rejects.toMatchObject({ code: "timeout" });
     expect([clock.now(), controller.signal.aborted]).toEqual([100, true]);
   });
 

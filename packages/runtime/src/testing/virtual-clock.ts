@@ -3,8 +3,13 @@ import { is } from "../options/rules.ts";
 import { validate } from "../runtime-error.ts";
 import { TimerQueue } from "./timer-queue.ts";
 
-/** The longest chain of promise callbacks that completes before the clock moves again. */
+/**
+ * The longest chain of promise callbacks that completes before the clock moves again. Changing it
+ * changes the schedule of seeded tests.
+ */
 const MICROTASK_ROUNDS = 20;
+/** The longest chain that `until` waits for when no timer is due. */
+const MAX_IDLE_ROUNDS = 100_000;
 const DURATION = is.number({ min: 0, max: Infinity });
 
 /** A clock that moves only when a test advances it. `now()` and `wallTime()` start at 0. */
@@ -29,7 +34,7 @@ export class VirtualClock implements Clock {
   /**
    * Advances the time by `ms` and fires the timers that become due, earliest first. Timers with the
    * same time fire in the order they were set. Promise callbacks run before the first timer and
-   * after each one.
+   * after each one, but only for 20 consecutive `await`s; the clock does not wait for a longer chain.
    */
   async advance(ms: number): Promise<void> {
     validate.argument("ms", ms, DURATION);
@@ -45,7 +50,8 @@ export class VirtualClock implements Clock {
   }
 
   /**
-   * Advances from timer to timer until `promise` settles, and returns its outcome.
+   * Advances from timer to timer until `promise` settles, and returns its outcome. As in `advance`,
+   * a timer can fire before a long chain of promise callbacks has finished.
    *
    * @throws {Error} If the promise is pending and no timer is due within `limitMs` of the call.
    */
@@ -55,16 +61,18 @@ export class VirtualClock implements Clock {
     const settle = (): void => void (isSettled = true);
     promise.then(settle, settle);
     const endMs = this.#nowMs + limitMs;
+    let idleRounds = 0;
     for (;;) {
       await settlePromises();
       if (isSettled) return promise;
       const next = this.#timers.due(endMs);
-      if (!next) {
+      idleRounds = next ? 0 : idleRounds + MICROTASK_ROUNDS;
+      if (idleRounds > MAX_IDLE_ROUNDS) {
         throw new Error(
           `the promise has not settled at ${this.#nowMs} ms, and no timer is due by ${endMs} ms`,
         );
       }
-      await this.advance(next.atMs - this.#nowMs);
+      if (next) await this.advance(next.atMs - this.#nowMs);
     }
   }
 }
