@@ -2,7 +2,7 @@ import { describeValue } from "@quorate/runtime/options";
 import { emitWarning } from "../emit-warning.ts";
 import { checkedOperations } from "../history/check-operations.ts";
 import type { Invocation, Operation } from "../history/operation.ts";
-import type { Model } from "../models/model.ts";
+import { byKey, type Model } from "../models/model.ts";
 import { checkModel, invalidModel, synchronous } from "../models/model-contract.ts";
 import { CheckerError } from "./checker-error.ts";
 import { ConfigurationMemo } from "./configuration-memo.ts";
@@ -66,7 +66,8 @@ const MAX_MINIMIZE_STEPS = 5_000_000;
  * number of concurrent operations and of open writes per partition, so keep both small.
  * `operations` may be in any order, and the same history always gives the same result.
  *
- * A completed read with no output matches any state, so it emits a process warning.
+ * A completed read or dequeue with no output matches any state, so it emits a process warning. So
+ * does a history in which only some operations have a key.
  *
  * Source: M. Herlihy, J. Wing, "Linearizability: a correctness condition for concurrent objects",
  * TOPLAS 12(3), 1990. See `Search` for the algorithm.
@@ -84,6 +85,7 @@ export function checkLinearizability<State, Input extends Invocation, Output>(
   const { maxMemoryBytes, maxSteps, minCompletedOperations } = checkedOptions(options);
   if (minCompletedOperations > 0) checkCompletedCount(all, minCompletedOperations);
   checkAgainstModel(all, model);
+  if (model.partition === byKey) warnAboutMissingKey(all);
   const memo = new ConfigurationMemo(maxMemoryBytes);
   const limits: SearchLimits = { stepsLeft: maxSteps };
   const order = new Map<string, readonly Operation<Input, Output>[]>();
@@ -124,10 +126,7 @@ function checkAgainstModel<State, Input extends Invocation, Output>(
     if (returned === null) {
       // The search can skip an open operation, so give the model a chance to reject it here.
       synchronous(model, "step", model.step(model.initial, input, undefined));
-    } else if (
-      output === undefined &&
-      synchronous(model, "readOnly", model.readOnly?.(input, output))
-    ) {
+    } else if (output === undefined && needsOutput(model, input)) {
       readWithoutOutput ??= input;
     }
   }
@@ -136,6 +135,26 @@ function checkAgainstModel<State, Input extends Invocation, Output>(
     "QUORATE_READ_WITHOUT_OUTPUT",
     `a completed ${readWithoutOutput.op} of ${describeValue(readWithoutOutput.key)} has no ` +
       "output, so any result is accepted; record null, not undefined, for a missing value",
+  );
+}
+
+/** Whether the operation is a read, or a dequeue, whose lost element would otherwise go unnoticed. */
+function needsOutput<State, Input extends Invocation, Output>(
+  model: Model<State, Input, Output>,
+  input: Input,
+): boolean {
+  if (input.op === "dequeue") return true;
+  return synchronous(model, "readOnly", model.readOnly?.(input, undefined)) ?? false;
+}
+
+/** A history without any key describes one object. A mixture suggests a misspelled `key`. */
+function warnAboutMissingKey(operations: readonly Operation[]): void {
+  const keyless = operations.find(({ input }) => input.key === undefined);
+  if (!keyless || operations.every(({ input }) => input.key === undefined)) return;
+  emitWarning(
+    "QUORATE_MISSING_KEY",
+    `a ${keyless.input.op} has no key, so it is checked separately from the operations that ` +
+      `have one; its fields are ${Object.keys(keyless.input).join(", ")}`,
   );
 }
 

@@ -1,18 +1,37 @@
 import { describeValue, is } from "@quorate/runtime/options";
 import { CheckerError, validate } from "../checker/checker-error.ts";
+import { emitWarning } from "../emit-warning.ts";
 import { OPERATIONS } from "./check-operations.ts";
 import type { Invocation, Operation } from "./operation.ts";
 
 /**
  * Formats a history as JSON Lines, one operation per line, in the given order. Each line ends with
  * a newline and has the fields `client`, `op`, `key`, `value`, `output`, `call` and `return`. Other
- * fields of an input are not written.
+ * fields of an input are not written. JSON writes NaN and infinities as `null`, so they emit a
+ * process warning.
  *
  * @throws {CheckerError} `invalid-option`.
  */
 export function formatHistory(operations: readonly Operation[]): string {
   validate.argument("operations", operations, OPERATIONS);
-  return operations.map((operation) => `${formatOperation(operation)}\n`).join("");
+  const text = operations.map((operation) => `${formatOperation(operation)}\n`).join("");
+  const lossy = operations.findIndex(
+    ({ input, output }) => hasNonFiniteNumber(input.value) || hasNonFiniteNumber(output),
+  );
+  if (lossy >= 0) {
+    emitWarning(
+      "QUORATE_LOSSY_HISTORY",
+      `operation ${lossy} contains NaN or an infinity, which is written as null, so the saved ` +
+        "history can get a different verdict; record such numbers as strings",
+    );
+  }
+  return text;
+}
+
+function hasNonFiniteNumber(value: unknown): boolean {
+  if (typeof value === "number") return !Number.isFinite(value);
+  if (typeof value !== "object" || value === null || "toJSON" in value) return false;
+  return Object.values(value).some(hasNonFiniteNumber);
 }
 
 function formatOperation({ client, input, output, call, return: returned }: Operation): string {

@@ -1,4 +1,12 @@
-import { byKey, checkValue, NUMBER, type Model, type Scalar, unknownOperation } from "./model.ts";
+import {
+  byKey,
+  checkScalarOutput,
+  checkValue,
+  NUMBER,
+  type Model,
+  type Scalar,
+  unknownOperation,
+} from "./model.ts";
 
 /** The operations of `counterModel`. */
 export type CounterInput =
@@ -18,6 +26,7 @@ function step(
   input: CounterInput,
   output: CounterOutput | undefined,
 ): number | undefined {
+  checkScalarOutput(input, output);
   switch (input.op) {
     case "read":
       return output === undefined || output === state ? state : undefined;

@@ -1,5 +1,6 @@
 import {
   byKey,
+  checkScalarOutput,
   checkValue,
   EXPECTED_AND_UPDATE,
   SCALAR,
@@ -42,6 +43,7 @@ function step(
   input: KeyValueInput,
   output: KeyValueOutput | undefined,
 ): KeyValueState | undefined {
+  if (input.op !== "put") checkScalarOutput(input, output);
   switch (input.op) {
     case "get":
       return outputMatches(output, state) ? state : undefined;

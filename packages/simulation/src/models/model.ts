@@ -81,3 +81,13 @@ export function checkValue({ op, key, value }: Invocation, rule: Rule): void {
       `not ${describeValue(value)}`,
   );
 }
+
+/** Throws `malformed-history` for an output, such as a Buffer, that `===` could never match. */
+export function checkScalarOutput({ op, key }: Invocation, output: unknown): void {
+  if (typeof output !== "object" || output === null) return;
+  throw new CheckerError(
+    "malformed-history",
+    `the output of ${op} on ${describeValue(key)} must be ${SCALAR.expected}, ` +
+      `not ${describeValue(output)}; encode bytes and objects as strings`,
+  );
+}

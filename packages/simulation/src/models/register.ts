@@ -1,6 +1,7 @@
 import { validate } from "../checker/checker-error.ts";
 import {
   byKey,
+  checkScalarOutput,
   checkValue,
   EXPECTED_AND_UPDATE,
   SCALAR,
@@ -37,6 +38,7 @@ function step(
   input: RegisterInput,
   output: RegisterOutput | undefined,
 ): Scalar | undefined {
+  if (input.op !== "write") checkScalarOutput(input, output);
   switch (input.op) {
     case "read":
       return output === undefined || output === state ? state : undefined;

@@ -121,3 +121,38 @@ describe("the checker's functions", () => {
     expect(call).toThrow(errorWith("invalid-option", message));
   });
 });
+
+describe("a recording mistake", () => {
+  const misspelled = { ...read, input: { op: "read", kye: key } };
+
+  it.each<[string, () => unknown]>([
+    [
+      "QUORATE_READ_WITHOUT_OUTPUT",
+      () => check([at("ada", 1, 2, { op: "dequeue", key })], queueModel()),
+    ],
+    ["QUORATE_MISSING_KEY", () => check([write, misspelled])],
+    ["QUORATE_LOSSY_HISTORY", () => formatHistory([{ ...read, output: Number.NaN }])],
+    ["QUORATE_LOSSY_HISTORY", () => formatHistory([{ ...read, output: [Infinity] }])],
+  ])("emits %s", (code, call) => {
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    call();
+    expect(warn.mock.calls).toEqual([[expect.any(String), expect.objectContaining({ code })]]);
+  });
+
+  it("is not suspected in a history without any key", () => {
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    check([misspelled]);
+    expect(warn).not.toHaveBeenCalled();
+  });
+
+  it.each<[string, unknown]>([
+    ["read", registerModel()],
+    ["get", keyValueModel()],
+    ["read", counterModel()],
+  ])("such as bytes as the output of %s is an error, not a violation", (op, model) => {
+    const operations = [at("ada", 1, 2, { op, key, value: 1 }, Buffer.from("a"))];
+    expect(() => check(operations, model)).toThrow(
+      errorWith("malformed-history", `output of ${op}`),
+    );
+  });
+});
