@@ -10,3 +10,12 @@ export function emitWarning(code: string, message: string): void {
   if (process?.emitWarning) process.emitWarning(message, { type: "QuorateWarning", code });
   else console.warn(message);
 }
+
+const emitted = new Set<string>();
+
+/** Emits a warning once per process. `message` must come from a small, fixed set. */
+export function emitWarningOnce(code: string, message: string): void {
+  if (emitted.has(message)) return;
+  emitted.add(message);
+  emitWarning(code, message);
+}

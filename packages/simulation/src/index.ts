@@ -34,13 +34,12 @@ export {
 } from "./network/simulated-network.ts";
 export type { DiskOptions } from "./disk/disk-options.ts";
 export type { SimulatedDisk } from "./disk/simulated-disk.ts";
-export { isDiskError, isOfTheDisk } from "./disk/is-disk-error.ts";
+export { isDiskError } from "./disk/is-disk-error.ts";
 export { FaultAtlas } from "./disk/fault-atlas.ts";
 export { Trace, type TraceEvent } from "./trace/trace.ts";
 export { SimulationError, type SimulationErrorCode } from "./simulation-error.ts";
 export {
   type DirectedLink,
-  drawPartition,
   generatePartition,
   PARTITION_SHAPES,
   type PartitionShape,
@@ -53,7 +52,7 @@ export {
   type FaultKind,
   type PlannedFault,
 } from "./swarm/fault.ts";
-export { drawSwarm, generateSwarm, type Swarm, type SwarmBounds } from "./swarm/generate-swarm.ts";
+export { generateSwarm, type Swarm, type SwarmBounds } from "./swarm/generate-swarm.ts";
 export { Nemesis, type NemesisOptions } from "./swarm/nemesis.ts";
 export { shrink } from "./swarm/shrink.ts";
 export { sequenceDiagram } from "./report/sequence-diagram.ts";
@@ -67,3 +66,4 @@ export type {
 export { swarmTarget, type SwarmDefinition, type SwarmRun } from "./target/swarm-target.ts";
 export type { SwarmContext } from "./target/swarm-context.ts";
 export { type FailureReport, reportFailure } from "./target/failure-report.ts";
+export { drawPartition, drawSwarm, isOfTheDisk } from "./deprecated.ts";

@@ -1,7 +1,9 @@
 import { randomFillSync } from "node:crypto";
-import { readFileSync } from "node:fs";
+import { accessSync, readFileSync } from "node:fs";
 import { connect } from "node:net";
-import { describe, expect, it, vi } from "vitest";
+import { gzip } from "node:zlib";
+import { Backoff } from "@quorate/runtime";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { createSimulation, SimulationError } from "../src/index.ts";
 
 const { setTimeout: original, Date: OriginalDate } = globalThis;
@@ -42,6 +44,11 @@ describe("the guard", () => {
     ["performance.now", () => performance.now(), "Clock"],
     ["AbortSignal.timeout", () => AbortSignal.timeout(1), "Clock"],
     ["Math.random", () => Math.random(), "Random"],
+    [
+      "a Backoff without a Random",
+      () => new Backoff({ minBackoffMs: 1, maxBackoffMs: 2 }).next(),
+      "Random",
+    ],
     ["crypto.randomUUID", () => crypto.randomUUID(), "Random"],
     ["fetch", () => fetch("data:,"), "Transport"],
     ["net.connect", () => connect(1, "127.0.0.1"), "Transport"],
@@ -58,6 +65,56 @@ describe("the guard", () => {
   it("allows deterministic calls such as new Date(0) and queueMicrotask", async () => {
     const thrown = await errorInNode(() => queueMicrotask(() => new Date(0)));
     expect(thrown).toBeUndefined();
+  });
+
+  it("allows a Backoff that has no jitter and no Random", async () => {
+    const backoff = new Backoff({ minBackoffMs: 1, maxBackoffMs: 2, jitter: 0 });
+    expect(await errorInNode(() => backoff.next())).toBeUndefined();
+  });
+
+  it("allows systemRandom, thread-pool work and other file functions, and warns once about each", async () => {
+    // Other test files share this process and may have caused the warnings, so load a new copy.
+    await guardRemoval();
+    vi.resetModules();
+    const { systemRandom } = await import("@quorate/runtime");
+    const simulation = await import("../src/index.ts");
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    const node = simulation.createSimulation({ seed: 1 }).node("a", () => {
+      systemRandom.next();
+      systemRandom.next();
+      gzip("a", () => {});
+      void crypto.subtle.digest("SHA-256", new Uint8Array(1));
+      accessSync(import.meta.dirname);
+    });
+    await node.start();
+    await guardRemoval();
+    const labels = warn.mock.calls.map(([message]) => String(message).split(" ")[0]);
+    expect(labels).toEqual([
+      "systemRandom.next()",
+      "zlib.gzip()",
+      "crypto.subtle.digest()",
+      "fs.accessSync()",
+    ]);
+  });
+
+  it.each([
+    ["synchronous", () => Uint8Array.of(Date.now())],
+    ["async", async () => Uint8Array.of(Date.now())],
+  ])("fails the run from a request handler that is %s", async (_, handler) => {
+    const world = createSimulation({ seed: 1 });
+    await world
+      .node("server", async ({ transport }) => {
+        transport.onRequest("time", handler);
+        await transport.start();
+      })
+      .start();
+    const client = world.node("client", async ({ transport }) => {
+      await transport.start();
+      await world.sleep(100); // until the nodes are connected
+      await transport.request("server", "time", new Uint8Array()).catch(() => {});
+    });
+    await expect(client.start()).rejects.toMatchObject({ code: "real-world" });
   });
 
   it("does not affect the test itself before, between or after runs", async () => {

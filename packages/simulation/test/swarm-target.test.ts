@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import {
   reportFailure,
   type SimulationTarget,
@@ -75,6 +75,15 @@ describe("swarmTarget", () => {
       expect(await failureOf(target)).toBe("Error: invariant violated");
     },
   );
+
+  it.each(["check", "checkEnd"])("warns once if %s returns false", async (name) => {
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    expect(await failureOf(idleTarget(() => ({ [name]: async () => false })))).toBeUndefined();
+    expect(warn.mock.calls).toEqual([
+      [expect.stringContaining(`${name}() returned false`), expect.anything()],
+    ]);
+  });
 
   it("fails the run if isSettled returns a promise", async () => {
     const target = idleTarget(() => ({ isSettled: (async () => false) as never }));

@@ -13,9 +13,3 @@ export function isDiskError(error: unknown): boolean {
   }
   return false;
 }
-
-/**
- * @deprecated Use `isDiskError`.
- * @alias
- */
-export const isOfTheDisk: typeof isDiskError = isDiskError;

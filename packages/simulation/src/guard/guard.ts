@@ -1,22 +1,13 @@
-import { moduleUrl } from "@quorate/runtime/package-files";
-import { createRequire, syncBuiltinESMExports } from "node:module";
+import { syncBuiltinESMExports } from "node:module";
+import { emitWarning } from "../emit-warning.ts";
 import { SimulationError } from "../simulation-error.ts";
-
-/** A nondeterministic function to intercept, and the replacement to suggest. */
-interface GuardedFunction {
-  readonly holder: Record<string, unknown>;
-  readonly name: string;
-  readonly label: string;
-  readonly advice: string;
-}
-
-const CLOCK = "use the Clock from the node's environment";
-const RANDOM = "use the Random from the node's environment";
-const FILES = "use the FileSystem from the node's environment";
-const NETWORK = "use the Transport from the node's environment";
+import { CLOCK, type GuardedFunction, rejectedFunctions, warnedFunctions } from "./functions.ts";
 
 /** Callers that are exempt. Vitest's console, for example, reads the clock. */
 const EXEMPT_CALLERS = /[/\\]node_modules[/\\](?:\.pnpm[/\\])?@?vitest/;
+
+/** Labels of the functions that have caused a warning in this process. */
+const warned = new Set<string>();
 
 let depth = 0;
 let users = 0;
@@ -61,17 +52,24 @@ export const guard = {
 };
 
 function install(): readonly (() => void)[] {
-  const installed = [...guardedFunctions().map(guardFunction), guardDate()];
+  const installed = [
+    ...rejectedFunctions().map((each) => guardFunction(each, throwUnlessExempt)),
+    ...warnedFunctions().map((each) => guardFunction(each, warnUnlessExempt)),
+    guardDate(),
+  ];
   syncBuiltinESMExports();
   return installed;
 }
 
-function guardFunction({ holder, name, label, advice }: GuardedFunction): () => void {
+function guardFunction(
+  { holder, name, label, advice }: GuardedFunction,
+  report: typeof throwUnlessExempt,
+): () => void {
   const descriptor = Object.getOwnPropertyDescriptor(holder, name);
   const original = holder[name] as ((...values: unknown[]) => unknown) | undefined;
   if (typeof original !== "function") return () => {};
   const guarded = function (this: unknown, ...values: unknown[]): unknown {
-    if (depth > 0) throwUnlessExempt(label, advice, guarded);
+    if (depth > 0) report(label, advice, guarded);
     return Reflect.apply(original, this, values);
   };
   // `promisify(setTimeout)` and `hrtime.bigint` rely on properties of the function.
@@ -114,51 +112,28 @@ function throwUnlessExempt(
     `${label} is not deterministic and cannot be called in a simulation; ${advice}`,
   );
   Error.captureStackTrace(error, wrapper);
+  if (!isExempt(error)) throw error;
+}
+
+function warnUnlessExempt(
+  label: string,
+  advice: string,
+  wrapper: (...values: never[]) => unknown,
+): void {
+  if (warned.has(label)) return;
+  const call = new Error(label);
+  Error.captureStackTrace(call, wrapper);
+  if (isExempt(call)) return;
+  warned.add(label);
+  emitWarning(
+    "QUORATE_REAL_WORLD",
+    `${label} was called in a simulation, so a seed may not reproduce its run; ${advice}`,
+  );
+}
+
+function isExempt(error: Error): boolean {
   const frames = error.stack?.split("\n    at ").slice(1) ?? [];
   // Calls that Node makes internally, with no user code on the stack, are allowed.
   const caller = frames.find((frame) => !/^node:|\(node:/.test(frame));
-  if (caller !== undefined && !EXEMPT_CALLERS.test(caller)) throw error;
-}
-
-function guardedFunctions(): GuardedFunction[] {
-  const all: GuardedFunction[] = [];
-  const add = (holder: unknown, prefix: string, names: string, advice: string): void => {
-    for (const name of names.split(" ")) {
-      const label = `${prefix}${name}()`;
-      all.push({ holder: holder as Record<string, unknown>, name, label, advice });
-    }
-  };
-  const timers = "setTimeout setInterval setImmediate";
-  add(globalThis, "", timers, CLOCK);
-  add(globalThis, "", "fetch", NETWORK);
-  add(Date, "Date.", "now", CLOCK);
-  add(performance, "performance.", "now", CLOCK);
-  add(process.hrtime, "process.hrtime.", "bigint", CLOCK);
-  add(process, "process.", "hrtime", CLOCK);
-  add(AbortSignal, "AbortSignal.", "timeout", CLOCK);
-  add(Math, "Math.", "random", RANDOM);
-  const crypto = globalThis.crypto as unknown;
-  add(crypto, "crypto.", "getRandomValues randomUUID", RANDOM);
-  const load = createRequire(moduleUrl(import.meta.url));
-  const builtIn = (name: string): Record<string, unknown> => load(name) as Record<string, unknown>;
-  add(builtIn("node:timers"), "timers.", timers, CLOCK);
-  add(builtIn("node:timers/promises"), "timers.promises.", timers, CLOCK);
-  add(
-    builtIn("node:crypto"),
-    "crypto.",
-    "randomBytes randomFill randomFillSync randomInt randomUUID",
-    RANDOM,
-  );
-  add(prototypeOf(builtIn("node:net")["Socket"]), "net.Socket.", "connect", NETWORK);
-  add(prototypeOf(builtIn("node:net")["Server"]), "net.Server.", "listen", NETWORK);
-  add(prototypeOf(builtIn("node:dgram")["Socket"]), "dgram.Socket.", "bind send", NETWORK);
-  const files = "open readFile writeFile appendFile mkdir readdir rename rm stat unlink fsync";
-  add(builtIn("node:fs"), "fs.", files, FILES);
-  add(builtIn("node:fs"), "fs.", files.replaceAll(/\w+/g, "$&Sync"), FILES);
-  add(builtIn("node:fs/promises"), "fs.promises.", files, FILES);
-  return all;
-}
-
-function prototypeOf(constructor: unknown): unknown {
-  return (constructor as { readonly prototype: unknown }).prototype;
+  return caller === undefined || EXEMPT_CALLERS.test(caller);
 }

@@ -57,12 +57,6 @@ export function generatePartition(
   return links;
 }
 
-/**
- * @deprecated Use `generatePartition`.
- * @alias
- */
-export const drawPartition: typeof generatePartition = generatePartition;
-
 /** Returns a function that reports whether the nodes at two indexes of `order` are separated. */
 function separation(
   random: Random,

@@ -100,6 +100,17 @@ export class SimulatedNetwork implements NetworkSwitch {
     return new SimulatedTransport(nodeId, this.#limits, clock, program, this);
   }
 
+  /**
+   * Fails the simulation, by throwing `error` from a timer.
+   *
+   * @internal
+   */
+  failRun(error: unknown): void {
+    this.#clock.setTimer(0, () => {
+      throw error;
+    });
+  }
+
   /** Replaces the network's latency and fault rates. Omitted options return to their defaults. */
   setFaults(options: Omit<NetworkOptions, keyof SessionLimits>): void {
     this.#options = checkedNetworkOptions(options);

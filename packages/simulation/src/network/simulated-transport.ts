@@ -1,17 +1,25 @@
 import type { Clock } from "@quorate/runtime";
-import type { TransportError } from "@quorate/transport";
+import type {
+  RequestHandler,
+  StreamHandler,
+  TransportError,
+  Unsubscribe,
+} from "@quorate/transport";
 import {
   type Route,
   type SessionContext,
   type SessionLimits,
   SessionTransport,
 } from "@quorate/transport/session";
+import { SimulationError } from "../simulation-error.ts";
 
 /** The operations that a transport needs from its network. */
 export interface NetworkSwitch {
   join(transport: SimulatedTransport): void;
   leave(transport: SimulatedTransport, error: TransportError): void;
   route(from: SimulatedTransport, to: string): Route;
+  /** Fails the simulation with `error`. */
+  failRun(error: unknown): void;
 }
 
 /** The process that owns a transport. */
@@ -50,6 +58,14 @@ export class SimulatedTransport extends SessionTransport {
     return this.context;
   }
 
+  override onRequest(protocol: string, handler: RequestHandler): Unsubscribe {
+    return super.onRequest(protocol, this.#watched(handler));
+  }
+
+  override onStream(protocol: string, handler: StreamHandler): Unsubscribe {
+    return super.onStream(protocol, this.#watched(handler));
+  }
+
   protected override route(to: string): Route {
     return this.program.isAlive ? this.#network.route(this, to) : DEAD;
   }
@@ -63,4 +79,28 @@ export class SimulatedTransport extends SessionTransport {
     if (!this.program.isAlive) await NEVER;
     this.#network.leave(this, error);
   }
+
+  /** Makes a guard error fail the run. The transport alone would only report it to the peer. */
+  #watched<Values extends unknown[], Result>(
+    handler: (...values: Values) => Result,
+  ): (...values: Values) => Result {
+    if (typeof handler !== "function") return handler;
+    const watched = (...values: Values): Result => {
+      try {
+        const result = handler(...values);
+        if (result instanceof Promise) result.catch(this.#onHandlerError);
+        return result;
+      } catch (error) {
+        this.#onHandlerError(error);
+        throw error;
+      }
+    };
+    // The number of parameters decides whether a request handler gets its own abort signal.
+    return Object.defineProperty(watched, "length", { value: handler.length });
+  }
+
+  readonly #onHandlerError = (error: unknown): void => {
+    const isFromGuard = error instanceof SimulationError && error.code === "real-world";
+    if (isFromGuard) this.#network.failRun(error);
+  };
 }

@@ -65,12 +65,6 @@ export function generateSwarm(random: Random, bounds: SwarmBounds): Swarm {
   };
 }
 
-/**
- * @deprecated Use `generateSwarm`.
- * @alias
- */
-export const drawSwarm: typeof generateSwarm = generateSwarm;
-
 function generateNetwork(random: Random, unreliable: boolean): NetworkOptions {
   const mean = pick(random, [0.2, 1, 5, 20]);
   const faultRate = (max: number): number =>

@@ -2,6 +2,7 @@ import { inspect } from "node:util";
 import { seededRandom, shuffled } from "@quorate/runtime";
 import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import { createSimulation } from "../create-simulation.ts";
+import { emitWarningOnce } from "../emit-warning.ts";
 import { sequenceDiagram } from "../report/sequence-diagram.ts";
 import { SimulationError, toFailure } from "../simulation-error.ts";
 import { BOUNDS_RULES, generateSwarm } from "../swarm/generate-swarm.ts";
@@ -45,7 +46,7 @@ export interface SwarmDefinition<T> {
   begin(context: SwarmContext<T>): SwarmRun<T>;
 }
 
-/** The callbacks of one run. If one throws, the run fails. */
+/** The callbacks of one run. If one throws, the run fails. A check that returns `false` does not. */
 export interface SwarmRun<T> {
   /** Starts the program on one node. */
   boot(environment: NodeEnvironment): Promise<T>;
@@ -200,7 +201,10 @@ class SwarmRunner<T> {
       requireSynchronous("isSettled()", this.#target.isSettled(core));
     await this.#runChecked(isSettled, SETTLE_WITHIN_MS);
     const checking = this.#target.checkEnd(core);
-    if (isThenable(checking)) await this.#world.settled(Promise.resolve(checking));
+    warnIfFalse(
+      "checkEnd",
+      isThenable(checking) ? await this.#world.settled(Promise.resolve(checking)) : checking,
+    );
     this.#world.throwIfFailed();
     this.#checkOperationCount();
   }
@@ -225,7 +229,10 @@ class SwarmRunner<T> {
       }
       await this.#world.run(CHECK_EVERY_MS);
       const checking = this.#target.check();
-      if (isThenable(checking)) await this.#world.settled(Promise.resolve(checking));
+      warnIfFalse(
+        "check",
+        isThenable(checking) ? await this.#world.settled(Promise.resolve(checking)) : checking,
+      );
     }
   }
 
@@ -281,6 +288,15 @@ class SwarmRunner<T> {
       return `describe() threw ${formatValue(error)}`;
     }
   }
+}
+
+/** Not a failure, because a correct check such as `() => isReady && verify()` can return false. */
+function warnIfFalse(callback: string, result: unknown): void {
+  if (result !== false) return;
+  emitWarningOnce(
+    "QUORATE_CHECK_RETURNED_FALSE",
+    `${callback}() returned false, which does not fail the run; throw an error instead`,
+  );
 }
 
 function formatWithCauses(error: unknown): string {

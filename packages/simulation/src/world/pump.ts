@@ -1,8 +1,11 @@
 import { SimulationError, toFailure } from "../simulation-error.ts";
 import type { Scheduler } from "./scheduler.ts";
+import { tickCounter, uncountedNextTick } from "./tick-counter.ts";
 
 /** The real event loop gets a turn after this many events, for progress bars and Ctrl-C. */
 const EVENTS_PER_TURN = 1_000;
+/** Limits the wait for ticks after one event, because a loop of ticks may be polling for the next. */
+const MAX_TICK_ROUNDS = 10_000;
 
 /** A condition that a caller is waiting for. The pump runs while there is at least one. */
 interface Goal {
@@ -29,7 +32,8 @@ export interface GuardHooks {
  * Runs events one at a time, and drains all promise callbacks caused by an event before the next.
  *
  * A `process.nextTick` callback scheduled from a microtask runs once the microtask queue is empty,
- * however long its promise chains are. `setImmediate` would also work, at twice the cost.
+ * however long its promise chains are. `setImmediate` would also work, at twice the cost. If the
+ * program has scheduled ticks of its own, the pump waits again until it schedules no more.
  */
 export class Pump {
   readonly #scheduler: Scheduler;
@@ -40,6 +44,10 @@ export class Pump {
   #inside = false;
   #events = 0;
   #eventsThisInstant = 0;
+  #ticksSeen = 0;
+  #tickRounds = 0;
+  /** The pump's next action, which runs once no microtask or tick is pending. */
+  #next: () => void = () => {};
   #failure: unknown;
 
   constructor(scheduler: Scheduler, guard: GuardHooks, maxEventsPerInstant: number) {
@@ -73,7 +81,7 @@ export class Pump {
     guard.begin();
     queueMicrotask(() => {
       guard.enter();
-      process.nextTick(() => {
+      uncountedNextTick(() => {
         guard.leave();
         guard.end();
       });
@@ -106,6 +114,7 @@ export class Pump {
       });
       if (this.#running) return;
       this.#running = true;
+      tickCounter.begin();
       this.#guard.begin();
       this.#afterMicrotasks(this.#resume);
     });
@@ -128,6 +137,7 @@ export class Pump {
     if (this.#goals.size === 0) {
       this.#running = false;
       this.#guard.end();
+      tickCounter.end();
       return;
     }
     if (this.#hasSettled()) return this.#yieldToCallers();
@@ -193,8 +203,20 @@ export class Pump {
   }
 
   #afterMicrotasks(next: () => void): void {
-    queueMicrotask(() => process.nextTick(next));
+    this.#next = next;
+    this.#tickRounds = 0;
+    queueMicrotask(this.#scheduleTick);
   }
+
+  readonly #scheduleTick = (): void => uncountedNextTick(this.#onTick);
+
+  readonly #onTick = (): void => {
+    const ticks = tickCounter.read();
+    const isDrained = ticks === this.#ticksSeen;
+    this.#ticksSeen = ticks;
+    if (isDrained || ++this.#tickRounds > MAX_TICK_ROUNDS) this.#next();
+    else queueMicrotask(this.#scheduleTick);
+  };
 
   #hasSettled(): boolean {
     if (this.#failure !== undefined) return true;

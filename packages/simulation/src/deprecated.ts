@@ -1,0 +1,12 @@
+import { isDiskError } from "./disk/is-disk-error.ts";
+import { generatePartition } from "./network/partition.ts";
+import { generateSwarm } from "./swarm/generate-swarm.ts";
+
+/** @deprecated Use `isDiskError`. */
+export const isOfTheDisk: typeof isDiskError = isDiskError;
+
+/** @deprecated Use `generatePartition`. */
+export const drawPartition: typeof generatePartition = generatePartition;
+
+/** @deprecated Use `generateSwarm`. */
+export const drawSwarm: typeof generateSwarm = generateSwarm;
