@@ -1,3 +1,4 @@
+/** @module-tag long */
 import { createClient, createCluster } from "redis";
 import { describe, expect, it } from "vitest";
 import { createLocks } from "../src/index.ts";

@@ -1,3 +1,4 @@
+/** @module-tag long */
 import { createClient } from "node-zookeeper-client";
 import { expect, it } from "vitest";
 import { createLocks } from "../src/index.ts";
