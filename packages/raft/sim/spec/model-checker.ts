@@ -1,4 +1,5 @@
 import { execFile } from "node:child_process";
+import { existsSync } from "node:fs";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -6,8 +7,10 @@ import { specification } from "../../test/peers/peers.ts";
 import type { Step } from "./spec-steps.ts";
 import { toTla } from "./tla-value.ts";
 
-/** Where `CoreTraces.tla` is, from where `pnpm` runs: a bundle with a planted bug lies elsewhere. */
-const FOLDER = resolve("packages/raft/sim/spec");
+/** The directory of the TLA+ files. A bundle with a planted bug finds it from the workspace root. */
+const FOLDER = existsSync(join(import.meta.dirname, "CoreTraces.tla"))
+  ? import.meta.dirname
+  : resolve("packages/raft/sim/spec");
 
 /** What one cluster did. */
 export interface SpecTrace {
