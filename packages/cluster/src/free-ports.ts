@@ -1,3 +1,4 @@
+import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { integerBetween, systemRandom } from "@quorate/runtime";
@@ -10,10 +11,14 @@ import { ClusterError } from "./cluster-error.ts";
 const [FIRST, LAST] = [20_000, 31_999];
 const MAX_ATTEMPTS = 1_000;
 const HOST = "127.0.0.1";
+/** The number of recent ports that stay reserved. Beyond it, the oldest reservation is released. */
+const MAX_RESERVATIONS = 256;
+
+const reservations: Socket[] = [];
 
 /**
- * Ports of 127.0.0.1 that are free at this moment, all different. Each node keeps its port for the
- * life of the cluster: its peers know it by that.
+ * Returns distinct ports of 127.0.0.1 that are free now. They are reserved, so that no other call on
+ * this machine returns them before their servers listen.
  */
 export async function freePorts(count: number): Promise<number[]> {
   const ports = new Set<number>();
@@ -22,9 +27,26 @@ export async function freePorts(count: number): Promise<number[]> {
       throw new ClusterError("not-ready", `no free ports from ${FIRST} to ${LAST}`);
     }
     const port = integerBetween(systemRandom, FIRST, LAST);
-    if (await isFree(port)) ports.add(port);
+    if ((await reserve(port)) && (await isFree(port))) ports.add(port);
   }
   return [...ports];
+}
+
+/**
+ * Reserves a TCP port by binding the UDP port with the same number, which the kernel releases when
+ * this process exits. Resolves with false if the port is already reserved.
+ */
+async function reserve(port: number): Promise<boolean> {
+  const socket = createSocket("udp4").unref();
+  try {
+    await once(socket.bind({ port, address: HOST, exclusive: true }), "listening");
+  } catch (error) {
+    socket.close();
+    // Where UDP is unavailable, the port is used without a reservation.
+    return (error as NodeJS.ErrnoException).code !== "EADDRINUSE";
+  }
+  if (reservations.push(socket) > MAX_RESERVATIONS) reservations.shift()?.close();
+  return true;
 }
 
 /** Whether nobody listens there on 127.0.0.1. */
