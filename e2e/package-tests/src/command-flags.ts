@@ -5,8 +5,6 @@ import { publicPackages } from "@quorate/packaging/workspace";
 /** For what hangs. */
 const HELP_TIMEOUT_MS = 60_000;
 
-const FROM_SOURCE = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
-
 /**
  * The commands of the packages in `root` with their sub-commands and flags, as their `--help` says:
  * `quorate up`, `quorate up --port`.
@@ -24,7 +22,7 @@ async function flagsOf(
   command: readonly string[],
   root: string,
 ): Promise<readonly string[]> {
-  const args = [...FROM_SOURCE, program, ...command, "--help"];
+  const args = [program, ...command, "--help"];
   const help = await run(process.execPath, args, { cwd: root, timeoutMs: HELP_TIMEOUT_MS });
   if (help.exitCode !== 0) throw new Error(help.report);
   const name = [basename(program, ".js"), ...command].join(" ");

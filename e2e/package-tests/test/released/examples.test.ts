@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { describe, it } from "vitest";
 import { ownPort, run } from "../../src/command.ts";
 import { ROOT } from "@quorate/packaging/workspace";
-import { FROM_SOURCE, releases } from "./releases.ts";
+import { releases } from "./releases.ts";
 
-/** Catches hangs only. An example may start a dozen processes, each from TypeScript sources. */
+/** Catches hangs only. An example may start a dozen processes. */
 const TIMEOUT_MS = 120_000;
 /** Examples write modules to their working directory, and these must resolve the packages. */
 const PARENT = join(ROOT, "e2e/package-tests/dist");
@@ -25,7 +25,8 @@ describe.concurrent("the README examples of earlier releases run unchanged", () 
       const cwd = await mkdtemp(join(PARENT, "released-"));
       try {
         const options = { cwd, timeoutMs: TIMEOUT_MS, env: ownPort() };
-        const ran = await run(process.execPath, [...FROM_SOURCE, path], options);
+        const loader = path.endsWith(".ts") ? ["--import", "@oxc-node/core/register"] : [];
+        const ran = await run(process.execPath, [...loader, path], options);
         expect(ran.exitCode, ran.report).toBe(0);
       } finally {
         await rm(cwd, { recursive: true });

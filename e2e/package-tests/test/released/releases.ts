@@ -5,9 +5,6 @@ import { basename, join } from "node:path";
 import { onTestFinished } from "vitest";
 import { run } from "../../src/command.ts";
 
-/** Node flags that make a program import the packages' TypeScript sources. */
-export const FROM_SOURCE = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
-
 /** One subdirectory of a release's recordings, such as `b963372/sharding`. */
 export interface Recording {
   /** The version or commit that wrote it. */
