@@ -61,8 +61,8 @@ describe("the tarball of `pnpm pack:all`", () => {
     tarball = await packAllInOne(folder);
   }, TIMEOUT_MS);
 
+  // toolchains.test.ts installs it with npm.
   it.each([
-    ["npm", ["npm", "install"], {}],
     ["pnpm", ["pnpm", "add"], {}],
     ["Yarn", ["npx", "-y", "@yarnpkg/cli-dist@4", "add"], { YARN_NODE_LINKER: "node-modules" }],
     ["Bun", ["npx", "-y", "bun@1", "add"], {}],

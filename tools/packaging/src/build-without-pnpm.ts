@@ -23,7 +23,12 @@ async function buildPackages(): Promise<void> {
 }
 
 // pnpm also runs `prepare`, after every install. There, turbo builds what a command needs.
-if (!basename(process.env["npm_execpath"] ?? "").includes("pnpm")) {
+const isPnpm = basename(process.env["npm_execpath"] ?? "").includes("pnpm");
+// npm runs `prepare` twice for a git URL: when it installs the clone's dependencies, which it marks
+// with this variable, and again when it packs the clone.
+const isFirstOfTwo = "_PACOTE_NO_PREPARE_" in process.env && process.env["INIT_CWD"] === ROOT;
+
+if (!isPnpm && !isFirstOfTwo) {
   await buildPackages();
   await import("./assemble.ts");
 }
