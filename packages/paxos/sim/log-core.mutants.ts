@@ -46,7 +46,7 @@ const mutants: MutantsOfTarget = {
       file: `${CORE}/acceptor-state.ts`,
       original: "if (order < 0) return undefined;",
       planted: "if (order < 0) return state;",
-      firstSeed: 237,
+      firstSeed: 341,
     },
     {
       bug: "a promise is not written",
@@ -65,7 +65,7 @@ const mutants: MutantsOfTarget = {
       file: `${LOG}/member.ts`,
       original: "    this.observe(recovered.promised);\n",
       planted: "",
-      firstSeed: 445,
+      firstSeed: 596,
     },
     {
       bug: "a leader that hears of nobody goes on to lead",
@@ -106,7 +106,7 @@ const mutants: MutantsOfTarget = {
       file: `${LOG}/log-core.ts`,
       original: "if (first < firstInMemory) {",
       planted: "if (first < firstInMemory && first < 0) {",
-      firstSeed: 740,
+      firstSeed: 933,
     },
     {
       bug: "entries that are not on disk yet are forgotten",

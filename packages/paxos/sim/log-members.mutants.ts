@@ -11,14 +11,14 @@ const mutants: MutantsOfTarget = {
       file: `${LOG}/configurations.ts`,
       original: "const from = index + this.#window;",
       planted: "const from = index + 1;",
-      firstSeed: 870,
+      firstSeed: 1_071,
     },
     {
       bug: "a node that lost its data votes under its old identity",
       file: `${LOG}/configuration.ts`,
       original: "return voter.birth === undefined ? life.votes : voter.birth === life.birth;",
       planted: "return life.birth > 0;",
-      firstSeed: 475,
+      firstSeed: 1_001,
     },
     {
       bug: "new voters are not asked what they have accepted before a leader goes on with its own",
@@ -33,7 +33,7 @@ const mutants: MutantsOfTarget = {
       file: `${LOG}/leader.ts`,
       original: "if (node === id) this.#member.promiseItself(ballot, from);",
       planted: "if (node === id) return;",
-      firstSeed: 1620,
+      firstSeed: 2_953,
     },
     {
       bug: "a change of voters is not filled up with no-ops, and waits for commands",
