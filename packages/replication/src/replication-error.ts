@@ -1,4 +1,5 @@
 import { brandError, QuorateError } from "@quorate/runtime/errors";
+import { Validator } from "@quorate/runtime/options";
 
 /**
  * Why a call failed. A closed list:
@@ -25,6 +26,11 @@ export type ReplicationErrorCode =
   | "damaged"
   | "storage-failed"
   | "invariant-broken";
+
+/** Validates the options and arguments of this package. @internal */
+export const validate: Validator = new Validator(
+  (message) => new ReplicationError("invalid-option", message),
+);
 
 /** The only error that a replicated log, and a node of one, throw of their own; how a *proposal* ends is an `Outcome`. */
 export class ReplicationError extends QuorateError<ReplicationErrorCode> {

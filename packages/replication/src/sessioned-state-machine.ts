@@ -1,3 +1,4 @@
+import { applyCommands } from "./apply-commands.ts";
 import { ByteReader } from "./core/byte-reader.ts";
 import { ByteWriter } from "./core/byte-writer.ts";
 import { ChunkSource } from "./chunk-source.ts";
@@ -7,7 +8,6 @@ import type { SessionCommand } from "./session.ts";
 import { type SessionOptions, validatedSessionOptions } from "./session-options.ts";
 import { SessionTable } from "./session-table.ts";
 import type { Committed, StateMachine } from "./state-machine.ts";
-import { ReplicationError } from "./replication-error.ts";
 
 /** How one entry of the log ended. */
 export type Applied =
@@ -191,13 +191,7 @@ class Batch {
 
   #flush(): void {
     if (this.#commands.length === 0) return;
-    const results = this.#machine.apply(this.#commands);
-    if (results.length !== this.#commands.length) {
-      throw new ReplicationError(
-        "corrupt",
-        `the state machine gave ${results.length} results to ${this.#commands.length} commands`,
-      );
-    }
+    const results = applyCommands(this.#machine, this.#commands);
     for (const [at, fresh] of this.#fresh.entries()) {
       const result = results[at]!;
       this.#applied[fresh.at] = { kind: "result", result };

@@ -14,6 +14,11 @@ export interface StateMachine {
    */
   readonly durable?: DurableState | undefined;
   /**
+   * Set to true if `snapshot()` fixes its view before it returns, so that commands may be applied
+   * while the chunks are read.
+   */
+  readonly concurrentSnapshots?: boolean | undefined;
+  /**
    * Applies committed commands in order and returns the result of each. Called with rising indices,
    * each index once in the life of this state. Must not throw: a command that cannot be carried out
    * has a result that says so. A throw stops the node, since its state can no longer be trusted.

@@ -68,8 +68,11 @@ export interface ConsensusCore<Message, Write, Proof> {
   /**
    * Adds a copy of a command to the log and returns its index; undefined when this node does not lead,
    * and `overloaded` when too much is uncommitted already. Nothing was done then.
+   *
+   * `timeoutMs` is how long the caller waits. A core that queues commands may replace one that has
+   * waited this long with a no-op.
    */
-  propose(payload: Uint8Array): number | "overloaded" | undefined;
+  propose(payload: Uint8Array, timeoutMs?: number): number | "overloaded" | undefined;
   /** Asks to confirm that this node leads; false when it does not. Ends in `reads` or `abandonedReads`. */
   read(id: number): boolean;
   /**

@@ -24,6 +24,7 @@ import { Counters } from "./counters.ts";
 import type { DrivenNode, NodeMetrics } from "./driven-node.ts";
 import { failureOf } from "./failure.ts";
 import { LeaderWatch } from "./leader-watch.ts";
+import { transferLeadership } from "./leadership-transfer.ts";
 import type { ValidatedNodeOptions } from "./node-options.ts";
 import { Proposals } from "./proposals.ts";
 import { Proposer } from "./proposer.ts";
@@ -107,15 +108,17 @@ export class DrivenLog<
 
   /** See `RaftNode`. */
   async transferLeadership(to?: string): Promise<string> {
-    const { clock, transport } = this.#dependencies;
-    const { electionTimeoutMs } = this.#options;
-    const { core } = this.#requireRunning();
-    this.#lease?.giveUp(core.server.term);
-    if (!this.input(() => core.handOver?.(to))) {
-      const reason = `${transport.nodeId} does not lead, or ${to ?? "nobody"} can take over`;
-      throw new ReplicationError("unavailable", reason);
-    }
-    return this.#leaderWatch.another(transport.nodeId, clock, 2 * electionTimeoutMs);
+    return transferLeadership(to, {
+      engine: this.#requireRunning().engine,
+      lease: this.#lease,
+      leaderWatch: this.#leaderWatch,
+      clock: this.#dependencies.clock,
+      electionTimeoutMs: this.#options.electionTimeoutMs,
+    });
+  }
+
+  async takeSnapshot(): Promise<void> {
+    return this.#requireRunning().snapshots.takeNow();
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -25,6 +25,13 @@ export interface DrivenNode<
   stop(): Promise<void>;
   /** Told once if the node had to stop by itself: a write failed, an invariant broke, its data is lost. */
   onFailure(listener: (error: ReplicationError) => void): () => void;
+  /**
+   * Takes a snapshot now, so that a restart replays none of the entries applied so far. Resolves
+   * when the snapshot is on disk.
+   *
+   * @throws {ReplicationError} `stopped`, or `storage-failed` if the snapshot cannot be written.
+   */
+  takeSnapshot(): Promise<void>;
   status(): Status;
   /** Counters since the start, and gauges. */
   metrics(): NodeMetrics;

@@ -81,4 +81,4 @@ export { FailureDetector } from "./failure-detector.ts";
 export { SnapshotStore } from "./snapshot-store.ts";
 export { startTicking } from "./start-ticking.ts";
 export { trySend } from "./try-send.ts";
-export { invariant } from "../replication-error.ts";
+export { invariant, validate } from "../replication-error.ts";

@@ -77,7 +77,9 @@ export class Proposer {
       const place = session && proposals.placeOf(session);
       if (place !== undefined) return proposals.add(place, proposal, signal);
       const index = engine.input((core) =>
-        isBehind && core.server.leader === core.server.id ? "overloaded" : core.propose(payload),
+        isBehind && core.server.leader === core.server.id
+          ? "overloaded"
+          : core.propose(payload, timeoutMs),
       );
       if (index === undefined) return settle(rejected("not-leader", leader));
       if (index === "overloaded") return settle(rejected("overloaded"));

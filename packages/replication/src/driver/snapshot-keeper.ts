@@ -116,6 +116,15 @@ export class SnapshotKeeper {
     if (isDue && this.#clock.now() >= this.#notBeforeMs) this.#begin();
   }
 
+  /** Takes a snapshot of everything applied so far, after any snapshot that is in progress. */
+  async takeNow(): Promise<void> {
+    while (this.#taking || this.#applier.isRestoring) await Promise.all(this.#underWay);
+    if (this.#applier.last.index <= this.#engine.core.server.snapshot.index) return;
+    this.#begin();
+    while (this.#taking) await Promise.all(this.#underWay);
+    if (this.#failures > 0) throw new ReplicationError("storage-failed", this.#lastFailure);
+  }
+
   /** Gives the state machine what `prepareRestore` has found at a start, and closes that. */
   restoreFirst({ position, file }: OpenSnapshot): Promise<void> {
     this.#applier.restoreBegins();
