@@ -75,7 +75,7 @@ describe("a node of the log", () => {
 
   it.each([
     [{ voters: [] }, "voters"],
-    [{ voters: ["n1", "n1"] }, "a name of its own"],
+    [{ voters: ["n1", "n1"] }, "voter names must be unique"],
     [{ window: 0 }, "window"],
     [{ window: 100_000 }, "window"],
     [{ directory: "" }, "directory"],

@@ -282,12 +282,15 @@ describe("a Raft node", () => {
   });
 
   it.each([
-    [{ voters: ["n1", "n1"] }, "a name of its own"],
+    [{ voters: ["n1", "n1"] }, "voter names must be unique"],
     [{ voters: [] }, "1 to 15"],
     [{ voters: ["n1"], heartbeatMs: 100, electionTimeoutMs: 300 }, "at least 4 × heartbeatMs"],
-    [{ voters: ["n1"], maxAppendBytes: 0 }, "maxAppendBytes must be a whole number from 1"],
-    [{ voters: ["n1"], maxCommandBytes: 2 ** 30 }, "maxCommandBytes must be at most"],
-    [{ voters: ["n1"], maxInflightBytes: 2 ** 30 }, "maxInflightBytes must be at most"],
+    [{ voters: ["n1"], maxAppendBytes: 0 }, "maxAppendBytes must be an integer of at least 1"],
+    [{ voters: ["n1"], maxCommandBytes: 2 ** 30 }, "maxCommandBytes must be an integer from 1 to"],
+    [
+      { voters: ["n1"], maxInflightBytes: 2 ** 30 },
+      "maxInflightBytes must be an integer from 1 to",
+    ],
     [{ voters: ["n1"], maxCommandBytes: 2 ** 24 }, "less than the transport's maxMessageBytes"],
     [{ voters: ["n1"], directory: "" }, "directory must not be empty"],
   ])("options out of range are refused by name: %j", async (options, message) => {

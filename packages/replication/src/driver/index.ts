@@ -54,11 +54,13 @@ export {
   stoppedStatus,
 } from "./member-status.ts";
 export {
+  NODE_OPTION_RULES,
   type NodeOptions,
   requireAtMost,
   requireThat,
   requireVoters,
   requireWhole,
+  STATE_MACHINE_RULE,
   type ValidatedNodeOptions,
   validatedNodeOptions,
 } from "./node-options.ts";

@@ -1,120 +1,172 @@
-import { ReplicationError } from "../replication-error.ts";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { ReplicationError, validate } from "../replication-error.ts";
 import type { SessionOptions } from "../session-options.ts";
 
-/** How a node of a replicated log behaves, whatever its algorithm. The same on all of a cluster. */
+/** Options that Raft and Paxos nodes share. Use the same values on every node of a cluster. */
 export interface NodeOptions {
   /**
-   * The name of the group, of 1 to 64 letters, digits, dots, underscores and hyphens, when several
-   * groups share a transport: each has its own log, state machine and leader.
+   * Name of the consensus group, for running several groups on one transport. Each group has its
+   * own log, state machine and leader. Use 1 to 64 letters, digits, dots, underscores and hyphens.
    *
-   * @default no name: the only group on its transports that has none
+   * @default the unnamed group, of which a transport can have one
    */
   readonly group?: string;
   /**
-   * Milliseconds without a leader after which a node tries to take its place, to twice that, drawn at
-   * random. At least 4 heartbeats, and far above a round trip and a disk write.
+   * A node starts an election after a random time between one and two of these timeouts without
+   * contact with a leader. Must be at least 4 heartbeats, and should be far longer than a round
+   * trip plus a disk write.
    *
    * @default 1_000
    */
   readonly electionTimeoutMs?: number;
-  /** Milliseconds between two signs of life of a leader. @default 100 */
+  /** Interval between the leader's heartbeats. @default 100 */
   readonly heartbeatMs?: number;
   /**
-   * Most bytes of entries in one message, below the transport's `maxMessageBytes`.
+   * Maximum size of the entries in one message. Must be at least 1,024 less than the transport's
+   * `maxMessageBytes`.
    *
    * @default 262_144
    */
   readonly maxAppendBytes?: number;
-  /** Messages with entries that a node may have unanswered. @default 256 */
+  /** Maximum number of unacknowledged messages with entries, per follower. @default 256 */
   readonly maxInflightMessages?: number;
-  /** Bytes of entries that a node may have unanswered; at most 128 MiB. @default 16_777_216 */
+  /** Maximum size of unacknowledged entries, per follower. At most 128 MiB. @default 16_777_216 */
   readonly maxInflightBytes?: number;
   /**
-   * Bytes of proposals that a leader holds uncommitted; more are `overloaded`. At most 128 MiB.
+   * Maximum size of the leader's uncommitted proposals. Further proposals are rejected as
+   * `overloaded`. At most 128 MiB.
    *
    * @default 67_108_864
    */
   readonly maxUncommittedBytes?: number;
   /**
-   * Bytes of a command; a larger one is `too-large`. At most 60 MiB, and below the transport's
-   * `maxMessageBytes`.
+   * Maximum size of a command. A larger one is rejected as `too-large`. At most 60 MiB, and at
+   * least 1,024 less than the transport's `maxMessageBytes`.
    *
    * @default 8_388_608
    */
   readonly maxCommandBytes?: number;
   /**
-   * A snapshot is taken after this many bytes of applied entries, and bounds the log on disk and in
-   * memory, to about twice this.
+   * A snapshot is taken after this many bytes of entries have been applied. This limits the log to
+   * about twice this size, on disk and in memory.
    *
    * @default 67_108_864
    */
   readonly snapshotAfterBytes?: number;
   /**
-   * And not before these are so many percent of the last snapshot. So a large state is not written again and
-   * again; its log is then longer, by that much.
+   * Delays a snapshot until the applied entries also reach this percentage of the last snapshot's
+   * size. A large state is then rewritten less often, and its log grows longer.
    *
    * @default 0
    */
   readonly snapshotAfterPercent?: number;
   /**
-   * Bytes of entries that stay in memory once they are applied and on disk; older ones are read from there
-   * for nodes that lag. 0 or more.
+   * Maximum size of the applied, persisted entries that stay in memory. Older entries are read
+   * from disk when a lagging follower needs them. May be 0.
    *
    * @default 16_777_216
    */
   readonly maxLogBytesInMemory?: number;
-  /** Entries that are kept behind a snapshot for nodes that lag a little. @default 10_000 */
+  /** Number of entries retained before a snapshot, for followers that lag slightly. @default 10_000 */
   readonly catchUpEntries?: number;
   /**
-   * Bytes of those entries, at most; four times as many while a node that answers is still being
-   * brought up, so that it can go on from the snapshot that it was sent.
+   * Maximum size of the `catchUpEntries`. Four times as much is retained while a responsive
+   * follower is catching up, so that it can continue from the snapshot it received.
    *
    * @default `snapshotAfterBytes`
    */
   readonly catchUpBytes?: number;
   /**
-   * Bytes of snapshots that a node sends a second, to all others together, so that its disk and network have room
-   * for the rest.
+   * Rate limit for all the snapshots that a node sends, which leaves disk and network capacity for
+   * other work.
    *
    * @default no limit
    */
   readonly maxSnapshotBytesPerSecond?: number;
-  /** Reads that may wait to be confirmed; more are `unavailable`. @default 100_000 */
+  /** Maximum number of reads awaiting confirmation. More fail as `unavailable`. @default 100_000 */
   readonly maxWaitingReads?: number;
-  /** Bounds on what is remembered for retries. */
+  /** Limits on the sessions and results that are retained to deduplicate retries. */
   readonly sessions?: SessionOptions;
 }
 
-/** Left out where they are not given: whoever reads them knows what holds then. */
-const WITHOUT_DEFAULT = [
-  "group",
-  "snapshotAfterPercent",
-  "catchUpBytes",
-  "maxLogBytesInMemory",
-  "maxSnapshotBytesPerSecond",
-] as const;
-type WithoutDefault = (typeof WITHOUT_DEFAULT)[number];
+/** Options whose defaults are applied where they are used. */
+type WithoutDefault =
+  | "group"
+  | "snapshotAfterPercent"
+  | "catchUpBytes"
+  | "maxLogBytesInMemory"
+  | "maxSnapshotBytesPerSecond";
 
+/** Node options after validation, with the defaults applied. @internal */
 export type ValidatedNodeOptions = Required<Omit<NodeOptions, WithoutDefault>> &
   Pick<NodeOptions, WithoutDefault>;
 
-/** Part of protocols' names, so without a slash, and short enough for any transport. */
+/** A group name becomes part of protocol names, so it is short and has no slash. */
 const GROUP_NAME = /^[A-Za-z0-9._-]{1,64}$/;
-/** Below the write-ahead log's largest record, 64 MiB, with room for the headers. */
+/** The write-ahead log's record limit of 64 MiB, less space for headers. */
 const LARGEST_COMMAND_BYTES = 60 * 1024 * 1024;
-/** Half of what the write-ahead log lets wait for the disk, so that these bounds come first. */
-const LARGEST_BYTES_UNDER_WAY = 128 * 1024 * 1024;
-const MAY_BE_0: readonly string[] = [
-  "maxLogBytesInMemory",
-  "catchUpEntries",
-  "catchUpBytes",
-  "snapshotAfterPercent",
-];
-/** What a message has besides its entries, at most. */
+/** Half of the write-ahead log's queue limit, so that the node's limits are reached first. */
+const LARGEST_PENDING_BYTES = 128 * 1024 * 1024;
+/** Upper bound on the size of a message without its entries. */
 const MESSAGE_OVERHEAD_BYTES = 1_024;
 
+const POSITIVE_INTEGER = is.integer({ min: 1 });
+const NON_NEGATIVE_INTEGER = is.integer({ min: 0 });
+const TIMEOUT = is.number({ min: 0, max: Infinity });
+
+/** Rules for `NodeOptions`. An algorithm spreads them into the rules for its own options. @internal */
+export const NODE_OPTION_RULES: OptionRules<NodeOptions> = {
+  group: {
+    expected: '1 to 64 letters, digits, ".", "_" and "-"',
+    accepts: (value) => typeof value === "string" && GROUP_NAME.test(value),
+  },
+  electionTimeoutMs: POSITIVE_INTEGER,
+  heartbeatMs: POSITIVE_INTEGER,
+  maxAppendBytes: POSITIVE_INTEGER,
+  maxInflightMessages: POSITIVE_INTEGER,
+  maxInflightBytes: is.integer({ min: 1, max: LARGEST_PENDING_BYTES }),
+  maxUncommittedBytes: is.integer({ min: 1, max: LARGEST_PENDING_BYTES }),
+  maxCommandBytes: is.integer({ min: 1, max: LARGEST_COMMAND_BYTES }),
+  snapshotAfterBytes: POSITIVE_INTEGER,
+  snapshotAfterPercent: NON_NEGATIVE_INTEGER,
+  maxLogBytesInMemory: NON_NEGATIVE_INTEGER,
+  catchUpEntries: NON_NEGATIVE_INTEGER,
+  catchUpBytes: NON_NEGATIVE_INTEGER,
+  maxSnapshotBytesPerSecond: POSITIVE_INTEGER,
+  maxWaitingReads: POSITIVE_INTEGER,
+  sessions: is.options<SessionOptions>({
+    sessionTtlMs: {
+      expected: "a number greater than 0",
+      accepts: (value) => typeof value === "number" && value > 0,
+    },
+    maxSessions: POSITIVE_INTEGER,
+    maxResultsPerSession: POSITIVE_INTEGER,
+  }),
+};
+
+/** Rule for an argument or option that must be a `StateMachine`. @internal */
+export const STATE_MACHINE_RULE: Rule = is.object(
+  "a StateMachine (an object with the methods apply, snapshot and restore)",
+  ["apply", "snapshot", "restore"],
+);
+
+const DEFAULTS: ValidatedNodeOptions = {
+  electionTimeoutMs: 1_000,
+  heartbeatMs: 100,
+  maxAppendBytes: 256 * 1024,
+  maxInflightMessages: 256,
+  maxInflightBytes: 16 * 1024 * 1024,
+  maxUncommittedBytes: 64 * 1024 * 1024,
+  maxCommandBytes: 8 * 1024 * 1024,
+  snapshotAfterBytes: 64 * 1024 * 1024,
+  catchUpEntries: 10_000,
+  maxWaitingReads: 100_000,
+  sessions: {},
+};
+
 /**
- * Every default filled in, every field checked; the fields that an algorithm adds are for it to check.
+ * Validates the shared options, checks them against each other and the transport, and applies the
+ * defaults. Other keys are ignored: the algorithm validates its own options and reports unknown ones.
  *
  * @throws {ReplicationError} `invalid-option`.
  * @internal
@@ -123,51 +175,27 @@ export function validatedNodeOptions(
   options: NodeOptions,
   transport: { readonly maxMessageBytes: number },
 ): ValidatedNodeOptions {
-  const all: ValidatedNodeOptions = {
-    ...Object.fromEntries(
-      WITHOUT_DEFAULT.filter((name) => options[name] !== undefined).map((name) => [
-        name,
-        options[name],
-      ]),
-    ),
-    electionTimeoutMs: options.electionTimeoutMs ?? 1_000,
-    heartbeatMs: options.heartbeatMs ?? 100,
-    maxAppendBytes: options.maxAppendBytes ?? 256 * 1024,
-    maxInflightMessages: options.maxInflightMessages ?? 256,
-    maxInflightBytes: options.maxInflightBytes ?? 16 * 1024 * 1024,
-    maxUncommittedBytes: options.maxUncommittedBytes ?? 64 * 1024 * 1024,
-    maxCommandBytes: options.maxCommandBytes ?? 8 * 1024 * 1024,
-    snapshotAfterBytes: options.snapshotAfterBytes ?? 64 * 1024 * 1024,
-    catchUpEntries: options.catchUpEntries ?? 10_000,
-    maxWaitingReads: options.maxWaitingReads ?? 100_000,
-    sessions: options.sessions ?? {},
-  };
-  for (const [name, value] of Object.entries(all)) {
-    if (typeof value === "number") requireWhole(name, value, MAY_BE_0.includes(name) ? 0 : 1);
-  }
-  requireThat(
-    all.group === undefined || GROUP_NAME.test(all.group),
-    `group must be 1 to 64 letters, digits, ".", "_" and "-", not ${JSON.stringify(all.group)}`,
+  const shared: NodeOptions = Object.fromEntries(
+    Object.keys(NODE_OPTION_RULES).map((name) => [name, options[name as keyof NodeOptions]]),
   );
+  const all = { ...DEFAULTS, ...validate.options("a node", shared, NODE_OPTION_RULES) };
   requireThat(
     all.electionTimeoutMs >= 4 * all.heartbeatMs,
     `electionTimeoutMs (${all.electionTimeoutMs}) must be at least 4 × heartbeatMs (${all.heartbeatMs})`,
   );
-  requireAtMost("maxCommandBytes", all.maxCommandBytes, LARGEST_COMMAND_BYTES);
-  requireAtMost("maxUncommittedBytes", all.maxUncommittedBytes, LARGEST_BYTES_UNDER_WAY);
-  requireAtMost("maxInflightBytes", all.maxInflightBytes, LARGEST_BYTES_UNDER_WAY);
   for (const name of ["maxCommandBytes", "maxAppendBytes"] as const) {
     requireThat(
       all[name] + MESSAGE_OVERHEAD_BYTES <= transport.maxMessageBytes,
-      `${name} (${all[name]}) must be ${MESSAGE_OVERHEAD_BYTES} less than the transport's ` +
-        `maxMessageBytes (${transport.maxMessageBytes}): lower the one or raise the other`,
+      `${name} (${all[name]}) must be at least ${MESSAGE_OVERHEAD_BYTES} less than the transport's ` +
+        `maxMessageBytes (${transport.maxMessageBytes}); lower ${name} or raise maxMessageBytes`,
     );
   }
   return all;
 }
 
 /**
- * @throws {ReplicationError} `invalid-option`: nobody, too many, or a name that is empty or twice.
+ * @throws {ReplicationError} `invalid-option`: if there are no voters or too many, or a name is
+ * empty or repeated.
  *
  * @internal
  */
@@ -178,7 +206,7 @@ export function requireVoters(voters: readonly string[], most: number): void {
   );
   requireThat(
     new Set(voters).size === voters.length && !voters.includes(""),
-    `each voter must have a name of its own: ${voters.join(", ")}`,
+    `voter names must be unique and not empty: ${voters.join(", ")}`,
   );
 }
 
@@ -190,7 +218,7 @@ export function requireVoters(voters: readonly string[], most: number): void {
 export function requireWhole(name: string, value: number, least: number): void {
   requireThat(
     Number.isSafeInteger(value) && value >= least,
-    `${name} must be a whole number from ${least}, not ${value}`,
+    `${name} must be an integer of at least ${least}, not ${value}`,
   );
 }
 
@@ -212,10 +240,10 @@ export function requireThat(holds: boolean, message: string): void {
   if (!holds) throw new ReplicationError("invalid-option", message);
 }
 
-/** Of all calls that wait for the cluster. */
+/** Default timeout of every call that waits for the cluster. */
 export const DEFAULT_TIMEOUT_MS = 5_000;
 
-/** @throws {ReplicationError} `invalid-option`: with it, a caller would wait for ever. */
+/** @throws {ReplicationError} `invalid-option` unless the timeout is a number of at least 0. */
 export function requireTimeout(timeoutMs: number): void {
-  requireThat(timeoutMs >= 0, `timeoutMs must be a number from 0, not ${timeoutMs}`);
+  validate.argument("timeoutMs", timeoutMs, TIMEOUT);
 }
