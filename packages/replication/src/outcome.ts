@@ -1,16 +1,16 @@
 /**
- * How a proposal ended.
+ * The result of a proposal.
  *
- * - `committed`: it is in the log for good, and this is what the state machine answered.
- * - `rejected`: it is surely not in the log and never will be. It may be proposed again.
- * - `unknown`: it may be in the log, or get there later, or never. To propose it again may apply it
- *   twice, unless it is proposed in the same session with the same sequence number.
+ * - `committed`: the command is permanently in the log, and `result` is the state machine's response.
+ * - `rejected`: the command is not in the log and never will be. It is safe to propose it again.
+ * - `unknown`: the command may be committed now, later or never. A retry can apply it twice, unless
+ *   the retry uses the same session and sequence number.
  */
 export type Outcome<R = Uint8Array> = CommittedOutcome<R> | RejectedOutcome | UnknownOutcome;
 
 export interface CommittedOutcome<R> {
   readonly kind: "committed";
-  /** Where in the log it stands, or, of a command that came again, a place behind it. */
+  /** Log index of the command. For a retry of an applied command, it may be a later index. */
   readonly index: number;
   readonly result: R;
 }
@@ -18,7 +18,7 @@ export interface CommittedOutcome<R> {
 export interface RejectedOutcome {
   readonly kind: "rejected";
   readonly reason: RejectionReason;
-  /** Who leads, as far as this node knows; given with `not-leader`. */
+  /** The current leader, if this node knows one. Set only with `not-leader`. */
   readonly leader?: string;
 }
 
@@ -28,13 +28,15 @@ export interface UnknownOutcome {
 }
 
 /**
- * - `not-leader`: this node does not lead; ask `leader`.
- * - `overloaded`: the bound on what is under way is reached; try again later.
- * - `too-large`: the command is above the largest size.
- * - `superseded`: another leader's entry has taken its place in the log.
- * - `stopped`: the node has stopped, or had not started.
- * - `session-expired`: the session is not known any more. An *earlier* try of the same command may
- *   have been applied, so after a retry this says nothing of the earlier ones.
+ * - `not-leader`: this node is not the leader. Send the request to `leader`.
+ * - `overloaded`: too much work is in flight. Retry later.
+ * - `too-large`: the command exceeds `maxCommandBytes`.
+ * - `superseded`: another leader's entry replaced the command in the log.
+ * - `stopped`: the node has stopped or has not started.
+ * - `session-expired`: the session no longer exists. This applies to the current attempt only: an
+ *   earlier attempt of the same command may have been applied.
+ * - `no-quorum`: returned by `reconfigure` only. Too few of the voters that the change would leave
+ *   responded, so the cluster would have become unavailable.
  */
 export type RejectionReason =
   | "not-leader"
@@ -42,15 +44,16 @@ export type RejectionReason =
   | "too-large"
   | "superseded"
   | "stopped"
-  | "session-expired";
+  | "session-expired"
+  | "no-quorum";
 
 /**
- * - `timeout`: not committed within the time allowed.
+ * - `timeout`: the command was not committed within the timeout.
  * - `aborted`: the caller's signal aborted.
- * - `leadership-lost`: this node stopped leading before the entry was committed.
- * - `snapshot`: the place in the log was passed by a snapshot from the new leader.
+ * - `leadership-lost`: this node lost leadership before the entry was committed.
+ * - `snapshot`: a snapshot from the new leader replaced the part of the log that held the entry.
  * - `stopped`: the node stopped before the entry was committed.
- * - `connection-lost`: the connection to the node that was asked broke before its answer.
+ * - `connection-lost`: the connection to the node that handled the request broke before it replied.
  */
 export type UnknownReason =
   | "timeout"

@@ -113,6 +113,7 @@ export class Attempts {
       case "superseded":
       case "too-large":
       case "session-expired":
+      case "no-quorum":
         return false;
     }
   }

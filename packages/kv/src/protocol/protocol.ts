@@ -112,6 +112,7 @@ export const REJECTION_REASONS: readonly RejectionReason[] = allOf<RejectionReas
   superseded: 3,
   stopped: 4,
   "session-expired": 5,
+  "no-quorum": 6,
 });
 
 export const UNKNOWN_REASONS: readonly UnknownReason[] = allOf<UnknownReason>({

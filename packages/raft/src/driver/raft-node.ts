@@ -1,9 +1,8 @@
-import type { Outcome, StateMachine, WaitOptions } from "@quorate/replication";
+import type { StateMachine } from "@quorate/replication";
 import type {
-  Change,
-  DrivenNode,
   FailureDetector,
   MemberStatus,
+  ReconfigurableNode,
 } from "@quorate/replication/driver";
 import type { Clock, Random } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
@@ -30,26 +29,7 @@ export interface RaftDependencies<S extends StateMachine> {
 }
 
 /** One member of a Raft cluster. */
-export interface RaftNode<S extends StateMachine> extends DrivenNode<S, RaftStatus> {
-  /**
-   * Changes who votes, in one step whatever the change; to be asked of the leader. A node that is to vote is
-   * sent the log first. The change is `committed` when the new voters decide alone: from then on those who
-   * were voted out may go. When the time is over before a new node has caught up, the outcome is
-   * `unknown`, and nothing is changed. One change at a time: a second one is `overloaded`.
-   *
-   * A name stands for a node's data. One whose data is gone is replaced by a node of another name.
-   *
-   * @returns the names of those that vote now.
-   * @throws {ReplicationError} `invalid-option` for nobody, too many, or a name twice.
-   */
-  reconfigure(change: Change, options?: WaitOptions): Promise<Outcome<readonly string[]>>;
-  /**
-   * Has another voter lead: `to`, or by default the one that has most. Proposals are `overloaded` meanwhile,
-   * mostly for a round trip; `stop` does it by itself. Resolves with the name of the new leader.
-   *
-   * @throws {ReplicationError} `unavailable` when this node does not lead, or nobody took over.
-   */
-  transferLeadership(to?: string): Promise<string>;
+export interface RaftNode<S extends StateMachine> extends ReconfigurableNode<S, RaftStatus> {
   /**
    * Lets another voter, whose data is gone for good, come back with an empty directory. Safe only while it
    * is down and all others have everything that was committed, none of which leads since before the loss:

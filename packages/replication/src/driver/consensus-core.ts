@@ -80,6 +80,8 @@ export interface ConsensusCore<Message, Write, Proof> {
    * False when it does not lead, or nobody could.
    */
   handOver?(to?: string, isUrgent?: boolean): boolean;
+  /** True while a leadership transfer makes `propose` return `overloaded`. */
+  readonly isTransferring?: boolean;
   /** The state machine held all up to `index` when the node started, which may be beyond its snapshot. */
   appliedBefore?(index: number): void;
   /** Whether the state machine is taking over a snapshot: meanwhile this node does not ask to lead. */

@@ -67,9 +67,14 @@ export {
 export {
   type Change,
   type ChangeEnd,
+  learnersAfter,
+  MAX_LEARNERS,
   namesAfter,
   type ReconfigurableCore,
   ReconfigurableLog,
+  type ReconfigurableNode,
+  type ReconfigureOptions,
+  validatedChange,
 } from "./reconfigurable-log.ts";
 export {
   type RecoverDependencies,

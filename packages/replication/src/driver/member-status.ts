@@ -1,27 +1,33 @@
 import type { ReplicationStatus } from "../replicated-log.ts";
 
-/** What a member of a cluster says of itself, whatever its algorithm. */
+/** Status of a cluster member, common to Raft and Paxos. */
 export interface MemberStatus extends ReplicationStatus {
-  /** Whether this node's votes count; not before it was added, or when it was removed or has lost its data. */
+  /**
+   * Whether this node's votes count. False for a learner, and for a node that has not been added,
+   * was removed or has lost its data.
+   */
   readonly isVoter: boolean;
-  /** What the newest snapshot on this node's disk covers; 0 when there is none. */
+  /** The non-voting replicas in the configuration. */
+  readonly learners: readonly string[];
+  /** Last index covered by the newest snapshot on this node's disk, or 0 if there is none. */
   readonly snapshotIndex: number;
-  /** Given by a leader: how far it knows each other node to be. */
+  /** Replication progress of each other node. Set only on the leader. */
   readonly followers: Readonly<Record<string, FollowerStatus>> | undefined;
 }
 
+/** The leader's view of another node. */
 export interface FollowerStatus {
-  /** It has all up to here. */
+  /** The node is known to have every entry up to this index. */
   readonly matchIndex: number;
   readonly state: "probe" | "replicate" | "snapshot";
-  /** Whether it was heard from since the last check of the quorum. */
+  /** Whether the node has responded since the last quorum check. */
   readonly active: boolean;
-  /** Whether its votes count; not while it gets the log before that. */
+  /** Whether the node's votes count. False for a learner and for a new voter that is catching up. */
   readonly isVoter: boolean;
 }
 
 /**
- * That of a node that was not started, or has ended.
+ * Returns the status of a node that is not running.
  *
  * @internal
  */
@@ -38,12 +44,13 @@ export function stoppedStatus(nodeId: string, voters: readonly string[]): Member
     firstIndex: 1,
     snapshotIndex: 0,
     voters,
+    learners: [],
     followers: undefined,
   };
 }
 
 /**
- * In words: what keeps a node itself from having everything applied that is committed.
+ * Describes the local reasons why a node has not applied every committed entry.
  *
  * @internal
  */

@@ -1,39 +1,114 @@
 import type { Clock, Timer } from "@quorate/runtime";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import type { Outcome, UnknownReason } from "../outcome.ts";
-import type { ReplicationStatus, WaitOptions } from "../replicated-log.ts";
+import type { WaitOptions } from "../replicated-log.ts";
+import { ReplicationError, validate } from "../replication-error.ts";
 import type { StateMachine } from "../state-machine.ts";
 import type { Algorithm, DriverDependencies } from "./algorithm.ts";
 import type { ConsensusCore } from "./consensus-core.ts";
 import { DrivenLog } from "./driven-log.ts";
+import type { DrivenNode } from "./driven-node.ts";
+import type { MemberStatus } from "./member-status.ts";
 import { DEFAULT_TIMEOUT_MS, requireVoters, type ValidatedNodeOptions } from "./node-options.ts";
 import { rejected } from "./proposals.ts";
 
-/** Who is to vote. */
+/** Maximum number of learners. The leader sends the whole log to each of them. */
+export const MAX_LEARNERS = 32;
+
+/**
+ * A membership change.
+ *
+ * - `add`: adds a voter, or promotes a learner.
+ * - `addLearner`: adds a non-voting replica. A learner receives the log and snapshots, serves
+ *   linearizable reads and forwards proposals, but never votes or campaigns.
+ * - `remove`: removes a voter or a learner.
+ * - `voters`: replaces all voters. Learners in the list are promoted, and other learners stay.
+ */
 export type Change =
   | { readonly add: string }
+  | { readonly addLearner: string }
   | { readonly remove: string }
   | { readonly voters: readonly string[] };
 
-/** How a change that a leader took on ended. */
+export interface ReconfigureOptions extends WaitOptions {
+  /**
+   * Skips the check that a quorum of the new voters is reachable. If it is not, the cluster is
+   * unavailable until enough of them return.
+   *
+   * @default false
+   */
+  readonly force?: boolean;
+}
+
+/** A node of a replicated log that supports membership changes and leadership transfer. */
+export interface ReconfigurableNode<
+  S extends StateMachine = StateMachine,
+  Status extends MemberStatus = MemberStatus,
+> extends DrivenNode<S, Status> {
+  /**
+   * Changes the membership. Call it on the leader. A new voter receives the log before its vote
+   * counts. Once the outcome is `committed`, removed nodes can be shut down.
+   *
+   * The change is rejected with `overloaded` while another change is in progress, and with
+   * `no-quorum` if a quorum of the new voters does not respond within an election timeout.
+   *
+   * @returns An outcome whose result lists the voters after the change.
+   * @throws {ReplicationError} `invalid-option` if the change is malformed, leaves no voter, exceeds
+   * the limit on voters or learners, or passes a voter to `addLearner`.
+   */
+  reconfigure(change: Change, options?: ReconfigureOptions): Promise<Outcome<readonly string[]>>;
+  /**
+   * Transfers leadership to the voter `to`, by default the most up-to-date one. The transfer usually
+   * takes one round trip. During it, proposals with `forward` wait for the new leader and others are
+   * rejected as `overloaded`. `stop` starts a transfer automatically.
+   *
+   * @returns The name of the new leader, which is `to` if `to` was given.
+   * @throws {ReplicationError} `unavailable` if this node is not the leader, `to` is not another
+   * voter, no node took over in time, or a node other than `to` did.
+   */
+  transferLeadership(to?: string): Promise<string>;
+}
+
+/** The result of a change that a leader accepted. */
 export interface ChangeEnd {
   readonly id: number;
-  /** Where the configuration stands in the log; undefined when the leader stopped leading first. */
+  /** Log index of the new configuration. Undefined if the change was rejected or leadership lost. */
   readonly index: number | undefined;
+  /** Set if the change was rejected before any part of it reached the log. */
+  readonly rejected?: "no-quorum";
 }
 
 /**
- * The names of those that a change lets vote, whoever votes now.
+ * Returns the voters after `change`.
  *
  * @internal
  */
-export function namesAfter(change: Change, now: readonly string[]): readonly string[] {
+export function namesAfter(change: Change, voters: readonly string[]): readonly string[] {
   if ("voters" in change) return change.voters;
-  if ("remove" in change) return now.filter((node) => node !== change.remove);
-  return now.includes(change.add) ? now : [...now, change.add];
+  if ("addLearner" in change) return voters;
+  if ("remove" in change) return voters.filter((node) => node !== change.remove);
+  return voters.includes(change.add) ? voters : [...voters, change.add];
 }
 
 /**
- * A core whose voters can change, one change at a time.
+ * Returns the learners after `change`, given the voters and learners before it. No node is both.
+ *
+ * @internal
+ */
+export function learnersAfter(
+  change: Change,
+  voters: readonly string[],
+  learners: readonly string[],
+): readonly string[] {
+  const after = new Set(learners);
+  if ("addLearner" in change) after.add(change.addLearner);
+  if ("remove" in change) after.delete(change.remove);
+  for (const voter of namesAfter(change, voters)) after.delete(voter);
+  return [...after];
+}
+
+/**
+ * A core whose membership can change, one change at a time.
  *
  * @internal
  */
@@ -43,19 +118,57 @@ export interface ReconfigurableCore<Message, Write, Proof> extends ConsensusCore
   Proof
 > {
   /**
-   * Undefined when this node does not lead, and `overloaded` when another change is under way. Ends in
-   * `takeChangesEnded`.
+   * Starts a change, whose result appears in `takeChangesEnded`. Returns undefined if this node is
+   * not the leader, and `overloaded` if another change is in progress.
+   *
+   * Unless `force` is set, nothing is appended until a quorum of the new voters has responded to a
+   * message sent after this call. If they do not within an election timeout, the change finishes
+   * with `rejected: "no-quorum"`.
    */
-  reconfigure(id: number, change: Change): "begun" | "overloaded" | undefined;
-  /** Gives a change up, if nothing of it is in the log yet. */
+  reconfigure(id: number, change: Change, force?: boolean): "begun" | "overloaded" | undefined;
+  /** Drops a change, unless part of it is already in the log. */
   withdrawChange(id: number): void;
   takeChangesEnded(): readonly ChangeEnd[];
 }
 
-type End = (outcome: Outcome<readonly string[]>) => void;
+const CHANGE_RULES = {
+  add: is.nonEmptyString,
+  addLearner: is.nonEmptyString,
+  remove: is.nonEmptyString,
+  voters: is.arrayOf(is.nonEmptyString),
+};
+
+const RECONFIGURE_RULES: OptionRules<ReconfigureOptions> = {
+  signal: is.abortSignal,
+  timeoutMs: is.number({ min: 0, max: Infinity }),
+  force: is.boolean,
+};
 
 /**
- * A driven log whose voters can change.
+ * Checks the shape of a change and returns a copy that the caller cannot modify.
+ *
+ * @throws {ReplicationError} `invalid-option`.
+ * @internal
+ */
+export function validatedChange(change: Change): Change {
+  type Fields = Partial<Record<keyof typeof CHANGE_RULES, unknown>>;
+  const fields = validate.options<Fields>("reconfigure", change, CHANGE_RULES);
+  const keys = Object.keys(fields);
+  if (keys.length !== 1) {
+    throw new ReplicationError(
+      "invalid-option",
+      "a change must have exactly one of add, addLearner, remove and voters, " +
+        `but has ${keys.join(" and ") || "none"}`,
+    );
+  }
+  const checked = fields as Change;
+  return "voters" in checked ? { voters: [...checked.voters] } : checked;
+}
+
+type Settle = (outcome: Outcome<readonly string[]>) => void;
+
+/**
+ * Adds membership changes to `DrivenLog`.
  *
  * @internal
  */
@@ -66,12 +179,15 @@ export class ReconfigurableLog<
   Write,
   Proof,
   Core extends ReconfigurableCore<Message, Write, Proof>,
-  Status extends ReplicationStatus,
-> extends DrivenLog<S, Recovered, Message, Write, Proof, Core, Status> {
+  Status extends MemberStatus,
+>
+  extends DrivenLog<S, Recovered, Message, Write, Proof, Core, Status>
+  implements ReconfigurableNode<S, Status>
+{
   readonly #clock: Clock;
   readonly #maxVoters: number;
-  /** Changes that this node was asked for, by number. */
-  readonly #changes = new Map<number, End>();
+  /** Pending changes, by ID. */
+  readonly #changes = new Map<number, Settle>();
   #lastId = 0;
 
   constructor(
@@ -86,45 +202,70 @@ export class ReconfigurableLog<
   }
 
   async reconfigure(
-    change: Change,
-    { signal, timeoutMs = DEFAULT_TIMEOUT_MS }: WaitOptions = {},
+    requested: Change,
+    options?: ReconfigureOptions,
   ): Promise<Outcome<readonly string[]>> {
+    const change = validatedChange(requested);
+    const {
+      signal,
+      timeoutMs = DEFAULT_TIMEOUT_MS,
+      force = false,
+    } = validate.options("reconfigure", options, RECONFIGURE_RULES);
     signal?.throwIfAborted();
+    this.#requireValidResult(change);
     const id = ++this.#lastId;
-    requireVoters(namesAfter(change, this.status().voters), this.#maxVoters);
-    const begun = this.input((core) => ({
-      result: core.reconfigure(id, change),
+    const started = this.input((core) => ({
+      result: core.reconfigure(id, change, force),
       leader: core.server.leader,
     }));
-    if (!begun) return rejected("stopped");
-    const { result, leader } = begun;
+    if (!started) return rejected("stopped");
+    const { result, leader } = started;
     if (result === "overloaded") return rejected("overloaded");
     if (result === undefined) return rejected("not-leader", leader);
-    return this.#ended(id, timeoutMs, signal);
+    return this.#awaitOutcome(id, timeoutMs, signal);
+  }
+
+  #requireValidResult(change: Change): void {
+    const { role, voters, learners } = this.status();
+    // Only the leader is sure to know the current members. Other nodes reply `not-leader`.
+    if (role !== "leader" && !("voters" in change)) return;
+    requireVoters(namesAfter(change, voters), this.#maxVoters);
+    if (!("addLearner" in change)) return;
+    const name = change.addLearner;
+    if (voters.includes(name)) {
+      const message = `cannot add ${name} as a learner because it is a voter; remove it first`;
+      throw new ReplicationError("invalid-option", message);
+    }
+    if (learnersAfter(change, voters, learners).length > MAX_LEARNERS) {
+      const message = `cannot add the learner ${name}: the limit is ${MAX_LEARNERS} learners`;
+      throw new ReplicationError("invalid-option", message);
+    }
   }
 
   protected override carriedOut(core: Core): void {
-    for (const { id, index } of core.takeChangesEnded()) {
-      if (index === undefined) this.#give(id, { kind: "unknown", reason: "leadership-lost" });
-      else this.#give(id, { kind: "committed", index, result: this.status().voters });
+    for (const { id, index, rejected: reason } of core.takeChangesEnded()) {
+      if (reason) this.#settle(id, rejected(reason));
+      else if (index === undefined)
+        this.#settle(id, { kind: "unknown", reason: "leadership-lost" });
+      else this.#settle(id, { kind: "committed", index, result: this.status().voters });
     }
   }
 
   protected override ended(): void {
     for (const id of [...this.#changes.keys()]) {
-      this.#give(id, { kind: "unknown", reason: "stopped" });
+      this.#settle(id, { kind: "unknown", reason: "stopped" });
     }
   }
 
-  #ended(
+  #awaitOutcome(
     id: number,
     timeoutMs: number,
     signal: AbortSignal | undefined,
   ): Promise<Outcome<readonly string[]>> {
     return new Promise((resolve) => {
-      const abort = (): void => this.#giveUp(id, "aborted");
+      const abort = (): void => this.#withdraw(id, "aborted");
       const timer: Timer = this.#clock.setTimer(timeoutMs, () => {
-        this.#giveUp(id, "timeout");
+        this.#withdraw(id, "timeout");
       });
       this.#changes.set(id, (outcome) => {
         timer.cancel();
@@ -135,13 +276,13 @@ export class ReconfigurableLog<
     });
   }
 
-  /** Nobody waits any more. A change that has not begun never will, and makes way for others. */
-  #giveUp(id: number, reason: UnknownReason): void {
+  /** The caller stopped waiting. A change that is not in the log yet is dropped, so others can run. */
+  #withdraw(id: number, reason: UnknownReason): void {
     this.input((core) => core.withdrawChange(id));
-    this.#give(id, { kind: "unknown", reason });
+    this.#settle(id, { kind: "unknown", reason });
   }
 
-  #give(id: number, outcome: Outcome<readonly string[]>): void {
+  #settle(id: number, outcome: Outcome<readonly string[]>): void {
     this.#changes.get(id)?.(outcome);
     this.#changes.delete(id);
   }

@@ -21,6 +21,7 @@ export function statusOf(core: LogCore, appliedIndex: number): PaxosLogStatus {
     firstIndex: log.base.index + 1,
     snapshotIndex: server.snapshot.index,
     voters: configurations.at(acceptor.decided + 1).nodes,
+    learners: [],
     followers: leadership && followersOf(core, leadership),
   };
 }
