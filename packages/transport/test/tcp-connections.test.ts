@@ -221,7 +221,7 @@ describe("the connection of a pair", () => {
     alice.removePeer("bob");
     await expect(request).rejects.toMatchObject({ code: "connection-lost" });
     await down;
-    expect(() => alice.send("bob", "m", EMPTY)).toThrow(/knows no address of bob/);
+    expect(() => alice.send("bob", "m", EMPTY)).toThrow(/has no address for bob/);
   });
 
   it("ends by cutOff, whoever dials, until rejoin; what was under way may have arrived", async () => {
@@ -238,7 +238,9 @@ describe("the connection of a pair", () => {
     await expect(underWay).rejects.toMatchObject({ code: "connection-lost" });
     await down;
     expect(alice.send("bob", "m", EMPTY)).toBe(false);
-    expect(alice.explain()).toEqual([expect.stringContaining("alice is cut off from all others")]);
+    expect(alice.explain()).toEqual([
+      expect.stringContaining("alice is cut off from all other nodes"),
+    ]);
     // Bob is turned away, too, and so is a newcomer that alice is told of.
     const refused = nextDiagnostic("unreachable", "bob");
     bob.addPeer("alice", alice.address);
@@ -311,11 +313,11 @@ describe("start and stop over TCP", () => {
 
   it("options out of their range are named", () => {
     const wrong = [
-      [{ maxMessageBytes: 1 }, /maxMessageBytes must be a whole number from 1024/],
+      [{ maxMessageBytes: 1 }, /maxMessageBytes must be an integer from 1024/],
       [{ maxQueuedBytesPerPeer: 5 }, /maxQueuedBytesPerPeer/],
-      [{ clusterId: "" }, /clusterId must be 1 to 255 bytes/],
+      [{ clusterId: "" }, /clusterId must be a string of 1 to 255 bytes/],
       [{ listen: { port: 65_536 } }, /listen\.port/],
-      [{ peers: { bob: { host: "h", port: 0 } } }, /the port of bob/],
+      [{ peers: { bob: { host: "h", port: 0 } } }, /peers\.bob\.port/],
       [{ reconnectBackoffMs: { min: 10, max: 5 } }, /reconnectBackoffMs\.max/],
       [{ keepAliveMs: 0 }, /keepAliveMs/],
     ] as const;

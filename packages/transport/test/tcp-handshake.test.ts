@@ -23,7 +23,7 @@ describe("a handshake", () => {
     const socket = await rawSocket(alice.address);
     socket.write(Buffer.from(sent, "latin1"));
     await closed(socket);
-    expect((await violation).reason).toMatch(/is not a node of quorate/);
+    expect((await violation).reason).toMatch(/is not a Quorate node/);
   });
 
   it("cut at any byte leaves nothing behind", async () => {
@@ -82,7 +82,7 @@ describe("#28: who is not who it should be is refused by name", () => {
     const seen = nextDiagnostic("refused", "alice");
     const told = nextDiagnostic("refused", "bob");
     await bob.start();
-    const reason = "alice is of cluster blue, bob of cluster green";
+    const reason = "alice belongs to cluster blue, but bob belongs to cluster green";
     await expect(bob.request("alice", "r", EMPTY)).rejects.toMatchObject({
       code: "refused",
       message: reason,
@@ -99,7 +99,7 @@ describe("#28: who is not who it should be is refused by name", () => {
     socket.write(greeting("bob", "alice", { version: 2 }));
     expect(await answer(socket)).toMatchObject({
       version: 1,
-      refused: "alice speaks protocol version 1, bob 2",
+      refused: "alice uses protocol version 1, but bob uses 2",
     });
     await closed(socket);
   });
@@ -111,7 +111,7 @@ describe("#28: who is not who it should be is refused by name", () => {
     await alice.start();
     await expect(alice.request("bob", "r", EMPTY)).rejects.toMatchObject({
       code: "refused",
-      message: "alice dialled bob, but this is carol",
+      message: "alice dialed bob, but reached carol",
     });
   });
 
@@ -121,7 +121,7 @@ describe("#28: who is not who it should be is refused by name", () => {
     const refused = nextDiagnostic("refused", "alice");
     const socket = await rawSocket(one.address);
     socket.write(greeting("alice", "alice"));
-    const reason = "the other side is named alice as this node, alice, is";
+    const reason = "both sides of the connection have the node ID alice";
     expect(await answer(socket)).toMatchObject({ refused: reason });
     expect((await refused).reason).toBe(reason);
   });

@@ -6,20 +6,23 @@ import {
   type TcpTransportOptions,
 } from "../src/tcp/index.ts";
 
-/** A node of one test: listens, dials fast, and is stopped when the test is over. */
+/** Creates a transport that listens on a free port, reconnects quickly and stops after the test. */
 export function tcpNode(
   nodeId: string,
   options: Partial<TcpTransportOptions> = {},
   dependencies: TcpTransportDependencies = {},
 ): TcpTransport {
+  return tcpClient(nodeId, { listen: { port: 0 }, ...options }, dependencies);
+}
+
+/** Same as `tcpNode`, but does not listen. */
+export function tcpClient(
+  nodeId: string,
+  options: Partial<TcpTransportOptions> = {},
+  dependencies: TcpTransportDependencies = {},
+): TcpTransport {
   const transport = createTcpTransport(
-    {
-      nodeId,
-      clusterId: "test",
-      listen: { port: 0 },
-      reconnectBackoffMs: { min: 1, max: 10 },
-      ...options,
-    },
+    { nodeId, clusterId: "test", reconnectBackoffMs: { min: 1, max: 10 }, ...options },
     dependencies,
   );
   onTestFinished(() => transport.stop());

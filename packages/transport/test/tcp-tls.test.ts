@@ -19,7 +19,8 @@ describe("with TLS", () => {
     await bob.start();
     await expect(bob.request("alice", "r", EMPTY)).rejects.toMatchObject({
       code: "refused",
-      message: "the certificate that bob presented to alice does not name bob",
+      message:
+        "the certificate that bob presented to alice does not name bob; it was issued for CN=mallory",
     });
   });
 
@@ -31,7 +32,8 @@ describe("with TLS", () => {
     await bob.start();
     await expect(bob.request("alice", "r", EMPTY)).rejects.toMatchObject({
       code: "refused",
-      message: "the certificate that alice presented to bob does not name alice",
+      message:
+        "the certificate that alice presented to bob does not name alice; it was issued for CN=mallory",
     });
   });
 

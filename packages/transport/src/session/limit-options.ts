@@ -1,37 +1,39 @@
-import { TransportError } from "../transport-error.ts";
+import { is, type OptionRules } from "@quorate/runtime/options";
+import { validate } from "../validate.ts";
 import type { SessionLimits } from "./session-context.ts";
 
-/** The bounds of what one peer may cost. Both sides of a pair may differ: the smaller one holds. */
+/** Limits on the resources that one peer can use. If two nodes differ, the smaller limit applies. */
 export interface LimitOptions {
   /**
-   * The largest message, request or answer, in bytes: 1 KiB to 1 GiB. A larger one of ours is
-   * `too-large`; one of the other side's closes its connection with `protocol-violation`.
+   * Maximum size of a message, request or response: 1 KiB to 1 GiB. Sending a larger one fails with
+   * `too-large`. Receiving a larger one closes the connection with `protocol-violation`.
    *
    * @default 16 MiB
    */
   readonly maxMessageBytes?: number;
   /**
-   * Most bytes that wait to leave for one peer, from `maxMessageBytes` on. Beyond it messages are
-   * dropped with a count, requests are `overloaded`, stream writes wait.
+   * Maximum size of the send queue for one peer, at least `maxMessageBytes`. While the queue is full,
+   * messages are dropped and counted, requests fail with `overloaded`, and stream writes wait.
    *
    * @default 64 MiB, or maxMessageBytes if that is more
    */
   readonly maxQueuedBytesPerPeer?: number;
   /**
-   * Most requests to one peer without an answer yet, and most of a peer's that are being served; one
-   * more is `overloaded`. A whole number from 1.
+   * Maximum number of pending requests to one peer, and of that peer's requests being handled.
+   * Further requests fail with `overloaded`.
    *
    * @default 16_384
    */
   readonly maxRequestsInFlightPerPeer?: number;
   /**
-   * Most streams open with one peer, either side's; one more is `overloaded`. A whole number from 1.
+   * Maximum number of open streams with one peer, in both directions together. Further streams fail
+   * with `overloaded`.
    *
    * @default 256
    */
   readonly maxStreamsPerPeer?: number;
   /**
-   * Bytes that a stream's other side may send before this side reads them: 1 KiB to 1 GiB.
+   * Maximum number of unread bytes that this node buffers for one stream: 1 KiB to 1 GiB.
    *
    * @default 1 MiB
    */
@@ -42,32 +44,38 @@ const KIB = 1_024;
 const MIB = 1_024 * KIB;
 const GIB = 1_024 * MIB;
 
-/** Every default filled in, every limit checked. @throws {TransportError} `invalid-option`. */
+export const LIMIT_RULES: OptionRules<LimitOptions> = {
+  maxMessageBytes: is.integer({ min: KIB, max: GIB }),
+  maxQueuedBytesPerPeer: is.integer({ min: KIB, max: 64 * GIB }),
+  maxRequestsInFlightPerPeer: is.integer({ min: 1, max: 2 ** 31 }),
+  maxStreamsPerPeer: is.integer({ min: 1, max: 2 ** 20 }),
+  streamWindowBytes: is.integer({ min: KIB, max: GIB }),
+};
+
+/**
+ * Validates the limits and applies their defaults. Other keys of `options` are ignored, so a
+ * transport can pass its whole options object.
+ *
+ * @throws {TransportError} `invalid-option`.
+ */
 export function checkedLimits(options: LimitOptions): SessionLimits {
-  const { maxMessageBytes = 16 * MIB } = options;
-  checkWhole("maxMessageBytes", maxMessageBytes, KIB, GIB);
-  const {
-    maxQueuedBytesPerPeer = Math.max(64 * MIB, maxMessageBytes),
-    maxRequestsInFlightPerPeer = 16_384,
-    maxStreamsPerPeer = 256,
-    streamWindowBytes = MIB,
-  } = options;
-  checkWhole("maxQueuedBytesPerPeer", maxQueuedBytesPerPeer, maxMessageBytes, 64 * GIB);
-  checkWhole("maxRequestsInFlightPerPeer", maxRequestsInFlightPerPeer, 1, 2 ** 31);
-  checkWhole("maxStreamsPerPeer", maxStreamsPerPeer, 1, 2 ** 20);
-  checkWhole("streamWindowBytes", streamWindowBytes, KIB, GIB);
+  validate.argument("options", options, is.object());
+  const limit = (name: keyof LimitOptions, fallback: number): number => {
+    const { [name]: value = fallback } = options;
+    validate.argument(name, value, LIMIT_RULES[name]);
+    return value;
+  };
+  const maxMessageBytes = limit("maxMessageBytes", 16 * MIB);
+  const maxQueuedBytesPerPeer = limit("maxQueuedBytesPerPeer", Math.max(64 * MIB, maxMessageBytes));
+  validate.argument("maxQueuedBytesPerPeer", maxQueuedBytesPerPeer, {
+    ...is.integer({ min: maxMessageBytes }),
+    expected: `at least maxMessageBytes (${maxMessageBytes})`,
+  });
   return {
     maxMessageBytes,
     maxQueuedBytesPerPeer,
-    maxRequestsInFlightPerPeer,
-    maxStreamsPerPeer,
-    streamWindowBytes,
+    maxRequestsInFlightPerPeer: limit("maxRequestsInFlightPerPeer", 16_384),
+    maxStreamsPerPeer: limit("maxStreamsPerPeer", 256),
+    streamWindowBytes: limit("streamWindowBytes", MIB),
   };
-}
-
-/** @throws {TransportError} `invalid-option`, naming the option. */
-export function checkWhole(name: string, value: number, min: number, max: number): void {
-  if (Number.isInteger(value) && value >= min && value <= max) return;
-  const range = `a whole number from ${min} to ${max}`;
-  throw new TransportError("invalid-option", `${name} must be ${range}, not ${value}`);
 }

@@ -1,35 +1,50 @@
 import type { AddressInfo, Server, Socket } from "node:net";
+import type { Server as TlsServer } from "node:tls";
 import type { Clock } from "@quorate/runtime";
 import { TransportError } from "../transport-error.ts";
+import { describeAddress, type TcpAddress } from "./address.ts";
+import { type CertificateProblem, peerCertificate, subjectOf } from "./certificate.ts";
+import type { Credentials } from "./credentials.ts";
 import { refusedChannel, violationChannel } from "./diagnostics.ts";
-import { type Identity, readGreeting } from "./handshake.ts";
+import { PROTOCOL_VERSION } from "./greeting.ts";
+import { type Identity, readGreeting, respondAndClose } from "./handshake.ts";
 import { Incoming } from "./incoming.ts";
-import type { TcpAddress } from "./options.ts";
 import { createListener } from "./sockets.ts";
 
-/** Listens, and lets in whoever greets properly. */
+/** Maximum number of out-of-date certificates that `explain` reports. The oldest is evicted. */
+const MAX_REJECTIONS = 16;
+
+/** How long `explain` reports an out-of-date certificate after its last use. */
+const REJECTION_RETENTION_MS = 60_000;
+
+/** Listens for connections and passes on those with a valid certificate and greeting. */
 export class Acceptor {
   readonly #identity: Identity;
   readonly #clock: Clock;
   readonly #onIncoming: (incoming: Incoming) => void;
   readonly #server: Server;
-  /** Raw connections: with TLS those whose encryption is still being negotiated, too. */
+  /** All open TCP sockets, including those in the TLS handshake. */
   readonly #sockets = new Set<Socket>();
-  /** How many of them greeted. */
-  #greetings = 0;
+  /** Recently rejected out-of-date certificates by subject, oldest first. */
+  readonly #rejections = new Map<string, { readonly reason: string; readonly atMs: number }>();
+  /** Number of open sockets whose greeting has arrived. */
+  #greeted = 0;
 
   constructor(identity: Identity, clock: Clock, onIncoming: (incoming: Incoming) => void) {
-    const { tls, handshakeTimeoutMs } = identity.options;
     this.#identity = identity;
     this.#clock = clock;
     this.#onIncoming = onIncoming;
-    this.#server = createListener(tls, handshakeTimeoutMs, (socket) => this.#welcome(socket));
+    this.#server = createListener(identity.credentials, identity.options.handshakeTimeoutMs, {
+      onSocket: (socket) => this.#awaitGreeting(socket),
+      onUntrusted: (socket, problem) => this.#rejectCertificate(socket, problem),
+    });
     this.#server.on("connection", (socket: Socket) => {
       this.#sockets.add(socket);
       socket.once("close", () => this.#sockets.delete(socket));
       this.#limitHandshakes(socket);
     });
-    this.#server.on("tlsClientError", (error: Error) => {
+    this.#server.on("tlsClientError", (error: Error, socket: Socket) => {
+      socket.destroy(); // Node.js leaves the socket open after a handshake timeout.
       this.#publish(refusedChannel, `TLS failed: ${error.message}`);
     });
   }
@@ -39,21 +54,35 @@ export class Acceptor {
     return { host: address, port };
   }
 
-  listen({ host, port }: TcpAddress): Promise<void> {
+  listen(address: TcpAddress): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#server.once("error", (cause: NodeJS.ErrnoException) => {
-        const message = `cannot listen on ${host}:${port}: ${cause.message}`;
+        const message = `cannot listen on ${describeAddress(address)}: ${cause.message}`;
         const code = cause.code === "EADDRINUSE" ? "address-in-use" : "invalid-option";
         reject(new TransportError(code, message, { cause }));
       });
-      this.#server.listen({ host, port }, () => {
-        this.#server.removeAllListeners("error").on("error", () => {}); // of single connections
+      this.#server.listen({ host: address.host, port: address.port }, () => {
+        // A later error means that one `accept` failed. The server continues to listen.
+        this.#server.removeAllListeners("error").on("error", () => {});
         resolve();
       });
     });
   }
 
-  /** Resolves when nobody is connected any more. */
+  /** Uses new credentials for future connections. Only for an acceptor that was created with TLS. */
+  setCredentials(credentials: Credentials): void {
+    (this.#server as TlsServer).setSecureContext(credentials.serverOptions);
+  }
+
+  /** Describes the expired or not yet valid certificates that were recently rejected. */
+  explain(): string[] {
+    const sinceMs = this.#clock.now() - REJECTION_RETENTION_MS;
+    return [...this.#rejections.values()]
+      .filter(({ atMs }) => atMs > sinceMs)
+      .map(({ reason }) => `${this.#identity.options.nodeId} rejected a connection: ${reason}`);
+  }
+
+  /** Stops listening and destroys all incoming connections. Resolves when they are closed. */
   close(): Promise<void> {
     return new Promise((resolve) => {
       this.#server.close(() => resolve());
@@ -61,19 +90,20 @@ export class Acceptor {
     });
   }
 
-  #welcome(socket: Socket): void {
+  #awaitGreeting(socket: Socket): void {
+    socket.on("error", () => {}); // A `close` event follows.
+    // A renewed certificate clears the report about its predecessor.
+    if (this.#rejections.size > 0) this.#rejections.delete(subjectOf(peerCertificate(socket)));
     const { handshakeTimeoutMs } = this.#identity.options;
-    socket.on("error", () => {}); // `close` follows
-    const late = `no greeting within ${handshakeTimeoutMs} ms`;
-    const timer = this.#clock.setTimer(handshakeTimeoutMs, () => socket.destroy(new Error(late)));
+    const timer = this.#clock.setTimer(handshakeTimeoutMs, () => socket.destroy());
     readGreeting(
       socket,
       (remote, rest) => {
         timer.cancel();
-        this.#greetings++;
-        socket.once("close", () => this.#greetings--);
+        this.#greeted++;
+        socket.once("close", () => this.#greeted--);
         if ("refused" in remote) socket.destroy();
-        else this.#greeted(new Incoming(socket, remote, rest, this.#identity, this.#clock));
+        else this.#checkGreeting(new Incoming(socket, remote, rest, this.#identity, this.#clock));
       },
       (error) => {
         timer.cancel();
@@ -83,20 +113,34 @@ export class Acceptor {
     );
   }
 
-  #limitHandshakes(newcomer: Socket): void {
-    const others = this.#sockets.size - this.#greetings - 1;
-    if (others < this.#identity.options.maxHandshakes) return;
-    this.#publish(refusedChannel, `${others} handshakes are under way already`);
-    newcomer.destroy();
+  /** The other side is not authenticated, so the refusal names neither this node nor its cluster. */
+  #rejectCertificate(socket: Socket, { subject, reason, outOfDate }: CertificateProblem): void {
+    socket.on("error", () => {}); // A `close` event follows.
+    const refusal = { version: PROTOCOL_VERSION, refused: reason, redundant: false, tls: true };
+    respondAndClose(socket, refusal, this.#clock, this.#identity.options.handshakeTimeoutMs);
+    if (outOfDate) {
+      this.#rejections.delete(subject);
+      this.#rejections.set(subject, { reason, atMs: this.#clock.now() });
+      const [oldest = subject] = this.#rejections.keys();
+      if (this.#rejections.size > MAX_REJECTIONS) this.#rejections.delete(oldest);
+    }
+    this.#publish(refusedChannel, `TLS failed: ${reason}`);
   }
 
-  #greeted(incoming: Incoming): void {
-    const objection = this.#identity.objection(incoming.remote, incoming.socket);
-    if (objection === undefined) {
+  #limitHandshakes(socket: Socket): void {
+    const others = this.#sockets.size - this.#greeted - 1;
+    if (others < this.#identity.options.maxHandshakes) return;
+    this.#publish(refusedChannel, `${others} handshakes are already in progress (maxHandshakes)`);
+    socket.destroy();
+  }
+
+  #checkGreeting(incoming: Incoming): void {
+    const reason = this.#identity.checkDialer(incoming.remote, incoming.socket);
+    if (reason === undefined) {
       this.#onIncoming(incoming);
     } else {
-      incoming.refuse(objection, false);
-      this.#publish(refusedChannel, objection, incoming.remote.from);
+      incoming.refuse(reason, false);
+      this.#publish(refusedChannel, reason, incoming.remote.from);
     }
   }
 

@@ -2,33 +2,34 @@ import type { Socket } from "node:net";
 import type { Clock, Timer } from "@quorate/runtime";
 import { TransportError } from "../transport-error.ts";
 import type { NodeId } from "../transport.ts";
+import { describeAddress, type TcpAddress } from "./address.ts";
 import { encodeGreeting, type Greeting, type Refusal } from "./greeting.ts";
 import { type Identity, readGreeting } from "./handshake.ts";
-import type { TcpAddress } from "./options.ts";
 import { dial } from "./sockets.ts";
 
 export interface DialOutcome {
   onEstablished(socket: Socket, remote: Greeting, rest: Uint8Array): void;
   onFailed(error: TransportError): void;
-  /** The other side prefers a connection of this pair that it knows of. */
+  /** Called if the other side prefers another connection between the two nodes. */
   onRedundant(): void;
 }
 
-/** One attempt to connect to a node. Tells its outcome once, unless it was abandoned. */
+/** One attempt to connect to a node. Reports exactly one outcome, unless it is abandoned. */
 export class DialAttempt {
-  /** From here on the other side may take this connection for established. */
+  /** True once the greeting is sent. The other side may then consider the connection established. */
   greeted = false;
-  readonly #peer: NodeId;
+  readonly #peer: NodeId | undefined;
   readonly #address: TcpAddress;
   readonly #identity: Identity;
   readonly #clock: Clock;
   readonly #outcome: DialOutcome;
   readonly #socket: Socket;
   #timer: Timer;
-  #over = false;
+  #finished = false;
 
+  /** Without a `peer`, the attempt only queries the ID of the node at the address. */
   constructor(
-    peer: NodeId,
+    peer: NodeId | undefined,
     address: TcpAddress,
     identity: Identity,
     clock: Clock,
@@ -39,13 +40,13 @@ export class DialAttempt {
     this.#identity = identity;
     this.#clock = clock;
     this.#outcome = outcome;
-    const { connectTimeoutMs, tls } = identity.options;
-    this.#timer = this.#failAfter(connectTimeoutMs, "was not reached");
-    this.#socket = dial(address, tls, () => this.#greet());
-    this.#socket.on("error", (cause) => this.#fail(`cannot be reached: ${cause.message}`, cause));
+    // The socket comes first, so that no timer is left running if creating it throws.
+    this.#socket = dial(address, identity.credentials, () => this.#greet());
+    this.#socket.on("error", (cause) => this.#socketFailed(cause));
+    this.#timer = this.#failAfter(identity.options.connectTimeoutMs, "was not reached");
   }
 
-  /** Nobody wants to know any more. */
+  /** Cancels the attempt without reporting an outcome. */
   abandon(): void {
     this.#finish();
     this.#socket.destroy();
@@ -54,58 +55,80 @@ export class DialAttempt {
   #greet(): void {
     const { handshakeTimeoutMs } = this.#identity.options;
     this.#timer.cancel();
-    this.#timer = this.#failAfter(handshakeTimeoutMs, "did not greet");
+    this.#timer = this.#failAfter(handshakeTimeoutMs, "did not complete the handshake");
     this.greeted = true;
     this.#socket.write(encodeGreeting(this.#identity.greeting(this.#peer)));
     readGreeting(
       this.#socket,
-      (greeting, rest) => this.#answered(greeting, rest),
-      (error) => this.#fail(`cannot be talked to: ${error.message}`, error),
+      (response, rest) => this.#handleResponse(response, rest),
+      (error) => {
+        const hint = error.code === "unreachable" ? this.#tlsHint() : "";
+        this.#fail(`failed the handshake: ${error.message}${hint}`, error);
+      },
     );
   }
 
-  #answered(answer: Greeting | Refusal, rest: Uint8Array): void {
-    if (this.#over) return;
-    if ("refused" in answer) {
-      if (answer.redundant) this.#end(() => this.#outcome.onRedundant());
-      else this.#refuse(answer.refused);
+  #handleResponse(response: Greeting | Refusal, rest: Uint8Array): void {
+    if (this.#finished) return;
+    if ("refused" in response) {
+      if (response.redundant) {
+        this.abandon();
+        this.#outcome.onRedundant();
+      } else if (response.tls) {
+        this.#fail(`rejected this node's certificate: ${response.refused}`);
+      } else {
+        this.#report(new TransportError("refused", response.refused));
+      }
       return;
     }
-    const wrongName = `${this.#identity.options.nodeId} dialled ${this.#peer}, but that is ${answer.from}`;
-    const objection =
-      this.#identity.objection(answer, this.#socket) ??
-      (answer.from === this.#peer ? undefined : wrongName);
-    if (objection === undefined) {
+    const reason = this.#identity.checkListener(response, this.#socket, this.#peer);
+    if (reason === undefined) {
       this.#finish();
-      this.#outcome.onEstablished(this.#socket, answer, rest);
+      this.#outcome.onEstablished(this.#socket, response, rest);
     } else {
-      this.#refuse(objection);
+      this.#report(new TransportError("refused", reason));
     }
   }
 
-  #refuse(reason: string): void {
-    this.#end(() => this.#outcome.onFailed(new TransportError("refused", reason)));
+  #socketFailed(cause: NodeJS.ErrnoException): void {
+    // If a name has several addresses, Node.js reports an AggregateError with an empty message.
+    const errors = cause instanceof AggregateError ? (cause.errors as Error[]) : [cause];
+    const message = errors.map((error) => error.message.trim()).join(", ");
+    const { code = "" } = cause;
+    if (code === "ECONNREFUSED") {
+      this.#fail(`cannot be reached: connection refused (${message})`, cause);
+    } else {
+      const hint = code === "ECONNRESET" || code.startsWith("ERR_SSL") ? this.#tlsHint() : "";
+      this.#fail(`cannot be reached: ${message}${hint}`, cause);
+    }
   }
 
-  #failAfter(timeoutMs: number, what: string): Timer {
-    return this.#clock.setTimer(timeoutMs, () => this.#fail(`${what} within ${timeoutMs} ms`));
+  /** A node closes the connection without a reason if only one side uses TLS. */
+  #tlsHint(): string {
+    if (!this.#identity.credentials) return "; if that node uses TLS, set the tls option here too";
+    return this.greeted ? "" : "; check that it is a Quorate node with the tls option set";
   }
 
-  #fail(what: string, cause?: Error): void {
-    if (this.#over) return;
-    const { host, port } = this.#address;
-    const message = `${this.#peer} at ${host}:${port} ${what}`;
-    this.#end(() => this.#outcome.onFailed(new TransportError("unreachable", message, { cause })));
+  #failAfter(timeoutMs: number, problem: string): Timer {
+    return this.#clock.setTimer(timeoutMs, () => this.#fail(`${problem} within ${timeoutMs} ms`));
   }
 
-  #end(tell: () => void): void {
-    this.#finish();
-    this.#socket.destroy();
-    tell();
+  #fail(problem: string, cause?: Error): void {
+    if (this.#finished) return;
+    let message = `${this.#peer ?? "the node"} at ${describeAddress(this.#address)} ${problem}`;
+    // Older nodes close the connection without a reason if this node's certificate has expired.
+    const own = this.#identity.credentials?.validityProblem();
+    if (own !== undefined && !problem.includes(own)) message += `; on this node, ${own}`;
+    this.#report(new TransportError("unreachable", message, { cause }));
+  }
+
+  #report(error: TransportError): void {
+    this.abandon();
+    this.#outcome.onFailed(error);
   }
 
   #finish(): void {
-    this.#over = true;
+    this.#finished = true;
     this.#timer.cancel();
   }
 }

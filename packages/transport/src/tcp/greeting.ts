@@ -1,38 +1,42 @@
-import { MAX_NAME_BYTES } from "../session/protocol-names.ts";
 import { TransportError } from "../transport-error.ts";
+import { MAX_NAME_BYTES } from "../validate.ts";
 
 export const PROTOCOL_VERSION = 1;
 
-/** What tells this protocol from any other, in every version. */
+/** The first bytes of every connection, in all protocol versions. */
 const MAGIC: Uint8Array = new TextEncoder().encode("quorate\n");
 const PREFIX_BYTES = MAGIC.length + 4;
 const MAX_GREETING_BYTES = 4 * 1_024;
 
-/** What each side says first. The side that dialled begins; the other one answers with its own. */
+/** The handshake message. The dialer sends its greeting first, and the listener responds with its own. */
 export interface Greeting {
   readonly version: number;
   readonly clusterId: string;
   readonly from: string;
-  /** Whom the sender believes to talk to. */
+  /** The node ID that the sender expects at the other end. */
   readonly to: string;
-  /** Drawn at random at each start of a node: tells a node that came back from its namesake. */
+  /** Set by a dialer that only queries the listener's ID. The listener then ignores `to`. */
+  readonly identify?: boolean;
+  /** Random ID of the sender's transport instance. Distinguishes two processes with one node ID. */
   readonly incarnation: string;
-  /** Grows with each greeting that one incarnation sends: tells an old connection from a new one. */
+  /** Increases with each greeting of an incarnation, so that the newer connection is known. */
   readonly sequence: number;
   readonly maxMessageBytes: number;
   readonly streamWindowBytes: number;
 }
 
-/** Instead of a greeting: the connection is not wanted. */
+/** Sent instead of a greeting to reject the connection. */
 export interface Refusal {
   readonly version: number;
-  /** Why, for people; names both nodes. */
+  /** Human-readable reason. */
   readonly refused: string;
-  /** Nothing is wrong: another connection of this pair is preferred. */
+  /** True if nothing is wrong and another connection between the two nodes is preferred. */
   readonly redundant: boolean;
+  /** True if the dialer's certificate failed verification. */
+  readonly tls?: boolean;
 }
 
-/** The text is JSON, so that a later version can tell an earlier one why they do not fit. */
+/** The body is JSON, so that nodes of different protocol versions can read each other's refusals. */
 export function encodeGreeting(greeting: Greeting | Refusal): Uint8Array {
   const text = Buffer.from(JSON.stringify(greeting));
   const bytes = Buffer.alloc(PREFIX_BYTES + text.length);
@@ -46,35 +50,37 @@ export class GreetingDecoder {
   #bytes: Uint8Array = new Uint8Array(0);
 
   /**
-   * Takes the next bytes; returns the greeting once it is complete, and what came after it.
+   * Adds a chunk. Once the greeting is complete, returns it with the bytes that followed it.
    *
-   * @throws {TransportError} `protocol-violation`, at the first byte that is wrong.
+   * @throws {TransportError} `protocol-violation` as soon as the input cannot be a greeting.
    */
   push(chunk: Uint8Array): { greeting: Greeting | Refusal; rest: Uint8Array } | undefined {
     this.#bytes = Buffer.concat([this.#bytes, chunk]);
     const magic = this.#bytes.subarray(0, MAGIC.length);
     if (magic.some((byte, at) => byte !== MAGIC[at])) {
-      throw violation(`it begins with ${JSON.stringify(Buffer.from(magic).toString("latin1"))}`);
+      throw violation(
+        `its data starts with ${JSON.stringify(Buffer.from(magic).toString("latin1"))}`,
+      );
     }
     if (this.#bytes.length < PREFIX_BYTES) return undefined;
     const length = Buffer.from(this.#bytes).readUInt32LE(MAGIC.length);
     if (length > MAX_GREETING_BYTES) throw violation(`its greeting has ${length} bytes`);
     const end = PREFIX_BYTES + length;
     if (this.#bytes.length < end) return undefined;
-    const greeting = parsed(this.#bytes.subarray(PREFIX_BYTES, end));
+    const greeting = parseGreeting(this.#bytes.subarray(PREFIX_BYTES, end));
     return { greeting, rest: this.#bytes.subarray(end) };
   }
 }
 
-function parsed(bytes: Uint8Array): Greeting | Refusal {
+function parseGreeting(bytes: Uint8Array): Greeting | Refusal {
   let value: unknown;
   try {
     value = JSON.parse(Buffer.from(bytes).toString("utf8"));
   } catch {
     throw violation("its greeting is not JSON");
   }
-  if (isRefusal(value) || isGreeting(value)) return value;
-  throw violation("its greeting lacks a field");
+  if (isRefusal(value) || (isGreeting(value) && !("refused" in value))) return value;
+  throw violation("its greeting has a missing or invalid field");
 }
 
 function isRefusal(value: unknown): value is Refusal {
@@ -85,7 +91,7 @@ function isRefusal(value: unknown): value is Refusal {
 function isGreeting(value: unknown): value is Greeting {
   const fields = (value ?? {}) as Partial<Greeting>;
   if (typeof fields.version !== "number") return false;
-  // Of another version only the number is sure: enough to refuse it by.
+  // Another version may have other fields. Its version number is enough to reject it.
   if (fields.version !== PROTOCOL_VERSION) return true;
   const { clusterId, from, to, incarnation } = fields;
   const texts = [clusterId, from, to, incarnation];
@@ -97,9 +103,9 @@ function isGreeting(value: unknown): value is Greeting {
   );
 }
 
-function violation(what: string): TransportError {
+function violation(reason: string): TransportError {
   return new TransportError(
     "protocol-violation",
-    `the other side is not a node of quorate: ${what}`,
+    `the other side is not a Quorate node: ${reason}`,
   );
 }

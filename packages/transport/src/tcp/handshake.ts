@@ -1,5 +1,10 @@
 import type { Socket } from "node:net";
+import type { Clock } from "@quorate/runtime";
 import { TransportError } from "../transport-error.ts";
+import type { NodeId } from "../transport.ts";
+import { namesNode, peerCertificate, subjectOf } from "./certificate.ts";
+import { isClientId } from "./client-id.ts";
+import { Credentials } from "./credentials.ts";
 import {
   encodeGreeting,
   type Greeting,
@@ -8,25 +13,29 @@ import {
   type Refusal,
 } from "./greeting.ts";
 import type { CheckedTcpOptions } from "./options.ts";
-import { certifies } from "./sockets.ts";
 
-/** Who this node is, in the handshakes of one start. */
+/** This node's side of every handshake: creates its greetings and checks those of other nodes. */
 export class Identity {
   readonly options: CheckedTcpOptions;
+  /** The TLS credentials for new connections. Replaced by `reloadTls`. */
+  credentials: Credentials | undefined;
   readonly #incarnation = globalThis.crypto.randomUUID();
   #sequence = 0;
 
+  /** @throws {TransportError} `invalid-option` if the TLS credentials are unusable. */
   constructor(options: CheckedTcpOptions) {
     this.options = options;
+    this.credentials = options.tls && new Credentials(options.tls);
   }
 
-  greeting(to: string): Greeting {
+  /** Creates the greeting for a node. Without `to`, the greeting only queries the node's ID. */
+  greeting(to: NodeId | undefined): Greeting {
     const { nodeId, clusterId, limits } = this.options;
     return {
       version: PROTOCOL_VERSION,
       clusterId,
       from: nodeId,
-      to,
+      ...(to === undefined ? { to: "(any node)", identify: true } : { to }),
       incarnation: this.#incarnation,
       sequence: ++this.#sequence,
       maxMessageBytes: limits.maxMessageBytes,
@@ -34,34 +43,70 @@ export class Identity {
     };
   }
 
-  /** Why that node is not to be talked to, naming both; undefined when all is well. */
-  objection(remote: Greeting, socket: Socket): string | undefined {
-    const { nodeId, clusterId, tls } = this.options;
-    if (remote.version !== PROTOCOL_VERSION) {
-      const other = remote.from ?? "the other side";
-      return `${nodeId} speaks protocol version ${PROTOCOL_VERSION}, ${other} ${remote.version}`;
-    }
+  /** Checks the greeting of a node that dialed this one. Returns the reason to reject it, if any. */
+  checkDialer(remote: Greeting, socket: Socket): string | undefined {
+    const { nodeId } = this.options;
     const { from, to } = remote;
-    if (remote.clusterId !== clusterId) {
-      return `${nodeId} is of cluster ${clusterId}, ${from} of cluster ${remote.clusterId}`;
+    const mismatch = this.#checkCluster(remote);
+    if (mismatch !== undefined) return mismatch;
+    if (remote.identify !== true) {
+      if (to !== nodeId) return `${from} dialed ${to}, but reached ${nodeId}`;
+      if (from === nodeId) return `both sides of the connection have the node ID ${nodeId}`;
     }
-    if (to !== nodeId) return `${from} dialled ${to}, but this is ${nodeId}`;
-    if (from === nodeId) return `the other side is named ${from} as this node, ${nodeId}, is`;
-    if (tls && !certifies(socket, from)) {
-      return `the certificate that ${from} presented to ${nodeId} does not name ${from}`;
+    return isClientId(from) ? undefined : this.#checkCertificate(from, socket);
+  }
+
+  /**
+   * Checks the greeting of a node that this one dialed. Returns the reason to reject it, if any.
+   * `expected` is undefined if any node of the cluster will do.
+   */
+  checkListener(remote: Greeting, socket: Socket, expected?: NodeId): string | undefined {
+    const { nodeId } = this.options;
+    const { from, to } = remote;
+    const mismatch = this.#checkCluster(remote);
+    if (mismatch !== undefined) return mismatch;
+    if (to !== nodeId) return `${from} responded to ${to}, but this node is ${nodeId}`;
+    if (expected !== undefined && from !== expected) {
+      return `${nodeId} dialed ${expected}, but reached ${from}`;
     }
-    return undefined;
+    return this.#checkCertificate(from, socket);
+  }
+
+  #checkCluster({ version, from, clusterId: remoteCluster }: Greeting): string | undefined {
+    const { nodeId, clusterId } = this.options;
+    if (version !== PROTOCOL_VERSION) {
+      // In a greeting of another version, only the version field has been validated.
+      const other = typeof from === "string" ? from : "the other side";
+      return `${nodeId} uses protocol version ${PROTOCOL_VERSION}, but ${other} uses ${version}`;
+    }
+    if (remoteCluster === clusterId) return undefined;
+    return `${nodeId} belongs to cluster ${clusterId}, but ${from} belongs to cluster ${remoteCluster}`;
+  }
+
+  #checkCertificate(peer: NodeId, socket: Socket): string | undefined {
+    if (!this.credentials) return undefined;
+    const certificate = peerCertificate(socket);
+    if (namesNode(certificate, peer)) return undefined;
+    const problem = `the certificate that ${peer} presented to ${this.options.nodeId} does not name ${peer}`;
+    return `${problem}; it was issued for ${subjectOf(certificate)}`;
   }
 }
 
-export function refusalOf(reason: string, redundant: boolean): Uint8Array {
-  const refusal: Refusal = { version: PROTOCOL_VERSION, refused: reason, redundant };
-  return encodeGreeting(refusal);
+/** Sends a last greeting or refusal. Destroys the socket if the other side does not close in time. */
+export function respondAndClose(
+  socket: Socket,
+  response: Greeting | Refusal,
+  clock: Clock,
+  timeoutMs: number,
+): void {
+  const timer = clock.setTimer(timeoutMs, () => socket.destroy());
+  socket.once("close", () => timer.cancel());
+  socket.end(encodeGreeting(response)).resume();
 }
 
 /**
- * Reads one greeting from a socket, then leaves the socket paused and without our listeners, save
- * one that swallows errors until the next owner comes.
+ * Reads one greeting, then pauses the socket and removes the listeners that this function added. The
+ * caller must handle the socket's `error` events.
  */
 export function readGreeting(
   socket: Socket,
@@ -86,7 +131,7 @@ export function readGreeting(
   };
   const closed = (): void => {
     finish();
-    onFailure(new TransportError("unreachable", "the other side closed it before it greeted"));
+    onFailure(new TransportError("unreachable", "the other side closed the connection"));
   };
   socket.on("data", read).once("close", closed);
 }

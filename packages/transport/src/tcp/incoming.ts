@@ -1,12 +1,13 @@
 import type { Socket } from "node:net";
 import type { Clock } from "@quorate/runtime";
-import { encodeGreeting, type Greeting } from "./greeting.ts";
-import { type Identity, refusalOf } from "./handshake.ts";
+import { encodeGreeting, type Greeting, PROTOCOL_VERSION, type Refusal } from "./greeting.ts";
+import { type Identity, respondAndClose } from "./handshake.ts";
 
-/** A connection that another node dialled and greeted on, and that nobody has answered yet. */
+/** An incoming connection whose greeting has arrived and still needs a response. */
 export class Incoming {
   readonly socket: Socket;
   readonly remote: Greeting;
+  /** Bytes that arrived after the greeting. */
   readonly rest: Uint8Array;
   readonly #identity: Identity;
   readonly #clock: Clock;
@@ -29,20 +30,21 @@ export class Incoming {
     return !this.socket.destroyed;
   }
 
-  get remoteAddress(): string {
-    return `${this.socket.remoteAddress}:${this.socket.remotePort}`;
-  }
-
   accept(): void {
     this.socket.write(encodeGreeting(this.#identity.greeting(this.remote.from)));
   }
 
-  /** Says why, naming both nodes, and closes. */
+  /** Responds to an `identify` query with this node's greeting, and closes. */
+  identify(): void {
+    this.#respondAndClose(this.#identity.greeting(this.remote.from));
+  }
+
+  /** Sends a refusal and closes. `reason` should name both nodes, since both sides report it. */
   refuse(reason: string, redundant: boolean): void {
-    // The other side closes once it has read why; if it does not, its time is over anyway.
-    const { handshakeTimeoutMs } = this.#identity.options;
-    const timer = this.#clock.setTimer(handshakeTimeoutMs, () => this.socket.destroy());
-    this.socket.once("close", () => timer.cancel());
-    this.socket.end(refusalOf(reason, redundant)).resume();
+    this.#respondAndClose({ version: PROTOCOL_VERSION, refused: reason, redundant });
+  }
+
+  #respondAndClose(response: Greeting | Refusal): void {
+    respondAndClose(this.socket, response, this.#clock, this.#identity.options.handshakeTimeoutMs);
   }
 }

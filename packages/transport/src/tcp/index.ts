@@ -1,5 +1,5 @@
 /**
- * A transport over TCP, optionally with TLS: one multiplexed connection a pair of nodes.
+ * A transport over TCP, with optional mutual TLS. Each pair of nodes shares one multiplexed connection.
  *
  * @example
  * ```ts
@@ -26,6 +26,10 @@ export {
   type TcpTransport,
   type TcpTransportDependencies,
 } from "./tcp-transport.ts";
-export type { TcpAddress, TcpTransportOptions, TlsOptions } from "./options.ts";
+export { formatAddress, parseAddress, type TcpAddress } from "./address.ts";
+export { createClientId } from "./client-id.ts";
+export type { TlsOptions } from "./credentials.ts";
+export type { IdentifyOptions } from "./identify.ts";
+export type { TcpTransportOptions } from "./options.ts";
 export type { TcpPeerMetrics, TcpTransportMetrics } from "./metrics.ts";
 export type { TransportDiagnostic } from "./diagnostics.ts";

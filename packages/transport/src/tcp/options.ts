@@ -1,32 +1,22 @@
-import { checkedLimits, checkWhole, type LimitOptions } from "../session/limit-options.ts";
-import { encodeName } from "../session/protocol-names.ts";
+import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { checkedLimits, LIMIT_RULES, type LimitOptions } from "../session/limit-options.ts";
 import type { SessionLimits } from "../session/session-context.ts";
+import { TransportError } from "../transport-error.ts";
 import type { NodeId } from "../transport.ts";
+import { MAX_TIMEOUT_MS, NAME, validate } from "../validate.ts";
+import { addressRule, type TcpAddress } from "./address.ts";
+import { isClientId } from "./client-id.ts";
+import { TLS_RULE, type TlsOptions } from "./credentials.ts";
 
-/** Where a node listens. */
-export interface TcpAddress {
-  /** A name or an IP address. */
-  readonly host: string;
-  /** 1 to 65,535. */
-  readonly port: number;
-}
-
-/** PEM texts. Both sides present a certificate that `ca` signed. */
-export interface TlsOptions {
-  readonly ca: string | Uint8Array;
-  /** Must name the node id: as a DNS name among its alternative names, or as its common name. */
-  readonly cert: string | Uint8Array;
-  readonly key: string | Uint8Array;
-}
-
-/** How a transport over TCP behaves. All fields are fixed once it is made. */
+/** Options for `createTcpTransport`. */
 export interface TcpTransportOptions extends LimitOptions {
+  /** This node's ID, unique in its cluster: 1 to 255 bytes of UTF-8. */
   readonly nodeId: NodeId;
-  /** Only nodes of the same cluster talk to each other. 1 to 255 bytes of UTF-8. */
+  /** Nodes connect only if their cluster IDs are equal. 1 to 255 bytes of UTF-8. */
   readonly clusterId: string;
   /**
-   * Where others may dial this node; port 0 takes any free one. Absent: this node only dials out,
-   * and gets messages and requests over the connections that it opened.
+   * The address to listen on. Port 0 selects a free port. Without this option the node only dials
+   * out, and receives messages and requests over the connections that it opened.
    */
   readonly listen?: {
     /** @default "127.0.0.1" */
@@ -34,105 +24,134 @@ export interface TcpTransportOptions extends LimitOptions {
     readonly port: number;
   };
   /**
-   * Whom this node dials, and keeps dialling. Its own name may be among them and is passed over.
+   * The nodes that this node connects and reconnects to. An entry for the node itself is ignored.
    *
    * @default none
    */
   readonly peers?: Readonly<Record<NodeId, TcpAddress>>;
   /**
-   * Milliseconds, from 1, until an attempt to dial fails, and until a request that waits for a
-   * connection is `unreachable`.
+   * Timeout for one connection attempt, including the TLS handshake. Also the longest time that a
+   * request waits for a connection before it rejects with `unreachable`.
    *
    * @default 3_000
    */
   readonly connectTimeoutMs?: number;
   /**
-   * Milliseconds, from 1, that the other side has to greet, after the connection itself.
+   * Time that the other side has to send its greeting after the connection opens.
    *
    * @default 3_000
    */
   readonly handshakeTimeoutMs?: number;
   /**
-   * Most connections that were accepted and have not greeted yet; one more is closed at once.
+   * Maximum number of incoming connections that have not completed the handshake. Further
+   * connections are closed immediately.
    *
    * @default 128
    */
   readonly maxHandshakes?: number;
   /**
-   * Milliseconds between attempts to dial: doubled from `min` to `max` at each failure, half of it
-   * drawn at random. 1 ≤ min ≤ max.
+   * Delay between connection attempts. The delay starts at `min` and doubles after each failure, up
+   * to `max`. Half of each delay is random. 1 ≤ min ≤ max.
    *
    * @default { min: 50, max: 2_000 }
    */
   readonly reconnectBackoffMs?: { readonly min: number; readonly max: number };
   /**
-   * Milliseconds, from 1, of silence after which the other side is asked for a sign of life; after
-   * as much silence again the connection is given up.
+   * Keep-alive interval. A peer that sends nothing for one interval is pinged, and its connection
+   * is closed if it sends nothing for another.
    *
    * @default 5_000
    */
   readonly keepAliveMs?: number;
-  /** Encrypts, and proves who is who. Absent: neither. */
+  /**
+   * Longest time that `stop()` waits for queued messages to reach their peers, measured on the
+   * system clock. 0 closes the connections without waiting.
+   *
+   * @default 1_000
+   */
+  readonly flushTimeoutMs?: number;
+  /** Enables mutual TLS. Without it, traffic is neither encrypted nor authenticated. */
   readonly tls?: TlsOptions;
 }
 
-type Timing = "connectTimeoutMs" | "handshakeTimeoutMs" | "keepAliveMs";
-
-export interface CheckedTcpOptions extends Readonly<Record<Timing, number>> {
+/** The options with their defaults applied. */
+export interface CheckedTcpOptions {
   readonly nodeId: NodeId;
   readonly clusterId: string;
-  readonly listen: { readonly host: string; readonly port: number } | undefined;
+  readonly listen: TcpAddress | undefined;
   readonly peers: ReadonlyMap<NodeId, TcpAddress>;
   readonly limits: SessionLimits;
+  readonly connectTimeoutMs: number;
+  readonly handshakeTimeoutMs: number;
   readonly maxHandshakes: number;
   readonly reconnectBackoffMs: { readonly min: number; readonly max: number };
+  readonly keepAliveMs: number;
+  readonly flushTimeoutMs: number;
   readonly tls: TlsOptions | undefined;
 }
 
-const MAX_TIMEOUT_MS = 2 ** 31 - 1;
+const DURATION = is.integer({ min: 1, max: MAX_TIMEOUT_MS });
+const PEER_ADDRESS = addressRule(1);
 
-/** Every default filled in, every field checked. @throws {TransportError} `invalid-option`. */
-export function validated(options: TcpTransportOptions): CheckedTcpOptions {
-  const {
-    nodeId,
-    clusterId,
-    listen,
-    peers = {},
-    connectTimeoutMs = 3_000,
-    handshakeTimeoutMs = 3_000,
-    maxHandshakes = 128,
-    reconnectBackoffMs = { min: 50, max: 2_000 },
-    keepAliveMs = 5_000,
-    tls,
-  } = options;
-  encodeName("nodeId", nodeId);
-  encodeName("clusterId", clusterId);
-  if (listen) checkWhole("listen.port", listen.port, 0, 65_535);
-  for (const [id, address] of Object.entries(peers)) checkPeer(id, address);
-  checkWhole("connectTimeoutMs", connectTimeoutMs, 1, MAX_TIMEOUT_MS);
-  checkWhole("handshakeTimeoutMs", handshakeTimeoutMs, 1, MAX_TIMEOUT_MS);
-  checkWhole("maxHandshakes", maxHandshakes, 1, 65_535);
-  checkWhole("reconnectBackoffMs.min", reconnectBackoffMs.min, 1, MAX_TIMEOUT_MS);
-  const { min, max } = reconnectBackoffMs;
-  checkWhole("reconnectBackoffMs.max", max, min, MAX_TIMEOUT_MS);
-  checkWhole("keepAliveMs", keepAliveMs, 1, MAX_TIMEOUT_MS);
+/** Rejects arrays and maps, whose entries would be misread or ignored. */
+const PEERS: Rule = {
+  expected: "an object that maps node IDs to addresses",
+  accepts: is.options({}).accepts,
+};
+
+const RULES: OptionRules<TcpTransportOptions> = {
+  ...LIMIT_RULES,
+  nodeId: required(NAME),
+  clusterId: required(NAME),
+  listen: addressRule(0),
+  peers: PEERS,
+  connectTimeoutMs: DURATION,
+  handshakeTimeoutMs: DURATION,
+  maxHandshakes: is.integer({ min: 1, max: 65_535 }),
+  reconnectBackoffMs: is.options<{ min: number; max: number }>({
+    min: required(DURATION),
+    max: required(DURATION),
+  }),
+  keepAliveMs: DURATION,
+  flushTimeoutMs: is.integer({ min: 0, max: MAX_TIMEOUT_MS }),
+  tls: critical(TLS_RULE, ["ssl", "mtls", "tlsOptions", "secure", "ca", "cert", "key"]),
+};
+
+/** Validates the options and applies the defaults. @throws {TransportError} `invalid-option`. */
+export function checkedTcpOptions(given: TcpTransportOptions): CheckedTcpOptions {
+  const options = validate.options("createTcpTransport", given, RULES);
+  const { nodeId, listen, peers = {} } = options;
+  const { min, max } = options.reconnectBackoffMs ?? { min: 50, max: 2_000 };
+  validate.argument("reconnectBackoffMs.max", max, is.integer({ min }));
+  if (listen && isClientId(nodeId)) {
+    const message = `nodeId ${nodeId} is a client ID, so the listen option is not allowed`;
+    throw new TransportError("invalid-option", message);
+  }
+  const addresses = new Map<NodeId, TcpAddress>();
+  for (const [id, address] of Object.entries(peers)) {
+    validate.argument("a key of peers", id, NAME);
+    addresses.set(id, checkedAddress(`peers.${id}`, address));
+  }
+  addresses.delete(nodeId);
   return {
     nodeId,
-    clusterId,
+    clusterId: options.clusterId,
     listen: listen && { host: listen.host ?? "127.0.0.1", port: listen.port },
-    peers: new Map(Object.entries(peers).filter(([id]) => id !== nodeId)),
+    peers: addresses,
     limits: checkedLimits(options),
-    connectTimeoutMs,
-    handshakeTimeoutMs,
-    maxHandshakes,
+    connectTimeoutMs: options.connectTimeoutMs ?? 3_000,
+    handshakeTimeoutMs: options.handshakeTimeoutMs ?? 3_000,
+    maxHandshakes: options.maxHandshakes ?? 128,
     reconnectBackoffMs: { min, max },
-    keepAliveMs,
-    tls,
+    keepAliveMs: options.keepAliveMs ?? 5_000,
+    flushTimeoutMs: options.flushTimeoutMs ?? 1_000,
+    tls: options.tls,
   };
 }
 
-/** @throws {TransportError} `invalid-option`. */
-export function checkPeer(id: NodeId, address: TcpAddress): void {
-  encodeName("a peer's id", id);
-  checkWhole(`the port of ${id}`, address.port, 1, 65_535);
+/** Validates and copies an address to dial. @throws {TransportError} `invalid-option`. */
+export function checkedAddress(name: string, address: TcpAddress): TcpAddress {
+  validate.argument(name, address, PEER_ADDRESS);
+  // JavaScript callers may omit the host, as they may for `net.connect`.
+  return { host: address.host ?? "localhost", port: address.port };
 }

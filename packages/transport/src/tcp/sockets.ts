@@ -1,45 +1,65 @@
+/**
+ * Creates plain and TLS sockets.
+ *
+ * TLS sockets are created with `rejectUnauthorized: false`, because Node.js would otherwise destroy a
+ * socket before its certificate can be read for a diagnostic. OpenSSL still verifies the chain. The
+ * functions here check its result with `verifyPeer`, and pass on only sockets that are verified.
+ */
 import { connect, createServer, type Server, type Socket } from "node:net";
-import { connect as connectTls, createServer as createTlsServer, type TLSSocket } from "node:tls";
-import type { NodeId } from "../transport.ts";
-import type { TcpAddress, TlsOptions } from "./options.ts";
+import { connect as connectTls, createServer as createTlsServer } from "node:tls";
+import type { TcpAddress } from "./address.ts";
+import { type CertificateProblem, verifyPeer } from "./certificate.ts";
+import type { Credentials } from "./credentials.ts";
 
-/** Dials; `onReady` is called once bytes can be sent, so with TLS after its handshake. */
+/**
+ * Opens a connection. Calls `onReady` when data can be sent, which with TLS is after the server's
+ * certificate was verified. A failure, including an untrusted certificate, is an `error` event.
+ */
 export function dial(
-  address: TcpAddress,
-  tls: TlsOptions | undefined,
+  { host, port }: TcpAddress,
+  credentials: Credentials | undefined,
   onReady: () => void,
 ): Socket {
-  const { host, port } = address;
-  if (!tls) return connect({ host, port, noDelay: true }, onReady);
-  const authenticated = {
-    // Not Node's default: NODE_TLS_REJECT_UNAUTHORIZED=0 in the environment would let anybody pose as a node.
-    rejectUnauthorized: true,
-    // Whether the certificate names the node is checked by `certifies`: the host's name says nothing.
+  if (!credentials) return connect({ host, port, noDelay: true }, onReady);
+  const socket = connectTls({
+    host,
+    port,
+    secureContext: credentials.secureContext,
+    rejectUnauthorized: false,
+    // The certificate must name the node ID, not the dialed host. The handshake checks that.
     checkServerIdentity: () => undefined,
-  };
-  const socket = connectTls({ ...pem(tls), ...authenticated, host, port });
-  return socket.setNoDelay(true).once("secureConnect", onReady);
+  });
+  return socket.setNoDelay(true).once("secureConnect", () => {
+    const problem = verifyPeer(socket);
+    if (problem) socket.destroy(new Error(problem.reason));
+    else onReady();
+  });
 }
 
-/** A server that has not begun to listen; `onSocket` gets what is ready for bytes. */
+/** Receives the connections of a server. */
+export interface ServerEvents {
+  /** Called with a socket that is ready for data. With TLS, its certificate is verified. */
+  onSocket(socket: Socket): void;
+  /** Called with a TLS socket that failed verification. The callee must close it. */
+  onUntrusted(socket: Socket, problem: CertificateProblem): void;
+}
+
+/** Creates a server that is not listening yet. */
 export function createListener(
-  tls: TlsOptions | undefined,
+  credentials: Credentials | undefined,
   handshakeTimeoutMs: number,
-  onSocket: (socket: Socket) => void,
+  events: ServerEvents,
 ): Server {
-  if (!tls) return createServer({ noDelay: true }, onSocket);
-  const requestCert = { requestCert: true, rejectUnauthorized: true };
-  const options = { ...pem(tls), ...requestCert, handshakeTimeout: handshakeTimeoutMs };
-  return createTlsServer(options, (socket) => onSocket(socket.setNoDelay(true)));
-}
-
-/** Whether the certificate that the other side presented names that node. Exact, no wildcards. */
-export function certifies(socket: Socket, nodeId: NodeId): boolean {
-  const { subject, subjectaltname = "" } = (socket as TLSSocket).getPeerCertificate();
-  // Node quotes a name that holds a comma or a quote, so that none can pose as two.
-  return subject?.CN === nodeId || subjectaltname.split(", ").includes(`DNS:${nodeId}`);
-}
-
-function pem({ ca, cert, key }: TlsOptions): { ca: Buffer; cert: Buffer; key: Buffer } {
-  return { ca: Buffer.from(ca), cert: Buffer.from(cert), key: Buffer.from(key) };
+  if (!credentials) return createServer({ noDelay: true }, (socket) => events.onSocket(socket));
+  const options = {
+    ...credentials.serverOptions,
+    requestCert: true,
+    rejectUnauthorized: false,
+    handshakeTimeout: handshakeTimeoutMs,
+  };
+  return createTlsServer(options, (socket) => {
+    const problem = verifyPeer(socket);
+    if (problem) events.onUntrusted(socket, problem);
+    else events.onSocket(socket.setNoDelay(true));
+  });
 }

@@ -6,6 +6,7 @@ import type { SessionContext } from "../session/session-context.ts";
 import { TransportError } from "../transport-error.ts";
 import type { TransportStream } from "../transport-stream.ts";
 import type { NodeId, RequestOptions } from "../transport.ts";
+import type { TcpAddress } from "./address.ts";
 import { Connection } from "./connection.ts";
 import {
   downChannel,
@@ -18,7 +19,6 @@ import { DialAttempt } from "./dial-attempt.ts";
 import type { Greeting } from "./greeting.ts";
 import type { Identity } from "./handshake.ts";
 import type { Incoming } from "./incoming.ts";
-import type { TcpAddress } from "./options.ts";
 import { WaitingRoom } from "./waiting-room.ts";
 
 type State =

@@ -1,72 +1,122 @@
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import { MemoryConnection } from "../memory/memory-connection.ts";
 import type { LinkClock } from "../memory/memory-link.ts";
 import type { Route } from "../session/route.ts";
 import { SessionTransport } from "../session/session-transport.ts";
 import { TransportError } from "../transport-error.ts";
 import type { NodeId, Transport } from "../transport.ts";
+import { CALL_TIMEOUT, DEPENDENCY_RULES, NAME, validate } from "../validate.ts";
 import { Acceptor } from "./acceptor.ts";
+import { parseAddress, type TcpAddress } from "./address.ts";
+import { namesNode, subjectOf } from "./certificate.ts";
+import { isClientId } from "./client-id.ts";
+import { Credentials, TLS_RULE, type TlsOptions } from "./credentials.ts";
 import { Identity } from "./handshake.ts";
+import { type IdentifyOptions, IdentifyQueries } from "./identify.ts";
 import type { Incoming } from "./incoming.ts";
 import { peerMetrics, type TcpTransportMetrics } from "./metrics.ts";
 import {
-  checkPeer,
+  checkedAddress,
   type CheckedTcpOptions,
-  type TcpAddress,
+  checkedTcpOptions,
   type TcpTransportOptions,
-  validated,
 } from "./options.ts";
 import { TcpPeer } from "./tcp-peer.ts";
 
-/** What a transport over TCP needs from outside, beside sockets; each has a default. */
+/** Replaceable dependencies of a TCP transport. */
 export interface TcpTransportDependencies {
-  /** For timeouts, backoff and keep-alive. @default systemClock */
+  /** Clock for timeouts, backoff and keep-alive. @default systemClock */
   readonly clock?: Clock;
-  /** For the jitter of the backoff. @default systemRandom */
+  /** Source of the backoff's jitter. @default systemRandom */
   readonly random?: Random;
 }
 
 /**
- * A transport over TCP: one connection with each peer, whoever dialled it. A message to a peer that
- * is being dialled waits, and is dropped when that attempt fails; between two attempts it is dropped
- * at once (`send` returns false). A request waits for the next attempt, up to `connectTimeoutMs`.
+ * A transport with one TCP connection per peer, which either side may open.
  *
- * A node that is not among `peers` may connect; it is known as long as its connection lasts.
+ * A message sent during a connection attempt is queued, and dropped if the attempt fails. Between
+ * attempts, `send` drops the message and returns false. A request waits for the next attempt, for up
+ * to `connectTimeoutMs`.
+ *
+ * A node that is not listed in `peers` may connect too, and can be addressed while it is connected.
  */
 export interface TcpTransport extends Transport {
   /**
-   * Where it listens, with the port that was taken.
+   * The address that this node listens on, with the actual port if port 0 was requested.
    *
-   * @throws {TransportError} `not-started`; `invalid-option` when it does not listen at all.
+   * @throws {TransportError} `not-started` before `start`, `stopped` after `stop`, or
+   * `invalid-option` if there is no `listen` option.
    */
   readonly address: TcpAddress;
-  /** Dials that node from now on; a connection that is there stays. @throws `invalid-option`. */
+  /**
+   * Adds a peer or changes its address. An existing connection to the peer stays open.
+   *
+   * @throws {TransportError} `invalid-option`.
+   */
   addPeer(id: NodeId, address: TcpAddress): void;
-  /** Closes the connection, and dials no more. The other side may still dial. */
+  /** Closes the connection to a peer and stops dialing it. The peer may still connect to this node. */
   removePeer(id: NodeId): void;
   /**
-   * Nothing goes between this node and any other until `rejoin`, as if its cable were pulled: connections are
-   * closed, none is accepted, nobody is dialled. For tests and drills.
+   * Returns the ID of the node of this cluster that listens at an address, which may be an alias such
+   * as `localhost:7001`. Makes one attempt, on a temporary connection, and adds no peer. Works before
+   * `start`. With TLS, each side's certificate must be valid for its ID.
+   *
+   * @throws {TransportError} `unreachable` if the connection or TLS fails, or the other side is not a
+   * Quorate node. `refused` if the node belongs to another cluster or a certificate does not name
+   * its node. Also `stopped` and `invalid-option`.
+   */
+  identify(address: TcpAddress | string, options?: IdentifyOptions): Promise<NodeId>;
+  /**
+   * Replaces the certificate, key and CA for new connections. Open connections are not affected.
+   *
+   * @throws {TransportError} `invalid-option` if the transport was created without `tls`, or if the
+   * credentials are unusable, outside their validity period or for another node. The previous
+   * credentials then stay in use.
+   */
+  reloadTls(tls: TlsOptions): void;
+  /**
+   * Isolates this node until `rejoin` is called: closes all connections, and neither accepts nor
+   * opens new ones. For tests and failure drills.
    */
   cutOff(): void;
-  /** Dials again, and accepts. */
+  /** Ends the isolation that `cutOff` started. */
   rejoin(): void;
+  /** Returns a snapshot of the counters and of each peer's state. */
   metrics(): TcpTransportMetrics;
-  /** Why which peer cannot be reached, a sentence each. Empty when all can. */
+  /**
+   * Returns one sentence for each unreachable peer, with the reason. Also reports if this node's
+   * certificate, or one presented to it in the last minute, is expired or not yet valid. Empty if
+   * there is no problem.
+   */
   explain(): string[];
+  /** Same as `stop`, for `await using`. */
   [Symbol.asyncDispose](): Promise<void>;
 }
 
-/** @throws {TransportError} `invalid-option`. */
+/**
+ * Creates a TCP transport. Call `start` to listen and connect.
+ *
+ * @throws {TransportError} `invalid-option`, also for an unusable TLS key, certificate or CA.
+ */
 export function createTcpTransport(
   options: TcpTransportOptions,
   dependencies: TcpTransportDependencies = {},
 ): TcpTransport {
-  const { clock = systemClock, random = systemRandom } = dependencies;
-  return new SocketTransport(validated(options), clock, random);
+  const checked = checkedTcpOptions(options);
+  const given = validate.options("createTcpTransport", dependencies, DEPENDENCY_RULES);
+  return new SocketTransport(checked, given.clock ?? systemClock, given.random ?? systemRandom);
 }
 
-/** What a node sends to itself leaves when its frames to others do. A timer would take a millisecond each way. */
+const IDENTIFY_RULES: OptionRules<IdentifyOptions> = {
+  timeoutMs: CALL_TIMEOUT,
+  signal: is.abortSignal,
+};
+
+/**
+ * Delivers a node's frames to itself with `setImmediate`, like its frames to other nodes. A timer
+ * would add a millisecond in each direction.
+ */
 const NEXT_TURN: LinkClock = {
   now: () => 0,
   setTimer: (_, fire) => {
@@ -83,7 +133,9 @@ class SocketTransport extends SessionTransport implements TcpTransport {
   readonly #peers = new Map<NodeId, TcpPeer>();
   readonly #addresses: Map<NodeId, TcpAddress>;
   readonly #self: MemoryConnection;
+  readonly #queries: IdentifyQueries;
   #acceptor: Acceptor | undefined;
+  #stoppedBy: TransportError | undefined;
   #isOpen = false;
   #isCutOff = false;
 
@@ -93,39 +145,70 @@ class SocketTransport extends SessionTransport implements TcpTransport {
     this.#clock = clock;
     this.#random = random;
     this.#identity = new Identity(options);
+    this.#queries = new IdentifyQueries(this.#identity, clock);
     this.#addresses = new Map(options.peers);
     this.#self = new MemoryConnection(this.context, this.context, NEXT_TURN, () => 0);
   }
 
   get address(): TcpAddress {
+    if (!this.#options.listen) {
+      const message = `${this.nodeId} has no address because it has no listen option`;
+      throw new TransportError("invalid-option", message);
+    }
+    if (this.#stoppedBy) throw this.#stoppedBy;
     if (this.#acceptor) return this.#acceptor.address;
-    if (this.#options.listen)
-      throw new TransportError("not-started", "this node is not listening yet");
-    throw new TransportError("invalid-option", `${this.nodeId} has no address: no listen option`);
+    throw new TransportError("not-started", `${this.nodeId} is not listening yet; await start()`);
   }
 
   addPeer(id: NodeId, address: TcpAddress): void {
-    checkPeer(id, address);
+    validate.argument("id", id, NAME);
+    const checked = checkedAddress("address", address);
     if (id === this.nodeId) return;
-    this.#addresses.set(id, address);
-    if (this.#isOpen && !this.#isCutOff) this.#peer(id).setAddress(address);
+    this.#addresses.set(id, checked);
+    if (this.#isOpen && !this.#isCutOff) this.#peer(id).setAddress(checked);
   }
 
   removePeer(id: NodeId): void {
+    validate.argument("id", id, is.string);
     this.#addresses.delete(id);
     const peer = this.#peers.get(id);
     this.#peers.delete(id);
-    const message = `${id} was removed from ${this.nodeId}`;
-    const [unknown, lost] = ["unknown-peer", "connection-lost"] as const;
-    peer?.remove(new TransportError(unknown, message), new TransportError(lost, message));
+    const message = `${id} was removed from the peers of ${this.nodeId}`;
+    peer?.remove(
+      new TransportError("unknown-peer", message),
+      new TransportError("connection-lost", message),
+    );
+  }
+
+  async identify(address: TcpAddress | string, options?: IdentifyOptions): Promise<NodeId> {
+    const parsed = typeof address === "string" ? parseAddress(address) : address;
+    const target = checkedAddress("address", parsed);
+    const checked = validate.options("identify", options, IDENTIFY_RULES);
+    if (this.#stoppedBy) throw this.#stoppedBy;
+    if (this.#isCutOff) throw this.#cutOffError("unreachable");
+    return this.#queries.run(target, checked);
+  }
+
+  reloadTls(tls: TlsOptions): void {
+    validate.argument("tls", tls, TLS_RULE);
+    const invalid = (problem: string): TransportError =>
+      new TransportError("invalid-option", `cannot reload TLS on ${this.nodeId}: ${problem}`);
+    if (!this.#identity.credentials) throw invalid("it was created without the tls option");
+    const credentials = new Credentials(tls);
+    const outOfDate = credentials.validityProblem();
+    if (outOfDate !== undefined) throw invalid(outOfDate);
+    if (!isClientId(this.nodeId) && !namesNode(credentials.certificate, this.nodeId)) {
+      throw invalid(`the certificate was issued for ${subjectOf(credentials.certificate)}`);
+    }
+    this.#acceptor?.setCredentials(credentials);
+    this.#identity.credentials = credentials;
   }
 
   cutOff(): void {
     this.#isCutOff = true;
-    const message = `${this.nodeId} is cut off from all others`;
-    const [never, lost] = ["unreachable", "connection-lost"] as const;
+    this.#queries.failAll(this.#cutOffError("unreachable"));
     for (const peer of this.#peers.values()) {
-      peer.disconnect(new TransportError(never, message), new TransportError(lost, message));
+      peer.disconnect(this.#cutOffError("unreachable"), this.#cutOffError("connection-lost"));
     }
   }
 
@@ -141,22 +224,32 @@ class SocketTransport extends SessionTransport implements TcpTransport {
   }
 
   explain(): string[] {
-    return [...this.#peers.values()].flatMap((peer) => peer.explain() ?? []);
+    const own = this.#identity.credentials?.validityProblem();
+    return [
+      ...(own === undefined ? [] : [`${this.nodeId} needs a valid certificate: ${own}`]),
+      ...[...this.#peers.values()].flatMap((peer) => peer.explain() ?? []),
+      ...(this.#acceptor?.explain() ?? []),
+    ];
   }
 
   protected override route(to: NodeId): Route {
     const peer = this.#peers.get(to);
     if (peer) return peer;
     if (to === this.nodeId) return this.#self.dialler;
-    throw new TransportError("unknown-peer", `${this.nodeId} knows no address of ${to}`);
+    const message = `${this.nodeId} has no address for ${to}; list it in peers or call addPeer`;
+    throw new TransportError("unknown-peer", message);
   }
 
   protected override async open(): Promise<void> {
     const { listen } = this.#options;
     if (listen) {
-      const acceptor = new Acceptor(this.#identity, this.#clock, (it) => this.#arrived(it));
+      const acceptor = new Acceptor(this.#identity, this.#clock, (incoming) =>
+        this.#handleIncoming(incoming),
+      );
       await acceptor.listen(listen);
       this.#acceptor = acceptor;
+      // `reloadTls` may have been called while the server was starting.
+      if (this.#identity.credentials) acceptor.setCredentials(this.#identity.credentials);
     }
     this.#isOpen = true;
     if (!this.#isCutOff) this.#dialAll();
@@ -164,6 +257,8 @@ class SocketTransport extends SessionTransport implements TcpTransport {
 
   protected override async close(error: TransportError): Promise<void> {
     this.#isOpen = false;
+    this.#stoppedBy = error;
+    this.#queries.failAll(error);
     this.#self.close(() => error);
     const peers = [...this.#peers.values()];
     this.#peers.clear();
@@ -171,9 +266,14 @@ class SocketTransport extends SessionTransport implements TcpTransport {
     await this.#acceptor?.close();
   }
 
-  #arrived(incoming: Incoming): void {
-    if (this.#isOpen && !this.#isCutOff) this.#peer(incoming.remote.from).offer(incoming);
-    else incoming.socket.destroy();
+  #handleIncoming(incoming: Incoming): void {
+    if (!this.#isOpen || this.#isCutOff) incoming.socket.destroy();
+    else if (incoming.remote.identify === true) incoming.identify();
+    else this.#peer(incoming.remote.from).offer(incoming);
+  }
+
+  #cutOffError(code: "unreachable" | "connection-lost"): TransportError {
+    return new TransportError(code, `${this.nodeId} is cut off from all other nodes`);
   }
 
   #dialAll(): void {

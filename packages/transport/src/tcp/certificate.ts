@@ -1,0 +1,85 @@
+import { X509Certificate } from "node:crypto";
+import { isIP, type Socket } from "node:net";
+import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
+import type { NodeId } from "../transport.ts";
+import { tryParseAddress } from "./address.ts";
+
+/** Maximum number of certificates of a chain that are searched for an expired one. */
+const MAX_CHAIN_LENGTH = 10;
+
+/** Why the other side's certificate is not trusted. */
+export interface CertificateProblem {
+  /** Identifies the certificate in messages. Empty if none was presented. */
+  readonly subject: string;
+  /** A complete sentence, such as "the TLS certificate for CN=a expired on ...". */
+  readonly reason: string;
+  /** Whether a certificate of the chain is expired or not yet valid. */
+  readonly outOfDate: boolean;
+}
+
+/**
+ * Checks the result of OpenSSL's chain verification. Returns undefined if the other side presented a
+ * certificate that the CA signed and that is valid now. No data may be exchanged otherwise.
+ */
+export function verifyPeer(socket: TLSSocket): CertificateProblem | undefined {
+  const chain = peerChain(socket);
+  const [leaf] = chain;
+  // `authorized` alone is not enough: it is true for a resumed TLS 1.3 session without a certificate.
+  if (!leaf) return { subject: "", reason: "no TLS certificate was presented", outOfDate: false };
+  if (socket.authorized) return undefined;
+  const subject = subjectOf(leaf);
+  const dates = chain.map(validityProblem).find((problem) => problem !== undefined);
+  const code = String(socket.authorizationError);
+  const reason = dates ?? `the TLS certificate for ${subject} is not trusted by tls.ca (${code})`;
+  return { subject, reason, outOfDate: dates !== undefined };
+}
+
+/** The certificate that the other side of a verified TLS socket presented. */
+export function peerCertificate(socket: Socket): X509Certificate {
+  return new X509Certificate((socket as TLSSocket).getPeerCertificate().raw);
+}
+
+/**
+ * Whether a certificate is valid for a node ID. The ID must equal the common name or a DNS
+ * alternative name. An ID of the form `host:port` also matches a certificate for that host, by the
+ * rules of HTTPS.
+ */
+export function namesNode(certificate: X509Certificate, nodeId: NodeId): boolean {
+  const { subject, subjectaltname = "" } = certificate.toLegacyObject();
+  // Node.js quotes a name that contains a comma or a quote, so one name cannot be read as two.
+  if (subject?.CN === nodeId || subjectaltname.split(", ").includes(`DNS:${nodeId}`)) return true;
+  const address = tryParseAddress(nodeId);
+  if (typeof address === "string") return false;
+  // Certificates contain neither the zone of an IPv6 address nor the final dot of a host name.
+  const host = address.host.replace(/%.*$|\.$/, "");
+  const match = isIP(host)
+    ? certificate.checkIP(host)
+    : certificate.checkHost(host, { partialWildcards: false });
+  return match !== undefined;
+}
+
+/** Describes a certificate that is expired or not yet valid. Uses the wall clock, as OpenSSL does. */
+export function validityProblem(certificate: X509Certificate): string | undefined {
+  const name = `the TLS certificate for ${subjectOf(certificate)}`;
+  const from = new Date(certificate.validFrom);
+  const to = new Date(certificate.validTo);
+  if (Date.now() >= to.getTime()) return `${name} expired on ${to.toISOString()}`;
+  if (Date.now() < from.getTime()) return `${name} is not valid before ${from.toISOString()}`;
+  return undefined;
+}
+
+/** A short name for a certificate, for messages. */
+export function subjectOf(certificate: X509Certificate): string {
+  const name = certificate.subject || certificate.subjectAltName || certificate.serialNumber;
+  return name.replaceAll("\n", ", ").slice(0, 200);
+}
+
+function peerChain(socket: TLSSocket): X509Certificate[] {
+  const chain: X509Certificate[] = [];
+  let link: DetailedPeerCertificate | undefined = socket.getPeerCertificate(true);
+  while (link?.raw && chain.length < MAX_CHAIN_LENGTH) {
+    chain.push(new X509Certificate(link.raw));
+    link = link.issuerCertificate === link ? undefined : link.issuerCertificate;
+  }
+  return chain;
+}

@@ -1,0 +1,82 @@
+import { constants, createPrivateKey, X509Certificate } from "node:crypto";
+import { createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
+import { is, required, type Rule, secret } from "@quorate/runtime/options";
+import { TransportError } from "../transport-error.ts";
+import { validityProblem } from "./certificate.ts";
+
+/** Credentials for mutual TLS, as PEM contents (not file paths). */
+export interface TlsOptions {
+  /** One or more CA certificates. The other side's certificate must be signed by one of them. */
+  readonly ca: string | Uint8Array;
+  /**
+   * This node's certificate, followed by any intermediate certificates. The node ID must be its
+   * common name or one of its DNS alternative names. If the ID has the form `host:port`, a
+   * certificate for that host is enough. An ID from `createClientId` works with any certificate.
+   */
+  readonly cert: string | Uint8Array;
+  /** The unencrypted private key of `cert`. */
+  readonly key: string | Uint8Array;
+}
+
+const PEM: Rule = { ...is.either(is.string, is.bytes), expected: "a PEM string or Uint8Array" };
+const PEM_CERTIFICATE = /-----BEGIN [A-Z0-9 ]*CERTIFICATE-----[^-]*(-----END [A-Z0-9 ]*-----)?/g;
+
+/** All fields are secret, because a key may have been passed in the wrong field. */
+export const TLS_RULE: Rule = secret(
+  is.options<TlsOptions>({ ca: required(PEM), cert: required(PEM), key: required(PEM) }),
+);
+
+/** Parsed and validated TLS options. */
+export class Credentials {
+  /** This node's own certificate. */
+  readonly certificate: X509Certificate;
+  /** Shared by all outgoing connections. */
+  readonly secureContext: SecureContext;
+  /** The same settings for a TLS server, which cannot be given a `SecureContext`. */
+  readonly serverOptions: SecureContextOptions;
+  readonly #chain: readonly X509Certificate[];
+
+  /** @throws {TransportError} `invalid-option`. The message never quotes the input. */
+  constructor({ ca, cert, key }: TlsOptions) {
+    const pem = { ca: Buffer.from(ca), cert: Buffer.from(cert), key: Buffer.from(key) };
+    // Node.js silently ignores a `ca` that it cannot parse, and a key of another type than `cert`.
+    parseCertificates("tls.ca", pem.ca);
+    const chain = parseCertificates("tls.cert", pem.cert);
+    const privateKey = orInvalid(
+      "tls.key must contain an unencrypted private key in PEM format",
+      () => createPrivateKey(pem.key),
+    );
+    if (!chain[0].checkPrivateKey(privateKey)) {
+      throw new TransportError("invalid-option", "tls.key is not the private key of tls.cert");
+    }
+    this.certificate = chain[0];
+    // Renegotiation could replace a peer's certificate after it was verified.
+    const options = { ...pem, secureOptions: constants.SSL_OP_NO_RENEGOTIATION };
+    this.secureContext = orInvalid("OpenSSL rejects tls", () => createSecureContext(options));
+    this.serverOptions = options;
+    this.#chain = chain;
+  }
+
+  /** Describes the first certificate in `cert` that is expired or not yet valid. */
+  validityProblem(): string | undefined {
+    return this.#chain.map(validityProblem).find((problem) => problem !== undefined);
+  }
+}
+
+function parseCertificates(name: string, pem: Buffer): [X509Certificate, ...X509Certificate[]] {
+  const [first, ...rest] = (pem.toString().match(PEM_CERTIFICATE) ?? []).map((block) =>
+    orInvalid(`${name} contains a corrupt certificate`, () => new X509Certificate(block)),
+  );
+  if (first) return [first, ...rest];
+  const message = `${name} contains no certificate in PEM format; pass the file's contents, not its path`;
+  throw new TransportError("invalid-option", message);
+}
+
+function orInvalid<T>(problem: string, parse: () => T): T {
+  try {
+    return parse();
+  } catch (cause) {
+    const { code = "no error code" } = cause as NodeJS.ErrnoException;
+    throw new TransportError("invalid-option", `${problem} (${code})`, { cause });
+  }
+}
