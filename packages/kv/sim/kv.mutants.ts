@@ -164,8 +164,9 @@ const mutants: MutantsOfTarget = {
     {
       bug: "duplicate apply after a restart: a snapshot says that it ends an entry earlier than it does",
       file: `${REPLICATION}/driver/snapshot-keeper.ts`,
-      original: "const position = durable ? this.#machine.position : this.#applier.last;",
-      planted: "const position = { ...this.#applier.last, index: this.#applier.last.index - 1 };",
+      original:
+        "return this.#machine.machine.durable ? this.#machine.position : this.#applier.last;",
+      planted: "return { ...this.#applier.last, index: this.#applier.last.index - 1 };",
     },
     {
       bug: "what a snapshot restored is applied again from the log",

@@ -55,6 +55,12 @@ const mutants: MutantsOfTarget = {
       planted: "      this.#running =",
     },
     {
+      bug: "commands are applied while a snapshot reads the live state",
+      file: `${REPLICATION}/driver/applier.ts`,
+      original: "this.isRestoring || this.#pause || this.#nextTurn",
+      planted: "this.isRestoring || this.#nextTurn",
+    },
+    {
       bug: "a snapshot that finds no room stops the node",
       file: `${REPLICATION}/driver/snapshot-keeper.ts`,
       original: "if (!(error instanceof FileSystemError)) throw error;",

@@ -69,7 +69,9 @@ describe("a Raft node", () => {
     const failures: ReplicationError[] = [];
     only.log.onFailure((error) => failures.push(error));
     expect(await propose(cluster, only, "a")).toBe("unknown");
-    expect(failures).toMatchObject([{ code: "invariant-broken", message: "division by zero" }]);
+    expect(failures).toMatchObject([
+      { code: "invariant-broken", cause: { message: "division by zero" } },
+    ]);
     await cluster.stop();
   });
 

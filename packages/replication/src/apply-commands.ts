@@ -1,14 +1,39 @@
-import { ReplicationError } from "./replication-error.ts";
+import { describeValue, is } from "@quorate/runtime/options";
+import { describeThrown, ReplicationError } from "./replication-error.ts";
 import type { Committed, StateMachine } from "./state-machine.ts";
 
-/** Calls the user's `apply` and validates what it returns. */
+/**
+ * Calls the user's `apply` and validates what it returns.
+ *
+ * @throws {ReplicationError} `invariant-broken`, with the log indices of `commands` in the message.
+ */
 export function applyCommands(machine: StateMachine, commands: readonly Committed[]): Uint8Array[] {
-  const results = machine.apply(commands);
-  if (results.length !== commands.length) {
-    throw new ReplicationError(
-      "corrupt",
-      `the state machine gave ${results.length} results to ${commands.length} commands`,
-    );
+  let results: unknown;
+  try {
+    results = machine.apply(commands);
+  } catch (cause) {
+    throw failure(commands, describeThrown(cause), { cause });
   }
-  return results;
+  if (!Array.isArray(results) || results.length !== commands.length) {
+    const expected = `an array with one result per command (${commands.length})`;
+    throw failure(commands, `it must return ${expected}, not ${describeValue(results)}`);
+  }
+  for (let at = 0; at < results.length; at++) {
+    if (is.bytes.accepts(results[at])) continue;
+    const problem = `the result must be a Uint8Array, not ${describeValue(results[at])}`;
+    throw failure(commands.slice(at, at + 1), problem);
+  }
+  return results as Uint8Array[];
+}
+
+function failure(
+  commands: readonly Committed[],
+  problem: string,
+  options?: { readonly cause: unknown },
+): ReplicationError {
+  const first = commands[0]?.index;
+  const last = commands.at(-1)?.index;
+  const entries = first === last ? `log entry ${first}` : `one of log entries ${first} to ${last}`;
+  const message = `the state machine's apply() failed on ${entries}: ${problem}`;
+  return new ReplicationError("invariant-broken", message, options);
 }

@@ -1,20 +1,22 @@
 import { brandError, QuorateError } from "@quorate/runtime/errors";
-import { Validator } from "@quorate/runtime/options";
+import { describeValue, Validator } from "@quorate/runtime/options";
 
 /**
- * Why a call failed. A closed list:
+ * The codes of a `ReplicationError`:
  *
- * - `invalid-option`: an option or argument is out of its range; the message names it.
- * - `unavailable`: no quorum answered in time, so that freshness cannot be shown. Nothing was done.
- * - `stopped`: the node was stopped, or was not started.
- * - `corrupt`: bytes that a log or a snapshot gave are not what was put there.
- * - `wrong-directory`: the data belongs to another node, to another cluster, or to the cluster before it was
+ * - `invalid-option`: an option or argument has the wrong type or range. The message names it.
+ * - `unavailable`: no quorum responded in time to confirm a read. Nothing was changed.
+ * - `stopped`: the node was stopped, or has not been started.
+ * - `corrupt`: a log entry, a snapshot or a message could not be decoded.
+ * - `wrong-directory`: the data belongs to another node or another cluster, or the cluster was
  *   recovered without this node.
- * - `data-lost`: the node took part before, with data that its directory does not have. It must not vote;
- *   the message says what to do.
- * - `damaged`: a file holds what was not written there; `cause` says where. Nothing was changed.
- * - `storage-failed`: a write failed. Final: the node has stopped, and must be opened anew.
- * - `invariant-broken`: the algorithm or the state machine broke a promise. Final, as above.
+ * - `data-lost`: the node was a member before, but its directory no longer has that data. It must
+ *   not vote. The message explains how to continue.
+ * - `damaged`: a file is corrupt, and `cause` gives the location. Nothing was changed.
+ * - `storage-failed`: a write failed. The node has stopped, unless `takeSnapshot` threw this error.
+ * - `state-machine-failed`: the state machine's `snapshot` or `restore` failed. The node has stopped.
+ * - `invariant-broken`: the state machine's `apply` threw or returned invalid results, or the
+ *   algorithm violated an invariant. The node has stopped.
  */
 export type ReplicationErrorCode =
   | "invalid-option"
@@ -25,6 +27,7 @@ export type ReplicationErrorCode =
   | "data-lost"
   | "damaged"
   | "storage-failed"
+  | "state-machine-failed"
   | "invariant-broken";
 
 /** Validates the options and arguments of this package. @internal */
@@ -32,7 +35,10 @@ export const validate: Validator = new Validator(
   (message) => new ReplicationError("invalid-option", message),
 );
 
-/** The only error that a replicated log, and a node of one, throw of their own; how a *proposal* ends is an `Outcome`. */
+/**
+ * The error class of replicated logs and their nodes. A proposal that fails resolves to an
+ * `Outcome` instead.
+ */
 export class ReplicationError extends QuorateError<ReplicationErrorCode> {
   static {
     brandError(this, "ReplicationError");
@@ -42,11 +48,34 @@ export class ReplicationError extends QuorateError<ReplicationErrorCode> {
 }
 
 /**
- * Throws where an invariant of an algorithm is broken: whatever happens next could only make it worse, so the node
- * stops at the transition that would have broken it.
+ * Asserts an invariant of an algorithm. Continuing could corrupt data, so the node stops at the
+ * transition that would violate it.
  *
  * @throws {ReplicationError} `invariant-broken`.
+ * @internal
  */
 export function invariant(holds: unknown, message: string): asserts holds {
   if (!holds) throw new ReplicationError("invariant-broken", message);
+}
+
+/** Maximum number of nested causes in a message. The limit also ends a cycle. */
+const MAX_CAUSES = 8;
+
+/** Describes any thrown value, followed by its chain of causes. */
+export function describeThrown(thrown: unknown): string {
+  let text = messageOf(thrown);
+  let error = thrown;
+  for (let depth = 0; depth < MAX_CAUSES; depth++) {
+    error = error instanceof Error ? error.cause : undefined;
+    if (error === undefined) break;
+    const message = messageOf(error);
+    if (!text.includes(message)) text += `: ${message}`;
+  }
+  return text;
+}
+
+function messageOf(thrown: unknown): string {
+  // Errors from another realm, such as a Jest sandbox, are not instances of `Error`.
+  const message = (thrown as { readonly message?: unknown } | null | undefined)?.message ?? thrown;
+  return typeof message === "string" && message !== "" ? message : describeValue(thrown);
 }

@@ -1,45 +1,52 @@
 import type { DurableState } from "./durable-state.ts";
 
 /**
- * What a replicated log keeps alike on all nodes. Deterministic: the same commands in the same order
- * give the same state and the same results on every node, so it must not look at a clock, a random
- * number, the environment, or the order of an object's hash.
+ * The state that a replicated log keeps identical on all nodes. It must be deterministic: the same
+ * commands in the same order produce the same state and results on every node. It must therefore
+ * not depend on a clock, random numbers, the environment or an unspecified iteration order.
  *
- * Commands and results are bytes: what they mean is the state machine's own affair.
+ * Commands and results are bytes, whose format the state machine defines.
  */
 export interface StateMachine {
   /**
-   * For a machine whose state outlives the process. Undefined, or absent: it begins empty at each start,
-   * and is restored from a snapshot and the log. It may be another object after `restore`.
+   * Provided by a machine that persists its own state. Without it, the machine starts empty and is
+   * rebuilt from a snapshot and the log. `restore` may replace this object.
    */
   readonly durable?: DurableState | undefined;
   /**
-   * Set to true if `snapshot()` fixes its view before it returns, so that commands may be applied
-   * while the chunks are read.
+   * Lets the node apply commands while it reads a snapshot's chunks. Set it only if `snapshot()`
+   * captures the state before it returns, so that a later `apply` or `restore` cannot affect the
+   * chunks. An `async *snapshot()` never does: its body runs when the first chunk is requested.
+   *
+   * @default false
    */
   readonly concurrentSnapshots?: boolean | undefined;
   /**
-   * Applies committed commands in order and returns the result of each. Called with rising indices,
-   * each index once in the life of this state. Must not throw: a command that cannot be carried out
-   * has a result that says so. A throw stops the node, since its state can no longer be trusted.
+   * Applies committed commands in order, and synchronously returns one result per command. Indices
+   * increase, and each is applied to this state once.
+   *
+   * Must not throw: report an invalid command in its result. A throw stops the node with
+   * `invariant-broken`, because the state can no longer be trusted.
    */
   apply(entries: readonly Committed[]): Uint8Array[];
   /**
-   * The state as of the last `apply`, in chunks of any size. The view is fixed when this is called;
-   * commands applied while it is read must not show in it.
+   * Serializes the state, in chunks of any size. Unless `concurrentSnapshots` is set, the node
+   * calls neither `apply` nor `restore` until it has read the last chunk, so a generator may
+   * iterate over the live state. A chunk's buffer may be reused once the next chunk is requested.
    */
   snapshot(): AsyncIterable<Uint8Array>;
   /**
-   * Takes over a state that another node's `snapshot` gave. The old state stays until all chunks have
-   * come; when `chunks` throws, so does this, and the old state is kept.
+   * Replaces the state with a snapshot from this node or another. The bytes are those that
+   * `snapshot` produced, but **the chunk boundaries differ**. Read all chunks before replacing the
+   * state. If `chunks` throws, keep the old state and let the error propagate.
    */
   restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
-/** A command that is in the log for good, at its place. */
+/** A committed command and its position in the log. */
 export interface Committed {
-  /** Its position in the log, from 1. Not every index carries a command. */
+  /** Log index, starting at 1. Some indices hold no command. */
   readonly index: number;
-  /** Shares memory with others: whoever keeps a part of it for long should copy it, or keeps them all. */
+  /** May share its buffer with other commands. Copy what you retain, or the whole buffer stays alive. */
   readonly command: Uint8Array;
 }

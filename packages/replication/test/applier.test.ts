@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/runtime";
+import { type Clock, pause } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { Ledger } from "../src/compliance/index.ts";
@@ -8,12 +8,15 @@ import { SessionedStateMachine } from "../src/sessioned-state-machine.ts";
 
 const noop = createEntry(1, "noop");
 
-function applier(clock: Clock = new VirtualClock()): {
+function applier(
+  clock: Clock = new VirtualClock(),
+  machine = new Ledger(),
+): {
   readonly applier: Applier;
   readonly restored: number[];
 } {
   const restored: number[] = [];
-  const made = new Applier(new SessionedStateMachine(new Ledger()), { index: 10, term: 1 }, clock, {
+  const made = new Applier(new SessionedStateMachine(machine), { index: 10, term: 1 }, clock, {
     applied: () => {},
     restored: ({ index }) => void restored.push(index),
     restoring: () => {},
@@ -23,7 +26,7 @@ function applier(clock: Clock = new VirtualClock()): {
   return { applier: made, restored };
 }
 
-/** On which time passes while entries are applied. */
+/** Returns a clock, `busy`, that advances by a millisecond each time it is read. */
 function busyClock(): { readonly clock: VirtualClock; readonly busy: Clock } {
   const clock = new VirtualClock();
   let worked = 0;
@@ -37,73 +40,137 @@ function busyClock(): { readonly clock: VirtualClock; readonly busy: Clock } {
 const state = (): AsyncIterable<Uint8Array> => new SessionedStateMachine(new Ledger()).snapshot();
 
 describe("the applier", () => {
-  it("lets entries wait until all restores that have begun are over", async () => {
-    const { applier: of, restored } = applier();
-    of.restoreBegins();
-    of.restoreBegins();
-    of.apply(31, [noop]);
-    await of.restore({ index: 20, term: 1 }, state());
-    expect(of.last.index).toBe(20);
-    await of.restore({ index: 30, term: 1 }, state());
-    expect(of.last.index).toBe(31);
+  it("defers entries until all pending restores have finished", async () => {
+    const { applier: subject, restored } = applier();
+    subject.restoreBegins();
+    subject.restoreBegins();
+    subject.apply(31, [noop]);
+    await subject.restore({ index: 20, term: 1 }, state());
+    expect(subject.last.index).toBe(20);
+    await subject.restore({ index: 30, term: 1 }, state());
+    expect(subject.last.index).toBe(31);
     expect(restored).toEqual([20, 30]);
   });
 
-  it("goes on when a restore that had begun is not needed any more", async () => {
-    const { applier: of } = applier();
-    of.restoreBegins();
-    of.restoreBegins();
-    await of.restore({ index: 30, term: 1 }, state());
-    of.apply(31, [noop]);
-    of.restoreEnds();
-    expect(of.last.index).toBe(31);
+  it("resumes when a pending restore is no longer needed", async () => {
+    const { applier: subject } = applier();
+    subject.restoreBegins();
+    subject.restoreBegins();
+    await subject.restore({ index: 30, term: 1 }, state());
+    subject.apply(31, [noop]);
+    subject.restoreEnds();
+    expect(subject.last.index).toBe(31);
   });
 
-  it("refuses entries that do not follow what it has: a state with a hole would be another one", () => {
-    const { applier: of } = applier();
-    expect(() => of.apply(12, [noop])).toThrow("entry 12 would be applied after 10");
-    of.apply(10, [noop, noop]);
-    expect(of.last.index).toBe(11);
+  it("rejects entries that would leave a gap", () => {
+    const { applier: subject } = applier();
+    expect(() => subject.apply(12, [noop])).toThrow("entry 12 would be applied after 10");
+    subject.apply(10, [noop, noop]);
+    expect(subject.last.index).toBe(11);
   });
 
-  it("applies a long log in turns, between which timers and messages have theirs", async () => {
+  it("applies a long log in turns, and yields to the event loop between them", async () => {
     const { clock, busy } = busyClock();
-    const { applier: of } = applier(busy);
+    const { applier: subject } = applier(busy);
     const entries = Array.from({ length: 10_000 }, () => noop);
-    of.apply(11, entries);
-    const afterFirstTurn = of.last.index;
+    subject.apply(11, entries);
+    const afterFirstTurn = subject.last.index;
     expect(afterFirstTurn).toBeLessThan(5_000);
-    of.apply(10_011, [noop]);
-    expect(of.last.index).toBe(afterFirstTurn);
+    subject.apply(10_011, [noop]);
+    expect(subject.last.index).toBe(afterFirstTurn);
     for (let turn = 0; turn < 20; turn++) await clock.advance(1);
-    expect(of.last.index).toBe(10_011);
+    expect(subject.last.index).toBe(10_011);
   });
 
-  it("lets a restore overtake what still waits for its turn", async () => {
+  it("lets a restore overtake queued entries", async () => {
     const { clock, busy } = busyClock();
-    const { applier: of } = applier(busy);
-    of.apply(
+    const { applier: subject } = applier(busy);
+    subject.apply(
       11,
       Array.from({ length: 10_000 }, () => noop),
     );
-    of.restoreBegins();
+    subject.restoreBegins();
     await clock.advance(100);
-    expect(of.last.index).toBeLessThan(5_000);
-    await of.restore({ index: 20_000, term: 1 }, state());
+    expect(subject.last.index).toBeLessThan(5_000);
+    await subject.restore({ index: 20_000, term: 1 }, state());
     for (let turn = 0; turn < 20; turn++) await clock.advance(1);
-    expect(of.last.index).toBe(20_000);
+    expect(subject.last.index).toBe(20_000);
   });
 
   it("applies nothing once it is stopped", async () => {
     const { clock, busy } = busyClock();
-    const { applier: of } = applier(busy);
-    of.apply(
+    const { applier: subject } = applier(busy);
+    subject.apply(
       11,
       Array.from({ length: 10_000 }, () => noop),
     );
-    const { index } = of.last;
-    of.stop();
+    const { index } = subject.last;
+    subject.stop();
     await clock.advance(1_000);
-    expect(of.last.index).toBe(index);
+    expect(subject.last.index).toBe(index);
   });
+});
+
+describe("a snapshot of a machine without concurrentSnapshots", () => {
+  const never = (): Promise<never> => new Promise(() => {});
+  const live = (snapshot: () => AsyncIterable<Uint8Array>): Ledger =>
+    Object.assign(new Ledger(), { concurrentSnapshots: false, snapshot });
+
+  it("defers entries and restores until its last chunk, and reports a long pause", async () => {
+    const clock = new VirtualClock();
+    const machine = live(async function* () {
+      await pause(clock, 3_000, []);
+      yield Uint8Array.of(1);
+    });
+    const { applier: subject } = applier(clock, machine);
+    void subject.snapshot(never);
+    subject.apply(11, [noop]);
+    expect(subject.explain()).toEqual([]);
+    subject.restoreBegins();
+    void subject.restore({ index: 20, term: 1 }, state());
+    await clock.advance(2_000);
+    expect(subject.last.index).toBe(10);
+    expect(subject.explain().join()).toContain("paused for 2000 ms");
+    await clock.advance(4_000);
+    expect(subject.last.index).toBe(20);
+    expect(subject.explain()).toEqual([]);
+  });
+
+  it("is written in large blocks that a reused buffer cannot change", async () => {
+    const machine = live(async function* () {
+      const buffer = new Uint8Array(1_000);
+      for (let at = 0; at < 600; at++) yield buffer.fill(at);
+    });
+    const blocks: Uint8Array[] = [];
+    await applier(undefined, machine).applier.snapshot(async (chunks) => {
+      for await (const chunk of chunks) blocks.push(chunk);
+    });
+    expect(blocks).toHaveLength(3);
+    const body = Buffer.concat(blocks).subarray(-600_000);
+    expect(body.every((byte, at) => byte === Math.floor(at / 1_000) % 256)).toBe(true);
+  });
+
+  it("closes the generator and resumes applying when the write fails", async () => {
+    let isClosed = false;
+    const machine = live(async function* () {
+      try {
+        for (;;) yield new Uint8Array(1 << 20);
+      } finally {
+        isClosed = true;
+      }
+    });
+    const { applier: subject } = applier(undefined, machine);
+    const writing = subject.snapshot(() => Promise.reject(new Error("disk full")));
+    subject.apply(11, [noop]);
+    await expect(writing).rejects.toThrow("disk full");
+    expect(isClosed).toBe(true);
+    expect(subject.last.index).toBe(11);
+  });
+});
+
+it("a snapshot of a machine with concurrentSnapshots does not defer entries", () => {
+  const { applier: subject } = applier();
+  void subject.snapshot(async () => {});
+  subject.apply(11, [noop]);
+  expect(subject.last.index).toBe(11);
 });

@@ -175,7 +175,7 @@ describe("sessions (Raft dissertation, §6.3)", () => {
     const { ledger, machine } = sessioned();
     ledger.apply = () => [];
     const plain = encodeLogCommand({ kind: "plain", command: new Uint8Array(0) });
-    expect(() => machine.apply([{ index: 1, command: plain }])).toThrow("0 results to 1 commands");
+    expect(() => machine.apply([{ index: 1, command: plain }])).toThrow("one result per command");
   });
 
   it.each([

@@ -26,6 +26,7 @@ interface Kept {
 
 /** The journals of masters as a replicated state machine: see `ReplicatedJournal`. */
 export class JournalMachine implements StateMachine {
+  readonly concurrentSnapshots: boolean = true;
   #journals = new Map<string, Kept>();
 
   apply(entries: readonly Committed[]): Uint8Array[] {

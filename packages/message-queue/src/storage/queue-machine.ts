@@ -47,6 +47,7 @@ const SNAPSHOT_PART_BYTES = 4 * 1_024 * 1_024;
  * and then replaces one file with the state, so that after a crash all is as of the last one, and the log has the rest.
  */
 export class QueueMachine implements StateMachine {
+  readonly concurrentSnapshots: boolean = true;
   state: QueueState = emptyState();
   /** Of the batches that wait for a checkpoint. */
   unwrittenBytes = 0;

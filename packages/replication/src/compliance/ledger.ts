@@ -2,6 +2,7 @@ import type { Committed, StateMachine } from "../state-machine.ts";
 
 /** A state machine that shows everything: each command is a line; the result is the line's number. */
 export class Ledger implements StateMachine {
+  readonly concurrentSnapshots: boolean = true;
   lines: string[] = [];
 
   apply(entries: readonly Committed[]): Uint8Array[] {

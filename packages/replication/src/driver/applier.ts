@@ -1,48 +1,55 @@
 import type { Clock, Timer } from "@quorate/runtime";
+import { ByteWriter } from "../core/byte-writer.ts";
+import { type Entry, type LogPosition, payloadOf } from "../core/entry.ts";
 import { ReplicationError } from "../replication-error.ts";
 import type { Applied, SessionedStateMachine } from "../sessioned-state-machine.ts";
 import type { Committed } from "../state-machine.ts";
-import { type Entry, type LogPosition, payloadOf } from "../core/entry.ts";
 
-/** What the applier tells of its work. */
+/** Callbacks that report the applier's progress. */
 export interface ApplierEvents {
   readonly applied: (index: number, term: number, applied: Applied) => void;
   readonly restored: (upTo: LogPosition) => void;
-  /** The first restore has begun, or the last is over. */
+  /** Called when the first pending restore starts, and when the last one finishes. */
   readonly restoring: (isRestoring: boolean) => void;
-  /** Everything is done that can be for now. */
+  /** Called after each turn of applying entries. */
   readonly caughtUp: () => void;
-  /** Entries that had to wait for their turn broke a promise. */
+  /** Called if applying deferred entries throws. Otherwise the error goes to the caller. */
   readonly failed: (error: unknown) => void;
 }
 
-/** Committed entries that were handed over; those before `at` are applied. */
-interface Handed {
+/** Consecutive committed entries. Those before `at` have been applied. */
+interface QueuedEntries {
   readonly firstIndex: number;
   readonly entries: readonly Entry[];
   at: number;
 }
 
-/** So long the node answers nobody while it applies. */
+/** Maximum time spent applying entries before yielding to the event loop. */
 const TURN_MS = 10;
-/** Entries between two looks at the clock. */
+/** Number of entries applied between two checks of the clock. */
 const SLICE_ENTRIES = 256;
+/** A pause for a snapshot is reported by `explain` once it has lasted this long. */
+const LONG_PAUSE_MS = 1_000;
+/** Smaller snapshot chunks are combined into blocks of this size, to save disk writes. */
+const BLOCK_BYTES = 256 * 1024;
 
 /**
- * Applies committed entries in order, and lets them wait while a snapshot is taken over. A long log is
- * applied in turns, so that heartbeats get their time, too.
+ * Applies committed entries in order. Entries wait during a restore, and while a snapshot is read
+ * from a machine without `concurrentSnapshots`. A backlog is applied in short turns, so that
+ * heartbeats are not delayed.
  */
 export class Applier {
   readonly #machine: SessionedStateMachine;
   readonly #clock: Clock;
   readonly #events: ApplierEvents;
-  /** What waits for its turn, or for a restore; its entries are in the log anyway, so it costs no memory. */
-  readonly #handed: Handed[] = [];
+  /** Entries waiting to be applied. They share their memory with the log. */
+  readonly #queue: QueuedEntries[] = [];
   #nextTurn: Timer | undefined;
-  /** Restores that have begun and are not over. */
-  #restores = 0;
+  #pendingRestores = 0;
+  #pause: { readonly sinceMs: number; readonly ended: Promise<void> } | undefined;
   #last: LogPosition;
   #bytesSinceSnapshot = 0;
+  #stopped = false;
 
   constructor(
     machine: SessionedStateMachine,
@@ -56,15 +63,21 @@ export class Applier {
     this.#events = events;
   }
 
+  /** Position of the last applied entry. */
   get last(): LogPosition {
     return this.#last;
   }
 
   get isRestoring(): boolean {
-    return this.#restores > 0;
+    return this.#pendingRestores > 0;
   }
 
-  /** Bytes of entries that were applied since the last snapshot began. */
+  /** Resolves when the current pause for a snapshot ends. Undefined if there is no pause. */
+  get pause(): Promise<void> | undefined {
+    return this.#pause?.ended;
+  }
+
+  /** Size of the entries applied since the last snapshot started. */
   get bytesSinceSnapshot(): number {
     return this.#bytesSinceSnapshot;
   }
@@ -73,64 +86,52 @@ export class Applier {
     this.#bytesSinceSnapshot = 0;
   }
 
-  /** None came of it: those bytes still wait for the next. */
+  /** Counts the `bytes` that a failed snapshot would have covered towards the next one. */
   snapshotFailed(bytes: number): void {
     this.#bytesSinceSnapshot += bytes;
   }
 
-  /** From now on entries wait, until each restore that has begun is over. */
+  /** Defers entries until the matching `restore` or `restoreEnds`. Calls may be nested. */
   restoreBegins(): void {
-    if (this.#restores++ === 0) this.#events.restoring(true);
+    if (this.#pendingRestores++ === 0) this.#events.restoring(true);
   }
 
-  /** One that had begun is over, or was not needed any more. */
+  /** Ends a restore that has finished or is no longer needed. */
   restoreEnds(): void {
-    if (--this.#restores === 0) this.#events.restoring(false);
+    if (--this.#pendingRestores === 0) this.#events.restoring(false);
     this.#work();
   }
 
   apply(firstIndex: number, entries: readonly Entry[]): void {
-    this.#handed.push({ firstIndex, entries, at: 0 });
+    this.#queue.push({ firstIndex, entries, at: 0 });
     this.#work();
   }
 
-  /** Nothing is applied any more. */
-  stop(): void {
-    this.#handed.length = 0;
-    this.#nextTurn?.cancel();
-  }
-
-  #work(): void {
-    if (this.isRestoring || this.#nextTurn) return;
-    const endsAtMs = this.#clock.now() + TURN_MS;
-    for (let next = this.#handed[0]; next; next = this.#handed[0]) {
-      if (this.#clock.now() >= endsAtMs) {
-        this.#nextTurn = this.#clock.setTimer(0, () => this.#takeTurn());
-        break;
-      }
-      const { firstIndex, entries, at } = next;
-      next.at += SLICE_ENTRIES;
-      if (next.at >= entries.length) this.#handed.shift();
-      const isWhole = at === 0 && next.at >= entries.length;
-      this.#apply(firstIndex + at, isWhole ? entries : entries.slice(at, next.at));
-    }
-    this.#events.caughtUp();
-  }
-
-  #takeTurn(): void {
-    this.#nextTurn = undefined;
+  /**
+   * Passes the state as of `last` to `write`. A pause lasts until the machine has produced its last
+   * chunk, so it covers neither the final sync nor, for a state of less than one block, any I/O.
+   * Must not be called during a restore or a pause.
+   */
+  async snapshot<R>(write: (chunks: AsyncIterable<Uint8Array>) => Promise<R>): Promise<R> {
+    const resume =
+      this.#machine.machine.concurrentSnapshots === true ? () => {} : this.#startPause();
+    let blocks: AsyncGenerator<Uint8Array> | undefined;
     try {
-      this.#work();
-    } catch (error) {
-      this.#events.failed(error);
+      blocks = inBlocks(this.#machine.snapshot(), resume);
+      return await write(prepended(await blocks.next(), blocks));
+    } finally {
+      // If the write failed, the machine's generator is still suspended and may hold resources.
+      await blocks?.return(undefined).catch(() => {});
+      resume();
     }
   }
 
   /**
-   * Takes over a state that ends at `position`, which is beyond what was applied; what was handed over
-   * before is done already. One at a time.
+   * Replaces the state with a snapshot at `position`, which must be after `last`. Queued entries
+   * that the snapshot covers are skipped. Call `restoreBegins` first, and do not overlap calls.
    */
   async restore(position: LogPosition, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    if (this.#pause) await this.#pause.ended;
     await this.#machine.restore(chunks, position);
     this.#last = position;
     this.#bytesSinceSnapshot = 0;
@@ -138,15 +139,72 @@ export class Applier {
     this.restoreEnds();
   }
 
+  explain(): string[] {
+    const pausedMs = this.#pause ? Math.round(this.#clock.now() - this.#pause.sinceMs) : 0;
+    if (pausedMs < LONG_PAUSE_MS) return [];
+    return [
+      `applying commands has been paused for ${pausedMs} ms while a snapshot is written; ` +
+        "a state machine with concurrentSnapshots avoids this pause",
+    ];
+  }
+
+  /** Discards the queued entries. No entry is applied afterwards. */
+  stop(): void {
+    this.#stopped = true;
+    this.#queue.length = 0;
+    this.#nextTurn?.cancel();
+  }
+
+  /** Returns an idempotent function that ends the pause. */
+  #startPause(): () => void {
+    let end = (): void => {};
+    const ended = new Promise<void>((resolve) => (end = resolve));
+    this.#pause = { sinceMs: this.#clock.now(), ended };
+    return () => {
+      if (this.#pause?.ended !== ended) return;
+      this.#pause = undefined;
+      end();
+      this.#workDeferred();
+    };
+  }
+
+  #work(): void {
+    if (this.#stopped || this.isRestoring || this.#pause || this.#nextTurn) return;
+    const endsAtMs = this.#clock.now() + TURN_MS;
+    for (let next = this.#queue[0]; next; next = this.#queue[0]) {
+      if (this.#clock.now() >= endsAtMs) {
+        this.#nextTurn = this.#clock.setTimer(0, () => {
+          this.#nextTurn = undefined;
+          this.#workDeferred();
+        });
+        break;
+      }
+      const { firstIndex, entries, at } = next;
+      next.at += SLICE_ENTRIES;
+      if (next.at >= entries.length) this.#queue.shift();
+      const isWhole = at === 0 && next.at >= entries.length;
+      this.#apply(firstIndex + at, isWhole ? entries : entries.slice(at, next.at));
+    }
+    this.#events.caughtUp();
+  }
+
+  #workDeferred(): void {
+    try {
+      this.#work();
+    } catch (error) {
+      this.#events.failed(error);
+    }
+  }
+
   #apply(firstIndex: number, entries: readonly Entry[]): void {
     const commands: Committed[] = [];
     const terms: number[] = [];
     const { index } = this.#last;
-    // Whatever went wrong before, a state with a hole in it must not be.
+    // Skipping an entry would make this replica diverge.
     if (firstIndex > index + 1) {
       throw new ReplicationError("corrupt", `entry ${firstIndex} would be applied after ${index}`);
     }
-    // The snapshot that was restored may have been a later one than the core knew of.
+    // The restored snapshot may be newer than the one that the core asked for.
     const covered = Math.max(0, index + 1 - firstIndex);
     if (covered >= entries.length) return;
     for (let at = covered; at < entries.length; at++) {
@@ -163,4 +221,30 @@ export class Applier {
       this.#events.applied(commands[at]!.index, terms[at]!, results[at]!);
     }
   }
+}
+
+/** Copies small chunks into blocks, and calls `exhausted` as soon as `chunks` has ended. */
+async function* inBlocks(
+  chunks: AsyncIterable<Uint8Array>,
+  exhausted: () => void,
+): AsyncGenerator<Uint8Array> {
+  let block = new ByteWriter();
+  for await (const chunk of chunks) {
+    const isLarge = chunk.length >= BLOCK_BYTES;
+    if (!isLarge) block.raw(chunk);
+    if (!isLarge && block.length < BLOCK_BYTES) continue;
+    yield block.finish();
+    block = new ByteWriter();
+    if (isLarge) yield chunk;
+  }
+  exhausted();
+  yield block.finish();
+}
+
+async function* prepended(
+  first: IteratorResult<Uint8Array>,
+  rest: AsyncIterable<Uint8Array>,
+): AsyncIterable<Uint8Array> {
+  if (!first.done) yield first.value;
+  yield* rest;
 }

@@ -1,19 +1,31 @@
-import { ReplicationError, type ReplicationErrorCode } from "../replication-error.ts";
+import {
+  describeThrown,
+  ReplicationError,
+  type ReplicationErrorCode,
+} from "../replication-error.ts";
 
-/** Nothing went wrong here: the node has found out that its data is not what it must have. */
-const OF_THE_DATA: readonly ReplicationErrorCode[] = ["data-lost", "wrong-directory"];
+/** Codes that identify the cause of a failure, whichever part of the node came across it. */
+const SPECIFIC_CODES: readonly ReplicationErrorCode[] = [
+  "data-lost",
+  "wrong-directory",
+  "invariant-broken",
+  "state-machine-failed",
+];
 
-/** Why a node had to stop by itself, with all that led to it. */
+/** Returns the error that a failed node reports. Its message includes the chain of causes. */
 export function failureOf(
   code: "storage-failed" | "invariant-broken",
   cause: unknown,
 ): ReplicationError {
-  if (cause instanceof ReplicationError && OF_THE_DATA.includes(cause.code)) return cause;
-  return new ReplicationError(code, messagesOf(cause).join(": "), { cause });
+  if (cause instanceof ReplicationError && SPECIFIC_CODES.includes(cause.code)) return cause;
+  return new ReplicationError(code, describeThrown(cause), { cause });
 }
 
-/** What went wrong, and what made it go wrong. */
-function messagesOf(error: unknown): string[] {
-  if (error instanceof Error) return [error.message, ...messagesOf(error.cause)];
-  return typeof error === "string" ? [error] : [];
+/** Emits a process warning for a node that failed while it had no `onFailure` listener. */
+export function warnOfFailure(nodeId: string, error: ReplicationError): void {
+  process.emitWarning(`node ${nodeId} has stopped (${error.code}): ${error.message}`, {
+    type: "QuorateWarning",
+    code: "QUORATE_NODE_FAILED",
+    detail: "Subscribe with onFailure() to handle this.",
+  });
 }

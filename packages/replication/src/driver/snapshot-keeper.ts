@@ -1,4 +1,5 @@
 import { type Clock, FileSystemError } from "@quorate/runtime";
+import { QuorateError } from "@quorate/runtime/errors";
 import type { Transport } from "@quorate/transport";
 import type { LogPosition } from "../core/entry.ts";
 import { ReplicationError } from "../replication-error.ts";
@@ -6,16 +7,17 @@ import type { SessionedStateMachine } from "../sessioned-state-machine.ts";
 import type { Applier } from "./applier.ts";
 import type { CoreInput } from "./consensus-core.ts";
 import type { Counters } from "./counters.ts";
+import { failureOf } from "./failure.ts";
 import type { LogStorage, StoredLog } from "./log-storage.ts";
 import { pauseAfter, SnapshotSender } from "./snapshot-sender.ts";
 import type { OpenSnapshot, SnapshotStore } from "./snapshot-store.ts";
 import { type SnapshotOffer, SnapshotTransfer } from "./snapshot-transfer.ts";
 import { Throttle } from "./throttle.ts";
 
-/** When to take a snapshot, and how much of the log stays behind it. */
+/** When to take a snapshot, and how much of the log to retain before it. See `NodeOptions`. */
 export interface SnapshotPolicy {
   readonly snapshotAfterBytes: number;
-  /** Of the newest snapshot. */
+  /** Percentage of the newest snapshot's size. */
   readonly snapshotAfterPercent?: number;
   readonly catchUpEntries: number;
   /** @default `snapshotAfterBytes` */
@@ -25,13 +27,13 @@ export interface SnapshotPolicy {
   readonly heartbeatMs: number;
 }
 
-/** Told what became of the snapshot that ends at `index`. */
+/** Called with each event concerning the snapshot at `index`. */
 export type SnapshotTold = (
   kind: "taken" | "failed" | "sent" | "received" | "damaged",
   index: number,
 ) => void;
 
-/** So many times the bytes for catching up are kept while a follower that answers needs them. */
+/** Multiplies `catchUpBytes` while a responsive follower needs the entries. */
 const LAGGING_FACTOR = 4;
 
 /** Takes snapshots when the log has grown, restores them, and moves them between nodes. */
@@ -43,15 +45,16 @@ export class SnapshotKeeper {
   readonly #applier: Applier;
   readonly #counters: Counters;
   readonly #clock: Clock;
-  readonly #tell: SnapshotTold;
+  readonly #report: SnapshotTold;
   readonly #transfer: SnapshotTransfer;
   readonly #sender: SnapshotSender;
   readonly #fail: (error: unknown) => void;
-  readonly #underWay = new Set<Promise<void>>();
-  /** The last restore: two at once would leave whichever is over last, and that may be the older one. */
+  readonly #inProgress = new Set<Promise<void>>();
+  /** The most recent restore. Restores run in sequence, so that an older one cannot finish last. */
   #lastRestore: Promise<void> = Promise.resolve();
-  #taking = false;
-  /** Snapshots that could not be written, since one was. */
+  /** The snapshot that is being taken. */
+  #taking: Promise<void> | undefined;
+  /** Number of consecutive snapshots that could not be written. */
   #failures = 0;
   #lastFailure = "";
   #notBeforeMs = 0;
@@ -69,10 +72,10 @@ export class SnapshotKeeper {
       readonly clock: Clock;
       readonly protocol: string;
       readonly tell: SnapshotTold;
-      /** Whether this node may promise anything yet. */
+      /** Whether this node has been admitted, and may acknowledge anything. */
       readonly takesPart: () => boolean;
     },
-    /** Told of what must stop the node: a disk that fails, a state that cannot be restored. */
+    /** Called with errors that must stop the node, such as a failed disk or a failed restore. */
     fail: (error: unknown) => void,
   ) {
     this.#policy = policy;
@@ -83,11 +86,13 @@ export class SnapshotKeeper {
     this.#counters = parts.counters;
     this.#clock = parts.clock;
     this.#fail = fail;
-    this.#tell = parts.tell;
+    this.#report = parts.tell;
     const { transport, protocol, machine, applier, engine, clock } = parts;
     const store = parts.storage.snapshots;
     this.#transfer = new SnapshotTransfer({
-      ...{ transport, protocol, store },
+      transport,
+      protocol,
+      store,
       throttle: new Throttle(clock, policy.maxSnapshotBytesPerSecond),
       taker: {
         wants: (leader, offer) => !this.#stopped && parts.takesPart() && this.#wants(leader, offer),
@@ -95,47 +100,68 @@ export class SnapshotKeeper {
       },
     });
     this.#sender = new SnapshotSender({
-      ...{ transfer: this.#transfer, store, machine, applier, engine, clock },
+      transfer: this.#transfer,
+      store,
+      machine,
+      applier,
+      engine,
+      clock,
       heartbeatMs: policy.heartbeatMs,
       sent: ({ index }, bytesBefore) => {
         this.#counters.snapshotsSent++;
         if (bytesBefore > 0) this.#counters.snapshotsResumed++;
-        this.#tell("sent", index);
+        this.#report("sent", index);
       },
       damaged: () => this.#replace(),
     });
   }
 
-  /** Takes a snapshot if the log has grown enough, and none is being taken. To be called after entries are applied. */
+  /** Starts a snapshot if the log has grown enough. Call it after applying entries. */
   takeIfDue(): void {
     const removed = this.#storage.snapshots.reached(this.#applier.last.index);
     if (removed) this.#track(removed);
     const { snapshotAfterBytes, snapshotAfterPercent = 0 } = this.#policy;
     const share = (this.#storage.snapshots.newestBytes * snapshotAfterPercent) / 100;
     const isDue = this.#applier.bytesSinceSnapshot >= Math.max(snapshotAfterBytes, share);
-    if (isDue && this.#clock.now() >= this.#notBeforeMs) this.#begin();
+    if (isDue && this.#clock.now() >= this.#notBeforeMs) void this.#begin();
   }
 
-  /** Takes a snapshot of everything applied so far, after any snapshot that is in progress. */
+  /**
+   * Resolves when a snapshot on disk covers everything applied before this call. Takes one only if
+   * no existing or pending snapshot does.
+   *
+   * @throws {ReplicationError} `stopped`, `storage-failed` or `state-machine-failed`.
+   */
   async takeNow(): Promise<void> {
-    while (this.#taking || this.#applier.isRestoring) await Promise.all(this.#underWay);
-    if (this.#applier.last.index <= this.#engine.core.server.snapshot.index) return;
-    this.#begin();
-    while (this.#taking) await Promise.all(this.#underWay);
-    if (this.#failures > 0) throw new ReplicationError("storage-failed", this.#lastFailure);
+    const wanted = this.#position?.index ?? 0;
+    try {
+      while (this.#engine.core.server.snapshot.index < wanted) {
+        if (this.#stopped) {
+          throw new ReplicationError("stopped", "the node stopped before the snapshot was taken");
+        }
+        const pending = this.#taking ?? (this.#applier.isRestoring ? this.#lastRestore : undefined);
+        await (pending ?? this.#begin());
+        if (!pending && this.#failures > 0) {
+          const message = `the snapshot could not be written: ${this.#lastFailure}`;
+          throw new ReplicationError("storage-failed", message);
+        }
+      }
+    } catch (error) {
+      throw error instanceof ReplicationError ? error : failureOf("storage-failed", error);
+    }
   }
 
-  /** Gives the state machine what `prepareRestore` has found at a start, and closes that. */
+  /** Restores the snapshot that `prepareRestore` returned at startup, and closes it. */
   restoreFirst({ position, file }: OpenSnapshot): Promise<void> {
     this.#applier.restoreBegins();
     this.#lastRestore = file
       .giveTo((chunks) => this.#machine.restore(chunks, position))
-      .then(() => this.#applier.restoreEnds());
-    this.#underWay.add(this.#lastRestore);
+      .then(() => this.#applier.restoreEnds(), rethrowAtStart);
+    this.#inProgress.add(this.#lastRestore);
     return this.#lastRestore;
   }
 
-  /** Gives the state machine the snapshot that the core took over from a leader. */
+  /** Restores the snapshot that the core accepted from a leader. */
   restore(position: LogPosition): void {
     this.#applier.restoreBegins();
     this.#lastRestore = this.#lastRestore.then(() => this.#restore(position));
@@ -143,55 +169,64 @@ export class SnapshotKeeper {
     this.#track(this.#sender.logBeginsAfter(position.index));
   }
 
-  /** What is lost on its way is tried again when the core asks again. */
+  /** Sends a snapshot. If the transfer fails, the core requests another. */
   send(to: string): void {
     this.#track(this.#sender.send(to));
   }
 
   explain(): string[] {
-    if (this.#failures === 0) return [];
-    return [`no snapshot can be written, and the log grows until one can: ${this.#lastFailure}`];
+    const lines = [...this.#applier.explain(), ...this.#sender.explain()];
+    if (this.#failures === 0) return lines;
+    const failure = `no snapshot can be written, and the log grows until one can: ${this.#lastFailure}`;
+    return [...lines, failure];
   }
 
-  /** Resolves when nothing is read or written any more. */
+  /** Resolves when all snapshot I/O has finished. */
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#sender.stop();
     await this.#transfer.stop();
-    await Promise.allSettled(this.#underWay);
+    await Promise.allSettled(this.#inProgress);
     await this.#sender.logBeginsAfter(Number.POSITIVE_INFINITY);
   }
 
   /**
-   * The file on this node's disk has rotted. What it held is in memory still, so another is made: else
-   * whoever needs it would wait for as long as this node leads.
+   * Replaces a corrupt snapshot file from the state in memory. Otherwise a follower that needs it
+   * would wait for as long as this node is leader.
    */
   #replace(): void {
-    this.#tell("damaged", this.#engine.core.server.snapshot.index);
-    this.#begin();
+    this.#report("damaged", this.#engine.core.server.snapshot.index);
+    void this.#begin();
   }
 
-  #begin(): void {
-    if (this.#taking || this.#applier.isRestoring || this.#stopped) return;
-    this.#taking = true;
-    this.#track(this.#take().finally(() => (this.#taking = false)));
+  /** The position that a snapshot taken now would have. */
+  get #position(): LogPosition | undefined {
+    return this.#machine.machine.durable ? this.#machine.position : this.#applier.last;
+  }
+
+  #begin(): Promise<void> | undefined {
+    if (this.#taking || this.#applier.isRestoring || this.#stopped) return undefined;
+    this.#taking = this.#take().finally(() => (this.#taking = undefined));
+    this.#track(this.#taking);
+    return this.#taking;
   }
 
   /**
-   * A machine that keeps its state itself has only to have it on disk: of it, a snapshot is the place
-   * that it has noted, and a whole one is written when a follower needs it.
+   * For a durable machine, flushes its state and saves a snapshot that holds only the position.
+   * `SnapshotSender` writes the full state when a follower needs it.
    */
   async #take(): Promise<void> {
     const { bytesSinceSnapshot } = this.#applier;
     this.#applier.snapshotBegins();
     const { durable } = this.#machine.machine;
-    const position = durable ? this.#machine.position : this.#applier.last;
-    if (!position) return; // it holds nothing yet
+    const position = this.#position;
+    if (!position) return; // Nothing has been applied yet.
     if (durable) await durable.flush();
-    const chunks = durable ? nothing() : this.#machine.snapshot();
     try {
       const members = this.#engine.core.membersAt?.(position.index);
-      await this.#storage.snapshots.save(position, chunks, members);
+      const save = (chunks: AsyncIterable<Uint8Array>): Promise<void> =>
+        this.#storage.snapshots.save(position, chunks, members);
+      await (durable ? save(nothing()) : this.#applier.snapshot(save));
     } catch (error) {
       if (!(error instanceof FileSystemError)) throw error;
       this.#applier.snapshotFailed(bytesSinceSnapshot);
@@ -206,19 +241,21 @@ export class SnapshotKeeper {
     await this.#storage.compact(base);
     await this.#sender.logBeginsAfter(base.index);
     this.#counters.snapshotsTaken++;
-    this.#tell("taken", position.index);
+    this.#report("taken", position.index);
   }
 
-  /** The log has all that the snapshot would have had, so the node goes on, and tries again later. */
+  /** Schedules a retry. The log still has every entry, so the node can continue. */
   #postpone(error: FileSystemError): void {
     this.#failures++;
     this.#lastFailure = error.message;
     const pauseMs = pauseAfter(this.#failures + 1, this.#policy.heartbeatMs);
     this.#notBeforeMs = this.#clock.now() + pauseMs;
-    this.#tell("failed", this.#applier.last.index);
+    this.#report("failed", this.#applier.last.index);
   }
 
-  /** A leader that offers what is here already has not heard so: its last answer was lost. */
+  /**
+   * A leader that offers a snapshot this node already has missed the last response, so repeat it.
+   */
   #wants(leader: string, { term, last }: SnapshotOffer): boolean {
     if (this.#engine.core.wantsSnapshot(term, last)) return true;
     this.#engine.input((core) => core.snapshotDeclined?.(leader, term, last));
@@ -227,19 +264,19 @@ export class SnapshotKeeper {
 
   #received(leader: string, { term, last, members }: SnapshotOffer): void {
     this.#counters.snapshotsReceived++;
-    this.#tell("received", last.index);
-    // It may have been elected anew meanwhile, and has what it sent all the same.
+    this.#report("received", last.index);
+    // The sender may have been re-elected during the transfer. Its snapshot is still valid.
     const { server } = this.#engine.core;
     const heardIn = server.leader === leader ? server.term : term;
     this.#engine.input((core) => core.snapshotReceived(leader, heardIn, last, members));
   }
 
   async #restore(position: LogPosition): Promise<void> {
-    // The one before has found this one, or a later one, on the disk already.
+    // The previous restore already loaded this snapshot or a newer one.
     if (position.index <= this.#applier.last.index) return this.#applier.restoreEnds();
     const snapshot = await this.#storage.snapshots.open();
     if (!snapshot || snapshot.position.index < position.index) {
-      throw new ReplicationError("damaged", `the snapshot of ${position.index} is not on the disk`);
+      throw new ReplicationError("damaged", `the snapshot at index ${position.index} is missing`);
     }
     await snapshot.file.giveTo((chunks) => this.#applier.restore(snapshot.position, chunks));
   }
@@ -248,16 +285,22 @@ export class SnapshotKeeper {
     const done = work.catch((error: unknown) => {
       if (!this.#stopped) this.#fail(error);
     });
-    this.#underWay.add(done);
-    void done.then(() => this.#underWay.delete(done));
+    this.#inProgress.add(done);
+    void done.then(() => this.#inProgress.delete(done));
   }
+}
+
+/** Callers of `start()` match on the codes of Quorate's own machines, such as `unsupported-version`. */
+function rethrowAtStart(error: unknown): never {
+  const isWrapped = error instanceof ReplicationError && error.code === "state-machine-failed";
+  throw isWrapped && error.cause instanceof QuorateError ? error.cause : error;
 }
 
 async function* nothing(): AsyncGenerator<Uint8Array> {}
 
 /**
- * The newest snapshot, verified and open, if a state machine lacks what that has at a start; undefined when the
- * machine holds as much by itself.
+ * Opens and verifies the newest snapshot if the state machine needs it at startup. Returns
+ * undefined if the machine's own state is at least as recent.
  *
  * @throws {ReplicationError} `damaged`.
  */
@@ -281,9 +324,9 @@ export async function prepareRestore(
     return snapshot;
   }
   await snapshot.close();
-  // A place without a state: nothing is lacking if the machine has all commands up to there.
+  // The snapshot holds only a position. The machine is complete if it missed no command before it.
   if (!isBehind || (log && hasNoCommands(log, held, position.index))) return undefined;
-  const reason = `the state machine's own state ends at ${held}, and the log begins later`;
+  const reason = `the state machine's stored state ends at index ${held}, but the log starts later`;
   throw new ReplicationError("damaged", reason);
 }
 

@@ -7,10 +7,10 @@ import type { CoreInput } from "./consensus-core.ts";
 import type { OpenSnapshot, SnapshotStore } from "./snapshot-store.ts";
 import type { SnapshotTransfer } from "./snapshot-transfer.ts";
 
-/** The longest pause after snapshots that could not be written, sent or kept. */
+/** Maximum backoff after a snapshot could not be written, sent or stored. */
 const MAX_PAUSE_MS = 5_000;
 
-/** Milliseconds to wait after so many failures in a row: none after the first, then twice as long. */
+/** Backoff after consecutive failures: none after the first, then `firstMs`, doubling each time. */
 export function pauseAfter(failures: number, firstMs: number): number {
   return failures <= 1 ? 0 : Math.min(MAX_PAUSE_MS, firstMs * 2 ** (failures - 2));
 }
@@ -23,32 +23,36 @@ interface SenderParts {
   readonly engine: CoreInput;
   readonly clock: Clock;
   readonly heartbeatMs: number;
-  /** `bytesBefore`: how much of it was there from an earlier transfer. */
+  /** Called after a transfer. The receiver already had `bytesBefore` from an earlier attempt. */
   readonly sent: (upTo: LogPosition, bytesBefore: number) => void;
-  /** The file on this node's disk has rotted. */
+  /** Called if the local snapshot file is corrupt. */
   readonly damaged: () => void;
 }
 
 /**
- * Sends snapshots to those that need them, one to each at a time: what is on its way goes on when this
- * node stops leading and leads again. One that fails again and again pauses for longer each time.
+ * Sends snapshots to followers, at most one to each at a time. A transfer continues if this node
+ * steps down and is elected again. Failed transfers back off exponentially.
  */
 export class SnapshotSender {
   readonly #parts: SenderParts;
-  /** Those that are sent one, or wait out a pause. */
+  /** Followers with a transfer or a backoff in progress. */
   readonly #busy = new Set<string>();
-  /** What did not arrive stays open: the next try goes on with it, though there is a newer one by then. */
+  /**
+   * Snapshots of failed transfers. A retry resumes the same snapshot, even if a newer one exists.
+   */
   readonly #unfinished = new Map<string, OpenSnapshot>();
   readonly #failures = new Map<string, number>();
   readonly #stopped = new AbortController();
-  /** The log has what comes after this place. */
+  /** The log holds the entries after this index. */
   #logBase = 0;
+  /** Set while the `snapshot()` of a durable machine keeps failing. */
+  #machineFailure: string | undefined;
 
   constructor(parts: SenderParts) {
     this.#parts = parts;
   }
 
-  /** The core is told the end of it, whoever leads by then. */
+  /** Sends a snapshot and reports the result to the core, even if the leader has changed. */
   async send(to: string): Promise<void> {
     if (this.#busy.has(to)) return;
     this.#busy.add(to);
@@ -59,33 +63,40 @@ export class SnapshotSender {
     engine.input((core) => core.snapshotSent(to, arrived?.index ?? 0, arrived !== undefined));
   }
 
-  /** A snapshot that ends before `base` is of no use: whoever has it lacks what the log has no more. */
+  /** Closes unfinished snapshots older than `base`, because the log can no longer continue them. */
   async logBeginsAfter(base: number): Promise<void> {
     this.#logBase = base;
     const idle = [...this.#unfinished.keys()].filter((to) => !this.#busy.has(to));
-    await Promise.all(idle.map((to) => this.#giveUp(to, base)));
+    await Promise.all(idle.map((to) => this.#closeUnfinished(to, base)));
   }
 
-  /** Pauses end at once. */
+  explain(): string[] {
+    const { id, leader } = this.#parts.engine.core.server;
+    if (this.#machineFailure === undefined || leader !== id) return [];
+    return [`no snapshot can be sent to a follower: ${this.#machineFailure}`];
+  }
+
+  /** Ends all backoff delays immediately. */
   stop(): void {
     this.#stopped.abort();
   }
 
   async #transmit(to: string): Promise<LogPosition> {
     const { transfer, engine, sent } = this.#parts;
-    await this.#giveUp(to, this.#logBase);
+    await this.#closeUnfinished(to, this.#logBase);
     const snapshot = this.#unfinished.get(to) ?? (await this.#open());
+    this.#machineFailure = undefined;
     this.#unfinished.set(to, snapshot);
     const { position } = snapshot;
     engine.input((core) => core.snapshotBegun?.(to, position.index));
     const bytesBefore = await transfer.send(to, engine.core.server.term, snapshot);
-    await this.#giveUp(to);
+    await this.#closeUnfinished(to);
     sent(position, bytesBefore);
     return position;
   }
 
-  /** Closes what `to` was being sent, if it ends before `base`. */
-  async #giveUp(to: string, base: number = Number.POSITIVE_INFINITY): Promise<void> {
+  /** Closes the snapshot that was being sent to `to`, if it is older than `base`. */
+  async #closeUnfinished(to: string, base: number = Number.POSITIVE_INFINITY): Promise<void> {
     const snapshot = this.#unfinished.get(to);
     if (!snapshot || snapshot.position.index >= base) return;
     this.#unfinished.delete(to);
@@ -93,25 +104,31 @@ export class SnapshotSender {
   }
 
   /**
-   * Of a machine that keeps its state itself the newest snapshot is a place without a state: a whole one
-   * is written for this transfer, and nothing that is saved meanwhile takes its place.
+   * Opens the snapshot to send. The stored snapshot of a durable machine holds only a position, so
+   * the full state is first written to a temporary file. A slow follower therefore never extends
+   * the applier's pause.
    */
   async #open(): Promise<OpenSnapshot> {
     const { store, machine, applier, engine } = this.#parts;
+    while (applier.pause) await applier.pause;
     const isWhole = !machine.machine.durable || applier.isRestoring;
     const { last } = applier;
+    const members = engine.core.membersAt?.(last.index);
     const snapshot = isWhole
       ? await store.open()
-      : await store.openAside(last, machine.snapshot(), engine.core.membersAt?.(last.index));
+      : await applier.snapshot((chunks) => store.openAside(last, chunks, members));
     if (snapshot) return snapshot;
-    throw new ReplicationError("damaged", "the log is compacted and there is no snapshot");
+    throw new ReplicationError("damaged", "the log was compacted, but its snapshot is missing");
   }
 
   async #failed(to: string, error: unknown): Promise<undefined> {
     const { heartbeatMs, damaged, clock } = this.#parts;
     if (error instanceof ReplicationError && error.code === "damaged") {
-      await this.#giveUp(to).catch(() => {});
+      await this.#closeUnfinished(to).catch(() => {});
       damaged();
+    }
+    if (error instanceof ReplicationError && error.code === "state-machine-failed") {
+      this.#machineFailure = error.message;
     }
     const failures = (this.#failures.get(to) ?? 0) + 1;
     this.#failures.set(to, failures);

@@ -11,6 +11,7 @@ import {
 import { currentLeader, ElectionSafety } from "../leaders.ts";
 import { LedgerClient, type SeenByClients } from "./ledger-client.ts";
 import { DurableLedger, LedgerOracle, WatchedLedger } from "./ledger-oracle.ts";
+import { useLiveSnapshots } from "./live-snapshots.ts";
 import { LARGE_BYTES, Troubles } from "./troubles.ts";
 
 /** The program that runs on each simulated node. */
@@ -128,6 +129,9 @@ export class LedgerRun<L extends DrivenNode<WatchedLedger>> implements SwarmRun<
     const machine = this.#isDurable
       ? await this.#durableLedger(name, environment.fileSystem)
       : new WatchedLedger(name, this.#oracle);
+    if (environment.random.fork("live snapshots").next() < 0.5) {
+      useLiveSnapshots(machine, environment.clock);
+    }
     const settings = {
       directory: `/${name}`,
       electionTimeoutMs: 1_000,

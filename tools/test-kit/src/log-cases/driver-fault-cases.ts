@@ -6,6 +6,7 @@ import { FileSystemError } from "@quorate/runtime";
 import type { Fault, MemoryFileSystem } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
 import type { Member, VirtualCluster } from "../virtual-cluster.ts";
+import { stateMachineCases } from "./state-machine-cases.ts";
 
 type Cluster = VirtualCluster<Ledger, DrivenNode<Ledger>>;
 type Node = Member<Ledger, DrivenNode<Ledger>>;
@@ -84,6 +85,9 @@ export function driverFaultCases(name: string, create: CreateCluster): void {
   });
   describe(`snapshots of ${name}`, () => {
     snapshotCases(name, create);
+  });
+  describe(`the state machine of ${name}`, () => {
+    stateMachineCases(create);
   });
   describe(`a voter of ${name} that has lost its data`, () => {
     lostDataCases(create);

@@ -1,0 +1,99 @@
+import { FileSystemError } from "@quorate/runtime";
+import { describe, expect, it, vi } from "vitest";
+import { applyCommands } from "../src/apply-commands.ts";
+import { failureOf } from "../src/driver/failure.ts";
+import { restoreInto, snapshotOf } from "../src/machine-snapshots.ts";
+import type { StateMachine } from "../src/state-machine.ts";
+
+const BYTES = Uint8Array.of(1, 2);
+const COMMANDS = [7, 9].map((index) => ({ index, command: BYTES }));
+
+const machineWith = (methods: object): StateMachine => methods as StateMachine;
+
+const throwing = (thrown: unknown) => (): never => {
+  throw thrown;
+};
+
+async function collect(chunks: AsyncIterable<Uint8Array>): Promise<number[]> {
+  const bytes: number[] = [];
+  for await (const chunk of chunks) bytes.push(...chunk);
+  return bytes;
+}
+
+async function* twoChunks(thenThrow?: Error): AsyncIterable<Uint8Array> {
+  yield* [BYTES, BYTES];
+  if (thenThrow) throw thenThrow;
+}
+
+describe("a faulty apply", () => {
+  const cyclic = new Error("cyclic");
+  cyclic.cause = cyclic;
+
+  it.each<[string, () => unknown]>([
+    ["entries 7 to 9: outer: inner", throwing(new Error("outer", { cause: new Error("inner") }))],
+    ["entries 7 to 9: a string", throwing("a string")],
+    ["entries 7 to 9: undefined", throwing(undefined)],
+    ["entries 7 to 9: an object", throwing(Object.create(null))],
+    ["entries 7 to 9: cyclic", throwing(cyclic)],
+    ["per command (2), not undefined", () => undefined],
+    ["per command (2), not a Promise", async () => [BYTES, BYTES]],
+    ["per command (2), not an array of length 1", () => [BYTES]],
+    ["entry 9: the result must be a Uint8Array, not 5", () => [BYTES, 5]],
+  ])("is reported with its log entries: %s", (message, apply) => {
+    expect(() => applyCommands(machineWith({ apply }), COMMANDS)).toThrow(message);
+  });
+});
+
+describe("snapshot", () => {
+  it.each<[string, () => unknown]>([
+    ["an array", () => [BYTES]],
+    ["a single chunk", () => BYTES],
+    ["a promise", async () => BYTES],
+  ])("may return %s", async (_kind, snapshot) => {
+    expect(await collect(snapshotOf(machineWith({ snapshot })))).toEqual([1, 2]);
+  });
+
+  it.each<[string, () => unknown]>([
+    ["each chunk must be a Uint8Array, not a value of type string", () => ["text"]],
+    ["it must return an iterable of Uint8Array, not undefined", () => undefined],
+    ["at once", throwing(new Error("at once"))],
+    ["later", () => twoChunks(new Error("later"))],
+  ])("fails as the state machine's fault: %s", async (problem, snapshot) => {
+    const read = async (): Promise<unknown> => collect(snapshotOf(machineWith({ snapshot })));
+    expect(
+      failureOf("storage-failed", await read().catch((error: unknown) => error)),
+    ).toMatchObject({
+      code: "state-machine-failed",
+      message: `the state machine's snapshot() failed: ${problem}`,
+    });
+  });
+});
+
+describe("restore", () => {
+  it("fails as the state machine's fault if it cannot parse the snapshot", async () => {
+    const cause = new SyntaxError("unknown format");
+    const restoring = restoreInto(machineWith({ restore: throwing(cause) }), twoChunks());
+    await expect(restoring).rejects.toMatchObject({ code: "state-machine-failed", cause });
+  });
+
+  it("fails with the disk's error, even if the machine swallows it", async () => {
+    const error = new FileSystemError("io-error", "/snapshot", "EIO");
+    const restore = (chunks: AsyncIterable<Uint8Array>) => collect(chunks).catch(() => {});
+    await expect(restoreInto(machineWith({ restore }), twoChunks(error))).rejects.toBe(error);
+  });
+
+  it("causes a warning only if it leaves bytes unread", async () => {
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    try {
+      await restoreInto(machineWith({ restore: collect }), twoChunks());
+      expect(warn).not.toHaveBeenCalled();
+      const restore = async (chunks: AsyncIterable<Uint8Array>): Promise<void> => {
+        for await (const _ of chunks) break;
+      };
+      await restoreInto(machineWith({ restore }), twoChunks());
+      expect(warn.mock.calls[0]?.[0]).toContain("left 2 bytes of the snapshot unread");
+    } finally {
+      warn.mockRestore();
+    }
+  });
+});
