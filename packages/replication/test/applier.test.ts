@@ -127,11 +127,12 @@ describe("a snapshot of a machine without concurrentSnapshots", () => {
     subject.apply(11, [noop]);
     expect(subject.explain()).toEqual([]);
     subject.restoreBegins();
-    void subject.restore({ index: 20, term: 1 }, state());
+    const restoring = subject.restore({ index: 20, term: 1 }, state());
     await clock.advance(2_000);
     expect(subject.last.index).toBe(10);
     expect(subject.explain().join()).toContain("paused for 2000 ms");
     await clock.advance(4_000);
+    await restoring;
     expect(subject.last.index).toBe(20);
     expect(subject.explain()).toEqual([]);
   });
