@@ -1,0 +1,106 @@
+import { pause } from "@quorate/runtime";
+import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
+import { newestView } from "./contacts.ts";
+import { allMembers, type ClusterKey, describeMismatch } from "./member-protocol.ts";
+import { type ClusterLink, requestChange } from "./request-change.ts";
+
+/**
+ * Dials the members in the log's configuration, and polls them for what the log cannot show: that
+ * a peer belongs to another cluster, or that this node was removed while it was unreachable.
+ */
+export class ClusterWatch {
+  readonly #link: ClusterLink;
+  readonly #log: ReconfigurableNode;
+  readonly #cluster: ClusterKey;
+  readonly #intervalMs: number;
+  readonly #signal: AbortSignal;
+  #conflicts: readonly string[] = [];
+
+  constructor(
+    link: ClusterLink,
+    log: ReconfigurableNode,
+    cluster: ClusterKey,
+    options: { readonly intervalMs: number; readonly signal: AbortSignal },
+  ) {
+    this.#link = link;
+    this.#log = log;
+    this.#cluster = cluster;
+    this.#intervalMs = options.intervalMs;
+    this.#signal = options.signal;
+  }
+
+  /** One sentence for each member that belonged to another cluster at the last poll. */
+  get conflicts(): readonly string[] {
+    return this.#conflicts;
+  }
+
+  dialMembers(): void {
+    if (this.#signal.aborted) return;
+    const status = this.#log.status();
+    if (status.role === "stopped") return;
+    this.#link.contacts.dial([...allMembers(status), ...Object.keys(status.followers ?? {})]);
+  }
+
+  /** Polls until the signal aborts, or until this node is known to be removed. */
+  async untilRemoved(): Promise<boolean> {
+    for (;;) {
+      await pause(this.#link.clock, this.#intervalMs, [this.#signal]);
+      if (this.#signal.aborted) return false;
+      if (await this.poll()) return true;
+    }
+  }
+
+  /** Returns true if the leader has confirmed that this node is not a member. */
+  async poll(): Promise<boolean> {
+    const { contacts, transport } = this.#link;
+    this.dialMembers();
+    contacts.prune();
+    const { views } = await contacts.survey();
+    if (this.#signal.aborted) return false;
+    const members = allMembers(this.#log.status());
+    this.#setConflicts(
+      [...views]
+        .filter(([peer]) => members.includes(peer))
+        .flatMap(([peer, view]) => describeMismatch(this.#cluster, peer, view) ?? []),
+    );
+    const newest = newestView(
+      [...views].filter(([peer, view]) => !describeMismatch(this.#cluster, peer, view)),
+    );
+    if (!newest) return false;
+    contacts.follow(newest);
+    return !allMembers(newest).includes(transport.nodeId) && this.#confirmRemoval(newest.leader);
+  }
+
+  async #confirmRemoval(leader: string | undefined): Promise<boolean> {
+    try {
+      await requestChange(this.#link, {
+        action: "confirm-removed",
+        address: this.#link.transport.nodeId,
+        cluster: this.#cluster,
+        deadlineMs: this.#link.clock.now() + this.#intervalMs,
+        signal: this.#signal,
+        knownLeader: () => leader,
+      });
+      return true;
+    } catch {
+      return false; // The view was stale, or the leader is unavailable. The next poll checks again.
+    }
+  }
+
+  #setConflicts(mismatches: readonly string[]): void {
+    const conflicts = mismatches.map(
+      (mismatch) =>
+        `${mismatch}, so they do not replicate to each other. Stop the node that was started ` +
+        "with the wrong options, delete its directory, and start it with the right peers or join",
+    );
+    for (const conflict of conflicts) {
+      if (!this.#conflicts.includes(conflict)) warn(`${this.#link.transport.nodeId}: ${conflict}`);
+    }
+    this.#conflicts = conflicts;
+  }
+}
+
+/** Reports a problem that no call is waiting for. */
+export function warn(message: string): void {
+  process.emitWarning(message, { type: "QuorateWarning", code: "QUORATE_MEMBERSHIP" });
+}

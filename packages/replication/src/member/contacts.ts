@@ -1,0 +1,158 @@
+import type { Clock } from "@quorate/runtime";
+import { TransportError } from "@quorate/transport";
+import { parseAddress } from "@quorate/transport/tcp";
+import { isAddress, LOCAL_ADDRESS } from "./member-options.ts";
+import {
+  allMembers,
+  type ClusterView,
+  decodeView,
+  MAX_ATTEMPT_MS,
+  VIEW_PROTOCOL,
+} from "./member-protocol.ts";
+import type { MemberTransport } from "./member-transport.ts";
+
+/** A node is dialed for this long after it was last needed, so that requests in flight can finish. */
+const RETAIN_MS = MAX_ATTEMPT_MS + 5_000;
+/** Upper bound on the nodes that are dialed. Further addresses are ignored until some expire. */
+const MAX_CONTACTS = 256;
+
+/** The result of asking several nodes for their view of the cluster. */
+export interface Survey {
+  /** The responses, by the responder's address. */
+  readonly views: ReadonlyMap<string, ClusterView>;
+  /** Of the views that name a leader, one with the highest term, preferably the leader's own. */
+  readonly newest: ClusterView | undefined;
+  /** One sentence for each node that did not respond. */
+  readonly problems: readonly string[];
+  /** Every node rejected the handshake, as for a wrong cluster name. A retry would not help. */
+  readonly isRefused: boolean;
+}
+
+/**
+ * The nodes that a member or a client dials, and the queries that discover more of them.
+ *
+ * @internal
+ */
+export class Contacts {
+  readonly #transport: MemberTransport;
+  readonly #clock: Clock;
+  readonly #timeoutMs: number;
+  readonly #lastNeededMs = new Map<string, number>();
+
+  /** @param timeoutMs Timeout for one query. */
+  constructor(transport: MemberTransport, clock: Clock, timeoutMs: number) {
+    this.#transport = transport;
+    this.#clock = clock;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  get addresses(): string[] {
+    return [...this.#lastNeededMs.keys()];
+  }
+
+  /** Starts dialing these nodes, or continues to. */
+  dial(addresses: Iterable<string>): void {
+    for (const address of addresses) {
+      if (address === this.#transport.nodeId || address === LOCAL_ADDRESS) continue;
+      if (!this.#lastNeededMs.has(address)) {
+        if (this.#lastNeededMs.size >= MAX_CONTACTS || !isAddress(address)) continue;
+        this.#transport.addPeer?.(address, parseAddress(address));
+      }
+      this.#lastNeededMs.set(address, this.#clock.now());
+    }
+  }
+
+  /** Disconnects from the nodes that have not been passed to `dial` recently. */
+  prune(): void {
+    for (const [address, neededMs] of this.#lastNeededMs) {
+      if (this.#clock.now() - neededMs <= RETAIN_MS) continue;
+      this.#lastNeededMs.delete(address);
+      this.#transport.removePeer?.(address);
+    }
+  }
+
+  /** Connects to `address` and returns the name of the node there. */
+  async identify(address: string): Promise<string> {
+    if (!this.#transport.identify) return address;
+    return this.#transport.identify(parseAddress(address));
+  }
+
+  /**
+   * Queries the nodes at addresses that a user gave, which may differ from the addresses that the
+   * nodes advertise. Resolves as soon as a view names a leader.
+   */
+  discover(seeds: readonly string[]): Promise<Survey> {
+    return this.#collect(seeds, true, async (seed) => {
+      const name = await this.identify(seed);
+      if (name === this.#transport.nodeId) throw new Error("it is this node's own address");
+      if (!isAddress(name)) throw new Error(`the node there, ${name}, is not named by an address`);
+      this.dial([name]);
+      return name;
+    });
+  }
+
+  /** Queries the nodes that are being dialed. Resolves as soon as a view names a leader. */
+  findLeader(): Promise<Survey> {
+    return this.#collect(this.addresses, true, (address) => address);
+  }
+
+  /** Queries the nodes that are being dialed, and waits for each to respond or time out. */
+  survey(): Promise<Survey> {
+    return this.#collect(this.addresses, false, (address) => address);
+  }
+
+  /** Dials the leader and the members that `view` lists. */
+  follow(view: ClusterView): void {
+    this.dial(allMembers(view));
+    if (view.leader !== undefined) this.dial([view.leader]);
+  }
+
+  async #collect(
+    addresses: readonly string[],
+    stopAtLeader: boolean,
+    nameOf: (address: string) => Promise<string> | string,
+  ): Promise<Survey> {
+    const views = new Map<string, ClusterView>();
+    const problems: string[] = [];
+    let refusals = 0;
+    await new Promise<unknown>((resolve) => {
+      const queries = addresses.map(async (address) => {
+        try {
+          const name = await nameOf(address);
+          const view = await this.#view(name);
+          views.set(name, view);
+          if (stopAtLeader && view.leader !== undefined) resolve(undefined);
+        } catch (error) {
+          problems.push(`${address}: ${messageOf(error)}`);
+          if (error instanceof TransportError && error.code === "refused") refusals++;
+        }
+      });
+      void Promise.all(queries).then(resolve);
+    });
+    const isRefused = refusals > 0 && refusals === addresses.length;
+    return { views: new Map(views), newest: newestView(views), problems: [...problems], isRefused };
+  }
+
+  async #view(address: string): Promise<ClusterView> {
+    const options = { timeoutMs: this.#timeoutMs };
+    return decodeView(
+      await this.#transport.request(address, VIEW_PROTOCOL, new Uint8Array(), options),
+    );
+  }
+}
+
+export function newestView(views: Iterable<[string, ClusterView]>): ClusterView | undefined {
+  let newest: ClusterView | undefined;
+  for (const [address, view] of views) {
+    if (view.leader === undefined) continue;
+    const isLeader = view.leader === address;
+    if (!newest || view.term > newest.term || (view.term === newest.term && isLeader)) {
+      newest = view;
+    }
+  }
+  return newest;
+}
+
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

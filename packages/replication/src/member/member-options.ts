@@ -1,0 +1,206 @@
+import type { Clock, FileSystem, Random } from "@quorate/runtime";
+import {
+  critical,
+  describeValue,
+  is,
+  type OptionRules,
+  required,
+  type Rule,
+  secret,
+} from "@quorate/runtime/options";
+import {
+  formatAddress,
+  parseAddress,
+  type TcpAddress,
+  type TlsOptions,
+} from "@quorate/transport/tcp";
+import { NODE_OPTION_RULES, type NodeOptions, requireThat } from "../driver/node-options.ts";
+import { ReplicationError, validate } from "../replication-error.ts";
+import type { MemberTransport } from "./member-transport.ts";
+
+/** Where a node stores its data, and how it finds its cluster. */
+export interface MemberOptions {
+  /** Data directory. Each node needs its own; it is created if missing and locked while in use. */
+  readonly directory: string;
+  /**
+   * Address to listen on, as `"host:port"`. Port 0 picks a free port at the first start and reuses
+   * it afterwards. Without `listen`, the node runs alone and no other node can ever join it.
+   */
+  readonly listen?: string | undefined;
+  /**
+   * Address that other nodes and clients dial. It is also the node's name, and cannot change.
+   * Required if `listen` is a wildcard address such as `0.0.0.0`.
+   *
+   * @default `listen`
+   */
+  readonly advertise?: string | undefined;
+  /**
+   * Addresses of the other voters of a new cluster. The list may include this node. All initial
+   * voters must list the same nodes with the same spelling. Used only if `directory` is empty.
+   */
+  readonly peers?: readonly string[] | undefined;
+  /** Address of any member of an existing cluster, or several. Used only until the node has joined. */
+  readonly join?: string | readonly string[] | undefined;
+  /** With `join`, false adds the node as a non-voting replica (a learner). @default true */
+  readonly voting?: boolean | undefined;
+  /** Time that a join may take, including the copying of existing data. @default 30_000 */
+  readonly joinTimeoutMs?: number | undefined;
+  /** Nodes and clients connect only if their cluster names match. @default "quorate" */
+  readonly clusterName?: string | undefined;
+  /** Enables mutual TLS. The certificate must name the host of the advertised address. */
+  readonly tls?: TlsOptions | undefined;
+  /** Timeouts and limits of the replicated log. Use the same values on every node. */
+  readonly log?: Omit<NodeOptions, "group"> | undefined;
+}
+
+/** Replacements for the operating system, for tests and simulation. */
+export interface MemberDependencies {
+  /** @default systemClock */
+  readonly clock?: Clock | undefined;
+  /** @default systemRandom */
+  readonly random?: Random | undefined;
+  /** @default systemFileSystem */
+  readonly fileSystem?: FileSystem | undefined;
+  /**
+   * Creates a transport whose `nodeId` is `address`, for example with `MemoryNetwork.transport`.
+   * The member starts and stops it. `tls` and `clusterName` then have no effect.
+   *
+   * @default TCP
+   */
+  readonly createTransport?: ((address: string) => MemberTransport) | undefined;
+}
+
+/** @internal */
+export const DEFAULT_CLUSTER_NAME = "quorate";
+/** The name of a node that does not listen. Stored in its directory. */
+export const LOCAL_ADDRESS = "local";
+
+/** Rule for one address or several. @internal */
+export const ADDRESSES_RULE: Rule = {
+  expected: 'an address such as "127.0.0.1:7001", or a non-empty array of addresses',
+  accepts: (value) =>
+    typeof value === "string" ||
+    (Array.isArray(value) && value.length > 0 && value.every((item) => typeof item === "string")),
+};
+const ADDRESS: Rule = { ...is.string, expected: 'an address such as "127.0.0.1:7001"' };
+const PEM = required(is.either(is.nonEmptyString, is.bytes));
+const WILDCARD_HOST = /^(0\.0\.0\.0|[0:]+)$/;
+
+/** @internal */
+export const MEMBER_OPTION_RULES: OptionRules<MemberOptions> = {
+  directory: required(critical(is.nonEmptyString, ["dir", "path", "folder", "dataDir"])),
+  listen: critical(ADDRESS, ["address", "bind", "host", "port"]),
+  advertise: critical(ADDRESS),
+  peers: critical(is.arrayOf(ADDRESS), ["nodes", "voters", "members", "cluster", "partners"]),
+  join: critical(ADDRESSES_RULE, ["seed", "seeds"]),
+  voting: critical(is.boolean, ["voter", "learner", "replica"]),
+  joinTimeoutMs: is.integer({ min: 1, max: 2 ** 31 - 1 }),
+  clusterName: critical(is.nonEmptyString, ["clusterId"]),
+  tls: critical(secret(is.options<TlsOptions>({ ca: PEM, cert: PEM, key: PEM })), ["ssl"]),
+  log: is.options<NodeOptions>({
+    ...NODE_OPTION_RULES,
+    group: { expected: "omitted, because a member runs one group", accepts: () => false },
+  }),
+};
+
+/** @internal */
+export const MEMBER_DEPENDENCY_RULES: OptionRules<MemberDependencies> = {
+  clock: is.object("a Clock", ["now", "setTimer"]),
+  random: is.object("a Random", ["next", "fork"]),
+  fileSystem: critical(is.object("a FileSystem", ["open", "rename", "list"])),
+  createTransport: is.function,
+};
+
+/** `MemberOptions` with canonical addresses and the defaults applied. */
+export interface MemberSettings {
+  readonly directory: string;
+  readonly listen: TcpAddress | undefined;
+  /** The node's name. Its port is 0 if a free port is still to be chosen. */
+  readonly address: string;
+  readonly peers: readonly string[];
+  readonly join: readonly string[];
+  readonly voting: boolean | undefined;
+  readonly joinTimeoutMs: number;
+  readonly clusterName: string;
+  readonly tls: TlsOptions | undefined;
+  readonly log: NodeOptions;
+}
+
+/** @throws {ReplicationError} `invalid-option`. */
+export function memberSettings(given: MemberOptions): MemberSettings {
+  const options = validate.options("startMember", given, MEMBER_OPTION_RULES);
+  const { directory, advertise, voting, tls, log = {} } = options;
+  const { joinTimeoutMs = 30_000, clusterName = DEFAULT_CLUSTER_NAME } = options;
+  const listen = options.listen === undefined ? undefined : parse("listen", options.listen);
+  const peers = canonicalAddresses("peers", options.peers ?? []);
+  const join = canonicalAddresses("join", options.join ?? []);
+  const common = { directory, listen, peers, join, voting, joinTimeoutMs, clusterName, tls, log };
+  if (!listen) {
+    const networked = { peers: peers[0], join: join[0], advertise, tls };
+    for (const [name, value] of Object.entries(networked)) {
+      requireThat(value === undefined, `${name} requires listen, the address of this node`);
+    }
+    return { ...common, address: LOCAL_ADDRESS };
+  }
+  if (advertise !== undefined) {
+    requireThat(listen.port !== 0, "listen needs a fixed port when advertise is set, not port 0");
+    return { ...common, address: canonicalAddress("advertise", advertise) };
+  }
+  requireThat(
+    !WILDCARD_HOST.test(listen.host),
+    `other nodes cannot dial the wildcard address ${options.listen}; ` +
+      "set advertise to an address at which they can reach this node",
+  );
+  requireThat(
+    listen.port !== 0 || peers.length === 0,
+    "listen needs a fixed port when peers is set, because the peers must list this node; " +
+      "to use port 0, start one node without peers and let the others join it",
+  );
+  return { ...common, address: formatAddress(listen) };
+}
+
+/**
+ * Returns the canonical form of an address that can be dialed.
+ *
+ * @param option The option or argument that holds the address, for messages.
+ * @throws {ReplicationError} `invalid-option`.
+ */
+export function canonicalAddress(option: string, text: string): string {
+  const address = parse(option, text);
+  requireThat(
+    address.port !== 0 && !WILDCARD_HOST.test(address.host),
+    `${option} must have a specific host and port that can be dialed, not ${describeValue(text)}`,
+  );
+  return formatAddress(address);
+}
+
+/** Applies `canonicalAddress` to one address or several, and drops duplicates. @internal */
+export function canonicalAddresses(option: string, given: string | readonly string[]): string[] {
+  return [...new Set([given].flat().map((text) => canonicalAddress(option, text)))];
+}
+
+function parse(option: string, text: string): TcpAddress {
+  try {
+    return parseAddress(text);
+  } catch (cause) {
+    const message = `${option} must be ${ADDRESS.expected}, not ${describeValue(text)}`;
+    throw new ReplicationError("invalid-option", message, { cause });
+  }
+}
+
+/** Whether a value from the network or the disk is a canonical address. */
+export function isAddress(value: unknown): value is string {
+  if (typeof value !== "string") return false;
+  try {
+    return value === LOCAL_ADDRESS || canonicalAddress("address", value) === value;
+  } catch {
+    return false;
+  }
+}
+
+/** Upper bound on a list of addresses from the network or the disk. No configuration is larger. */
+const MAX_ADDRESSES = 128;
+
+export function isAddressList(value: unknown): value is string[] {
+  return Array.isArray(value) && value.length <= MAX_ADDRESSES && value.every(isAddress);
+}

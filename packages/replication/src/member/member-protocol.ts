@@ -1,0 +1,124 @@
+import { isAddress, isAddressList } from "./member-options.ts";
+
+/** An empty request, whose response is a `ClusterView` as JSON. */
+export const VIEW_PROTOCOL = "member/view";
+/** A `ChangeRequest` to the leader, whose response is a `ChangeResponse`. Both are JSON. */
+export const CHANGE_PROTOCOL = "member/change";
+
+/** Longest time that a leader works on one request. The sender retries after that. */
+export const MAX_ATTEMPT_MS = 10_000;
+const MAX_MESSAGE_BYTES = 128 * 1024;
+
+/** One node's view of its cluster. It may be out of date. */
+export interface ClusterView {
+  readonly algorithm: string;
+  /** Sorted. Nodes with different initial voters belong to different clusters. */
+  readonly initialVoters: readonly string[];
+  readonly voters: readonly string[];
+  readonly learners: readonly string[];
+  readonly leader: string | undefined;
+  readonly term: number;
+}
+
+/**
+ * Every action is idempotent.
+ *
+ * - `prepare-join`: checks that the address can be dialed, and removes a member that has the same
+ *   address. The sender's directory is empty, so that member's data is lost.
+ * - `confirm-removed`: succeeds if the address is not a member, and never removes one.
+ */
+const ACTIONS = ["prepare-join", "add-voter", "add-learner", "remove", "confirm-removed"] as const;
+
+export interface ChangeRequest {
+  readonly action: (typeof ACTIONS)[number];
+  readonly address: string;
+  readonly force: boolean;
+  readonly timeoutMs: number;
+}
+
+/**
+ * - `done`: the change is committed at or before `index`.
+ * - `retry`: the change was not made. `unknown`: it may have been made.
+ * - `invalid`, `no-quorum`: the change was not made, and the sender should not retry.
+ */
+export type ChangeResponse =
+  | { readonly kind: "done"; readonly index: number; readonly wasMember: boolean }
+  | { readonly kind: (typeof FAILURES)[number]; readonly reason: string };
+
+const FAILURES = ["retry", "unknown", "invalid", "no-quorum"] as const;
+
+export function encodeJson(message: ClusterView | ChangeRequest | ChangeResponse): Uint8Array {
+  return new TextEncoder().encode(JSON.stringify(message));
+}
+
+/** Returns undefined unless the bytes are a JSON object of limited size. */
+export function parseObject(bytes: Uint8Array): Record<string, unknown> | undefined {
+  if (bytes.length > MAX_MESSAGE_BYTES) return undefined;
+  try {
+    const value: unknown = JSON.parse(new TextDecoder().decode(bytes));
+    return typeof value === "object" && value ? (value as Record<string, unknown>) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+export function decodeView(bytes: Uint8Array): ClusterView {
+  const { algorithm, initialVoters, voters, learners, leader, term } = parseObject(bytes) ?? {};
+  if (
+    typeof algorithm === "string" &&
+    isAddressList(initialVoters) &&
+    isAddressList(voters) &&
+    isAddressList(learners) &&
+    (leader === undefined || isAddress(leader)) &&
+    isCount(term)
+  ) {
+    return { algorithm, initialVoters, voters, learners, leader, term };
+  }
+  throw new Error("the response is not a valid cluster view");
+}
+
+export function decodeChangeRequest(bytes: Uint8Array): ChangeRequest | undefined {
+  const { action: name, address, force, timeoutMs } = parseObject(bytes) ?? {};
+  const action = ACTIONS.find((known) => known === name);
+  if (!action || !isAddress(address) || typeof force !== "boolean" || !isCount(timeoutMs)) {
+    return undefined;
+  }
+  return { action, address, force, timeoutMs: Math.min(timeoutMs, MAX_ATTEMPT_MS) };
+}
+
+export function decodeChangeResponse(bytes: Uint8Array): ChangeResponse {
+  const { kind, index, wasMember, reason } = parseObject(bytes) ?? {};
+  if (kind === "done" && isCount(index) && typeof wasMember === "boolean") {
+    return { kind, index, wasMember };
+  }
+  const failure = FAILURES.find((known) => known === kind);
+  if (failure && typeof reason === "string") return { kind: failure, reason };
+  throw new Error("the response to a membership change is not valid");
+}
+
+function isCount(value: unknown): value is number {
+  return Number.isSafeInteger(value) && (value as number) >= 0;
+}
+
+/** The voters and the learners. */
+export function allMembers(view: Pick<ClusterView, "voters" | "learners">): string[] {
+  return [...view.voters, ...view.learners];
+}
+
+export type ClusterKey = Pick<ClusterView, "algorithm" | "initialVoters">;
+
+/** Explains why `peer` belongs to another cluster, or returns undefined if it does not. */
+export function describeMismatch(
+  own: ClusterKey,
+  peer: string,
+  view: ClusterKey,
+): string | undefined {
+  if (view.algorithm !== own.algorithm) {
+    return `${peer} runs ${view.algorithm}, but this node runs ${own.algorithm}`;
+  }
+  if (view.initialVoters.join() === own.initialVoters.join()) return undefined;
+  return (
+    `${peer} belongs to a cluster with the initial voters ${view.initialVoters.join(", ")}, ` +
+    `but this node's initial voters are ${own.initialVoters.join(", ")}`
+  );
+}

@@ -1,0 +1,136 @@
+import type { FileSystem } from "@quorate/runtime";
+import { ReplicationError } from "../replication-error.ts";
+import { isAddress, isAddressList, LOCAL_ADDRESS } from "./member-options.ts";
+import { parseObject } from "./member-protocol.ts";
+
+/**
+ * The contents of `member.json`: what a restart needs in addition to the log. The file is written
+ * before the log is created. The current members are not in it, because the log has them.
+ */
+export interface MemberRecord {
+  readonly address: string;
+  readonly algorithm: string;
+  /** The voters that created the cluster, sorted. */
+  readonly initialVoters: readonly string[];
+  /** Set if the node joined an existing cluster: the other voters at that time, and its own role. */
+  readonly joined?: { readonly voters: readonly string[]; readonly voting: boolean };
+  readonly state: "joining" | "member" | "removed";
+}
+
+const FILE = "member.json";
+const FORMAT_VERSION = 1;
+const MAX_FILE_BYTES = 128 * 1024;
+const STATES: readonly unknown[] = ["joining", "member", "removed"];
+/** Subdirectories that a Raft or Paxos node creates. */
+const LOG_DIRECTORIES = ["log", "hard-state", "snapshots"];
+
+/**
+ * Returns undefined if the directory has no node's data.
+ *
+ * @throws {ReplicationError} `damaged`; `wrong-directory` if there is a log without a record.
+ */
+export async function readRecord(
+  fileSystem: FileSystem,
+  directory: string,
+): Promise<MemberRecord | undefined> {
+  const names = await fileSystem.list(directory);
+  if (!names.includes(FILE)) {
+    if (!LOG_DIRECTORIES.some((name) => names.includes(name))) return undefined;
+    throw new ReplicationError(
+      "wrong-directory",
+      `${directory} has a log but no ${FILE}. If createRaftNode or createPaxosLog wrote it, ` +
+        "open it with that function; for a new node, use an empty directory",
+    );
+  }
+  const path = `${directory}/${FILE}`;
+  const file = await fileSystem.open(path);
+  try {
+    const bytes = new Uint8Array(Math.min(await file.size(), MAX_FILE_BYTES));
+    await file.read(bytes, 0);
+    return decodeRecord(path, bytes);
+  } finally {
+    await file.close();
+  }
+}
+
+function decodeRecord(path: string, bytes: Uint8Array): MemberRecord {
+  const { version, ...record } = parseObject(bytes) ?? {};
+  if (typeof version === "number" && version > FORMAT_VERSION) {
+    const message = `${path} has format ${version}, which needs a newer version of Quorate`;
+    throw new ReplicationError("wrong-directory", message);
+  }
+  if (version === FORMAT_VERSION && isRecord(record)) return record;
+  throw new ReplicationError("damaged", `${path} is corrupt`);
+}
+
+function isRecord(value: Partial<Record<keyof MemberRecord, unknown>>): value is MemberRecord {
+  const joined = value.joined as Record<string, unknown> | null | undefined;
+  const hasValidJoin =
+    joined === undefined
+      ? value.state !== "joining"
+      : isAddressList(joined?.["voters"]) && typeof joined["voting"] === "boolean";
+  return (
+    hasValidJoin &&
+    isAddress(value.address) &&
+    typeof value.algorithm === "string" &&
+    isAddressList(value.initialVoters) &&
+    STATES.includes(value.state)
+  );
+}
+
+/** Replaces the record atomically. It is durable when the promise resolves. */
+export async function writeRecord(
+  fileSystem: FileSystem,
+  directory: string,
+  record: MemberRecord,
+): Promise<void> {
+  const temporaryName = `${FILE}.tmp`;
+  const temporary = `${directory}/${temporaryName}`;
+  if ((await fileSystem.list(directory)).includes(temporaryName)) {
+    await fileSystem.remove(temporary);
+  }
+  const file = await fileSystem.open(temporary, { create: "new" });
+  try {
+    const json = JSON.stringify({ version: FORMAT_VERSION, ...record }, undefined, 2);
+    await file.write(new TextEncoder().encode(`${json}\n`), 0);
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+  await fileSystem.rename(temporary, `${directory}/${FILE}`);
+  await fileSystem.syncDirectory(directory);
+}
+
+/** @throws {ReplicationError} `wrong-directory` unless this node may start from the record. */
+export function requireUsable(
+  record: MemberRecord,
+  node: { readonly directory: string; readonly address: string; readonly algorithm: string },
+): void {
+  const { directory, address, algorithm } = node;
+  const reject = (message: string): never => {
+    throw new ReplicationError("wrong-directory", message);
+  };
+  if (record.state === "removed") reject(describeRemoval(record.address, directory));
+  if (record.algorithm !== algorithm) {
+    reject(`${directory} was created with ${record.algorithm} and cannot be used by ${algorithm}`);
+  }
+  if (record.address === address) return;
+  if (record.address === LOCAL_ADDRESS) {
+    reject(
+      `${directory} belongs to a node that was created without listen, and a node's address ` +
+        "cannot change. Start it without listen, or create a new node in an empty directory",
+    );
+  }
+  reject(
+    `${directory} belongs to the node ${record.address}, but this node ` +
+      `${address === LOCAL_ADDRESS ? "has no listen option" : `is ${address}`}. ` +
+      "Use the original address, or give this node its own directory",
+  );
+}
+
+export function describeRemoval(address: string, directory: string): string {
+  return (
+    `${address} is no longer a member of its cluster: it left or was removed. ` +
+    `To add it again, delete ${directory} and start it with join`
+  );
+}

@@ -1,0 +1,212 @@
+import type { CleanupStack } from "@quorate/runtime";
+import { is, type OptionRules } from "@quorate/runtime/options";
+import type { Transport } from "@quorate/transport";
+import type { TlsOptions } from "@quorate/transport/tcp";
+import { requireThat } from "../driver/node-options.ts";
+import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
+import type { WaitOptions } from "../replicated-log.ts";
+import { ReplicationError, validate } from "../replication-error.ts";
+import type { StateMachine } from "../state-machine.ts";
+import { type ClusterWatch, warn } from "./cluster-watch.ts";
+import { messageOf } from "./contacts.ts";
+import { canonicalAddress } from "./member-options.ts";
+import { allMembers } from "./member-protocol.ts";
+import { describeRemoval, type MemberRecord } from "./member-record.ts";
+import { type ClusterLink, requestChange } from "./request-change.ts";
+
+/** A running node of a cluster, together with its transport. */
+export interface Member<S extends StateMachine = StateMachine> extends AsyncDisposable {
+  /** The advertised address, which is also the node's name. `"local"` if it does not listen. */
+  readonly address: string;
+  readonly log: ReconfigurableNode<S>;
+  /** Other protocols may share the transport. The member stops it. */
+  readonly transport: Transport;
+  /** The members as this node currently knows them. */
+  members(): Members;
+  /**
+   * Removes this node from the cluster, then stops it. A leader first transfers its leadership.
+   * The directory is kept but cannot be used again. After an error, the node continues to run.
+   *
+   * @throws {ReplicationError} Same as `remove`.
+   */
+  leave(options?: WaitOptions): Promise<void>;
+  /**
+   * Removes a voter or a learner, whether or not it is running. Works on any node. A running node
+   * stops once it learns that it was removed. `timeoutMs` defaults to 10,000.
+   *
+   * @throws {ReplicationError} `invalid-option` if the address is not a member or is the last voter.
+   * `unavailable` after the timeout, or if a majority of the remaining voters is unreachable; the
+   * message says whether the change may still take effect. `stopped`.
+   * @throws The signal's reason if it aborts. The change may still take effect.
+   */
+  remove(address: string, options?: RemoveOptions): Promise<void>;
+  /** Describes each problem of the log, the membership and the connections. Empty if healthy. */
+  explain(): string[];
+  /** Uses new certificates for future connections. The node must have been started with `tls`. */
+  reloadTls(tls: TlsOptions): void;
+  /** Stops the node and releases its port and directory. It remains a member of the cluster. */
+  stop(): Promise<void>;
+}
+
+/** The addresses of a cluster's members. */
+export interface Members {
+  readonly voters: readonly string[];
+  /** Non-voting replicas. */
+  readonly learners: readonly string[];
+}
+
+export interface RemoveOptions extends WaitOptions {
+  /**
+   * Removes the node even if a majority of the remaining voters is unreachable. The cluster is then
+   * unavailable until they return. The current voters must still have a leader.
+   *
+   * @default false
+   */
+  readonly force?: boolean;
+}
+
+const DEFAULT_CHANGE_TIMEOUT_MS = 10_000;
+const WAIT_RULES: OptionRules<WaitOptions> = {
+  signal: is.abortSignal,
+  timeoutMs: is.number({ min: 0, max: Infinity }),
+};
+const REMOVE_RULES: OptionRules<RemoveOptions> = { ...WAIT_RULES, force: is.boolean };
+
+interface RunningParts<S extends StateMachine> {
+  readonly link: ClusterLink;
+  readonly log: ReconfigurableNode<S>;
+  readonly watch: ClusterWatch;
+  readonly record: MemberRecord;
+  readonly directory: string;
+  readonly saveRecord: (record: MemberRecord) => Promise<void>;
+  /** Aborts when `cleanup` starts to run. */
+  readonly stopping: AbortSignal;
+  readonly cleanup: CleanupStack;
+}
+
+export class RunningMember<S extends StateMachine> implements Member<S> {
+  readonly address: string;
+  readonly log: ReconfigurableNode<S>;
+  readonly transport: Transport;
+  readonly #parts: RunningParts<S>;
+  #pendingLeaves = 0;
+  #hasLostData = false;
+  /** Set once the node is known to be removed. Resolves when that is stored. */
+  #removal: Promise<void> | undefined;
+
+  constructor(parts: RunningParts<S>) {
+    this.address = parts.record.address;
+    this.log = parts.log;
+    this.transport = parts.link.transport;
+    this.#parts = parts;
+    parts.log.onFailure(({ code }) => {
+      this.#hasLostData = code === "data-lost";
+    });
+    this.#stopWhenRemoved().catch((error: unknown) => {
+      warn(`${this.address} failed to stop after its removal: ${messageOf(error)}`);
+    });
+  }
+
+  members(): Members {
+    const { voters, learners } = this.log.status();
+    return { voters: [...voters], learners: [...learners] };
+  }
+
+  async leave(options?: WaitOptions): Promise<void> {
+    await this.#leave(validate.options("leave", options, WAIT_RULES));
+  }
+
+  async remove(given: string, options?: RemoveOptions): Promise<void> {
+    validate.argument("address", given, is.string);
+    const checked = validate.options("remove", options, REMOVE_RULES);
+    const address = given === this.address ? given : canonicalAddress("address", given);
+    if (address === this.address) return this.#leave(checked);
+    const wasMember = await this.#requestRemoval(address, checked);
+    const members = allMembers(this.members()).join(", ");
+    requireThat(wasMember, `cannot remove ${address}: it is not a member (members: ${members})`);
+  }
+
+  explain(): string[] {
+    const { link, watch, directory, stopping } = this.#parts;
+    if (this.#removal) return [describeRemoval(this.address, directory)];
+    if (stopping.aborted) return this.log.explain();
+    const members = allMembers(this.members());
+    // Former members are dialed for a few more seconds, and are expected to be down.
+    const former = link.contacts.addresses.filter((address) => !members.includes(address));
+    const connections = (link.transport.explain?.() ?? []).filter(
+      (line) => !former.some((address) => line.startsWith(`${address} `)),
+    );
+    const { role, voters, isVoter } = this.log.status();
+    const hasLostVote = role !== "stopped" && !isVoter && voters.includes(this.address);
+    const remedy =
+      this.#hasLostData || hasLostVote
+        ? [`to replace the lost data, stop this node, delete ${directory} and start it with join`]
+        : [];
+    return [...watch.conflicts, ...this.log.explain(), ...remedy, ...connections];
+  }
+
+  reloadTls(tls: TlsOptions): void {
+    const { transport } = this.#parts.link;
+    requireThat(transport.reloadTls !== undefined, "this node's transport does not support TLS");
+    transport.reloadTls?.(tls);
+  }
+
+  stop(): Promise<void> {
+    return this.#parts.cleanup.run();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  async #leave(options: RemoveOptions): Promise<void> {
+    this.#pendingLeaves++;
+    try {
+      await this.#requestRemoval(this.address, options);
+    } catch (error) {
+      // The watch may have noticed the removal first, and stopped the node.
+      if (!this.#removal) throw error;
+    } finally {
+      this.#pendingLeaves--;
+    }
+    await this.#retire();
+  }
+
+  async #requestRemoval(address: string, options: RemoveOptions): Promise<boolean> {
+    const { link, record, stopping } = this.#parts;
+    const { force = false, timeoutMs = DEFAULT_CHANGE_TIMEOUT_MS, signal } = options;
+    const { wasMember } = await requestChange(link, {
+      action: "remove",
+      address,
+      force,
+      cluster: record,
+      deadlineMs: link.clock.now() + timeoutMs,
+      signal: signal ? AbortSignal.any([signal, stopping]) : stopping,
+      knownLeader: () => this.log.status().leader,
+    });
+    return wasMember;
+  }
+
+  async #stopWhenRemoved(): Promise<void> {
+    if (!(await this.#parts.watch.untilRemoved())) return;
+    if (this.#pendingLeaves === 0) warn(describeRemoval(this.address, this.#parts.directory));
+    await this.#retire();
+  }
+
+  async #retire(): Promise<void> {
+    const { record, saveRecord, stopping } = this.#parts;
+    // After `stop`, the directory is no longer locked. The next start detects the removal instead.
+    this.#removal ??= stopping.aborted
+      ? Promise.resolve()
+      : saveRecord({ ...record, state: "removed" });
+    try {
+      await this.#removal;
+    } finally {
+      await this.stop();
+    }
+  }
+}
+
+export function stoppedError(address: string): ReplicationError {
+  return new ReplicationError("stopped", `the node ${address} has stopped`);
+}

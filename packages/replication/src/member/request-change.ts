@@ -1,0 +1,102 @@
+import { type Clock, pause } from "@quorate/runtime";
+import { ReplicationError } from "../replication-error.ts";
+import { type Contacts, messageOf } from "./contacts.ts";
+import {
+  CHANGE_PROTOCOL,
+  type ChangeRequest,
+  type ChangeResponse,
+  type ClusterKey,
+  decodeChangeResponse,
+  describeMismatch,
+  encodeJson,
+  MAX_ATTEMPT_MS,
+} from "./member-protocol.ts";
+import type { MemberTransport } from "./member-transport.ts";
+
+/** Pause between two attempts. */
+export const RETRY_MS = 50;
+/** Time for the leader's response to arrive after its own timeout. */
+const RESPONSE_MARGIN_MS = 500;
+
+/** The parts of a node that talk to the rest of its cluster. */
+export interface ClusterLink {
+  readonly transport: MemberTransport;
+  readonly contacts: Contacts;
+  readonly clock: Clock;
+}
+
+export interface ChangeCall extends Pick<ChangeRequest, "action" | "address"> {
+  readonly cluster: ClusterKey;
+  readonly force?: boolean;
+  /** On the link's clock. */
+  readonly deadlineMs: number;
+  readonly signal?: AbortSignal;
+  /** Returns the leader if the local log knows it. Otherwise the contacts are queried. */
+  readonly knownLeader?: () => string | undefined;
+}
+
+/**
+ * Sends a change to the leader, and retries until it is committed or the deadline passes. In the
+ * result, `wasMember` is false only if no attempt can have found the address in the membership.
+ *
+ * @throws {ReplicationError} `invalid-option` or `unavailable`.
+ * @throws The signal's reason if it aborts.
+ */
+export async function requestChange(
+  link: ClusterLink,
+  call: ChangeCall,
+): Promise<{ readonly index: number; readonly wasMember: boolean }> {
+  const { action, address, deadlineMs, signal } = call;
+  const isRemoval = action === "remove" || action === "confirm-removed";
+  const failed = `cannot ${isRemoval ? "remove" : "add"} ${address}`;
+  let mayBeApplied = false;
+  for (;;) {
+    signal?.throwIfAborted();
+    const response = await attempt(link, call);
+    if (response.kind === "done") {
+      return { index: response.index, wasMember: response.wasMember || mayBeApplied };
+    }
+    signal?.throwIfAborted();
+    if (response.kind === "invalid") {
+      throw new ReplicationError("invalid-option", `${failed}: ${response.reason}`);
+    }
+    mayBeApplied ||= response.kind === "unknown";
+    if (response.kind === "no-quorum" || link.clock.now() + RETRY_MS >= deadlineMs) {
+      const effect = mayBeApplied
+        ? "The change may still take effect; it is safe to repeat it"
+        : "The membership is unchanged";
+      throw new ReplicationError("unavailable", `${failed}: ${response.reason}. ${effect}`);
+    }
+    await pause(link.clock, RETRY_MS, [signal]);
+  }
+}
+
+async function attempt(link: ClusterLink, call: ChangeCall): Promise<ChangeResponse> {
+  const { transport, contacts, clock } = link;
+  const { action, address, force = false, signal } = call;
+  let leader = call.knownLeader?.();
+  if (leader === undefined) {
+    const { views, newest, problems } = await contacts.findLeader();
+    const own = [...views].filter(([peer, view]) => !describeMismatch(call.cluster, peer, view));
+    for (const [, view] of own) contacts.follow(view);
+    leader = own.find(([, view]) => view === newest)?.[1].leader;
+    if (leader === undefined) {
+      return { kind: "retry", reason: ["the cluster has no leader", ...problems].join("; ") };
+    }
+  }
+  contacts.dial([leader]);
+  const remainingMs = Math.max(RETRY_MS, Math.ceil(call.deadlineMs - clock.now()));
+  const timeoutMs = Math.min(remainingMs, MAX_ATTEMPT_MS);
+  const request = encodeJson({ action, address, force, timeoutMs });
+  const options = { timeoutMs: timeoutMs + RESPONSE_MARGIN_MS, ...(signal && { signal }) };
+  try {
+    return decodeChangeResponse(await transport.request(leader, CHANGE_PROTOCOL, request, options));
+  } catch (error) {
+    const wasNotSent = NOT_SENT.includes((error as { code?: unknown } | undefined)?.code);
+    const reason = `the request to the leader ${leader} failed (${messageOf(error)})`;
+    return { kind: wasNotSent ? "retry" : "unknown", reason };
+  }
+}
+
+/** Transport errors after which the handler is known not to have run. */
+const NOT_SENT: readonly unknown[] = ["unreachable", "unknown-peer", "refused", "no-handler"];

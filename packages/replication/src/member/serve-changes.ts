@@ -1,0 +1,114 @@
+import type { Unsubscribe } from "@quorate/transport";
+import type { Change, ReconfigurableNode } from "../driver/reconfigurable-log.ts";
+import { ReplicationError } from "../replication-error.ts";
+import { type Contacts, messageOf } from "./contacts.ts";
+import {
+  allMembers,
+  CHANGE_PROTOCOL,
+  type ChangeRequest,
+  type ChangeResponse,
+  decodeChangeRequest,
+  encodeJson,
+} from "./member-protocol.ts";
+import type { MemberTransport } from "./member-transport.ts";
+
+/** Handles requests for membership changes. Only the leader makes them; others reply `retry`. */
+export function serveChanges(
+  transport: MemberTransport,
+  log: ReconfigurableNode,
+  contacts: Contacts,
+): Unsubscribe {
+  return transport.onRequest(CHANGE_PROTOCOL, async (from, bytes, signal) => {
+    const request = decodeChangeRequest(bytes);
+    if (!request || (request.action !== "remove" && request.address !== from)) {
+      return encodeJson({ kind: "invalid", reason: "the membership request is not valid" });
+    }
+    try {
+      return encodeJson(await handle(request, log, contacts, signal));
+    } catch (error) {
+      if (!(error instanceof ReplicationError)) throw error;
+      const kind = error.code === "invalid-option" ? "invalid" : "retry";
+      return encodeJson({ kind, reason: error.message });
+    }
+  });
+}
+
+async function handle(
+  request: ChangeRequest,
+  log: ReconfigurableNode,
+  contacts: Contacts,
+  signal: AbortSignal,
+): Promise<ChangeResponse> {
+  const { action, address, timeoutMs } = request;
+  const { nodeId, role, voters } = log.status();
+  if (role !== "leader") return { kind: "retry", reason: `${nodeId} is not the leader` };
+  const isMember = (): boolean => allMembers(log.status()).includes(address);
+  const apply = (change: Change): Promise<ChangeResponse> =>
+    reconfigure(log, change, request, isMember(), signal);
+  switch (action) {
+    case "prepare-join": {
+      const problem = await checkDialable(address, contacts);
+      if (problem) return { kind: "retry", reason: `the leader ${nodeId} ${problem}` };
+      // The read proves that this node is still the leader, so its member list is current.
+      const { index } = await log.read(() => undefined, { timeoutMs, signal });
+      return isMember() ? apply({ remove: address }) : { kind: "done", index, wasMember: false };
+    }
+    case "add-voter":
+    case "add-learner":
+      contacts.dial([address]);
+      return apply(action === "add-voter" ? { add: address } : { addLearner: address });
+    case "confirm-removed":
+      if (isMember()) return { kind: "invalid", reason: `${address} is a member` };
+      // Committing a change that alters nothing proves that the earlier removal is final.
+      return apply({ remove: address });
+    case "remove":
+      if (voters.length === 1 && voters[0] === address) {
+        return { kind: "invalid", reason: "it is the last voter; add another voter first" };
+      }
+      if (address === nodeId && (await tryHandOver(log))) {
+        return { kind: "retry", reason: `${nodeId} handed over its leadership` };
+      }
+      return apply({ remove: address });
+  }
+}
+
+/** A node that can dial out but cannot be dialed would be unreachable for clients and new members. */
+async function checkDialable(address: string, contacts: Contacts): Promise<string | undefined> {
+  try {
+    const name = await contacts.identify(address);
+    return name === address ? undefined : `dialed ${address} and reached ${name}; check advertise`;
+  } catch (error) {
+    return `cannot dial ${address}; check listen and advertise (${messageOf(error)})`;
+  }
+}
+
+/** A leader can remove itself, but a transfer first lets the proposals in flight commit. */
+async function tryHandOver(log: ReconfigurableNode): Promise<boolean> {
+  try {
+    await log.transferLeadership();
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+async function reconfigure(
+  log: ReconfigurableNode,
+  change: Change,
+  { force, timeoutMs }: ChangeRequest,
+  wasMember: boolean,
+  signal: AbortSignal,
+): Promise<ChangeResponse> {
+  const outcome = await log.reconfigure(change, { force, timeoutMs, signal });
+  if (outcome.kind === "committed") return { kind: "done", index: outcome.index, wasMember };
+  if (outcome.reason === "no-quorum") {
+    const reason = "a majority of the resulting voters is not reachable";
+    // A joining node may itself be the voter that has not responded yet.
+    return { kind: "remove" in change ? "no-quorum" : "retry", reason };
+  }
+  if (outcome.reason === "overloaded") {
+    return { kind: "retry", reason: "another membership change is in progress" };
+  }
+  const kind = outcome.kind === "unknown" ? "unknown" : "retry";
+  return { kind, reason: `the leader did not commit the change (${outcome.reason})` };
+}

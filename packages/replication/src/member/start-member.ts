@@ -1,0 +1,232 @@
+import { createHash } from "node:crypto";
+import {
+  CleanupStack,
+  type FileSystem,
+  makeDurableDirectory,
+  pause,
+  systemClock,
+  systemFileSystem,
+  systemRandom,
+} from "@quorate/runtime";
+import { lockFolder } from "@quorate/runtime/folder-lock";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
+import type { Transport } from "@quorate/transport";
+import { parseAddress } from "@quorate/transport/tcp";
+import { requireThat, STATE_MACHINE_RULE } from "../driver/node-options.ts";
+import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
+import { ReplicationError, validate } from "../replication-error.ts";
+import type { StateMachine } from "../state-machine.ts";
+import { ClusterWatch } from "./cluster-watch.ts";
+import type { Consensus, ConsensusOptions } from "./consensus.ts";
+import { Contacts } from "./contacts.ts";
+import { checkPeers, initialVoterRecord, prepareJoin } from "./first-start.ts";
+import { type Member, RunningMember, stoppedError } from "./member.ts";
+import {
+  LOCAL_ADDRESS,
+  MEMBER_DEPENDENCY_RULES,
+  type MemberDependencies,
+  type MemberOptions,
+  type MemberSettings,
+  memberSettings,
+} from "./member-options.ts";
+import { allMembers, type ClusterView, encodeJson, VIEW_PROTOCOL } from "./member-protocol.ts";
+import {
+  describeRemoval,
+  type MemberRecord,
+  readRecord,
+  requireUsable,
+  writeRecord,
+} from "./member-record.ts";
+import { createMemberTransport, withChosenPort } from "./member-transport.ts";
+import { type ClusterLink, requestChange, RETRY_MS } from "./request-change.ts";
+import { serveChanges } from "./serve-changes.ts";
+
+/** The algorithm and the state machine that a member runs, and optional dependencies. */
+export interface MemberParts<S extends StateMachine> extends MemberDependencies {
+  readonly consensus: Consensus;
+  /** Must be empty. The node fills it from its snapshot and log. */
+  readonly machine: S;
+  /** Called before the log starts, to subscribe to it or to serve other protocols. */
+  readonly beforeStart?: ((log: ReconfigurableNode<S>, transport: Transport) => void) | undefined;
+  /**
+   * Called and awaited once, before the log stops: on `stop`, on removal, or if the start fails
+   * after `beforeStart`.
+   */
+  readonly beforeStop?: (() => unknown) | undefined;
+}
+
+const PART_RULES: OptionRules<MemberParts<StateMachine>> = {
+  ...MEMBER_DEPENDENCY_RULES,
+  consensus: required(is.object("raftConsensus or paxosConsensus", ["createNode"])),
+  machine: required(STATE_MACHINE_RULE),
+  beforeStart: is.function,
+  beforeStop: is.function,
+};
+
+/** Interval and timeout of membership polls, unless `log.electionTimeoutMs` is longer. */
+const POLL_MS = 1_000;
+
+/**
+ * Starts a node. With `peers` or with existing data, it resolves without waiting for a quorum. With
+ * `join`, it resolves once the node is a member. A failed start releases the port and the directory.
+ *
+ * @throws {ReplicationError} `invalid-option`; `wrong-directory` if the data belongs to another
+ * address or algorithm, or to a removed node; `unavailable` if a join times out; `damaged`,
+ * `data-lost`.
+ * @throws {TransportError} `address-in-use`; `refused` if the nodes in `join` reject the handshake.
+ * @throws {FileSystemError} `in-use` if another node is using the directory.
+ */
+export async function startMember<S extends StateMachine>(
+  options: MemberOptions,
+  parts: MemberParts<S>,
+): Promise<Member<S>> {
+  const settings = memberSettings(options);
+  const checked = validate.options<MemberParts<S>>("startMember", parts, PART_RULES);
+  requireThat(
+    !checked.createTransport || settings.listen?.port !== 0,
+    "listen needs a fixed port when createTransport is set, not port 0",
+  );
+  const cleanup = new CleanupStack();
+  try {
+    return await start(settings, checked, cleanup);
+  } catch (error) {
+    await cleanup.run().catch(() => {});
+    throw error;
+  }
+}
+
+async function start<S extends StateMachine>(
+  requested: MemberSettings,
+  parts: MemberParts<S>,
+  cleanup: CleanupStack,
+): Promise<Member<S>> {
+  const { consensus, machine, clock = systemClock, random = systemRandom } = parts;
+  const { fileSystem = systemFileSystem } = parts;
+  const { settings, stored } = await openDirectory(requested, consensus, fileSystem, cleanup);
+  const { address, directory } = settings;
+  const saveRecord = recordSaver(fileSystem, directory, cleanup);
+  let record = stored ?? initialVoterRecord(settings, consensus.name);
+  let log: ReconfigurableNode<S> | undefined;
+
+  const transport =
+    parts.createTransport?.(address) ?? createMemberTransport(settings, { clock, random });
+  cleanup.add(() => transport.stop());
+  // Served from the outset, so that peers that start concurrently can compare their options.
+  transport.onRequest(VIEW_PROTOCOL, () => encodeJson(viewOf(address, record, log)));
+  await transport.start();
+  const intervalMs = Math.max(POLL_MS, settings.log.electionTimeoutMs ?? 0);
+  const link = { transport, clock, contacts: new Contacts(transport, clock, intervalMs) };
+
+  const deadlineMs = clock.now() + settings.joinTimeoutMs;
+  if (record && !stored) await checkPeers(link, record);
+  record ??= await prepareJoin(link, settings, consensus.name, deadlineMs);
+  const dependencies = { transport, machine, clock, random, fileSystem };
+  const node = consensus.createNode(consensusOptions(settings, record), dependencies);
+  log = node;
+  if (!stored) await saveRecord(record);
+
+  const stopping = new AbortController();
+  const watch = new ClusterWatch(link, node, record, { intervalMs, signal: stopping.signal });
+  cleanup.add(() => node.stop());
+  parts.beforeStart?.(node, transport);
+  cleanup.add(() => parts.beforeStop?.());
+  cleanup.add(() => stopping.abort(stoppedError(address)));
+  node.onLeader(() => watch.dialMembers());
+  await node.start();
+  serveChanges(transport, node, link.contacts);
+  watch.dialMembers();
+
+  if (record.state === "joining") {
+    await completeJoin(link, node, settings, record, deadlineMs);
+    record = { ...record, state: "member" };
+    await saveRecord(record);
+  } else if (await watch.poll()) {
+    await saveRecord({ ...record, state: "removed" });
+    throw new ReplicationError("wrong-directory", describeRemoval(address, directory));
+  }
+  const running = { link, log: node, watch, record, directory, saveRecord, cleanup };
+  return new RunningMember({ ...running, stopping: stopping.signal });
+}
+
+/** Creates and locks the directory, reads its record, and settles the node's address. */
+async function openDirectory(
+  requested: MemberSettings,
+  consensus: Consensus,
+  fileSystem: FileSystem,
+  cleanup: CleanupStack,
+): Promise<{ settings: MemberSettings; stored: MemberRecord | undefined }> {
+  const { directory } = requested;
+  await makeDurableDirectory(fileSystem, directory);
+  if (fileSystem === systemFileSystem) {
+    const lock = await lockFolder(directory, "member");
+    cleanup.add(() => lock[Symbol.asyncDispose]());
+  }
+  const stored = await readRecord(fileSystem, directory);
+  const hasPort = stored && stored.address !== LOCAL_ADDRESS;
+  const previous = hasPort ? parseAddress(stored.address) : undefined;
+  const settings = await withChosenPort(requested, previous);
+  if (stored) requireUsable(stored, { ...settings, algorithm: consensus.name });
+  return { settings, stored };
+}
+
+/** Returns a function that stores the record. The directory stays locked until it has finished. */
+function recordSaver(
+  fileSystem: FileSystem,
+  directory: string,
+  cleanup: CleanupStack,
+): (record: MemberRecord) => Promise<void> {
+  let lastWrite = Promise.resolve();
+  cleanup.add(() => lastWrite.catch(() => {}));
+  return (record) => (lastWrite = writeRecord(fileSystem, directory, record));
+}
+
+function viewOf(
+  address: string,
+  record: MemberRecord | undefined,
+  log: ReconfigurableNode | undefined,
+): ClusterView {
+  if (!record) throw new ReplicationError("unavailable", `${address} has not joined a cluster yet`);
+  const { algorithm, initialVoters } = record;
+  const { voters = initialVoters, learners = [], leader, term = 0 } = log?.status() ?? {};
+  return { algorithm, initialVoters, voters, learners, leader, term };
+}
+
+function consensusOptions(
+  { directory, log }: MemberSettings,
+  { initialVoters, joined, state }: MemberRecord,
+): ConsensusOptions {
+  // The group is part of every protocol name, so nodes that disagree about the initial voters
+  // never receive each other's votes or entries.
+  const group = createHash("sha256").update(initialVoters.join()).digest("hex").slice(0, 16);
+  const options = { directory, initialVoters, log: { ...log, group } };
+  if (!joined) return options;
+  return { ...options, joined: { voters: joined.voters, isComplete: state !== "joining" } };
+}
+
+/** Asks the leader to add this node, and waits until the local log has the change. */
+async function completeJoin(
+  link: ClusterLink,
+  log: ReconfigurableNode,
+  { address, join, voting, joinTimeoutMs }: MemberSettings,
+  record: MemberRecord,
+  deadlineMs: number,
+): Promise<void> {
+  const { contacts, clock } = link;
+  // After an interrupted join, the stored voters may all have been replaced.
+  void contacts.discover(join.filter((seed) => seed !== address));
+  const action = (voting ?? record.joined?.voting) ? "add-voter" : "add-learner";
+  const { index } = await requestChange(link, { action, address, cluster: record, deadlineMs });
+  for (;;) {
+    const status = log.status();
+    const hasRole = action === "add-voter" ? status.isVoter : status.learners.includes(address);
+    if (hasRole && status.appliedIndex >= index && allMembers(status).includes(address)) return;
+    if (status.role === "stopped" || clock.now() >= deadlineMs) {
+      throw new ReplicationError(
+        "unavailable",
+        `${address} was added but did not catch up within ${joinTimeoutMs} ms ` +
+          `(${log.explain().join("; ")}). Start it again to continue, or remove it`,
+      );
+    }
+    await pause(clock, RETRY_MS);
+  }
+}
