@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export { raftConsensus } from "./consensus.ts";
 export { createRaftNode } from "./driver/create-raft-node.ts";
 export type { RaftDependencies, RaftNode, RaftStatus } from "./driver/raft-node.ts";
 export {

@@ -5,6 +5,7 @@
  * @packageDocumentation
  */
 export { PaxosError, type PaxosErrorCode } from "../paxos-error.ts";
+export { paxosConsensus } from "./consensus.ts";
 export { createPaxosLog } from "./driver/create-paxos-log.ts";
 export type { PaxosLogOptions } from "./driver/options.ts";
 export type {

@@ -1,0 +1,243 @@
+// Tests `@quorate/replication/member`. It is here because this package can import both algorithms.
+import { paxosConsensus } from "@quorate/paxos/log";
+import { raftConsensus } from "@quorate/raft";
+import type { MemberOptions } from "@quorate/replication/member";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { MemberCluster } from "./member-cluster.ts";
+
+const A = "a:1";
+const B = "b:1";
+const C = "c:1";
+const D = "d:1";
+const E = "e:1";
+const THREE = [A, B, C];
+
+function captureWarnings(): string[] {
+  const warnings: string[] = [];
+  const spy = vi.spyOn(process, "emitWarning").mockImplementation((message) => {
+    warnings.push(String(message));
+  });
+  onTestFinished(() => spy.mockRestore());
+  return warnings;
+}
+
+function failure(code: string, message: RegExp): object {
+  return { code, message: expect.stringMatching(message) as string };
+}
+
+describe.each([raftConsensus, paxosConsensus])("members of a $name cluster", (consensus) => {
+  it("a node without listen runs alone and keeps its data", async () => {
+    const cluster = new MemberCluster(consensus);
+    expect((await cluster.start(A, { listen: undefined })).address).toBe("local");
+    await cluster.write(A, "one");
+    await cluster.stop(A);
+    await cluster.start(A, { listen: undefined });
+    expect(await cluster.read(A)).toEqual(["one"]);
+  });
+
+  it("a single node grows by concurrent joins, and the new nodes receive its snapshot", async () => {
+    const cluster = new MemberCluster(consensus);
+    const log = { catchUpEntries: 0 };
+    await cluster.create([A], { log });
+    await cluster.clock.until(cluster.node(A).log.takeSnapshot());
+    await cluster.clock.until(
+      Promise.all([cluster.launch(B, { join: A, log }), cluster.launch(C, { join: [D, B], log })]),
+    );
+    expect(cluster.node(C).members().voters.toSorted()).toEqual(THREE);
+    await cluster.stop(A);
+    await cluster.clock.advance(3_000);
+    await cluster.write(B, "second");
+    expect(await cluster.read(C)).toEqual(["first", "second"]);
+  });
+
+  it("a replica serves reads and writes, does not vote, and can leave", async () => {
+    const cluster = new MemberCluster(consensus);
+    await cluster.create([A]);
+    const replica = await cluster.start(B, { join: A, voting: false });
+    await cluster.write(B, "second");
+    expect(await cluster.read(B)).toEqual(["first", "second"]);
+    expect(replica.members()).toEqual({ voters: [A], learners: [B] });
+    expect(replica.explain()).toEqual([]);
+    await cluster.clock.until(replica.leave());
+    expect(cluster.node(A).members()).toEqual({ voters: [A], learners: [] });
+  });
+
+  it("every initial voter can be replaced, and a restart ignores peers and join", async () => {
+    const cluster = new MemberCluster(consensus);
+    await cluster.create([A, B]);
+    await cluster.start(C, { join: A });
+    await cluster.start(D, { join: C });
+    for (const address of [cluster.leader, cluster.leader === A ? B : A]) {
+      await cluster.clock.until(cluster.node(address).leave());
+    }
+    await cluster.start(E, { join: D });
+    for (const address of [C, D, E]) await cluster.stop(address);
+    await cluster.start(C);
+    await cluster.start(D, { peers: [A], join: B });
+    await cluster.write(D, "second");
+    expect(await cluster.read(C)).toEqual(["first", "second"]);
+    expect(cluster.node(C).members().voters.toSorted()).toEqual([C, D, E]);
+    await expect(cluster.start(A)).rejects.toMatchObject(failure("wrong-directory", /it left/));
+  });
+
+  it("a wiped voter rejoins at its old address and votes again", async () => {
+    const cluster = new MemberCluster(consensus);
+    await cluster.create(THREE);
+    const wiped = cluster.leader;
+    const [other, survivor] = THREE.filter((address) => address !== wiped) as [string, string];
+    await cluster.clock.advance(1_000);
+    await cluster.stop(wiped);
+    cluster.wipe(wiped);
+    await cluster.start(wiped, { join: THREE });
+    await cluster.clock.advance(2_000);
+    await cluster.stop(other);
+    await cluster.clock.advance(3_000);
+    await cluster.write(survivor, "second");
+    expect(await cluster.read(wiped)).toEqual(["first", "second"]);
+  });
+
+  it("a wiped voter that starts with peers does not vote, and explains what to do", async () => {
+    const cluster = new MemberCluster(consensus);
+    await cluster.create(THREE);
+    await cluster.clock.advance(1_000);
+    await cluster.stop(C);
+    cluster.wipe(C);
+    await expect(cluster.start(C, { peers: THREE })).rejects.toMatchObject(
+      failure("data-lost", /start it with join/),
+    );
+  });
+
+  it("a removed node stops, whether it was running or down", async () => {
+    const warnings = captureWarnings();
+    const cluster = new MemberCluster(consensus);
+    await cluster.create([A, B, C, D]);
+    await cluster.stop(D);
+    await cluster.clock.advance(3_000);
+    await cluster.clock.until(cluster.node(A).remove("D:1"));
+    await expect(cluster.start(D)).rejects.toMatchObject(failure("wrong-directory", /removed/));
+
+    const removed = cluster.leader;
+    await cluster.clock.until(cluster.node(removed === A ? B : A).remove(removed));
+    await cluster.clock.advance(3_000);
+    expect(cluster.node(removed).log.status().role).toBe("stopped");
+    expect(warnings).toEqual(cluster.node(removed).explain());
+    expect(warnings).toHaveLength(1);
+  });
+
+  it("rejects removing a stranger, the last voter, or a voter that the quorum needs", async () => {
+    const cluster = new MemberCluster(consensus);
+    await cluster.create([A]);
+    const attempt = (call: Promise<void>) => expect(cluster.clock.until(call)).rejects;
+    const node = cluster.node(A);
+    await attempt(node.leave()).toMatchObject(failure("invalid-option", /last voter/));
+    await attempt(node.remove(E)).toMatchObject(failure("invalid-option", /not a member/));
+    await cluster.start(B, { join: A });
+    await cluster.start(C, { join: A });
+    await cluster.stop(C);
+    await attempt(node.remove(B)).toMatchObject(failure("unavailable", /majority.*unchanged/));
+    await cluster.write(A, "second");
+    await cluster.stop(A);
+    await attempt(node.remove(C)).toMatchObject({ code: "stopped" });
+  });
+
+  it("a join that a power loss interrupts finishes at the next start", { tags: "long" }, async () => {
+    for (let crashAtMs = 0; crashAtMs < 300; crashAtMs += 7) {
+      const cluster = new MemberCluster(consensus, `crash ${crashAtMs}`);
+      await cluster.create([A]);
+      const joining = cluster.launch(B, { join: A, joinTimeoutMs: 1_000 }).catch(() => undefined);
+      await cluster.clock.advance(crashAtMs);
+      cluster.network.partition(A, B);
+      cluster.disk(B).crash();
+      const member = await cluster.clock.until(joining);
+      if (member) await cluster.clock.until(member.stop().catch(() => {}));
+      cluster.network.heal();
+      await cluster.start(B, { join: A });
+      await cluster.write(B, "second");
+      expect(cluster.node(A).members().voters).toEqual([A, B]);
+      expect(await cluster.read(B)).toEqual(["first", "second"]);
+    }
+  });
+
+  it("nodes that disagree about the initial voters never replicate, and report it", async () => {
+    const warnings = captureWarnings();
+    const cluster = new MemberCluster(consensus);
+    await cluster.create([A, B], { peers: THREE });
+    await expect(cluster.start(D, { peers: THREE })).rejects.toMatchObject(
+      failure("invalid-option", /same peers, or use join/),
+    );
+    expect(await cluster.disk(D).list("/data")).toEqual([]);
+
+    await cluster.start(C);
+    await cluster.write(C, "alone");
+    await cluster.clock.advance(3_000);
+    expect(await cluster.read(A)).toEqual(["first"]);
+    expect(await cluster.read(C)).toEqual(["alone"]);
+    expect(cluster.node(A).explain()[0]).toMatch(/c:1 belongs to a cluster with the initial voters/);
+    expect(warnings).toHaveLength(2);
+  });
+});
+
+describe("startMember", () => {
+  it.each<[Partial<MemberOptions>, RegExp]>([
+    [{ listen: "7001" }, /listen must be an address/],
+    [{ listen: "0.0.0.0:1" }, /set advertise/],
+    [{ listen: "[::]:1" }, /set advertise/],
+    [{ listen: "a:0", peers: [B] }, /fixed port/],
+    [{ listen: undefined, peers: [B] }, /peers requires listen/],
+    [{ peers: ["b:0"] }, /peers must have a specific host and port/],
+    [{ peers: [B], join: C }, /not both/],
+    [{ join: A }, /another node/],
+    [{ join: [] }, /non-empty/],
+    [{ voting: false }, /requires join/],
+    [{ peer: [B] } as object, /did you mean "peers"/],
+    [{ log: { heartbeatMs: 900 } }, /heartbeatMs/],
+  ])("rejects %j and stores nothing", async (options, message) => {
+    const cluster = new MemberCluster(raftConsensus);
+    await expect(cluster.start(A, options)).rejects.toMatchObject(
+      failure("invalid-option", message),
+    );
+    await cluster.create([A]);
+  });
+
+  it("rejects a directory of another address or algorithm, or with a corrupt record", async () => {
+    const cluster = new MemberCluster(raftConsensus);
+    await cluster.create([A]);
+    await cluster.stop(A);
+    const rejects = (starting: Promise<unknown>, code: string, message: RegExp) =>
+      expect(starting).rejects.toMatchObject(failure(code, message));
+    await rejects(cluster.start(A, { listen: B }), "wrong-directory", /belongs to the node a:1/);
+    await rejects(cluster.start(A, { listen: undefined }), "wrong-directory", /no listen/);
+    await rejects(cluster.start(A, {}, paxosConsensus), "wrong-directory", /created with raft/);
+    const file = await cluster.disk(A).open("/data/member.json");
+    await file.truncate(20);
+    await rejects(cluster.start(A), "damaged", /corrupt/);
+    await cluster.disk(A).remove("/data/member.json");
+    await rejects(cluster.start(A), "wrong-directory", /a log but no member.json/);
+  });
+
+  it("names the cause when it cannot join", async () => {
+    const cluster = new MemberCluster(raftConsensus);
+    const join = { join: A, joinTimeoutMs: 1_000 };
+    await expect(cluster.start(D, join)).rejects.toMatchObject(failure("unavailable", /a:1: /));
+    await cluster.start(A, { peers: THREE });
+    await expect(cluster.start(D, join)).rejects.toMatchObject(failure("unavailable", /no leader/));
+    await cluster.create([B, C], { peers: THREE });
+    await expect(cluster.start(D, join, paxosConsensus)).rejects.toMatchObject(
+      failure("invalid-option", /the cluster runs raft/),
+    );
+  });
+
+  it("rejects malformed membership requests", async () => {
+    const cluster = new MemberCluster(raftConsensus);
+    await cluster.create([A]);
+    const client = cluster.network.transport("client");
+    await client.start();
+    const valid = { action: "add-voter", address: B, force: false, timeoutMs: 100 };
+    const requests = [null, [], { ...valid, action: "x" }, { ...valid, address: 1 }, valid];
+    for (const text of ["{", ...requests.map((request) => JSON.stringify(request))]) {
+      const response = client.request(A, "member/change", Buffer.from(text));
+      expect(Buffer.from(await cluster.clock.until(response)).toString()).toMatch(/"invalid"/);
+    }
+    expect(cluster.node(A).members().voters).toEqual([A]);
+  });
+});
