@@ -96,14 +96,14 @@ describe.each([raftConsensus, paxosConsensus])("members of a $name cluster", (co
     expect(await cluster.read(wiped)).toEqual(["first", "second"]);
   });
 
-  it("a wiped voter that starts with peers does not vote, and explains what to do", async () => {
+  it("a wiped voter that starts with peers is rejected with the remedy", async () => {
     const cluster = new MemberCluster(consensus);
     await cluster.create(THREE);
     await cluster.clock.advance(1_000);
     await cluster.stop(C);
     cluster.wipe(C);
     await expect(cluster.start(C, { peers: THREE })).rejects.toMatchObject(
-      failure("data-lost", /start it with join/),
+      failure("data-lost", /start the node with join/),
     );
   });
 
@@ -140,23 +140,27 @@ describe.each([raftConsensus, paxosConsensus])("members of a $name cluster", (co
     await attempt(node.remove(C)).toMatchObject({ code: "stopped" });
   });
 
-  it("a join that a power loss interrupts finishes at the next start", { tags: "long" }, async () => {
-    for (let crashAtMs = 0; crashAtMs < 300; crashAtMs += 7) {
-      const cluster = new MemberCluster(consensus, `crash ${crashAtMs}`);
-      await cluster.create([A]);
-      const joining = cluster.launch(B, { join: A, joinTimeoutMs: 1_000 }).catch(() => undefined);
-      await cluster.clock.advance(crashAtMs);
-      cluster.network.partition(A, B);
-      cluster.disk(B).crash();
-      const member = await cluster.clock.until(joining);
-      if (member) await cluster.clock.until(member.stop().catch(() => {}));
-      cluster.network.heal();
-      await cluster.start(B, { join: A });
-      await cluster.write(B, "second");
-      expect(cluster.node(A).members().voters).toEqual([A, B]);
-      expect(await cluster.read(B)).toEqual(["first", "second"]);
-    }
-  });
+  it(
+    "a join that a power loss interrupts finishes at the next start",
+    { tags: "long" },
+    async () => {
+      for (let crashAtMs = 0; crashAtMs < 300; crashAtMs += 7) {
+        const cluster = new MemberCluster(consensus, `crash ${crashAtMs}`);
+        await cluster.create([A]);
+        const joining = cluster.launch(B, { join: A, joinTimeoutMs: 1_000 }).catch(() => undefined);
+        await cluster.clock.advance(crashAtMs);
+        cluster.network.partition(A, B);
+        cluster.disk(B).crash();
+        const member = await cluster.clock.until(joining);
+        if (member) await cluster.clock.until(member.stop().catch(() => {}));
+        cluster.network.heal();
+        await cluster.start(B, { join: A });
+        await cluster.write(B, "second");
+        expect(cluster.node(A).members().voters).toEqual([A, B]);
+        expect(await cluster.read(B)).toEqual(["first", "second"]);
+      }
+    },
+  );
 
   it("nodes that disagree about the initial voters never replicate, and report it", async () => {
     const warnings = captureWarnings();
@@ -172,7 +176,9 @@ describe.each([raftConsensus, paxosConsensus])("members of a $name cluster", (co
     await cluster.clock.advance(3_000);
     expect(await cluster.read(A)).toEqual(["first"]);
     expect(await cluster.read(C)).toEqual(["alone"]);
-    expect(cluster.node(A).explain()[0]).toMatch(/c:1 belongs to a cluster with the initial voters/);
+    expect(cluster.node(A).explain()[0]).toMatch(
+      /c:1 belongs to a cluster with the initial voters/,
+    );
     expect(warnings).toHaveLength(2);
   });
 });

@@ -2,7 +2,7 @@ import { pause } from "@quorate/runtime";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
 import { newestView } from "./contacts.ts";
 import { allMembers, type ClusterKey, describeMismatch } from "./member-protocol.ts";
-import { type ClusterLink, requestChange } from "./request-change.ts";
+import { type ClusterLink, requestChange, RETRY_MS } from "./request-change.ts";
 
 /**
  * Dials the members in the log's configuration, and polls them for what the log cannot show: that
@@ -15,6 +15,8 @@ export class ClusterWatch {
   readonly #intervalMs: number;
   readonly #signal: AbortSignal;
   #conflicts: readonly string[] = [];
+  #hasSeenLeader = false;
+  #hasFailedWithDataLoss = false;
 
   constructor(
     link: ClusterLink,
@@ -27,11 +29,35 @@ export class ClusterWatch {
     this.#cluster = cluster;
     this.#intervalMs = options.intervalMs;
     this.#signal = options.signal;
+    log.onLeader(() => this.dialMembers());
+    log.onFailure(({ code }) => {
+      this.#hasFailedWithDataLoss = code === "data-lost";
+    });
   }
 
   /** One sentence for each member that belonged to another cluster at the last poll. */
   get conflicts(): readonly string[] {
     return this.#conflicts;
+  }
+
+  /** Raft stops a voter that lost its data. Paxos lets it run without its vote. */
+  get hasLostData(): boolean {
+    const { nodeId, role, voters, isVoter } = this.#log.status();
+    if (role === "stopped") return this.#hasFailedWithDataLoss;
+    return !isVoter && voters.includes(nodeId);
+  }
+
+  /**
+   * If the last poll found a leader, waits briefly for the other voters to admit this node. A voter
+   * with an empty log learns only from them whether it is new or has been wiped.
+   */
+  async awaitAdmission(): Promise<void> {
+    const { clock } = this.#link;
+    const deadlineMs = clock.now() + this.#intervalMs;
+    while (this.#hasSeenLeader && !this.hasLostData && clock.now() < deadlineMs) {
+      if (this.#log.status().lastIndex > 0) return;
+      await pause(clock, RETRY_MS);
+    }
   }
 
   dialMembers(): void {
@@ -66,6 +92,7 @@ export class ClusterWatch {
     const newest = newestView(
       [...views].filter(([peer, view]) => !describeMismatch(this.#cluster, peer, view)),
     );
+    this.#hasSeenLeader = newest !== undefined;
     if (!newest) return false;
     contacts.follow(newest);
     return !allMembers(newest).includes(transport.nodeId) && this.#confirmRemoval(newest.leader);

@@ -128,6 +128,13 @@ export function requireUsable(
   );
 }
 
+export function describeDataLoss(address: string, directory: string): string {
+  return (
+    `${address} cannot vote, because ${directory} no longer has the data that it voted with. ` +
+    "Restore the directory, or delete it and start the node with join"
+  );
+}
+
 export function describeRemoval(address: string, directory: string): string {
   return (
     `${address} is no longer a member of its cluster: it left or was removed. ` +

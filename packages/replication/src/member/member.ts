@@ -11,7 +11,7 @@ import { type ClusterWatch, warn } from "./cluster-watch.ts";
 import { messageOf } from "./contacts.ts";
 import { canonicalAddress } from "./member-options.ts";
 import { allMembers } from "./member-protocol.ts";
-import { describeRemoval, type MemberRecord } from "./member-record.ts";
+import { describeDataLoss, describeRemoval, type MemberRecord } from "./member-record.ts";
 import { type ClusterLink, requestChange } from "./request-change.ts";
 
 /** A running node of a cluster, together with its transport. */
@@ -90,7 +90,6 @@ export class RunningMember<S extends StateMachine> implements Member<S> {
   readonly transport: Transport;
   readonly #parts: RunningParts<S>;
   #pendingLeaves = 0;
-  #hasLostData = false;
   /** Set once the node is known to be removed. Resolves when that is stored. */
   #removal: Promise<void> | undefined;
 
@@ -99,9 +98,6 @@ export class RunningMember<S extends StateMachine> implements Member<S> {
     this.log = parts.log;
     this.transport = parts.link.transport;
     this.#parts = parts;
-    parts.log.onFailure(({ code }) => {
-      this.#hasLostData = code === "data-lost";
-    });
     this.#stopWhenRemoved().catch((error: unknown) => {
       warn(`${this.address} failed to stop after its removal: ${messageOf(error)}`);
     });
@@ -136,12 +132,7 @@ export class RunningMember<S extends StateMachine> implements Member<S> {
     const connections = (link.transport.explain?.() ?? []).filter(
       (line) => !former.some((address) => line.startsWith(`${address} `)),
     );
-    const { role, voters, isVoter } = this.log.status();
-    const hasLostVote = role !== "stopped" && !isVoter && voters.includes(this.address);
-    const remedy =
-      this.#hasLostData || hasLostVote
-        ? [`to replace the lost data, stop this node, delete ${directory} and start it with join`]
-        : [];
+    const remedy = watch.hasLostData ? [describeDataLoss(this.address, directory)] : [];
     return [...watch.conflicts, ...this.log.explain(), ...remedy, ...connections];
   }
 

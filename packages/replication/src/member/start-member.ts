@@ -31,6 +31,7 @@ import {
 } from "./member-options.ts";
 import { allMembers, type ClusterView, encodeJson, VIEW_PROTOCOL } from "./member-protocol.ts";
 import {
+  describeDataLoss,
   describeRemoval,
   type MemberRecord,
   readRecord,
@@ -131,7 +132,6 @@ async function start<S extends StateMachine>(
   parts.beforeStart?.(node, transport);
   cleanup.add(() => parts.beforeStop?.());
   cleanup.add(() => stopping.abort(stoppedError(address)));
-  node.onLeader(() => watch.dialMembers());
   await node.start();
   serveChanges(transport, node, link.contacts);
   watch.dialMembers();
@@ -143,6 +143,11 @@ async function start<S extends StateMachine>(
   } else if (await watch.poll()) {
     await saveRecord({ ...record, state: "removed" });
     throw new ReplicationError("wrong-directory", describeRemoval(address, directory));
+  } else if (!record.joined) {
+    await watch.awaitAdmission();
+    if (watch.hasLostData) {
+      throw new ReplicationError("data-lost", describeDataLoss(address, directory));
+    }
   }
   const running = { link, log: node, watch, record, directory, saveRecord, cleanup };
   return new RunningMember({ ...running, stopping: stopping.signal });
