@@ -31,8 +31,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "what promises tell is not adopted at all",
       file: `${LOG}/leader.ts`,
-      original: 'entries.push(bound ?? createEntry(this.#member.term, "noop"));',
-      planted: 'entries.push(createEntry(this.#member.term, "noop"));',
+      original: 'recovered.push(bound ?? createEntry(this.#member.term, "noop"));',
+      planted: 'recovered.push(createEntry(this.#member.term, "noop"));',
     },
     {
       bug: "an accept does not raise the promise",
@@ -112,8 +112,8 @@ const mutants: MutantsOfTarget = {
       bug: "entries that are not on disk yet are forgotten",
       firstSeed: 23,
       file: `${LOG}/log-core.ts`,
-      original: "Math.min(this.#handedOut, persistence.durableIndex)",
-      planted: "this.#handedOut",
+      original: "Math.min(this.#deliveredUpTo, persistence.durableIndex)",
+      planted: "this.#deliveredUpTo",
     },
     {
       bug: "an old leader serves a read: no round is asked",
@@ -125,8 +125,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a new leader serves reads before what it found is decided",
       file: `${LOG}/leader.ts`,
-      original: "if (this.#reads.isDue && this.knowsDecided) {",
-      planted: "if (this.#reads.isDue) {",
+      original: "this.#isRoundRequested) && this.knowsDecided) {",
+      planted: "this.#isRoundRequested)) {",
     },
     {
       bug: "a lost accept is not sent again",
@@ -137,7 +137,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a lost prepare is not sent again",
       file: `${LOG}/candidate.ts`,
-      original: "if (this.#remainingMs <= 0) return this.#member.become.canvass();",
+      original: "if (this.#remainingMs <= 0) return this.#member.become.preVote();",
       planted: "if (this.#remainingMs <= 0) return;",
       firstSeed: 527,
     },

@@ -24,7 +24,7 @@ const mutants: MutantsOfTarget = {
       bug: "new voters are not asked what they have accepted before a leader goes on with its own",
       file: `${LOG}/leader.ts`,
       original:
-        "if (this.#lacksPromises || (this.#phase1.findsConfiguration && !isDecided)) return;",
+        "if (this.#needsPromises || (this.#phase1.findsConfiguration && !isDecided)) return;",
       planted: "if (isDecided === undefined) return;",
       firstSeed: 1820,
     },
@@ -44,7 +44,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "one that lags and is needed is not told what is decided",
       file: `${LOG}/log-core.ts`,
-      original: "if (decided < acceptor.decided) this.#teach(from, decided);",
+      original:
+        "if (decided < acceptor.decided && !knowsItIsRemoved) this.#sendDecided(from, decided);",
       planted: "",
       firstSeed: 395,
     },

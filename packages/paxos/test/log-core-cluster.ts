@@ -13,6 +13,7 @@ import {
 import {
   type AcceptedSlot,
   type Change,
+  type ChangeEnd,
   type DecidedConfiguration,
   LogCore,
   type LogCoreOptions,
@@ -87,7 +88,7 @@ export class LogCoreCluster extends SteppedCores<
   readonly applied = new Map<string, Map<number, Entry>>();
   readonly reads = new Map<string, { readonly id: number; readonly index: number }[]>();
   readonly abandonedReads = new Map<string, number[]>();
-  readonly changesEnded: { readonly id: number; readonly index: number | undefined }[] = [];
+  readonly changesEnded: ChangeEnd[] = [];
   readonly snapshotsToSend: {
     readonly from: string;
     readonly to: string;
@@ -205,9 +206,9 @@ export class LogCoreCluster extends SteppedCores<
   }
 
   /** Returns its number; its end is in `changesEnded`. */
-  reconfigure(id: string, change: Change): number {
+  reconfigure(id: string, change: Change, force: boolean = false): number {
     const number = ++this.#lastChange;
-    this.act(id, (core) => core.reconfigure(number, change));
+    this.act(id, (core) => core.reconfigure(number, change, force));
     return number;
   }
 

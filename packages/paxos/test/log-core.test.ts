@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { compareBallots } from "../src/index.ts";
 import { type LogMessage } from "../src/log/index.ts";
-import { isolated, LogCoreCluster, textOf } from "./log-core-cluster.ts";
+import { bytes, isolated, LogCoreCluster, textOf } from "./log-core-cluster.ts";
 
 /** A cluster in which `n1` leads, and whose voters are bound to their data. */
 function led(size = 3, options = {}): LogCoreCluster {
@@ -508,5 +508,31 @@ describe("a stable leader", () => {
       ["n1", "promise"],
       ["n2", "nack"],
     ]);
+  });
+});
+
+describe("a leader whose window is full", () => {
+  /** Fills a window of one slot, then queues two commands that time out after 20 ms. */
+  function congested(): LogCoreCluster {
+    const cluster = led(3, { window: 1 });
+    cluster.delivers = ({ message }) => message.type !== "accept";
+    cluster.propose("n1", "first");
+    cluster.act("n1", (core) => core.propose(bytes("abandoned"), 20, true));
+    cluster.act("n1", (core) => core.propose(bytes("retried"), 20, false));
+    cluster.run(30);
+    return cluster;
+  }
+
+  it("drops an expired command, unless a retry may be waiting for its slot", () => {
+    const cluster = congested();
+    cluster.connect(() => true);
+    cluster.run(100);
+    expect(cluster.appliedBy("n2")).toEqual(["first", "retried"]);
+  });
+
+  it("rejects a proposal that would time out in the queue", () => {
+    const cluster = congested();
+    expect(cluster.act("n1", (core) => core.propose(bytes("impatient"), 20))).toBe("overloaded");
+    expect(cluster.act("n1", (core) => core.propose(bytes("patient"), 500))).toBeTypeOf("number");
   });
 });

@@ -1,6 +1,7 @@
 import { createEntry } from "@quorate/replication/driver";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { encodeMembership } from "../src/log/core/configuration.ts";
 import { decodeLogMessage, encodeLogMessage, type LogMessage } from "../src/log/index.ts";
 
 const number = fc.nat({ max: Number.MAX_SAFE_INTEGER });
@@ -13,21 +14,29 @@ const life = fc.record({ birth: number, votes: fc.boolean() });
 const entry = fc
   .record({
     term: fc.nat({ max: 2 ** 48 - 1 }),
-    kind: fc.constantFrom("noop", "command", "configuration"),
+    kind: fc.constantFrom("noop", "command"),
     payload: fc.uint8Array({ maxLength: 300 }),
   })
   .map(({ term, kind, payload }) => createEntry(term, kind, payload));
 const slots = fc.array(fc.record({ slot: number, ballot, entry }), { maxLength: 5 });
-const configurations = fc.array(
-  fc.record({
-    index: number,
-    voters: fc.array(
-      fc.record({ node: fc.string(), birth: fc.option(number, { nil: undefined }) }),
-      { maxLength: 5 },
+const name = fc.string({ minLength: 1 });
+const membership = fc.record(
+  {
+    voters: fc.uniqueArray(
+      fc.record({ node: name, birth: fc.option(number, { nil: undefined }) }),
+      {
+        minLength: 1,
+        maxLength: 5,
+        selector: ({ node }) => node,
+      },
     ),
-  }),
-  { maxLength: 5 },
+    learners: fc.array(name, { minLength: 1, maxLength: 3 }),
+  },
+  { requiredKeys: ["voters"] },
 );
+const configurations = fc
+  .array(membership, { maxLength: 5 })
+  .map((all) => all.map((each, at) => ({ index: 10 * at + 1, ...each })));
 
 function of(type: LogMessage["type"], fields: object): fc.Arbitrary<LogMessage> {
   return fc.record({ type: fc.constant(type), ...fields }) as fc.Arbitrary<LogMessage>;
@@ -42,7 +51,9 @@ const message: fc.Arbitrary<LogMessage> = fc.oneof(
   of("take-over", { ballot, isSuccessor: fc.boolean() }),
   of("nack", { ballot, promised: ballot }),
   of("accept", {
-    ...{ ballot, first: number, decided: number },
+    ballot,
+    first: number,
+    decided: number,
     entries: fc.array(entry, { maxLength: 5 }),
   }),
   of("accepted", { ballot, life, match: number }),
@@ -53,8 +64,8 @@ const message: fc.Arbitrary<LogMessage> = fc.oneof(
   of("chosen", { decided: slots }),
 );
 
-describe("the log's messages as bytes", () => {
-  it("every message comes back as it was", () => {
+describe("the log's message codec", () => {
+  it("decodes every message to its original", () => {
     fc.assert(
       fc.property(message, (sent) => {
         expect(decodeLogMessage(encodeLogMessage(sent))).toEqual(sent);
@@ -62,7 +73,7 @@ describe("the log's messages as bytes", () => {
     );
   });
 
-  it("a message that was cut or extended anywhere is refused", () => {
+  it("rejects a truncated or extended message", () => {
     fc.assert(
       fc.property(message, fc.nat(), (sent, cut) => {
         const bytes = encodeLogMessage(sent);
@@ -72,7 +83,7 @@ describe("the log's messages as bytes", () => {
     );
   });
 
-  it("any bytes are a message or refused, and nothing else happens", () => {
+  it("never throws on arbitrary bytes", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
         const found = decodeLogMessage(bytes);
@@ -80,5 +91,43 @@ describe("the log's messages as bytes", () => {
       }),
       { numRuns: 2_000 },
     );
+  });
+});
+
+describe("configuration entries", () => {
+  const voters = [
+    { node: "ada", birth: 7 },
+    { node: "bob", birth: undefined },
+  ];
+
+  it("keep the bytes of earlier versions if there are no learners", () => {
+    const json = new TextDecoder().decode(encodeMembership({ voters, learners: [] }));
+    expect(json).toBe('[{"node":"ada","birth":7},{"node":"bob"}]');
+  });
+
+  it("show only the voters to a version without learners", () => {
+    const json = new TextDecoder().decode(encodeMembership({ voters, learners: ["cyd"] }));
+    const listed = JSON.parse(json) as typeof voters;
+    expect(listed.map(({ node, birth }) => ({ node, birth }))).toEqual(voters);
+  });
+
+  it.each([
+    "{",
+    "null",
+    "[]",
+    "[null]",
+    '[{"node":1}]',
+    '[{"node":"a","birth":"1"}]',
+    '[{"node":"a"},{"node":"a"}]',
+    '[{"node":"a","learners":"b"}]',
+  ])("make their message invalid if the payload is %s", (json) => {
+    const bytes = encodeLogMessage({
+      type: "accept",
+      ballot: { round: 1, node: "a", incarnation: 1 },
+      first: 1,
+      decided: 0,
+      entries: [createEntry(1, "configuration", new TextEncoder().encode(json))],
+    });
+    expect(decodeLogMessage(bytes)).toBeUndefined();
   });
 });

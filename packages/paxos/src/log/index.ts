@@ -1,6 +1,6 @@
 /**
- * A replicated log by Multi-Paxos: a stable leader, many slots under way, snapshots, and members that
- * come and go while it runs. A `ReplicatedLog`, as `@quorate/raft` is.
+ * A replicated log based on Multi-Paxos, with a stable leader, pipelining, snapshots, learners and
+ * membership changes. It implements the same `ReplicatedLog` interface as `@quorate/raft`.
  *
  * @packageDocumentation
  */
@@ -13,11 +13,12 @@ export type {
   PaxosLogNode,
   PaxosLogStatus,
 } from "./driver/paxos-log-node.ts";
-export type { Life, Voter } from "./core/configuration.ts";
+export type { Life, Membership, StorageIdentity, Voter } from "./core/configuration.ts";
 export type {
   Change,
   ChangeEnd,
   FollowerStatus as PeerStatus,
+  ReconfigureOptions,
   RecoverDependencies,
   RecoverOptions,
   Recovery,

@@ -2,35 +2,38 @@ import { type Entry, isOfLaterEra, type LogPosition, payloadOf } from "@quorate/
 import { type AcceptorState, promise, UNTOUCHED } from "../../core/acceptor-state.ts";
 import { type Ballot, compareBallots, isSameBallot } from "../../core/ballot.ts";
 import type { Persistence } from "../../core/persistence.ts";
-import { decodeVoters, type Voter } from "./configuration.ts";
+import { decodeMembership, type Voter } from "./configuration.ts";
 import { Configurations, type DecidedConfiguration, firstVoters } from "./configurations.ts";
 import type { LogCoreOptions } from "./log-core-options.ts";
 import type { LogRecord } from "./log-record.ts";
 import type { Withheld } from "./message.ts";
 import type { AcceptedSlot, SlotLog } from "./slot-log.ts";
 
-/** What a disk had when the node started. */
+/** The state that a node loads from disk at startup. */
 export interface RecoveredLog {
   readonly promised: Ballot;
-  /** Up to where it was known what is decided; at least what the snapshot covers. */
+  /** The last slot known to be decided. At least the snapshot's index. */
   readonly decided: number;
   readonly configurations: readonly DecidedConfiguration[];
-  /** Since this node was recovered, it votes alone until the first of `configurations` is used. */
+  /**
+   * Set if this node was recovered. It is then the only voter until the first of `configurations`
+   * takes effect.
+   */
   readonly survivor?: Voter | undefined;
-  /** What the newest snapshot covers; all of it is applied. */
+  /** The last position that the newest snapshot covers. Everything up to it is applied. */
   readonly snapshot: LogPosition;
   readonly log: SlotLog;
 }
 
 /**
- * The acceptor of all slots, with one promise for all of them, and the learner of what is decided.
- * All that a node must not forget is here, and each change of it is recorded for the disk.
+ * The acceptor for all slots, with one promise that covers them all. It also tracks which slots are
+ * decided. This class holds all of a node's durable state and records every change for the disk.
  */
 export class LogAcceptor {
   readonly log: SlotLog;
-  /** Those of this era; see `eraOf`. */
+  /** The configurations of the current era; see `eraOf`. */
   configurations: Configurations;
-  /** What the newest snapshot on this node's disk covers. */
+  /** The last position that the newest snapshot on disk covers. */
   snapshot: LogPosition;
   readonly #id: string;
   readonly #options: Pick<LogCoreOptions, "window" | "voters">;
@@ -38,9 +41,9 @@ export class LogAcceptor {
   #state: AcceptorState<never>;
   #decided: number;
   #match = 0;
-  /** Slots of decided configurations that are not known to be on disk. */
+  /** Slots of decided configurations that may not be on disk yet. */
   #unrecorded: number[] = [];
-  /** All configurations up to this slot are known, and on disk. */
+  /** Every configuration decided up to this slot is known. */
   #configurationsKnownUpTo: number;
 
   constructor(
@@ -67,32 +70,34 @@ export class LogAcceptor {
     return this.#state.promised;
   }
 
-  /** Every slot up to this is decided, and this node has, or had, what was decided. */
+  /** Every slot up to this one is decided, and its entry is in the log or covered by a snapshot. */
   get decided(): number {
     return this.#decided;
   }
 
-  /** Every slot up to this is accepted in the ballot that is promised, or is decided. */
+  /** Every slot up to this one is decided, or accepted in the promised ballot. */
   get match(): number {
     return this.#match;
   }
 
   /**
-   * What may be applied. A configuration must be on disk before, since a snapshot of what is applied
-   * may take the place of its entry.
+   * The last slot that may be applied. A configuration must be persisted before its slot is
+   * applied, because a snapshot may then replace its entry.
    */
   get mayApplyUpTo(): number {
     return Math.min(this.#decided, (this.#unrecorded[0] ?? Number.POSITIVE_INFINITY) - 1);
   }
 
-  /** Whether a snapshot that ends at `index` may come: who votes after it must be known. */
+  /**
+   * Whether the voters after slot `index` are known and persisted, as a snapshot of it requires.
+   */
   knowsConfigurationsUpTo(index: number): boolean {
     return index <= this.#configurationsKnownUpTo && this.#unrecorded.length === 0;
   }
 
   /**
-   * Phase 1b. False when a higher ballot is promised, or another of the same round: so that a round
-   * has one leader at most, as a term of Raft.
+   * Phase 1b. Returns false if a higher ballot, or another ballot of the same round, was promised.
+   * A round therefore has at most one leader, like a Raft term.
    */
   prepare(ballot: Ballot): boolean {
     const { promised } = this.#state;
@@ -100,12 +105,15 @@ export class LogAcceptor {
     return this.#raise(ballot);
   }
 
-  /** A leader's ballot: whoever hears it promises it, too. False when a higher one is promised. */
-  hear(ballot: Ballot): boolean {
+  /** Promises the ballot of a leader's heartbeat. Returns false if a higher one was promised. */
+  follow(ballot: Ballot): boolean {
     return this.#raise(ballot);
   }
 
-  /** Phase 2b, for a run of slots: accepting raises the promise. False when a higher one is promised. */
+  /**
+   * Phase 2b for consecutive slots. Accepting also raises the promise. Returns false if a higher
+   * ballot was promised.
+   */
   accept(ballot: Ballot, first: number, entries: readonly Entry[]): boolean {
     if (!this.#raise(ballot)) return false;
     for (let at = 0; at < entries.length; at++) {
@@ -123,12 +131,17 @@ export class LogAcceptor {
     return true;
   }
 
-  /** Learns that the slots up to `index` are decided, of which it has what it has accepted. */
+  /**
+   * Marks the slots up to `index` as decided, as far as they were accepted in the promised ballot.
+   */
   decide(index: number): void {
     this.#decideUpTo(Math.min(index, this.#match));
   }
 
-  /** The state machine has all up to `index` from an earlier life, so that is decided. */
+  /**
+   * Marks the slots up to `index` as decided, because the state machine applied them before a
+   * restart.
+   */
   appliedBefore(index: number): void {
     let upTo = this.#decided;
     while (upTo < index && this.log.ballotAt(upTo + 1)) upTo++;
@@ -136,13 +149,15 @@ export class LogAcceptor {
     this.#recount();
   }
 
-  /** Learns what is decided in some slots, whatever it has accepted in them itself. */
+  /**
+   * Stores slots that another node reports as decided, replacing what this node accepted in them.
+   */
   learn(decided: readonly AcceptedSlot[]): void {
     for (const { slot, ballot, entry } of decided) {
       if (slot <= this.#decided) continue;
       if (slot !== this.#decided + 1) break;
       const accepted = this.log.ballotAt(slot);
-      // In a later ballot than the one that decided nothing else was accepted.
+      // A ballot later than the deciding one can only have proposed the same entry.
       if (!accepted || compareBallots(ballot, accepted) > 0) this.#put(ballot, slot, [entry]);
       this.#decideUpTo(slot);
     }
@@ -158,7 +173,7 @@ export class LogAcceptor {
     this.#configurationsKnownUpTo = Math.max(this.#configurationsKnownUpTo, this.#decided);
   }
 
-  /** A snapshot took the place of all slots up to `last`. */
+  /** Replaces all slots up to `last` with a snapshot. */
   restore(last: LogPosition): void {
     this.snapshot = last;
     this.log.trimTo(last);
@@ -168,19 +183,19 @@ export class LogAcceptor {
     this.#record();
   }
 
-  /** Another node tells all configurations that were decided up to `upTo`. */
+  /** Stores the configurations that another node reports as decided up to slot `upTo`. */
   learnConfigurations(upTo: number, decided: readonly DecidedConfiguration[]): void {
     if (upTo <= this.#configurationsKnownUpTo) return;
-    let isNews = false;
-    for (const { index, voters } of decided) {
-      if (index <= this.#configurationsKnownUpTo) continue;
-      if (this.configurations.decide(index, voters)) isNews = true;
+    let hasNew = false;
+    for (const each of decided) {
+      if (each.index <= this.#configurationsKnownUpTo) continue;
+      if (this.configurations.decide(each.index, each)) hasNew = true;
     }
     this.#configurationsKnownUpTo = upTo;
-    if (isNews) this.#recordConfigurations(upTo);
+    if (hasNew) this.#recordConfigurations(upTo);
   }
 
-  /** Configurations that were decided up to `upTo` are on disk. */
+  /** Called when the configurations decided up to slot `upTo` are on disk. */
   recorded(upTo: number): void {
     this.#unrecorded = this.#unrecorded.filter((index) => index > upTo);
   }
@@ -223,9 +238,9 @@ export class LogAcceptor {
   }
 
   #configure(slot: number, entry: Entry): void {
-    // Who voted before the cluster was recovered.
+    // A recovery discards the configurations of earlier eras.
     if (isOfLaterEra(this.promised.round, entry.term)) return;
-    if (!this.configurations.decide(slot, decodeVoters(payloadOf(entry)))) return;
+    if (!this.configurations.decide(slot, decodeMembership(payloadOf(entry)))) return;
     this.#recordConfigurations(slot);
   }
 

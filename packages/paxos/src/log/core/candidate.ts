@@ -3,7 +3,7 @@ import type { Message, Nack } from "./message.ts";
 import type { Member, Role } from "./member.ts";
 import { Phase1 } from "./phase1.ts";
 
-/** Phase 1, for all slots that are not known to be decided. */
+/** Runs phase 1 for all slots that are not known to be decided. */
 export class Candidate implements Role {
   readonly name = "candidate";
   readonly #member: Member;
@@ -24,16 +24,16 @@ export class Candidate implements Role {
     this.#prepare();
   }
 
-  /** Who has not answered is asked again: a lost prepare or promise is no end. */
+  /** Retransmits the prepare to nodes that have not promised, since either message may be lost. */
   tick(elapsedMs: number): void {
     this.#remainingMs -= elapsedMs;
-    if (this.#remainingMs <= 0) return this.#member.become.canvass();
+    if (this.#remainingMs <= 0) return this.#member.become.preVote();
     this.#sincePrepareMs += elapsedMs;
     if (this.#sincePrepareMs >= this.#member.options.heartbeatMs) this.#prepare();
   }
 
   receive(from: string, message: Message): void {
-    if (message.type === "nack") return this.#refused(message);
+    if (message.type === "nack") return this.#handleNack(message);
     if (message.type !== "promise" || !this.#phase1.add(from, message)) return;
     this.#remainingMs = Math.max(this.#remainingMs, this.#member.options.electionTimeoutMs);
     if (this.#phase1.hasQuorum(this.#member.configuration)) {
@@ -45,12 +45,12 @@ export class Candidate implements Role {
     }
   }
 
-  /** What is decided was told: nobody needs to be asked for it. */
+  /** Called after slots were learned as decided. Phase 1 no longer needs to cover them. */
   learned(): void {
     this.#phase1.decidedUpTo(this.#member.acceptor.decided);
   }
 
-  #refused({ ballot, promised }: Nack): void {
+  #handleNack({ ballot, promised }: Nack): void {
     this.#member.observe(promised);
     const isOutbid = isSameBallot(ballot, this.#phase1.ballot);
     if (isOutbid && compareBallots(promised, ballot) !== 0) this.#member.become.follow(undefined);

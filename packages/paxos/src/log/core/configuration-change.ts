@@ -1,67 +1,65 @@
-import { type Change, namesAfter } from "@quorate/replication/driver";
-import type { Life, Voter } from "./configuration.ts";
-import { Configuration } from "./configuration.ts";
-import type { Configurations } from "./configurations.ts";
+import { type Change, learnersAfter, namesAfter } from "@quorate/replication/driver";
+import type { Configuration, Membership, StorageIdentity, Voter } from "./configuration.ts";
 
-/** A change on its way through a leader: its newcomers are fed, it is decided, it comes into use. */
+/** Returns undefined for a node that has not responded to this leader. */
+type IdentityOf = (node: string) => StorageIdentity | undefined;
+
+/** Computes the configuration that a `Change` leads to. */
 export class ConfigurationChange {
-  readonly id: number;
-  readonly names: readonly string[];
-  readonly #change: Change;
-  /** Where its entry stands, once it is proposed. */
-  index: number | undefined;
+  readonly #before: Configuration;
+  readonly #added: string | undefined;
+  readonly #voters: readonly string[];
+  readonly #learners: readonly string[];
 
-  constructor(id: number, change: Change, now: readonly string[]) {
-    this.id = id;
-    this.#change = change;
-    this.names = namesAfter(change, now);
+  constructor(change: Change, before: Configuration) {
+    this.#before = before;
+    this.#added = "add" in change ? change.add : undefined;
+    this.#voters = namesAfter(change, before.nodes);
+    this.#learners = learnersAfter(change, before.nodes, before.learners);
   }
 
-  /** Those whose votes would count anew: they are to be fed before they count. */
-  newcomers(latest: Configuration, lifeOf: (node: string) => Life | undefined): readonly string[] {
-    return this.names.filter((node) => {
-      const life = lifeOf(node);
-      if (!latest.has(node)) return true;
-      return this.#adds(node) && (life === undefined || !latest.admits(node, life));
-    });
+  /** The voters and learners after the change. */
+  get members(): readonly string[] {
+    return [...this.#voters, ...this.#learners];
   }
 
-  /** Undefined while a newcomer has not said who it is. */
-  voters(
-    latest: Configuration,
-    lifeOf: (node: string) => Life | undefined,
-  ): readonly Voter[] | undefined {
-    const newcomers = this.newcomers(latest, lifeOf);
-    if (newcomers.some((node) => !lifeOf(node))) return undefined;
-    return this.names.map((node) =>
-      newcomers.includes(node)
-        ? { node, birth: lifeOf(node)!.birth }
-        : pinned(
-            latest.voters.find((voter) => voter.node === node)!,
-            lifeOf(node),
-          ),
-    );
+  /**
+   * The voters that must catch up before their votes count. A voter that is added again is one of
+   * them, because it may have lost its data.
+   */
+  get newVoters(): readonly string[] {
+    return this.#voters.filter((node) => node === this.#added || !this.#before.has(node));
   }
 
-  #adds(node: string): boolean {
-    return "add" in this.#change && this.#change.add === node;
+  /** Pins each new voter to its current data. Returns undefined until all of them have responded. */
+  membership(identityOf: IdentityOf): Membership | undefined {
+    const { newVoters } = this;
+    const voters: Voter[] = [];
+    for (const node of this.#voters) {
+      const life = identityOf(node);
+      const existing = this.#before.voters.find((voter) => voter.node === node);
+      if (existing && !newVoters.includes(node)) voters.push(pinned(existing, life));
+      else if (life) voters.push({ node, birth: life.birth });
+      else return undefined;
+    }
+    return { voters, learners: this.#learners };
   }
 }
 
 /**
- * The same voters, bound to the data that they have now: from then on a node that lost its data votes
- * no more. Undefined when there is nobody to bind.
+ * Returns the same members with each voter pinned to its current data, so that a voter that later
+ * loses its data stops counting. Returns undefined if no further voter can be pinned.
  */
-export function pinnedVoters(
-  { latest }: Configurations,
-  lifeOf: (node: string) => Life | undefined,
-): readonly Voter[] | undefined {
-  const voters = latest.voters.map((voter) => pinned(voter, lifeOf(voter.node)));
-  const isNew = voters.some(({ birth }, at) => birth !== latest.voters[at]!.birth);
-  return isNew ? voters : undefined;
+export function pinnedMembership(
+  latest: Configuration,
+  identityOf: IdentityOf,
+): Membership | undefined {
+  const voters = latest.voters.map((voter) => pinned(voter, identityOf(voter.node)));
+  const hasChanged = voters.some(({ birth }, at) => birth !== latest.voters[at]!.birth);
+  return hasChanged ? { voters, learners: latest.learners } : undefined;
 }
 
-function pinned(voter: Voter, life: Life | undefined): Voter {
+function pinned(voter: Voter, life: StorageIdentity | undefined): Voter {
   if (voter.birth !== undefined || !life?.votes) return voter;
   return { node: voter.node, birth: life.birth };
 }

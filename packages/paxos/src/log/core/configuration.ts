@@ -1,50 +1,111 @@
 import type { Identity } from "../../core/identity.ts";
 import { majorityQuorums } from "../../core/quorum/flexible-quorums.ts";
-import type { QuorumSystem } from "../../core/quorum/quorum-system.ts";
+import { type QuorumSystem, requireNodes } from "../../core/quorum/quorum-system.ts";
+import { malformed } from "../../paxos-error.ts";
 
-/** Who sent an answer: which birth of the node's data, and whether it votes without being pinned. */
-export type Life = Pick<Identity, "birth" | "votes">;
+/**
+ * Identifies the data of the node that sent a response. `birth` is its random storage ID, and
+ * `votes` is whether it may vote in a configuration that does not pin a storage ID for it.
+ */
+export type StorageIdentity = Pick<Identity, "birth" | "votes">;
 
-/** One who votes. Where the birth is pinned, only data of that birth does; see `Identity`. */
+/** @deprecated Use `StorageIdentity`. */
+export type Life = StorageIdentity;
+
+/** A voter in a configuration. */
 export interface Voter {
   readonly node: string;
-  /** Undefined: any data that the node was begun with, but none that it made after losing it. */
+  /**
+   * The pinned storage ID: only votes from this data count. If undefined, the data that the node
+   * was bootstrapped with counts, but not data that it created after losing that.
+   */
   readonly birth: number | undefined;
 }
 
-/** Who votes in a run of slots. */
+/** The members that a configuration entry lists. */
+export interface Membership {
+  readonly voters: readonly Voter[];
+  /** The non-voting replicas. Absent if there are none. */
+  readonly learners?: readonly string[];
+}
+
+/** The voters and learners of a range of slots. */
 export class Configuration {
   readonly voters: readonly Voter[];
+  readonly learners: readonly string[];
   readonly quorums: QuorumSystem;
 
-  /** @throws {PaxosError} `invalid-option`: no voter, too many, or a name twice. */
-  constructor(voters: readonly Voter[]) {
+  /** @throws {PaxosError} `invalid-option` for no voters, too many, or a repeated name. */
+  constructor({ voters, learners = [] }: Membership) {
     this.voters = voters;
+    this.learners = learners;
     this.quorums = majorityQuorums(voters.map(({ node }) => node));
   }
 
+  /** The names of the voters. */
   get nodes(): readonly string[] {
     return this.quorums.nodes;
   }
 
+  /** Whether `node` is listed as a voter, whatever data it has. */
   has(node: string): boolean {
     return this.nodes.includes(node);
   }
 
-  /** Whether the votes of this node, in this life, count. */
-  admits(node: string, life: Life): boolean {
+  /** Whether `node` is a voter or a learner. */
+  hasMember(node: string): boolean {
+    return this.has(node) || this.learners.includes(node);
+  }
+
+  /** Whether votes that `node` casts with this data count. */
+  admits(node: string, life: StorageIdentity): boolean {
     const voter = this.voters.find((known) => known.node === node);
     if (!voter) return false;
     return voter.birth === undefined ? life.votes : voter.birth === life.birth;
   }
 }
 
-/** The payload of a configuration's entry: JSON, since it is rare and people may want to read it. */
-export function encodeVoters(voters: readonly Voter[]): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify(voters));
+/** Omits an empty list of learners, so that the stored form is the same as in earlier versions. */
+export function membershipOf({ voters, learners = [] }: Membership): Membership {
+  return learners.length > 0 ? { voters, learners } : { voters };
 }
 
-export function decodeVoters(bytes: Uint8Array): readonly Voter[] {
-  const voters = JSON.parse(new TextDecoder().decode(bytes)) as Voter[];
-  return voters.map(({ node, birth }) => ({ node, birth }));
+/**
+ * Encodes the payload of a configuration entry as a JSON array of voters. The learners are an extra
+ * field of the first voter. Versions without learners ignore it, so all versions agree on who votes.
+ */
+export function encodeMembership({ voters, learners = [] }: Membership): Uint8Array {
+  const [first, ...others] = voters;
+  const listed = learners.length > 0 ? [{ ...first, learners }, ...others] : voters;
+  return new TextEncoder().encode(JSON.stringify(listed));
+}
+
+/** @throws {PaxosError} `malformed`, or `invalid-option` if the names cannot form a configuration. */
+export function decodeMembership(bytes: Uint8Array): Membership {
+  const listed = parseJson(bytes);
+  if (!Array.isArray(listed) || !listed.every(isListedVoter)) {
+    throw malformed("a configuration is not a list of voters");
+  }
+  const voters = listed.map(({ node, birth }) => ({ node, birth }));
+  requireNodes(voters.map(({ node }) => node));
+  return membershipOf({ voters, learners: listed[0]?.learners ?? [] });
+}
+
+function parseJson(bytes: Uint8Array): unknown {
+  try {
+    return JSON.parse(new TextDecoder().decode(bytes));
+  } catch {
+    throw malformed("a configuration is not valid JSON");
+  }
+}
+
+function isListedVoter(value: unknown): value is Voter & Pick<Membership, "learners"> {
+  if (typeof value !== "object" || value === null) return false;
+  const { node, birth = 0, learners = [] } = value as Record<string, unknown>;
+  return (
+    typeof node === "string" &&
+    Number.isSafeInteger(birth) &&
+    Array.isArray(learners) &&
+    learners.every((name) => typeof name === "string" && name !== "")
+  );
 }

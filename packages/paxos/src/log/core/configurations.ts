@@ -1,59 +1,58 @@
 import { eraOf, invariant } from "@quorate/replication/driver";
-import { Configuration, type Voter } from "./configuration.ts";
+import { Configuration, type Membership, membershipOf, type Voter } from "./configuration.ts";
 
-/** A configuration that was decided, and the slot where it was. */
-export interface DecidedConfiguration {
+/** A decided configuration and the slot of its entry. */
+export interface DecidedConfiguration extends Membership {
   readonly index: number;
-  readonly voters: readonly Voter[];
 }
 
-/** A birth that no data has. */
-const NO_BIRTH = 0;
+/** A storage ID that is never generated, so that pinning it disables a voter. */
+const UNUSED_STORAGE_ID = 0;
 
 /**
- * Those that vote in the first slots, at a node that has promised a ballot of `round`: the ones that began the
- * log, or the `survivor` that the node was recovered as. After a recovery no other node votes there: what is
- * decided in these slots, it is told.
+ * Returns the voters of the first slots, as seen by a node that has promised a ballot of `round`:
+ * the initial voters, or the `survivor` if this node was recovered. After a recovery no other node
+ * votes in those slots. The others only learn what was decided in them.
  */
 export function firstVoters(
-  founders: readonly string[],
+  initialVoters: readonly string[],
   round: number,
   survivor?: Voter,
 ): readonly Voter[] {
   if (survivor) return [survivor];
-  const birth = eraOf(round) > 0 ? NO_BIRTH : undefined;
-  return founders.map((node) => ({ node, birth }));
+  const birth = eraOf(round) > 0 ? UNUSED_STORAGE_ID : undefined;
+  return initialVoters.map((node) => ({ node, birth }));
 }
 
-interface Known {
+interface Scheduled {
   readonly index: number;
-  /** The first slot that it is used for: α after `index` (Paxos Made Simple, §3). */
+  /** The first slot that uses the configuration: α slots after `index`. */
   readonly from: number;
   readonly configuration: Configuration;
 }
 
 /**
- * Who votes in which slot: "the set of servers that execute instance i + α is determined by the state
- * after execution of instance i" (Paxos Made Simple, §3). So for α slots after the last that is
- * decided the voters are known, and for no slot beyond.
+ * Maps slots to configurations: "the set of servers that execute instance i + α is determined by
+ * the state after execution of instance i" (Paxos Made Simple, §3). The voters are therefore known
+ * for exactly α slots after the last decided one.
  */
 export class Configurations {
   readonly #window: number;
-  /** In the order of their slots. None is ever forgotten: one who lags may need any. */
-  readonly #known: Known[];
+  /** In slot order. None is ever pruned, because a lagging node may need any of them. */
+  readonly #known: Scheduled[];
 
-  /** `window` is α, the same on all nodes for ever. */
+  /** `window` is α. It is the same on all nodes and never changes. */
   constructor(
     window: number,
     initial: readonly Voter[],
     decided: readonly DecidedConfiguration[] = [],
   ) {
     this.#window = window;
-    this.#known = [{ index: 0, from: 0, configuration: new Configuration(initial) }];
-    for (const { index, voters } of decided) this.decide(index, voters);
+    this.#known = [{ index: 0, from: 0, configuration: new Configuration({ voters: initial }) }];
+    for (const each of decided) this.decide(each.index, each);
   }
 
-  /** The newest that is decided, in use or not yet. */
+  /** The newest decided configuration, which may not be in effect yet. */
   get latest(): Configuration {
     return this.#known.at(-1)!.configuration;
   }
@@ -63,37 +62,42 @@ export class Configurations {
     return this.#known.at(-1)!.from;
   }
 
-  /** All but the initial one: what a node must be told that was not there when they were decided. */
+  /** Every configuration except the initial one. These are persisted, and sent before a snapshot. */
   get decided(): readonly DecidedConfiguration[] {
     return this.#known
       .filter(({ index }) => index > 0)
-      .map(({ index, configuration }) => ({ index, voters: configuration.voters }));
+      .map(({ index, configuration }) => ({ index, ...membershipOf(configuration) }));
   }
 
   at(slot: number): Configuration {
     return this.#known.findLast(({ from }) => from <= slot)!.configuration;
   }
 
-  /** The last slot with the configuration of `slot`, as far as is known. */
-  lastLike(slot: number): number {
+  /** The last slot that uses the same configuration as `slot`, or infinity for `latest`. */
+  lastSlotOf(slot: number): number {
     const next = this.#known.find(({ from }) => from > slot);
     return next ? next.from - 1 : Number.POSITIVE_INFINITY;
   }
 
-  /** All that are used for `slot` or later. */
+  /** The configurations of `slot` and all later slots. */
   since(slot: number): readonly Configuration[] {
     return this.#known
       .filter((_, at) => (this.#known[at + 1]?.from ?? Number.POSITIVE_INFINITY) > slot)
       .map(({ configuration }) => configuration);
   }
 
-  /** A configuration is decided at `index`. False when that was known. */
-  decide(index: number, voters: readonly Voter[]): boolean {
+  /** Whether `node` is a voter or a learner in `slot` or a later slot. */
+  hasMemberSince(slot: number, node: string): boolean {
+    return this.since(slot).some((configuration) => configuration.hasMember(node));
+  }
+
+  /** Records the configuration that was decided in slot `index`. Returns false if it was known. */
+  decide(index: number, membership: Membership): boolean {
     const last = this.#known.at(-1)!;
     if (this.#known.some((known) => known.index === index)) return false;
-    invariant(index > last.index, `configuration ${index} is decided after ${last.index}`);
+    invariant(index > last.index, `configuration ${index} was decided after ${last.index}`);
     const from = index + this.#window;
-    this.#known.push({ index, from, configuration: new Configuration(voters) });
+    this.#known.push({ index, from, configuration: new Configuration(membership) });
     return true;
   }
 }

@@ -2,7 +2,7 @@ import { ElectionTimer, invariant } from "@quorate/replication/driver";
 import type { Accept, Heartbeat, Message } from "./message.ts";
 import type { Member, Role } from "./member.ts";
 
-/** Accepts what a leader proposes, and canvasses when it hears of none for too long. */
+/** Accepts a leader's proposals, and starts a pre-vote after an election timeout without one. */
 export class Follower implements Role {
   readonly name = "follower";
   readonly #member: Member;
@@ -14,15 +14,17 @@ export class Follower implements Role {
     this.#timer = new ElectionTimer(electionTimeoutMs, member.randomElectionTimeoutMs());
   }
 
-  /** Whether a leader was heard of so lately that nobody has cause to take its place. */
+  /** Whether a leader has been in contact within the last election timeout. */
   get hasLiveLeader(): boolean {
     return this.#member.leader !== undefined && this.#timer.isFresh;
   }
 
   tick(elapsedMs: number): void {
-    const { canLead, isRestoring, become } = this.#member;
+    const { canLead, isVoter, isRestoring, become } = this.#member;
     this.#timer.tick(elapsedMs, isRestoring);
-    if (this.#timer.isOver && canLead) become.canvass();
+    if (!this.#timer.isOver) return;
+    if (canLead) become.preVote();
+    else if (!isVoter) this.#requestCatchUp();
   }
 
   receive(from: string, message: Message): void {
@@ -33,27 +35,47 @@ export class Follower implements Role {
       case "heartbeat":
         this.#timer.heard();
         return this.#heartbeat(from, message);
-      default: // an answer that comes late, to a role it no longer has
+      default: // A late response to a role that this node no longer has.
     }
+  }
+
+  /**
+   * A non-voter never campaigns, but it may have missed its own promotion or removal. Its pre-vote
+   * request for a round that is already taken only makes the others send what it is missing.
+   */
+  #requestCatchUp(): void {
+    const { acceptor, outbox, id, configuration, become } = this.#member;
+    const { promised, decided, configurations } = acceptor;
+    if (promised.node === "") return; // No leader has contacted this node yet.
+    const nodes = new Set([promised.node, ...configuration.nodes, ...configurations.latest.nodes]);
+    nodes.delete(id);
+    for (const node of nodes)
+      outbox.send(node, { type: "canvass", round: promised.round, decided });
+    become.follow(undefined);
   }
 
   #accept(from: string, { ballot, first, entries, decided }: Accept): void {
     const { acceptor, outbox, life } = this.#member;
     invariant(
       acceptor.accept(ballot, first, entries),
-      "a leader's ballot was promised, and is not",
+      "the acceptor rejected the ballot of the leader that it follows",
     );
-    // What is decided in this ballot is what was accepted in it, so not beyond what has come of it.
+    // Only slots accepted in this ballot are known to hold the decided entry.
     acceptor.decide(decided);
     const { match } = acceptor;
-    if (match >= first + entries.length - 1) return this.#member.tellAccepted(from);
+    if (match >= first + entries.length - 1) return this.#member.sendAccepted(from);
     outbox.send(from, { type: "missing", ballot, life, first, match });
   }
 
   #heartbeat(from: string, { ballot, decided, readRound }: Heartbeat): void {
     const { acceptor, outbox, life } = this.#member;
     acceptor.decide(decided);
-    const reply = { ballot, life, decided: acceptor.decided, readRound };
-    outbox.send(from, { type: "heartbeat-reply", ...reply });
+    outbox.send(from, {
+      type: "heartbeat-reply",
+      ballot,
+      life,
+      decided: acceptor.decided,
+      readRound,
+    });
   }
 }

@@ -15,12 +15,17 @@ import type { HeartbeatReply, Message, Promised } from "./message.ts";
 import type { Peer } from "./peer.ts";
 import { Peers } from "./peers.ts";
 import type { Phase1 } from "./phase1.ts";
+import { ProposalQueue } from "./proposal-queue.ts";
 import { reachedByQuorum } from "./reached-by-quorum.ts";
 import { Reconfiguration } from "./reconfiguration.ts";
 
 /**
- * The distinguished proposer of all slots ("Paxos Made Simple", §3): first what may be chosen already,
- * with no-ops in the gaps, then what it is asked to propose. Decides, and confirms reads.
+ * The distinguished proposer for all slots ("Paxos Made Simple", §3).
+ *
+ * A new leader first proposes again every entry that an earlier ballot may have chosen, and fills
+ * the gaps with no-ops. Once it is established, it accepts new commands. Each gets the next slot
+ * and waits in a queue until that slot is within α of the last decided one. A slot is decided when
+ * a quorum of that slot's voters has accepted it. Reads are confirmed by a round of heartbeats.
  */
 export class Leader implements Role {
   readonly name = "leader";
@@ -29,87 +34,111 @@ export class Leader implements Role {
   readonly #peers: Peers;
   readonly #reconfiguration: Reconfiguration;
   readonly #reads = new ReadRounds();
-  /** Up to here an earlier ballot may have chosen something: until it is decided, nothing is known. */
+  /** The last slot in which an earlier ballot may have chosen an entry. */
   #recoveredUpTo: number;
-  /** Whether it knows who votes in all slots to come, and has asked them what they have accepted. */
   #isEstablished = false;
-  /** Up to here it has proposed, and accepted itself. */
+  /** The last slot that this leader has proposed and accepted itself. */
   #proposedUpTo: number;
-  /** What is to be proposed after that, and after what is recovered. */
-  #queue: Entry[] = [];
+  /** Entries for the slots after both `#proposedUpTo` and `#recoveredUpTo`. */
+  readonly #queue = new ProposalQueue();
   #ownMatch = 0;
   #undecidedBytes = 0;
   #sinceHeartbeatMs = 0;
   #sinceQuorumCheckMs = 0;
   readonly #confirmedReads: ConfirmedRead[] = [];
   readonly #handover = new Handover();
-  /** The last configuration that had its phase 1, so that it is asked once. */
+  /** The heartbeat round that the successor must reply to, to show that it is still alive. */
+  #handoverRound = 0;
+  /** Whether a heartbeat round must start even if no read is waiting. */
+  #isRoundRequested = false;
+  /** Caches the last configuration that was found to have a quorum of promises. */
   #promisedBy: Configuration | undefined;
 
   constructor(member: Member, phase1: Phase1) {
     this.#member = member;
     this.#phase1 = phase1;
     this.#peers = new Peers(member);
-    this.#reconfiguration = new Reconfiguration(member, this.#peers, (payload) =>
-      this.append("configuration", payload),
-    );
+    this.#reconfiguration = new Reconfiguration(member, this.#peers, {
+      appendConfiguration: (payload) => this.append("configuration", payload),
+      requestRound: () => this.#requestRound(),
+    });
     this.#proposedUpTo = member.acceptor.decided;
     this.#recoveredUpTo = Math.max(phase1.lastSlot, this.#proposedUpTo);
-    this.#meetPeers();
+    this.#updatePeers();
     this.#heartbeat();
     this.#establish();
   }
 
-  /** The last slot that has an entry, proposed or not. */
+  /** The last slot that has an entry, including queued entries. */
   get lastIndex(): number {
     return Math.max(this.#proposedUpTo, this.#recoveredUpTo) + this.#queue.length;
   }
 
   /**
-   * Before, it proposes only what may be chosen already, and nothing of its own: new voters may know
-   * of what an earlier leader proposed to them.
+   * Whether the leader knows the voters of all future slots and has their promises. Until then it
+   * only proposes recovered entries, because new voters may have accepted entries from an earlier
+   * leader.
    */
   get isEstablished(): boolean {
     return this.#isEstablished;
   }
 
-  /** Only when all is decided that an earlier ballot may have chosen does it know what is decided. */
+  /**
+   * Whether every slot that an earlier ballot may have chosen is decided, so that `decided` is
+   * current.
+   */
   get knowsDecided(): boolean {
     return this.#isEstablished && this.#member.acceptor.decided >= this.#recoveredUpTo;
   }
 
-  /** How far each node is, for people to read. */
+  /** The progress of each other node, for status reports. */
   get peers(): ReadonlyMap<string, Peer> {
     return this.#peers.all;
   }
 
-  /** A node that answers has all up to here, and needs what comes after. */
+  /** Responsive followers need only the slots after this one. */
   get neededAfter(): number {
     const needs = [...this.#peers.all.values()].map(({ progress }) => progress.neededAfter);
     return Math.min(...needs);
   }
 
-  /** Whether a proposal of that size is within the bound on what may be undecided; none while it hands over. */
-  hasRoomFor(bytes: number): boolean {
-    if (this.#handover.successor) return false;
+  /** Whether another node is about to lead: a transfer is in progress, or this node was removed. */
+  get isTransferring(): boolean {
+    const { acceptor, id } = this.#member;
+    return this.#handover.successor !== undefined || !acceptor.configurations.latest.has(id);
+  }
+
+  /**
+   * Whether a proposal of this size fits. It also does not if the oldest queued entry has already
+   * waited longer than `timeoutMs`. The proposal would time out too, and the retries of such
+   * proposals would keep the queue full.
+   */
+  hasCapacityFor(bytes: number, timeoutMs: number): boolean {
+    if (this.#queue.delayMs > timeoutMs) return false;
     const { maxUncommittedBytes } = this.#member.options;
     return this.#undecidedBytes === 0 || this.#undecidedBytes + bytes <= maxUncommittedBytes;
   }
 
-  /** See `LogCore`. It goes on if it cannot end its work within an election timeout. */
+  /** Starts a leadership transfer; see `LogCore`. It is abandoned after an election timeout. */
   handOver(to: string | undefined, isUrgent: boolean): boolean {
-    const { configuration, options } = this.#member;
-    const heirs = [...this.#peers.all]
-      .filter(([node, { life }]) => life && configuration.admits(node, life))
-      .map(([id, { progress, decided }]) => ({ id, active: progress.active, reached: decided }));
     if (!this.#isEstablished) return false;
-    return this.#handover.begin(heirs, to, isUrgent, options.electionTimeoutMs);
+    const { configuration, acceptor, options } = this.#member;
+    const { latest } = acceptor.configurations;
+    const candidates = [...this.#peers.all]
+      .filter(([node, { life }]) => life && configuration.admits(node, life) && latest.has(node))
+      .map(([id, { progress, decided }]) => ({ id, active: progress.active, reached: decided }));
+    if (!this.#handover.begin(candidates, to, isUrgent, options.electionTimeoutMs)) return false;
+    if (!isUrgent) this.#handoverRound = this.#requestRound();
+    return true;
   }
 
-  /** Gives the next slot to an entry. Proposed, and written, with the next flush. */
-  append(kind: EntryKind, payload?: Uint8Array): number {
+  /**
+   * Assigns the next slot to an entry and returns it. The next `flush` proposes it if the window
+   * allows.
+   */
+  append(kind: EntryKind, payload?: Uint8Array, dropAfterMs: number = Infinity): number {
     const entry = createEntry(this.#member.term, kind, payload);
-    this.#queue.push(entry);
+    this.#queue.push(entry, dropAfterMs);
     this.#undecidedBytes += entry.record.length;
     return this.lastIndex;
   }
@@ -118,10 +147,11 @@ export class Leader implements Role {
     this.#reads.add(id);
   }
 
-  /** False when another change is under way. Ends in `takeChangesEnded`. */
-  reconfigure(id: number, change: Change): boolean {
-    if (!this.#reconfiguration.begin(id, change)) return false;
-    this.#meetPeers();
+  /** Returns false if another change is in progress. The result appears in `takeChangesEnded`. */
+  reconfigure(id: number, change: Change, force: boolean): boolean {
+    if (!this.#reconfiguration.start(id, change, force)) return false;
+    this.#peers.forgetRemoved(this.#reconfiguration.pendingMembers);
+    this.#updatePeers();
     return true;
   }
 
@@ -145,22 +175,24 @@ export class Leader implements Role {
     return this.#reconfiguration.takeEnded();
   }
 
-  /** It leads no more: what became of the change, the next leader knows. */
+  /** Called when the leader steps down. The outcome of a pending change is then unknown. */
   abandonChange(): ChangeEnd[] {
     return this.#reconfiguration.abandon();
   }
 
-  /** The entries that `to` needs from `first` on; none when they could not be read. */
+  /** Passes the entries read from disk for `to`, starting at `first`. Empty if the read failed. */
   entriesRead(to: string, first: number, entries: readonly Entry[]): void {
     this.#peers.entriesRead(to, first, entries);
   }
 
-  /** The log must keep what comes after it. */
+  /**
+   * Called when a snapshot up to `index` starts to be sent. The log must retain the later slots.
+   */
   snapshotBegun(to: string, index: number): void {
     this.#peers.snapshotBegun(to, index);
   }
 
-  /** The driver has sent a snapshot up to `index` to `to`, or failed to. */
+  /** Called when a snapshot up to `index` has arrived at `to`, or its transfer has failed. */
   snapshotSent(to: string, index: number, arrived: boolean): void {
     this.#peers.snapshotSent(to, index, arrived);
   }
@@ -168,14 +200,16 @@ export class Leader implements Role {
   tick(elapsedMs: number): void {
     const { electionTimeoutMs, heartbeatMs } = this.#member.options;
     this.#handover.tick(elapsedMs);
+    this.#queue.tick(elapsedMs);
+    this.#reconfiguration.tick(elapsedMs);
     this.#sinceQuorumCheckMs += elapsedMs;
     if (this.#sinceQuorumCheckMs >= electionTimeoutMs) {
       this.#sinceQuorumCheckMs = 0;
-      if (!this.#stillLeads()) return this.#member.become.follow(undefined);
+      if (!this.#checkQuorum()) return this.#member.become.follow(undefined);
     }
     this.#sinceHeartbeatMs += elapsedMs;
     if (this.#sinceHeartbeatMs < heartbeatMs) return;
-    this.#peers.sendLostAgain();
+    this.#peers.retransmit();
     if (this.knowsDecided) this.#reconfiguration.pin();
     this.#prepareMore();
     this.#heartbeat();
@@ -185,6 +219,8 @@ export class Leader implements Role {
     const { acceptor } = this.#member;
     const ballot = acceptor.promised;
     if (message.type === "nack") {
+      // A removed node must not depose the leader.
+      if (!this.#isMember(from)) return;
       this.#member.observe(message.promised);
       if (compareBallots(message.promised, ballot) > 0) this.#member.become.follow(undefined);
       return;
@@ -197,7 +233,7 @@ export class Leader implements Role {
     }
     const peer = this.#peers.get(from);
     if (!peer || !("life" in message)) return;
-    peer.answers(message.life);
+    peer.responded(message.life);
     switch (message.type) {
       case "accepted":
         if (peer.progress.accepted(message.match)) this.#decide();
@@ -210,33 +246,57 @@ export class Leader implements Role {
     }
   }
 
-  /** Proposes what the window lets it, sends what others lack, and begins a round for new reads. */
+  /** Proposes what the window allows, replicates it, and starts a heartbeat round for new reads. */
   flush(): void {
     if (!this.#isEstablished) this.#establish();
     if (this.knowsDecided) this.#reconfiguration.advance();
-    if (!this.#member.isVoter && this.#reconfiguration.isInUse())
-      return this.#member.become.follow(undefined);
-    this.#fill();
+    if (!this.#member.isVoter && this.#reconfiguration.isInUse()) {
+      this.handOver(undefined, true);
+      return this.#stepDown();
+    }
+    this.#fillWindow();
     this.#propose();
-    this.#confirmReads(); // so that there may be room for a round
-    if (this.#reads.isDue && this.knowsDecided) {
+    this.#confirmReads(); // This may free capacity for another round.
+    if ((this.#reads.isDue || this.#isRoundRequested) && this.knowsDecided) {
+      this.#isRoundRequested = false;
       this.#reads.begin(this.#member.acceptor.decided);
       this.#heartbeat();
-      this.#confirmReads(); // a cluster of one asks nobody
+      this.#confirmReads(); // A sole voter is its own quorum.
     }
     this.#peers.sendUpTo(this.#proposedUpTo);
     if (this.#member.acceptor.decided === this.lastIndex)
-      this.#peers.tellDecided(this.#reads.number);
-    this.#resign();
+      this.#peers.announceDecided(this.#reads.number);
+    if (this.#isSuccessorReady) this.#stepDown();
   }
 
-  #resign(): void {
+  /** Returns the number of the next heartbeat round. A reply to it was sent after this call. */
+  #requestRound(): number {
+    this.#isRoundRequested = true;
+    return this.#reads.number + 1;
+  }
+
+  #isMember(node: string): boolean {
+    const { configurations, decided } = this.#member.acceptor;
+    const { pendingMembers } = this.#reconfiguration;
+    return configurations.hasMemberSince(decided + 1, node) || pendingMembers.includes(node);
+  }
+
+  /** A dead or lagging successor would lose the election to another node, so the leader waits. */
+  get #isSuccessorReady(): boolean {
+    const { successor } = this.#handover;
+    if (!successor) return false;
+    if (successor.isUrgent) return true;
+    const peer = this.#peers.get(successor.id);
+    if (!peer?.hasResponded(this.#handoverRound)) return false;
+    return this.#member.acceptor.decided >= this.lastIndex && peer.isUpTo(this.lastIndex);
+  }
+
+  #stepDown(): void {
     const { acceptor, outbox, become } = this.#member;
     const { successor } = this.#handover;
-    if (!successor || (!successor.isUrgent && acceptor.decided < this.lastIndex)) return;
     const message = { type: "take-over", ballot: acceptor.promised } as const;
     for (const node of this.#peers.all.keys()) {
-      outbox.send(node, { ...message, isSuccessor: node === successor.id });
+      outbox.send(node, { ...message, isSuccessor: node === successor?.id });
     }
     become.follow(undefined);
   }
@@ -244,40 +304,44 @@ export class Leader implements Role {
   #establish(): void {
     this.#recoveredUpTo = Math.max(this.#recoveredUpTo, this.#phase1.lastSlot);
     const isDecided = this.#member.acceptor.decided >= this.#recoveredUpTo;
-    if (this.#lacksPromises || (this.#phase1.findsConfiguration && !isDecided)) return;
+    if (this.#needsPromises || (this.#phase1.findsConfiguration && !isDecided)) return;
     this.#isEstablished = true;
     this.#member.leader = this.#member.id;
   }
 
-  /** Whether some of those that are to vote, as far as is known, must be asked for their promises. */
-  get #lacksPromises(): boolean {
+  /** Whether a known configuration of the undecided slots is missing a quorum of promises. */
+  get #needsPromises(): boolean {
     const { configurations, decided } = this.#member.acceptor;
     return !configurations.since(decided + 1).every((each) => this.#phase1.hasQuorum(each));
   }
 
-  /** Phase 2a, first at itself: within the window, and where enough have promised this ballot. */
+  /**
+   * Phase 2a at this node, for the slots within the window whose voters have promised this ballot.
+   */
   #propose(): void {
     const { acceptor, options } = this.#member;
     const end = Math.min(this.lastIndex, acceptor.decided + options.window);
     const first = this.#proposedUpTo + 1;
-    const entries: Entry[] = [];
-    let taken = 0;
+    const recovered: Entry[] = [];
+    let queued = 0;
     for (let slot = first; slot <= end && this.#mayPropose(slot); slot++) {
       const bound = this.#phase1.entryFor(slot);
       if (slot <= this.#recoveredUpTo) {
-        entries.push(bound ?? createEntry(this.#member.term, "noop"));
+        recovered.push(bound ?? createEntry(this.#member.term, "noop"));
       } else if (bound) {
-        // New voters know of another leader's proposal where this one has its own waiting.
+        // A new voter accepted another leader's entry in a slot that is assigned to a queued one.
         return this.#member.become.follow(undefined);
       } else {
-        entries.push(this.#queue[taken++]!);
+        queued++;
       }
     }
-    if (entries.length === 0) return;
-    if (taken > 0) this.#queue = this.#queue.slice(taken);
+    if (recovered.length + queued === 0) return;
+    const entries = recovered.concat(
+      this.#queue.take(queued, (bytes) => (this.#undecidedBytes -= bytes)),
+    );
     this.#proposedUpTo += entries.length;
     acceptor.accept(acceptor.promised, first, entries);
-    this.#member.tellAccepted(this.#member.id);
+    this.#member.sendAccepted(this.#member.id);
   }
 
   #mayPropose(slot: number): boolean {
@@ -290,7 +354,7 @@ export class Leader implements Role {
     return true;
   }
 
-  /** Phase 1a for those that are to vote and have not promised; again with each heartbeat. */
+  /** Phase 1a for future voters that have not promised. Repeated with each heartbeat. */
   #prepareMore(): void {
     const { configurations, decided } = this.#member.acceptor;
     for (const configuration of configurations.since(decided + 1)) {
@@ -309,31 +373,31 @@ export class Leader implements Role {
   }
 
   #promised(from: string, message: Promised): void {
-    // What nobody needs to promise any more must not bind it either.
-    if (!this.#lacksPromises || !this.#phase1.add(from, message)) return;
+    // A promise after the quorum is ignored, so that its entries cannot depose this leader.
+    if (!this.#needsPromises || !this.#phase1.add(from, message)) return;
     if (message.next > 0) this.#prepare(from);
   }
 
   #heartbeatReply(peer: Peer, { decided, readRound }: HeartbeatReply): void {
-    peer.tells(decided);
+    peer.reportedDecided(decided);
     peer.progress.readRound = Math.max(peer.progress.readRound, readRound);
-    // What is decided is what a later ballot proposes there, so it is known here now, too.
+    // In a decided slot this leader can only have proposed the decided entry (P2b).
     const { acceptor } = this.#member;
     const upTo = Math.min(decided, this.#proposedUpTo);
     if (upTo > acceptor.decided) this.#decided(acceptor.decided + 1, upTo);
   }
 
-  /** What is decided was told by one who does not follow. */
+  /** Called after slots were learned as decided from a node that does not follow this leader. */
   learned(): void {
     const { acceptor, become } = this.#member;
-    // Others have decided what this one did not: it leads no more, and had not heard of it.
+    // Another leader decided these slots, so this one has been deposed.
     if (this.#isEstablished) return become.follow(undefined);
     this.#phase1.decidedUpTo(acceptor.decided);
     this.#proposedUpTo = Math.max(this.#proposedUpTo, acceptor.decided);
     this.#recoveredUpTo = Math.max(this.#recoveredUpTo, acceptor.decided);
   }
 
-  /** Phase 2b has come: decides what a quorum of its voters has accepted, in the slots' order. */
+  /** Handles phase 2b: decides, in order, each slot that a quorum of its voters has accepted. */
   #decide(): void {
     const { acceptor } = this.#member;
     const { configurations, promised } = acceptor;
@@ -341,7 +405,7 @@ export class Leader implements Role {
     for (;;) {
       const next = acceptor.decided + 1;
       const accepted = reachedByQuorum(configurations.at(next), promised, reached);
-      const upTo = Math.min(accepted, configurations.lastLike(next), this.#proposedUpTo);
+      const upTo = Math.min(accepted, configurations.lastSlotOf(next), this.#proposedUpTo);
       if (upTo < next) break;
       this.#decided(next, upTo);
     }
@@ -357,10 +421,11 @@ export class Leader implements Role {
     acceptor.decide(last);
     this.#phase1.decidedUpTo(last);
     if (configurations.latest !== before) {
-      this.#meetPeers();
+      this.#updatePeers();
       this.#prepareMore();
     }
-    if (!this.#member.isVoter) this.#heartbeat(); // voted out: it leads until they know
+    // A removed leader stays until the new voters have learned these slots.
+    if (!this.#member.isVoter) this.#heartbeat();
   }
 
   #confirmReads(): void {
@@ -380,23 +445,26 @@ export class Leader implements Role {
     this.#peers.heartbeat(this.#reads.number);
   }
 
-  /** Heard from a quorum lately, and can write to its own disk. */
-  #stillLeads(): boolean {
+  /** Whether a quorum has responded since the last check and this node's disk works. */
+  #checkQuorum(): boolean {
     const { configuration, acceptor, diskHangs } = this.#member;
     const active = this.#peers.reached(1, ({ progress }) => (progress.active ? 1 : 0));
-    this.#meetPeers();
+    this.#updatePeers();
     for (const { progress } of this.#peers.all.values()) progress.checked();
     return reachedByQuorum(configuration, acceptor.promised, active) === 1 && !diskHangs;
   }
 
-  /** No-ops take the slots up to where a decided configuration is used, so that it is, soon. */
-  #fill(): void {
+  /**
+   * Appends no-ops up to the first slot of the latest configuration, so that it takes effect
+   * promptly.
+   */
+  #fillWindow(): void {
     if (!this.#isEstablished) return;
     const { latestFrom } = this.#member.acceptor.configurations;
     while (this.lastIndex < latestFrom - 1) this.append("noop");
   }
 
-  #meetPeers(): void {
-    this.#peers.meet(this.#reconfiguration.names);
+  #updatePeers(): void {
+    this.#peers.update(this.#reconfiguration.pendingMembers);
   }
 }

@@ -1,21 +1,31 @@
 import type { FlowLimits } from "@quorate/replication/driver";
 
-/** How a core behaves; validated by whoever makes it. All fields are fixed once it is made. */
+/** Options of a `LogCore`. The caller validates them, and they cannot change afterwards. */
 export interface LogCoreOptions extends FlowLimits {
   /** This node's name. */
   readonly id: string;
-  /** Those that vote in the first slots; a node that joins later is not among them. */
+  /** The initial voters. A node that joins later is not among them. */
   readonly voters: readonly string[];
-  /** α: slots that may be undecided, and after which a configuration is used. */
+  /**
+   * α: the maximum number of undecided slots, and the delay in slots before a configuration takes
+   * effect.
+   */
   readonly window: number;
-  /** A follower canvasses after this to twice this time without a leader, drawn anew each time. */
+  /**
+   * A follower starts a pre-vote after a random time between one and two of these timeouts without
+   * a leader.
+   */
   readonly electionTimeoutMs: number;
-  /** A leader shows itself this often. */
+  /** Interval between the leader's heartbeats. */
   readonly heartbeatMs: number;
-  /** Most bytes of entries in one message; a larger entry travels alone. */
+  /** Maximum size of the entries in one message. A larger entry is sent alone. */
   readonly maxAppendBytes: number;
-  /** Most bytes of proposals that a leader holds undecided; more are turned away. */
+  /** Maximum size of the leader's undecided proposals. Further ones are `overloaded`. */
   readonly maxUncommittedBytes: number;
-  /** Most bytes of entries that are kept in memory once they are applied and on disk. @default no limit */
+  /**
+   * Maximum size of the applied, persisted entries that stay in memory.
+   *
+   * @default no limit
+   */
   readonly maxLogBytesInMemory?: number;
 }

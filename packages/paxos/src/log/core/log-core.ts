@@ -18,7 +18,7 @@ import type { Identity } from "../../core/identity.ts";
 import type { Write } from "../../core/persistence.ts";
 import type { LogAcceptor, RecoveredLog } from "./acceptor.ts";
 import { Candidate } from "./candidate.ts";
-import { Canvasser } from "./canvasser.ts";
+import { CatchUpSender } from "./catch-up-sender.ts";
 import { Follower } from "./follower.ts";
 import { Leader } from "./leader.ts";
 import type { LogCoreOptions } from "./log-core-options.ts";
@@ -28,7 +28,7 @@ import {
   type Canvass,
   type FreeMessage,
   type Message,
-  type OfLeader,
+  type LeaderMessage,
   type Prepare,
   type PromisingMessage,
   roundOf,
@@ -36,32 +36,32 @@ import {
   type Withheld,
 } from "./message.ts";
 import { Phase1 } from "./phase1.ts";
-import { Teacher } from "./teacher.ts";
+import { PreCandidate } from "./pre-candidate.ts";
 
-/** What a core wants done, since the last time it was asked. */
+/** The work that a core has produced since the last call to `ready`. */
 export interface LogReady extends AnyReady<Message, Write<LogRecord>> {
   readonly messages: readonly Outgoing<FreeMessage, PromisingMessage>[];
 }
 
 /**
- * Multi-Paxos as a synchronous state machine without I/O: messages, proposals, completed writes and the
- * passing of time go in, and `ready` says what is to be done. Nothing it does depends on anything else,
- * so the same inputs give the same outputs.
+ * Multi-Paxos as a deterministic, synchronous state machine without I/O. Its inputs are messages,
+ * proposals, completed writes and elapsed time. `ready` returns the resulting messages, writes and
+ * committed entries.
  *
- * Source: Lamport, "Paxos Made Simple", 2001, §3; "The Part-Time Parliament", 1998, §3. Canvassing, the
- * leader's check of its quorum and reads by a confirmed index are Raft's (Ongaro's dissertation).
+ * Sources: Lamport, "Paxos Made Simple", 2001, §3, and "The Part-Time Parliament", 1998, §3. The
+ * pre-vote, the leader's quorum check and ReadIndex reads come from Ongaro's Raft dissertation.
  *
- * @throws {PaxosError} `invariant-broken` from any input, or a `ReplicationError` `wrong-directory` from a
- *   message: the node must stop.
+ * @throws {PaxosError} `invariant-broken` from any input, or a `ReplicationError` `wrong-directory`
+ * from a message. The node must then stop.
  */
 export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persisted> {
   readonly #member: Member;
   #role: Role;
-  #handedOut: number;
+  #deliveredUpTo: number;
   #confirmedReads: ConfirmedRead[] = [];
   #abandonedReads: number[] = [];
   #changesEnded: ChangeEnd[] = [];
-  readonly #teacher: Teacher;
+  readonly #catchUp: CatchUpSender;
 
   constructor(
     options: LogCoreOptions,
@@ -71,66 +71,76 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
   ) {
     this.#member = new Member(options, identity, recovered, random, {
       follow: (leader) => this.#follow(leader),
-      canvass: () => this.#canvass(),
+      preVote: () => this.#preVote(),
       campaign: () => this.#campaign(),
       lead: (phase1) => this.#lead(phase1),
     });
     this.#role = new Follower(this.#member);
-    this.#teacher = new Teacher(this.#member);
-    this.#handedOut = recovered.snapshot.index;
+    this.#catchUp = new CatchUpSender(this.#member);
+    this.#deliveredUpTo = recovered.snapshot.index;
   }
 
-  /** It leads once nothing of an earlier leader can come between its own proposals. */
+  /** A leader reports `candidate` until no entry of an earlier leader can come between its own. */
   get role(): Role["name"] {
     const isCandidate = this.#leading?.isEstablished === false;
     return isCandidate ? "candidate" : this.#role.name;
   }
 
-  /** What this node knows. To be read, not changed. */
+  /** This node's state. Do not modify it. */
   get server(): Readonly<
     Pick<Member, "id" | "leader" | "term" | "snapshot" | "acceptor" | "life" | "isVoter">
   > {
     return this.#member;
   }
 
-  /** The leader's own view, while this node leads. */
+  /** The leader's state, or undefined if this node is not the leader. */
   get leadership(): Pick<Leader, "peers" | "knowsDecided" | "lastIndex"> | undefined {
     return this.#leading;
   }
 
-  /** For how long the oldest write has been under way, in milliseconds; 0 when none is. */
+  /** True while a leadership transfer, or the leader's removal, makes `propose` return `overloaded`. */
+  get isTransferring(): boolean {
+    return this.#leading?.isTransferring ?? false;
+  }
+
+  /** Age of the oldest pending write, or 0 if there is none. */
   get diskPendingMs(): number {
     return this.#member.persistence.pendingMs;
   }
 
-  /** Whether the state machine is taking over a snapshot: meanwhile this node does not ask to lead. */
+  /**
+   * Reports whether the state machine is restoring a snapshot. The node does not campaign while it
+   * is.
+   */
   restoring(isRestoring: boolean): void {
     this.#member.isRestoring = isRestoring;
   }
 
-  /** Lets time pass. To be called several times a heartbeat. */
+  /** Advances time. Call it several times per heartbeat interval. */
   tick(elapsedMs: number): void {
     this.#member.persistence.tick(elapsedMs);
     this.#role.tick(elapsedMs);
   }
 
-  /** Takes a message, whoever sends it: whose answers count, the configuration of each slot says. */
+  /**
+   * Handles a message from any node. Each slot's configuration determines whose responses count.
+   */
   receive(from: string, message: Message): void {
     const { round: own } = this.#member.acceptor.promised;
     const round = roundOf(message) ?? own;
-    if (isOfLaterEra(own, round)) return this.#member.answerFormer(from, message);
+    if (isOfLaterEra(own, round)) return this.#member.rejectEarlierEra(from, message);
     if (isOfLaterEra(round, own)) {
       this.#member.enterEra(from, round);
       this.#follow(undefined);
     }
     switch (message.type) {
       case "canvass":
-        return this.#answerCanvass(from, message);
+        return this.#handlePreVote(from, message);
       case "prepare":
-        return this.#answerPrepare(from, message);
+        return this.#handlePrepare(from, message);
       case "accept":
       case "heartbeat":
-        return this.#hear(from, message);
+        return this.#handleLeaderMessage(from, message);
       case "take-over":
         return this.#takeOver(from, message);
       case "configurations":
@@ -142,10 +152,22 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
     }
   }
 
-  propose(payload: Uint8Array): number | "overloaded" | undefined {
+  /**
+   * Assigns a slot to a command and returns it. Returns undefined if this node is not the leader.
+   * Returns `overloaded` during a transfer, at `maxUncommittedBytes`, or if commands already wait
+   * longer than `timeoutMs` for the window. With `mayDrop`, a command that is still queued after
+   * `timeoutMs` is replaced by a no-op.
+   */
+  propose(
+    payload: Uint8Array,
+    timeoutMs: number = Infinity,
+    mayDrop: boolean = false,
+  ): number | "overloaded" | undefined {
     const leader = this.#leading;
     if (!leader?.isEstablished) return undefined;
-    return leader.hasRoomFor(payload.length) ? leader.append("command", payload) : "overloaded";
+    if (leader.isTransferring || !leader.hasCapacityFor(payload.length, timeoutMs))
+      return "overloaded";
+    return leader.append("command", payload, mayDrop ? timeoutMs : Infinity);
   }
 
   read(id: number): boolean {
@@ -156,34 +178,47 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
   }
 
   /**
-   * Asks for other voters; undefined when this node does not lead, and `overloaded` when it changes
-   * them already. Ends in `takeChangesEnded`, when the change is in use or this node leads no more.
+   * Starts a membership change, whose result appears in `takeChangesEnded`. Returns undefined if
+   * this node is not the leader, and `overloaded` if another change is in progress. `force` skips
+   * the check that a quorum of the new voters is reachable.
    */
-  reconfigure(id: number, change: Change): "begun" | "overloaded" | undefined {
+  reconfigure(
+    id: number,
+    change: Change,
+    force: boolean = false,
+  ): "begun" | "overloaded" | undefined {
     const leader = this.#leading;
     if (!leader?.isEstablished) return undefined;
-    return leader.reconfigure(id, change) ? "begun" : "overloaded";
+    return leader.reconfigure(id, change, force) ? "begun" : "overloaded";
   }
 
   /**
-   * Has another voter lead: `to`, or the one that knows most. Takes no proposals until all that it has
-   * proposed is decided; when it is urgent, it does not wait for that. False when nobody could.
+   * Transfers leadership to `to`, by default the most up-to-date voter. The leader rejects
+   * proposals and steps down once all its entries are decided and the successor has them. If
+   * `isUrgent`, it steps down immediately. Returns false if this node is not the leader or there is
+   * no such voter.
    */
   handOver(to?: string, isUrgent: boolean = false): boolean {
     return this.#leading?.handOver(to, isUrgent) ?? false;
   }
 
-  /** Whoever needs a snapshot of that must be told who votes up to there. */
+  /**
+   * Reports that the state machine had applied everything up to `index` before this start. Its
+   * snapshots cover those slots, so the core must know the configurations decided in them.
+   */
   appliedBefore(index: number): void {
     this.#member.acceptor.appliedBefore(index);
   }
 
-  /** Gives a change up, if nothing of it is proposed yet. */
+  /** Drops a change, unless its entry was already appended. */
   withdrawChange(id: number): void {
     this.#leading?.withdrawChange(id);
   }
 
-  /** Its data is lost, and it has promised nothing since: it learns, and votes once it is added anew. */
+  /**
+   * Reports that this node lost its data and has promised nothing since. It keeps receiving the
+   * log, and votes again once it is added again.
+   */
   votesNoMore(): void {
     this.#member.life = { ...this.#member.life, votes: false };
   }
@@ -197,20 +232,22 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
     this.#release();
   }
 
-  /** Whoever sends it: a snapshot has what was decided. But who votes after it must be known. */
+  /**
+   * A snapshot holds only decided state, so any sender will do. The voters after it must be known.
+   */
   wantsSnapshot(_term: number, last: LogPosition): boolean {
     const { acceptor } = this.#member;
     return last.index > acceptor.decided && acceptor.knowsConfigurationsUpTo(last.index);
   }
 
   snapshotDeclined(from: string): void {
-    if (from === this.#member.leader) this.#member.tellAccepted(from);
+    if (from === this.#member.leader) this.#member.sendAccepted(from);
   }
 
   snapshotReceived(from: string, _term: number, last: LogPosition): void {
     const { acceptor, leader } = this.#member;
     if (last.index > acceptor.decided) this.#learn(() => acceptor.restore(last));
-    if (from === leader) this.#member.tellAccepted(from);
+    if (from === leader) this.#member.sendAccepted(from);
   }
 
   snapshotBegun(to: string, index: number): void {
@@ -218,23 +255,22 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
   }
 
   snapshotSent(to: string, index: number, arrived: boolean): void {
-    this.#teacher.snapshotSent(to);
+    this.#catchUp.snapshotSent(to);
     this.#leading?.snapshotSent(to, index, arrived);
   }
 
-  /** Entries that `ready` asked for, from `first` on; none when they could not be read. */
+  /** Passes the entries that `ready` requested, starting at `first`. Empty if the read failed. */
   entriesRead(to: string, first: number, entries: readonly Entry[]): void {
     this.#member.diskReads.ended(to);
-    (this.#leading ?? this.#teacher).entriesRead(to, first, entries);
+    (this.#leaderOf(to) ?? this.#catchUp).entriesRead(to, first, entries);
   }
 
   compact(position: LogPosition, keepEntries: number, keepBytes?: CatchUpBytes): LogPosition {
     const { acceptor } = this.#member;
     acceptor.snapshot = position;
     const needed = this.#leading?.neededAfter ?? Number.POSITIVE_INFINITY;
-    const index = baseBehind(
-      ...([position.index, keepEntries, keepBytes, needed] as const),
-      (slot) => acceptor.log.sizeAt(slot),
+    const index = baseBehind(position.index, keepEntries, keepBytes, needed, (slot) =>
+      acceptor.log.sizeAt(slot),
     );
     if (index > acceptor.log.base.index) {
       acceptor.log.trimTo({ index, term: acceptor.log.termAt(index)! });
@@ -249,14 +285,14 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
     const write = persistence.takeWrite();
     this.#release();
     const restore = this.#takeRestore();
-    const firstCommittedIndex = this.#handedOut + 1;
+    const firstCommittedIndex = this.#deliveredUpTo + 1;
     const upTo = acceptor.mayApplyUpTo;
     const committed =
       upTo >= firstCommittedIndex ? acceptor.log.slice(firstCommittedIndex, upTo) : [];
-    this.#handedOut = Math.max(this.#handedOut, upTo);
+    this.#deliveredUpTo = Math.max(this.#deliveredUpTo, upTo);
     const { maxLogBytesInMemory = Number.POSITIVE_INFINITY } = options;
-    const forgettable = Math.min(this.#handedOut, persistence.durableIndex);
-    acceptor.log.keepInMemory(maxLogBytesInMemory, forgettable);
+    const evictableUpTo = Math.min(this.#deliveredUpTo, persistence.durableIndex);
+    acceptor.log.keepInMemory(maxLogBytesInMemory, evictableUpTo);
     if (leader) this.#changesEnded.push(...leader.takeChangesEnded());
     return {
       messages: outbox.take(),
@@ -267,7 +303,7 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
       reads: [...this.#confirmedReads.splice(0), ...(leader?.takeConfirmedReads() ?? [])],
       abandonedReads: this.#abandonedReads.splice(0),
       snapshotsToSend: [
-        ...this.#teacher.takeSnapshotsToSend(),
+        ...this.#catchUp.takeSnapshotsToSend(),
         ...(leader?.takeSnapshotsToSend() ?? []),
       ],
       entriesToRead: diskReads.take(),
@@ -278,7 +314,13 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
     return this.#role instanceof Leader ? this.#role : undefined;
   }
 
-  /** Whoever follows a leader that lives, or is one, does not help to take its place. */
+  /** Returns this node's leader role if it replicates to `node`. */
+  #leaderOf(node: string): Leader | undefined {
+    const leader = this.#leading;
+    return leader?.peers.has(node) ? leader : undefined;
+  }
+
+  /** A leader, or a follower in contact with one, does not help to elect another. */
   get #hasLiveLeader(): boolean {
     if (this.#role instanceof Follower) return this.#role.hasLiveLeader;
     return this.#role instanceof Leader;
@@ -286,54 +328,58 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
 
   #takeRestore(): LogPosition | undefined {
     const { snapshot } = this.#member;
-    if (snapshot.index <= this.#handedOut) return undefined;
-    this.#handedOut = snapshot.index;
+    if (snapshot.index <= this.#deliveredUpTo) return undefined;
+    this.#deliveredUpTo = snapshot.index;
     return snapshot;
   }
 
-  /** Sends what waited for the disk. */
+  /** Sends the messages whose writes have completed. */
   #release(): void {
     const { id, outbox, persistence, acceptor } = this.#member;
     persistence.release((to, message, proof) => {
       if (message.type === "recorded") acceptor.recorded(message.upTo);
       else if (to === id) this.#role.receive(id, message);
       else outbox.sendPromise(to, message, proof);
-    }, isSaidBy);
+    }, isSupersededBy);
   }
 
-  #answerCanvass(from: string, { round, decided }: Canvass): void {
+  #handlePreVote(from: string, { round, decided }: Canvass): void {
     const { acceptor, outbox, life, options } = this.#member;
-    const { promised, log } = acceptor;
-    // One who is far behind had to be told more than a promise should carry.
+    const { promised, log, configurations } = acceptor;
+    // A node that is far behind would need more entries than a promise should carry.
     const isBehind = decided + 1 < log.firstInMemory || decided + options.window < acceptor.decided;
-    const granted = round > promised.round && !this.#hasLiveLeader && !isBehind;
+    // A node that is ahead may have been added by a configuration that this node does not know.
+    const isRemoved =
+      decided <= acceptor.decided && !configurations.hasMemberSince(acceptor.decided + 1, from);
+    const granted = round > promised.round && !this.#hasLiveLeader && !isBehind && !isRemoved;
     outbox.send(from, { type: "canvass-reply", round, granted, promised, life });
-    if (decided < acceptor.decided) this.#teach(from, decided);
+    const knowsItIsRemoved = !configurations.hasMemberSince(decided + 1, from);
+    if (decided < acceptor.decided && !knowsItIsRemoved) this.#sendDecided(from, decided);
   }
 
-  #learn(tell: (acceptor: LogAcceptor) => void): void {
+  #learn(update: (acceptor: LogAcceptor) => void): void {
     const { acceptor } = this.#member;
     const before = acceptor.decided;
-    tell(acceptor);
+    update(acceptor);
     const role = this.#role;
     if (acceptor.decided === before) return;
     if (role instanceof Leader || role instanceof Candidate) role.learned();
   }
 
-  #teach(to: string, decided: number): void {
-    if (this.#teacher.tell(to, decided)) return;
-    // A leader feeds its followers by itself.
-    if (!this.#leading) this.#teacher.tellFromDisk(to, decided);
+  #sendDecided(to: string, decided: number): void {
+    if (this.#catchUp.sendFromMemory(to, decided)) return;
+    // A leader already sends its own followers what they are missing.
+    if (!this.#leaderOf(to)) this.#catchUp.sendFromDisk(to, decided);
   }
 
   /** Phase 1b. */
-  #answerPrepare(from: string, { ballot, from: first }: Prepare): void {
+  #handlePrepare(from: string, { ballot, from: first }: Prepare): void {
     const { acceptor, outbox, leader, options, persistence } = this.#member;
     if (this.#hasLiveLeader && leader !== from) return;
     const { firstInMemory } = acceptor.log;
     if (first < firstInMemory) {
       outbox.send(from, { type: "trimmed", ballot, base: firstInMemory - 1 });
-      return this.#teach(from, first - 1);
+      return this.#sendDecided(from, first - 1);
     }
     if (!acceptor.prepare(ballot)) {
       outbox.send(from, { type: "nack", ballot, promised: acceptor.promised });
@@ -344,21 +390,26 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
     persistence.promise(from, this.#member.promiseFrom(ballot, first, options.maxAppendBytes));
   }
 
-  /** A message of a leader: of the highest ballot that this node knows of, or it is told so. */
-  #hear(from: string, message: OfLeader): void {
+  /**
+   * Follows the sender of an accept or heartbeat, or sends a nack if a higher ballot was promised.
+   */
+  #handleLeaderMessage(from: string, message: LeaderMessage): void {
     const { acceptor, outbox } = this.#member;
     const { ballot } = message;
     if (compareBallots(ballot, acceptor.promised) < 0) {
       outbox.send(from, { type: "nack", ballot, promised: acceptor.promised });
       return;
     }
-    if (message.type === "heartbeat") acceptor.hear(ballot); // an accept promises by itself
+    if (message.type === "heartbeat") acceptor.follow(ballot); // An accept raises the promise itself.
     this.#member.observe(ballot);
     if (!(this.#role instanceof Follower) || this.#member.leader !== from) this.#follow(from);
     this.#role.receive(from, message);
   }
 
-  /** The others may hear of it later than of its campaign: then they are asked again. */
+  /**
+   * The successor's prepare may reach the others before this message does. It is then
+   * retransmitted.
+   */
   #takeOver(from: string, { ballot, isSuccessor }: TakeOver): void {
     const { leader, acceptor, canLead } = this.#member;
     if (from !== leader || !isSameBallot(ballot, acceptor.promised)) return;
@@ -377,9 +428,10 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
     this.#role = new Follower(this.#member);
   }
 
-  #canvass(): void {
+  #preVote(): void {
+    if (!this.#member.isVoter) return this.#follow(undefined);
     this.#member.leader = undefined;
-    const role = new Canvasser(this.#member);
+    const role = new PreCandidate(this.#member);
     this.#role = role;
     role.start();
   }
@@ -399,7 +451,7 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
   }
 }
 
-/** Of several acceptances to one leader, the furthest says it all. */
-function isSaidBy(message: Withheld, next: Withheld): boolean {
+/** An acknowledgement makes earlier ones to the same leader redundant. */
+function isSupersededBy(message: Withheld, next: Withheld): boolean {
   return message.type === "accepted" && next.type === "accepted";
 }

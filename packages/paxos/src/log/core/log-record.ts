@@ -2,24 +2,26 @@ import type { Entry } from "@quorate/replication/driver";
 import type { Ballot } from "../../core/ballot.ts";
 import type { DecidedConfiguration } from "./configurations.ts";
 
-/** A promise, and what else is small and changes rarely. Each replaces those before it. */
+/** The promise and other small state that rarely changes. Each record replaces the previous one. */
 export interface StateRecord {
   readonly kind: "state";
   readonly promised: Ballot;
-  /** No promise, but a help: the slots up to here are known to be decided. */
+  /** The slots up to this one are known to be decided. It may lag behind the true value. */
   readonly decided: number;
   readonly configurations: readonly DecidedConfiguration[];
 }
 
-/** Slots that were accepted in one ballot, in place of what was accepted in them before. */
+/**
+ * Consecutive slots accepted in one ballot. They replace anything accepted in those slots before.
+ */
 export interface AcceptedRecord {
   readonly kind: "accepted";
   readonly ballot: Ballot;
   readonly first: number;
   readonly entries: readonly Entry[];
-  /** As in `StateRecord`. */
+  /** Same as in `StateRecord`. */
   readonly decided: number;
 }
 
-/** What a log's core wants on disk. */
+/** A record that the core needs persisted. */
 export type LogRecord = StateRecord | AcceptedRecord;

@@ -5,28 +5,28 @@ import { BallotSource } from "../../core/ballot-source.ts";
 import type { Identity } from "../../core/identity.ts";
 import { Persistence } from "../../core/persistence.ts";
 import { LogAcceptor, type RecoveredLog } from "./acceptor.ts";
-import type { Configuration, Life } from "./configuration.ts";
+import type { Configuration, StorageIdentity } from "./configuration.ts";
 import type { LogCoreOptions } from "./log-core-options.ts";
 import type { LogRecord } from "./log-record.ts";
 import type { FreeMessage, Message, PromisingMessage, Withheld } from "./message.ts";
 import type { Phase1 } from "./phase1.ts";
 
-/** What a node is at present: it takes the messages that are meant for it, and lets time pass. */
+/** A node's current role, which handles the messages for that role and the passing of time. */
 export interface Role {
   readonly name: "follower" | "canvasser" | "candidate" | "leader";
   receive(from: string, message: Message): void;
   tick(elapsedMs: number): void;
 }
 
-/** How a role ends: by taking another. */
+/** The role changes that a role can trigger. */
 export interface Transitions {
   follow(leader: string | undefined): void;
-  canvass(): void;
+  preVote(): void;
   campaign(): void;
   lead(phase1: Phase1): void;
 }
 
-/** What every role needs: the acceptor that all of them are, and the ways to the others. */
+/** The state that all roles share: the acceptor, the outbox and the pending writes. */
 export class Member {
   readonly options: LogCoreOptions;
   readonly random: Random;
@@ -36,11 +36,11 @@ export class Member {
   readonly outbox: Outbox<FreeMessage, PromisingMessage> = new Outbox();
   readonly persistence: Persistence<LogRecord, Withheld> = new Persistence();
   readonly diskReads: DiskReads = new DiskReads();
-  life: Life;
+  life: StorageIdentity;
   leader: string | undefined;
-  /** The state machine takes over a snapshot. */
+  /** True while the state machine restores a snapshot. */
   isRestoring = false;
-  /** Of the highest ballot that this node has heard of. */
+  /** The round of the highest ballot that this node has seen. */
   #highestRound = 0;
 
   constructor(
@@ -64,62 +64,65 @@ export class Member {
     return this.options.id;
   }
 
-  /** The round that this node's next ballot would have. */
+  /** The round of this node's next ballot. */
   get nextRound(): number {
     return this.#highestRound + 1;
   }
 
-  /** The round of the ballot that this node has promised. */
+  /** The round of the promised ballot. */
   get term(): number {
     return this.acceptor.promised.round;
   }
 
-  /** What this node's newest snapshot covers. */
+  /** The last position that this node's newest snapshot covers. */
   get snapshot(): LogPosition {
     return this.acceptor.snapshot;
   }
 
-  /** Those that vote in the first slot that is not decided, as far as this node knows. */
+  /** The configuration of the first slot that this node does not know to be decided. */
   get configuration(): Configuration {
     const { configurations, decided } = this.acceptor;
     return configurations.at(decided + 1);
   }
 
-  /** Whether this node's own votes count in that slot. */
+  /** Whether this node's votes count in that slot. */
   get isVoter(): boolean {
     return this.configuration.admits(this.id, this.life);
   }
 
-  /** Whether this node could lead: win a ballot with its own vote, and answer. */
+  /** Whether this node may campaign: it votes, and it could serve requests if it won. */
   get canLead(): boolean {
     return this.isVoter && !this.diskHangs && !this.isRestoring;
   }
 
-  /** A write has taken so long that the disk must be taken for dead. */
+  /** Whether a write has been pending for so long that the disk is considered dead. */
   get diskHangs(): boolean {
     return this.persistence.pendingMs >= this.options.electionTimeoutMs;
   }
 
-  /** Hears of a ballot: the next one from here is higher. */
+  /** Records a ballot, so that this node's next ballot is higher. */
   observe(ballot: Ballot): void {
     this.ballots.observe(ballot);
     this.#highestRound = Math.max(this.#highestRound, ballot.round);
   }
 
   /**
-   * The cluster was recovered, as a message of `round` tells: a node with data from before must not take part,
-   * and one without any may.
+   * Handles a message whose `round` shows that the cluster was recovered. An empty node joins the
+   * new era. A node with data from before the recovery must stop.
    */
   enterEra(from: string, round: number): void {
     const { promised, log } = this.acceptor;
     if (promised.round > 0 || log.lastIndex > 0) throw outlived(this.id, from);
     const ballot = { ...NO_BALLOT, round: eraOf(round) };
-    this.acceptor.hear(ballot);
+    this.acceptor.follow(ballot);
     this.observe(ballot);
   }
 
-  /** Lets a node know that the cluster was recovered without it, and teaches it nothing. */
-  answerFormer(to: string, message: Message): void {
+  /**
+   * Notifies a node of an earlier era that the cluster was recovered, without sending it any
+   * entries.
+   */
+  rejectEarlierEra(to: string, message: Message): void {
     const { promised } = this.acceptor;
     if (message.type === "canvass") {
       const { round } = message;
@@ -130,7 +133,7 @@ export class Member {
     }
   }
 
-  /** Of a promise, what fits in a message, from `from` on. */
+  /** Builds one chunk of a promise, with at most `maxBytes` of the slots that start at `from`. */
   promiseFrom(ballot: Ballot, from: number, maxBytes: number): PromisingMessage {
     const { log } = this.acceptor;
     const end = log.reach(from, log.lastIndex, maxBytes);
@@ -139,18 +142,20 @@ export class Member {
     return { type: "promise", ballot, life: this.life, from, next, accepted };
   }
 
-  /** To be told, once it is on disk, how far this node has accepted in the ballot that it promised. */
-  tellAccepted(to: string): void {
+  /** Reports how far this node has accepted in the promised ballot, once that is on disk. */
+  sendAccepted(to: string): void {
     const { promised: ballot, match } = this.acceptor;
     this.persistence.promise(to, { type: "accepted", ballot, life: this.life, match });
   }
 
-  /** A proposer's own promise, too, counts only when it is on disk. */
+  /** Sends this node its own promise, which like any other counts only once it is on disk. */
   promiseItself(ballot: Ballot, from: number): void {
     this.persistence.promise(this.id, this.promiseFrom(ballot, from, Number.POSITIVE_INFINITY));
   }
 
-  /** From `electionTimeoutMs` to twice that: so one of those that duel soon has the time for itself. */
+  /**
+   * Returns one to two election timeouts. The randomness stops candidates from competing forever.
+   */
   randomElectionTimeoutMs(): number {
     return this.options.electionTimeoutMs * (1 + this.random.next());
   }

@@ -1,14 +1,20 @@
-import { ByteReader, ByteWriter, type Entry, entryOf } from "@quorate/replication/driver";
+import {
+  ByteReader,
+  ByteWriter,
+  type Entry,
+  entryOf,
+  payloadOf,
+} from "@quorate/replication/driver";
 import { readBallot, writeBallot } from "../../core/codec/ballot-codec.ts";
 import { malformed, PaxosError } from "../../paxos-error.ts";
-import { decodeVoters, encodeVoters, type Life } from "./configuration.ts";
+import { decodeMembership, encodeMembership, type StorageIdentity } from "./configuration.ts";
 import type { DecidedConfiguration } from "./configurations.ts";
 import type { Accept, Message, Promised } from "./message.ts";
 import type { AcceptedSlot } from "./slot-log.ts";
 
 /*
- * Messages as bytes: a type, then the fields in the order of their declaration. The transport's
- * handshake carries the version.
+ * Wire format: one byte for the type, then the ballot and the storage identity if the message has
+ * them, then its other fields. The transport's handshake carries the version.
  */
 
 const TYPES = [
@@ -28,12 +34,14 @@ const TYPES = [
   "take-over",
 ] as const satisfies readonly Message["type"][];
 
-/** Enough for what stands before the entries of an accept, unless the name of its node is long. */
-const MOST_HEAD_BYTES = 128;
-const ENTRY_HEAD_BYTES = 4;
+/**
+ * Initial buffer size for the fields of a message. Enough unless the ballot's node name is long.
+ */
+const HEADER_BYTES = 128;
+const LENGTH_PREFIX_BYTES = 4;
 
 export function encodeMessage(message: Message): Uint8Array {
-  const writer = new ByteWriter(firstBytesOf(message)).byte(TYPES.indexOf(message.type));
+  const writer = new ByteWriter(initialCapacity(message)).byte(TYPES.indexOf(message.type));
   if ("ballot" in message) writeBallot(writer, message.ballot);
   if ("life" in message) writer.number(message.life.birth).byte(message.life.votes ? 1 : 0);
   switch (message.type) {
@@ -76,8 +84,8 @@ export function encodeMessage(message: Message): Uint8Array {
       break;
     case "configurations":
       writer.number(message.upTo).number(message.configurations.length);
-      for (const { index, voters } of message.configurations) {
-        writer.bytes(new ByteWriter().number(index).bytes(encodeVoters(voters)).finish());
+      for (const each of message.configurations) {
+        writer.bytes(new ByteWriter().number(each.index).bytes(encodeMembership(each)).finish());
       }
       break;
     case "chosen":
@@ -88,7 +96,10 @@ export function encodeMessage(message: Message): Uint8Array {
   return writer.finish();
 }
 
-/** Reads what `encodeMessage` made; undefined for anything else. Entries share the memory of `bytes`. */
+/**
+ * Decodes the output of `encodeMessage`. Returns undefined for any other input, including an
+ * invalid configuration. Entries share memory with `bytes`.
+ */
 export function decodeMessage(bytes: Uint8Array): Message | undefined {
   const reader = new ByteReader(bytes, malformed);
   try {
@@ -97,8 +108,7 @@ export function decodeMessage(bytes: Uint8Array): Message | undefined {
     reader.end();
     return message;
   } catch (error) {
-    // Of another program, or a SyntaxError where voters should be.
-    if (error instanceof PaxosError || error instanceof SyntaxError) return undefined;
+    if (error instanceof PaxosError) return undefined;
     throw error;
   }
 }
@@ -108,7 +118,7 @@ function decodeBody(type: (typeof TYPES)[number], reader: ByteReader): Message {
     case "canvass":
       return { type, round: reader.number(), decided: reader.number() };
     case "canvass-reply": {
-      const life = readLife(reader);
+      const life = readIdentity(reader);
       const round = reader.number();
       return { type, life, round, granted: reader.byte() === 1, promised: readBallot(reader) };
     }
@@ -125,9 +135,15 @@ function decodeBody(type: (typeof TYPES)[number], reader: ByteReader): Message {
     case "accept":
       return decodeAccept(reader);
     case "accepted":
-      return { type, ballot: readBallot(reader), life: readLife(reader), match: reader.number() };
+      return {
+        type,
+        ballot: readBallot(reader),
+        life: readIdentity(reader),
+        match: reader.number(),
+      };
     case "missing": {
-      const [ballot, life] = [readBallot(reader), readLife(reader)];
+      const ballot = readBallot(reader);
+      const life = readIdentity(reader);
       return { type, ballot, life, first: reader.number(), match: reader.number() };
     }
     case "heartbeat": {
@@ -135,32 +151,26 @@ function decodeBody(type: (typeof TYPES)[number], reader: ByteReader): Message {
       return { type, ballot, decided: reader.number(), readRound: reader.number() };
     }
     case "heartbeat-reply": {
-      const [ballot, life] = [readBallot(reader), readLife(reader)];
+      const ballot = readBallot(reader);
+      const life = readIdentity(reader);
       return { type, ballot, life, decided: reader.number(), readRound: reader.number() };
     }
-    case "configurations": {
-      const upTo = reader.number();
-      const configurations: DecidedConfiguration[] = [];
-      for (let left = reader.number(); left > 0; left--) {
-        const one = new ByteReader(reader.bytes(), malformed);
-        configurations.push({ index: one.number(), voters: decodeVoters(one.bytes()) });
-      }
-      return { type, upTo, configurations };
-    }
+    case "configurations":
+      return { type, upTo: reader.number(), configurations: readConfigurations(reader) };
     case "chosen":
       return { type, decided: readSlots(reader) };
   }
 }
 
-function readLife(reader: ByteReader): Life {
+function readIdentity(reader: ByteReader): StorageIdentity {
   return { birth: reader.number(), votes: reader.byte() === 1 };
 }
 
-/** Of an accept, which is large and frequent, all memory is had at once, and not by doubling. */
-function firstBytesOf(message: Message): number {
-  let length = MOST_HEAD_BYTES;
+/** Accepts are large and frequent, so their buffer is allocated once instead of growing. */
+function initialCapacity(message: Message): number {
+  let length = HEADER_BYTES;
   if (message.type !== "accept") return length;
-  for (const { record } of message.entries) length += ENTRY_HEAD_BYTES + record.length;
+  for (const { record } of message.entries) length += LENGTH_PREFIX_BYTES + record.length;
   return length;
 }
 
@@ -180,10 +190,23 @@ function decodeAccept(reader: ByteReader): Accept {
 }
 
 function decodePromise(reader: ByteReader): Promised {
-  const [ballot, life] = [readBallot(reader), readLife(reader)];
+  const ballot = readBallot(reader);
+  const life = readIdentity(reader);
   const from = reader.number();
   const next = reader.number();
   return { type: "promise", ballot, life, from, next, accepted: readSlots(reader) };
+}
+
+function readConfigurations(reader: ByteReader): readonly DecidedConfiguration[] {
+  const configurations: DecidedConfiguration[] = [];
+  for (let left = reader.number(); left > 0; left--) {
+    const one = new ByteReader(reader.bytes(), malformed);
+    const index = one.number();
+    const previous = configurations.at(-1)?.index ?? 0;
+    if (index <= previous) throw malformed(`configuration ${index} follows ${previous}`);
+    configurations.push({ index, ...decodeMembership(one.bytes()) });
+  }
+  return configurations;
 }
 
 function readSlots(reader: ByteReader): readonly AcceptedSlot[] {
@@ -197,6 +220,8 @@ function readSlots(reader: ByteReader): readonly AcceptedSlot[] {
 
 function readEntry(reader: ByteReader): Entry {
   const entry = entryOf(reader.bytes());
-  if (entry) return entry;
-  throw malformed("a record is not an entry");
+  if (!entry) throw malformed("a record is not a log entry");
+  // Once accepted and decided, an invalid configuration would stop the node at every start.
+  if (entry.kind === "configuration") decodeMembership(payloadOf(entry));
+  return entry;
 }

@@ -1,64 +1,73 @@
 import type { Entry } from "@quorate/replication/driver";
 import type { Ballot } from "../../core/ballot.ts";
-import type { Life } from "./configuration.ts";
+import type { StorageIdentity } from "./configuration.ts";
 import type { DecidedConfiguration } from "./configurations.ts";
 import type { AcceptedSlot } from "./slot-log.ts";
 
 /*
- * The messages of "Paxos Made Simple" (Lamport, 2001), §2.2 and §3, for "infinitely many instances" at
- * once, with those that a leader needs to be found, to be kept and to answer reads.
+ * The messages of "Paxos Made Simple" (Lamport, 2001), §2.2 and §3, each covering many slots, plus
+ * messages for pre-votes, heartbeats, reads and catching up. The `life` field of a response identifies
+ * the sender's data.
  */
 
-/** Would you promise a ballot of this round? Changes nothing at either side. */
+/**
+ * Pre-vote request: would the receiver promise a ballot of this round? It changes no state. The
+ * receiver also sends any decided slots that the sender is missing.
+ */
 export interface Canvass {
   readonly type: "canvass";
   readonly round: number;
-  /** Up to where the sender knows what is decided. */
+  /** The last slot that the sender knows to be decided. */
   readonly decided: number;
 }
 
 export interface CanvassReply {
   readonly type: "canvass-reply";
-  /** That of the question. */
+  /** The round of the request. */
   readonly round: number;
   readonly granted: boolean;
   readonly promised: Ballot;
-  readonly life: Life;
+  readonly life: StorageIdentity;
 }
 
-/** Phase 1a, for all slots from `from` on. Asked again from further on, it asks for the next chunk. */
+/**
+ * Phase 1a for all slots starting at `from`. Repeated with a later `from`, it requests the next
+ * chunk.
+ */
 export interface Prepare {
   readonly type: "prepare";
   readonly ballot: Ballot;
   readonly from: number;
 }
 
-/** Phase 1b: the promise, for all slots, and a chunk of what was accepted from `from` on. */
+/** Phase 1b: a promise for all slots, with one chunk of the accepted entries starting at `from`. */
 export interface Promised {
   readonly type: "promise";
   readonly ballot: Ballot;
-  readonly life: Life;
+  readonly life: StorageIdentity;
   readonly from: number;
-  /** Where the next chunk begins; 0 when this is the last. */
+  /** The first slot of the next chunk, or 0 if this is the last chunk. */
   readonly next: number;
   readonly accepted: readonly AcceptedSlot[];
 }
 
-/** No promise: the slots that are asked for are decided up to `base`, and their entries are not in memory. */
+/** Declines a prepare, because the slots up to `base` are decided and no longer in memory. */
 export interface Trimmed {
   readonly type: "trimmed";
   readonly ballot: Ballot;
   readonly base: number;
 }
 
-/** No to whatever came with `ballot`: a higher one is promised, or another of the same round. */
+/**
+ * Rejects a message of `ballot`, because a higher ballot or another of the same round was promised.
+ */
 export interface Nack {
   readonly type: "nack";
   readonly ballot: Ballot;
   readonly promised: Ballot;
 }
 
-/** Phase 2a, for the slots from `first` on. The slots up to `decided` are decided. */
+/** Phase 2a for the slots starting at `first`. The slots up to `decided` are decided. */
 export interface Accept {
   readonly type: "accept";
   readonly ballot: Ballot;
@@ -71,20 +80,22 @@ export interface Accept {
 export interface Accepted {
   readonly type: "accepted";
   readonly ballot: Ballot;
-  readonly life: Life;
+  readonly life: StorageIdentity;
   readonly match: number;
 }
 
-/** Something between `match` and `first` of an accept has not come. */
+/** Reports a gap between the sender's `match` and the `first` slot of an accept. */
 export interface Missing {
   readonly type: "missing";
   readonly ballot: Ballot;
-  readonly life: Life;
+  readonly life: StorageIdentity;
   readonly first: number;
   readonly match: number;
 }
 
-/** Keeps others from canvassing, tells what is decided, and asks whether they still follow. */
+/**
+ * Suppresses elections, announces the decided slots, and checks that the receiver still follows.
+ */
 export interface Heartbeat {
   readonly type: "heartbeat";
   readonly ballot: Ballot;
@@ -95,63 +106,69 @@ export interface Heartbeat {
 export interface HeartbeatReply {
   readonly type: "heartbeat-reply";
   readonly ballot: Ballot;
-  readonly life: Life;
+  readonly life: StorageIdentity;
   readonly decided: number;
   readonly readRound: number;
 }
 
-/** The leader leads no more, and wants the one of these nodes to lead that is told so. */
+/**
+ * Announces that the leader has stepped down. The receiver with `isSuccessor` campaigns
+ * immediately.
+ */
 export interface TakeOver {
   readonly type: "take-over";
   readonly ballot: Ballot;
   readonly isSuccessor: boolean;
 }
 
-/** All configurations that were decided up to the slot `upTo`: before a snapshot, which has none. */
+/** All configurations decided up to slot `upTo`. Sent before a snapshot, which contains none. */
 export interface KnownConfigurations {
   readonly type: "configurations";
   readonly upTo: number;
   readonly configurations: readonly DecidedConfiguration[];
 }
 
-/** [Success] of the Parliament: what is decided, for one that asks others before it knows. */
+/** Decided slots for a lagging node. This is the Success message of "The Part-Time Parliament". */
 export interface Chosen {
   readonly type: "chosen";
-  /** Slot by slot, without a gap. */
+  /** Consecutive slots. */
   readonly decided: readonly AcceptedSlot[];
 }
 
-/** To itself: the configurations that were decided up to `upTo` are on its disk. */
+/** A node's note to itself that the configurations decided up to `upTo` are on its disk. */
 export interface Recorded {
   readonly type: "recorded";
   readonly upTo: number;
 }
 
-export type OfLeader = Accept | Heartbeat;
+export type LeaderMessage = Accept | Heartbeat;
 
-/** What may be sent at once: it promises nothing that a crash could take back. */
+/** A message that can be sent immediately, because it promises nothing that a crash could undo. */
 export type FreeMessage =
   | Canvass
   | CanvassReply
   | Prepare
   | Trimmed
   | Nack
-  | OfLeader
+  | LeaderMessage
   | TakeOver
   | KnownConfigurations
   | Chosen
   | Missing
   | HeartbeatReply;
 
-/** What may be sent only by whoever shows that it was persisted. */
+/** A message that can be sent only after the state that it reports is persisted. */
 export type PromisingMessage = Promised | Accepted;
 
 export type Message = FreeMessage | PromisingMessage;
 
-/** What waits for the disk. */
+/** A message that waits for a disk write. */
 export type Withheld = PromisingMessage | Recorded;
 
-/** The highest round that a message tells of; undefined where it tells none, and comes after one that did. */
+/**
+ * Returns the highest round that a message mentions. A message without a round always follows one
+ * that has a round.
+ */
 export function roundOf(message: Message): number | undefined {
   switch (message.type) {
     case "canvass":

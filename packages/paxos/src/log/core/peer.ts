@@ -1,12 +1,12 @@
 import { type FlowLimits, Progress } from "@quorate/replication/driver";
-import type { Life } from "./configuration.ts";
+import type { StorageIdentity } from "./configuration.ts";
 
-/** What a leader knows of another node: how far it is, and in which life. */
+/** A leader's view of one other node. */
 export class Peer {
   progress: Progress;
-  /** Undefined until it has answered in this ballot. */
-  life: Life | undefined;
-  /** Up to where it knows what is decided, as far as it has told. */
+  /** The identity of the node's data. Undefined until the node responds in this ballot. */
+  life: StorageIdentity | undefined;
+  /** The highest decided slot that the node has reported. */
   decided = 0;
   readonly #limits: FlowLimits;
 
@@ -15,8 +15,8 @@ export class Peer {
     this.progress = new Progress(nextIndex, limits);
   }
 
-  /** It answers. In another life than before it has nothing of what it had. */
-  answers(life: Life): void {
+  /** Records a response. A new storage ID means that the node was wiped, so its progress is reset. */
+  responded(life: StorageIdentity): void {
     if (this.life && this.life.birth !== life.birth) {
       this.progress = new Progress(1, this.#limits);
       this.decided = 0;
@@ -25,18 +25,23 @@ export class Peer {
     this.progress.active = true;
   }
 
-  /** Whether it has all up to a slot, as far as it has told. */
+  /** Whether the node has replied to this heartbeat round, or a later one, with its current data. */
+  hasResponded(round: number): boolean {
+    return this.progress.readRound >= round;
+  }
+
+  /** Whether the node is known to have every slot up to `slot`. */
   isUpTo(slot: number): boolean {
     return this.decided >= slot || this.progress.matchIndex >= slot;
   }
 
-  /** It tells what is decided at its place: what it lacks begins there. */
-  tells(decided: number): void {
+  /** Records the node's last decided slot, and continues replication from there if that helps. */
+  reportedDecided(decided: number): void {
     this.decided = Math.max(this.decided, decided);
     const { progress } = this;
     const isUnknown = progress.state === "probe" && progress.matchIndex === 0;
-    const isFurther = progress.nextIndex <= decided; // so it needs no snapshot, if it was to get one
+    const isAhead = progress.nextIndex <= decided; // This also cancels a pending snapshot.
     const isBehind = isUnknown && decided + 1 < progress.nextIndex;
-    if (isFurther || isBehind) progress.probeFrom(decided + 1);
+    if (isAhead || isBehind) progress.probeFrom(decided + 1);
   }
 }

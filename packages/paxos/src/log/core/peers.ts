@@ -1,10 +1,10 @@
 import { type Entry, inRuns } from "@quorate/replication/driver";
-import type { Life } from "./configuration.ts";
+import type { StorageIdentity } from "./configuration.ts";
 import type { Member } from "./member.ts";
 import { Peer } from "./peer.ts";
 import type { Reached } from "./reached-by-quorum.ts";
 
-/** The other nodes, as a leader sees them: how far they are, and what they are sent. */
+/** Tracks a leader's followers and sends each the slots that it is missing. */
 export class Peers {
   readonly #member: Member;
   readonly #peers = new Map<string, Peer>();
@@ -14,7 +14,6 @@ export class Peers {
     this.#member = member;
   }
 
-  /** How far each is, for people to read. */
   get all(): ReadonlyMap<string, Peer> {
     return this.#peers;
   }
@@ -23,7 +22,7 @@ export class Peers {
     return this.#peers.get(node);
   }
 
-  /** Nodes that need what is trimmed here. */
+  /** Returns the nodes that need a snapshot, because the slots they are missing were compacted. */
   takeSnapshotsToSend(): string[] {
     return this.#snapshotsToSend.splice(0);
   }
@@ -32,36 +31,41 @@ export class Peers {
     const progress = this.#peers.get(to)?.progress;
     let next = first;
     for (const run of inRuns(entries, this.#member.options.maxAppendBytes)) {
-      // It may need others by now, or have all that it can take.
+      // During the read, the node may have moved on or reached its in-flight limit.
       if (!progress?.canSend || progress.nextIndex !== next) return;
       next += run.length;
       this.#sendAccept(to, run);
     }
   }
 
-  /** The log must keep what comes after it. */
+  /**
+   * Called when a snapshot up to `index` starts to be sent. The log must retain the later slots.
+   */
   snapshotBegun(to: string, index: number): void {
     const progress = this.#peers.get(to)?.progress;
     if (progress?.state === "snapshot") progress.needSnapshot(index);
   }
 
-  /** The driver has sent a snapshot up to `index` to `to`, or failed to. */
+  /** Called when a snapshot up to `index` has arrived at `to`, or its transfer has failed. */
   snapshotSent(to: string, index: number, arrived: boolean): void {
     const progress = this.#peers.get(to)?.progress;
     if (progress?.state === "snapshot") progress.snapshotEnded(index, arrived);
   }
 
-  /** All that vote in a slot to come, `newcomers`, and those that must learn that they do not vote. */
-  meet(newcomers: readonly string[]): void {
+  /**
+   * Updates the set of peers: the voters and learners of all undecided slots, and `pendingMembers`.
+   * A removed node stays until it has learned of its removal or stops responding.
+   */
+  update(pendingMembers: readonly string[]): void {
     const { acceptor, options, id } = this.#member;
     const { configurations, decided } = acceptor;
-    const needed = new Set(newcomers);
-    for (const { nodes } of configurations.since(decided + 1)) {
-      for (const node of nodes) needed.add(node);
+    const needed = new Set(pendingMembers);
+    for (const { nodes, learners } of configurations.since(decided + 1)) {
+      for (const node of [...nodes, ...learners]) needed.add(node);
     }
     for (const [node, { decided: known, progress }] of this.#peers) {
-      const isTold = known >= configurations.latestFrom - 1 || !progress.active;
-      if (!needed.has(node) && isTold) this.#peers.delete(node);
+      const isDone = known >= configurations.latestFrom - 1 || !progress.active;
+      if (!needed.has(node) && isDone) this.#peers.delete(node);
     }
     needed.delete(id);
     for (const node of needed) {
@@ -69,12 +73,20 @@ export class Peers {
     }
   }
 
-  /** Undefined of one that has not answered. */
-  lifeOf(node: string): Life | undefined {
+  /** Drops the progress of removed nodes among `nodes`. They may return with less data than before. */
+  forgetRemoved(nodes: readonly string[]): void {
+    const { configurations, decided } = this.#member.acceptor;
+    for (const node of nodes) {
+      if (!configurations.hasMemberSince(decided + 1, node)) this.#peers.delete(node);
+    }
+  }
+
+  /** Returns undefined for a node that has not responded. */
+  identityOf(node: string): StorageIdentity | undefined {
     return node === this.#member.id ? this.#member.life : this.#peers.get(node)?.life;
   }
 
-  /** How far each has come, this node with its `own`. */
+  /** Returns a progress value for each node, with `own` for this node. */
   reached(own: number, valueOf: (peer: Peer) => number): Reached[] {
     const { id, life } = this.#member;
     const reached: Reached[] = [{ node: id, life, value: own }];
@@ -88,16 +100,19 @@ export class Peers {
     for (const to of this.#peers.keys()) this.#sendHeartbeat(to, readRound);
   }
 
-  /** With nothing under way that would tell it, a node would learn with the next heartbeat what is decided. */
-  tellDecided(readRound: number): void {
+  /**
+   * Announces newly decided slots to up-to-date nodes, which would otherwise wait for the next
+   * heartbeat.
+   */
+  announceDecided(readRound: number): void {
     const { decided } = this.#member.acceptor;
     for (const [to, { progress }] of this.#peers) {
-      const isNews = progress.commitTold < decided && progress.matchIndex >= decided;
-      if (isNews) this.#sendHeartbeat(to, readRound);
+      const isUnannounced = progress.commitTold < decided && progress.matchIndex >= decided;
+      if (isUnannounced) this.#sendHeartbeat(to, readRound);
     }
   }
 
-  /** Sends what each lacks, as far as it is proposed, and as fast as it can take it. */
+  /** Sends each node the proposed slots that it is missing, within its flow-control limits. */
   sendUpTo(proposedUpTo: number): void {
     for (const [to, { progress }] of this.#peers) {
       while (progress.canSend && progress.nextIndex <= proposedUpTo) {
@@ -106,8 +121,11 @@ export class Peers {
     }
   }
 
-  /** Of what seems lost. An accept without entries: it is answered as the last one would have been. */
-  sendLostAgain(): void {
+  /**
+   * Sends an empty accept to each node whose acknowledgement is overdue. The response shows what
+   * was lost.
+   */
+  retransmit(): void {
     const { log } = this.#member.acceptor;
     for (const [to, { progress }] of this.#peers) {
       if (!progress.seemsLost()) continue;
@@ -138,11 +156,14 @@ export class Peers {
       diskReads.ask(to, nextIndex, log);
       return false;
     }
-    // A node that says nothing would only block the snapshot for others.
+    // A transfer to an unresponsive node would only delay snapshots for others.
     if (!progress.active) return false;
     progress.needSnapshot(snapshot.index);
-    const known = { upTo: decided, configurations: configurations.decided };
-    outbox.send(to, { type: "configurations", ...known });
+    outbox.send(to, {
+      type: "configurations",
+      upTo: decided,
+      configurations: configurations.decided,
+    });
     this.#snapshotsToSend.push(to);
     return true;
   }

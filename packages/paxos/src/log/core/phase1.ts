@@ -2,22 +2,23 @@ import type { Entry } from "@quorate/replication/driver";
 import { type Ballot, isSameBallot } from "../../core/ballot.ts";
 import { PromiseCount } from "../../core/promise-count.ts";
 import { higherProposal, type Proposal } from "../../core/proposal.ts";
-import type { Configuration, Life } from "./configuration.ts";
+import type { Configuration, StorageIdentity } from "./configuration.ts";
 import type { Promised } from "./message.ts";
 
-interface Answer {
-  readonly life: Life;
-  /** Where its next chunk begins; 0 when all has come. */
+interface PromiseProgress {
+  readonly life: StorageIdentity;
+  /** The first slot of the node's next chunk, or 0 once the promise is complete. */
   readonly next: number;
 }
 
 /**
- * Phase 1 of one ballot, for all slots from one on: who has promised it, and what must be proposed where.
- * It goes on while its proposer leads, since later slots may have other voters.
+ * Phase 1 of one ballot, for all slots from a given one: which nodes have promised, and which entry
+ * must be proposed in each slot. It continues while its proposer leads, because later slots may
+ * have different voters.
  */
 export class Phase1 {
   readonly ballot: Ballot;
-  readonly #answers = new Map<string, Answer>();
+  readonly #promises = new Map<string, PromiseProgress>();
   readonly #highest = new Map<number, Proposal<Entry>>();
   #from: number;
   #lastSlot: number;
@@ -28,51 +29,56 @@ export class Phase1 {
     this.#lastSlot = from - 1;
   }
 
-  /** The last slot in which anybody who promised has accepted anything. */
+  /** The last slot in which any promising node has accepted an entry. */
   get lastSlot(): number {
     return this.#lastSlot;
   }
 
-  /** Whether it may be that who votes in later slots is decided and not known yet. */
+  /**
+   * Whether a promise contains a configuration entry, which may change the voters of later slots.
+   */
   get findsConfiguration(): boolean {
     return [...this.#highest.values()].some(({ value }) => value.kind === "configuration");
   }
 
-  /** Where to ask a node from; undefined when it has answered for all slots. */
+  /** The first slot to request from a node, or undefined if its promise is complete. */
   cursorOf(node: string): number | undefined {
-    const { next = this.#from } = this.#answers.get(node) ?? {};
+    const { next = this.#from } = this.#promises.get(node) ?? {};
     return next === 0 ? undefined : Math.max(next, this.#from);
   }
 
-  /** Takes a chunk of a promise. False when it changes nothing: it came before, or is of another ballot. */
+  /**
+   * Adds a chunk of a promise. Returns false for a duplicate, an out-of-order chunk or another
+   * ballot.
+   */
   add(node: string, { ballot, life, from, next, accepted }: Promised): boolean {
     if (!isSameBallot(ballot, this.ballot)) return false;
-    const known = this.#answers.get(node);
-    // Chunks of two lives do not make one promise.
+    const known = this.#promises.get(node);
+    // Chunks from before and after a wipe do not add up to one promise.
     const isFirst = known === undefined || known.life.birth !== life.birth;
     const { next: expected } = isFirst ? { next: 1 } : known;
     if (expected === 0 || from < expected || from > Math.max(expected, this.#from)) return false;
-    this.#answers.set(node, { life, next });
+    this.#promises.set(node, { life, next });
     for (const { slot, ballot: of, entry } of accepted)
       this.#consider(slot, { ballot: of, value: entry });
     return true;
   }
 
-  /** Whether enough of these voters have promised. */
+  /** Whether a quorum of these voters has promised. */
   hasQuorum(configuration: Configuration): boolean {
     const count = new PromiseCount<never>(configuration.quorums, this.ballot);
-    for (const [node, { life, next }] of this.#answers) {
+    for (const [node, { life, next }] of this.#promises) {
       if (next === 0 && configuration.admits(node, life)) count.add(node, this.ballot, undefined);
     }
     return count.isQuorum;
   }
 
-  /** P2c: the only entry that may be proposed in a slot; undefined when any may. */
+  /** P2c: the only entry that may be proposed in a slot, or undefined if any entry may. */
   entryFor(slot: number): Entry | undefined {
     return this.#highest.get(slot)?.value;
   }
 
-  /** The slots up to here are decided: nobody needs to be asked for them any more. */
+  /** Excludes the slots up to `slot`, which are decided, from this phase. */
   decidedUpTo(slot: number): void {
     this.#from = Math.max(this.#from, slot + 1);
     for (const known of this.#highest.keys()) if (known <= slot) this.#highest.delete(known);

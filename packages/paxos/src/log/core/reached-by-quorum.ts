@@ -1,18 +1,18 @@
 import { AcceptCount } from "../../core/accept-count.ts";
 import type { Ballot } from "../../core/ballot.ts";
-import type { Configuration, Life } from "./configuration.ts";
+import type { Configuration, StorageIdentity } from "./configuration.ts";
 
-/** How far a node has come in a leader's ballot. */
+/** A node's progress in a leader's ballot, such as a slot or a heartbeat round. */
 export interface Reached {
   readonly node: string;
-  /** Unknown of one who has not answered; then nothing counts. */
-  readonly life: Life | undefined;
+  /** Undefined if the node has not responded, in which case it does not count. */
+  readonly life: StorageIdentity | undefined;
   readonly value: number;
 }
 
 /**
- * The largest value that a phase-2 quorum has reached: of slots that are accepted in their order, one
- * count answers for all. Below 0 when no quorum has answered.
+ * Returns the largest value that a phase-2 quorum has reached, or -1 if no quorum has responded.
+ * Nodes acknowledge slots in order, so one count covers all earlier slots.
  */
 export function reachedByQuorum(
   configuration: Configuration,

@@ -1,78 +1,98 @@
 import type { Change, ChangeEnd } from "@quorate/replication/driver";
-import { encodeVoters, type Voter } from "./configuration.ts";
-import { ConfigurationChange, pinnedVoters } from "./configuration-change.ts";
+import { Configuration, encodeMembership, type Membership } from "./configuration.ts";
+import { ConfigurationChange, pinnedMembership } from "./configuration-change.ts";
 import type { Member } from "./member.ts";
 import type { Peers } from "./peers.ts";
 import { reachedByQuorum } from "./reached-by-quorum.ts";
 
+interface LeaderActions {
+  /** Assigns the next slot to a configuration entry and returns it. */
+  appendConfiguration(payload: Uint8Array): number;
+  /** Schedules a round of heartbeats and returns the number that the replies will carry. */
+  requestRound(): number;
+}
+
+interface PendingChange {
+  readonly id: number;
+  readonly change: Change;
+  readonly force: boolean;
+  /** The heartbeat round that checks which nodes are reachable, once it was requested. */
+  probe: { readonly round: number; remainingMs: number } | undefined;
+  /** The slot of the configuration entry, once it was appended. */
+  index: number | undefined;
+}
+
 /**
- * How a leader changes who votes, one change at a time: newcomers are fed first, then the voters are an
- * entry of the log, then the change is in use.
+ * Runs a leader's membership changes, one at a time. A change has four steps:
  *
- * Source: Lamport, "Paxos Made Simple", 2001, §3: the state after slot i says who votes in slot i + α.
+ * 1. The new voters catch up.
+ * 2. A new round of heartbeats shows that they, and a quorum of all voters after the change, are
+ *    reachable. Earlier responses do not count: their sender may have died or been wiped since.
+ * 3. The configuration is decided as a log entry.
+ * 4. It takes effect α slots later ("Paxos Made Simple", §3), and a quorum of its voters learns that.
  */
 export class Reconfiguration {
   readonly #member: Member;
   readonly #peers: Peers;
-  /** Gives the next slot to the voters to come. */
-  readonly #append: (payload: Uint8Array) => number;
+  readonly #leader: LeaderActions;
   readonly #ended: ChangeEnd[] = [];
-  /** Where the newest configuration stands, decided or not. */
-  #index = 0;
-  #change: ConfigurationChange | undefined;
+  /** The slot of the last configuration that this leader appended, decided or not. */
+  #lastIndex = 0;
+  #pending: PendingChange | undefined;
 
-  constructor(member: Member, peers: Peers, append: (payload: Uint8Array) => number) {
+  constructor(member: Member, peers: Peers, leader: LeaderActions) {
     this.#member = member;
     this.#peers = peers;
-    this.#append = append;
+    this.#leader = leader;
   }
 
-  /** Who shall vote when the change is in use, so must be fed before. */
-  get names(): readonly string[] {
-    return this.#change?.names ?? [];
+  /** The members after the pending change. The leader already replicates to them. */
+  get pendingMembers(): readonly string[] {
+    return this.#pending ? this.#resolve(this.#pending).members : [];
   }
 
-  /** False when another change is under way. Ends in `takeEnded`. */
-  begin(id: number, change: Change): boolean {
-    if (this.#change) return false;
-    const { latest } = this.#member.acceptor.configurations;
-    this.#change = new ConfigurationChange(id, change, latest.nodes);
+  /** Returns false if another change is in progress. The result appears in `takeEnded`. */
+  start(id: number, change: Change, force: boolean): boolean {
+    if (this.#pending) return false;
+    this.#pending = { id, change, force, probe: undefined, index: undefined };
     return true;
   }
 
-  /** Gives a change up, if it is not proposed yet. */
+  /** Drops a change, unless its entry was already appended. */
   withdraw(id: number): void {
-    if (this.#change?.id === id && this.#change.index === undefined) this.#change = undefined;
+    if (this.#pending?.id === id && this.#pending.index === undefined) this.#pending = undefined;
   }
 
   takeEnded(): ChangeEnd[] {
     return this.#ended.splice(0);
   }
 
-  /** This node leads no more: what became of the change, the next leader knows. */
+  /** Called when the leader steps down. The outcome of a pending change is then unknown. */
   abandon(): ChangeEnd[] {
-    return this.#change ? [{ id: this.#change.id, index: undefined }] : [];
+    return this.#pending ? [{ id: this.#pending.id, index: undefined }] : [];
   }
 
-  /** Goes on with the change, if all configurations that there are have come into use. */
+  tick(elapsedMs: number): void {
+    if (this.#pending?.probe) this.#pending.probe.remainingMs -= elapsedMs;
+  }
+
+  /** Advances the pending change, once every earlier configuration is in effect. */
   advance(): void {
-    const change = this.#change;
-    if (!change || !this.#isConfigured) return;
-    if (change.index === undefined) return this.#propose(change);
-    if (!this.isInUse()) return;
-    this.#ended.push({ id: change.id, index: change.index });
-    this.#change = undefined;
+    const pending = this.#pending;
+    if (!pending || !this.#isSettled) return;
+    if (pending.index === undefined) return this.#appendIfReady(pending);
+    if (this.isInUse()) this.#finish({ id: pending.id, index: pending.index });
   }
 
-  /** Binds the voters to the data that they have now. */
+  /** Appends a configuration that pins the voters to their current data, if any is not pinned. */
   pin(): void {
-    if (this.#change || !this.#isConfigured) return;
-    const { configurations } = this.#member.acceptor;
-    const voters = pinnedVoters(configurations, (node) => this.#peers.lifeOf(node));
-    if (voters) this.#appendVoters(voters);
+    if (this.#pending || !this.#isSettled) return;
+    const { latest } = this.#member.acceptor.configurations;
+    const membership = pinnedMembership(latest, (node) => this.#peers.identityOf(node));
+    if (membership) this.#append(membership);
   }
 
-  /** Whether a quorum of the newest voters knows that all slots of those before are decided. */
+  /** Whether a quorum of the latest voters knows that all slots of earlier voters are decided. */
   isInUse(): boolean {
     const { configurations, decided, promised } = this.#member.acceptor;
     const { latest, latestFrom } = configurations;
@@ -80,24 +100,52 @@ export class Reconfiguration {
     return reachedByQuorum(latest, promised, known) >= latestFrom - 1;
   }
 
-  get #isConfigured(): boolean {
+  get #isSettled(): boolean {
     const { decided, configurations } = this.#member.acceptor;
-    return decided >= this.#index && decided >= configurations.latestFrom - 1;
+    return decided >= this.#lastIndex && decided >= configurations.latestFrom - 1;
   }
 
-  #propose(change: ConfigurationChange): void {
-    const { acceptor, options } = this.#member;
-    const { latest } = acceptor.configurations;
-    const lifeOf = (node: string) => this.#peers.lifeOf(node);
-    const voters = change.voters(latest, lifeOf);
-    const isFed = change
-      .newcomers(latest, lifeOf)
-      .every((node) => this.#peers.get(node)?.isUpTo(acceptor.decided - options.window));
-    if (voters && isFed) change.index = this.#appendVoters(voters);
+  /** Uses the latest configuration, because one may have been decided since the change started. */
+  #resolve({ change }: PendingChange): ConfigurationChange {
+    return new ConfigurationChange(change, this.#member.acceptor.configurations.latest);
   }
 
-  #appendVoters(voters: readonly Voter[]): number {
-    this.#index = this.#append(encodeVoters(voters));
-    return this.#index;
+  #appendIfReady(pending: PendingChange): void {
+    const { acceptor, options, id } = this.#member;
+    const change = this.#resolve(pending);
+    const membership = change.membership((node) => this.#peers.identityOf(node));
+    const newPeers = change.newVoters
+      .filter((node) => node !== id)
+      .map((node) => this.#peers.get(node));
+    const areCaughtUp = newPeers.every((peer) => peer?.isUpTo(acceptor.decided - options.window));
+    // Under load a new voter can fall behind again, so only the start of the probe waits for it.
+    if (!membership || (!pending.probe && !areCaughtUp)) return;
+    pending.probe ??= {
+      round: this.#leader.requestRound(),
+      remainingMs: options.electionTimeoutMs,
+    };
+    const { round, remainingMs } = pending.probe;
+    const hasQuorum = pending.force || this.#hasQuorumResponded(membership, round);
+    const haveResponded = newPeers.every((peer) => peer?.hasResponded(round));
+    if (hasQuorum && haveResponded && areCaughtUp) pending.index = this.#append(membership);
+    else if (remainingMs > 0) return;
+    else if (hasQuorum) pending.probe = undefined;
+    else this.#finish({ id: pending.id, index: undefined, rejected: "no-quorum" });
+  }
+
+  #hasQuorumResponded(membership: Membership, round: number): boolean {
+    const rounds = this.#peers.reached(round, ({ progress }) => progress.readRound);
+    const { promised } = this.#member.acceptor;
+    return reachedByQuorum(new Configuration(membership), promised, rounds) >= round;
+  }
+
+  #append(membership: Membership): number {
+    this.#lastIndex = this.#leader.appendConfiguration(encodeMembership(membership));
+    return this.#lastIndex;
+  }
+
+  #finish(end: ChangeEnd): void {
+    this.#ended.push(end);
+    this.#pending = undefined;
   }
 }

@@ -7,7 +7,7 @@ import {
 } from "@quorate/replication/driver";
 import type { Ballot } from "../../core/ballot.ts";
 
-/** What was accepted in one slot. */
+/** The entry accepted in one slot, and the ballot in which it was accepted. */
 export interface AcceptedSlot {
   readonly slot: number;
   readonly ballot: Ballot;
@@ -15,8 +15,8 @@ export interface AcceptedSlot {
 }
 
 /**
- * What an acceptor has accepted, slot by slot, since the last snapshot; slots may be empty. The slots
- * up to the base are decided, and their entries are gone.
+ * The entries that an acceptor has accepted since its last snapshot. Slots may be empty. The slots
+ * up to `base` are decided and compacted.
  */
 export class SlotLog extends BoundedLog {
   #ballots: (Ballot | undefined)[] = [];
@@ -26,7 +26,7 @@ export class SlotLog extends BoundedLog {
     for (const { slot, ballot, entry } of accepted) this.put(slot, ballot, entry);
   }
 
-  /** The ballot of what was accepted last in a slot. */
+  /** The ballot in which the slot's entry was accepted, or undefined if the slot is empty. */
   ballotAt(slot: number): Ballot | undefined {
     return this.#ballots[slot - this.firstIndex];
   }
@@ -39,26 +39,30 @@ export class SlotLog extends BoundedLog {
     this.set(slot, entry);
   }
 
-  /** The entries `from` to `to`, both included: none of them is empty, or on disk alone. */
+  /** Returns the entries from `from` to `to`, inclusive. All of them must be in memory. */
   slice(from: number, to: number): Entry[] {
     const entries = this.inMemory(from, to);
-    const isWhole = entries.length === Math.max(0, to - from + 1) && !entries.includes(undefined);
-    invariant(isWhole, `a gap in the slots ${from} to ${to}`);
+    const isComplete =
+      entries.length === Math.max(0, to - from + 1) && !entries.includes(undefined);
+    invariant(isComplete, `slots ${from} to ${to} are not all in memory`);
     return entries as Entry[];
   }
 
-  /** The slot up to which those from `from` to `last` have at most `maxBytes`; at least `from`. */
+  /**
+   * Returns the last slot, up to `last`, such that the entries starting at `from` fit in
+   * `maxBytes`. The result is at least `from`.
+   */
   reach(from: number, last: number, maxBytes: number): number {
     return this.reachWithin(from, last, maxBytes);
   }
 
-  /** What was accepted from `from` to `to`, as far as it is in memory. */
+  /** Returns the accepted slots from `from` to `to` that are in memory. */
   accepted(from: number, to: number = this.lastIndex): AcceptedSlot[] {
     const first = Math.max(from, this.firstInMemory);
     return this.asAccepted(first, this.inMemory(first, to));
   }
 
-  /** Entries that were read from the disk, or undefined where a slot is empty, with their slots and ballots. */
+  /** Pairs entries that start at slot `first` with their slots and ballots. Skips empty slots. */
   asAccepted(first: number, entries: readonly (Entry | undefined)[]): AcceptedSlot[] {
     const accepted: AcceptedSlot[] = [];
     for (const [at, entry] of entries.entries()) {
@@ -68,7 +72,7 @@ export class SlotLog extends BoundedLog {
     return accepted;
   }
 
-  /** Forgets all up to `base`, which is decided. What stands after it was accepted, and stays so. */
+  /** Discards the decided slots up to `base`. Later slots keep their entries. */
   trimTo(base: LogPosition): void {
     const count = base.index - this.base.index;
     if (count <= 0) return;

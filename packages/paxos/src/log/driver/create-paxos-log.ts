@@ -2,20 +2,25 @@ import type { StateMachine } from "@quorate/replication";
 import { bytesInMemory, ReconfigurableLog } from "@quorate/replication/driver";
 import { systemClock, systemRandom } from "@quorate/runtime";
 import { LogWalStorage } from "../storage/log-wal-storage.ts";
-import { MAX_VOTERS, type PaxosLogOptions, validated } from "./options.ts";
+import { MAX_VOTERS, type PaxosLogOptions, validated, validatedDependencies } from "./options.ts";
 import { paxosLogAlgorithm } from "./paxos-log-algorithm.ts";
 import type { PaxosLogDependencies, PaxosLogNode } from "./paxos-log-node.ts";
 
 /**
- * Makes a node; `start` lets it join its cluster.
+ * Creates a Multi-Paxos node. Call `start` to open its data and join the cluster.
  *
- * @throws {ReplicationError} `invalid-option`.
+ * @throws {ReplicationError} `invalid-option` if an option or dependency is invalid.
  */
 export function createPaxosLog<S extends StateMachine>(
   options: PaxosLogOptions,
   dependencies: PaxosLogDependencies<S>,
 ): PaxosLogNode<S> {
-  const { transport, machine, clock = systemClock, random = systemRandom } = dependencies;
+  const {
+    transport,
+    machine,
+    clock = systemClock,
+    random = systemRandom,
+  } = validatedDependencies(dependencies);
   const { nodeId } = transport;
   const all = validated(options, transport);
   const storage = dependencies.storage ?? new LogWalStorage({ ...all, nodeId });

@@ -1,7 +1,7 @@
 import { ownTrouble } from "@quorate/replication/driver";
 import type { PaxosLogStatus } from "./paxos-log-node.ts";
 
-/** In words: what keeps a node from making progress. Empty when nothing does. */
+/** Returns human-readable reasons why a node makes no progress. Empty if it is healthy. */
 export function explain(
   status: PaxosLogStatus,
   diskPendingMs: number,
@@ -10,21 +10,29 @@ export function explain(
   return [
     ...leaderTrouble(status),
     ...followerTrouble(status),
-    ...(status.isVoter
-      ? []
-      : [`${status.nodeId} does not vote: it was not added, or has lost its data`]),
+    ...membershipTrouble(status),
     ...ownTrouble(status, diskPendingMs, isRestoring),
+  ];
+}
+
+function membershipTrouble({ isVoter, nodeId, voters, learners }: PaxosLogStatus): string[] {
+  if (isVoter || learners.includes(nodeId)) return [];
+  const reason = voters.includes(nodeId)
+    ? "has lost its data"
+    : "was removed, or has not been added yet";
+  return [
+    `${nodeId} does not vote because it ${reason}; to add it, call reconfigure({ add: "${nodeId}" }) on the leader`,
   ];
 }
 
 function leaderTrouble({ role, leader, ballot, voters, nodeId }: PaxosLogStatus): string[] {
   if (role === "candidate") {
     return [
-      `${nodeId} knows of no leader and asks for promises, beyond ballot ${ballot}: ` +
-        `it needs ${quorumOf(voters)} of ${voters.length} voters to answer`,
+      `${nodeId} knows of no leader and is campaigning (promised ballot ${ballot}): ` +
+        `it needs responses from ${quorumOf(voters)} of ${voters.length} voters`,
     ];
   }
-  if (leader === undefined) return [`${nodeId} knows of no leader yet; ballot ${ballot}`];
+  if (leader === undefined) return [`${nodeId} knows of no leader yet (promised ballot ${ballot})`];
   return [];
 }
 
@@ -32,24 +40,25 @@ function followerTrouble(status: PaxosLogStatus): string[] {
   const { followers, lastIndex, commitIndex, voters, nodeId } = status;
   if (!followers) return [];
   const trouble = Object.entries(followers).flatMap(([id, { active, state, matchIndex }]) => {
-    if (!active && matchIndex < lastIndex) return [`${id} has not answered recently`];
+    if (!active && matchIndex < lastIndex) return [`${id} has not responded recently`];
     if (state === "snapshot")
-      return [`${id} is being sent a snapshot: the slots it lacks are trimmed`];
-    if (state === "probe") return [`${id}: it is not known yet how far it is`];
+      return [`${id} is being sent a snapshot, because the slots it is missing were compacted`];
+    if (state === "probe")
+      return [`${id} is being probed, because its log position is not known yet`];
     return [];
   });
-  const voteless = Object.entries(followers)
+  const wiped = Object.entries(followers)
     .filter(([id, { isVoter, active }]) => !isVoter && active && voters.includes(id))
     .map(([id]) => `${id} has lost its data, and does not vote until it is added again`);
-  if (commitIndex === lastIndex) return [...trouble, ...voteless];
-  const have = Object.values(followers).filter(
+  if (commitIndex === lastIndex) return [...trouble, ...wiped];
+  const accepted = Object.values(followers).filter(
     ({ matchIndex, isVoter }) => isVoter && matchIndex > commitIndex,
   ).length;
   return [
     ...trouble,
-    ...voteless,
-    `slot ${commitIndex + 1} is not decided: besides ${nodeId}, ${have} of ` +
-      `${voters.length - 1} acceptors have accepted, and ${quorumOf(voters)} of ${voters.length} must`,
+    ...wiped,
+    `slot ${commitIndex + 1} is not decided: besides ${nodeId}, ${accepted} of ` +
+      `${voters.length - 1} voters have accepted it, and a quorum is ${quorumOf(voters)} of ${voters.length}`,
   ];
 }
 

@@ -3,12 +3,12 @@ import { isSameBallot } from "../../core/ballot.ts";
 import type { Message } from "../core/message.ts";
 import { decodeMessage, encodeMessage } from "../core/message-codec.ts";
 
-/** Of one node: it remembers what it encoded last. */
+/** Creates a codec for one node. An accept that goes to several followers is encoded only once. */
 export function createMessageCodec(): MessageCodec<Message> {
   return new EncodeOnceCodec({ encode: encodeMessage, decode: decodeMessage }, isSameAccept);
 }
 
-/** In one ballot a slot has one entry. */
+/** A slot has only one entry per ballot, so the entries need not be compared. */
 function isSameAccept(message: Message, other: Message): boolean {
   return (
     message.type === "accept" &&

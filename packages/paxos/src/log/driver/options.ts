@@ -1,32 +1,42 @@
 import {
+  NODE_OPTION_RULES,
   type NodeOptions,
-  requireAtMost,
-  requireThat,
   requireVoters,
-  requireWhole,
+  STATE_MACHINE_RULE,
+  validate,
   type ValidatedNodeOptions,
   validatedNodeOptions,
 } from "@quorate/replication/driver";
+import type { StateMachine } from "@quorate/replication";
+import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import type { PaxosLogDependencies } from "./paxos-log-node.ts";
 
-/** How a node behaves. The same on all nodes of a cluster, but for `directory` and `bootstrap`. */
+/**
+ * Options of a Multi-Paxos node. Use the same values on every node, except for `directory` and
+ * `bootstrap`.
+ */
 export interface PaxosLogOptions extends NodeOptions {
   /**
-   * The names of those that vote when the log begins; 1 to 31, an odd number wastes none. A node that
-   * joins later is given these, too, and is not among them.
+   * Names of the cluster's initial voters, 1 to 31. An odd number tolerates the most failures for
+   * its size. The list never changes: a node that joins later gets the same list and is not in it.
    */
   readonly voters: readonly string[];
-  /** Where this node keeps its data; made when it does not exist. One member a directory. */
+  /** Data directory. Each node needs its own. It is created if it is missing. */
   readonly directory: string;
   /**
-   * What an empty `directory` means. True: this node has never run, and votes at once. False: it has
-   * lost its data; it could break promises that it no longer knows of, and votes only once it is added
-   * anew. By default the other voters are asked: it votes when enough of them say that they know no
-   * other data of it, and is as with false when one does.
+   * How to treat an empty `directory`.
+   *
+   * - `true`: the node has never run, so it votes immediately.
+   * - `false`: the node lost its data. It could break promises that it no longer remembers, so it
+   * votes only after it is added again.
+   * - Not set: the node asks the other voters. It votes once enough of them confirm that they know
+   * no earlier data of it, and acts as with `false` if one of them does.
    */
   readonly bootstrap?: boolean;
   /**
-   * α: slots that may be undecided at a time; more commands wait. A configuration is used so many
-   * slots after the one where it is decided. The same for ever. 1 to 65,536.
+   * α: the maximum number of undecided slots. Further commands wait in a queue. A configuration
+   * takes effect this many slots after the slot in which it is decided. From 1 to 65,536. It cannot
+   * be changed later.
    *
    * @default 4_096
    */
@@ -35,24 +45,56 @@ export interface PaxosLogOptions extends NodeOptions {
 
 export type ValidatedPaxosLogOptions = ValidatedNodeOptions &
   Required<Pick<PaxosLogOptions, "voters" | "directory" | "bootstrap" | "window">> & {
-    /** Undefined where nobody said what an empty directory means. */
+    /** The `bootstrap` option as the user passed it, without a default. */
     readonly saysBootstrap: boolean | undefined;
   };
 
-/** As many as there are bits in a set of nodes. */
+/** A set of voters is stored in the bits of one 32-bit integer. */
 export const MAX_VOTERS = 31;
 const MAX_WINDOW = 65_536;
 
-/** Every default filled in, every field checked; the one place where options are validated. */
+const OPTION_RULES: OptionRules<PaxosLogOptions> = {
+  ...NODE_OPTION_RULES,
+  voters: required(is.arrayOf(is.nonEmptyString)),
+  directory: required(critical(is.nonEmptyString, ["dir", "path", "folder", "dataDir"])),
+  bootstrap: critical(is.boolean),
+  window: critical(is.integer({ min: 1, max: MAX_WINDOW })),
+};
+
+const DEPENDENCY_RULES: OptionRules<PaxosLogDependencies<StateMachine>> = {
+  transport: required(is.object("a Transport", ["send", "request", "onMessage", "onRequest"])),
+  machine: required(critical(STATE_MACHINE_RULE, ["stateMachine"])),
+  storage: critical(is.object("a PaxosLogStorage", ["load", "persist", "close"])),
+  clock: is.object("a Clock", ["now", "setTimer"]),
+  random: is.object("a Random", ["next", "fork"]),
+};
+
+/**
+ * Validates the options and applies the defaults.
+ *
+ * @throws {ReplicationError} `invalid-option`.
+ */
 export function validated(
   options: PaxosLogOptions,
   transport: { readonly maxMessageBytes: number },
 ): ValidatedPaxosLogOptions {
-  const { voters, directory, bootstrap = true, window = 4_096 } = options;
-  requireThat(directory !== "", "directory must not be empty");
+  const given = validate.options("createPaxosLog", options, OPTION_RULES);
+  const { voters, directory, bootstrap = true, window = 4_096 } = given;
   requireVoters(voters, MAX_VOTERS);
-  requireWhole("window", window, 1);
-  requireAtMost("window", window, MAX_WINDOW);
-  const all = { ...validatedNodeOptions(options, transport), voters, directory, bootstrap, window };
-  return { ...all, saysBootstrap: options.bootstrap };
+  const shared = validatedNodeOptions(given, transport);
+  return {
+    ...shared,
+    voters: [...voters],
+    directory,
+    bootstrap,
+    window,
+    saysBootstrap: given.bootstrap,
+  };
+}
+
+/** @throws {ReplicationError} `invalid-option`. */
+export function validatedDependencies<S extends StateMachine>(
+  dependencies: PaxosLogDependencies<S>,
+): PaxosLogDependencies<S> {
+  return validate.options("createPaxosLog", dependencies, DEPENDENCY_RULES);
 }

@@ -3,11 +3,12 @@ import { showBallot } from "../../core/ballot.ts";
 import type { LogCore } from "../core/log-core.ts";
 import type { PaxosLogStatus } from "./paxos-log-node.ts";
 
-/** A node that runs, as it sees itself. */
+/** Returns the status of a running node. */
 export function statusOf(core: LogCore, appliedIndex: number): PaxosLogStatus {
   const { server, role, leadership } = core;
   const { acceptor } = server;
   const { log, configurations } = acceptor;
+  const { nodes, learners } = configurations.at(acceptor.decided + 1);
   return {
     nodeId: server.id,
     role: role === "canvasser" ? "candidate" : role,
@@ -20,8 +21,8 @@ export function statusOf(core: LogCore, appliedIndex: number): PaxosLogStatus {
     lastIndex: leadership?.lastIndex ?? log.lastIndex,
     firstIndex: log.base.index + 1,
     snapshotIndex: server.snapshot.index,
-    voters: configurations.at(acceptor.decided + 1).nodes,
-    learners: [],
+    voters: nodes,
+    learners,
     followers: leadership && followersOf(core, leadership),
   };
 }

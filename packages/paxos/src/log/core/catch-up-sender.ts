@@ -2,21 +2,22 @@ import { type Entry, inRuns } from "@quorate/replication/driver";
 import type { Member } from "./member.ts";
 
 /**
- * Tells those who want to lead, and know less, what is decided. One of them may be the only one that can lead,
- * once those who know more are voted out.
+ * Sends decided slots to a lagging node that no leader replicates to. Any node does this on request.
+ * The lagging node may be the only one that can lead, if the up-to-date nodes were removed. Or it
+ * may have been removed itself while it was unreachable, and must learn that.
  */
-export class Teacher {
+export class CatchUpSender {
   readonly #member: Member;
-  /** Nodes that are sent a snapshot. */
-  readonly #taught = new Set<string>();
+  /** Nodes to which a snapshot is being sent. */
+  readonly #receivingSnapshot = new Set<string>();
   #snapshotsToSend: string[] = [];
 
   constructor(member: Member) {
     this.#member = member;
   }
 
-  /** `to` knows what is decided up to `decided`: it is told some more. False where only a snapshot has that. */
-  tell(to: string, decided: number): boolean {
+  /** Sends one message of the decided slots after `decided`. Returns false if they are not in memory. */
+  sendFromMemory(to: string, decided: number): boolean {
     const { acceptor, outbox, options } = this.#member;
     const { log } = acceptor;
     if (decided + 1 < log.firstInMemory) return false;
@@ -25,18 +26,18 @@ export class Teacher {
     return true;
   }
 
-  /** The same from the disk, or by a snapshot. */
-  tellFromDisk(to: string, decided: number): void {
+  /** Sends the slots after `decided` from the log on disk, or a snapshot if they were compacted. */
+  sendFromDisk(to: string, decided: number): void {
     const { acceptor, diskReads, outbox } = this.#member;
-    if (this.#taught.has(to)) return;
+    if (this.#receivingSnapshot.has(to)) return;
     if (decided >= acceptor.log.base.index) return diskReads.ask(to, decided + 1, acceptor.log);
-    this.#taught.add(to);
+    this.#receivingSnapshot.add(to);
     const { decided: configurations } = acceptor.configurations;
     outbox.send(to, { type: "configurations", upTo: acceptor.decided, configurations });
     this.#snapshotsToSend.push(to);
   }
 
-  /** Entries that were read for `to`, from `first` on. */
+  /** Sends the entries that were read from disk for `to`. They start at slot `first`. */
   entriesRead(to: string, first: number, entries: readonly Entry[]): void {
     const { acceptor, options, outbox } = this.#member;
     let slot = first;
@@ -52,6 +53,6 @@ export class Teacher {
   }
 
   snapshotSent(to: string): void {
-    this.#taught.delete(to);
+    this.#receivingSnapshot.delete(to);
   }
 }

@@ -1,14 +1,15 @@
 import { PromiseCount } from "../../core/promise-count.ts";
 import { NO_BALLOT } from "../../core/ballot.ts";
-import type { Configuration, Life } from "./configuration.ts";
+import type { Configuration, StorageIdentity } from "./configuration.ts";
 import type { CanvassReply, Message } from "./message.ts";
 import type { Member, Role } from "./member.ts";
 
 /**
- * Asks whether it would be promised a ballot before it begins one: so a node that was cut off deposes
- * nobody when it comes back (as pre-vote in Raft).
+ * Runs a pre-vote, as in Raft: checks that a quorum would promise a new ballot before starting one.
+ * A node that returns from a partition therefore does not depose a working leader. On the wire, a
+ * pre-vote is called `canvass`.
  */
-export class Canvasser implements Role {
+export class PreCandidate implements Role {
   readonly name = "canvasser";
   readonly #member: Member;
   readonly #configuration: Configuration;
@@ -25,7 +26,7 @@ export class Canvasser implements Role {
     this.#remainingMs = member.randomElectionTimeoutMs();
   }
 
-  /** Asks all others; where one is enough, it goes on at once. */
+  /** Sends the requests. A sole voter becomes a candidate immediately. */
   start(): void {
     const { outbox, id, life, acceptor } = this.#member;
     const { decided } = acceptor;
@@ -37,19 +38,19 @@ export class Canvasser implements Role {
 
   tick(elapsedMs: number): void {
     this.#remainingMs -= elapsedMs;
-    if (this.#remainingMs <= 0) this.#member.become.canvass();
+    if (this.#remainingMs <= 0) this.#member.become.preVote();
   }
 
   receive(from: string, message: Message): void {
-    if (message.type === "canvass-reply") this.#answered(from, message);
+    if (message.type === "canvass-reply") this.#handleReply(from, message);
   }
 
-  #answered(from: string, { round, granted, promised, life }: CanvassReply): void {
+  #handleReply(from: string, { round, granted, promised, life }: CanvassReply): void {
     this.#member.observe(promised);
     if (round === this.#round) this.#count(from, life, granted);
   }
 
-  #count(from: string, life: Life, granted: boolean): void {
+  #count(from: string, life: StorageIdentity, granted: boolean): void {
     if (!this.#configuration.admits(from, life)) return;
     if (granted) this.#granted.add(from, NO_BALLOT, undefined);
     else this.#denied.add(from);
