@@ -1,32 +1,36 @@
 import {
+  NODE_OPTION_RULES,
   type NodeOptions,
-  requireThat,
   requireVoters,
+  validate,
   type ValidatedNodeOptions,
   validatedNodeOptions,
 } from "@quorate/replication/driver";
+import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 
-/** How a node behaves. The same on all nodes of a cluster, but for `directory` and `bootstrap`. */
+/** Options of a Raft node. Use the same on all nodes, except for `directory` and `bootstrap`. */
 export interface RaftOptions extends NodeOptions {
   /**
-   * The names of those that vote when the cluster begins; 1 to 15, an odd number wastes none. From the
-   * first change on, the log says who votes. A node that joins later is given those that vote then, and is
-   * not among them.
+   * Names of the cluster's initial voters: 1 to 15, preferably an odd number. After the first
+   * membership change, the log determines the voters. A node that joins later lists the current
+   * voters, without itself.
    */
   readonly voters: readonly string[];
-  /** Where this node keeps its data; made when it does not exist. One member a directory. */
+  /** Data directory, created if missing. Each node needs its own. */
   readonly directory: string;
   /**
-   * What an empty `directory` means. True: this node starts for the first time ever, and votes at once.
-   * False: it has lost its data, and does not start. By default the other voters are asked: it votes
-   * when enough of them say that they know no other data of it, and stops with `data-lost` when one
-   * does. Without effect on a directory that has data.
+   * How to treat an empty `directory`. Has no effect if the directory has data.
+   *
+   * - `true`: this is the node's first start, and it votes immediately.
+   * - `false`: the node has lost its data, and `start` fails with `data-lost`.
+   * - Not set: the node asks the other voters. It votes once enough of them report that they know
+   *   no earlier data of this node, and stops with `data-lost` if one of them does.
    */
   readonly bootstrap?: boolean;
   /**
-   * Whether a leader answers linearizable reads without asking the others, for half an election timeout
-   * after they confirmed that it leads. Rests on clocks none of which runs twice as fast as another, and
-   * makes elections after a restart a little later.
+   * Lets the leader serve linearizable reads without contacting the others, for half an election
+   * timeout after they confirmed its leadership. Assumes that no clock runs twice as fast as
+   * another, and slightly delays the election after a restart.
    *
    * @default false
    */
@@ -39,15 +43,36 @@ export type ValidatedRaftOptions = ValidatedNodeOptions &
 
 export const MAX_VOTERS = 15;
 
-/** Every default filled in, every field checked; the one place where options are validated. */
+/** Rules for every option except `directory`, which a node in a `RaftHost` does not have. */
+export const GROUP_OPTION_RULES: OptionRules<Omit<RaftOptions, "directory">> = {
+  ...NODE_OPTION_RULES,
+  voters: required(critical(is.arrayOf(is.nonEmptyString), ["peers", "members", "nodes"])),
+  bootstrap: critical(is.boolean),
+  readLeases: critical(is.boolean),
+};
+
+export const DIRECTORY_RULE: OptionRules<RaftOptions>["directory"] = required(
+  critical(is.nonEmptyString, ["dir", "path", "folder", "dataDir"]),
+);
+
+/**
+ * Validates the options and fills in the defaults.
+ *
+ * @throws {ReplicationError} `invalid-option`.
+ */
 export function validated(
   options: RaftOptions,
   transport: { readonly maxMessageBytes: number },
 ): ValidatedRaftOptions {
-  const { voters, directory, bootstrap, readLeases = false } = options;
-  requireThat(directory !== "", "directory must not be empty");
+  const rules = { directory: DIRECTORY_RULE, ...GROUP_OPTION_RULES };
+  const checked = validate.options("createRaftNode", options, rules);
+  const { voters, directory, bootstrap, readLeases = false } = checked;
   requireVoters(voters, MAX_VOTERS);
-  const own = { voters, directory, readLeases };
-  const all = { ...validatedNodeOptions(options, transport), ...own };
-  return bootstrap === undefined ? all : { ...all, bootstrap };
+  return {
+    ...validatedNodeOptions(checked, transport),
+    voters: [...voters],
+    directory,
+    readLeases,
+    ...(bootstrap !== undefined && { bootstrap }),
+  };
 }

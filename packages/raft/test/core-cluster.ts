@@ -108,6 +108,11 @@ export class CoreCluster extends SteppedCores<Message, Persisted, Write, RaftCor
     this.abandonedReads.set(id, []);
   }
 
+  /** Restarts a node with an empty disk. */
+  wipe(id: string): void {
+    this.boot(id, new CoreDisk());
+  }
+
   /** Gives a node a disk, before it starts again. */
   install(
     id: string,
@@ -190,8 +195,8 @@ export class CoreCluster extends SteppedCores<Message, Persisted, Write, RaftCor
     this.act(to, (core) => core.receive(from, message));
   }
 
-  reconfigure(id: string, change: Change): "begun" | "overloaded" | undefined {
-    return this.act(id, (core) => core.reconfigure(++this.#changes, change));
+  reconfigure(id: string, change: Change, force = false): "begun" | "overloaded" | undefined {
+    return this.act(id, (core) => core.reconfigure(++this.#changes, change, force));
   }
 
   /** From now on only what this lets through arrives. Whoever is quiescent learns that it was cut off, as `tick` says. */

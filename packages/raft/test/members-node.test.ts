@@ -1,5 +1,5 @@
 import { Ledger } from "@quorate/replication/compliance";
-import { memberCases } from "@quorate/test-kit/log-cases";
+import { memberCases, membershipSafetyCases } from "@quorate/test-kit/log-cases";
 import { describe, expect, it } from "vitest";
 import { bytes } from "./core-cluster.ts";
 import { VirtualRaftCluster } from "./virtual-raft-cluster.ts";
@@ -18,6 +18,7 @@ async function propose(cluster: Cluster, text: string): Promise<void> {
 const SNAPSHOTS = { snapshotAfterBytes: 2_000, catchUpEntries: 5 };
 
 memberCases(started);
+membershipSafetyCases(started);
 
 describe("members of a Raft cluster", () => {
   it("the disk of a node is gone: another takes its place in one change, and outlives snapshots and restarts", async () => {
@@ -52,7 +53,7 @@ describe("members of a Raft cluster", () => {
     await propose(cluster, "a");
     const outcome = first.log.reconfigure({ add: "n9" }, { timeoutMs: 300 });
     await cluster.pass(100);
-    expect(first.log.explain()).toEqual(["n9 has 0 of 2 entries, and votes when it has caught up"]);
+    expect(first.log.explain()).toEqual(["n9 is joining or leaving, and has 0 of 2 entries"]);
     await cluster.settled(outcome);
     await cluster.stop();
   });

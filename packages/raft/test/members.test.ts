@@ -2,8 +2,8 @@ import { describe, expect, it } from "vitest";
 import { CoreCluster, isolated } from "./core-cluster.ts";
 
 /** Five nodes, of which the first three vote; `n1` leads. */
-function led(): CoreCluster {
-  const cluster = new CoreCluster(5, {}, "members", 3);
+function led(options = {}): CoreCluster {
+  const cluster = new CoreCluster(5, options, "members", 3);
   cluster.elect("n1");
   cluster.propose("n1", "a");
   cluster.settle();
@@ -88,7 +88,7 @@ describe("cluster membership changes (§6)", () => {
     const cluster = led();
     cluster.run(200);
     cluster.delivers = isolated("n1");
-    cluster.reconfigure("n1", { remove: "n3" });
+    cluster.reconfigure("n1", { remove: "n3" }, true);
     expect(votersOf(cluster, "n1")).toEqual(["n1", "n2", "n3"]);
     expect(cluster.core("n1").server.voters.isJoint).toBe(true);
     cluster.run(1_000);
@@ -130,6 +130,85 @@ describe("cluster membership changes (§6)", () => {
     expect(votersOf(cluster, "n5")).toEqual(["n1", "n2", "n4", "n5"]);
     cluster.boot("n1");
     expect(votersOf(cluster, "n1")).toEqual(["n1", "n2", "n4", "n5"]);
+  });
+});
+
+describe("a removed node", () => {
+  it("learns of its removal when it returns, and then stays silent", () => {
+    const cluster = led();
+    cluster.delivers = isolated("n3");
+    cluster.reconfigure("n1", { remove: "n3" });
+    cluster.run(500);
+    const { term } = cluster.core("n1").server;
+    cluster.delivers = () => true;
+    cluster.run(700);
+    expect(votersOf(cluster, "n3")).toEqual(["n1", "n2"]);
+    const sent = cluster.sent.length;
+    cluster.run(500);
+    expect(cluster.sent.slice(sent).filter(({ from }) => from === "n3")).toEqual([]);
+    expect(cluster.core("n1").server).toMatchObject({ leader: "n1", term });
+  });
+
+  it("is not added on the strength of what it acknowledged before it was wiped", () => {
+    const cluster = led();
+    cluster.reconfigure("n1", { add: "n4" });
+    cluster.run(30);
+    cluster.reconfigure("n1", { remove: "n4" });
+    cluster.settle();
+    cluster.wipe("n4");
+    cluster.delivers = ({ message }) => message.type !== "append-rejected";
+    cluster.reconfigure("n1", { add: "n4" });
+    cluster.run(50);
+    expect(votersOf(cluster, "n1")).toEqual(["n1", "n2", "n3"]);
+    cluster.delivers = () => true;
+    cluster.run(100);
+    expect(votersOf(cluster, "n4")).toEqual(["n1", "n2", "n3", "n4"]);
+  });
+
+  it("does not vote for a candidate with an old configuration after it was wiped", () => {
+    const cluster = led();
+    const request = { type: "vote-request", term: 9, last: { index: 1, term: 1 } } as const;
+    cluster.act("n4", (core) => core.receive("n3", request));
+    expect(cluster.core("n4").server.votedFor).toBeUndefined();
+  });
+});
+
+describe("a learner", () => {
+  function withLearner(options = {}): CoreCluster {
+    const cluster = led(options);
+    cluster.reconfigure("n1", { addLearner: "n4" });
+    cluster.run(100);
+    return cluster;
+  }
+
+  it("counts for no quorum, never campaigns and cannot be given leadership", () => {
+    const cluster = withLearner();
+    expect(cluster.act("n1", (core) => core.handOver("n4"))).toBe(false);
+    cluster.delivers = isolated("n2", "n3");
+    cluster.propose("n1", "b");
+    cluster.run(1_000);
+    expect(cluster.logOf("n4")).toContain("1:b");
+    expect(cluster.appliedBy("n4")).toEqual(["a"]);
+    expect(cluster.leaders).toEqual([]);
+    expect(cluster.core("n4").role).toBe("follower");
+    expect(cluster.core("n4").server.leader).toBeUndefined();
+  });
+
+  it.each([false, true])("refills after a wipe without any write (quiescence: %s)", (quiesces) => {
+    const cluster = withLearner({ quiesces });
+    cluster.wipe("n4");
+    cluster.run(300);
+    expect(cluster.appliedBy("n4")).toEqual(["a"]);
+  });
+
+  it("learns of a removal that it missed", () => {
+    const cluster = withLearner();
+    cluster.delivers = isolated("n4");
+    cluster.reconfigure("n1", { remove: "n4" });
+    cluster.run(500);
+    cluster.delivers = () => true;
+    cluster.run(500);
+    expect(cluster.core("n4").server.isLearner).toBe(false);
   });
 });
 

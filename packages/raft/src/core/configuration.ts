@@ -1,8 +1,12 @@
-/** Who votes, as an entry of the log says it. */
+import { ReplicationError } from "@quorate/replication";
+
+/** The membership of a cluster, as stored in a configuration entry. */
 export interface Members {
   readonly voters: readonly string[];
-  /** Those that voted before, in the first of the two entries of a change. */
+  /** The previous voters. Set only in the joint configuration, the first entry of a change. */
   readonly outgoing?: readonly string[];
+  /** Non-voting replicas. Omitted if there are none. */
+  readonly learners?: readonly string[];
 }
 
 /** Members that vote. More than half of them is a quorum: of 3 it is 2, of 4 it is 3. */
@@ -40,12 +44,14 @@ export class Configuration {
   readonly members: Members;
   /** All that vote, each once. */
   readonly ids: readonly string[];
+  readonly learners: readonly string[];
   readonly #incoming: Voters;
   readonly #outgoing: Voters | undefined;
 
   constructor(members: Members) {
-    const { voters, outgoing } = members;
+    const { voters, outgoing, learners = [] } = members;
     this.members = members;
+    this.learners = learners;
     this.#incoming = new Voters(voters);
     this.#outgoing = outgoing && new Voters(outgoing);
     this.ids = outgoing ? [...new Set([...voters, ...outgoing])] : voters;
@@ -55,6 +61,12 @@ export class Configuration {
     return this.#outgoing !== undefined;
   }
 
+  /** The members once a joint configuration has been left. */
+  get incoming(): Members {
+    return { voters: this.members.voters, learners: this.learners };
+  }
+
+  /** Whether `id` is a voter. */
   has(id: string): boolean {
     return this.ids.includes(id);
   }
@@ -71,11 +83,32 @@ export class Configuration {
   }
 }
 
-/** The payload of a configuration's entry: JSON, since it is rare and people may want to read it. */
-export function encodeMembers({ voters, outgoing }: Members): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify({ voters, outgoing }));
+/** Encodes a configuration entry's payload as JSON, because it is rare and useful to read. */
+export function encodeMembers({ voters, outgoing, learners = [] }: Members): Uint8Array {
+  const members = { voters, outgoing, ...(learners.length > 0 && { learners }) };
+  return new TextEncoder().encode(JSON.stringify(members));
 }
 
+/** @throws {ReplicationError} `corrupt` if `bytes` are not a valid configuration. */
 export function decodeMembers(bytes: Uint8Array): Members {
-  return JSON.parse(new TextDecoder().decode(bytes)) as Members;
+  let members: unknown;
+  try {
+    members = JSON.parse(new TextDecoder().decode(bytes));
+  } catch (cause) {
+    throw new ReplicationError("corrupt", "a Raft configuration is not valid JSON", { cause });
+  }
+  if (isMembers(members)) return members;
+  throw new ReplicationError("corrupt", "a Raft configuration has an invalid list of members");
+}
+
+function isMembers(value: unknown): value is Members {
+  if (typeof value !== "object" || value === null) return false;
+  const { voters, outgoing, learners } = value as Record<string, unknown>;
+  const optional = [outgoing, learners].filter((names) => names !== undefined);
+  return [voters, ...optional].every(isNameList);
+}
+
+function isNameList(names: unknown): boolean {
+  if (!Array.isArray(names) || names.length === 0) return false;
+  return names.every((name) => typeof name === "string") && new Set(names).size === names.length;
 }

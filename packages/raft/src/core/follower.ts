@@ -26,9 +26,25 @@ export class Follower implements Role {
 
   tick(elapsedMs: number): boolean {
     this.#timer.tick(elapsedMs, this.#server.isRestoring);
-    if (!this.#timer.isOver || !this.#mayCampaign) return false;
-    this.#server.become.preCampaign();
+    if (!this.#timer.isOver) return false;
+    if (this.#server.isLearner) this.#findLeader();
+    else if (this.#mayCampaign) this.#server.become.preCampaign();
+    else return false;
     return true;
+  }
+
+  /**
+   * A learner that has lost contact polls the voters. A pre-vote request serves for this because it
+   * changes no state, and a follower ignores the votes. It wakes a quiescent leader, and makes the
+   * leader notify a learner that was removed.
+   */
+  #findLeader(): void {
+    const { others, outbox, log, term } = this.#server;
+    this.#server.leader = undefined;
+    this.resetElectionTimer();
+    for (const voter of others) {
+      outbox.send(voter, { type: "pre-vote-request", term: term + 1, last: log.last });
+    }
   }
 
   /**
@@ -37,9 +53,15 @@ export class Follower implements Role {
    * (dissertation, §4.2.2).
    */
   get #mayCampaign(): boolean {
-    const { isVoter, log, commitIndex, diskHangs, isRestoring } = this.#server;
-    const counts = isVoter || (log.configured?.index ?? 0) > commitIndex;
-    return counts && !diskHangs && !isRestoring;
+    const { isVoter, diskHangs, isRestoring } = this.#server;
+    return (isVoter || this.#isBeingRemoved) && !diskHangs && !isRestoring;
+  }
+
+  /** Whether an uncommitted entry removes this node from the voters. */
+  get #isBeingRemoved(): boolean {
+    const { log, commitIndex, id } = this.#server;
+    const index = log.configured?.index ?? 0;
+    return index > commitIndex && (log.membersAt(index - 1)?.outgoing?.includes(id) ?? false);
   }
 
   receive(from: string, message: Received): void {
@@ -52,7 +74,7 @@ export class Follower implements Role {
         return this.#heartbeat(from, message);
       case "commit-notice":
         this.#heard(from);
-        return this.#commitTo(Math.min(message.commitIndex, this.#server.log.lastIndex));
+        return this.#commitAcknowledged(from, message.commitIndex);
       case "quiesce":
         this.#heard(from);
         return this.#quiesce(from, message);
@@ -107,14 +129,14 @@ export class Follower implements Role {
   }
 
   #heartbeat(from: string, { commitIndex, readRound, term }: Heartbeat): void {
-    this.#commitTo(Math.min(commitIndex, this.#server.log.lastIndex));
+    this.#commitAcknowledged(from, commitIndex);
     this.#server.outbox.send(from, { type: "heartbeat-reply", term, readRound });
   }
 
   /** One that lacks something, or whom nobody would wake, answers as ever, and the leader stays awake with it. */
   #quiesce(from: string, { index, term }: Quiesce): void {
     const server = this.#server;
-    this.#commitTo(Math.min(index, server.log.lastIndex));
+    this.#commitAcknowledged(from, index);
     const hasAll = server.commitIndex >= index && server.persistence.isIdle;
     server.isQuiescent = hasAll && server.options.quiesces === true;
     server.outbox.send(
@@ -135,6 +157,20 @@ export class Follower implements Role {
     }
     this.#commitTo(last.index);
     this.#accept(from, server.commitIndex);
+  }
+
+  /**
+   * Commits up to an index that, according to the leader, this node has acknowledged. That may be
+   * untrue of a non-voter, which can be wiped at any time.
+   */
+  #commitAcknowledged(leader: string, index: number): void {
+    const { log, outbox, term, isVoter } = this.#server;
+    if (index > log.lastIndex) {
+      outbox.send(leader, { type: "append-rejected", term, previousIndex: index, hint: log.last });
+    } else if (isVoter || log.last.term === term) {
+      // A log that ends in the leader's term is a prefix of the leader's log.
+      this.#commitTo(index);
+    }
   }
 
   #commitTo(index: number): void {

@@ -13,11 +13,14 @@ import {
   ReadRounds,
   type Successor,
 } from "@quorate/replication/driver";
-import { encodeMembers, type Members } from "./configuration.ts";
+import { type Configuration, encodeMembers, type Members } from "./configuration.ts";
 import type { AppendRejected, Received } from "./message.ts";
 import { Quiescence } from "./quiescence.ts";
 import { Reconfiguration } from "./reconfiguration.ts";
 import type { Role, Server } from "./server.ts";
+
+/** Maximum followers before the leader stops adding removed nodes just to notify them. */
+const MAX_FOLLOWERS = 100;
 
 /** §5.3, §5.4, §6 and §8: replicates its log, commits, changes who votes, and confirms reads. */
 export class Leader implements Role {
@@ -45,7 +48,12 @@ export class Leader implements Role {
 
   constructor(server: Server) {
     this.#server = server;
-    this.#reconfiguration = new Reconfiguration(server, (members) => this.#configure(members));
+    this.#reconfiguration = new Reconfiguration(server, {
+      append: (members) => this.#configure(members),
+      hasCaughtUp: (node) => (this.#followers.get(node)?.matchIndex ?? 0) >= this.#lastIndexAtCheck,
+      startRound: () => (this.knowsCommitIndex ? this.#startRound() : undefined),
+      isConfirmed: (round, configuration) => this.#confirmedRound(configuration) >= round,
+    });
     this.#quiescence = new Quiescence(server, this.#followers);
     this.#firstOwnIndex = server.log.lastIndex + 1;
     this.#lastIndexAtCheck = this.#firstOwnIndex;
@@ -69,9 +77,13 @@ export class Leader implements Role {
     return Math.min(...needs);
   }
 
+  get isTransferring(): boolean {
+    return this.#handover.successor !== undefined;
+  }
+
   /** Whether a proposal of that size is within the bound on what may be uncommitted; none while it hands over. */
   hasRoomFor(bytes: number): boolean {
-    if (this.#handover.successor) return false;
+    if (this.isTransferring) return false;
     const { maxUncommittedBytes } = this.#server.options;
     return this.#uncommittedBytes === 0 || this.#uncommittedBytes + bytes <= maxUncommittedBytes;
   }
@@ -104,10 +116,25 @@ export class Leader implements Role {
   }
 
   /** False when another change is under way. Ends in `takeChangesEnded`. */
-  reconfigure(id: number, voters: readonly string[]): boolean {
-    if (!this.#reconfiguration.begin(id, voters)) return false;
+  reconfigure(id: number, target: Members, force: boolean): boolean {
+    if (!this.#reconfiguration.start(id, target, force)) return false;
+    // A learner or a recently removed node may have been wiped, so it must confirm its log again.
+    for (const node of target.voters) {
+      if (!this.#server.voters.has(node)) this.#followers.get(node)?.forgetMatch();
+    }
     this.#meetFollowers();
     return true;
+  }
+
+  /**
+   * Called when `node` is looking for a leader. If it is not a member, it has missed its removal,
+   * so it is sent the log until it has learned of that.
+   */
+  notifyIfRemoved(node: string): void {
+    const { log, options } = this.#server;
+    if (!log.configured || this.#followers.has(node)) return;
+    if (this.#followers.size >= MAX_FOLLOWERS) return;
+    this.#followers.set(node, new Progress(log.lastIndex, options));
   }
 
   withdrawChange(id: number): void {
@@ -182,6 +209,7 @@ export class Leader implements Role {
     this.#quiescence.tick(elapsedMs);
     this.#sinceQuorumCheckMs += elapsedMs;
     this.#handover.tick(elapsedMs);
+    this.#reconfiguration.tick(elapsedMs);
     const isCheckDue = this.#sinceQuorumCheckMs >= electionTimeoutMs;
     if (isCheckDue) {
       this.#sinceQuorumCheckMs = 0;
@@ -199,7 +227,7 @@ export class Leader implements Role {
       if (progress.seemsLost() || isUnknown) this.#sendAgain(to, progress);
     }
     const hasWork =
-      this.#handover.successor || !this.#reads.isEmpty || this.#reconfiguration.isUnderWay;
+      this.#handover.successor || !this.#reads.isEmpty || this.#reconfiguration.isInProgress;
     const isIdle = !hasWork && this.#quiescence.isDue;
     for (const [to, progress] of this.#followers) {
       if (!isIdle || !this.#quiescence.isAble(to)) this.#sendHeartbeat(to, progress);
@@ -243,8 +271,7 @@ export class Leader implements Role {
     this.#advanceChange();
     this.#confirmReads(); // so that there may be room for a round
     if (this.#reads.isDue && this.knowsCommitIndex) {
-      this.#reads.begin(this.#server.commitIndex);
-      this.#heartbeat();
+      this.#startRound();
       this.#confirmReads(); // a cluster of one asks nobody
     }
     for (const [to, progress] of this.#followers) {
@@ -269,16 +296,16 @@ export class Leader implements Role {
     const { successor } = this.#handover;
     if (!successor || successor === this.#told) return;
     const { id, isUrgent } = successor;
-    const { log, outbox, term } = this.#server;
-    if (!isUrgent && this.#followers.get(id)?.matchIndex !== log.lastIndex) return;
+    const { commitIndex, log, outbox, term } = this.#server;
+    // Waiting for the commit gives pending proposals a definite outcome before the leader changes.
+    const reached = Math.min(commitIndex, this.#followers.get(id)?.matchIndex ?? 0);
+    if (!isUrgent && reached !== log.lastIndex) return;
     this.#told = successor;
     outbox.send(id, { type: "timeout-now", term });
   }
 
   #advanceChange(): void {
-    this.#reconfiguration.advance(
-      (node) => (this.#followers.get(node)?.matchIndex ?? 0) >= this.#lastIndexAtCheck,
-    );
+    this.#reconfiguration.advance();
     const { voters, isVoter, log, commitIndex, term, become } = this.#server;
     if (isVoter || voters.isJoint || log.configured!.index > commitIndex) return;
     // §6: "the leader steps down ... once it has committed the C_new log entry".
@@ -293,30 +320,45 @@ export class Leader implements Role {
 
   /** Whoever is new among those that vote, or are to, is sent the last entry first. */
   #meetFollowers(): void {
-    const { others, log, options, id } = this.#server;
-    for (const node of [...others, ...this.#reconfiguration.names]) {
+    const { log, options, id } = this.#server;
+    for (const node of this.#replicas) {
       if (node === id || this.#followers.has(node)) continue;
       this.#followers.set(node, new Progress(log.lastIndex, options));
     }
   }
 
-  /** Whoever votes no more goes when it knows so, or does not answer. */
-  #partWithFollowers(): void {
-    const { voters, log } = this.#server;
-    const since = log.configured?.index ?? 0;
-    for (const [node, { commitTold, active }] of this.#followers) {
-      if (voters.has(node) || this.#reconfiguration.names.includes(node)) continue;
-      if (commitTold >= since || !active) this.#followers.delete(node);
+  /** The nodes that need the log: voters, learners and the voters of a pending change. */
+  get #replicas(): readonly string[] {
+    const { ids, learners } = this.#server.voters;
+    return [...ids, ...learners, ...this.#reconfiguration.targetVoters];
+  }
+
+  /** Stops replicating to a removed node once it was notified of the commit, or is unresponsive. */
+  #dropRemovedFollowers(): void {
+    const removedBy = this.#server.log.configured?.index ?? 0;
+    const replicas = this.#replicas;
+    for (const [node, { commitTold, matchIndex, active }] of this.#followers) {
+      if (replicas.includes(node)) continue;
+      if (Math.min(commitTold, matchIndex) >= removedBy || !active) this.#followers.delete(node);
     }
   }
 
-  #confirmReads(): void {
-    const { voters, id } = this.#server;
-    const confirmed = this.#reads.takeConfirmed(() =>
-      voters.reachedByQuorum((voter) =>
-        voter === id ? this.#reads.number : this.#followers.get(voter)!.readRound,
-      ),
+  /** Sends heartbeats with a new round number, which also covers all waiting reads. */
+  #startRound(): number {
+    this.#reads.begin(this.#server.commitIndex);
+    this.#heartbeat();
+    return this.#reads.number;
+  }
+
+  /** Returns the last heartbeat round to which a quorum of `configuration` has replied. */
+  #confirmedRound(configuration: Configuration): number {
+    return configuration.reachedByQuorum((voter) =>
+      voter === this.#server.id ? this.#reads.number : this.#followers.get(voter)!.readRound,
     );
+  }
+
+  #confirmReads(): void {
+    const confirmed = this.#reads.takeConfirmed(() => this.#confirmedRound(this.#server.voters));
     for (const read of confirmed) this.#confirmedReads.push(read);
   }
 
@@ -365,6 +407,8 @@ export class Leader implements Role {
   }
 
   #rejected(progress: Progress, { previousIndex, hint }: AppendRejected): void {
+    // The follower rejects an entry that it has acknowledged: it was wiped, or the reply is late.
+    if (previousIndex <= progress.matchIndex) return progress.forgetMatch();
     const possible = this.#server.log.lastPossibleMatch(hint);
     progress.rejected(previousIndex, possible.index);
   }
@@ -403,7 +447,7 @@ export class Leader implements Role {
   #stillLeads(): boolean {
     const { id, voters, diskHangs, log } = this.#server;
     this.#lastIndexAtCheck = log.lastIndex;
-    this.#partWithFollowers();
+    this.#dropRemovedFollowers();
     const active = new Set([id]);
     for (const [follower, progress] of this.#followers) {
       if (progress.active) active.add(follower);

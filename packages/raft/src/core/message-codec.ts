@@ -1,5 +1,12 @@
 import { ReplicationError } from "@quorate/replication";
-import { ByteReader, ByteWriter, type Entry, entryOf } from "@quorate/replication/driver";
+import {
+  ByteReader,
+  ByteWriter,
+  type Entry,
+  entryOf,
+  payloadOf,
+} from "@quorate/replication/driver";
+import { decodeMembers } from "./configuration.ts";
 import type { AppendRequest, Message } from "./message.ts";
 
 /*
@@ -143,6 +150,8 @@ function decodeAppend(term: number, reader: ByteReader): AppendRequest | undefin
   while (!reader.isAtEnd) {
     const entry = entryOf(reader.bytes());
     if (!entry) return undefined;
+    // Validate now: the core cannot reject an entry halfway through an append.
+    if (entry.kind === "configuration") decodeMembers(payloadOf(entry));
     entries.push(entry);
   }
   return { type: "append-request", term, previous, commitIndex, entries };

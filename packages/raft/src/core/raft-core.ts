@@ -7,6 +7,7 @@ import {
   type ConsensusCore,
   type Entry,
   isOfLaterEra,
+  learnersAfter,
   type LogPosition,
   namesAfter,
   outlived,
@@ -84,6 +85,11 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
   /** The leader's own view, while this node leads. */
   get leadership(): Pick<Leader, "followers" | "knowsCommitIndex"> | undefined {
     return this.#leading;
+  }
+
+  /** True while a leadership transfer makes `propose` return `overloaded`. */
+  get isTransferring(): boolean {
+    return this.#leading?.isTransferring ?? false;
   }
 
   /** For how long the oldest write has been under way, in milliseconds; 0 when none is. */
@@ -165,12 +171,20 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
    * Changes who votes; undefined when this node does not lead, and `overloaded` when another change is
    * under way. Ends in `takeChangesEnded`.
    */
-  reconfigure(id: number, change: Change): "begun" | "overloaded" | undefined {
+  reconfigure(
+    id: number,
+    change: Change,
+    force: boolean = false,
+  ): "begun" | "overloaded" | undefined {
     this.wake();
     const leader = this.#leading;
     if (!leader) return undefined;
-    const voters = namesAfter(change, this.#server.voters.members.voters);
-    return leader.reconfigure(id, voters) ? "begun" : "overloaded";
+    const { members, learners } = this.#server.voters;
+    const target = {
+      voters: namesAfter(change, members.voters),
+      learners: learnersAfter(change, members.voters, learners),
+    };
+    return leader.reconfigure(id, target, force) ? "begun" : "overloaded";
   }
 
   /** Gives a change up, if nothing of it is in the log yet. */
@@ -324,25 +338,40 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
   }
 
   #preVote(from: string, { term, last }: PreVoteRequest): void {
-    const { log, outbox } = this.#server;
-    const granted =
-      term > this.#server.term && !this.#hasLiveLeader && isAtLeastAsUpToDate(last, log.last);
+    const { outbox } = this.#server;
+    // A node in a later term would depose this leader by replying to it.
+    if (term <= this.#server.term + 1) this.#leading?.notifyIfRemoved(from);
+    const granted = term > this.#server.term && !this.#hasLiveLeader && this.#mayVoteFor(last);
     const answerTerm = granted ? term : this.#server.term;
     outbox.send(from, { type: "pre-vote-reply", term: answerTerm, granted });
   }
 
   /** §5.2 and §5.4.1: one vote a term, and only for a log that has all that may be committed. */
   #vote(from: string, { term, last }: VoteRequest): void {
-    const { votedFor, log, outbox } = this.#server;
+    const { votedFor, outbox } = this.#server;
     const isFree =
       votedFor === from || (votedFor === undefined && this.#server.leader === undefined);
-    if (!isFree || !isAtLeastAsUpToDate(last, log.last)) {
+    if (!isFree || !this.#mayVoteFor(last)) {
       outbox.send(from, { type: "vote-denied", term });
       return;
     }
     if (votedFor === undefined) this.#server.setHardState(term, from);
     if (this.#role instanceof Follower) this.#role.resetElectionTimer();
     this.#server.promise(from, { type: "vote-granted", term });
+  }
+
+  /**
+   * §5.4.1: the candidate's log must be at least as up-to-date as this node's.
+   *
+   * A joining node with an empty log never votes. It cannot have been added yet, so the candidate
+   * must have an old configuration with a removed node of the same name. The exception is a sole
+   * other voter, which needs this vote to readmit a node that lost its data.
+   */
+  #mayVoteFor(candidateLast: LogPosition): boolean {
+    const { log, options, id } = this.#server;
+    const isJoining = log.lastIndex === 0 && !options.voters.includes(id);
+    if (isJoining && options.voters.length > 1) return false;
+    return isAtLeastAsUpToDate(candidateLast, log.last);
   }
 
   /** Tells a leader or candidate of an earlier term that a newer one has begun. */

@@ -92,6 +92,11 @@ export class Server {
     return this.voters.has(this.id);
   }
 
+  get isLearner(): boolean {
+    return this.voters.learners.includes(this.id);
+  }
+
+  /** The other voters. */
   get others(): readonly string[] {
     return this.voters.ids.filter((id) => id !== this.id);
   }

@@ -1,13 +1,23 @@
-import { bytesInMemory, ReconfigurableLog } from "@quorate/replication/driver";
+import { bytesInMemory, ReconfigurableLog, STATE_MACHINE_RULE, validate } from "@quorate/replication/driver";
 import type { StateMachine } from "@quorate/replication";
 import { systemClock, systemRandom } from "@quorate/runtime";
+import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import { MAX_VOTERS, type RaftOptions, validated } from "../options.ts";
 import { WalStorage } from "../storage/wal-storage.ts";
 import { raftAlgorithm } from "./raft-algorithm.ts";
 import type { RaftDependencies, RaftNode } from "./raft-node.ts";
 
+export const DEPENDENCY_RULES: OptionRules<RaftDependencies<StateMachine>> = {
+  transport: required(is.object("a Transport", ["send", "request", "onMessage", "onRequest"])),
+  machine: required(STATE_MACHINE_RULE),
+  storage: critical(is.object("a RaftStorage", ["load", "persist", "compact", "close"])),
+  clock: is.object("a Clock", ["now", "setTimer"]),
+  random: is.object("a Random", ["next", "fork"]),
+  failureDetector: is.object("a FailureDetector", ["watch"]),
+};
+
 /**
- * Makes a node; `start` lets it join its cluster.
+ * Creates a Raft node. Call `start` to join the cluster.
  *
  * @throws {ReplicationError} `invalid-option`.
  */
@@ -15,6 +25,7 @@ export function createRaftNode<S extends StateMachine>(
   options: RaftOptions,
   dependencies: RaftDependencies<S>,
 ): RaftNode<S> {
+  validate.options<RaftDependencies<StateMachine>>("createRaftNode", dependencies, DEPENDENCY_RULES);
   const { transport, machine, clock = systemClock, random = systemRandom } = dependencies;
   const { failureDetector } = dependencies;
   const { nodeId } = transport;

@@ -1,55 +1,57 @@
 import { ownTrouble } from "@quorate/replication/driver";
 import type { RaftStatus } from "./raft-node.ts";
 
-/** In words: what keeps this node, or its cluster as far as it knows, from making progress. */
+/** Describes what blocks the progress of this node or, as far as it knows, of its cluster. */
 export function explain(status: RaftStatus, diskPendingMs: number, isRestoring: boolean): string[] {
+  const { nodeId, isVoter, learners } = status;
+  const isMember = isVoter || learners.includes(nodeId);
   return [
     ...leaderTrouble(status),
     ...followerTrouble(status),
-    ...(status.isVoter ? [] : [`${status.nodeId} does not vote: it was not added, or was removed`]),
+    ...commitTrouble(status),
+    ...(isMember ? [] : [`${nodeId} does not vote: it was not added, or was removed`]),
     ...ownTrouble(status, diskPendingMs, isRestoring),
   ];
 }
 
 function leaderTrouble({ role, leader, term, voters, nodeId }: RaftStatus): string[] {
-  const quorum = Math.floor(voters.length / 2) + 1;
   if (role === "candidate") {
     return [
       `${nodeId} knows of no leader in term ${term} and asks for votes: ` +
-        `it needs ${quorum} of ${voters.length} voters to answer and agree`,
+        `it needs ${majorityOf(voters)} of ${voters.length} voters to respond and agree`,
     ];
   }
   if (leader === undefined) return [`${nodeId} knows of no leader in term ${term} yet`];
   return [];
 }
 
-function followerTrouble({
-  followers,
-  lastIndex,
-  commitIndex,
-  voters,
-  nodeId,
-}: RaftStatus): string[] {
-  if (!followers) return [];
-  const trouble = Object.entries(followers).flatMap(([id, follower]) => {
-    const { active, state, matchIndex, isVoter } = follower;
-    if (!isVoter) {
-      return [`${id} has ${matchIndex} of ${lastIndex} entries, and votes when it has caught up`];
+function followerTrouble({ followers = {}, lastIndex, learners }: RaftStatus): string[] {
+  return Object.entries(followers).flatMap(([id, { active, state, matchIndex, isVoter }]) => {
+    if (!isVoter && !learners.includes(id)) {
+      return [`${id} is joining or leaving, and has ${matchIndex} of ${lastIndex} entries`];
     }
     if (!active && matchIndex < lastIndex) return [`${id} has not answered recently`];
-    if (state === "snapshot")
-      return [`${id} is being sent a snapshot: the entries it lacks are gone`];
-    if (state === "probe") return [`${id}: it is not known yet where its log ends`];
+    if (state === "snapshot") {
+      return [`${id} is being sent a snapshot: the entries it needs were compacted`];
+    }
+    if (state === "probe") return [`${id} has not yet reported where its log ends`];
     return [];
   });
-  if (commitIndex === lastIndex) return trouble;
-  const have = Object.values(followers).filter(
+}
+
+function commitTrouble(status: RaftStatus): string[] {
+  const { followers, lastIndex, commitIndex, voters, nodeId } = status;
+  if (!followers || commitIndex === lastIndex) return [];
+  const replicas = Object.values(followers).filter(
     ({ matchIndex, isVoter }) => isVoter && matchIndex > commitIndex,
-  ).length;
-  const quorum = Math.floor(voters.length / 2) + 1;
+  );
   return [
-    ...trouble,
-    `entry ${commitIndex + 1} is not committed: besides ${nodeId}, ${have} of ` +
-      `${voters.length - 1} followers have it, and ${quorum} of ${voters.length} disks must`,
+    `entry ${commitIndex + 1} is not committed: besides ${nodeId}, ${replicas.length} of ` +
+      `${voters.length - 1} followers have it, and it must be on ${majorityOf(voters)} of ` +
+      `${voters.length} disks`,
   ];
+}
+
+function majorityOf(voters: readonly string[]): number {
+  return Math.floor(voters.length / 2) + 1;
 }

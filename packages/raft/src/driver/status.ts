@@ -19,7 +19,7 @@ export function statusOf(core: RaftCore, appliedIndex: number): RaftStatus {
     firstIndex: log.firstIndex,
     snapshotIndex: server.snapshot.index,
     voters: server.voters.ids,
-    learners: [],
+    learners: server.voters.learners,
     followers: leadership && followersOf(core, leadership),
   };
 }

@@ -145,6 +145,16 @@ export class Progress {
     return true;
   }
 
+  /**
+   * Discards what the follower has acknowledged, because it may have been wiped since. This is
+   * always safe. If the follower still has its log, one probe restores the match index.
+   */
+  forgetMatch(): void {
+    if (this.matchIndex === 0) return;
+    if (this.state !== "snapshot") this.probeFrom(this.matchIndex + 1);
+    this.matchIndex = 0;
+  }
+
   probeFrom(nextIndex: number): void {
     this.#enter("probe");
     this.nextIndex = Math.max(nextIndex, this.matchIndex + 1);

@@ -1,5 +1,4 @@
 import { type Clock, Listeners } from "@quorate/runtime";
-import { ReplicationError } from "../replication-error.ts";
 
 type LeaderListener = (leader: string | undefined, term: number) => void;
 
@@ -13,9 +12,13 @@ export class LeaderWatch {
     return this.#listeners.add(listener);
   }
 
-  /** Resolves with the next leader besides `nodeId`. @throws {ReplicationError} `unavailable` when there is none in time. */
-  another(nodeId: string, clock: Clock, timeoutMs: number): Promise<string> {
-    return new Promise((resolve, reject) => {
+  /** Resolves with undefined if no other node becomes leader within `timeoutMs`. */
+  nextLeaderOtherThan(
+    nodeId: string,
+    clock: Clock,
+    timeoutMs: number,
+  ): Promise<string | undefined> {
+    return new Promise((resolve) => {
       const unsubscribe = this.onLeader((leader) => {
         if (leader === undefined || leader === nodeId) return;
         unsubscribe();
@@ -24,7 +27,7 @@ export class LeaderWatch {
       });
       const timer = clock.setTimer(timeoutMs, () => {
         unsubscribe();
-        reject(new ReplicationError("unavailable", `nobody took over from ${nodeId}`));
+        resolve(undefined);
       });
     });
   }

@@ -1,3 +1,4 @@
 export { driverFaultCases } from "./driver-fault-cases.ts";
 export { memberCases } from "./member-cases.ts";
+export { membershipSafetyCases } from "./membership-safety-cases.ts";
 export { crashAtEachStep, recoveryCases } from "./recovery-cases.ts";
