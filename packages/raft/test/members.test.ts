@@ -184,7 +184,7 @@ describe("a learner", () => {
   it("counts for no quorum, never campaigns and cannot be given leadership", () => {
     const cluster = withLearner();
     expect(cluster.act("n1", (core) => core.handOver("n4"))).toBe(false);
-    cluster.delivers = isolated("n2", "n3");
+    cluster.delivers = ({ from, to }) => [from, to].every((id) => id === "n1" || id === "n4");
     cluster.propose("n1", "b");
     cluster.run(1_000);
     expect(cluster.logOf("n4")).toContain("1:b");

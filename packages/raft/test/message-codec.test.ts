@@ -2,6 +2,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { createEntry, decodeMessage, encodeMessage, type Message } from "../src/index.ts";
 
+const MEMBERS = new TextEncoder().encode('{"voters":["a"],"learners":["b"]}');
 const number = fc.nat({ max: Number.MAX_SAFE_INTEGER });
 const position = fc.record({ index: number, term: number });
 const entry = fc
@@ -10,7 +11,9 @@ const entry = fc
     kind: fc.constantFrom("noop", "command", "configuration"),
     payload: fc.uint8Array({ maxLength: 300 }),
   })
-  .map(({ term, kind, payload }) => createEntry(term, kind, payload));
+  .map(({ term, kind, payload }) =>
+    createEntry(term, kind, kind === "configuration" ? MEMBERS : payload),
+  );
 
 function of(type: Message["type"], fields: object): fc.Arbitrary<Message> {
   return fc.record({ type: fc.constant(type), term: number, ...fields }) as fc.Arbitrary<Message>;
@@ -61,6 +64,16 @@ describe("messages as bytes", () => {
       }),
     );
   });
+
+  it.each(["", "null", "{}", '{"voters":[]}', '{"voters":[1]}', '{"voters":["a"],"learners":"b"}'])(
+    "an append with the configuration %j is rejected",
+    (text) => {
+      const entries = [createEntry(1, "configuration", new TextEncoder().encode(text))];
+      const previous = { index: 0, term: 0 };
+      const sent = { type: "append-request", term: 1, previous, commitIndex: 0, entries } as const;
+      expect(decodeMessage(encodeMessage(sent))).toBeUndefined();
+    },
+  );
 
   it("garbage is refused, or is a message that a core could have sent; it never throws", () => {
     fc.assert(

@@ -294,7 +294,7 @@ describe("a Raft node", () => {
       "maxInflightBytes must be an integer from 1 to",
     ],
     [{ voters: ["n1"], maxCommandBytes: 2 ** 24 }, "less than the transport's maxMessageBytes"],
-    [{ voters: ["n1"], directory: "" }, "directory must not be empty"],
+    [{ voters: ["n1"], directory: "" }, "directory must be a non-empty string"],
   ])("options out of range are refused by name: %j", async (options, message) => {
     const cluster = await started({}, 1);
     const [{ transport }] = cluster.members as [Member<Ledger>];

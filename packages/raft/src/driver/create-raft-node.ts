@@ -1,4 +1,9 @@
-import { bytesInMemory, ReconfigurableLog, STATE_MACHINE_RULE, validate } from "@quorate/replication/driver";
+import {
+  bytesInMemory,
+  ReconfigurableLog,
+  STATE_MACHINE_RULE,
+  validate,
+} from "@quorate/replication/driver";
 import type { StateMachine } from "@quorate/replication";
 import { systemClock, systemRandom } from "@quorate/runtime";
 import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
@@ -25,7 +30,11 @@ export function createRaftNode<S extends StateMachine>(
   options: RaftOptions,
   dependencies: RaftDependencies<S>,
 ): RaftNode<S> {
-  validate.options<RaftDependencies<StateMachine>>("createRaftNode", dependencies, DEPENDENCY_RULES);
+  validate.options<RaftDependencies<StateMachine>>(
+    "createRaftNode",
+    dependencies,
+    DEPENDENCY_RULES,
+  );
   const { transport, machine, clock = systemClock, random = systemRandom } = dependencies;
   const { failureDetector } = dependencies;
   const { nodeId } = transport;
