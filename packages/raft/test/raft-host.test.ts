@@ -1,8 +1,8 @@
 import { Ledger } from "@quorate/replication/compliance";
-import { seededRandom } from "@quorate/runtime";
+import { type FileSystem, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
 import { createMemoryNetwork, type MemoryNetwork, type Transport } from "@quorate/transport";
-import { beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { RaftHost, type RaftNode, recoverRaftHost } from "../src/index.ts";
 import { bytes } from "./core-cluster.ts";
 
@@ -149,5 +149,81 @@ describe("many groups in a process", () => {
     await until(() => again.machine.lines.length === 1);
     expect(again.machine.lines).toEqual(["first in group-7"]);
     await stop();
+  });
+});
+
+describe("deleting a group", () => {
+  const SNAPSHOTS = "/n1/snapshots/gone";
+
+  /** Opens a host whose groups have one voter. */
+  async function open(fileSystem: FileSystem): Promise<{
+    host: RaftHost;
+    write: (group: string, text: string) => Promise<RaftNode<Ledger>>;
+  }> {
+    const clock = new VirtualClock();
+    const transport = createMemoryNetwork({}, { clock }).transport("n1");
+    await transport.start();
+    const host = await RaftHost.open({ directory: "/n1" }, { transport, clock, fileSystem });
+    const write = async (group: string, text: string): Promise<RaftNode<Ledger>> => {
+      const node = host.createNode({ group, voters: ["n1"] }, new Ledger());
+      await node.start();
+      const outcome = node.propose(bytes(text), { forward: true });
+      await clock.advance(300);
+      expect(await outcome).toMatchObject({ kind: "committed" });
+      return node;
+    };
+    return { host, write };
+  }
+
+  it("stops its node, removes its data durably and frees its name", async () => {
+    const disk = new MemoryFileSystem();
+    const first = await open(disk);
+    await first.write("kept", "a");
+    const old = await first.write("gone", "old");
+    await old.takeSnapshot();
+    await first.host.deleteGroup("gone");
+    await first.host.deleteGroup("never-existed");
+    expect(old.status().role).toBe("stopped");
+    expect(first.host.groups).toEqual(["kept"]);
+    await first.host.stop();
+    disk.crash();
+    expect(await disk.list(SNAPSHOTS)).toEqual([]);
+    const second = await open(disk);
+    expect(second.host.groups).toEqual(["kept"]);
+    expect((await second.write("kept", "b")).machine.lines).toEqual(["a", "b"]);
+    expect((await second.write("gone", "new")).machine.lines).toEqual(["new"]);
+    const deleted = second.host.deleteGroup("gone");
+    expect((await second.write("gone", "newer")).machine.lines).toEqual(["newer"]);
+    await deleted;
+    await second.host.stop();
+    const third = await open(disk);
+    expect((await third.write("gone", "last")).machine.lines).toEqual(["newer", "last"]);
+    await third.host.stop();
+  });
+
+  it.each(["a restart", "the next node"])("is finished by %s if it was interrupted", async (by) => {
+    const disk = new MemoryFileSystem();
+    let opened = await open(disk);
+    await (await opened.write("gone", "old")).takeSnapshot();
+    vi.spyOn(disk, "remove").mockRejectedValueOnce(new Error("I/O error"));
+    await expect(opened.host.deleteGroup("gone")).rejects.toMatchObject({ code: "storage-failed" });
+    if (by === "a restart") {
+      await opened.host.stop();
+      disk.crash();
+      opened = await open(disk);
+      expect(await disk.list(SNAPSHOTS)).toEqual([]);
+    }
+    expect((await opened.write("gone", "new")).machine.lines).toEqual(["new"]);
+    await opened.host.stop();
+  });
+
+  it("rejects a name that is a path, a second running node, and use after a stop", async () => {
+    const { host, write } = await open(new MemoryFileSystem());
+    for (const name of ["..", "a/b", ""])
+      await expect(host.deleteGroup(name)).rejects.toThrow("group");
+    await write("kept", "a");
+    await expect(write("kept", "b")).rejects.toThrow("already has a running node");
+    await host.stop();
+    await expect(host.deleteGroup("kept")).rejects.toMatchObject({ code: "stopped" });
   });
 });

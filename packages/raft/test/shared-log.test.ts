@@ -93,11 +93,34 @@ describe("a log that groups share", () => {
         for (const [group, { firstIndex, lastIndex, entries }] of plain) {
           expect(shown(await log.read(group, firstIndex, lastIndex))).toEqual(shown(entries));
         }
+        if (random.next() < 0.3) {
+          const group = pick(random, GROUPS);
+          await log.delete(group, async () => {});
+          plain.set(group, new PlainLog());
+        }
         await log.close();
         disk.crash(random);
       }
     },
   );
+
+  it("reclaims the space of a deleted group, which does not return after a crash", async () => {
+    const disk = new MemoryFileSystem();
+    const log = await open(disk);
+    await log.append("kept", NOTHING, hardState(1));
+    const entries = Array.from({ length: 50 }, () => createEntry(1, "command", new Uint8Array(99)));
+    for (let firstIndex = 1; firstIndex < 500; firstIndex += entries.length) {
+      await log.append("gone", { resetTo: undefined, firstIndex, entries }, hardState(1));
+    }
+    const files = (await disk.list("/log")).length;
+    await log.delete("gone", async () => {});
+    await log.close();
+    disk.crash();
+    expect((await disk.list("/log")).length).toBeLessThan(files / 2);
+    const again = await open(disk);
+    expect(again.groups).toEqual(["kept"]);
+    expect(again.deletingGroups).toEqual([]);
+  });
 
   it("stays about as long as what its groups need of it", async () => {
     const disk = new MemoryFileSystem();

@@ -1,10 +1,12 @@
 import type { SharedRecord } from "./shared-log-record.ts";
 
-/** Where the records of a group stand that it needs: its last hard state, and its entries. */
+/** The places in the shared log of a group's live records: its last hard state and its entries. */
 export class GroupPlaces {
   hardStatePlace: number | undefined;
+  /** Set while the group is being deleted. The group then has no other live record. */
+  deletionPlace: number | undefined;
   #firstIndex: number;
-  /** Of the entries from `#firstIndex` on. */
+  /** Places of the entries from `#firstIndex` on. */
   #entries: number[] = [];
 
   constructor(firstIndex: number = 1) {
@@ -12,6 +14,7 @@ export class GroupPlaces {
   }
 
   get count(): number {
+    if (this.deletionPlace !== undefined) return 1;
     return this.#entries.length + (this.hardStatePlace === undefined ? 0 : 1);
   }
 
@@ -29,12 +32,14 @@ export class GroupPlaces {
 
   get(record: SharedRecord): number | undefined {
     if (record.kind === "hard-state") return this.hardStatePlace;
+    if (record.kind === "deleting") return this.deletionPlace;
     return record.kind === "entry" ? this.entryAt(record.index) : undefined;
   }
 
-  /** Of an entry that is known, or the next one. */
+  /** An entry record must be an existing entry or the next one. */
   set(record: SharedRecord, place: number): void {
     if (record.kind === "hard-state") this.hardStatePlace = place;
+    if (record.kind === "deleting") this.deletionPlace = place;
     if (record.kind === "entry") this.#entries[record.index - this.#firstIndex] = place;
   }
 

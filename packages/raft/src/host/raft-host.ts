@@ -1,5 +1,10 @@
-import type { StateMachine } from "@quorate/replication";
-import { FailureDetector, requireThat } from "@quorate/replication/driver";
+import { ReplicationError, type StateMachine } from "@quorate/replication";
+import {
+  FailureDetector,
+  NODE_OPTION_RULES,
+  requireThat,
+  validate,
+} from "@quorate/replication/driver";
 import {
   type Clock,
   type FileSystem,
@@ -8,26 +13,36 @@ import {
   systemFileSystem,
   systemRandom,
 } from "@quorate/runtime";
+import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import type { Transport } from "@quorate/transport";
-import { createRaftNode } from "../driver/create-raft-node.ts";
+import { createRaftNode, DEPENDENCY_RULES } from "../driver/create-raft-node.ts";
 import type { RaftNode } from "../driver/raft-node.ts";
-import type { RaftOptions } from "../options.ts";
+import { DIRECTORY_RULE, GROUP_OPTION_RULES, type RaftOptions } from "../options.ts";
 import { SharedLog } from "./shared-log.ts";
-import { SharedStorage } from "./shared-storage.ts";
+import { removeSnapshots, SharedStorage } from "./shared-storage.ts";
 
 const MIB = 1024 * 1024;
 
 export interface RaftHostOptions {
-  /** Where this process keeps the data of all its groups; made when it does not exist. */
+  /** Data directory for all groups of this process, created if missing. */
   readonly directory: string;
-  /** Milliseconds between two signs of life, to each process with which a quiet group is shared. @default 100 */
+  /**
+   * Interval between heartbeats to each process that shares an idle group, in ms.
+   *
+   * @default 100
+   */
   readonly heartbeatMs?: number;
-  /** Milliseconds without one after which such a group's leader is taken for dead. @default 500 */
+  /**
+   * Time without a heartbeat reply after which a process is suspected and its idle groups wake up,
+   * in ms.
+   *
+   * @default 500
+   */
   readonly suspectAfterMs?: number;
 }
 
 export interface RaftHostDependencies {
-  /** Names this process. The caller starts it before the host, and stops it after. */
+  /** Determines this process's name. Start it before the host and stop it afterwards. */
   readonly transport: Transport;
   /** @default systemClock */
   readonly clock?: Clock;
@@ -37,7 +52,7 @@ export interface RaftHostDependencies {
   readonly fileSystem?: FileSystem;
 }
 
-/** As of any node; these defaults are lower, since each group has its own. */
+/** Options of a node in a host. Two defaults are lower, because they apply to each group. */
 export interface HostedNodeOptions extends Omit<RaftOptions, "directory"> {
   readonly group: string;
   /** @default 8_388_608 */
@@ -46,9 +61,34 @@ export interface HostedNodeOptions extends Omit<RaftOptions, "directory"> {
   readonly maxLogBytesInMemory?: number;
 }
 
+const HOST_RULES: OptionRules<RaftHostOptions> = {
+  directory: DIRECTORY_RULE,
+  heartbeatMs: is.positiveNumber,
+  suspectAfterMs: is.positiveNumber,
+};
+
+const HOST_DEPENDENCY_RULES: OptionRules<RaftHostDependencies> = {
+  transport: DEPENDENCY_RULES.transport,
+  clock: DEPENDENCY_RULES.clock,
+  random: DEPENDENCY_RULES.random,
+  fileSystem: critical(is.object("a FileSystem", ["open", "list", "remove"])),
+};
+
+/** A group's name is also the name of its snapshot directory. */
+const GROUP_RULE: Rule = {
+  expected: `${NODE_OPTION_RULES.group.expected}, other than "." and ".."`,
+  accepts: (value) => NODE_OPTION_RULES.group.accepts(value) && value !== "." && value !== "..",
+};
+
+const HOSTED_NODE_RULES: OptionRules<HostedNodeOptions> = {
+  ...GROUP_OPTION_RULES,
+  group: required(GROUP_RULE),
+};
+
 /**
- * Many Raft groups in one process. They share a log, and so their writes to the disk; and groups without work
- * send nothing and have no timer, since the process watches the others for all of them.
+ * Runs many Raft groups in one process. The groups share a log, and therefore their disk writes. An
+ * idle group sends no messages and has no timer, because the host monitors the other processes on
+ * behalf of all groups.
  */
 export class RaftHost implements AsyncDisposable {
   readonly #directory: string;
@@ -56,6 +96,8 @@ export class RaftHost implements AsyncDisposable {
   readonly #log: SharedLog;
   readonly #failureDetector: FailureDetector;
   readonly #nodes = new Map<string, RaftNode<StateMachine>>();
+  /** By group: resolves when its replaced nodes have stopped and its deletion has finished. */
+  readonly #pending = new Map<string, Promise<void>>();
   #stopping: Promise<void> | undefined;
 
   private constructor(
@@ -71,54 +113,92 @@ export class RaftHost implements AsyncDisposable {
   }
 
   /**
-   * Reads the log of all groups.
+   * Opens the shared log, and finishes any deletion that a crash interrupted.
    *
-   * @throws {ReplicationError} `damaged`.
+   * @throws {ReplicationError} `invalid-option`, `damaged` or `storage-failed`.
    */
   static async open(
     options: RaftHostOptions,
-    {
+    dependencies: RaftHostDependencies,
+  ): Promise<RaftHost> {
+    const checked = validate.options("RaftHost.open", options, HOST_RULES);
+    const {
       transport,
       clock = systemClock,
       random = systemRandom,
       fileSystem = systemFileSystem,
-    }: RaftHostDependencies,
-  ): Promise<RaftHost> {
-    requireThat(options.directory !== "", "directory must not be empty");
+    } = validate.options("RaftHost.open", dependencies, HOST_DEPENDENCY_RULES);
     const log = await SharedLog.open(
-      { directory: `${options.directory}/log` },
+      { directory: `${checked.directory}/log` },
       { fileSystem, random },
     );
-    return new RaftHost(options, { transport, clock, random, fileSystem }, log);
+    const host = new RaftHost(checked, { transport, clock, random, fileSystem }, log);
+    try {
+      for (const group of log.deletingGroups) await host.#deleteData(group);
+    } catch (error) {
+      await host.stop().catch(() => {}); // The first error is the informative one.
+      throw error;
+    }
+    return host;
   }
 
-  /** The groups that this process has data of, whether or not their nodes run. */
+  /** The groups that have data in this host, whether or not their nodes are running. */
   get groups(): readonly string[] {
     return this.#log.groups;
   }
 
   /**
-   * Makes this process' node of a group; `start` lets it join. One at a time a group: the next may be made when
-   * the one before has stopped.
+   * Creates this process's node of a group. Call `start` to join the group. A group has one node at
+   * a time: creating another stops an earlier one that has not started yet.
    *
-   * @throws {ReplicationError} `invalid-option`.
+   * @throws {ReplicationError} `invalid-option`, also if the group has a running node; `stopped`.
    */
   createNode<S extends StateMachine>(options: HostedNodeOptions, machine: S): RaftNode<S> {
-    const { group, voters } = options;
-    const { transport, fileSystem } = this.#dependencies;
-    const directory = `${this.#directory}/snapshots/${group}`;
-    const owner = { group, voters, directory, nodeId: transport.nodeId };
-    const storage = new SharedStorage(owner, this.#log, fileSystem);
-    const limits = { snapshotAfterBytes: 8 * MIB, maxLogBytesInMemory: MIB };
-    const node = createRaftNode(
-      { ...limits, ...options, directory },
-      { ...this.#dependencies, machine, storage, failureDetector: this.#failureDetector },
+    const checked = validate.options("createNode", options, HOSTED_NODE_RULES);
+    const { group, voters } = checked;
+    this.#requireRunning();
+    requireThat(
+      (this.#nodes.get(group)?.status().role ?? "stopped") === "stopped",
+      `group ${group} already has a running node in this host; stop it first`,
     );
+    const { transport, clock, random, fileSystem } = this.#dependencies;
+    const directory = this.#snapshotDirectory(group);
+    const whenFree = (): Promise<void> => free;
+    const owner = { group, voters, directory, nodeId: transport.nodeId, whenFree };
+    const storage = new SharedStorage(owner, this.#log, fileSystem);
+    const node = createRaftNode(
+      { snapshotAfterBytes: 8 * MIB, maxLogBytesInMemory: MIB, ...checked, directory },
+      { transport, clock, random, machine, storage, failureDetector: this.#failureDetector },
+    );
+    const free = this.#retireNode(group, async () => {
+      // An earlier `deleteGroup` may have failed halfway.
+      if (this.#log.isDeleting(group)) await this.#deleteData(group);
+    });
     this.#nodes.set(group, node);
     return node;
   }
 
-  /** Stops all nodes, and closes the log. */
+  /**
+   * Stops this process's node of a group and permanently deletes its log and snapshots. The deletion
+   * is durable when the promise resolves, and a crash leaves the group either intact or deleted.
+   * Does nothing if the group has no data here.
+   *
+   * Other processes keep their replicas. To delete a whole group, call this on each of them. To take
+   * only this process out, first remove it with `reconfigure`. A later node of the same name starts
+   * empty, like any node whose directory was wiped.
+   *
+   * @throws {ReplicationError} `invalid-option`, `stopped`, or `storage-failed`, after which the
+   * call can be repeated.
+   */
+  async deleteGroup(group: string): Promise<void> {
+    validate.argument("group", group, GROUP_RULE);
+    this.#requireRunning();
+    await this.#retireNode(group, async () => {
+      if (this.#log.has(group)) await this.#deleteData(group);
+    });
+  }
+
+  /** Stops all nodes and closes the log. */
   stop(): Promise<void> {
     this.#stopping ??= this.#stop();
     return this.#stopping;
@@ -128,9 +208,45 @@ export class RaftHost implements AsyncDisposable {
     return this.stop();
   }
 
+  #requireRunning(): void {
+    if (this.#stopping) throw new ReplicationError("stopped", "the RaftHost has stopped");
+  }
+
+  #snapshotDirectory(group: string): string {
+    return `${this.#directory}/snapshots/${group}`;
+  }
+
+  /** Stops a group's node, and runs `next` after that and after the group's earlier operations. */
+  #retireNode(group: string, next: () => Promise<void>): Promise<void> {
+    const earlier = [this.#pending.get(group), this.#nodes.get(group)?.stop()];
+    this.#nodes.delete(group);
+    const result = Promise.allSettled(earlier).then(next);
+    const forget = (): void => {
+      if (this.#pending.get(group) === pending) this.#pending.delete(group);
+    };
+    const pending = result.then(forget, forget);
+    this.#pending.set(group, pending);
+    return result;
+  }
+
+  async #deleteData(group: string): Promise<void> {
+    const directory = this.#snapshotDirectory(group);
+    try {
+      await this.#log.delete(group, () =>
+        removeSnapshots(directory, this.#dependencies.fileSystem),
+      );
+    } catch (cause) {
+      const message = `could not delete group ${group} from ${this.#directory}: ${String(cause)}`;
+      throw new ReplicationError("storage-failed", message, { cause });
+    }
+  }
+
   async #stop(): Promise<void> {
-    await Promise.all([...this.#nodes.values()].map((node) => node.stop()));
+    const stopping = [...this.#nodes.values()].map((node) => node.stop());
+    // Close the log even if a node fails to stop, and report that failure afterwards.
+    await Promise.allSettled([...stopping, ...this.#pending.values()]);
     this.#failureDetector.stop();
     await this.#log.close();
+    await Promise.all(stopping);
   }
 }

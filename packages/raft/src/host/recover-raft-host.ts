@@ -10,12 +10,14 @@ import { SharedLog } from "./shared-log.ts";
 import { SharedStorage } from "./shared-storage.ts";
 
 /**
- * `recoverRaft` for a `RaftHost`: makes one process the only member of all its groups, after the data of a majority
- * was lost for good. Returns what became of each. A crash leaves some groups as they were; done again, it makes up
- * for that.
+ * Same as `recoverRaft`, for a `RaftHost`: makes one process the only member of all its groups
+ * after a majority has permanently lost its data. A crash can leave some groups unchanged; call it
+ * again to finish.
  *
- * @throws {ReplicationError} `wrong-directory`: the data is another process', or there is none; `damaged`.
- * @throws {FileSystemError} `in-use`: another has taken the directory by `lockFolder`.
+ * @returns The result for each group, by name.
+ * @throws {ReplicationError} `wrong-directory` if the directory has no data or belongs to another
+ * process; `damaged`.
+ * @throws {FileSystemError} `in-use` if the directory is locked.
  */
 export function recoverRaftHost(
   options: RecoverOptions,

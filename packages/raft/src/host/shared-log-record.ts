@@ -8,31 +8,35 @@ import {
 } from "../storage/hard-state-record.ts";
 
 /*
- * The records of a log that several groups share. Each begins with its CRC-32, since one that is read by its
- * place is not checked by the log; then stand its kind and the group's name.
+ * The record format of the shared log: a CRC-32, the kind, the group's name, then the body. Records
+ * have their own checksum because the log does not verify a record that is read by its place.
  */
 
 const CRC_BYTES = 4;
 const NO_CRC = new Uint8Array(CRC_BYTES);
-/** Checksum, kind, a group's name of 64 letters with its length, and an index. */
-const MOST_HEAD_BYTES = CRC_BYTES + 1 + 1 + 64 + 8;
-const KINDS = ["hard-state", "entry", "cut", "reset"] as const;
+/** Checksum, kind, a group name of up to 64 characters with its length, and an index. */
+const MAX_HEADER_BYTES = CRC_BYTES + 1 + 1 + 64 + 8;
+const KINDS = ["hard-state", "entry", "cut", "reset", "deleting", "deleted"] as const;
 
 export type SharedRecord = { readonly group: string } & (
   | { readonly kind: "hard-state"; readonly hardState: HardStateRecord }
   | { readonly kind: "entry"; readonly index: number; readonly entry: Entry }
-  /** What the group's log had after `index` is gone. */
+  /** Discards the group's entries after `index`. */
   | { readonly kind: "cut"; readonly index: number }
-  /** All of it is gone, and it goes on after `index`. */
+  /** Discards all of the group's entries. Its log continues after `index`. */
   | { readonly kind: "reset"; readonly index: number }
+  /** The group's earlier records are void, and its snapshot files must be removed. */
+  | { readonly kind: "deleting" }
+  /** The snapshot files are removed too, so the name is free. */
+  | { readonly kind: "deleted" }
 );
 
 export function encodeRecord(record: SharedRecord): Uint8Array {
   const payloadBytes = record.kind === "entry" ? record.entry.record.length : 0;
-  const writer = new ByteWriter(MOST_HEAD_BYTES + payloadBytes).raw(NO_CRC);
+  const writer = new ByteWriter(MAX_HEADER_BYTES + payloadBytes).raw(NO_CRC);
   writer.byte(KINDS.indexOf(record.kind)).name(record.group);
   if (record.kind === "hard-state") writer.raw(encodeHardState(record.hardState));
-  else writer.number(record.index);
+  else if ("index" in record) writer.number(record.index);
   if (record.kind === "entry") writer.raw(record.entry.record);
   const bytes = writer.since(0);
   new DataView(bytes.buffer, bytes.byteOffset).setUint32(0, crc32(bytes.subarray(CRC_BYTES)), true);
@@ -40,17 +44,18 @@ export function encodeRecord(record: SharedRecord): Uint8Array {
 }
 
 /**
- * An entry shares the memory of `bytes`.
+ * A decoded entry shares the memory of `bytes`.
  *
- * @param isChecked whether the log has checked them already
+ * @param isChecked Whether the log has already verified the bytes.
  * @throws {ReplicationError} `damaged`.
  */
 export function decodeRecord(bytes: Uint8Array, isChecked = false): SharedRecord {
   const reader = new ByteReader(bytes, damaged);
   const [one = 0, two = 0, three = 0, four = 0] = reader.raw(CRC_BYTES);
   const crc = (one | (two << 8) | (three << 16) | (four << 24)) >>> 0;
-  if (!isChecked && crc !== crc32(bytes.subarray(CRC_BYTES)))
-    throw damaged("its checksum does not fit");
+  if (!isChecked && crc !== crc32(bytes.subarray(CRC_BYTES))) {
+    throw damaged("its checksum does not match");
+  }
   const kind = KINDS[reader.byte()];
   const group = reader.name();
   switch (kind) {
@@ -59,6 +64,9 @@ export function decodeRecord(bytes: Uint8Array, isChecked = false): SharedRecord
     case "cut":
     case "reset":
       return { kind, group, index: reader.number() };
+    case "deleting":
+    case "deleted":
+      return { kind, group };
     case "entry": {
       const index = reader.number();
       const entry = entryOf(reader.rest());
@@ -67,7 +75,7 @@ export function decodeRecord(bytes: Uint8Array, isChecked = false): SharedRecord
     }
     case undefined:
   }
-  throw damaged("it is not one that this version writes");
+  throw damaged("its format is unknown to this version");
 }
 
 function damaged(reason: string): ReplicationError {

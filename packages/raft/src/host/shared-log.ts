@@ -5,43 +5,48 @@ import type { Write } from "../core/persistence.ts";
 import type { HardStateRecord } from "../storage/hard-state-record.ts";
 import type { FoundRecords } from "../storage/recovered-state.ts";
 import { inOurTerms } from "../storage/wal-storage.ts";
-import { foundGroups, type FoundGroup } from "./found-groups.ts";
+import { replayGroups, type ReplayedGroup } from "./replay-groups.ts";
 import { GroupPlaces } from "./group-places.ts";
 import { decodeRecord, encodeRecord, type SharedRecord } from "./shared-log-record.ts";
 
 export interface SharedLogOptions {
   readonly directory: string;
-  /** Bytes of one file, by which space is given back. @default 8 MiB */
+  /** Size of one segment file, the unit in which space is reclaimed. @default 8 MiB */
   readonly segmentBytes?: number;
-  /** Records beyond twice those that are needed, before cleaning begins: a start reads them all. @default 5_000 */
+  /**
+   * Cleaning starts when the log has this many records more than twice the live ones. A start reads
+   * all records.
+   *
+   * @default 5_000
+   */
   readonly slackRecords?: number;
 }
 
 /**
- * The entries and hard states of many Raft groups in one write-ahead log: one file, and one write to the disk
- * for all that they write at the same time. An index in memory says where the records stand that are needed;
- * the others are cleaned away from the oldest end.
+ * Stores the entries and hard states of many Raft groups in one write-ahead log, so that concurrent
+ * writes of different groups share one disk write. An in-memory index has the place of each live
+ * record. A cleaner removes the other records, oldest first.
  */
 export class SharedLog {
   readonly #log: Wal;
   readonly #groups = new Map<string, GroupPlaces>();
-  /** What was in the log when it was opened, until its group asks for it. */
-  readonly #found: Map<string, FoundGroup>;
+  /** Each group's records as of opening the log. Released when the group is loaded. */
+  readonly #replayed: Map<string, ReplayedGroup>;
   readonly #cleaner: LogCleaner;
-  /** The last record before each write that is under way, in their order. */
-  readonly #underWay: number[] = [];
+  /** For each write in flight, in order, the index of the record before it. */
+  readonly #inFlight: number[] = [];
   #live = 0;
 
-  private constructor(log: Wal, found: Map<string, FoundGroup>, slackRecords: number) {
+  private constructor(log: Wal, replayed: Map<string, ReplayedGroup>, slackRecords: number) {
     this.#log = log;
-    this.#found = found;
-    for (const [group, { places }] of found) {
+    this.#replayed = replayed;
+    for (const [group, { places }] of replayed) {
       this.#groups.set(group, places);
       this.#live += places.count;
     }
     this.#cleaner = new LogCleaner(log, slackRecords, {
       live: () => this.#live,
-      lastSettled: () => this.#underWay[0] ?? Infinity,
+      lastSettled: () => this.#inFlight[0] ?? Infinity,
       isLive: (place, bytes) => this.#isAt(place, decodeRecord(bytes)),
       moved: (from, to, bytes) => {
         const record = decodeRecord(bytes);
@@ -57,29 +62,43 @@ export class SharedLog {
   ): Promise<SharedLog> {
     try {
       const log = await openWal({ ...options, segmentBytes }, dependencies);
-      return new SharedLog(log, await foundGroups(log), slackRecords);
+      return new SharedLog(log, await replayGroups(log), slackRecords);
     } catch (error) {
       throw inOurTerms(error);
     }
   }
 
-  /** Those that have written. */
+  /** The groups that have data, excluding those being deleted. */
   get groups(): readonly string[] {
-    return [...this.#groups.keys()];
+    return [...this.#groups.keys()].filter((group) => this.has(group) && !this.isDeleting(group));
   }
 
-  /** What a group has; to be called when its node starts, and nothing of the one before is under way. */
+  /** The groups whose deletion has started but not finished. */
+  get deletingGroups(): readonly string[] {
+    return [...this.#groups.keys()].filter((group) => this.isDeleting(group));
+  }
+
+  /** Whether the log has a live record of the group. */
+  has(group: string): boolean {
+    return (this.#groups.get(group)?.count ?? 0) > 0;
+  }
+
+  isDeleting(group: string): boolean {
+    return this.#groups.get(group)?.deletionPlace !== undefined;
+  }
+
+  /** Returns a group's records. Call it when a node starts, after its predecessor has stopped. */
   async load(group: string): Promise<FoundRecords> {
-    const found = this.#found.get(group);
-    this.#found.delete(group);
-    if (found) return found;
+    const replayed = this.#replayed.get(group);
+    this.#replayed.delete(group);
+    if (replayed) return replayed;
     const { hardStatePlace: place, firstIndex, lastIndex } = this.#placesOf(group);
     const record = place === undefined ? undefined : decodeRecord(await this.#log.readAt(place));
     const hardState = record?.kind === "hard-state" ? record.hardState : undefined;
     return { hardState, firstIndex, entries: await this.read(group, firstIndex, lastIndex) };
   }
 
-  /** Calls take effect in their order. `hardState`: to be durable no later than the entries. */
+  /** Calls take effect in order. `hardState` becomes durable no later than the entries. */
   async append(
     group: string,
     { resetTo, firstIndex, entries }: Pick<Write, "resetTo" | "firstIndex" | "entries">,
@@ -100,21 +119,29 @@ export class SharedLog {
     for (const [at, entry] of entries.entries()) {
       records.push({ kind: "entry", group, index: firstIndex + at, entry });
     }
-    const before = this.#log.lastIndex;
-    // Until its place is known, a record is known by the number that it has in the log.
-    const numberOf = (at: number): number => -(before + 1 + at);
-    for (const [at, record] of records.entries()) places.set(record, numberOf(at));
-    this.#live += places.count - countBefore;
-    this.#underWay.push(before);
-    const found = await this.#log.appendPlaced(records.map(encodeRecord));
-    this.#underWay.shift();
-    for (const [at, record] of records.entries()) {
-      if (places.get(record) === numberOf(at)) places.set(record, found[at]!);
-    }
-    this.#cleaner.run();
+    await this.#write(places, records, countBefore);
   }
 
-  /** Durable entries, both ends included; none when they were compacted. */
+  /**
+   * Deletes a group that has no running node. A durable `deleting` record comes first, so after a
+   * crash the group is either intact or listed in `deletingGroups`.
+   *
+   * @param removeFiles Durably removes the group's data outside this log.
+   */
+  async delete(group: string, removeFiles: () => Promise<void>): Promise<void> {
+    this.#cleaner.requireSound();
+    const countBefore = this.#placesOf(group).count;
+    const places = new GroupPlaces();
+    this.#groups.set(group, places);
+    this.#replayed.delete(group);
+    await this.#write(places, [{ kind: "deleting", group }], countBefore);
+    await removeFiles();
+    // The cleaner drops the oldest records first, so neither marker has to be kept live.
+    this.#groups.delete(group);
+    await this.#write(new GroupPlaces(), [{ kind: "deleted", group }], places.count);
+  }
+
+  /** Reads the durable entries `first` to `last` inclusive. Returns none if any was compacted. */
   async read(group: string, first: number, last: number): Promise<readonly Entry[]> {
     const entries: Promise<Entry | undefined>[] = [];
     for (let index = first; index <= last; index++) entries.push(this.#read(group, index));
@@ -122,7 +149,7 @@ export class SharedLog {
     return read.every((entry) => entry !== undefined) ? read : [];
   }
 
-  /** A group needs what stands before `index` no more. */
+  /** Releases a group's entries before `index` for cleaning. */
   dropBefore(group: string, index: number): void {
     const places = this.#placesOf(group);
     this.#live -= places.count;
@@ -134,6 +161,26 @@ export class SharedLog {
   async close(): Promise<void> {
     await this.#cleaner.stop();
     await this.#log.close();
+  }
+
+  /** @param countBefore The group's live records before the caller changed `places`. */
+  async #write(
+    places: GroupPlaces,
+    records: readonly SharedRecord[],
+    countBefore: number,
+  ): Promise<void> {
+    const before = this.#log.lastIndex;
+    // Until a record's place is known, its negated index in the log stands in for it.
+    const placeholder = (at: number): number => -(before + 1 + at);
+    for (const [at, record] of records.entries()) places.set(record, placeholder(at));
+    this.#live += places.count - countBefore;
+    this.#inFlight.push(before);
+    const written = await this.#log.appendPlaced(records.map(encodeRecord));
+    this.#inFlight.shift();
+    for (const [at, record] of records.entries()) {
+      if (places.get(record) === placeholder(at)) places.set(record, written[at]!);
+    }
+    this.#cleaner.run();
   }
 
   #placesOf(group: string): GroupPlaces {
@@ -155,7 +202,7 @@ export class SharedLog {
       const record = decodeRecord(await this.#log.readAt(place));
       return record.kind === "entry" ? record.entry : undefined;
     } catch (error) {
-      // The log was cleaned meanwhile: it stands elsewhere now.
+      // The cleaner may have moved the record during the read.
       const isDropped = error instanceof WalError && error.code === "out-of-range";
       const hasMoved = this.#placesOf(group).entryAt(index) !== place;
       if (isDropped && hasMoved) return this.#read(group, index);

@@ -5,7 +5,7 @@ import {
   type Persisted,
   SnapshotStore,
 } from "@quorate/replication/driver";
-import type { FileSystem } from "@quorate/runtime";
+import { type FileSystem, FileSystemError } from "@quorate/runtime";
 import type { Write } from "../core/persistence.ts";
 import type { RecoveredState } from "../core/server.ts";
 import { type HardStateRecord, RecordedBirths } from "../storage/hard-state-record.ts";
@@ -15,7 +15,7 @@ import type { SharedLog } from "./shared-log.ts";
 
 const NO_ENTRIES = { resetTo: undefined, firstIndex: 0, entries: [] } as const;
 
-/** The data of one group: snapshots in a directory of its own, all else in a log with others. */
+/** Storage of one group: snapshots in its own directory, and everything else in the shared log. */
 export class SharedStorage implements RaftStorage {
   readonly snapshots: SnapshotStore;
   readonly births: RecordedBirths = new RecordedBirths((births) => {
@@ -33,7 +33,8 @@ export class SharedStorage implements RaftStorage {
   }
 
   async load(): Promise<RecoveredState> {
-    const { group } = this.#owner;
+    const { group, whenFree } = this.#owner;
+    await whenFree?.();
     await this.snapshots.load();
     const records = await this.#log.load(group);
     requireOwn(records.hardState, this.#owner);
@@ -62,7 +63,7 @@ export class SharedStorage implements RaftStorage {
   }
 
   async compact(base: LogPosition): Promise<void> {
-    // The base's own entry stays, since it tells the base's term.
+    // Keep the base entry, because it records the base's term.
     this.#log.dropBefore(this.#owner.group, base.index);
   }
 
@@ -73,6 +74,23 @@ export interface SharedStorageOptions {
   readonly group: string;
   readonly nodeId: string;
   readonly voters: readonly string[];
-  /** Of the group's snapshots. */
+  /** Directory of the group's snapshots. */
   readonly directory: string;
+  /** Awaited before loading. Resolves once nothing else uses the group's data. */
+  readonly whenFree?: () => Promise<void>;
+}
+
+/** Durably removes a group's snapshot files. The empty directory stays. */
+export async function removeSnapshots(directory: string, fileSystem: FileSystem): Promise<void> {
+  let names: string[];
+  try {
+    names = await fileSystem.list(directory);
+  } catch (error) {
+    if (error instanceof FileSystemError && error.code === "not-found") return;
+    throw error;
+  }
+  for (const name of names) {
+    if (name.startsWith("snapshot-")) await fileSystem.remove(`${directory}/${name}`);
+  }
+  await fileSystem.syncDirectory(directory);
 }

@@ -4,20 +4,26 @@ import type { HardStateRecord } from "../storage/hard-state-record.ts";
 import { GroupPlaces } from "./group-places.ts";
 import { decodeRecord, type SharedRecord } from "./shared-log-record.ts";
 
-/** What a shared log has of a group. */
-export interface FoundGroup {
+/** The records of one group, as read from a shared log. */
+export interface ReplayedGroup {
   readonly hardState: HardStateRecord | undefined;
-  /** Where `entries` begin. */
+  /** Index of the first of `entries`. */
   readonly firstIndex: number;
   readonly entries: readonly Entry[];
   readonly places: GroupPlaces;
 }
 
-/** @throws {ReplicationError} `damaged`. */
-export async function foundGroups(log: Wal): Promise<Map<string, FoundGroup>> {
+/**
+ * Reads the whole log and sorts its records by group.
+ *
+ * @throws {ReplicationError} `damaged`.
+ */
+export async function replayGroups(log: Wal): Promise<Map<string, ReplayedGroup>> {
   const replays = new Map<string, GroupReplay>();
   for await (const { place, record: bytes } of log.read(log.firstIndex)) {
     const record = decodeRecord(bytes, true);
+    if (record.kind === "deleting" || record.kind === "deleted") replays.delete(record.group);
+    if (record.kind === "deleted") continue;
     const replay = replays.get(record.group) ?? new GroupReplay();
     replays.set(record.group, replay);
     replay.take(record, place);
@@ -31,13 +37,14 @@ interface PlacedRecord {
 }
 
 /**
- * Follows the records of one group. The cleaner appends old entries again behind newer ones, and drops where
- * they stood: so they come in any order, and what the group had forgotten may come, too, as far as it was not
- * dropped yet.
+ * Replays the records of one group. The cleaner copies old entries to the end of the log and drops
+ * the originals, so entries can appear in any order. Entries that the group had compacted can
+ * appear too, if they have not been dropped yet.
  */
 class GroupReplay {
   readonly #entries = new Map<number, PlacedRecord & { readonly entry: Entry }>();
   #hardState: (PlacedRecord & { readonly hardState: HardStateRecord }) | undefined;
+  #deletionPlace: number | undefined;
   #lastIndex = 0;
 
   take(record: SharedRecord, place: number): void {
@@ -58,13 +65,19 @@ class GroupReplay {
       case "reset":
         this.#entries.clear();
         this.#lastIndex = record.index;
+        return;
+      case "deleting":
+        this.#deletionPlace = place;
+        return;
+      case "deleted":
     }
   }
 
-  finish(): FoundGroup {
+  finish(): ReplayedGroup {
     let firstIndex = this.#lastIndex + 1;
     while (this.#entries.has(firstIndex - 1)) firstIndex--;
     const places = new GroupPlaces(firstIndex);
+    places.deletionPlace = this.#deletionPlace;
     if (this.#hardState) places.set(this.#hardState.record, this.#hardState.place);
     const entries: Entry[] = [];
     for (let index = firstIndex; index <= this.#lastIndex; index++) {
