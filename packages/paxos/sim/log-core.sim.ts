@@ -4,7 +4,7 @@ import { CORE_COVERAGE, coreTarget } from "@quorate/test-kit/core-run";
 import { LogCoreCluster, type LogEnvelope } from "../test/log-core-cluster.ts";
 import { LogSafety } from "./log-safety.ts";
 
-/** The log's core alone, with voters that stay; the target `paxos` has all the rest. */
+/** The log's core with fixed voters. The `paxos` target adds the driver, storage and network. */
 const target: SimulationTarget = coreTarget<LogEnvelope>({
   name: "log-core",
   coverage: [...CORE_COVERAGE, "snapshots received", "promises in chunks"],

@@ -7,7 +7,7 @@ const mutants: MutantsOfTarget = {
   maxSeeds: 2_000,
   mutants: [
     {
-      bug: "a configuration is used from the slot after the one where it is decided",
+      bug: "a configuration takes effect in the next slot instead of a window later",
       file: `${LOG}/configurations.ts`,
       original: "const from = index + this.#window;",
       planted: "const from = index + 1;",
@@ -21,7 +21,7 @@ const mutants: MutantsOfTarget = {
       firstSeed: 1_001,
     },
     {
-      bug: "new voters are not asked what they have accepted before a leader goes on with its own",
+      bug: "a leader accepts commands before new voters have reported what they accepted",
       file: `${LOG}/leader.ts`,
       original:
         "if (this.#needsPromises || (this.#phase1.findsConfiguration && !isDecided)) return;",
@@ -29,25 +29,43 @@ const mutants: MutantsOfTarget = {
       firstSeed: 1820,
     },
     {
-      bug: "a leader's own promise that came late is never asked for again",
+      bug: "a leader never requests its own promise again if it arrived late",
       file: `${LOG}/leader.ts`,
       original: "if (node === id) this.#member.promiseItself(ballot, from);",
       planted: "if (node === id) return;",
       firstSeed: 2_953,
     },
     {
-      bug: "a change of voters is not filled up with no-ops, and waits for commands",
+      bug: "the window after a configuration is not filled with no-ops",
       file: `${LOG}/leader.ts`,
       original: "while (this.lastIndex < latestFrom - 1) this.append",
       planted: "while (this.lastIndex < -1) this.append",
     },
     {
-      bug: "one that lags and is needed is not told what is decided",
+      bug: "a lagging voter that must lead is not sent the decided slots",
       file: `${LOG}/log-core.ts`,
       original:
         "if (decided < acceptor.decided && !knowsItIsRemoved) this.#sendDecided(from, decided);",
       planted: "",
       firstSeed: 395,
+    },
+    {
+      bug: "a queued command is proposed after its deadline",
+      file: `${LOG}/proposal-queue.ts`,
+      original: "if (this.#nowMs - queuedAtMs <= dropAfterMs) return entry;",
+      planted: "if (dropAfterMs > 0) return entry;",
+    },
+    {
+      bug: "a leader queues commands that will time out before they are proposed",
+      file: `${LOG}/leader.ts`,
+      original: "if (this.#queue.delayMs > timeoutMs) return false;",
+      planted: "",
+    },
+    {
+      bug: "a non-voter that missed its promotion never requests the decided slots",
+      file: `${LOG}/follower.ts`,
+      original: "else if (!isVoter) this.#requestCatchUp();",
+      planted: "",
     },
   ],
 };

@@ -1,12 +1,12 @@
 import { integerBetween, pick } from "@quorate/runtime";
 import type { SimulationTarget } from "@quorate/simulation";
 import { CORE_COVERAGE, coreTarget } from "@quorate/test-kit/core-run";
-import { LogCoreCluster, type LogEnvelope } from "../test/log-core-cluster.ts";
+import { bytes, LogCoreCluster, type LogEnvelope } from "../test/log-core-cluster.ts";
 import { LogSafety } from "./log-safety.ts";
 
 /**
- * The log's core alone, with voters that come, go, and lose their data now and then. In the end
- * everybody is well and is made a voter.
+ * The log's core while voters and learners are added, removed and wiped, and proposals expire. At
+ * the end, every node is healthy and is made a voter.
  */
 const target: SimulationTarget = coreTarget<LogEnvelope>({
   name: "log-members",
@@ -16,6 +16,7 @@ const target: SimulationTarget = coreTarget<LogEnvelope>({
     "nodes wiped",
     "leaders voted out",
     "handovers",
+    "expired commands",
   ],
   sizes: [3, 4, 5],
   maySeparate: false,
@@ -35,8 +36,13 @@ const target: SimulationTarget = coreTarget<LogEnvelope>({
       if (leader === undefined) return;
       const { nodes } = cluster.acceptor(leader).configurations.latest;
       const node = pick(members, cluster.voters);
-      if (!nodes.includes(node)) cluster.reconfigure(leader, { add: node });
-      else if (nodes.length > 1) cluster.reconfigure(leader, { remove: node });
+      const chance = members.next();
+      const force = members.next() < 0.5;
+      if (chance < 0.1) cluster.reconfigure(leader, { voters: [node] }, force);
+      else if (nodes.includes(node)) {
+        if (nodes.length > 1) cluster.reconfigure(leader, { remove: node }, force);
+      } else
+        cluster.reconfigure(leader, chance < 0.3 ? { addLearner: node } : { add: node }, force);
     };
     const handOver = (): void => {
       const leader = cluster.leaders[0];
@@ -44,7 +50,7 @@ const target: SimulationTarget = coreTarget<LogEnvelope>({
       const isUrgent = members.next() < 0.5;
       if (cluster.act(leader, (core) => core.handOver(undefined, isUrgent))) cover("handovers");
     };
-    // One at most, and not in a cluster where it may be the only voter or one of two.
+    // At most one node is wiped, and only if every configuration has a quorum without it.
     let mayWipe = initial >= 3 && members.next() < 0.5;
     const wipe = (id: string): void => {
       const { nodes } = cluster.acceptor(id).configurations.latest;
@@ -59,20 +65,20 @@ const target: SimulationTarget = coreTarget<LogEnvelope>({
       cluster.wipe(id);
       cover("nodes wiped");
     };
-    const wipes = mayWipe;
+    const safety = new LogSafety(cluster);
+    const overload = (): void => {
+      const leader = cluster.leaders[0];
+      if (leader !== undefined && expireCommand(cluster, leader, safety)) cover("expired commands");
+    };
     return {
       cluster,
-      safety: new LogSafety(cluster),
-      // Who has lost its data leaves no room for voters to go.
-      extra: wipes
-        ? [
-            { weight: 0.2, act: wipe },
-            { weight: 1, act: handOver },
-          ]
-        : [
-            { weight: pick(random, [1, 4, 12]), act: change },
-            { weight: 1, act: handOver },
-          ],
+      safety,
+      // With a wiped voter, removing another one could lose the quorum.
+      extra: [
+        mayWipe ? { weight: 0.2, act: wipe } : { weight: pick(random, [1, 4, 12]), act: change },
+        { weight: 1, act: handOver },
+        { weight: 1, act: overload },
+      ],
       look: (id) => {
         for (; ended < cluster.changesEnded.length; ended++) {
           if (cluster.changesEnded[ended]!.index !== undefined) cover("changes in use");
@@ -81,7 +87,7 @@ const target: SimulationTarget = coreTarget<LogEnvelope>({
         if (role === "leader" && !server.isVoter) cover("leaders voted out");
       },
       settle: () => {
-        cluster.run(400); // for the change that is under way
+        cluster.run(400); // Lets a pending change finish.
         for (const voter of [...cluster.voters, ...cluster.voters]) {
           for (let tries = 0; tries < 20; tries++) {
             const leader = cluster.leaders.at(-1);
@@ -101,5 +107,18 @@ const target: SimulationTarget = coreTarget<LogEnvelope>({
     };
   },
 });
+
+/** If the leader's window is full, lets a command expire in its queue. Returns whether it did. */
+function expireCommand(cluster: LogCoreCluster, leader: string, safety: LogSafety): boolean {
+  const { leadership, server } = cluster.core(leader);
+  if (leadership!.lastIndex <= server.acceptor.log.lastIndex) return false;
+  const text = `expired ${safety.expired.size}`;
+  const propose = (): unknown => cluster.act(leader, (core) => core.propose(bytes(text), 1, true));
+  if (typeof propose() !== "number") return false;
+  safety.expired.add(text);
+  cluster.tick(leader, 2);
+  if (typeof propose() === "number") throw new Error(`${leader} queued behind an expired command`);
+  return true;
+}
 
 export default target;

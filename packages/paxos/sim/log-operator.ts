@@ -2,15 +2,15 @@ import type { SwarmContext } from "@quorate/simulation";
 import type { LedgerNode, WatchedLedger } from "@quorate/test-kit/ledger";
 import type { PaxosLogNode } from "../src/log/index.ts";
 
-/** What runs on each node. */
+/** The program that runs on each simulated node. */
 export type PaxosLedger = LedgerNode<PaxosLogNode<WatchedLedger>>;
 
-const LOOK_EVERY_MS = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 
-/** Somebody who looks after a cluster: nodes that lost their data are added anew. */
+/** Models an operator who adds voters again after they have lost their data. */
 export async function takeBackTheWiped(context: SwarmContext<PaxosLedger>): Promise<never> {
   for (;;) {
-    await context.world.sleep(LOOK_EVERY_MS);
+    await context.world.sleep(POLL_INTERVAL_MS);
     const leader = context
       .running()
       .find(({ instance }) => instance!.log.status().role === "leader")?.instance;
@@ -24,10 +24,10 @@ export async function takeBackTheWiped(context: SwarmContext<PaxosLedger>): Prom
   }
 }
 
-/** A node that crashed answers never; undefined then. */
+/** Resolves to undefined after six seconds, because a crashed node never responds. */
 export function answered<R>(
   context: SwarmContext<PaxosLedger>,
-  answer: Promise<R>,
+  response: Promise<R>,
 ): Promise<R | undefined> {
-  return Promise.race([answer, context.world.sleep(6_000).then(() => undefined)]);
+  return Promise.race([response, context.world.sleep(6_000).then(() => undefined)]);
 }

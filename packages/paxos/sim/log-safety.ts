@@ -1,19 +1,22 @@
 import { isSameBallot } from "../src/index.ts";
-import type { LogCoreCluster } from "../test/log-core-cluster.ts";
+import { type LogCoreCluster, textOf } from "../test/log-core-cluster.ts";
 
 /**
- * What must hold of a log after every step: one entry a slot, for ever; each (slot, term) names one
- * entry; who leads the highest ballot can only repeat what is decided; reads are fresh.
+ * Checks the log's invariants after every step. Each slot has one entry forever, and a slot and
+ * term identify one entry. The leader of the highest ballot proposes only the decided entry in a
+ * decided slot. Reads are not stale, and dropped commands are never applied.
  */
 export class LogSafety {
+  /** Commands that expired in a leader's queue. */
+  readonly expired = new Set<string>();
   readonly #cluster: LogCoreCluster;
-  /** By the round and the node that led it. */
+  /** The leader of each round. */
   readonly #leaders = new Map<number, string>();
   readonly #chosen = new Map<number, string>();
   readonly #byTerm = new Map<string, string>();
-  /** By a read's number: what was decided anywhere when it was asked for. */
+  /** For each read, the highest slot decided on any node when the read started. */
   readonly #readFloors = new Map<number, number>();
-  /** In which anybody has proposed anything. */
+  /** The highest round in which any node has proposed. */
   #highestRound = 0;
   #decided = 0;
   #reads = 0;
@@ -30,7 +33,7 @@ export class LogSafety {
     return this.#chosen.size;
   }
 
-  /** Reads that were confirmed. */
+  /** The number of confirmed reads. */
   get reads(): number {
     return this.#reads;
   }
@@ -42,15 +45,15 @@ export class LogSafety {
   }
 
   check(id: string): void {
-    this.#oneLeaderARound(id);
-    this.#oneEntryASlot(id);
+    this.#oneLeaderPerRound(id);
+    this.#oneEntryPerSlot(id);
     this.#leaderCompleteness(id);
     this.#readsAreFresh(id);
   }
 
-  #oneLeaderARound(id: string): void {
+  #oneLeaderPerRound(id: string): void {
     const { role, server, leadership } = this.#cluster.core(id);
-    // One that is not established yet decides already, but leads only from then on.
+    // A leader decides recovered slots before it is established and reports the role.
     if (leadership) this.#highestRound = Math.max(this.#highestRound, server.term);
     if (role !== "leader") return;
     const known = this.#leaders.get(server.term) ?? id;
@@ -58,14 +61,16 @@ export class LogSafety {
     this.#leaders.set(server.term, id);
   }
 
-  #oneEntryASlot(id: string): void {
+  #oneEntryPerSlot(id: string): void {
     const applied = this.#cluster.applied.get(id)!;
-    for (const [slot, { term, record }] of applied) {
+    for (const [slot, entry] of applied) {
+      const { term, record } = entry;
+      if (this.expired.has(textOf(entry))) throw new Error(`${id} applied an expired command`);
       const found = record.join();
       const chosen = this.#chosen.get(slot) ?? found;
       if (chosen !== found) throw new Error(`${id} applied another entry at ${slot}`);
       const named = this.#byTerm.get(`${slot}/${term}`) ?? found;
-      if (named !== found) throw new Error(`slot ${slot} and term ${term} name two entries`);
+      if (named !== found) throw new Error(`slot ${slot} and term ${term} identify two entries`);
       this.#chosen.set(slot, found);
       this.#byTerm.set(`${slot}/${term}`, found);
       this.#decided = Math.max(this.#decided, slot);
@@ -73,7 +78,7 @@ export class LogSafety {
     applied.clear();
   }
 
-  /** Paxos' invariant P2b: what a higher ballot proposes in a decided slot is what was decided. */
+  /** Invariant P2b: in a decided slot, a higher ballot proposes the decided entry. */
   #leaderCompleteness(id: string): void {
     const { role, server } = this.#cluster.core(id);
     if (role !== "leader" || server.term < this.#highestRound) return;
@@ -92,7 +97,9 @@ export class LogSafety {
     for (const read of this.#cluster.reads.get(id)!.splice(0)) {
       const floor = this.#readFloors.get(read.id)!;
       if (read.index < floor) {
-        throw new Error(`${id} may serve a read at ${read.index}, and ${floor} was decided before`);
+        throw new Error(
+          `${id} may serve a read at ${read.index}, but ${floor} was already decided`,
+        );
       }
       this.#reads++;
     }

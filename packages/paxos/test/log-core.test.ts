@@ -166,8 +166,8 @@ describe("a new leader", () => {
     const chunks = cluster.sentOf("promise").filter(({ message }) => message.next > 0);
     expect(chunks.length).toBeGreaterThan(0);
     for (const { message } of chunks) {
-      const bytes = message.accepted.reduce((sum, { entry }) => sum + entry.record.length, 0);
-      expect(message.accepted.length === 1 || bytes <= 20).toBe(true);
+      const size = message.accepted.reduce((sum, { entry }) => sum + entry.record.length, 0);
+      expect(message.accepted.length === 1 || size <= 20).toBe(true);
     }
     expect(cluster.leaders).toHaveLength(1);
   });

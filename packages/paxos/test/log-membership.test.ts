@@ -80,6 +80,16 @@ describe("a voter that is added again", () => {
     expect(cluster.appliedBy("n3")).toEqual(["a", "b"]);
     expect(cluster.core("n3").server.isVoter).toBe(true);
   });
+
+  it("is asked for a new promise if the quorum needs it", () => {
+    const cluster = started(2);
+    change(cluster, { remove: "n2" });
+    cluster.wipe("n2");
+    expect(change(cluster, { add: "n2" })).toMatchObject(COMMITTED);
+    cluster.propose("n1", "b");
+    cluster.run(50);
+    expect(cluster.appliedBy("n2")).toEqual(["a", "b"]);
+  });
 });
 
 describe("a removed node", () => {

@@ -359,12 +359,12 @@ export class Leader implements Role {
     const { configurations, decided } = this.#member.acceptor;
     for (const configuration of configurations.since(decided + 1)) {
       if (this.#phase1.hasQuorum(configuration)) continue;
-      for (const node of configuration.nodes) this.#prepare(node);
+      for (const node of configuration.nodes) this.#prepare(node, configuration);
     }
   }
 
-  #prepare(node: string): void {
-    const from = this.#phase1.cursorOf(node);
+  #prepare(node: string, configuration?: Configuration): void {
+    const from = this.#phase1.cursorOf(node, configuration);
     if (from === undefined) return;
     const { id, outbox } = this.#member;
     const { ballot } = this.#phase1;

@@ -41,9 +41,15 @@ export class Phase1 {
     return [...this.#highest.values()].some(({ value }) => value.kind === "configuration");
   }
 
-  /** The first slot to request from a node, or undefined if its promise is complete. */
-  cursorOf(node: string): number | undefined {
-    const { next = this.#from } = this.#promises.get(node) ?? {};
+  /**
+   * The first slot to request from a node, or undefined if its promise is complete. A promise from
+   * data that `configuration` does not admit is requested again, because the node may have been
+   * wiped and added again since.
+   */
+  cursorOf(node: string, configuration?: Configuration): number | undefined {
+    const known = this.#promises.get(node);
+    if (!known || configuration?.admits(node, known.life) === false) return this.#from;
+    const { next } = known;
     return next === 0 ? undefined : Math.max(next, this.#from);
   }
 
