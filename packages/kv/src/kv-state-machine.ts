@@ -49,6 +49,8 @@ export interface KvMachineDependencies {
  * `no-space` makes the store full) and has a result that says why, whatever its bytes.
  */
 export class KvStateMachine implements StateMachine {
+  /** `snapshot` captures a fixed view, so commands can be applied while it is being read. */
+  readonly concurrentSnapshots: boolean = true;
   readonly #options: Required<KvMachineOptions>;
   readonly #writer = new ByteWriter(MAX_RESULT_BYTES, "result-too-large");
   readonly #listeners = new Set<StoreListener>();
