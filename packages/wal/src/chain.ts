@@ -17,6 +17,10 @@ export class Chain {
     this.#previousCrc = header.previousCrc;
   }
 
+  get logId(): number {
+    return this.#logId;
+  }
+
   /** Number of the last batch, or 0 if there is none. */
   get batchNumber(): number {
     return this.#batchNumber;

@@ -4,6 +4,7 @@ import { type File, integerBetween, type Random } from "@quorate/runtime";
 import { Batch } from "./batch.ts";
 import { BATCH_HEADER_BYTES } from "./batch-header.ts";
 import { Chain } from "./chain.ts";
+import { writeCloseMarker } from "./close-marker.ts";
 import { encodeEndMarker, type SegmentEnd } from "./end-marker.ts";
 import type { LogLayout } from "./log-layout.ts";
 import type { Settings } from "./options.ts";
@@ -126,8 +127,8 @@ export class LogWriter {
   }
 
   /**
-   * Prepares a clean close: writes the evidence that lets recovery detect a corrupt last batch or a
-   * missing last segment.
+   * Prepares a clean close: writes the evidence that lets recovery detect a corrupt last batch, or a
+   * last segment that is truncated or missing.
    */
   async finish(): Promise<void> {
     await this.#seal();
@@ -140,6 +141,11 @@ export class LogWriter {
         await file.close();
       }
     }
+    // The last batch may be the seal, whose loss is harmless.
+    const marker = { logId: this.#chain.logId, batchNumber: this.#chain.batchNumber - 1 };
+    // The log is complete without the marker, so a full disk does not fail the close.
+    if (marker.batchNumber > 0)
+      await writeCloseMarker(fileSystem, directory, marker).catch(() => {});
   }
 
   close(): Promise<void> {

@@ -6,6 +6,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { File, FileSystem } from "@quorate/runtime";
+import { type CloseMarker, closeMarkerName, closeMarkersIn } from "./close-marker.ts";
 import { decodeSegmentHeader, SEGMENT_HEADER_BYTES, type SegmentHeader } from "./segment-header.ts";
 import { segmentName, segmentNumber, temporaryName, temporaryNumber } from "./segment-name.ts";
 import { SegmentScan } from "./segment-scan.ts";
@@ -21,7 +22,7 @@ export interface WalRecovery {
   readonly cutBytes: number;
   /** Location of the discarded bytes, if there were any. */
   readonly cutAt: WalPlace | undefined;
-  /** Names of the deleted files: unfinished or already dropped segments that a crash left. */
+  /** Names of the deleted files: unfinished or already dropped segments, or a stale marker. */
   readonly removedFiles: readonly string[];
 }
 
@@ -59,7 +60,11 @@ export async function recover(
   const removedFiles = [...temporary.map(temporaryName), ...obsolete.map(segmentName)];
   requireNoLaterSegment(temporary, segments.at(-1) ?? 0);
   const scanned = segments.length > 0 ? await scanAll(fileSystem, directory, segments) : undefined;
+  const markers = closeMarkersIn(names);
+  // Without segments a new log is created, to which an old marker must not apply.
+  if (!scanned) removedFiles.push(...markers.map(closeMarkerName));
   try {
+    if (scanned) requireClosedBatches(scanned.scan, markers);
     if (scanned) await requireSameLog(fileSystem, directory, obsolete, scanned.scan.firstHeader);
     for (const name of removedFiles) await fileSystem.remove(join(directory, name));
     if (scanned) await repairTail(scanned);
@@ -118,6 +123,17 @@ function requireNoLaterSegment(temporary: readonly number[], lastSegment: number
   if (orphan === undefined) return;
   const at = { segment: segmentName(orphan - 1), offset: 0 };
   throw damaged(at, `the segment is missing, but ${temporaryName(orphan)} shows that it existed`);
+}
+
+function requireClosedBatches({ chain, end }: SegmentScan, markers: readonly CloseMarker[]): void {
+  const marker = markers.find(
+    ({ logId, batchNumber }) => logId === chain.logId && batchNumber > chain.batchNumber,
+  );
+  if (!marker) return;
+  throw damaged(
+    { segment: segmentName(end.segment), offset: end.position },
+    `the log ends here, but the file ${closeMarkerName(marker)} shows that it was longer when it was closed`,
+  );
 }
 
 function requireAllRecords({ chain: { layout }, firstHeader }: SegmentScan): void {

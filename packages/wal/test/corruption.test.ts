@@ -44,6 +44,10 @@ function patchHeader(disk: MemoryFileSystem, path: string, offset: number, value
   disk.file(path).write(header, 0);
 }
 
+async function segmentsOf(disk: MemoryFileSystem): Promise<string[]> {
+  return (await disk.list("/log")).filter((name) => name.endsWith(".wal"));
+}
+
 async function errorOf(opening: Promise<unknown>): Promise<WalError> {
   const error = await opening.then(
     () => undefined,
@@ -52,6 +56,39 @@ async function errorOf(opening: Promise<unknown>): Promise<WalError> {
   expect(error).toBeInstanceOf(WalError);
   return error as WalError;
 }
+
+describe("the end of a cleanly closed log", () => {
+  it.each(["truncated", "zeroed"])("is reported if it is %s before the seal", async (kind) => {
+    const { all, seal } = places();
+    for (const at of all.slice(1)) {
+      const disk = await diskWith(BATCHES);
+      if (kind === "zeroed") disk.file(FIRST).write(new Uint8Array(seal + BATCH_HEADER - at), at);
+      else await (await disk.open(FIRST)).truncate(at);
+      const before = await contentOf(disk);
+      expect(await errorOf(open(disk))).toMatchObject({ code: "damaged", segment: segment(1) });
+      expect(await contentOf(disk)).toEqual(before);
+    }
+  });
+
+  it("is recorded in one marker, which stays valid if the log grows without a close", async () => {
+    const disk = await diskWith(BATCHES);
+    for (const isClosed of [true, false]) {
+      const wal = await open(disk);
+      await wal.append([Buffer.from("more")]);
+      if (isClosed) await wal.close();
+      else disk.kill();
+    }
+    expect(await recordsOf(await open(disk))).toEqual([...RECORDS, "more", "more"]);
+    expect(await disk.list("/log")).toEqual([segment(1), expect.stringMatching(/^closed-/)]);
+  });
+
+  it("does not constrain a new log that is created after all segments were deleted", async () => {
+    const disk = await diskWith(BATCHES);
+    await disk.remove(FIRST);
+    await (await open(disk)).close();
+    expect(await recordsOf(await open(disk))).toEqual([]);
+  });
+});
 
 describe("a flipped bit", () => {
   const { all, headers, seal } = places();
@@ -215,7 +252,7 @@ describe("segment files", () => {
     "losing the last %i segments after a clean close is reported",
     async (lost) => {
       const disk = await diskWith(three, small);
-      const names = (await disk.list("/log")).slice(-lost);
+      const names = (await segmentsOf(disk)).slice(-lost);
       for (const name of names) await disk.remove(`/log/${name}`);
       const before = await contentOf(disk);
       expect(await errorOf(open(disk, small))).toMatchObject({
@@ -251,7 +288,7 @@ describe("segment files", () => {
 
   it("a log whose segments have no log ID opens, and its obsolete segments are deleted", async () => {
     const disk = await diskWith(three, small);
-    for (const name of await disk.list("/log")) patchHeader(disk, `/log/${name}`, 56, 0);
+    for (const name of await segmentsOf(disk)) patchHeader(disk, `/log/${name}`, 56, 0);
     const old = bytesOf(disk, FIRST);
     const wal = await open(disk, small);
     await wal.dropBefore(3);
