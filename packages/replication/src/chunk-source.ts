@@ -1,40 +1,41 @@
 import { ReplicationError } from "./replication-error.ts";
 
-/** Far above what anybody keeps of sessions: what claims to be longer is damaged. */
+/** Far larger than any session table. A longer length field indicates corruption. */
 const MAX_TAKEN_BYTES = 2 ** 31;
 
-/** Reads a sequence of chunks as one run of bytes. */
+/** Reads a sequence of chunks as one stream of bytes, regardless of where the chunks end. */
 export class ChunkSource {
   readonly #chunks: AsyncIterator<Uint8Array>;
-  #left: Uint8Array = new Uint8Array(0);
+  #buffered: Uint8Array = new Uint8Array(0);
 
   constructor(chunks: AsyncIterable<Uint8Array>) {
     this.#chunks = chunks[Symbol.asyncIterator]();
   }
 
   /**
-   * The next `length` bytes.
+   * Returns a copy of the next `length` bytes.
    *
-   * @throws {ReplicationError} `corrupt` when there are not so many, or when there never can be.
+   * @throws {ReplicationError} `corrupt` if the stream ends first, or `length` is not an integer
+   * from 0 to 2^31.
    */
   async take(length: number): Promise<Uint8Array> {
     if (!(Number.isInteger(length) && length >= 0 && length <= MAX_TAKEN_BYTES)) {
-      throw new ReplicationError("corrupt", `a part of a snapshot has ${length} bytes`);
+      throw new ReplicationError("corrupt", `a snapshot specifies the invalid length ${length}`);
     }
     const taken = new Uint8Array(length);
     for (let filled = 0; filled < length;) {
-      if (this.#left.length === 0) await this.#next(length - filled);
-      const part = this.#left.subarray(0, length - filled);
+      if (this.#buffered.length === 0) await this.#next(length - filled);
+      const part = this.#buffered.subarray(0, length - filled);
       taken.set(part, filled);
       filled += part.length;
-      this.#left = this.#left.subarray(part.length);
+      this.#buffered = this.#buffered.subarray(part.length);
     }
     return taken;
   }
 
-  /** All that follows. */
+  /** Yields the bytes that have not been taken. */
   async *rest(): AsyncIterable<Uint8Array> {
-    if (this.#left.length > 0) yield this.#left;
+    if (this.#buffered.length > 0) yield this.#buffered;
     for (;;) {
       const { done, value } = await this.#chunks.next();
       if (done) return;
@@ -45,6 +46,6 @@ export class ChunkSource {
   async #next(missing: number): Promise<void> {
     const { done, value } = await this.#chunks.next();
     if (done) throw new ReplicationError("corrupt", `a snapshot ends ${missing} bytes too early`);
-    this.#left = value;
+    this.#buffered = value;
   }
 }

@@ -1,19 +1,22 @@
 /**
- * What a state machine offers that keeps its state on disk itself: then a node neither restores nor
- * replays all of it at each start. Beside the state it keeps small records, which are the log's: up to
- * where it was applied, and the sessions.
+ * Provided by a state machine that stores its own state on disk, so that a node need not restore
+ * and replay everything at each start. The log stores small named records in it, atomically with
+ * the state: the last applied position and the sessions.
  */
 export interface DurableState {
   /**
-   * What `run` does to the state and to records is there after a crash all together, or not at all. It
-   * need not be there at once; what is there is as of some earlier `batch`, and all before it.
+   * Runs `run` as one atomic change to the state and the records. The change may become durable
+   * later. After a crash, the disk must hold all batches up to some point and none after it.
    */
   batch<R>(run: () => R): R;
-  /** Resolves when all batches so far are on disk for good: the log may then forget them. */
+  /** Resolves when all earlier batches are durable. The log may then discard their entries. */
   flush(): Promise<void>;
+  /** Returns a record, or undefined if there is none with this name. */
   get(name: string): Uint8Array | undefined;
+  /** Stores a record. Called inside `batch`. */
   set(name: string, value: Uint8Array): void;
+  /** Deletes a record if it exists. Called inside `batch`. */
   delete(name: string): void;
-  /** All records whose names begin with `prefix`. A restore of the state leaves none. */
+  /** Returns the records whose names start with `prefix`. `restore` must delete all records. */
   startingWith(prefix: string): Iterable<readonly [string, Uint8Array]>;
 }

@@ -11,8 +11,8 @@ const field = fc.oneof(
   fc.record({ kind: fc.constant("bytes" as const), value: fc.uint8Array({ maxLength: 99 }) }),
 );
 
-describe("fields as bytes", () => {
-  it("come back as they were, wherever the memory has to grow", () => {
+describe("the byte codec", () => {
+  it("round-trips fields, wherever the buffer has to grow", () => {
     fc.assert(
       fc.property(fc.array(field, { maxLength: 200 }), fc.nat(300), (fields, firstBytes) => {
         const writer = new ByteWriter(firstBytes);
@@ -27,7 +27,7 @@ describe("fields as bytes", () => {
     );
   });
 
-  it("golden bytes: what is on disks and wires stays readable", () => {
+  it("produces the bytes that existing disks and peers use", () => {
     const writer = new ByteWriter()
       .byte(7)
       .number(1.5)
@@ -39,7 +39,7 @@ describe("fields as bytes", () => {
     );
   });
 
-  it("past the end, left over, or not whole: the failure that the caller has named", () => {
+  it("throws the caller's error for missing bytes, extra bytes and non-integers", () => {
     const failure = (reason: string): Error => new RangeError(reason);
     expect(() => new ByteReader(Uint8Array.of(9, 0, 0, 0)).bytes()).toThrow(
       expect.objectContaining({ code: "corrupt" }),

@@ -3,7 +3,7 @@ import { createEntry, Durability, DurableWrite, inRuns, Outbox } from "../src/dr
 
 class Write extends DurableWrite {}
 
-/** A core's writes, of which only the first place in the log that each changes matters. */
+/** Tracks writes that consist only of the first log index they change. */
 class Writes extends Durability<string> {
   protected override changedFrom = Number.POSITIVE_INFINITY;
 
@@ -31,11 +31,11 @@ class Writes extends Durability<string> {
   }
 }
 
-describe("persist before you answer", () => {
-  it("the compiler lets no promise go without the proof of a write, and nobody make one up", () => {
+describe("persist before you respond", () => {
+  it("the compiler requires a write's proof for an acknowledgement, and rejects a forged one", () => {
     const outbox = new Outbox<"a question", "a vote">();
     outbox.send("n1", "a question");
-    // @ts-expect-error: it promises something.
+    // @ts-expect-error: an acknowledgement needs a proof.
     outbox.send("n1", "a vote");
     // @ts-expect-error: only a write gives a proof.
     outbox.sendPromise("n1", "a vote", { sequence: 1 });
@@ -43,7 +43,7 @@ describe("persist before you answer", () => {
     expect(outbox.take()).toHaveLength(4);
   });
 
-  it("an answer waits for the write with all that had changed, and for no later one", () => {
+  it("a response waits for the write of all earlier changes, and for no later write", () => {
     const writes = new Writes();
     writes.promise("n1", "nothing to wait for");
     writes.change(1);
@@ -60,14 +60,14 @@ describe("persist before you answer", () => {
     expect(writes.released()).toEqual(["n1: of the second"]);
   });
 
-  it("of answers to one node, those that the next one says, too, are left out", () => {
+  it("a response is omitted if the next one to the same node supersedes it", () => {
     const writes = new Writes();
     for (const message of ["a1", "a2", "b1", "a3"]) writes.promise("n1", message);
     writes.promise("n2", "a4");
     expect(writes.released()).toEqual(["n1: a2", "n1: b1", "n1: a3", "n2: a4"]);
   });
 
-  it("a place counts as on disk when no write that changes it, or one before it, is under way", () => {
+  it("an index is durable when no write in flight changes it or an earlier index", () => {
     const writes = new Writes();
     writes.change(5);
     const first = writes.take();
@@ -80,7 +80,7 @@ describe("persist before you answer", () => {
     expect(writes.durableIndex).toBe(Number.POSITIVE_INFINITY);
   });
 
-  it("a write that completes twice, or was never issued, is an invariant broken", () => {
+  it("a write that completes twice, or was never issued, breaks an invariant", () => {
     const writes = new Writes();
     writes.change(1);
     const write = writes.take();
@@ -91,11 +91,11 @@ describe("persist before you answer", () => {
   });
 });
 
-describe("entries that are sent in messages", () => {
+describe("splitting entries into messages", () => {
   it.each([
-    ["as many as fit go together", [10, 10, 10], [[10, 10], [10]]],
-    ["a larger one goes alone", [40, 10, 40, 10, 10], [[40], [10], [40], [10, 10]]],
-    ["none make no message", [], []],
+    ["entries that fit share a message", [10, 10, 10], [[10, 10], [10]]],
+    ["an oversized entry is sent alone", [40, 10, 40, 10, 10], [[40], [10], [40], [10, 10]]],
+    ["no entries produce no message", [], []],
   ])("%s", (_title, sizes, runs) => {
     const entries = sizes.map((size) => createEntry(1, "command", new Uint8Array(size - 7)));
     const found = [...inRuns(entries, 25)].map((run) => run.map(({ record }) => record.length));

@@ -9,13 +9,13 @@ import {
   type StateMachine,
 } from "../src/index.ts";
 
-/** What a crash leaves: records, and the commands that were applied, as of the last batch. */
+/** The state that survives a crash: the records and applied commands as of the last batch. */
 interface Disk {
   readonly records: Map<string, Uint8Array>;
   readonly applied: string[];
 }
 
-/** Keeps on its "disk" what it applied; a crash can come before a batch ends. */
+/** Stores applied commands on a simulated disk, and can crash in the middle of a batch. */
 class DiskMachine implements StateMachine {
   disk: Disk;
   readonly durable: DurableState;
@@ -59,7 +59,7 @@ function empty(): Disk {
   return { records: new Map(), applied: [] };
 }
 
-/** Logs in which sessions open, commands come and come again, and time passes. */
+/** One step of a random log: a session opens, a command arrives or is retried, and time passes. */
 const step = fc.record({
   kind: fc.constantFrom("open-session", "session", "session", "session", "plain"),
   session: fc.nat(5),
@@ -92,41 +92,37 @@ const log = fc.array(step, { minLength: 1, maxLength: 40, size: "max" }).map((st
 const sessions = { maxSessions: 2, maxResultsPerSession: 3, sessionTtlMs: 100 };
 
 describe("a state machine that keeps its state on disk", () => {
-  it(
-    "after a crash at any batch goes on from where it was, sessions and results too",
-    { tags: "long" },
-    () => {
-      fc.assert(
-        fc.property(log, fc.integer({ min: 1, max: 5 }), fc.nat(), (entries, size, crash) => {
-          const never = new SessionedStateMachine(new DiskMachine(empty()), sessions);
-          let machine = new DiskMachine(empty());
-          let node = new SessionedStateMachine(machine, sessions);
-          let left = crash % entries.length;
-          for (let at = 0; at < entries.length; at += size) {
-            const batch = entries.slice(at, at + size);
-            const upTo = { index: batch.at(-1)!.index, term: 1 };
-            const expected: Applied[] = never.apply(batch, upTo);
-            if (left-- === 0) {
-              // The batch is lost, and all that the process knew; the log has it still.
-              const disk = copyOf(machine.disk);
-              node.apply(batch, upTo);
-              machine = new DiskMachine(disk);
-              node = new SessionedStateMachine(machine, sessions);
-              expect(node.position?.index ?? 0).toBe(at);
-            }
-            expect(node.apply(batch, upTo)).toEqual(expected);
-            expect(node.position).toEqual(upTo);
+  it("resumes after a crash in any batch, with its sessions and results", { tags: "long" }, () => {
+    fc.assert(
+      fc.property(log, fc.integer({ min: 1, max: 5 }), fc.nat(), (entries, size, crash) => {
+        const never = new SessionedStateMachine(new DiskMachine(empty()), sessions);
+        let machine = new DiskMachine(empty());
+        let node = new SessionedStateMachine(machine, sessions);
+        let left = crash % entries.length;
+        for (let at = 0; at < entries.length; at += size) {
+          const batch = entries.slice(at, at + size);
+          const upTo = { index: batch.at(-1)!.index, term: 1 };
+          const expected: Applied[] = never.apply(batch, upTo);
+          if (left-- === 0) {
+            // The batch and all in-memory state are lost, but the log still has the entries.
+            const disk = copyOf(machine.disk);
+            node.apply(batch, upTo);
+            machine = new DiskMachine(disk);
+            node = new SessionedStateMachine(machine, sessions);
+            expect(node.position?.index ?? 0).toBe(at);
           }
-          expect(machine.disk.applied).toEqual(never.machine.disk.applied);
-          expect(node.sessionCount).toBe(never.sessionCount);
-          expect(node.timeMs).toBe(never.timeMs);
-        }),
-        { numRuns: 500 },
-      );
-    },
-  );
+          expect(node.apply(batch, upTo)).toEqual(expected);
+          expect(node.position).toEqual(upTo);
+        }
+        expect(machine.disk.applied).toEqual(never.machine.disk.applied);
+        expect(node.sessionCount).toBe(never.sessionCount);
+        expect(node.timeMs).toBe(never.timeMs);
+      }),
+      { numRuns: 500 },
+    );
+  });
 
-  it("takes over a snapshot with its place; until that is noted, it holds nothing that counts", async () => {
+  it("has no position during a restore, and records the snapshot's position afterwards", async () => {
     const other = new SessionedStateMachine(new DiskMachine(empty()));
     other.apply([
       { index: 1, command: encodeLogCommand({ kind: "open-session", timeMs: 5 }) },
@@ -145,7 +141,7 @@ describe("a state machine that keeps its state on disk", () => {
     expect(again.timeMs).toBe(5);
   });
 
-  it("one that keeps nothing has no place", () => {
+  it("is the only kind of machine that has a position", () => {
     const plain = { apply: () => [], async *snapshot() {}, restore: async () => {} };
     const node = new SessionedStateMachine(plain);
     node.apply([], { index: 3, term: 1 });

@@ -28,7 +28,7 @@ class Processes {
   }
 }
 
-it("tells of a process that is silent, and of one that was started anew, and of no other", async () => {
+it("reports silent and restarted processes, and no others", async () => {
   const all = new Processes();
   const [a, b] = [await all.start("a"), await all.start("b")];
   const silences = [];
@@ -48,7 +48,7 @@ it("tells of a process that is silent, and of one that was started anew, and of 
   await Promise.all([a.stop(), again.stop()]);
 });
 
-it("two that watch each other send little more than a message each every interval", async () => {
+it("two processes that watch each other each send about one message per interval", async () => {
   const all = new Processes();
   const [a, b] = [await all.start("a"), await all.start("b")];
   a.detector.watch("b", () => {});
@@ -58,7 +58,7 @@ it("two that watch each other send little more than a message each every interva
   await Promise.all([a.stop(), b.stop()]);
 });
 
-it("hears of a process of an earlier version, which says nothing unless it is asked", async () => {
+it("works with an earlier version, which sends heartbeats only when probed", async () => {
   const all = new Processes();
   const a = await all.start("a");
   const earlier = all.network.transport("b");
@@ -73,7 +73,7 @@ it("hears of a process of an earlier version, which says nothing unless it is as
   await Promise.all([a.stop(), earlier.stop()]);
 });
 
-it("tells a process that stood still for long, since others may have gone on without it", async () => {
+it("notifies a process after a long pause, because others may have continued without it", async () => {
   const all = new Processes();
   let standstillMs = 0;
   const { clock } = all;

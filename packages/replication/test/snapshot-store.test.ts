@@ -30,7 +30,7 @@ describe("a node's snapshots on disk", () => {
     return text;
   }
 
-  it("a snapshot is there after a crash, whole, and its size is known", async () => {
+  it("a snapshot survives a crash intact, and its size is known", async () => {
     const disk = new MemoryFileSystem();
     const snapshots = await opened(disk);
     await snapshots.save(position, chunks("one ", "", "two ", "three"));
@@ -45,53 +45,59 @@ describe("a node's snapshots on disk", () => {
   it.each([
     ["a crash at any point", 1, async () => {}],
     ["a kill at any point, and a crash after the next start,", 10, opened],
-  ])("%s leaves the old snapshot or the new one, and no litter", async (_title, seeds, between) => {
-    let isWhole = false;
-    for (let at = seeds; !isWhole || at % seeds > 0; at++) {
-      const crashAt = Math.floor(at / seeds);
-      const disk = new MemoryFileSystem();
-      const snapshots = await opened(disk);
-      await snapshots.save(position, chunks("old"));
-      let operations = 0;
-      disk.onOperation = () => {
-        if (++operations >= crashAt) throw new Error("power lost");
-      };
-      isWhole = await snapshots.save({ index: 9, term: 2 }, chunks("new")).then(
-        () => true,
-        () => false,
-      );
-      disk.onOperation = () => {};
-      disk.kill();
-      await between(disk);
-      disk.crash(seededRandom(at));
-      const found = await opened(disk);
-      expect(await read(found)).toBe(found.newest!.index === 9 ? "new" : "old");
-      if (isWhole) expect(found.newest!.index).toBe(9);
-      expect(await disk.list(DIRECTORY)).toHaveLength(1);
-    }
-  });
+  ])(
+    "%s leaves the old snapshot or the new one, and no temporary files",
+    async (_title, seeds, between) => {
+      let isWhole = false;
+      for (let at = seeds; !isWhole || at % seeds > 0; at++) {
+        const crashAt = Math.floor(at / seeds);
+        const disk = new MemoryFileSystem();
+        const snapshots = await opened(disk);
+        await snapshots.save(position, chunks("old"));
+        let operations = 0;
+        disk.onOperation = () => {
+          if (++operations >= crashAt) throw new Error("power lost");
+        };
+        isWhole = await snapshots.save({ index: 9, term: 2 }, chunks("new")).then(
+          () => true,
+          () => false,
+        );
+        disk.onOperation = () => {};
+        disk.kill();
+        await between(disk);
+        disk.crash(seededRandom(at));
+        const found = await opened(disk);
+        expect(await read(found)).toBe(found.newest!.index === 9 ? "new" : "old");
+        if (isWhole) expect(found.newest!.index).toBe(9);
+        expect(await disk.list(DIRECTORY)).toHaveLength(1);
+      }
+    },
+  );
 
   it.each([
-    ["an older one that ends", { index: 4, term: 2 }, position],
-    ["a newer one that ends", { index: 9, term: 2 }, { index: 9, term: 2 }],
-    ["one of the same place that ends", position, position],
-  ])("%s while another is saved takes nothing from it", async (_title, during, newest) => {
-    const disk = new MemoryFileSystem();
-    const snapshots = await opened(disk);
-    const interrupted = async function* (): AsyncIterable<Uint8Array> {
-      yield encoded("5: first half, ");
-      await snapshots.save(during, chunks(`${during.index}: first half, second half`));
-      yield encoded("second half");
-    };
-    await snapshots.save(position, interrupted());
-    disk.crash();
-    const found = await opened(disk);
-    expect(found.newest).toEqual(newest);
-    expect(await read(found)).toBe(`${newest.index}: first half, second half`);
-    expect(await disk.list(DIRECTORY)).toHaveLength(1);
-  });
+    ["an older snapshot", { index: 4, term: 2 }, position],
+    ["a newer snapshot", { index: 9, term: 2 }, { index: 9, term: 2 }],
+    ["a snapshot at the same position", position, position],
+  ])(
+    "%s that completes during another save does not disturb it",
+    async (_title, during, newest) => {
+      const disk = new MemoryFileSystem();
+      const snapshots = await opened(disk);
+      const interrupted = async function* (): AsyncIterable<Uint8Array> {
+        yield encoded("5: first half, ");
+        await snapshots.save(during, chunks(`${during.index}: first half, second half`));
+        yield encoded("second half");
+      };
+      await snapshots.save(position, interrupted());
+      disk.crash();
+      const found = await opened(disk);
+      expect(found.newest).toEqual(newest);
+      expect(await read(found)).toBe(`${newest.index}: first half, second half`);
+      expect(await disk.list(DIRECTORY)).toHaveLength(1);
+    },
+  );
 
-  it("the newest can be opened at any time, also while another takes its place", async () => {
+  it("the newest snapshot can be opened even while another replaces it", async () => {
     const disk = new MemoryFileSystem();
     const snapshots = await opened(disk);
     await snapshots.save({ index: 1, term: 2 }, chunks("1"));
@@ -104,7 +110,7 @@ describe("a node's snapshots on disk", () => {
     expect(await read(snapshots)).toBe("49");
   });
 
-  it("chunks that fail leave nothing behind", async () => {
+  it("a save whose chunks throw leaves no file", async () => {
     const disk = new MemoryFileSystem();
     const snapshots = await opened(disk);
     const broken = async function* (): AsyncIterable<Uint8Array> {
@@ -116,7 +122,7 @@ describe("a node's snapshots on disk", () => {
     expect(await disk.list(DIRECTORY)).toEqual([]);
   });
 
-  it("a bit that turned over anywhere is found: no wrong state is taken over", async () => {
+  it("a flipped bit anywhere is detected, so no wrong state is restored", async () => {
     const disk = new MemoryFileSystem();
     const snapshots = await opened(disk);
     await snapshots.save(position, chunks("precious"));

@@ -21,20 +21,20 @@ const BODY_BYTES = PIECES * PIECE_BYTES;
 const FOLDER = "/data";
 
 interface Sender {
-  /** Resolves to how many bytes were there from before. */
+  /** Resolves to the number of bytes that the receiver already had. */
   readonly send: (term: number) => Promise<number>;
   readonly disk: MemoryFileSystem;
   readonly store: SnapshotStore;
 }
 
-/** A node that takes snapshots, and others that send them. */
+/** One node that receives snapshots, and others that send them. */
 class Nodes {
   readonly taken: SnapshotOffer[] = [];
   readonly disk = new MemoryFileSystem();
   readonly #network = createMemoryNetwork();
   readonly #transports = new Map<string, Transport>();
 
-  /** Starts on the disk that it had. */
+  /** Starts a node on its existing disk. */
   async receiver(): Promise<SnapshotStore> {
     const { store } = await this.#transfer("to", this.disk);
     return store;
@@ -59,7 +59,7 @@ class Nodes {
     return { send, disk, store };
   }
 
-  /** The connection breaks when the receiver has written so many pieces of a snapshot. */
+  /** Breaks the connection after the receiver has written the given number of pieces. */
   cutAfter(pieces: number, sender: string): void {
     let writes = 0;
     this.disk.onOperation = ({ operation }) => {
@@ -100,7 +100,9 @@ class Nodes {
     const store = new SnapshotStore(FOLDER, disk);
     await store.load();
     const transfer = new SnapshotTransfer({
-      ...{ transport: wrapped, protocol: PROTOCOL, store },
+      transport: wrapped,
+      protocol: PROTOCOL,
+      store,
       throttle: new Throttle(systemClock, undefined),
       taker: { wants: () => true, take: (_from, offer) => this.taken.push(offer) },
     });
@@ -108,7 +110,7 @@ class Nodes {
   }
 }
 
-/** The bytes of a state, the same for the same seed. */
+/** Generates a state's bytes from a seed. */
 async function* state(seed: string): AsyncIterable<Uint8Array> {
   const random = seededRandom(seed);
   for (let piece = 0; piece < PIECES; piece++) yield bytesOf(random);
@@ -128,7 +130,7 @@ async function checksumOf(chunks: AsyncIterable<Uint8Array>): Promise<number> {
   return crc32(await collected(chunks));
 }
 
-/** The checksum of what the newest snapshot holds. */
+/** The checksum of the newest snapshot's body. */
 async function kept(store: SnapshotStore): Promise<number> {
   const snapshot = await store.open();
   const checksum = await checksumOf(snapshot!.file.read());
@@ -136,12 +138,12 @@ async function kept(store: SnapshotStore): Promise<number> {
   return checksum;
 }
 
-describe("snapshots on the way", () => {
+describe("snapshot transfers", () => {
   let nodes: Nodes;
   beforeEach(() => void (nodes = new Nodes()));
   afterEach(() => nodes.stopAll());
 
-  it("a sender whose file is damaged fails, and the receiver takes the next one", async () => {
+  it("a sender whose file is corrupt fails, and the receiver accepts the next snapshot", async () => {
     await nodes.receiver();
     const { send, disk } = await nodes.sender("damaged");
     disk.file(`${FOLDER}/snapshot-7-1`).flipBit(10, 0);
@@ -151,7 +153,7 @@ describe("snapshots on the way", () => {
     expect(nodes.taken).toEqual([{ term: 1, last: POSITION }]);
   });
 
-  it("a leader that stalls half-way keeps out one of its term, and not one of a later term", async () => {
+  it("a stalled transfer blocks senders of the same term, but not of a later term", async () => {
     await nodes.receiver();
     let hasStalled = (): void => {};
     const stalled = new Promise<void>((resolve) => (hasStalled = resolve));
@@ -174,7 +176,7 @@ describe("snapshots on the way", () => {
     expect(nodes.taken).toEqual([{ term: 2, last: POSITION }]);
   });
 
-  it("one that was interrupted goes on where it ended, also when both sides were started anew", async () => {
+  it("an interrupted transfer resumes, even after both sides restart", async () => {
     await nodes.receiver();
     const first = await nodes.sender("from");
     nodes.cutAfter(5, "from");
@@ -186,14 +188,14 @@ describe("snapshots on the way", () => {
     expect(await nodes.disk.list(FOLDER)).toEqual(["snapshot-7-1"]);
   });
 
-  it("another leader goes on with it if it has the same bytes", async () => {
+  it("another leader resumes the transfer if it has the same bytes", async () => {
     await nodes.receiver();
     nodes.cutAfter(5, "from");
     await expect((await nodes.sender("from")).send(1)).rejects.toBeInstanceOf(TransportError);
     expect(await (await nodes.sender("next")).send(2)).toBeGreaterThan(BODY_BYTES / 8);
   });
 
-  it("nothing of one snapshot gets into another of the same place and length", async () => {
+  it("different snapshots with the same position and length are never mixed", async () => {
     const store = await nodes.receiver();
     nodes.cutAfter(5, "from");
     await expect((await nodes.sender("from")).send(1)).rejects.toBeInstanceOf(TransportError);
@@ -201,20 +203,20 @@ describe("snapshots on the way", () => {
     expect(await kept(store)).toBe(await checksumOf(state("b")));
   });
 
-  it("not even if they have the same checksum, too: what came is compared", async () => {
+  it("received bytes are compared, so snapshots with the same checksum are not mixed either", async () => {
     const store = await nodes.receiver();
     nodes.cutAfter(5, "from");
     const { send, disk } = await nodes.sender("from");
     await expect(send(1)).rejects.toBeInstanceOf(TransportError);
     const [part] = await nodes.disk.list(FOLDER);
     expect(part).toMatch(/^snapshot-7-1\.received-1000000-\d+\.part$/);
-    // As if these bytes had come under the name of the others.
+    // Simulates different bytes that were received under the same file name.
     for (let at = 8; at < BODY_BYTES / 8; at++) nodes.disk.file(`${FOLDER}/${part}`).flipBit(at, 2);
     expect(await (await nodes.sender("from", undefined, undefined, disk)).send(1)).toBe(0);
     expect(await kept(store)).toBe(await checksumOf(state("a")));
   });
 
-  it("of what a crash has spoilt at the end, the beginning is used", async () => {
+  it("the intact prefix is reused if a crash corrupted the end of a partial file", async () => {
     await nodes.receiver();
     nodes.cutAfter(9, "from");
     const { send } = await nodes.sender("from");
@@ -228,7 +230,7 @@ describe("snapshots on the way", () => {
     expect(await kept(store)).toBe(await checksumOf(state("a")));
   });
 
-  it("what has come stays once a node, and goes when a newer one is there or is not needed", async () => {
+  it("a node retains one partial file, and deletes it when it is replaced or obsolete", async () => {
     const store = await nodes.receiver();
     const interrupted = async (name: string, seed: string): Promise<void> => {
       nodes.cutAfter(3, name);
@@ -251,7 +253,7 @@ describe("snapshots on the way", () => {
     expect(await parts()).toEqual(["snapshot-8-1"]);
   });
 
-  it("a disk without room keeps nothing of it", async () => {
+  it("a full disk retains no partial file", async () => {
     await nodes.receiver();
     const { send } = await nodes.sender("from");
     let writes = 0;
@@ -259,7 +261,7 @@ describe("snapshots on the way", () => {
       if (operation === "write" && ++writes === 5) throw new Error("ENOSPC");
     };
     await expect(send(1)).rejects.toBeInstanceOf(TransportError);
-    await nodes.stop("to"); // resolves when its streams are over
+    await nodes.stop("to"); // Resolves when its streams have closed.
     expect(await nodes.disk.list(FOLDER)).toEqual([]);
   });
 });
@@ -267,7 +269,7 @@ describe("snapshots on the way", () => {
 describe("snapshots between versions", () => {
   const body = new TextEncoder().encode("the state");
   const CHECKSUM = 0xf3_db_7e_eb;
-  /** What all versions begin with: 1, the term, the place, the length and the CRC-32. */
+  /** The head that all versions send: 1, the term, the position, the length and the CRC-32. */
   const offer = new ByteWriter()
     .byte(1)
     .number(3)
@@ -280,7 +282,7 @@ describe("snapshots between versions", () => {
   beforeEach(() => void (nodes = new Nodes()));
   afterEach(() => nodes.stopAll());
 
-  it("one that always sends the whole is understood", async () => {
+  it("a snapshot from a sender that cannot resume is accepted", async () => {
     const store = await nodes.receiver();
     const earlier = await nodes.transport("earlier");
     const stream = await earlier.openStream("to", PROTOCOL);
@@ -292,7 +294,7 @@ describe("snapshots between versions", () => {
     expect(await kept(store)).toBe(CHECKSUM);
   });
 
-  it("one that knows nothing else is sent the whole", async () => {
+  it("a receiver that cannot resume is sent the whole snapshot", async () => {
     const earlier = await nodes.transport("to");
     let received: Buffer | undefined;
     earlier.onStream(PROTOCOL, async (_from, stream) => {
@@ -307,8 +309,8 @@ describe("snapshots between versions", () => {
   });
 });
 
-describe("the throttle of snapshots", () => {
-  it("lets through what it may in a time, an eighth of a second's bytes at once", async () => {
+describe("the snapshot throttle", () => {
+  it("limits the rate, with bursts of an eighth of a second", async () => {
     const clock = new VirtualClock();
     const throttle = new Throttle(clock, 80_000);
     let passed = 0;
@@ -325,7 +327,7 @@ describe("the throttle of snapshots", () => {
     expect(passed).toBe(BODY_BYTES);
   });
 
-  it("holds nobody back once the node stops", async () => {
+  it("stops delaying once the node stops", async () => {
     const stopped = new AbortController();
     const throttle = new Throttle(new VirtualClock(), 80_000);
     const passing = collected(throttle.pass(state("a"), stopped.signal));

@@ -3,7 +3,7 @@ import { VirtualClock } from "@quorate/runtime/testing";
 import { expect, it } from "vitest";
 import { startTicking } from "../src/driver/index.ts";
 
-it("tells what time has passed, until it is cancelled, even by a tick", async () => {
+it("reports the elapsed time until it is cancelled, even from inside a tick", async () => {
   const clock = new VirtualClock();
   const ticks: number[] = [];
   const ticker = startTicking(clock, 10, (elapsedMs) => {
@@ -13,7 +13,7 @@ it("tells what time has passed, until it is cancelled, even by a tick", async ()
   expect(ticks).toEqual([10, 10, 10]);
 });
 
-it("a process that was paused is told of no more than two steps", async () => {
+it("reports at most two steps after the process was paused", async () => {
   const clock = new VirtualClock();
   let pausedMs = 0;
   const late: Clock = {

@@ -5,7 +5,7 @@ import { withCluster } from "./with-cluster.ts";
 export function failureCases(factory: LogClusterFactory): void {
   describe("failures", () => {
     it(
-      "what a leader that was cut off is given is unknown, and the others go on without it",
+      "a proposal to a partitioned leader is unknown, and the other nodes continue without it",
       withCluster(factory, async (cluster) => {
         const leader = await cluster.leader();
         await cluster.propose(leader, "before");
@@ -24,7 +24,7 @@ export function failureCases(factory: LogClusterFactory): void {
     );
 
     it(
-      "without a quorum nothing is committed, and the outcome says that it is unknown",
+      "without a quorum nothing is committed, and the outcome is unknown",
       withCluster(factory, async (cluster) => {
         const leader = await cluster.leader();
         for (const { name } of cluster.followers(leader)) cluster.cluster.isolate(name);
@@ -35,7 +35,7 @@ export function failureCases(factory: LogClusterFactory): void {
     );
 
     it(
-      "explain says in words what is in the way, and nothing when nothing is",
+      "explain describes what blocks progress, and is empty on a healthy node",
       withCluster(factory, async (cluster) => {
         const leader = await cluster.leader();
         await cluster.propose(leader, "a");
@@ -47,7 +47,7 @@ export function failureCases(factory: LogClusterFactory): void {
     );
 
     it(
-      "onLeader is told of another leader, until it is unsubscribed",
+      "onLeader reports leader changes until it is unsubscribed",
       withCluster(factory, async (cluster) => {
         const leader = await cluster.leader();
         const [witness] = cluster.followers(leader);
@@ -66,7 +66,7 @@ export function failureCases(factory: LogClusterFactory): void {
     );
 
     it(
-      "stop ends what is under way as unknown, and what comes later as rejected",
+      "stop makes pending proposals unknown, and rejects later ones",
       withCluster(factory, async (cluster) => {
         const leader = await cluster.leader();
         cluster.cluster.isolate(leader.name);

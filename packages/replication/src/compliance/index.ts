@@ -1,5 +1,5 @@
 /**
- * The suite that every implementation of `ReplicatedLog` passes, for vitest.
+ * A vitest suite that every implementation of `ReplicatedLog` must pass.
  *
  * @example
  * ```ts
@@ -22,7 +22,7 @@ import { sessionCases } from "./session-cases.ts";
 export { Ledger } from "./ledger.ts";
 export type { LogCluster, LogClusterFactory, LogClusterOptions, LogMember } from "./log-cluster.ts";
 
-/** Declares the suite; `factory` starts a cluster for each case. */
+/** Declares the suite. `factory` is called to start a new cluster for each test. */
 export function replicatedLogCompliance(name: string, factory: LogClusterFactory): void {
   describe(`${name} complies with ReplicatedLog`, () => {
     proposalCases(factory);

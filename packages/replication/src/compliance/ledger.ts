@@ -1,6 +1,6 @@
 import type { Committed, StateMachine } from "../state-machine.ts";
 
-/** A state machine that shows everything: each command is a line; the result is the line's number. */
+/** A state machine for tests. It appends each command as a line, and returns the line's number. */
 export class Ledger implements StateMachine {
   readonly concurrentSnapshots: boolean = true;
   lines: string[] = [];

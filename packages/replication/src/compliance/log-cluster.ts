@@ -3,16 +3,16 @@ import type { ReplicatedLog } from "../replicated-log.ts";
 import type { SessionOptions } from "../session-options.ts";
 import type { Ledger } from "./ledger.ts";
 
-/** A cluster that the suite may break. */
+/** A cluster into which the suite injects faults. */
 export interface LogCluster {
   readonly members: readonly LogMember[];
-  /** Cuts a node off from all others, both ways. */
+  /** Partitions a node from all others, in both directions. */
   isolate(name: string): void;
-  /** Everybody reaches everybody again. */
+  /** Removes all partitions. */
   heal(): void;
-  /** Lets time pass, with all that happens in it. Virtual time makes the suite fast and repeatable. */
+  /** Advances the cluster's time. A virtual clock makes the suite fast and repeatable. */
   pass(ms: number): Promise<void>;
-  /** Stops all nodes that still run. */
+  /** Stops all nodes that are still running. */
   stop(): Promise<void>;
 }
 
@@ -22,23 +22,23 @@ export interface LogMember {
   stop(): Promise<void>;
 }
 
-/** What the suite asks of a cluster. */
+/** The configuration that the suite requests. */
 export interface LogClusterOptions {
   readonly size: number;
   readonly createMachine: () => Ledger;
   readonly sessions: SessionOptions;
-  /** A command of one byte more must be `too-large`. */
+  /** A larger command must be rejected as `too-large`. */
   readonly maxCommandBytes: number;
 }
 
-/** Starts a cluster. Its nodes find a leader by themselves within some seconds of its time. */
+/** Starts a cluster. Its nodes must elect a leader within a few seconds of the cluster's time. */
 export type LogClusterFactory = (options: LogClusterOptions) => Promise<LogCluster>;
 
-/** Steps in which time passes, and how many of them anything may take. */
+/** Time advances in steps of this size. A wait fails after `MAX_STEPS` of them. */
 const STEP_MS = 10;
 const MAX_STEPS = 3_000;
 
-/** A cluster with what the cases need to talk about it. */
+/** Wraps a cluster with the helpers that the tests use. */
 export class ClusterUnderTest {
   readonly cluster: LogCluster;
 
@@ -50,12 +50,12 @@ export class ClusterUnderTest {
     return this.cluster.members;
   }
 
-  /** Waits until a node leads that a quorum follows, and returns it. */
+  /** Waits for a leader that a quorum follows, and returns it. */
   async leader(except?: LogMember): Promise<LogMember> {
-    const isLed = (): LogMember | undefined =>
+    const findLeader = (): LogMember | undefined =>
       this.members.find((member) => member !== except && this.#leads(member));
-    await this.until(() => isLed() !== undefined);
-    return isLed()!;
+    await this.until(() => findLeader() !== undefined);
+    return findLeader()!;
   }
 
   followers(leader: LogMember): readonly LogMember[] {
@@ -64,12 +64,12 @@ export class ClusterUnderTest {
 
   async until(holds: () => boolean): Promise<void> {
     for (let step = 0; !holds(); step++) {
-      if (step > MAX_STEPS) throw new Error(`waited in vain for ${String(holds)}`);
+      if (step > MAX_STEPS) throw new Error(`timed out waiting for ${String(holds)}`);
       await this.cluster.pass(STEP_MS);
     }
   }
 
-  /** Lets time pass until `promise` is settled. */
+  /** Advances time until `promise` settles. */
   async settled<T>(promise: Promise<T>): Promise<T> {
     let isSettled = false;
     const settle = (): void => {
@@ -80,10 +80,10 @@ export class ClusterUnderTest {
     return promise;
   }
 
-  /** The error that `promise` rejects with, as time passes. */
+  /** Advances time until `promise` settles, and returns the error that it rejects with. */
   async failure(promise: Promise<unknown>): Promise<unknown> {
     try {
-      return `no failure but ${JSON.stringify(await this.settled(promise))}`;
+      return `expected a rejection, but got ${JSON.stringify(await this.settled(promise))}`;
     } catch (error) {
       return error;
     }
@@ -93,7 +93,7 @@ export class ClusterUnderTest {
     return this.settled(member.log.propose(new TextEncoder().encode(text)));
   }
 
-  /** What the log of a node holds, as far as it is applied there. */
+  /** Returns the lines that a node has applied. */
   async lines(member: LogMember): Promise<readonly string[]> {
     const { value } = await member.log.read(({ lines }) => [...lines], { consistency: "stale" });
     return value;

@@ -5,7 +5,7 @@ import { MAX_COMMAND_BYTES, withCluster } from "./with-cluster.ts";
 export function proposalCases(factory: LogClusterFactory): void {
   describe("propose", () => {
     it(
-      "a leader commits a command and answers with the state machine's result",
+      "a leader commits a command and returns the state machine's result",
       withCluster(factory, async (cluster) => {
         const leader = await cluster.leader();
         const outcome = await cluster.propose(leader, "a");
@@ -28,16 +28,14 @@ export function proposalCases(factory: LogClusterFactory): void {
         expect(indices).toEqual(indices.toSorted((a, b) => a - b));
         expect(new Set(indices).size).toBe(texts.length);
         for (const member of cluster.members) {
-          let lines: readonly string[] = [];
           await cluster.until(() => member.log.status().appliedIndex >= indices.at(-1)!);
-          lines = await cluster.lines(member);
-          expect(lines).toEqual(texts);
+          expect(await cluster.lines(member)).toEqual(texts);
         }
       }),
     );
 
     it(
-      "a node that does not lead rejects, and names the leader",
+      "a follower rejects a proposal and names the leader",
       withCluster(factory, async (cluster) => {
         const leader = await cluster.leader();
         const [follower] = cluster.followers(leader);
@@ -50,7 +48,7 @@ export function proposalCases(factory: LogClusterFactory): void {
     );
 
     it(
-      "a command above the largest size is rejected, one of that size is not",
+      "a command of maxCommandBytes is committed, and a larger one is rejected",
       withCluster(factory, async (cluster) => {
         const leader = await cluster.leader();
         const large = await cluster.propose(leader, "x".repeat(MAX_COMMAND_BYTES + 1));
@@ -62,7 +60,7 @@ export function proposalCases(factory: LogClusterFactory): void {
     );
 
     it(
-      "a signal that had aborted before proposes nothing, and rejects with its reason",
+      "an already aborted signal rejects with its reason, and nothing is proposed",
       withCluster(factory, async (cluster) => {
         const leader = await cluster.leader();
         const reason = new Error("gone already");
@@ -76,7 +74,7 @@ export function proposalCases(factory: LogClusterFactory): void {
     );
 
     it(
-      "a signal that aborts while the command is under way leaves its outcome unknown",
+      "a signal that aborts while the command is in flight leaves its outcome unknown",
       withCluster(factory, async (cluster) => {
         const leader = await cluster.leader();
         cluster.cluster.isolate(leader.name);

@@ -5,7 +5,7 @@ import { withCluster } from "./with-cluster.ts";
 export function readCases(factory: LogClusterFactory): void {
   describe("read", () => {
     it(
-      "linearizable: every node sees what was acknowledged before the read began",
+      "linearizable: every node sees what was acknowledged before the read started",
       withCluster(factory, async (cluster) => {
         const leader = await cluster.leader();
         for (let round = 1; round <= 5; round++) {
@@ -29,7 +29,7 @@ export function readCases(factory: LogClusterFactory): void {
     );
 
     it(
-      "linearizable: a leader that was cut off serves nothing, also before it knows",
+      "linearizable: a partitioned leader serves no read, even before it notices the partition",
       withCluster(factory, async (cluster) => {
         const leader = await cluster.leader();
         await cluster.propose(leader, "old");
@@ -43,7 +43,7 @@ export function readCases(factory: LogClusterFactory): void {
     );
 
     it(
-      "stale: a node that is cut off still serves what it has",
+      "stale: a partitioned node still serves its local state",
       withCluster(factory, async (cluster) => {
         const leader = await cluster.leader();
         await cluster.propose(leader, "a");
@@ -54,7 +54,7 @@ export function readCases(factory: LogClusterFactory): void {
     );
 
     it(
-      "what the query throws reaches the caller, and nobody else",
+      "an error in the query rejects that read only",
       withCluster(factory, async (cluster) => {
         const leader = await cluster.leader();
         const read = leader.log.read(() => {
@@ -66,7 +66,7 @@ export function readCases(factory: LogClusterFactory): void {
     );
 
     it(
-      "a signal ends the wait with its reason",
+      "an aborted read rejects with the signal's reason",
       withCluster(factory, async (cluster) => {
         const leader = await cluster.leader();
         cluster.cluster.isolate(leader.name);

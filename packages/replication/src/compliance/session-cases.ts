@@ -11,7 +11,7 @@ import { SESSION_TTL_MS, withCluster } from "./with-cluster.ts";
 export function sessionCases(factory: LogClusterFactory): void {
   describe("sessions", () => {
     it(
-      "a command that is proposed again is applied once, and gets its first result again",
+      "a retried command is applied once, and returns its first result",
       withCluster(factory, async (cluster) => {
         const leader = await cluster.leader();
         const sessionId = await open(cluster, leader);
@@ -38,7 +38,7 @@ export function sessionCases(factory: LogClusterFactory): void {
     );
 
     it(
-      "two tries of one command, proposed at once, are applied once",
+      "concurrent attempts of one command are applied once",
       withCluster(factory, async (cluster) => {
         const leader = await cluster.leader();
         const sessionId = await open(cluster, leader);
@@ -50,7 +50,7 @@ export function sessionCases(factory: LogClusterFactory): void {
     );
 
     it(
-      "a command in no session, or in one that is unknown, is not applied",
+      "a command in an unknown session is not applied",
       withCluster(factory, async (cluster) => {
         const leader = await cluster.leader();
         const outcome = await inSession(cluster, leader, 987_654, 1, "never");
@@ -60,7 +60,7 @@ export function sessionCases(factory: LogClusterFactory): void {
     );
 
     it(
-      "a session that nobody uses expires by the log's time, on all nodes alike",
+      "an unused session expires by log time, identically on all nodes",
       withCluster(factory, async (cluster) => {
         const leader = await cluster.leader();
         const sessionId = await open(cluster, leader);

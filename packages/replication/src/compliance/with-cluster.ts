@@ -4,7 +4,7 @@ import { ClusterUnderTest, type LogClusterFactory } from "./log-cluster.ts";
 export const MAX_COMMAND_BYTES = 1_000;
 export const SESSION_TTL_MS = 60_000;
 
-/** Runs a case against a cluster of its own, which is stopped whatever happens. */
+/** Runs a test against a new cluster, and always stops the cluster afterwards. */
 export function withCluster(
   factory: LogClusterFactory,
   run: (cluster: ClusterUnderTest) => Promise<void>,

@@ -1,16 +1,19 @@
 import { type Entry, LOG_START, type LogPosition } from "./entry.ts";
 
 /**
- * The log since the last snapshot, or since somewhat before it. Of all entries it knows term and size; of the older
- * ones the rest may be on disk alone. Before its first entry stands its *base*, whose term is known and whose entry
- * is not. Places may be empty, for algorithms that fill them in any order.
+ * The log since the last snapshot, or slightly earlier. The term and size of every entry are in
+ * memory, but older entries themselves may be only on disk. The *base* is the position before the
+ * first entry; only its term is known. Positions may be empty, for algorithms that fill them out of
+ * order.
+ *
+ * @internal
  */
 export class BoundedLog {
   #base: LogPosition;
-  /** Of each place since the base; 0 where it is empty. */
+  /** The term at each position after the base, or 0 if the position is empty. */
   #terms: number[] = [];
   #sizes: number[] = [];
-  /** The last ones, as many as are in memory. */
+  /** The most recent entries, which are still in memory. */
   #entries: (Entry | undefined)[] = [];
   #bytesInMemory = 0;
 
@@ -30,7 +33,7 @@ export class BoundedLog {
     return this.#base.index + this.#terms.length;
   }
 
-  /** Entries before this one are on disk alone. */
+  /** Entries before this index are only on disk. */
   get firstInMemory(): number {
     return this.lastIndex - this.#entries.length + 1;
   }
@@ -39,25 +42,26 @@ export class BoundedLog {
     return { index: this.lastIndex, term: this.#terms.at(-1) ?? this.#base.term };
   }
 
-  /** The term at a place; undefined where this log knows none: before its base or after its end. */
+  /** The term at `index`, or undefined before the base and after the end. */
   termAt(index: number): number | undefined {
     if (index === this.#base.index) return this.#base.term;
     return this.#terms[index - this.firstIndex];
   }
 
-  /** The bytes of an entry; undefined where this log has none. */
+  /** The size of an entry in bytes, or undefined outside the log. */
   sizeAt(index: number): number | undefined {
     return this.#sizes[index - this.firstIndex];
   }
 
-  /** Undefined where there is none in memory. */
+  /** Returns undefined if the entry is not in memory. */
   entryAt(index: number): Entry | undefined {
     return this.#entries[index - this.firstInMemory];
   }
 
-  /** Forgets the oldest entries up to `upTo`, which are on disk, until the others have at most `maxBytes`. */
+  /** Evicts the oldest entries until `maxBytes` remain, but none after the durable index `upTo`. */
   keepInMemory(maxBytes: number, upTo: number): void {
-    // By a quarter at a time: to cut off the front costs as much as what is left.
+    // Evict a quarter at a time, because removing from the front costs time for each remaining
+    // entry.
     if (this.#bytesInMemory <= 1.25 * maxBytes) return;
     const { firstInMemory } = this;
     let count = 0;
@@ -67,7 +71,7 @@ export class BoundedLog {
     this.#entries.splice(0, count);
   }
 
-  /** What there is in memory of the places `from` to `to`, both included. */
+  /** The in-memory part of the range `from` to `to`, inclusive. */
   protected inMemory(from: number, to: number): (Entry | undefined)[] {
     const { firstInMemory } = this;
     return this.#entries.slice(
@@ -76,7 +80,9 @@ export class BoundedLog {
     );
   }
 
-  /** The place up to which the entries from `from` to `last` have at most `maxBytes`; at least `from`. */
+  /**
+   * The highest index up to `last` whose entries from `from` fit in `maxBytes`. At least `from`.
+   */
   reachWithin(from: number, last: number, maxBytes: number): number {
     let bytes = 0;
     let index = from;
@@ -87,7 +93,7 @@ export class BoundedLog {
     return Math.max(from, index - 1);
   }
 
-  /** An entry after the last one. */
+  /** Appends an entry. */
   protected push(entry: Entry): void {
     this.#entries.push(entry);
     this.#terms.push(entry.term);
@@ -95,7 +101,7 @@ export class BoundedLog {
     this.#bytesInMemory += entry.record.length;
   }
 
-  /** Puts an entry where there is none, or another one that is in memory. */
+  /** Fills an empty position, or replaces an entry that is in memory. */
   protected set(index: number, entry: Entry): void {
     while (this.lastIndex < index - 1) {
       this.#entries.push(undefined);
@@ -110,26 +116,26 @@ export class BoundedLog {
     this.#sizes[at] = entry.record.length;
   }
 
-  /** Drops what stands after `index`. */
+  /** Removes the entries after `index`. */
   protected cutAfter(index: number): void {
     const left = Math.min(this.#terms.length, index - this.#base.index);
     this.#entries.length = Math.max(0, this.#entries.length - (this.#terms.length - left));
     this.#terms.length = left;
     this.#sizes.length = left;
-    this.#count();
+    this.#recountBytes();
   }
 
-  /** Drops all up to `base`. What stands after it stays. */
+  /** Removes the entries up to and including `base`. */
   protected cutUpTo(base: LogPosition): void {
     const left = Math.max(0, this.lastIndex - base.index);
     if (this.#entries.length > left) this.#entries = left === 0 ? [] : this.#entries.slice(-left);
     this.#terms = this.#terms.slice(base.index - this.#base.index);
     this.#sizes = this.#sizes.slice(base.index - this.#base.index);
     this.#base = base;
-    this.#count();
+    this.#recountBytes();
   }
 
-  #count(): void {
+  #recountBytes(): void {
     this.#bytesInMemory = this.#entries.reduce(
       (sum, entry) => sum + (entry?.record.length ?? 0),
       0,

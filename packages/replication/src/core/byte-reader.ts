@@ -1,13 +1,13 @@
 import { ReplicationError } from "../replication-error.ts";
 
 const DECODER = new TextDecoder();
-/** Up to here a loop over ASCII takes a quarter of a `TextDecoder`'s time. */
+/** Up to this length, a loop over ASCII takes a quarter of the time of a `TextDecoder`. */
 const SHORT_BYTES = 32;
 
 /**
- * Reads what a `ByteWriter` wrote, from wherever it comes. Past the end, and for what no writer writes,
- * it throws what `failure` makes of a reason: the caller's error, by default a `ReplicationError`
- * with the code `corrupt`.
+ * Decodes the fields that a `ByteWriter` wrote. Input is not trusted: for truncated or invalid data
+ * it throws the error that `failure` creates, by default a `ReplicationError` with the code
+ * `corrupt`.
  *
  * @internal
  */
@@ -27,17 +27,17 @@ export class ByteReader {
     return this.#bytes[this.#advance(1)]!;
   }
 
-  /** A whole number from 0 to 2^53 − 1. */
+  /** Reads an integer from 0 to 2^53 − 1. */
   number(): number {
     const number = this.float();
-    // As a small integer, a number takes no memory of its own in whatever keeps it.
+    // V8 stores a small integer inline, whereas a float needs a heap allocation.
     const small = number | 0;
     if (small === number && small >= 0) return small;
     if (Number.isSafeInteger(number) && number >= 0) return number;
-    throw this.#failure(`${number} is not a whole number from 0`);
+    throw this.#failure(`${number} is not a non-negative integer`);
   }
 
-  /** Any number. */
+  /** Reads any 64-bit float. */
   float(): number {
     return this.#view.getFloat64(this.#advance(8), true);
   }
@@ -46,35 +46,34 @@ export class ByteReader {
     return this.#text(this.byte());
   }
 
-  /** A text of any length. */
+  /** Reads a string of any length. */
   text(): string {
     return this.#text(this.#length());
   }
 
-  /** Shares the memory. */
+  /** Reads length-prefixed bytes, as a view of the input. */
   bytes(): Uint8Array {
     return this.raw(this.#length());
   }
 
-  /** So many bytes; shares the memory. */
+  /** Reads `length` bytes, as a view of the input. */
   raw(length: number): Uint8Array {
     const at = this.#advance(length);
     return this.#bytes.subarray(at, at + length);
   }
 
-  /** All that is left; shares the memory. */
+  /** Reads the remaining bytes, as a view of the input. */
   rest(): Uint8Array {
     const at = this.#at;
     this.#at = this.#bytes.length;
     return this.#bytes.subarray(at);
   }
 
-  /** Whether all was read. */
   get isAtEnd(): boolean {
     return this.#at === this.#bytes.length;
   }
 
-  /** To be called after the last field: there must be nothing more. */
+  /** Throws if any bytes remain. Call it after the last field. */
   end(): void {
     const left = this.#bytes.length - this.#at;
     if (left > 0) throw this.#failure(`${left} bytes follow the last field`);
@@ -101,7 +100,7 @@ export class ByteReader {
     const at = this.#at;
     this.#at += length;
     if (this.#at <= this.#bytes.length) return at;
-    throw this.#failure(`${this.#bytes.length} bytes end before byte ${this.#at}`);
+    throw this.#failure(`expected ${this.#at} bytes, but found only ${this.#bytes.length}`);
   }
 }
 

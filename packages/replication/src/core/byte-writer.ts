@@ -1,14 +1,14 @@
 const FIRST_BYTES = 128;
 const MAX_NAME_BYTES = 255;
 const ENCODER = new TextEncoder();
-/** Up to here a loop over ASCII takes less time than a `TextEncoder`. */
+/** Up to this length, a loop over ASCII is faster than a `TextEncoder`. */
 const SHORT_CHARACTERS = 32;
-/** Of UTF-8, for a character of UTF-16. */
+/** Maximum UTF-8 size of one UTF-16 code unit. */
 const MAX_BYTES_PER_CHARACTER = 3;
 
 /**
- * Writes the fields of messages and records one after the other, little end first, for a `ByteReader`.
- * Its memory grows as needed; where the length is known, `firstBytes` has it at once.
+ * Encodes the fields of messages and records, little-endian, for a `ByteReader`. The buffer grows
+ * as needed. Pass `firstBytes` to allocate it once when the size is known.
  *
  * @internal
  */
@@ -23,47 +23,47 @@ export class ByteWriter {
   }
 
   byte(value: number): this {
-    const at = this.#room(1);
+    const at = this.#reserve(1);
     this.#bytes[at] = value;
     return this;
   }
 
-  /** As a 64-bit float: whole numbers are exact up to 2^53. */
+  /** Writes a 64-bit float. Integers are exact up to 2^53. */
   number(value: number): this {
-    const at = this.#room(8);
+    const at = this.#reserve(8);
     this.#view.setFloat64(at, value, true);
     return this;
   }
 
-  /** A name of up to 255 bytes of UTF-8, its length first. */
+  /** Writes a length byte and up to 255 bytes of UTF-8. A longer name is truncated. */
   name(value: string): this {
-    const at = this.#room(1 + Math.min(MAX_BYTES_PER_CHARACTER * value.length, MAX_NAME_BYTES));
+    const at = this.#reserve(1 + Math.min(MAX_BYTES_PER_CHARACTER * value.length, MAX_NAME_BYTES));
     const written = encodeText(value, this.#bytes, at + 1, this.#at);
     this.#bytes[at] = written;
     this.#at = at + 1 + written;
     return this;
   }
 
-  /** A text of any length, as UTF-8, its length first, in 32 bits. */
+  /** Writes a 32-bit length and a string as UTF-8. */
   text(value: string): this {
-    const at = this.#room(4 + MAX_BYTES_PER_CHARACTER * value.length);
+    const at = this.#reserve(4 + MAX_BYTES_PER_CHARACTER * value.length);
     const written = encodeText(value, this.#bytes, at + 4, this.#at);
     this.#view.setUint32(at, written, true);
     this.#at = at + 4 + written;
     return this;
   }
 
-  /** Bytes, their length first, in 32 bits. */
+  /** Writes a 32-bit length and the bytes. */
   bytes(value: Uint8Array): this {
-    const at = this.#room(4 + value.length);
+    const at = this.#reserve(4 + value.length);
     this.#view.setUint32(at, value.length, true);
     this.#bytes.set(value, at + 4);
     return this;
   }
 
-  /** Bytes without their length. */
+  /** Writes bytes without a length. */
   raw(value: Uint8Array): this {
-    const at = this.#room(value.length);
+    const at = this.#reserve(value.length);
     this.#bytes.set(value, at);
     return this;
   }
@@ -73,23 +73,23 @@ export class ByteWriter {
     return this.#at;
   }
 
-  /** Forgets what was written from `length` on. */
+  /** Discards everything after the first `length` bytes. */
   cutTo(length: number): void {
     this.#at = Math.min(this.#at, length);
   }
 
-  /** What was written; the writer is to be used no more. */
+  /** Returns the encoded bytes. The writer must not be used afterwards. */
   finish(): Uint8Array {
     return this.#at === this.#bytes.length ? this.#bytes : this.since(0);
   }
 
-  /** What was written from `start` on, in the writer's own memory: until `cutTo` goes below it. */
+  /** Returns a view of the bytes from `start`, valid until `cutTo` discards any of them. */
   since(start: number): Uint8Array {
     return this.#bytes.subarray(start, this.#at);
   }
 
-  /** Makes room and returns where it begins. */
-  #room(length: number): number {
+  /** Reserves `length` bytes and returns their offset. */
+  #reserve(length: number): number {
     const at = this.#at;
     this.#at += length;
     if (this.#at > this.#bytes.length) {
@@ -102,7 +102,7 @@ export class ByteWriter {
   }
 }
 
-/** Returns the bytes written from `start` on; what does not fit before `end` is left out. */
+/** Returns the number of bytes written. Characters that do not fit before `end` are omitted. */
 function encodeText(value: string, into: Uint8Array, start: number, end: number): number {
   if (value.length <= SHORT_CHARACTERS && isAscii(value)) {
     for (let at = 0; at < value.length; at++) into[start + at] = value.charCodeAt(at);

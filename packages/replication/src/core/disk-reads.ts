@@ -2,35 +2,42 @@ import type { EntriesToRead } from "../driver/consensus-core.ts";
 import type { Entry } from "./entry.ts";
 import type { BoundedLog } from "./bounded-log.ts";
 
-/** Bytes of entries that are read from the disk at a time, for each node. */
+/** Maximum size of one disk read for a follower. */
 const READ_BYTES = 1024 * 1024;
 
-/** What nodes lack and only the disk has: one run of entries at a time is read for each of them. */
+/**
+ * Tracks reads of entries that followers need and that are only on disk: one per follower at a
+ * time.
+ *
+ * @internal
+ */
 export class DiskReads {
-  readonly #underWay = new Set<string>();
+  readonly #inFlight = new Set<string>();
   #wanted: EntriesToRead[] = [];
 
-  /** Asks for what `to` needs from `first` on, as far as it is not in memory. */
+  /**
+   * Requests the entries from `first` that are not in memory, unless a read for `to` is in flight.
+   */
   ask(to: string, first: number, log: BoundedLog): void {
-    if (this.#underWay.has(to)) return;
-    this.#underWay.add(to);
+    if (this.#inFlight.has(to)) return;
+    this.#inFlight.add(to);
     const last = log.reachWithin(first, log.firstInMemory - 1, READ_BYTES);
     this.#wanted.push({ to, first, last });
   }
 
-  /** Those that were asked for since the last call, for the driver. */
+  /** Returns the reads requested since the last call, for the driver to perform. */
   take(): EntriesToRead[] {
     return this.#wanted.splice(0);
   }
 
-  /** The driver has read what was asked for, or could not. */
+  /** Marks the read for `to` as finished, successfully or not. */
   ended(to: string): void {
-    this.#underWay.delete(to);
+    this.#inFlight.delete(to);
   }
 }
 
 /**
- * Cuts entries into runs of at most `maxBytes`, for a message each; a larger entry is alone.
+ * Splits entries into groups of at most `maxBytes`, one per message. A larger entry is sent alone.
  *
  * @internal
  */

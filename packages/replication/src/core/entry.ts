@@ -1,16 +1,13 @@
 import { ReplicationError } from "../replication-error.ts";
 
-/**
- * What an entry carries. A closed list; `configuration` has its number already, since logs outlive
- * versions.
- */
+/** The kinds of entries, with the numbers that are stored on disk. */
 export const ENTRY_KIND = { noop: 0, command: 1, configuration: 2 } as const;
 
 export type EntryKind = keyof typeof ENTRY_KIND;
 
 /**
- * One place in the log. Its index is where it stands. Term, kind and payload are one run of bytes,
- * made once where it is proposed, and written to disks and sockets as it is.
+ * A log entry. Its index is implied by its position. `record` encodes the kind, term and payload.
+ * It is built once by the proposer and written to disks and sockets unchanged.
  */
 export interface Entry {
   readonly term: number;
@@ -18,7 +15,7 @@ export interface Entry {
   readonly record: Uint8Array;
 }
 
-/** A place in the log and the term of its entry. `{ index: 0, term: 0 }` is before the first entry. */
+/** A log index and the term of its entry. `{ index: 0, term: 0 }` precedes the first entry. */
 export interface LogPosition {
   readonly index: number;
   readonly term: number;
@@ -26,13 +23,15 @@ export interface LogPosition {
 
 export const LOG_START: LogPosition = { index: 0, term: 0 };
 
-/** One byte of kind, and the term as a 48-bit unsigned integer, little end first. */
+/** One byte for the kind, then the term as a little-endian 48-bit unsigned integer. */
 const HEADER_BYTES = 7;
 const KINDS = Object.keys(ENTRY_KIND) as EntryKind[];
-/** What a write-ahead log adds to a record, at most. */
+/** Maximum number of bytes that the write-ahead log adds to a record. */
 const LOG_OVERHEAD_BYTES = 16;
 const NO_PAYLOAD = new Uint8Array(0);
-/** Small records share pieces of memory of this size: one of their own would cost more than all else. */
+/**
+ * Small records share buffers of this size, because separate allocations would dominate their cost.
+ */
 const SHARED_BYTES = 8 * 1_024;
 const LARGEST_SHARING_BYTES = SHARED_BYTES / 8;
 
@@ -56,7 +55,7 @@ export function createEntry(
   return { term, kind, record };
 }
 
-/** Entries leave the log in their order, so those that share memory give it back together. */
+/** Entries leave the log in order, so those that share a buffer release it together. */
 function memoryFor(length: number): Uint8Array {
   if (length > LARGEST_SHARING_BYTES) return new Uint8Array(length);
   if (sharedEnd + length > SHARED_BYTES) {
@@ -68,7 +67,7 @@ function memoryFor(length: number): Uint8Array {
 }
 
 /**
- * The same entry in memory of its own: what it was read from can be given back.
+ * Copies an entry, so that the buffer it was read from can be released.
  *
  * @internal
  */
@@ -79,7 +78,7 @@ export function copiedEntry({ term, kind, record }: Entry): Entry {
 }
 
 /**
- * Reads a record that `createEntry` made; undefined when it is not one.
+ * Parses a record from `createEntry`. Returns undefined if it is invalid.
  *
  * @internal
  */
@@ -92,7 +91,9 @@ export function entryOf(record: Uint8Array): Entry | undefined {
 }
 
 /**
- * Record `index` of a log, which must be an entry. @throws {ReplicationError} `damaged`.
+ * Parses the stored record at `index`.
+ *
+ * @throws {ReplicationError} `damaged` if it is not an entry.
  *
  * @internal
  */
@@ -103,7 +104,7 @@ export function storedEntry(index: number, record: Uint8Array): Entry {
 }
 
 /**
- * About what entries take on disk: small ones are mostly what a log writes around them.
+ * Estimates the size of entries on disk, including the overhead that dominates small ones.
  *
  * @internal
  */

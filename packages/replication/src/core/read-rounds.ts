@@ -2,18 +2,18 @@ import type { ConfirmedRead } from "../driver/consensus-core.ts";
 
 interface Round {
   readonly number: number;
-  /** The commit index when the round began, so no older than any read in it. */
+  /** The commit index when the round started, which is after all of its reads arrived. */
   readonly index: number;
   readonly ids: readonly number[];
 }
 
-/** Rounds that may be unanswered; reads that come meanwhile share the next one. */
+/** Maximum number of unconfirmed rounds. Further reads share the next round. */
 const MAX_ROUNDS_IN_FLIGHT = 2;
 
 /**
- * ReadIndex (dissertation, §6.4): a leader answers a read from its state only after a quorum has
- * said, *later than the read came*, that it still follows. All reads that wait share the next round,
- * and never an earlier one's index.
+ * ReadIndex (Raft dissertation, §6.4). A leader serves a read only after a quorum has confirmed its
+ * leadership in a round that started *after the read arrived*. All waiting reads share the next
+ * round, and never use the index of an earlier one.
  *
  * @internal
  */
@@ -22,7 +22,7 @@ export class ReadRounds {
   #rounds: Round[] = [];
   #number = 0;
 
-  /** The number of the last round that began. Rises within a term. */
+  /** Number of the most recent round. Increases within a term. */
   get number(): number {
     return this.#number;
   }
@@ -31,7 +31,7 @@ export class ReadRounds {
     return this.#waiting.length === 0 && this.#rounds.length === 0;
   }
 
-  /** Whether reads wait for a round to begin, and one may. */
+  /** Whether reads are waiting and another round may start. */
   get isDue(): boolean {
     return this.#waiting.length > 0 && this.#rounds.length < MAX_ROUNDS_IN_FLIGHT;
   }
@@ -40,15 +40,17 @@ export class ReadRounds {
     this.#waiting.push(id);
   }
 
-  /** Begins a round for all that wait. `commitIndex` must cover an entry of the leader's own term. */
+  /**
+   * Starts a round for all waiting reads. `commitIndex` must cover an entry of the leader's term.
+   */
   begin(commitIndex: number): void {
     this.#rounds.push({ number: ++this.#number, index: commitIndex, ids: this.#waiting });
     this.#waiting = [];
   }
 
   /**
-   * Takes the reads that a quorum has confirmed by now; a later round confirms the earlier.
-   * `reachedByQuorum` is the last round that a quorum has answered.
+   * Removes and returns the confirmed reads. `reachedByQuorum` returns the latest round that a
+   * quorum has acknowledged, which also confirms all earlier rounds.
    */
   takeConfirmed(reachedByQuorum: () => number): ConfirmedRead[] {
     if (this.#rounds.length === 0) return [];
@@ -64,7 +66,7 @@ export class ReadRounds {
     return confirmed;
   }
 
-  /** Everything that still waits: the leader stepped down, and must say so. */
+  /** Removes and returns all pending reads. Called when the leader steps down. */
   abandon(): number[] {
     const ids = [...this.#rounds.flatMap((round) => round.ids), ...this.#waiting];
     this.#rounds = [];

@@ -1,22 +1,22 @@
 import { channel, type Channel } from "node:diagnostics_channel";
 
 /**
- * What happens rarely and matters, for `node:diagnostics_channel`; each message has `nodeId`, and
- * `group` if the node is of a group with a name.
+ * A node's `node:diagnostics_channel` channels. Every message has `nodeId`, and `group` if the node
+ * belongs to a named group.
  */
 export interface Channels {
-  /** This node learned of another leader, or of none: `{ nodeId, leader, term }`. */
+  /** The known leader changed, or became unknown: `{ nodeId, leader, term }`. */
   readonly leader: Channel;
   /**
-   * This node took, sent or received a snapshot, could not write one (`failed`), or found its own
-   * damaged when it was to be sent, and makes another: `{ nodeId, kind, index }`.
+   * `{ nodeId, kind, index }`, where `kind` is `taken`, `sent`, `received`, `failed` (could not be
+   * written) or `damaged` (found corrupt while sending, and being replaced).
    */
   readonly snapshot: Channel;
-  /** This node had to stop by itself: `{ nodeId, error }`. */
+  /** The node stopped because of a failure: `{ nodeId, error }`. */
   readonly failure: Channel;
 }
 
-/** `quorate:raft:leader` and so on. */
+/** Returns the channels of an algorithm, such as `quorate:raft:leader`. */
 export function channelsOf(algorithm: string): Channels {
   return {
     leader: channel(`quorate:${algorithm}:leader`),

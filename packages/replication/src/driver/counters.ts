@@ -1,4 +1,4 @@
-/** What a node counts since its start. */
+/** Event counts since the node started. See `NodeMetrics`. */
 export class Counters {
   proposals = 0;
   committed = 0;

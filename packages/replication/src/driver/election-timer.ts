@@ -1,5 +1,5 @@
 /**
- * How long a follower has heard of no leader, and when that is too long.
+ * Measures the time since a follower's last contact with a leader.
  *
  * @internal
  */
@@ -8,13 +8,16 @@ export class ElectionTimer {
   #timeoutMs: number;
   #elapsedMs = 0;
 
-  /** `timeoutMs`: the election timeout, and a random part. */
+  /** `timeoutMs` is the election timeout plus a random delay. */
   constructor(electionTimeoutMs: number, timeoutMs: number) {
     this.#electionTimeoutMs = electionTimeoutMs;
     this.#timeoutMs = timeoutMs;
   }
 
-  /** Less than an election timeout has passed: nobody has cause to take the leader's place. */
+  /**
+   * Whether the last contact was less than an election timeout ago, so that no election is
+   * justified.
+   */
   get isFresh(): boolean {
     return this.#elapsedMs < this.#electionTimeoutMs;
   }
@@ -23,18 +26,21 @@ export class ElectionTimer {
     return this.#elapsedMs >= this.#timeoutMs;
   }
 
-  /** The leader was heard of. */
+  /** Records contact with the leader. */
   heard(): void {
     this.#elapsedMs = 0;
   }
 
-  /** Begins anew, with another random part. */
+  /** Restarts the timer with a newly randomized timeout. */
   reset(timeoutMs: number): void {
     this.#elapsedMs = 0;
     this.#timeoutMs = timeoutMs;
   }
 
-  /** While a node restores its state, some of the random part stays: those ready at once must not ask at once. */
+  /**
+   * During a restore, the timer stops short by a quarter of its random delay. Nodes that finish
+   * restoring together then do not start elections together.
+   */
   tick(elapsedMs: number, isRestoring: boolean): void {
     this.#elapsedMs += elapsedMs;
     if (!isRestoring) return;

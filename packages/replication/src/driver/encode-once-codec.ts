@@ -1,7 +1,8 @@
 import type { MessageCodec } from "./consensus-core.ts";
 
 /**
- * Nodes that are equally far are sent the same entries: what is the same as before is encoded once.
+ * Reuses the encoding of the previous message. Followers at the same position are sent the same
+ * entries, which are then encoded only once.
  *
  * @internal
  */
@@ -10,7 +11,7 @@ export class EncodeOnceCodec<M> implements MessageCodec<M> {
   readonly #isSame: (message: M, previous: M) => boolean;
   #previous: { readonly message: M; readonly bytes: Uint8Array } | undefined;
 
-  /** `isSame` may say no of equal messages, and never yes of different ones. */
+  /** `isSame` may return false for equal messages, but never true for different ones. */
   constructor(codec: MessageCodec<M>, isSame: (message: M, previous: M) => boolean) {
     this.#codec = codec;
     this.#isSame = isSame;

@@ -1,22 +1,22 @@
 /**
- * What an engine needs of a core. What it throws, from any input, is a broken invariant.
+ * The part of a core that an engine uses. Any exception from it counts as a broken invariant.
  *
  * @internal
  */
 export interface DrivenCore<Message, Write, Proof> {
-  /** What is to be done, since the last call. */
+  /** Returns the work that has accumulated since the last call. */
   ready(): {
     readonly messages: readonly { readonly to: string; readonly message: Message }[];
     readonly write: Write | undefined;
   };
-  /** A write, and all before it, are durable. */
+  /** Reports that a write and all earlier ones are durable. */
   persisted(proof: Proof): void;
-  /** False when nothing came of it. */
+  /** Advances time. May return false if the tick produced no work. */
   tick(elapsedMs: number): boolean | void;
 }
 
 /**
- * What an engine cannot do by itself.
+ * The core and the I/O that an engine connects.
  *
  * @internal
  */
@@ -29,18 +29,18 @@ export interface EngineParts<
   readonly core: Core;
   readonly send: (to: string, message: Message) => void;
   readonly persist: (write: Write) => Promise<Proof>;
-  /** About how much a write takes on disk, for `pendingBytes`. @default nothing */
+  /** Estimates the size of a write, for `pendingBytes`. Without it, writes count as 0 bytes. */
   readonly bytesOf?: ((write: Write) => number) | undefined;
-  /** Looks at the core after each round, and carries out all but its messages and its write. */
+  /** Handles the rest of the core's output, after the messages were sent and the write started. */
   readonly ready: (ready: ReturnType<Core["ready"]>) => void;
-  /** A write failed, or an invariant broke: the engine has stopped for good. */
+  /** Called once if a write fails or an invariant is broken. The engine has then stopped. */
   readonly failed: (code: "storage-failed" | "invariant-broken", cause: unknown) => void;
 }
 
 /**
- * Drives a core: every input schedules one look at what the core wants done, after all inputs of this
- * turn of the event loop. So a thousand proposals become one write and one message a follower, and a
- * single one waits for nothing.
+ * Drives a core. An input schedules a microtask that collects the core's output, so inputs that
+ * arrive together are batched. A thousand proposals become one write and one message per follower,
+ * while a single proposal is not delayed.
  *
  * @internal
  */
@@ -58,17 +58,17 @@ export class Engine<Message, Write, Proof, Core extends DrivenCore<Message, Writ
     this.#parts = parts;
   }
 
-  /** Bytes that wait for the disk, and those of this turn that will. */
+  /** Size of the writes in flight, plus the inputs that the next write will contain. */
   get pendingBytes(): number {
     return this.#pendingBytes + this.#newBytes;
   }
 
-  /** An input has so many bytes, which are to be written with the next look. */
+  /** Counts an input's `bytes` as pending until the next write starts. */
   toBeWritten(bytes: number): void {
     this.#newBytes += bytes;
   }
 
-  /** Hands an input to the core. An exception from it, or from what follows, ends the node. */
+  /** Passes an input to the core. An exception stops the node. Returns undefined once stopped. */
   input<T>(give: (core: Core) => T): T | undefined {
     if (this.#stopped) return undefined;
     try {
@@ -81,7 +81,7 @@ export class Engine<Message, Write, Proof, Core extends DrivenCore<Message, Writ
     }
   }
 
-  /** Lets time pass; the core is looked at only if something came of it. */
+  /** Advances the core's time, and collects its output only if the tick produced any. */
   tick(elapsedMs: number): void {
     if (this.#stopped) return;
     try {
@@ -91,12 +91,12 @@ export class Engine<Message, Write, Proof, Core extends DrivenCore<Message, Writ
     }
   }
 
-  /** Does at once what the core wants, as it would after this turn. */
+  /** Processes the core's output now instead of in a microtask. */
   flush(): void {
     this.#pump();
   }
 
-  /** Nothing is sent or written any more; resolves when no write is under way. */
+  /** Stops sending and writing. Resolves when no write is in flight. */
   async stop(): Promise<void> {
     this.#stopped = true;
     await Promise.allSettled(this.#writes);
@@ -114,7 +114,7 @@ export class Engine<Message, Write, Proof, Core extends DrivenCore<Message, Writ
     if (this.#stopped) return;
     try {
       const ready = this.core.ready() as ReturnType<Core["ready"]>;
-      // In this order: the disk works while the messages travel (Raft's dissertation, §10.2.1).
+      // Send first, so that the disk write overlaps the round trip (Raft dissertation, §10.2.1).
       for (const { to, message } of ready.messages) this.#parts.send(to, message);
       if (ready.write) this.#persist(ready.write);
       this.#parts.ready(ready);

@@ -5,41 +5,43 @@ import { startTicking } from "./start-ticking.ts";
 import { trySend } from "./try-send.ts";
 
 const PROTOCOL = "quorate/alive";
-/** A question has no bytes; the answer is a number that is drawn at each start. */
-const ANSWER_BYTES = 8;
-const LARGEST_START = 2 ** 52;
-/** Whoever has asked is told so often, every interval, before it has to ask again. */
-const TOLD_AFTER_ASKING = 10;
+/** A probe is empty. A heartbeat holds a random incarnation ID, generated at each start. */
+const HEARTBEAT_BYTES = 8;
+const MAX_INCARNATION = 2 ** 52;
+/** Number of heartbeats, one per interval, that a peer receives after each of its probes. */
+const HEARTBEATS_PER_PROBE = 10;
 
-/** Told that a process is silent, and for how long; 0 when it was this one that stood still. */
+/** Called with the time for which a peer has been silent, or with 0 if this process was paused. */
 export type SilenceListener = (silentMs: number) => void;
 
 interface Watched {
   readonly listeners: Set<SilenceListener>;
   silentMs: number;
-  /** Whether it was heard of since the last tick. */
+  /** Whether a heartbeat has arrived since the last tick. */
   isHeard: boolean;
-  /** The start of its process that was heard of last. */
-  start: bigint | undefined;
+  /** The incarnation ID in the peer's last heartbeat. */
+  incarnation: bigint | undefined;
 }
 
 /**
- * Tells when another process dies, or is cut off: once for all groups that two processes share, so that a
- * group without work needs no heartbeats of its own. It may be wrong, as any failure detector (Chandra and
- * Toueg, 1996), and nothing but time may depend on it.
+ * Reports when another process has died or is unreachable. All groups that two processes share use
+ * one detector, so an idle group needs no heartbeats of its own. Like any failure detector it can
+ * be wrong (Chandra and Toueg, 1996), so only liveness may depend on it.
  */
 export class FailureDetector {
   readonly #transport: Transport;
   readonly #suspectAfterMs: number;
   readonly #watched = new Map<string, Watched>();
-  /** Who has asked, and how often it is still told. */
-  readonly #askers = new Map<string, number>();
-  readonly #answer: Uint8Array;
+  /** Peers that sent a probe, with the number of heartbeats they will still receive. */
+  readonly #subscribers = new Map<string, number>();
+  readonly #heartbeat: Uint8Array;
   readonly #unsubscribe: Unsubscribe;
   readonly #ticker: Timer;
   #lastTickMs: number;
 
-  /** A process is heard of every `intervalMs`, and silent after `suspectAfterMs` without a word. */
+  /**
+   * Heartbeats are sent every `intervalMs`. A peer is suspected after `suspectAfterMs` without one.
+   */
   constructor(
     parts: { readonly transport: Transport; readonly clock: Clock; readonly random: Random },
     { intervalMs, suspectAfterMs }: { intervalMs: number; suspectAfterMs: number },
@@ -47,27 +49,33 @@ export class FailureDetector {
     const { transport, clock, random } = parts;
     this.#transport = transport;
     this.#suspectAfterMs = suspectAfterMs;
-    const start = integerBetween(random, 1, LARGEST_START);
-    this.#answer = new ByteWriter(ANSWER_BYTES).number(start).finish();
+    const incarnation = integerBetween(random, 1, MAX_INCARNATION);
+    this.#heartbeat = new ByteWriter(HEARTBEAT_BYTES).number(incarnation).finish();
     this.#unsubscribe = transport.onMessage(PROTOCOL, (from, bytes) => {
-      if (bytes.length === ANSWER_BYTES) return this.#answered(from, startOf(bytes));
-      trySend(transport, from, PROTOCOL, this.#answer);
-      this.#askers.set(from, TOLD_AFTER_ASKING);
+      if (bytes.length === HEARTBEAT_BYTES) return this.#onHeartbeat(from, incarnationOf(bytes));
+      trySend(transport, from, PROTOCOL, this.#heartbeat);
+      this.#subscribers.set(from, HEARTBEATS_PER_PROBE);
     });
     this.#lastTickMs = clock.now();
     this.#ticker = startTicking(clock, intervalMs, (elapsedMs, nowMs) => {
       this.#tick(elapsedMs);
-      // This process stood still: others may have gone on without it, and fallen silent again.
+      // This process was paused. Its groups may have changed and become idle again in the meantime.
       if (nowMs - this.#lastTickMs >= suspectAfterMs)
-        for (const each of this.#watched.values()) tellAll(each, 0);
+        for (const each of this.#watched.values()) notifyAll(each, 0);
       this.#lastTickMs = nowMs;
     });
   }
 
-  /** To be called when `peer` was just heard of. Listeners may be called more than once. */
+  /**
+   * Starts watching `peer`. Call it right after contact with it. `listener` may be called
+   * repeatedly.
+   */
   watch(peer: string, listener: SilenceListener): Unsubscribe {
     const watched = this.#watched.get(peer) ?? {
-      ...{ listeners: new Set(), silentMs: 0, isHeard: false, start: undefined },
+      listeners: new Set(),
+      silentMs: 0,
+      isHeard: false,
+      incarnation: undefined,
     };
     this.#watched.set(peer, watched);
     watched.silentMs = 0;
@@ -81,37 +89,37 @@ export class FailureDetector {
   }
 
   #tick(elapsedMs: number): void {
-    for (const [asker, left] of this.#askers) {
-      trySend(this.#transport, asker, PROTOCOL, this.#answer);
-      if (left > 1) this.#askers.set(asker, left - 1);
-      else this.#askers.delete(asker);
+    for (const [subscriber, left] of this.#subscribers) {
+      trySend(this.#transport, subscriber, PROTOCOL, this.#heartbeat);
+      if (left > 1) this.#subscribers.set(subscriber, left - 1);
+      else this.#subscribers.delete(subscriber);
     }
     for (const [peer, watched] of this.#watched) {
       if (watched.listeners.size === 0) continue;
       if (!watched.isHeard) trySend(this.#transport, peer, PROTOCOL, new Uint8Array(0));
       watched.isHeard = false;
       watched.silentMs += elapsedMs;
-      if (watched.silentMs >= this.#suspectAfterMs) tellAll(watched, watched.silentMs);
+      if (watched.silentMs >= this.#suspectAfterMs) notifyAll(watched, watched.silentMs);
     }
   }
 
-  /** A process that was started anew knows nothing of what it led. */
-  #answered(from: string, start: bigint): void {
+  /** A restarted peer counts as failed, because it no longer leads its groups. */
+  #onHeartbeat(from: string, incarnation: bigint): void {
     const watched = this.#watched.get(from);
     if (!watched) return;
     watched.silentMs = 0;
     watched.isHeard = true;
-    const isAnother = watched.start !== undefined && watched.start !== start;
-    watched.start = start;
-    if (isAnother) tellAll(watched, this.#suspectAfterMs);
+    const hasRestarted = watched.incarnation !== undefined && watched.incarnation !== incarnation;
+    watched.incarnation = incarnation;
+    if (hasRestarted) notifyAll(watched, this.#suspectAfterMs);
   }
 }
 
-/** To be compared only. */
-function startOf(answer: Uint8Array): bigint {
-  return new DataView(answer.buffer, answer.byteOffset).getBigUint64(0);
+/** Reads the incarnation ID as an opaque value. */
+function incarnationOf(heartbeat: Uint8Array): bigint {
+  return new DataView(heartbeat.buffer, heartbeat.byteOffset).getBigUint64(0);
 }
 
-function tellAll({ listeners }: Watched, silentMs: number): void {
+function notifyAll({ listeners }: Watched, silentMs: number): void {
   for (const listener of [...listeners]) listener(silentMs);
 }

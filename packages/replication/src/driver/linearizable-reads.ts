@@ -1,9 +1,9 @@
 import type { ReadIndexListener } from "./read-index-service.ts";
 
-/** A read that waits until this node is as fresh as the read's beginning. */
+/** A read that waits until this node has applied everything committed before the read started. */
 export interface PendingRead {
   readonly deadlineMs: number;
-  /** Runs the query; the state is fresh enough now. */
+  /** Runs the query, once the state is recent enough. */
   serve(): void;
   fail(reason: "timeout" | "stopped"): void;
 }
@@ -14,22 +14,22 @@ interface Confirmed {
 }
 
 /**
- * Linearizable reads on any node: ask the leader for the index that the read must see, wait until it
- * is applied here, then serve. What fails on the way is asked again until the read's deadline, so that
- * no caller hangs.
+ * Serves linearizable reads on any node: gets the read index from the leader, waits until that
+ * index is applied locally, then runs the query. Failed requests are retried until the read's
+ * deadline.
  */
 export class LinearizableReads {
-  readonly #ask: (listener: ReadIndexListener) => boolean;
+  readonly #requestIndex: (listener: ReadIndexListener) => boolean;
   readonly #reads = new Set<PendingRead>();
-  /** Nobody who could be asked is known, or the one that was asked gave no answer. */
-  readonly #unasked = new Set<PendingRead>();
+  /** Reads to retry on the next tick, because no leader was known or it did not respond. */
+  readonly #toRetry = new Set<PendingRead>();
   #confirmed: Confirmed[] = [];
   #appliedIndex: number;
 
-  /** `ask` returns false when no leader is known; its listener may be called at once. */
+  /** `ask` returns false if no leader is known. It may call its listener synchronously. */
   constructor(appliedIndex: number, ask: (listener: ReadIndexListener) => boolean) {
     this.#appliedIndex = appliedIndex;
-    this.#ask = ask;
+    this.#requestIndex = ask;
   }
 
   get size(): number {
@@ -38,22 +38,22 @@ export class LinearizableReads {
 
   add(read: PendingRead): void {
     this.#reads.add(read);
-    this.#begin(read);
+    this.#request(read);
   }
 
-  /** Gives up on a read whose caller has gone. */
+  /** Drops a read that timed out or was aborted. */
   forget(read: PendingRead): void {
     this.#reads.delete(read);
-    this.#unasked.delete(read);
+    this.#toRetry.delete(read);
   }
 
   applied(index: number): void {
     this.#appliedIndex = index;
     if (this.#confirmed.length === 0) return;
-    const ripe = this.#confirmed.filter((confirmed) => confirmed.index <= index);
-    if (ripe.length === 0) return;
+    const ready = this.#confirmed.filter((confirmed) => confirmed.index <= index);
+    if (ready.length === 0) return;
     this.#confirmed = this.#confirmed.filter((confirmed) => confirmed.index > index);
-    for (const { read } of ripe) this.#serve(read);
+    for (const { read } of ready) this.#serve(read);
   }
 
   tick(nowMs: number): void {
@@ -63,25 +63,25 @@ export class LinearizableReads {
       read.fail("timeout");
     }
     this.#confirmed = this.#confirmed.filter(({ read }) => this.#reads.has(read));
-    for (const read of [...this.#unasked]) this.#begin(read);
+    for (const read of [...this.#toRetry]) this.#request(read);
   }
 
   stop(): void {
     for (const read of this.#reads) read.fail("stopped");
     this.#reads.clear();
-    this.#unasked.clear();
+    this.#toRetry.clear();
     this.#confirmed = [];
   }
 
-  #begin(read: PendingRead): void {
-    this.#unasked.delete(read);
-    const asked = this.#ask((index) => {
+  #request(read: PendingRead): void {
+    this.#toRetry.delete(read);
+    const asked = this.#requestIndex((index) => {
       if (!this.#reads.has(read)) return;
-      if (index === undefined) this.#unasked.add(read);
+      if (index === undefined) this.#toRetry.add(read);
       else if (index <= this.#appliedIndex) this.#serve(read);
       else this.#confirmed.push({ index, read });
     });
-    if (!asked) this.#unasked.add(read);
+    if (!asked) this.#toRetry.add(read);
   }
 
   #serve(read: PendingRead): void {

@@ -8,12 +8,12 @@ import type { ReadLease } from "./read-lease.ts";
 
 const NOTHING = new Uint8Array(0);
 
-/** Told the index that a read must see, or undefined when nobody could be shown to lead. */
+/** Called with the index that a read must see, or undefined if no leader could be confirmed. */
 export type ReadIndexListener = (index: number | undefined) => void;
 
 /**
- * Finds out what a linearizable read must see: from the core when this node leads, else from the
- * leader, and answers those who ask this node.
+ * Obtains read indices: from the core if this node is the leader, and otherwise from the leader.
+ * Also responds to such requests from followers.
  */
 export class ReadIndexService {
   readonly #engine: CoreInput;
@@ -23,11 +23,11 @@ export class ReadIndexService {
   readonly #timeoutMs: number;
   readonly #lease: ReadLease | undefined;
   readonly #unsubscribe: Unsubscribe;
-  /** Who asked the core, by number. */
-  readonly #asking = new Map<number, ReadIndexListener>();
+  /** Listeners that wait for the core, by read ID. */
+  readonly #waiting = new Map<number, ReadIndexListener>();
   #lastId = 0;
 
-  /** After `timeoutMs` a leader that does not answer is asked no longer. `lease`: of an algorithm that has them. */
+  /** `timeoutMs` limits a request to the leader. `lease` is given if leader leases are enabled. */
   constructor(
     engine: CoreInput,
     transport: Transport,
@@ -42,10 +42,10 @@ export class ReadIndexService {
     this.#counters = counters;
     this.#timeoutMs = timeoutMs;
     this.#lease = lease;
-    this.#unsubscribe = transport.onRequest(protocol, () => this.#answer());
+    this.#unsubscribe = transport.onRequest(protocol, () => this.#respond());
   }
 
-  /** False when no leader is known; else the listener is called once. */
+  /** Returns false if no leader is known. Otherwise `listener` is called exactly once. */
   ask(listener: ReadIndexListener): boolean {
     const { leader, id } = this.#engine.core.server;
     if (leader === undefined) return false;
@@ -55,18 +55,18 @@ export class ReadIndexService {
     return true;
   }
 
-  /** Passes on what the core says of those who asked. */
+  /** Notifies the listeners of the reads that the core has confirmed or abandoned. */
   settle({
     reads,
     abandonedReads,
   }: Pick<Ready<unknown, unknown>, "reads" | "abandonedReads">): void {
-    for (const { id, index } of reads) this.#tell(id, index);
-    for (const id of abandonedReads) this.#tell(id, undefined);
+    for (const { id, index } of reads) this.#notify(id, index);
+    for (const id of abandonedReads) this.#notify(id, undefined);
   }
 
   stop(): void {
     this.#unsubscribe();
-    for (const id of [...this.#asking.keys()]) this.#tell(id, undefined);
+    for (const id of [...this.#waiting.keys()]) this.#notify(id, undefined);
   }
 
   #askCore(listener: ReadIndexListener): void {
@@ -75,16 +75,16 @@ export class ReadIndexService {
     if (lease?.holds(term)) return listener(commitIndex);
     const asked = lease?.ask(term);
     const id = ++this.#lastId;
-    this.#asking.set(id, (index) => {
+    this.#waiting.set(id, (index) => {
       if (asked && index !== undefined) lease?.confirmed(asked);
       listener(index);
     });
-    if (!this.#engine.input((core) => core.read(id))) this.#tell(id, undefined);
+    if (!this.#engine.input((core) => core.read(id))) this.#notify(id, undefined);
   }
 
-  #tell(id: number, index: number | undefined): void {
-    const listener = this.#asking.get(id);
-    this.#asking.delete(id);
+  #notify(id: number, index: number | undefined): void {
+    const listener = this.#waiting.get(id);
+    this.#waiting.delete(id);
     listener?.(index);
   }
 
@@ -94,17 +94,17 @@ export class ReadIndexService {
       const answer = await this.#transport.request(leader, this.#protocol, NOTHING, options);
       return new ByteReader(answer).number();
     } catch {
-      // Whatever it was, the read asks again, as long as its deadline lets it.
+      // After any error, the read retries until its deadline.
       this.#engine.input((core) => core.wake?.());
       return undefined;
     }
   }
 
-  #answer(): Promise<Uint8Array> {
+  #respond(): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       this.#askCore((index) => {
         if (index !== undefined) resolve(new ByteWriter(8).number(index).finish());
-        else reject(new ReplicationError("unavailable", "this node does not lead"));
+        else reject(new ReplicationError("unavailable", "this node is not the leader"));
       });
     });
   }

@@ -1,9 +1,11 @@
 import type { Clock } from "@quorate/runtime";
 
-/** Of the time for which followers elect nobody else: the rest is for clocks that run at other rates. */
-const SAFE_PART = 0.5;
-/** Of a lease: so far the wall clock and the other may come apart before it is taken for a pause of the machine. */
-const MOST_APART = 0.25;
+/** Length of a lease as a fraction of the election timeout. The rest allows for clock drift. */
+const LEASE_FRACTION = 0.5;
+/**
+ * If the wall and monotonic clocks diverge by this fraction of a lease, the machine was suspended.
+ */
+const MAX_DIVERGENCE_FRACTION = 0.25;
 
 interface Confirmed {
   readonly term: number;
@@ -12,41 +14,44 @@ interface Confirmed {
 }
 
 /**
- * Reads of a leader without a round of messages (dissertation, §6.4.1): whoever has confirmed that it leads
- * elects nobody else for an election timeout. A process that was paused finds its lease over, since it looks
- * at the clock when it answers; a machine that was suspended, since its wall clock went on.
+ * Lets a leader serve reads without a round of messages (Raft dissertation, §6.4.1). A follower
+ * that confirms the leader votes for no other node for an election timeout. The clock is checked at
+ * each read, so a paused process finds its lease expired. A suspended machine is detected because
+ * its wall clock has advanced further than its monotonic clock.
  */
 export class ReadLease {
   readonly #clock: Clock;
   readonly #lengthMs: number;
   #confirmed: Confirmed | undefined;
-  /** In this term it has asked another node to lead, which the promises of the others do not hinder. */
-  #termGivenUp = 0;
+  /** The last term with a leadership transfer. Followers vote in a transfer despite the lease. */
+  #revokedTerm = 0;
 
   constructor(clock: Clock, electionTimeoutMs: number) {
     this.#clock = clock;
-    this.#lengthMs = SAFE_PART * electionTimeoutMs;
+    this.#lengthMs = LEASE_FRACTION * electionTimeoutMs;
   }
 
-  /** A read is asked for; to be handed to `confirmed` when a quorum has answered. */
+  /**
+   * Records the start of a read round. Pass the result to `confirmed` when a quorum has responded.
+   */
   ask(term: number): Confirmed {
     return { term, nowMs: this.#clock.now(), wallMs: this.#clock.wallTime() };
   }
 
   confirmed(asked: Confirmed): void {
-    if (asked.term > this.#termGivenUp) this.#confirmed = asked;
+    if (asked.term > this.#revokedTerm) this.#confirmed = asked;
   }
 
-  /** Whether a leader of `term` is still the only one. */
+  /** Whether the lease guarantees that this node, as leader of `term`, is still the only leader. */
   holds(term: number): boolean {
     if (this.#confirmed?.term !== term) return false;
     const passedMs = this.#clock.now() - this.#confirmed.nowMs;
-    const apartMs = Math.abs(this.#clock.wallTime() - this.#confirmed.wallMs - passedMs);
-    return passedMs < this.#lengthMs && apartMs < MOST_APART * this.#lengthMs;
+    const divergenceMs = Math.abs(this.#clock.wallTime() - this.#confirmed.wallMs - passedMs);
+    return passedMs < this.#lengthMs && divergenceMs < MAX_DIVERGENCE_FRACTION * this.#lengthMs;
   }
 
   giveUp(term: number): void {
-    this.#termGivenUp = term;
+    this.#revokedTerm = term;
     this.#confirmed = undefined;
   }
 }

@@ -3,30 +3,36 @@ import { type File, FileSystemError } from "@quorate/runtime";
 import { ReplicationError } from "../replication-error.ts";
 
 const MAGIC = new TextEncoder().encode("QRSNAP01");
-/** Before the body it says who votes: the length of that and its CRC-32, little end first, then the bytes. */
+/**
+ * Magic number of a file whose header holds the membership: length and CRC-32 (little-endian), then
+ * bytes.
+ */
 const MAGIC_WITH_MEMBERS = new TextEncoder().encode("QRSNAP02");
 const MEMBERS_HEAD_BYTES = 8;
-/** The body's length (64-bit float) and CRC-32, little end first, after the body. */
+/** The footer holds the body's length (64-bit float) and CRC-32, little-endian. */
 const FOOTER_BYTES = 12;
 const READ_BYTES = 256 * 1024;
-/** Of a body that has come in part, so many beginnings are compared. */
-const BEGINNINGS = 8;
+/** Number of prefixes of a partly received body that are offered for resuming. */
+const OFFERED_PREFIXES = 8;
 
-/** How long the body of a snapshot is, or a beginning of it, and the checksum of that. */
+/** The length and checksum of a snapshot's body, or of a prefix of it. */
 export interface SnapshotSummary {
   readonly bodyBytes: number;
   readonly checksum: number;
 }
 
-/** The beginning that any two bodies share. */
+/** The empty prefix. */
 export const NO_BYTES: SnapshotSummary = { bodyBytes: 0, checksum: 0 };
 
-/** A snapshot on disk: a magic number, who votes where that was changed, the state machine's bytes, a footer. */
+/** A snapshot file: a magic number, the membership if it has changed, the body and a footer. */
 export class SnapshotFile {
   readonly #path: string;
   readonly #file: File;
   readonly summary: SnapshotSummary;
-  /** Who votes where the snapshot ends, as the algorithm wrote it; undefined for those that began the cluster. */
+  /**
+   * The membership at the snapshot's position, encoded by the algorithm. Undefined for the initial
+   * one.
+   */
   readonly members: Uint8Array | undefined;
   #verified: Promise<void> | undefined;
 
@@ -42,7 +48,9 @@ export class SnapshotFile {
     this.members = members;
   }
 
-  /** Writes all chunks, after a beginning of the body that is there already, and makes them durable. */
+  /**
+   * Writes `chunks` after the existing prefix `after`, then writes the footer and syncs the file.
+   */
   static async write(
     file: File,
     chunks: AsyncIterable<Uint8Array>,
@@ -77,17 +85,20 @@ export class SnapshotFile {
     const isWhole = view.getFloat64(0, true) === bodyBytes && (members || isSame(magic, MAGIC));
     if (!isWhole) {
       await file.close();
-      throw new ReplicationError("damaged", `${path} is not a whole snapshot: its ends do not fit`);
+      throw new ReplicationError(
+        "damaged",
+        `${path} is not a complete snapshot: its header or footer is invalid`,
+      );
     }
     const summary = { bodyBytes, checksum: view.getUint32(8, true) };
     return new SnapshotFile(path, file, summary, members);
   }
 
   /**
-   * What a file has of a body that was not written to its end, which is to have `bodyBytes`: several beginnings,
-   * each longer than the one before, since a crash may have spoilt what came last.
+   * Summarizes increasingly long prefixes of an incomplete body whose full length is `bodyBytes`.
+   * There are several because a crash may have corrupted the last bytes written.
    */
-  static async beginnings(
+  static async prefixes(
     file: File,
     members: Uint8Array | undefined,
     bodyBytes: number,
@@ -96,30 +107,35 @@ export class SnapshotFile {
     const found = new Uint8Array(head.length);
     await file.read(found, 0);
     if (!isSame(found, head)) return [];
-    const there = Math.min(bodyBytes, (await file.size()) - head.length);
-    const beginnings: SnapshotSummary[] = [];
+    const presentBytes = Math.min(bodyBytes, (await file.size()) - head.length);
+    const prefixes: SnapshotSummary[] = [];
     let last = NO_BYTES;
-    for (let part = 1; part <= BEGINNINGS; part++) {
-      last = await longer(file, head.length, last, Math.floor((there * part) / BEGINNINGS));
-      beginnings.push(last);
+    for (let part = 1; part <= OFFERED_PREFIXES; part++) {
+      last = await extendPrefix(
+        file,
+        head.length,
+        last,
+        Math.floor((presentBytes * part) / OFFERED_PREFIXES),
+      );
+      prefixes.push(last);
     }
-    return beginnings;
+    return prefixes;
   }
 
-  /** The longest of these beginnings, which grow, that this body has, too. */
-  async longestOf(beginnings: readonly SnapshotSummary[]): Promise<SnapshotSummary> {
+  /** Returns the longest of `prefixes`, given in increasing length, that matches this body. */
+  async longestOf(prefixes: readonly SnapshotSummary[]): Promise<SnapshotSummary> {
     let shared = NO_BYTES;
-    for (const beginning of beginnings) {
-      const own = await longer(this.#file, headBytes(this.members), shared, beginning.bodyBytes);
-      if (own.checksum !== beginning.checksum) break;
+    for (const prefix of prefixes) {
+      const own = await extendPrefix(this.#file, headBytes(this.members), shared, prefix.bodyBytes);
+      if (own.checksum !== prefix.checksum) break;
       shared = own;
     }
     return shared;
   }
 
   /**
-   * The body, in order, after a beginning that was read before. Throws `damaged` at its end when the checksum does
-   * not fit, so nothing may be made of it before.
+   * Yields the body after the prefix `after`. A checksum mismatch throws `damaged` only at the end,
+   * so the bytes must not be used before then.
    */
   async *read(after: SnapshotSummary = NO_BYTES): AsyncIterable<Uint8Array> {
     const { bodyBytes, checksum } = this.summary;
@@ -128,7 +144,7 @@ export class SnapshotFile {
   }
 
   /**
-   * Reads the body once, unless that was done.
+   * Verifies the body's checksum. Only the first call reads the file.
    *
    * @throws {ReplicationError} `damaged`.
    */
@@ -140,8 +156,8 @@ export class SnapshotFile {
   }
 
   /**
-   * Gives the body to `restore`, and closes the file. It is verified before, so that a state machine
-   * is given nothing that was not written: what it would make of damaged bytes, nobody knows.
+   * Verifies the body, passes it to `restore` and closes the file. Verifying first ensures that a
+   * state machine never receives corrupt bytes.
    *
    * @throws {ReplicationError} `damaged`.
    */
@@ -159,7 +175,7 @@ export class SnapshotFile {
   }
 }
 
-/** The bytes `from` to `to` of a body, which begins at `bodyAt`; fewer where the file ends. */
+/** Yields bytes `from` to `to` of the body at offset `bodyAt`, or fewer if the file ends first. */
 async function* chunksOf(
   file: File,
   bodyAt: number,
@@ -168,15 +184,15 @@ async function* chunksOf(
 ): AsyncIterable<Uint8Array> {
   for (let at = from; at < to;) {
     const chunk = new Uint8Array(Math.min(READ_BYTES, to - at));
-    const count = await file.read(chunk, bodyAt + at).catch(inOurTerms);
+    const count = await file.read(chunk, bodyAt + at).catch(rethrowTranslated);
     if (count === 0) return;
     yield chunk.subarray(0, count);
     at += count;
   }
 }
 
-/** A beginning of a body with all up to `bodyBytes`, of which `known` was read before. */
-async function longer(
+/** Extends the prefix `known` to a length of `bodyBytes`. */
+async function extendPrefix(
   file: File,
   bodyAt: number,
   known: SnapshotSummary,
@@ -204,7 +220,7 @@ function headOf(members: Uint8Array | undefined): Uint8Array {
   return head;
 }
 
-/** Undefined when they are not what was written. */
+/** Returns undefined if the membership is corrupt. */
 async function readMembers(file: File): Promise<Uint8Array | undefined> {
   const view = new DataView(new ArrayBuffer(MEMBERS_HEAD_BYTES));
   await file.read(new Uint8Array(view.buffer), MAGIC.length);
@@ -220,8 +236,8 @@ function isSame(bytes: Uint8Array, others: Uint8Array): boolean {
 }
 
 /**
- * Passes chunks on, and throws `damaged` after the last when they do not have this checksum, together with what
- * came before them and has the checksum `before`.
+ * Yields `chunks`, then throws `damaged` unless their CRC-32 equals `checksum`. `before` is the
+ * CRC-32 of any bytes that preceded them.
  */
 export async function* verified(
   chunks: AsyncIterable<Uint8Array>,
@@ -235,11 +251,14 @@ export async function* verified(
     yield chunk;
   }
   if (found === checksum) return;
-  throw new ReplicationError("damaged", `the snapshot from ${source} does not have its checksum`);
+  throw new ReplicationError("damaged", `the snapshot from ${source} does not match its checksum`);
 }
 
-/** For what a file system finds damaged that checks what it reads, as one that encrypts. */
-export function inOurTerms(error: unknown): never {
+/**
+ * Rethrows an error. Corruption found by the file system, such as an encrypting one, becomes
+ * `damaged`.
+ */
+export function rethrowTranslated(error: unknown): never {
   if (!(error instanceof FileSystemError && error.code === "damaged")) throw error;
   throw new ReplicationError("damaged", error.message, { cause: error });
 }

@@ -2,21 +2,24 @@ import { type File, type FileSystem, FileSystemError } from "@quorate/runtime";
 import { TransportError } from "@quorate/transport";
 import type { LogPosition } from "../core/entry.ts";
 import { ReplicationError } from "../replication-error.ts";
-import { inOurTerms, SnapshotFile, type SnapshotSummary } from "./snapshot-file.ts";
+import { rethrowTranslated, SnapshotFile, type SnapshotSummary } from "./snapshot-file.ts";
 
 const NAME = /^snapshot-(\d+)-(\d+)$/;
 const TEMPORARY_SUFFIX = ".part";
-/** Place, length and checksum: files of the same name are parts of the same bytes. */
+/**
+ * A partly received snapshot. Its name holds the position, length and checksum, which identify the
+ * bytes.
+ */
 const RECEIVED_NAME = /^(snapshot-\d+-\d+)\.received-\d+-\d+\.part$/;
 
-/** A snapshot that can be read until it is closed, also when a newer one comes. */
+/** A snapshot that stays readable until it is closed, even if a newer one replaces it. */
 export interface OpenSnapshot {
   readonly position: LogPosition;
   readonly file: SnapshotFile;
   close(): Promise<void>;
 }
 
-/** What another node sends. */
+/** Describes a snapshot that another node is sending. */
 export interface IncomingSnapshot {
   readonly position: LogPosition;
   readonly summary: SnapshotSummary;
@@ -24,31 +27,32 @@ export interface IncomingSnapshot {
   readonly members: Uint8Array | undefined;
 }
 
-/** The rest of a snapshot, after a beginning that is there already. */
+/** The bytes of a snapshot that follow the prefix `after`, which this node already has. */
 export interface SnapshotRest {
   readonly after: SnapshotSummary;
   readonly chunks: AsyncIterable<Uint8Array>;
 }
 
-/** What has come of a snapshot whose transfer did not end. */
+/** The file of an interrupted transfer. */
 interface Unfinished {
   readonly path: string;
   readonly position: LogPosition;
 }
 
 /**
- * A node's snapshots, a file each. Only the newest is kept, and what has come of one that is newer still.
+ * Stores a node's snapshots, one per file. It retains only the newest, and the partial file of an
+ * interrupted transfer that is newer still.
  */
 export class SnapshotStore {
   readonly #directory: string;
   readonly #fileSystem: FileSystem;
   #newest: LogPosition | undefined;
   #newestBytes = 0;
-  /** Files that are being written: one taken here, and one that a leader sends. */
+  /** Paths of the temporary files that are in use. */
   readonly #parts = new Set<string>();
   #unfinished: Unfinished | undefined;
   #partsMade = 0;
-  /** The last step that must not overlap with others. */
+  /** The most recent operation passed to `#serialized`. */
   #lastStep: Promise<unknown> = Promise.resolve();
 
   constructor(directory: string, fileSystem: FileSystem) {
@@ -56,20 +60,21 @@ export class SnapshotStore {
     this.#fileSystem = fileSystem;
   }
 
-  /** What the newest snapshot covers. */
+  /** Position of the newest snapshot. */
   get newest(): LogPosition | undefined {
     return this.#newest;
   }
 
-  /** How long its file is; 0 when there is none. */
+  /** File size of the newest snapshot, or 0 if there is none. */
   get newestBytes(): number {
     return this.#newestBytes;
   }
 
-  /** Finds the newest snapshot, and clears away what a crash left behind and nobody can go on with. */
+  /** Finds the newest snapshot, and deletes files left by a crash that cannot be resumed. */
   async load(): Promise<void> {
     await this.#fileSystem.makeDirectory(this.#directory);
-    // A process that was killed may have left the newest name to the system's memory: others are removed for it.
+    // After a kill, the newest name may be only in the page cache. Sync it before deleting older
+    // files.
     await this.#fileSystem.syncDirectory(this.#directory);
     for (const name of await this.#fileSystem.list(this.#directory)) {
       const position = positionOf(name);
@@ -84,9 +89,9 @@ export class SnapshotStore {
   }
 
   /**
-   * Keeps a snapshot, unless a newer one was kept meanwhile. Durable when it resolves; then it replaces
-   * an older one, or another of the same place. When `chunks` throws, so does this, and nothing is
-   * kept. Several may be saved at once. `members`: see `SnapshotFile`.
+   * Stores a snapshot durably and deletes the previous one, unless a newer one was stored in the
+   * meantime. If `chunks` throws, so does this method, and nothing is stored. Calls may overlap.
+   * For `members`, see `SnapshotFile`.
    */
   async save(
     position: LogPosition,
@@ -96,9 +101,9 @@ export class SnapshotStore {
     const part = this.#newPart(position);
     try {
       await this.#write(part, chunks, members);
-      await this.#alone(() => this.#keep(part, position));
+      await this.#serialized(() => this.#install(part, position));
     } catch (error) {
-      await this.#discard(part).catch(() => {}); // what went wrong before says more
+      await this.#discard(part).catch(() => {}); // The original error is more useful.
       throw error;
     } finally {
       this.#parts.delete(part);
@@ -106,13 +111,14 @@ export class SnapshotStore {
   }
 
   /**
-   * Keeps a snapshot from another node, as `save` does. `rest` is told which beginnings of it are here, and gives
-   * what follows one of them, or all. When the way from the other node fails, what has come stays, until another
-   * one is received or this one is of no use. One at a time.
+   * Stores a snapshot from another node, like `save`. `rest` is called with the prefixes that are
+   * already on disk, and returns the bytes after one of them, or all bytes. After a transport error
+   * the partial file is retained, until it is obsolete or another transfer starts. Calls must not
+   * overlap.
    */
   async receive(
     { position, summary, members }: IncomingSnapshot,
-    rest: (beginnings: readonly SnapshotSummary[]) => Promise<SnapshotRest>,
+    rest: (prefixes: readonly SnapshotSummary[]) => Promise<SnapshotRest>,
   ): Promise<void> {
     const { bodyBytes, checksum } = summary;
     const name = `${this.#pathOf(position)}.received-${bodyBytes}-${checksum}`;
@@ -121,18 +127,18 @@ export class SnapshotStore {
     try {
       const file = await this.#openReceived(part, position);
       try {
-        const beginnings = await SnapshotFile.beginnings(file, members, bodyBytes);
-        if (beginnings.length === 0) await file.truncate(0);
-        const { after, chunks } = await rest(beginnings);
+        const prefixes = await SnapshotFile.prefixes(file, members, bodyBytes);
+        if (prefixes.length === 0) await file.truncate(0);
+        const { after, chunks } = await rest(prefixes);
         await SnapshotFile.write(file, chunks, members, after);
       } finally {
         await file.close();
       }
-      await this.#alone(() => this.#keep(part, position));
+      await this.#serialized(() => this.#install(part, position));
       this.#unfinished = undefined;
     } catch (error) {
-      // What is damaged, or has no room on the disk, must not be there the next time.
-      if (!(error instanceof TransportError)) await this.#forgetUnfinished().catch(() => {});
+      // Do not resume a file that is corrupt or that filled the disk.
+      if (!(error instanceof TransportError)) await this.#discardUnfinished().catch(() => {});
       throw error;
     } finally {
       this.#parts.delete(part);
@@ -140,11 +146,13 @@ export class SnapshotStore {
   }
 
   /**
-   * The node has all up to `index`. What has come of a snapshot of that, and did not end, is of no use: it is
-   * removed, if there is any.
+   * Deletes a partly received snapshot that is obsolete now that the node has applied `index`.
+   * Returns undefined if there is none.
    */
   reached(index: number): Promise<void> | undefined {
-    return this.#isOfNoUse(index) ? this.#forgetUnfinished().catch(() => {}) : undefined;
+    return this.#isUnfinishedObsolete(index)
+      ? this.#discardUnfinished().catch(() => {})
+      : undefined;
   }
 
   /**
@@ -153,17 +161,19 @@ export class SnapshotStore {
    * @throws {ReplicationError} `damaged`.
    */
   open(): Promise<OpenSnapshot | undefined> {
-    // Alone: while it opens the newest, no newer one may take it away.
-    return this.#alone(async () => {
+    // Serialized, so that a newer snapshot cannot delete the file before it is open.
+    return this.#serialized(async () => {
       const position = this.#newest;
       if (!position) return undefined;
       const path = this.#pathOf(position);
       const file = await SnapshotFile.open(path, await this.#fileSystem.open(path));
       return { position, file, close: () => file.close() };
-    }).catch(inOurTerms);
+    }).catch(rethrowTranslated);
   }
 
-  /** Writes a snapshot that is to be read once, beside the newest one; closing it removes it. */
+  /**
+   * Writes and opens a temporary snapshot that does not replace the newest. Closing it deletes it.
+   */
   async openAside(
     position: LogPosition,
     chunks: AsyncIterable<Uint8Array>,
@@ -177,25 +187,25 @@ export class SnapshotStore {
       const file = await SnapshotFile.open(part, await this.#fileSystem.open(part));
       return { position, file, close: () => file.close().then(discard) };
     } catch (error) {
-      await discard().catch(() => {}); // what went wrong before says more
+      await discard().catch(() => {}); // The original error is more useful.
       throw error;
     }
   }
 
   async #openReceived(path: string, position: LogPosition): Promise<File> {
     if (this.#unfinished?.path === path) return this.#fileSystem.open(path);
-    await this.#forgetUnfinished();
+    await this.#discardUnfinished();
     this.#unfinished = { path, position };
     return this.#fileSystem.open(path, { create: "new" });
   }
 
-  #isOfNoUse(index: number): boolean {
+  #isUnfinishedObsolete(index: number): boolean {
     const unfinished = this.#unfinished;
     if (!unfinished || this.#parts.has(unfinished.path)) return false;
     return unfinished.position.index <= index;
   }
 
-  async #forgetUnfinished(): Promise<void> {
+  async #discardUnfinished(): Promise<void> {
     const path = this.#unfinished?.path;
     this.#unfinished = undefined;
     if (path) await this.#discard(path);
@@ -220,7 +230,7 @@ export class SnapshotStore {
     }
   }
 
-  async #keep(part: string, position: LogPosition): Promise<void> {
+  async #install(part: string, position: LogPosition): Promise<void> {
     if (position.index < (this.#newest?.index ?? 0)) return this.#discard(part);
     await this.#fileSystem.rename(part, this.#pathOf(position));
     await this.#fileSystem.syncDirectory(this.#directory);
@@ -230,13 +240,13 @@ export class SnapshotStore {
   }
 
   async #measure(position: LogPosition): Promise<void> {
-    const file = await this.#fileSystem.open(this.#pathOf(position)).catch(inOurTerms);
+    const file = await this.#fileSystem.open(this.#pathOf(position)).catch(rethrowTranslated);
     this.#newestBytes = await file.size();
     await file.close();
   }
 
-  /** Runs `step` when all steps that were asked for before are over. */
-  #alone<R>(step: () => Promise<R>): Promise<R> {
+  /** Runs `step` after all earlier steps have settled. */
+  #serialized<R>(step: () => Promise<R>): Promise<R> {
     const result = this.#lastStep.then(step);
     this.#lastStep = result.catch(() => {});
     return result;
@@ -248,7 +258,7 @@ export class SnapshotStore {
 
   async #removeOthers(): Promise<void> {
     const kept = this.#newest && this.#pathOf(this.#newest);
-    if (this.#isOfNoUse(this.#newest?.index ?? 0)) this.#unfinished = undefined;
+    if (this.#isUnfinishedObsolete(this.#newest?.index ?? 0)) this.#unfinished = undefined;
     for (const name of await this.#fileSystem.list(this.#directory)) {
       const path = `${this.#directory}/${name}`;
       const isOurs = positionOf(name) !== undefined || name.endsWith(TEMPORARY_SUFFIX);
@@ -271,5 +281,5 @@ function positionOf(name: string): LogPosition | undefined {
   if (!match) return undefined;
   const position = { index: Number(match[1]), term: Number(match[2]) };
   if (Number.isSafeInteger(position.index) && Number.isSafeInteger(position.term)) return position;
-  throw new ReplicationError("damaged", `${name} is not the name of a snapshot`);
+  throw new ReplicationError("damaged", `${name} is not a valid snapshot file name`);
 }

@@ -13,7 +13,7 @@ import { NO_BYTES, type SnapshotFile, type SnapshotSummary, verified } from "./s
 import type { OpenSnapshot, SnapshotRest, SnapshotStore } from "./snapshot-store.ts";
 import type { Throttle } from "./throttle.ts";
 
-/** What a leader of `term` offers: its snapshot, which ends at `last`. */
+/** An offer from the leader of `term` to send its snapshot at position `last`. */
 export interface SnapshotOffer {
   readonly term: number;
   readonly last: LogPosition;
@@ -21,10 +21,10 @@ export interface SnapshotOffer {
   readonly members: Uint8Array | undefined;
 }
 
-/** Who receives snapshots. */
+/** Decides which snapshots to accept, and is notified when one has arrived. */
 export interface SnapshotTaker {
   wants(from: string, offer: SnapshotOffer): boolean;
-  /** It is on disk. */
+  /** Called once the snapshot is on disk. */
   take(from: string, offer: SnapshotOffer): void;
 }
 
@@ -44,18 +44,19 @@ interface Receiving {
 }
 
 const VERSION = 1;
-/** After the head stand who votes, with the length of that before it. */
+/** In this version, the head is followed by the length-prefixed membership. */
 const VERSION_WITH_MEMBERS = 2;
-/** A version byte; then, as numbers, the offer's three and the summary's two. */
+/** A version byte, then five numbers: term, last index, last term, body length and checksum. */
 const HEAD_BYTES = 1 + 5 * 8;
-/** Two numbers. */
-const BEGINNING_BYTES = 2 * 8;
+/** A prefix is sent as two numbers: length and checksum. */
+const PREFIX_BYTES = 2 * 8;
 
 /**
- * The snapshots that come and go, one each way and peer at a time.
+ * Sends and receives snapshots over transport streams.
  *
- * The sender offers its snapshot, the receiver answers which beginnings it has of it, and the sender says after
- * which of them it goes on. Versions that always send the whole do so by a protocol of their own.
+ * The sender offers a snapshot, the receiver lists the prefixes of it that it already has, and the
+ * sender resumes after the longest that matches. Older versions always send the whole snapshot,
+ * under a separate protocol name.
  */
 export class SnapshotTransfer {
   readonly #parts: TransferParts;
@@ -75,29 +76,30 @@ export class SnapshotTransfer {
   }
 
   /**
-   * Resolves once the other side has the snapshot on its disk, to how many bytes of it were there from an earlier
-   * transfer.
+   * Resolves once the receiver has the snapshot on disk. The result is the number of bytes that it
+   * already had from an earlier transfer.
    */
   async send(to: string, term: number, { position, file }: OpenSnapshot): Promise<number> {
     const { signal } = this.#stopped;
     const { stream, isResumable } = await this.#open(to);
     try {
       await stream.write(head({ term, last: position, members: file.members }, file.summary));
-      const after = isResumable ? await agree(stream, file) : NO_BYTES;
+      const after = isResumable ? await choosePrefix(stream, file) : NO_BYTES;
       const chunks = this.#parts.throttle.pass(file.read(after), signal);
       for await (const chunk of chunks) await stream.write(chunk);
       await stream.end();
-      // The other side ends its half when it has kept the snapshot, and resets it when it did not.
+      // The receiver ends its half of the stream once it has stored the snapshot, and otherwise
+      // resets it.
       for await (const _ of stream);
       return after.bodyBytes;
     } catch (error) {
-      // Else the other side would wait for the rest, and take no other snapshot meanwhile.
+      // Without a reset, the receiver would keep waiting and reject other snapshots.
       stream.reset("the sender failed");
       throw error;
     }
   }
 
-  /** Resolves when nothing that comes is written any more. */
+  /** Aborts all transfers. Resolves when nothing more is being written. */
   async stop(): Promise<void> {
     for (const unsubscribe of this.#subscriptions) unsubscribe();
     this.#stopped.abort(new ReplicationError("stopped", "the node was stopped"));
@@ -120,8 +122,8 @@ export class SnapshotTransfer {
   }
 
   /**
-   * Takes a snapshot that is wanted, and hands the offer over once it is on disk. One at a time; that of a later
-   * leader takes the place of one that may have stalled.
+   * Receives a snapshot if it is wanted, and notifies the taker once it is on disk. Only one is
+   * received at a time. A snapshot from a later leader replaces a transfer that may have stalled.
    */
   async #receive(from: string, stream: TransportStream, isResumable: boolean): Promise<void> {
     const { taker, store } = this.#parts;
@@ -132,17 +134,17 @@ export class SnapshotTransfer {
     if (before && before.from !== from && before.term >= offer.term) {
       return stream.reset("another snapshot is being received");
     }
-    before?.stream.reset("another snapshot has come");
+    before?.stream.reset("another snapshot replaces this one");
     const snapshot = { position: offer.last, summary, members: offer.members };
     const restAfter = (after: SnapshotSummary): SnapshotRest => {
       const body = exactly(summary.bodyBytes - after.bodyBytes, source.rest(), from);
       return { after, chunks: verified(body, summary.checksum, from, after.checksum) };
     };
     const keep = (): Promise<void> =>
-      store.receive(snapshot, async (beginnings) =>
-        restAfter(isResumable ? await chosen(beginnings, stream, source) : NO_BYTES),
+      store.receive(snapshot, async (prefixes) =>
+        restAfter(isResumable ? await offerPrefixes(prefixes, stream, source) : NO_BYTES),
       );
-    // The one before may have the same file open still.
+    // The previous transfer may still have the same file open.
     const kept = before ? before.kept.then(keep, keep) : keep();
     const receiving = { from, term: offer.term, stream, kept };
     this.#receiving = receiving;
@@ -156,33 +158,36 @@ export class SnapshotTransfer {
   }
 }
 
-/** The sender's part: after which of the beginnings that the other side has it goes on. */
-async function agree(stream: TransportStream, file: SnapshotFile): Promise<SnapshotSummary> {
+/** The sender's side of the negotiation. Returns the prefix to resume after. */
+async function choosePrefix(stream: TransportStream, file: SnapshotFile): Promise<SnapshotSummary> {
   const source = new ChunkSource(stream);
   const [count] = await source.take(1);
-  const reader = new ByteReader(await source.take(count! * BEGINNING_BYTES));
-  const beginnings: SnapshotSummary[] = [];
+  const reader = new ByteReader(await source.take(count! * PREFIX_BYTES));
+  const prefixes: SnapshotSummary[] = [];
   while (!reader.isAtEnd) {
-    beginnings.push({ bodyBytes: reader.number(), checksum: reader.number() });
+    prefixes.push({ bodyBytes: reader.number(), checksum: reader.number() });
   }
-  const shared = await file.longestOf(beginnings);
+  const shared = await file.longestOf(prefixes);
   await stream.write(new ByteWriter().number(shared.bodyBytes).finish());
   return shared;
 }
 
-/** The receiver's part. */
-async function chosen(
-  beginnings: readonly SnapshotSummary[],
+/** The receiver's side of the negotiation. Returns the prefix that the sender chose. */
+async function offerPrefixes(
+  prefixes: readonly SnapshotSummary[],
   stream: TransportStream,
   source: ChunkSource,
 ): Promise<SnapshotSummary> {
-  const writer = new ByteWriter().byte(beginnings.length);
-  for (const { bodyBytes, checksum } of beginnings) writer.number(bodyBytes).number(checksum);
+  const writer = new ByteWriter().byte(prefixes.length);
+  for (const { bodyBytes, checksum } of prefixes) writer.number(bodyBytes).number(checksum);
   await stream.write(writer.finish());
   const bodyBytes = new ByteReader(await source.take(8)).number();
-  const after = [NO_BYTES, ...beginnings].find((each) => each.bodyBytes === bodyBytes);
+  const after = [NO_BYTES, ...prefixes].find((each) => each.bodyBytes === bodyBytes);
   if (after) return after;
-  throw new ReplicationError("corrupt", `a snapshot goes on after ${bodyBytes} bytes, unasked`);
+  throw new ReplicationError(
+    "corrupt",
+    `the sender resumed the snapshot at byte ${bodyBytes}, which is not an offset this node offered`,
+  );
 }
 
 function head(
@@ -203,7 +208,7 @@ async function readHead(
   source: ChunkSource,
 ): Promise<{ readonly offer: SnapshotOffer; readonly summary: SnapshotSummary }> {
   const damaged = (): Error =>
-    new ReplicationError("damaged", "a snapshot's stream begins with no offer");
+    new ReplicationError("damaged", "a snapshot stream does not start with a valid offer");
   const reader = new ByteReader(await source.take(HEAD_BYTES), damaged);
   const version = reader.byte();
   if (version !== VERSION && version !== VERSION_WITH_MEMBERS) throw damaged();
@@ -215,7 +220,7 @@ async function readHead(
   return { offer: { term, last, members: await source.take(length) }, summary };
 }
 
-/** Passes on exactly so many bytes; more or fewer are damage. */
+/** Yields `chunks`, and throws `damaged` unless their total size is `length`. */
 async function* exactly(
   length: number,
   chunks: AsyncIterable<Uint8Array>,
@@ -228,5 +233,8 @@ async function* exactly(
     yield chunk;
   }
   if (left !== 0)
-    throw new ReplicationError("damaged", `the snapshot from ${from} has another length`);
+    throw new ReplicationError(
+      "damaged",
+      `the snapshot from ${from} does not have the announced length of ${length} bytes`,
+    );
 }

@@ -1,8 +1,8 @@
 import type { Clock, Timer } from "@quorate/runtime";
 
 /**
- * Calls `tick` every `stepMs` with the milliseconds that have passed, until it is cancelled. Time is let
- * in in small steps: a process that was paused is told of no more than two of them.
+ * Calls `tick` every `stepMs` with the elapsed time, until cancelled. The elapsed time is capped at
+ * two steps, so that a pause of this process does not expire every timeout.
  *
  * @internal
  */

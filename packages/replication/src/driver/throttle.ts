@@ -1,13 +1,13 @@
 import { type Abortable, type Clock, pause } from "@quorate/runtime";
 
-/** Pieces of a second: so long may bytes come at once that others before them did not need. */
+/** A second's allowance is sent in this many pieces. One piece is also the maximum burst. */
 const PIECES_PER_SECOND = 8;
 
-/** Lets so many bytes a second pass, on average; all of them when no number is given. */
+/** Limits the average rate of bytes. Without a rate, it has no effect. */
 export class Throttle {
   readonly #clock: Clock;
   readonly #bytesPerSecond: number | undefined;
-  /** When all that has passed would have, at that rate. */
+  /** The time at which the bytes passed so far are within the rate. */
   #paidUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock, bytesPerSecond: number | undefined) {
@@ -15,7 +15,10 @@ export class Throttle {
     this.#bytesPerSecond = bytesPerSecond;
   }
 
-  /** Passes chunks on, cut into pieces, each when its turn has come; at once after `stopped`. */
+  /**
+   * Splits chunks into pieces and yields each when the rate allows. Stops delaying once `stopped`
+   * aborts.
+   */
   async *pass(chunks: AsyncIterable<Uint8Array>, stopped: Abortable): AsyncIterable<Uint8Array> {
     const bytesPerSecond = this.#bytesPerSecond;
     if (bytesPerSecond === undefined) return yield* chunks;

@@ -24,8 +24,8 @@ interface Parts {
 }
 
 /**
- * Lets time pass for a node: for its core, and for those who wait for it. While the core is quiescent there is no
- * timer, and the other processes are watched instead.
+ * Delivers ticks to a node's core, and expires its waiting proposals and reads. While the core is
+ * quiescent, the timer is stopped and the failure detector watches its peers instead.
  */
 export class Ticking {
   readonly #parts: Parts;
@@ -38,7 +38,7 @@ export class Ticking {
     this.look();
   }
 
-  /** To be called after each look at the core. */
+  /** Switches between ticking and watching. Call it after processing the core's output. */
   look(): void {
     const { clock, heartbeatMs, failureDetector, engine } = this.#parts;
     const peers = failureDetector && this.#quiescentWith;

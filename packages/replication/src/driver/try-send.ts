@@ -1,7 +1,8 @@
 import { type Transport, TransportError } from "@quorate/transport";
 
 /**
- * Whether it is on its way. One that cannot be sent is one that was lost: cores send it again when they must.
+ * Sends a message, and returns false if the transport rejects it. Cores treat that as a lost
+ * message and retransmit when necessary.
  *
  * @internal
  */
