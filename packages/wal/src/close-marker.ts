@@ -35,7 +35,11 @@ export async function writeCloseMarker(
   const existing = closeMarkersIn(await fileSystem.list(directory)).map(closeMarkerName);
   if (existing.includes(name)) return;
   const file = await fileSystem.open(join(directory, name), { create: "new" });
-  await file.sync().finally(() => file.close());
+  try {
+    await file.sync();
+  } finally {
+    await file.close();
+  }
   for (const outdated of existing) await fileSystem.remove(join(directory, outdated));
   await fileSystem.syncDirectory(directory);
 }

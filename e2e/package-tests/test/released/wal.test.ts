@@ -21,7 +21,8 @@ describe.each(releases("wal"))("a write-ahead log written by $release", (recordi
 
   it("reports the loss of its last segment", async () => {
     const directory = await logDirectory();
-    await rm(join(directory, (await readdir(directory)).toSorted().at(-1)));
+    const segments = (await readdir(directory)).filter((name) => name.endsWith(".wal"));
+    await rm(join(directory, segments.toSorted().at(-1)));
     await expect(openWal({ directory })).rejects.toMatchObject({ code: "damaged" });
   });
 });
