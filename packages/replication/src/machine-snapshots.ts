@@ -1,7 +1,11 @@
 import { FileSystemError } from "@quorate/runtime";
 import { describeValue, is } from "@quorate/runtime/options";
+import { ByteWriter } from "./core/byte-writer.ts";
 import { describeThrown, ReplicationError } from "./replication-error.ts";
 import type { StateMachine } from "./state-machine.ts";
+
+/** A snapshot up to this size reaches a machine without `concurrentSnapshots` as one chunk. */
+const MAX_JOINED_BYTES = 64 * 1024 * 1024;
 
 /**
  * Calls the user's `snapshot` immediately, and validates the chunks as they are read. JavaScript
@@ -52,7 +56,8 @@ export async function restoreInto(
   machine: StateMachine,
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<void> {
-  const source = chunks[Symbol.asyncIterator]();
+  const input = machine.concurrentSnapshots === true ? chunks : joined(chunks);
+  const source = input[Symbol.asyncIterator]();
   const readErrors: unknown[] = [];
   // A `break` in the machine closes this generator and leaves `source` open.
   async function* remaining(): AsyncIterable<Uint8Array> {
@@ -74,9 +79,34 @@ export async function restoreInto(
   if (unreadBytes === 0) return;
   process.emitWarning(
     `the state machine's restore() left ${unreadBytes} bytes of the snapshot unread, so its ` +
-      "state may be incomplete; read all chunks, since their sizes differ from those written",
+      "state may be incomplete; read all chunks, whose boundaries can differ from those written",
     { type: "QuorateWarning", code: "QUORATE_SNAPSHOT_UNREAD" },
   );
+}
+
+/**
+ * Joins the first `MAX_JOINED_BYTES` into one chunk. Simple machines often yield one chunk and
+ * assume that they get one back, which would silently lose data if the snapshot were split.
+ */
+async function* joined(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  const parts: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const chunk of chunks) {
+    if (bytes >= MAX_JOINED_BYTES) {
+      yield chunk;
+      continue;
+    }
+    parts.push(new Uint8Array(chunk)); // The source may reuse its buffer.
+    bytes += chunk.length;
+    if (bytes >= MAX_JOINED_BYTES) yield concatenated(parts.splice(0), bytes);
+  }
+  if (parts.length > 0) yield concatenated(parts, bytes);
+}
+
+function concatenated(parts: readonly Uint8Array[], bytes: number): Uint8Array {
+  const writer = new ByteWriter(bytes);
+  for (const part of parts) writer.raw(part);
+  return writer.finish();
 }
 
 /** A disk error in a machine that stores its own state remains a storage failure. */

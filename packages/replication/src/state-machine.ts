@@ -37,7 +37,7 @@ export interface StateMachine {
   snapshot(): AsyncIterable<Uint8Array>;
   /**
    * Replaces the state with a snapshot from this node or another. The bytes are those that
-   * `snapshot` produced, but **the chunk boundaries differ**. Read all chunks before replacing the
+   * `snapshot` produced, but **chunk boundaries are not preserved**. Read all chunks before replacing the
    * state. If `chunks` throws, keep the old state and let the error propagate.
    */
   restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;

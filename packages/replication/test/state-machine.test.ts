@@ -82,6 +82,22 @@ describe("restore", () => {
     await expect(restoreInto(machineWith({ restore }), twoChunks(error))).rejects.toBe(error);
   });
 
+  it.each([
+    [3, [3]],
+    [66, [64, 1, 1]],
+  ])("receives the first 64 MiB as one chunk: %i MiB", async (count, expected) => {
+    const mebibyte = new Uint8Array(2 ** 20);
+    async function* source(): AsyncIterable<Uint8Array> {
+      for (let at = 0; at < count; at++) yield mebibyte;
+    }
+    const sizes: number[] = [];
+    const restore = async (chunks: AsyncIterable<Uint8Array>): Promise<void> => {
+      for await (const chunk of chunks) sizes.push(chunk.length / 2 ** 20);
+    };
+    await restoreInto(machineWith({ restore }), source());
+    expect(sizes).toEqual(expected);
+  });
+
   it("causes a warning only if it leaves bytes unread", async () => {
     const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
     try {
@@ -90,7 +106,7 @@ describe("restore", () => {
       const restore = async (chunks: AsyncIterable<Uint8Array>): Promise<void> => {
         for await (const _ of chunks) break;
       };
-      await restoreInto(machineWith({ restore }), twoChunks());
+      await restoreInto(machineWith({ restore, concurrentSnapshots: true }), twoChunks());
       expect(warn.mock.calls[0]?.[0]).toContain("left 2 bytes of the snapshot unread");
     } finally {
       warn.mockRestore();
