@@ -19,6 +19,7 @@ export { Backoff, type BackoffOptions } from "./backoff.ts";
 export { CleanupStack } from "./cleanup-stack.ts";
 export type { Clock, Timer } from "./clock.ts";
 export { makeDurableDirectory } from "./durable-directory.ts";
+export { emitWarning } from "./emit-warning.ts";
 export { inTime } from "./in-time.ts";
 export { Listeners } from "./listeners.ts";
 export { type Abortable, pause } from "./pause.ts";

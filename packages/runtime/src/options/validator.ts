@@ -1,3 +1,4 @@
+import { emitWarning } from "../emit-warning.ts";
 import { describeKind, describeValue } from "./describe-value.ts";
 import { isOptionsObject, type OptionRules, type Rule } from "./rules.ts";
 
@@ -110,19 +111,8 @@ export class Validator {
   #warn(message: string): void {
     if (this.#warnings.has(message) || this.#warnings.size >= MAX_WARNINGS) return;
     this.#warnings.add(message);
-    const { process, console } = globalThis as unknown as Host;
-    if (process?.emitWarning) {
-      process.emitWarning(message, { type: "QuorateWarning", code: "QUORATE_UNKNOWN_OPTION" });
-    } else {
-      console.warn(message);
-    }
+    emitWarning("QUORATE_UNKNOWN_OPTION", message);
   }
-}
-
-/** The globals used for warnings. Browsers have no `process`. */
-interface Host {
-  readonly process?: { emitWarning?(message: string, options: object): void };
-  readonly console: { warn(message: string): void };
 }
 
 /** A value given in place of a container of secrets may itself be the secret. */
