@@ -17,6 +17,14 @@ import { describeValue, Validator } from "@quorate/runtime/options";
  * - `state-machine-failed`: the state machine's `snapshot` or `restore` failed. The node has stopped.
  * - `invariant-broken`: the state machine's `apply` threw or returned invalid results, or the
  *   algorithm violated an invariant. The node has stopped.
+ *
+ * Only `replicate()` uses these:
+ *
+ * - `outcome-unknown`: the action may have been applied, or may still be.
+ * - `not-storable`: an argument or a written value cannot be replicated. The message gives its path.
+ * - `too-large`, `overloaded`: the call exceeds a limit, and was not applied.
+ * - `out-of-sync`: this replica's state differs from that of the others.
+ * - `version-mismatch`: the state is newer than this node's code, or its migration failed.
  */
 export type ReplicationErrorCode =
   | "invalid-option"
@@ -28,7 +36,13 @@ export type ReplicationErrorCode =
   | "damaged"
   | "storage-failed"
   | "state-machine-failed"
-  | "invariant-broken";
+  | "invariant-broken"
+  | "outcome-unknown"
+  | "not-storable"
+  | "too-large"
+  | "overloaded"
+  | "out-of-sync"
+  | "version-mismatch";
 
 /** Validates the options and arguments of this package. @internal */
 export const validate: Validator = new Validator(

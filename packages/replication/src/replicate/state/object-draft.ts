@@ -1,0 +1,105 @@
+import { type Draft, type DraftScope, GuardedHandler, unsupported, type Writes } from "./draft.ts";
+import { type Entries, Overlay } from "./overlay.ts";
+import { setProperty } from "./value-kind.ts";
+
+/** The draft of a plain object, and the handler of its proxy. */
+export class ObjectDraft extends GuardedHandler<object> implements Draft {
+  readonly base: object;
+  readonly view: object;
+  readonly path: number;
+  readonly #scope: DraftScope;
+  readonly #overlay: Overlay;
+
+  constructor(base: object, path: number, scope: DraftScope) {
+    super();
+    this.base = base;
+    this.path = path;
+    this.#scope = scope;
+    this.#overlay = new Overlay(new Properties(base));
+    this.view = new Proxy(base, this);
+  }
+
+  get(base: object, key: string | symbol): unknown {
+    this.#scope.requireOpen();
+    if (this.#overlay.has(key)) return this.#scope.expose(this.#overlay.get(key), this, key);
+    // Hiding the prototype keeps `state.users[name].x = 1` from changing it, whatever the name.
+    if (key === "__proto__") return undefined;
+    return Reflect.get(Object.getPrototypeOf(base) as object, key);
+  }
+
+  override set(_base: object, key: string | symbol, value: unknown): boolean {
+    this.#scope.requireOpen();
+    if (typeof key === "symbol") throw unsupported("symbols as keys");
+    this.#overlay.set(key, this.#scope.unwrap(value));
+    return true;
+  }
+
+  override deleteProperty(_base: object, key: string | symbol): boolean {
+    this.#scope.requireOpen();
+    this.#overlay.delete(key);
+    return true;
+  }
+
+  has(_base: object, key: string | symbol): boolean {
+    this.#scope.requireOpen();
+    return this.#overlay.has(key) || (key !== "__proto__" && key in Object.prototype);
+  }
+
+  ownKeys(): string[] {
+    this.#scope.requireOpen();
+    return Object.keys(this.current());
+  }
+
+  getOwnPropertyDescriptor(base: object, key: string | symbol): PropertyDescriptor | undefined {
+    if (!this.#overlay.has(key)) return undefined;
+    return { value: this.get(base, key), writable: true, enumerable: true, configurable: true };
+  }
+
+  current(): object {
+    if (this.#overlay.isEmpty) return this.base;
+    const current = {};
+    for (const key of this.#overlay.keys()) {
+      setProperty(current, key as string, this.#overlay.get(key));
+    }
+    return current;
+  }
+
+  prepare(writes: Writes): void {
+    this.#overlay.prepare(writes);
+  }
+
+  commit(): void {
+    this.#overlay.commit();
+  }
+
+  rollback(): void {}
+}
+
+/** The own properties of an object. */
+class Properties implements Entries {
+  readonly #object: Record<string, unknown>;
+
+  constructor(object: object) {
+    this.#object = object as Record<string, unknown>;
+  }
+
+  has(key: string): boolean {
+    return Object.hasOwn(this.#object, key);
+  }
+
+  get(key: string): unknown {
+    return this.#object[key];
+  }
+
+  set(key: string, value: unknown): void {
+    setProperty(this.#object, key, value);
+  }
+
+  delete(key: string): void {
+    delete this.#object[key];
+  }
+
+  keys(): string[] {
+    return Object.keys(this.#object);
+  }
+}

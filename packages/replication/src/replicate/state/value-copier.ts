@@ -1,0 +1,148 @@
+import { ReplicationError } from "../../replication-error.ts";
+import { mix } from "./digest.ts";
+import { copyLeaf, isObject, isScalar, kindOf, setProperty, type ValueKind } from "./value-kind.ts";
+
+export interface CopyRules {
+  /** Returns an object to use as it is in place of `value`, or `undefined` to copy `value`. */
+  readonly keep?: (value: object) => object | undefined;
+  /** Returns the object whose contents are copied in place of those of `value`. */
+  readonly contentsOf?: (value: object) => object;
+  /** Passes values that cannot be stored through by reference, instead of throwing. */
+  readonly lenient?: boolean;
+}
+
+/** A container whose copy has been created but not yet filled. */
+interface Unfilled {
+  readonly source: object;
+  readonly copy: object;
+  readonly kind: ValueKind;
+  readonly parent: Unfilled | undefined;
+  readonly key: unknown;
+}
+
+/** Estimated size of a value's tag, length and number, once serialized. */
+const VALUE_OVERHEAD_BYTES = 10;
+
+/**
+ * Deep-copies values and rejects those that cannot be stored. Shared and circular references are
+ * preserved, also between calls of `copy`. It does not recurse, so depth is unlimited.
+ */
+export class ValueCopier {
+  /** Estimated serialized size of everything copied so far. */
+  bytes = 0;
+  /** Hash of everything copied so far. */
+  digest = 0;
+  readonly #rules: CopyRules;
+  #copies: Map<object, object> | undefined;
+  readonly #unfilled: Unfilled[] = [];
+
+  constructor(rules: CopyRules = {}) {
+    this.#rules = rules;
+  }
+
+  /**
+   * @param name Describes `value` in an error message.
+   * @throws {ReplicationError} `not-storable`.
+   */
+  copy<T>(value: T, name: string): T {
+    const copy = this.#start(value, undefined, name);
+    for (let next = this.#unfilled.pop(); next; next = this.#unfilled.pop()) this.#fill(next);
+    return copy as T;
+  }
+
+  /** Copies a scalar or a leaf. For a container, returns an empty copy that is filled later. */
+  #start(value: unknown, parent: Unfilled | undefined, key: unknown): unknown {
+    if (isScalar(value)) return this.#count(value);
+    if (!isObject(value)) return this.#reject(value, parent, key);
+    const known = this.#rules.keep?.(value) ?? this.#copies?.get(value);
+    if (known) return known;
+    const source = this.#rules.contentsOf?.(value) ?? value;
+    const kind = kindOf(source);
+    if (!kind) return this.#reject(value, parent, key);
+    this.#count(kind);
+    let copy: object;
+    if (kind === "date" || kind === "bytes") {
+      copy = copyLeaf(source as Date | Uint8Array);
+      this.#count(kind === "date" ? (copy as Date).getTime() : copy);
+    } else {
+      copy =
+        kind === "object" ? {} : kind === "array" ? [] : kind === "map" ? new Map() : new Set();
+      this.#unfilled.push({ source, copy, kind, parent, key });
+    }
+    (this.#copies ??= new Map()).set(value, copy);
+    return copy;
+  }
+
+  #fill(container: Unfilled): void {
+    const { source, copy, kind } = container;
+    if (kind === "array") {
+      const items = source as unknown[];
+      for (let at = 0; at < items.length; at++) {
+        (copy as unknown[]).push(this.#start(items[at], container, at));
+      }
+    } else if (kind === "map") {
+      for (const [key, value] of source as Map<unknown, unknown>) {
+        const copiedKey = this.#key(key, container);
+        (copy as Map<unknown, unknown>).set(copiedKey, this.#start(value, container, key));
+      }
+    } else if (kind === "set") {
+      for (const key of source as Set<unknown>) {
+        (copy as Set<unknown>).add(this.#key(key, container));
+      }
+    } else {
+      for (const key of Object.keys(source)) {
+        this.#count(key);
+        setProperty(copy, key, this.#start(Reflect.get(source, key), container, key));
+      }
+    }
+  }
+
+  #key(key: unknown, container: Unfilled): unknown {
+    if (!isScalar(key) && !this.#rules.lenient) {
+      throw keyNotStorable(pathOf(container.parent, container.key));
+    }
+    return this.#start(key, container, "key");
+  }
+
+  #count(value: unknown): unknown {
+    if (this.#rules.lenient) return value;
+    this.digest = mix(this.digest, value);
+    this.bytes += VALUE_OVERHEAD_BYTES;
+    if (typeof value === "string") this.bytes += 2 * value.length;
+    else if (typeof value === "bigint") this.bytes += value.toString(16).length;
+    else if (ArrayBuffer.isView(value)) this.bytes += value.byteLength;
+    return value;
+  }
+
+  #reject(value: unknown, parent: Unfilled | undefined, key: unknown): unknown {
+    if (this.#rules.lenient) return value;
+    const type = isObject(value)
+      ? `an instance of ${value.constructor?.name || "a class"}`
+      : `a ${typeof value}`;
+    throw new ReplicationError(
+      "not-storable",
+      `${pathOf(parent, key)} is ${type}, which cannot be replicated; use plain objects, arrays, ` +
+        "Map, Set, Date, Uint8Array, strings, numbers, bigints, booleans, null and undefined",
+    );
+  }
+}
+
+export function keyNotStorable(container: string): ReplicationError {
+  return new ReplicationError(
+    "not-storable",
+    `${container} cannot have an object, function or symbol as a key or Set member; use an ID`,
+  );
+}
+
+/** Formats the way from the root to a value, such as `order.items[2]`. */
+function pathOf(parent: Unfilled | undefined, key: unknown): string {
+  let path = "";
+  let step = key;
+  for (let container = parent; container; container = container.parent) {
+    const isName = container.kind === "object" && /^[\w$]+$/.test(String(step));
+    const quoted = typeof step === "string" ? JSON.stringify(step) : String(step);
+    path = (isName ? `.${String(step)}` : `[${quoted}]`) + path;
+    step = container.key;
+  }
+  return String(step) + path;
+}

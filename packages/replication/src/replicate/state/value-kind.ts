@@ -1,0 +1,54 @@
+import { types } from "node:util";
+
+/** The kinds of object that replicated state can contain. */
+export type ValueKind = "object" | "array" | "map" | "set" | "date" | "bytes";
+
+/**
+ * Returns `undefined` for an object that cannot be stored, such as an instance of a class. Avoids
+ * `instanceof`, which fails for objects of another realm, such as a Jest sandbox.
+ */
+export function kindOf(value: object): ValueKind | undefined {
+  const prototype = Object.getPrototypeOf(value) as object | null;
+  if (prototype === Object.prototype || prototype === null) return "object";
+  switch (prototype.constructor?.name) {
+    case "Object":
+      return Object.getPrototypeOf(prototype) === null ? "object" : undefined;
+    case "Array":
+      return Array.isArray(value) ? "array" : undefined;
+    case "Map":
+      return types.isMap(value) ? "map" : undefined;
+    case "Set":
+      return types.isSet(value) ? "set" : undefined;
+    case "Date":
+      return types.isDate(value) ? "date" : undefined;
+    case "Buffer":
+    case "Uint8Array":
+      return types.isUint8Array(value) ? "bytes" : undefined;
+    default:
+      return undefined;
+  }
+}
+
+export function isObject(value: unknown): value is object {
+  return typeof value === "object" && value !== null;
+}
+
+/** Whether a value can be stored and is compared by content, as Map keys and Set members must be. */
+export function isScalar(value: unknown): boolean {
+  return !isObject(value) && typeof value !== "function" && typeof value !== "symbol";
+}
+
+/** Copies a Date or a byte array. A Buffer remains a Buffer. */
+export function copyLeaf(leaf: Date | Uint8Array): Date | Uint8Array {
+  if (types.isDate(leaf)) return new Date(leaf.getTime());
+  return Buffer.isBuffer(leaf) ? Buffer.from(leaf) : new Uint8Array(leaf);
+}
+
+/** Sets an own property. Plain assignment would treat the key `__proto__` as the prototype. */
+export function setProperty(target: object, key: string, value: unknown): void {
+  if (key !== "__proto__") (target as Record<string, unknown>)[key] = value;
+  else {
+    const descriptor = { value, writable: true, enumerable: true, configurable: true };
+    Object.defineProperty(target, key, descriptor);
+  }
+}
