@@ -4,6 +4,15 @@
  *
  * @packageDocumentation
  */
+export { replicate, replicateInMemory } from "./log/replicate.ts";
+export { ReplicationError } from "@quorate/replication";
+export type {
+  ActionContext,
+  Actions,
+  Replicated,
+  ReplicateOptions,
+  TestCluster,
+} from "@quorate/replication/replicate";
 export { PaxosError, type PaxosErrorCode } from "./paxos-error.ts";
 export { AcceptCount } from "./core/accept-count.ts";
 export { accept, type AcceptorState, promise, UNTOUCHED } from "./core/acceptor-state.ts";

@@ -3,6 +3,15 @@
  *
  * @packageDocumentation
  */
+export { replicate, replicateInMemory } from "./replicate.ts";
+export { ReplicationError } from "@quorate/replication";
+export type {
+  ActionContext,
+  Actions,
+  Replicated,
+  ReplicateOptions,
+  TestCluster,
+} from "@quorate/replication/replicate";
 export { raftConsensus } from "./consensus.ts";
 export { createRaftNode } from "./driver/create-raft-node.ts";
 export type { RaftDependencies, RaftNode, RaftStatus } from "./driver/raft-node.ts";

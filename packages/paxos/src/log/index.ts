@@ -4,6 +4,7 @@
  *
  * @packageDocumentation
  */
+export { replicate, replicateInMemory } from "./replicate.ts";
 export { PaxosError, type PaxosErrorCode } from "../paxos-error.ts";
 export { paxosConsensus } from "./consensus.ts";
 export { createPaxosLog } from "./driver/create-paxos-log.ts";

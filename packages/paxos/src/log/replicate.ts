@@ -1,0 +1,31 @@
+import type { MemberDependencies } from "@quorate/replication/member";
+import {
+  type Actions,
+  type Replicated,
+  replicateInMemoryWith,
+  type ReplicateOptions,
+  replicateWith,
+  type TestCluster,
+  type TestClusterOptions,
+} from "@quorate/replication/replicate";
+import { paxosConsensus } from "./consensus.ts";
+
+/**
+ * Starts one node of a state that is replicated with Multi-Paxos. It resolves once the node has read its
+ * directory, or with `join` once it is a member. Calls and reads wait for a majority.
+ *
+ * @throws {ReplicationError} `invalid-option`, `not-storable`, and the errors of `startMember`.
+ */
+export function replicate<State extends object, A extends Actions<State>>(
+  options: ReplicateOptions<State, A>,
+  dependencies?: MemberDependencies,
+): Promise<Replicated<State, A>> {
+  return replicateWith(paxosConsensus, options, dependencies);
+}
+
+/** Starts three Multi-Paxos nodes with an in-memory network and disks, for tests of your actions. */
+export function replicateInMemory<State extends object, A extends Actions<State>>(
+  options: TestClusterOptions<State, A>,
+): Promise<TestCluster<State, A>> {
+  return replicateInMemoryWith(paxosConsensus, options);
+}

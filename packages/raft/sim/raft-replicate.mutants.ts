@@ -1,0 +1,42 @@
+import type { MutantsOfTarget } from "@quorate/sim";
+
+const REPLICA = "packages/replication/src/replicate/replica.ts";
+
+const mutants: MutantsOfTarget = {
+  target: "raft-replicate",
+  maxSeeds: 40,
+  mutants: [
+    {
+      bug: "replicate() applies a retried batch again",
+      file: REPLICA,
+      original: "if (sequence <= this.lastSequenceOf(caller)) return;",
+      planted: "",
+    },
+    {
+      bug: "replicate() applies batches while a state is being transferred",
+      file: REPLICA,
+      original: "if (progress.transfer || version !== progress.version) return;",
+      planted: "if (version !== progress.version) return;",
+    },
+    {
+      bug: "replicate() ignores a checkpoint that differs",
+      file: REPLICA,
+      original: "if (!wrong) return;",
+      planted: "if (!wrong || wrong.index) return;",
+    },
+    {
+      bug: "replicate() keeps the changes of an action that threw",
+      file: "packages/replication/src/replicate/state/array-draft.ts",
+      original: "replaceRange(this.base, start, inserted.length, removed);",
+      planted: "",
+    },
+    {
+      bug: "replicate() reports a call that may be in the log as not applied",
+      file: "packages/replication/src/replicate/call-queue.ts",
+      original: 'error ??= new ReplicationError("outcome-unknown", message);',
+      planted: 'error ??= new ReplicationError("unavailable", message);',
+    },
+  ],
+};
+
+export default mutants;

@@ -1,0 +1,199 @@
+import { type Clock, pause } from "@quorate/runtime";
+import type { ReplicatedLog } from "../replicated-log.ts";
+import { ReplicationError } from "../replication-error.ts";
+import { type Call, encodeEntry } from "./entry.ts";
+import type { Readiness } from "./readiness.ts";
+import type { Replica } from "./replica.ts";
+import type { CallResult } from "./run-action.ts";
+import { ValueCopier } from "./state/value-copier.ts";
+
+interface PendingCall {
+  readonly call: Call;
+  readonly bytes: number;
+  readonly deadlineMs: number;
+  readonly resolve: (result: unknown) => void;
+  readonly reject: (error: unknown) => void;
+  isSettled: boolean;
+}
+
+interface Parts {
+  readonly caller: string;
+  readonly version: number;
+  readonly timeoutMs: number;
+  readonly log: ReplicatedLog;
+  readonly replica: Replica;
+  readonly readiness: Readiness;
+  readonly clock: Clock;
+}
+
+const MAX_PENDING_CALLS = 100_000;
+const MAX_PENDING_BYTES = 64 * 1024 * 1024;
+/** A larger call travels alone, so that only that call can be too large for the log. */
+const MAX_BATCH_BYTES = 128 * 1024;
+/** A batch is proposed again after this long without an outcome. */
+const ATTEMPT_TIMEOUT_MS = 3_000;
+const RETRY_MS = 20;
+
+/**
+ * Sends this node's calls to the log, in batches and in order.
+ *
+ * One batch is in flight at a time, and is proposed repeatedly until the local replica has applied
+ * it. Replicas skip the duplicates by their sequence number. All calls have the same timeout, so the
+ * oldest call has the earliest deadline; no wait here lasts beyond it.
+ */
+export class CallQueue {
+  readonly #parts: Parts;
+  #waiting: PendingCall[] = [];
+  #inFlight: readonly PendingCall[] = [];
+  #sequence = 0;
+  #pendingCalls = 0;
+  #pendingBytes = 0;
+  #sending: Promise<void> | undefined;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /** Resolves when every call made so far has settled. */
+  get drained(): Promise<void> {
+    return this.#sending ?? Promise.resolve();
+  }
+
+  call(action: string, given: readonly unknown[]): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      const { clock, timeoutMs, readiness } = this.#parts;
+      readiness.requireRunning();
+      const copier = new ValueCopier();
+      const args = given.map((arg, at) => copier.copy(arg, `${action}(): arguments[${at}]`));
+      const bytes = copier.bytes + action.length + 10;
+      const isFull = this.#pendingBytes + bytes > MAX_PENDING_BYTES && this.#pendingCalls > 0;
+      if (isFull || this.#pendingCalls >= MAX_PENDING_CALLS) {
+        const pending = `${this.#pendingCalls} calls with about ${this.#pendingBytes} bytes`;
+        throw new ReplicationError(
+          "overloaded",
+          `${pending} are pending; await some of them first`,
+        );
+      }
+      this.#pendingCalls++;
+      this.#pendingBytes += bytes;
+      const deadlineMs = clock.now() + timeoutMs;
+      const call: Call = [action, args];
+      this.#waiting.push({ call, bytes, deadlineMs, resolve, reject, isSettled: false });
+      this.#sending ??= this.#sendAll();
+    });
+  }
+
+  /** Settles the calls of a batch that the local replica has applied. */
+  applied(sequence: number, results: readonly CallResult[]): void {
+    if (sequence !== this.#sequence) return;
+    for (const [at, pending] of this.#inFlight.entries()) {
+      const { threw, value } = results[at]!;
+      this.#settle(pending, threw ? pending.reject : pending.resolve, value);
+    }
+  }
+
+  async #sendAll(): Promise<void> {
+    const { readiness } = this.#parts;
+    // Calls that are made in the same tick share a batch.
+    await Promise.resolve();
+    while (this.#waiting.length > 0) {
+      const isReady = await readiness.wait(this.#waiting[0]!.deadlineMs);
+      if (isReady && this.#parts.clock.now() < this.#waiting[0]!.deadlineMs)
+        await this.#sendBatch();
+      else this.#rejectUnsent();
+    }
+    this.#sending = undefined;
+  }
+
+  #rejectUnsent(): void {
+    const { clock, readiness } = this.#parts;
+    const error = readiness.unavailable("the action was not applied");
+    const dueMs = readiness.isHopeless ? Infinity : clock.now();
+    const remaining = this.#waiting.filter(({ deadlineMs }) => deadlineMs > dueMs);
+    for (const pending of this.#waiting.slice(0, this.#waiting.length - remaining.length)) {
+      this.#settle(pending, pending.reject, error);
+    }
+    this.#waiting = remaining;
+  }
+
+  async #sendBatch(): Promise<void> {
+    const { caller, version, clock } = this.#parts;
+    const batch = this.#takeBatch();
+    const sequence = ++this.#sequence;
+    const calls = batch.map(({ call }) => call);
+    const timeMs = Math.floor(clock.wallTime());
+    const entry = encodeEntry({ kind: "batch", caller, sequence, version, timeMs, calls });
+    this.#inFlight = batch;
+    const rejection = await this.#propose(entry, batch[0]!.deadlineMs);
+    if (rejection === undefined) await this.#retryUntilSettled(entry);
+    this.#inFlight = [];
+    if (rejection === "too-large") {
+      const message = `the call takes ${entry.length} bytes, which exceeds log.maxCommandBytes`;
+      const error = new ReplicationError("too-large", message);
+      for (const pending of batch) this.#settle(pending, pending.reject, error);
+    } else if (rejection !== undefined) {
+      this.#waiting = [...batch, ...this.#waiting];
+      await pause(clock, RETRY_MS);
+    }
+  }
+
+  #takeBatch(): PendingCall[] {
+    let count = 0;
+    let bytes = 0;
+    for (const pending of this.#waiting) {
+      bytes += pending.bytes;
+      if (bytes > MAX_BATCH_BYTES && count > 0) break;
+      count++;
+    }
+    return this.#waiting.splice(0, count);
+  }
+
+  /** Makes one attempt. Returns the reason if this attempt definitely did not reach the log. */
+  async #propose(entry: Uint8Array, deadlineMs: number): Promise<string | undefined> {
+    const { log, replica, readiness, clock } = this.#parts;
+    const timeoutMs = Math.min(ATTEMPT_TIMEOUT_MS, Math.max(1, deadlineMs - clock.now()));
+    const outcome = await log.propose(entry, { forward: true, timeoutMs });
+    if (outcome.kind === "rejected") return outcome.reason;
+    if (outcome.kind === "committed") {
+      await readiness.until(() => replica.index >= outcome.index, deadlineMs);
+    }
+    return undefined;
+  }
+
+  /** The batch may be in the log, so from here on a call can only succeed or have an unknown outcome. */
+  async #retryUntilSettled(entry: Uint8Array): Promise<void> {
+    const { readiness, clock } = this.#parts;
+    for (let oldest = this.#oldestInFlight(); oldest; oldest = this.#oldestInFlight()) {
+      await pause(clock, Math.min(RETRY_MS, oldest.deadlineMs - clock.now()));
+      if (this.#oldestInFlight() === oldest && readiness.isReady) {
+        await this.#propose(entry, oldest.deadlineMs);
+      }
+    }
+  }
+
+  /** Rejects the calls in flight that can no longer get a result, and returns the oldest other one. */
+  #oldestInFlight(): PendingCall | undefined {
+    const { caller, replica, readiness, clock } = this.#parts;
+    // A snapshot covered the batch, or the replica applied it while it was out of sync.
+    const isLost = replica.lastSequenceOf(caller) >= this.#sequence;
+    let error: ReplicationError | undefined;
+    for (const pending of this.#inFlight) {
+      if (pending.isSettled) continue;
+      if (!isLost && !readiness.isHopeless && clock.now() < pending.deadlineMs) return pending;
+      const message = isLost
+        ? "the action has run, but this node was catching up and does not have its result"
+        : `the action may or may not be applied: ${readiness.describe()}`;
+      error ??= new ReplicationError("outcome-unknown", message);
+      this.#settle(pending, pending.reject, error);
+    }
+    return undefined;
+  }
+
+  #settle(pending: PendingCall, settle: (value: unknown) => void, value: unknown): void {
+    if (pending.isSettled) return;
+    pending.isSettled = true;
+    this.#pendingCalls--;
+    this.#pendingBytes -= pending.bytes;
+    settle(value);
+  }
+}

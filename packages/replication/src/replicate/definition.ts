@@ -1,0 +1,104 @@
+import { types } from "node:util";
+import { critical, describeValue, is, type OptionRules, required } from "@quorate/runtime/options";
+import { requireThat } from "../driver/node-options.ts";
+import { validate } from "../replication-error.ts";
+import { ValueCopier } from "./state/value-copier.ts";
+import { isObject, kindOf } from "./state/value-kind.ts";
+
+/** The value of `this` in an action. Every replica gets the same values from it. */
+export interface ActionContext {
+  /**
+   * The time of the call, in milliseconds since 1970, from the clock of the node that made it. It
+   * never decreases from one action to the next. Use it instead of `Date.now()`.
+   */
+  readonly now: number;
+  /** Returns a number that is at least 0 and less than 1. Not fit for secrets. */
+  random(): number;
+  /** Returns a version 4 UUID. Not fit for secrets. */
+  randomUUID(): string;
+}
+
+/**
+ * Functions that change the state. Each receives the state and then the caller's arguments. An
+ * action must be synchronous, and may depend only on the state, its arguments and `this`.
+ */
+export type Actions<State> = Record<
+  string,
+  (this: ActionContext, state: State, ...args: any[]) => unknown
+>;
+
+/** The actions as a caller sees them: without the state parameter, and asynchronous. */
+export type ActionCalls<A> = {
+  readonly [Name in keyof A]: A[Name] extends (
+    this: ActionContext,
+    state: never,
+    ...args: infer Args
+  ) => infer Result
+    ? (...args: Args) => Promise<Result>
+    : never;
+};
+
+/** The state and the code that changes it. Every node of a cluster is given the same definition. */
+export interface Definition<State extends object, A extends Actions<State>> {
+  /** The state of a new cluster. It is copied, and is ignored once the cluster has a state. */
+  readonly state: State;
+  readonly actions: A;
+  /**
+   * The version of the state's shape. Increase it when the stored state needs `migrate`.
+   *
+   * @default 1
+   */
+  readonly version?: number | undefined;
+  /**
+   * Converts a state of an earlier version and returns the result. It runs on one node, once a
+   * majority of the voters have the new `version`, and all replicas receive the result.
+   */
+  readonly migrate?: ((state: any, fromVersion: number) => NoInfer<State>) | undefined;
+}
+
+/** A validated definition with its defaults, without the user's types. */
+export interface Program {
+  readonly state: object;
+  readonly actions: ReadonlyMap<string, Actions<object>[string]>;
+  readonly version: number;
+  readonly migrate: ((state: object, fromVersion: number) => unknown) | undefined;
+}
+
+export const DEFINITION_RULES: OptionRules<Definition<object, Actions<object>>> = {
+  state: required(critical(is.anything, ["initialState", "initial"])),
+  actions: required(critical(is.object("an object of functions"), ["methods", "reducers"])),
+  version: critical(is.integer({ min: 1 })),
+  migrate: critical(is.function, ["migration", "migrations"]),
+};
+
+/** @throws {ReplicationError} `invalid-option`, `not-storable`. */
+export function toProgram<State extends object>(
+  definition: Definition<State, Actions<State>>,
+): Program {
+  const { state, actions, version = 1, migrate } = definition;
+  const isPlain = kindOf(actions) === "object";
+  requireThat(
+    isPlain,
+    "actions must be a plain object of functions, not an array or a class instance",
+  );
+  for (const [name, action] of Object.entries(actions)) {
+    validate.argument(`actions.${name}`, action, is.function);
+    requireThat(
+      !types.isAsyncFunction(action) && !types.isGeneratorFunction(action),
+      `actions.${name} must be synchronous; do the I/O first and pass its result as an argument`,
+    );
+  }
+  const byName = new Map(Object.entries(actions as Actions<object>));
+  return { state: copyState(state, "state"), actions: byName, version, migrate };
+}
+
+/** @throws {ReplicationError} `invalid-option`, `not-storable`. */
+export function copyState(state: unknown, name: string): object {
+  const copy = new ValueCopier().copy(state, name);
+  const kind = isObject(copy) ? kindOf(copy) : undefined;
+  requireThat(
+    kind !== undefined && kind !== "date" && kind !== "bytes",
+    `${name} must be an object, an array, a Map or a Set, not ${describeValue(state)}`,
+  );
+  return copy as object;
+}

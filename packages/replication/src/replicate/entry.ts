@@ -1,0 +1,72 @@
+import { deserialize, serialize } from "node:v8";
+import { ReplicationError } from "../replication-error.ts";
+
+/** The name of an action and its arguments. */
+export type Call = readonly [action: string, args: unknown[]];
+
+/** Calls that were made on one node, in their order. */
+export interface Batch {
+  readonly kind: "batch";
+  /** Random ID of one run of that node. It also seeds the actions' random numbers. */
+  readonly caller: string;
+  /** Counts the caller's batches. A batch is applied only if this exceeds all earlier ones. */
+  readonly sequence: number;
+  /** The state version that the caller's code expects. */
+  readonly version: number;
+  /** The caller's wall clock. */
+  readonly timeMs: number;
+  readonly calls: readonly Call[];
+}
+
+/** The digests of the calls from number `from` on, as computed by a replica that was in sync. */
+export interface Checkpoint {
+  readonly kind: "checkpoint";
+  readonly from: number;
+  readonly digests: readonly number[];
+}
+
+/** The steps by which one replica sends a complete state to all replicas, through the log. */
+export type TransferEntry =
+  /** Suspends batches. Ignored unless the transfer in progress, if any, is the one in `replaces`. */
+  | { readonly kind: "begin"; readonly id: string; readonly replaces: string | undefined }
+  /** The next bytes of frame number `frame`. `part` counts all parts of the transfer. */
+  | {
+      readonly kind: "part";
+      readonly id: string;
+      readonly part: number;
+      readonly frame: number;
+      readonly bytes: Uint8Array;
+    }
+  /** Replaces the state. With `hold`, batches stay suspended so that a migration can follow. */
+  | {
+      readonly kind: "install";
+      readonly id: string;
+      readonly parts: number;
+      readonly version: number;
+      readonly hold: boolean;
+    }
+  | { readonly kind: "abort"; readonly id: string };
+
+export type Entry = Batch | Checkpoint | TransferEntry;
+
+/** The first byte of an entry, which distinguishes it from the commands of other state machines. */
+const FORMAT = 0xa1;
+const KINDS: readonly unknown[] = ["batch", "checkpoint", "begin", "part", "install", "abort"];
+
+export function encodeEntry(entry: Entry): Uint8Array {
+  return Buffer.concat([Uint8Array.of(FORMAT), serialize(entry)]);
+}
+
+/** @throws {ReplicationError} `corrupt`. */
+export function decodeEntry(bytes: Uint8Array): Entry {
+  if (bytes[0] === FORMAT) {
+    // Deserialized byte arrays are views of the input, and an action may change its arguments.
+    const entry = deserialize(Buffer.from(bytes.subarray(1))) as Entry;
+    if (KINDS.includes(entry.kind)) return entry;
+  }
+  throw new ReplicationError(
+    "corrupt",
+    "the log has an entry that this version of replicate() did not write; " +
+      "the directory may belong to another kind of node",
+  );
+}

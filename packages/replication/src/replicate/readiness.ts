@@ -1,0 +1,201 @@
+import type { Clock } from "@quorate/runtime";
+import { ReplicationError } from "../replication-error.ts";
+import type { Program } from "./definition.ts";
+import { describeDivergence } from "./divergence.ts";
+import type { Replica } from "./replica.ts";
+
+interface Parts {
+  readonly program: Program;
+  readonly replica: Replica;
+  readonly clock: Clock;
+  /** Describes the problems of the log and the connections. */
+  readonly explainMember: () => readonly string[];
+}
+
+/** A round of requests in which no member had a trusted state to repair this replica with. */
+interface FailedSearch {
+  /** The replica's log index at the start of the round. */
+  readonly index: number;
+  /** Members that did not respond or are still starting. */
+  readonly unreachable: readonly string[];
+}
+
+/** Decides whether this node may serve calls and reads, says why not, and waits until it may. */
+export class Readiness {
+  readonly #parts: Parts;
+  readonly #waiters = new Set<() => void>();
+  #isCaughtUp = false;
+  #isStopping = false;
+  #stopped: ReplicationError | undefined;
+  #migrationFailure: ReplicationError | undefined;
+  #failedSearch: FailedSearch | undefined;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /** Whether the replica has applied everything that was committed before this node started. */
+  get isCaughtUp(): boolean {
+    return this.#isCaughtUp;
+  }
+
+  get isStopped(): boolean {
+    return this.#stopped !== undefined;
+  }
+
+  get hasMigrationFailed(): boolean {
+    return this.#migrationFailure !== undefined && this.#isOlder;
+  }
+
+  /** Whether the state is in sync and has the version that this node's code expects. */
+  get isReadable(): boolean {
+    const { replica, program } = this.#parts;
+    const isUsable = replica.isTrusted && replica.version === program.version;
+    return isUsable && this.#isCaughtUp && !this.#stopped;
+  }
+
+  /** Whether a batch that is proposed now is likely to be applied. */
+  get isReady(): boolean {
+    return this.isReadable && !this.#parts.replica.transfer;
+  }
+
+  /** Whether waiting is pointless, because only an operator can make this node ready. */
+  get isHopeless(): boolean {
+    return this.#fatalError() !== undefined;
+  }
+
+  caughtUp(): void {
+    this.#isCaughtUp = true;
+    this.notify();
+  }
+
+  migrationFailed(error: ReplicationError): void {
+    this.#migrationFailure = error;
+    this.notify();
+  }
+
+  /** Records the result of a search for a source: `undefined` if one was found. */
+  searchedForSource(failure: FailedSearch | undefined): void {
+    this.#failedSearch = failure;
+    this.notify();
+  }
+
+  /** Rejects new calls and reads, while those in flight continue. */
+  beginStop(): void {
+    this.#isStopping = true;
+  }
+
+  stop(cause?: Error): void {
+    const message = cause ? `the node has stopped: ${cause.message}` : "the node has stopped";
+    this.#stopped ??= new ReplicationError("stopped", message, cause && { cause });
+    this.notify();
+  }
+
+  requireRunning(): void {
+    if (this.#stopped) throw this.#stopped;
+    if (this.#isStopping) throw new ReplicationError("stopped", "the node is stopping");
+  }
+
+  /** Re-evaluates the conditions of all waits. */
+  notify(): void {
+    for (const check of this.#waiters) check();
+  }
+
+  /** Waits until `isReady`. Resolves to false at the deadline, or as soon as `isHopeless`. */
+  async wait(deadlineMs: number): Promise<boolean> {
+    await this.until(() => this.isReady || this.isHopeless, deadlineMs);
+    return this.isReady;
+  }
+
+  /** Resolves once `holds` returns true, the deadline passes, the node stops or `signal` aborts. */
+  until(holds: () => boolean, deadlineMs: number, signal?: AbortSignal): Promise<void> {
+    if (holds() || this.#stopped || signal?.aborted) return Promise.resolve();
+    return new Promise((resolve) => {
+      const { clock } = this.#parts;
+      const finish = (): void => {
+        timer.cancel();
+        this.#waiters.delete(check);
+        signal?.removeEventListener("abort", finish);
+        resolve();
+      };
+      const check = (): void => void ((holds() || this.#stopped) && finish());
+      const timer = clock.setTimer(deadlineMs - clock.now(), finish);
+      this.#waiters.add(check);
+      signal?.addEventListener("abort", finish);
+    });
+  }
+
+  /** The error for an operation that gave up waiting. `consequence` starts a timeout's message. */
+  unavailable(consequence: string): ReplicationError {
+    const message = `${consequence}: ${this.describe()}`;
+    return this.#fatalError() ?? new ReplicationError("unavailable", message);
+  }
+
+  describe(): string {
+    return this.explain().join("; ") || "the cluster did not respond in time";
+  }
+
+  explain(): string[] {
+    const own = this.#fatalError()?.message ?? this.#obstacle();
+    const others = this.#stopped ? [] : this.#parts.explainMember();
+    return own === undefined ? [...others] : [own, ...others];
+  }
+
+  get #isOlder(): boolean {
+    return this.#parts.replica.version < this.#parts.program.version;
+  }
+
+  #fatalError(): ReplicationError | undefined {
+    const { replica, program } = this.#parts;
+    if (this.#stopped) return this.#stopped;
+    if (replica.version > program.version) {
+      const versions = `version ${replica.version}, but this node's code has ${program.version}`;
+      return new ReplicationError(
+        "version-mismatch",
+        `the state has ${versions}; upgrade this node`,
+      );
+    }
+    if (this.hasMigrationFailed) return this.#migrationFailure;
+    const noSource = this.#noSource;
+    if (!noSource || noSource.unreachable.length > 0) return undefined;
+    return new ReplicationError("out-of-sync", this.#describeNoSource(noSource));
+  }
+
+  /** The last failed search for a source, if it still applies. */
+  get #noSource(): FailedSearch | undefined {
+    const { isTrusted, index } = this.#parts.replica;
+    return !isTrusted && this.#failedSearch?.index === index ? this.#failedSearch : undefined;
+  }
+
+  #describeNoSource({ unreachable }: FailedSearch): string {
+    const remedy =
+      unreachable.length > 0
+        ? `Start ${unreachable.join(" or ")}`
+        : "Start the code that made those calls and stop it with stop()";
+    return (
+      `${this.#distrust()}. No running replica has a state to copy. ${remedy}, ` +
+      "or call repair() on the node whose state you accept"
+    );
+  }
+
+  #obstacle(): string | undefined {
+    const { replica, program } = this.#parts;
+    if (!this.#isCaughtUp) return "this node has not yet caught up with a majority of the voters";
+    if (replica.version === 0) return "the initial state is being installed";
+    if (this.#noSource) return this.#describeNoSource(this.#noSource);
+    if (this.#isOlder) {
+      return (
+        `the state has version ${replica.version}, and is migrated once a majority of the voters ` +
+        `run version ${program.version}`
+      );
+    }
+    if (!replica.isTrusted) return `${this.#distrust()}. It is waiting for another replica's state`;
+    return replica.transfer && "actions are suspended while a state is copied to all replicas";
+  }
+
+  #distrust(): string {
+    const { replica, program } = this.#parts;
+    if (replica.divergence) return describeDivergence(replica.divergence, program);
+    return `the last calls of version ${replica.version} were replayed by other code, unverified`;
+  }
+}

@@ -1,0 +1,257 @@
+/**
+ * The state machine behind `replicate()`.
+ *
+ * Every replica runs every call and hashes the changes that it makes. Checkpoints in the log carry
+ * those digests, and a replica that computed another digest is out of sync: it stops serving until
+ * a transfer replaces its state. The first checkpoint of a range is the only one that counts, so its
+ * author is always in sync and can be the source of that transfer.
+ *
+ * User code never affects the bookkeeping in `Progress`, which is therefore the same on all replicas.
+ */
+import { deserialize, serialize } from "node:v8";
+import { ChunkSource } from "../chunk-source.ts";
+import { ReplicationError } from "../replication-error.ts";
+import type { Committed, StateMachine } from "../state-machine.ts";
+import type { Program } from "./definition.ts";
+import type { Divergence } from "./divergence.ts";
+import { type Batch, type Checkpoint, decodeEntry, type TransferEntry } from "./entry.ts";
+import { type CallResult, createContext, runAction } from "./run-action.ts";
+import { encodeState, StateDecoder } from "./state/state-codec.ts";
+import { UNCHANGED } from "./state/transaction.ts";
+
+/** A transfer in progress. Batches are skipped until it is installed or aborted. */
+export interface Transfer {
+  readonly id: string;
+  /** Whether it has been installed, and only holds batches back for a migration. */
+  readonly isHeld: boolean;
+  parts: number;
+  /** The parts received so far, by frame. */
+  readonly frames: Uint8Array[][];
+}
+
+interface Progress {
+  /** The log index of the last entry. */
+  index: number;
+  /** The version of the state; 0 until the first state is installed. */
+  version: number;
+  timeMs: number;
+  /** The last applied sequence number of each caller, least recently active first. */
+  readonly sequences: Map<string, number>;
+  /** The number of calls that checkpoints or an installed state have covered. */
+  verified: number;
+  transfer: Transfer | undefined;
+}
+
+/** The relation of this replica's state to that of the others. */
+interface Verification {
+  /** The calls after `verified`. `isForeign`: the call was made by code of another version. */
+  readonly calls: { action: string; index: number; digest: number; isForeign: boolean }[];
+  divergence: Divergence | undefined;
+}
+
+/** Receives a replica's events. Its methods are called during `apply` and must not throw. */
+export interface ReplicaObserver {
+  /** The ID in this node's own batches. */
+  readonly caller: string;
+  /** Called when an own batch was applied while the replica was in sync. */
+  applied(sequence: number, results: readonly CallResult[]): void;
+  /** Called with the actions that changed the state, or with none if the state was replaced. */
+  changed(index: number, actions: readonly string[]): void;
+  diverged(divergence: Divergence): void;
+  /** Called after each run of entries, and after a restore. */
+  advanced(): void;
+}
+
+/** A retry could be applied twice only if this many other runs of nodes made calls in between. */
+const MAX_CALLERS = 10_000;
+const MAX_CHECKPOINT_CALLS = 20_000;
+const SNAPSHOT_MAGIC = Buffer.from("quorate-replica-1");
+const NO_RESULT = new Uint8Array(0);
+
+export class Replica implements StateMachine {
+  readonly #program: Program;
+  readonly #observer: ReplicaObserver;
+  #state: object = {};
+  #progress: Progress = {
+    index: 0,
+    version: 0,
+    timeMs: 0,
+    sequences: new Map(),
+    verified: 0,
+    transfer: undefined,
+  };
+  #verification: Verification = { calls: [], divergence: undefined };
+
+  constructor(program: Program, observer: ReplicaObserver) {
+    this.#program = program;
+    this.#observer = observer;
+  }
+
+  get state(): object {
+    return this.#state;
+  }
+
+  get index(): number {
+    return this.#progress.index;
+  }
+
+  get version(): number {
+    return this.#progress.version;
+  }
+
+  get transfer(): Readonly<Transfer> | undefined {
+    return this.#progress.transfer;
+  }
+
+  get divergence(): Divergence | undefined {
+    return this.#verification.divergence;
+  }
+
+  /**
+   * Whether this state may serve as the reference for others. The effects of calls that were made
+   * by another version of the code count only once a checkpoint has confirmed them.
+   */
+  get isTrusted(): boolean {
+    const { calls, divergence } = this.#verification;
+    return this.version > 0 && !divergence && !calls[0]?.isForeign;
+  }
+
+  get unverifiedCalls(): number {
+    return this.#verification.calls.length;
+  }
+
+  lastSequenceOf(caller: string): number {
+    return this.#progress.sequences.get(caller) ?? 0;
+  }
+
+  checkpoint(): Checkpoint {
+    const calls = this.#verification.calls.slice(0, MAX_CHECKPOINT_CALLS);
+    const digests = calls.map((call) => call.digest);
+    return { kind: "checkpoint", from: this.#progress.verified, digests };
+  }
+
+  apply(entries: readonly Committed[]): Uint8Array[] {
+    for (const { index, command } of entries) {
+      this.#progress.index = index;
+      const entry = decodeEntry(command);
+      if (entry.kind === "batch") this.#applyBatch(entry, index);
+      else if (entry.kind === "checkpoint") this.#verify(entry);
+      else this.#applyTransfer(entry);
+    }
+    this.#observer.advanced();
+    return entries.map(() => NO_RESULT);
+  }
+
+  /** Reads the live state, so it relies on the log to pause `apply` in the meantime. */
+  async *snapshot(): AsyncIterable<Uint8Array> {
+    yield SNAPSHOT_MAGIC;
+    yield lengthPrefixed(serialize([this.#progress, this.#verification]));
+    for (const frame of encodeState(this.#state)) yield lengthPrefixed(frame);
+    yield lengthPrefixed(NO_RESULT);
+  }
+
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const source = new ChunkSource(chunks);
+    if (!SNAPSHOT_MAGIC.equals(await source.take(SNAPSHOT_MAGIC.length))) {
+      const message = "the snapshot was not written by this version of replicate()";
+      throw new ReplicationError("corrupt", message);
+    }
+    const next = async (): Promise<Uint8Array> =>
+      source.take(Buffer.from(await source.take(4)).readUInt32LE());
+    const [progress, verification] = deserialize(await next()) as [Progress, Verification];
+    const decoder = new StateDecoder();
+    for (let frame = await next(); frame.length > 0; frame = await next()) decoder.add(frame);
+    for await (const rest of source.rest()) {
+      if (rest.length > 0) throw new ReplicationError("corrupt", "the snapshot has extra bytes");
+    }
+    this.#state = decoder.finish();
+    this.#progress = progress;
+    this.#verification = verification;
+    this.#observer.changed(progress.index, []);
+    this.#observer.advanced();
+  }
+
+  #applyBatch(batch: Batch, index: number): void {
+    const progress = this.#progress;
+    const { caller, sequence, version } = batch;
+    if (progress.transfer || version !== progress.version) return;
+    if (sequence <= this.lastSequenceOf(caller)) return;
+    progress.sequences.delete(caller);
+    progress.sequences.set(caller, sequence);
+    if (progress.sequences.size > MAX_CALLERS) {
+      progress.sequences.delete(progress.sequences.keys().next().value!);
+    }
+    progress.timeMs = Math.max(progress.timeMs, batch.timeMs);
+
+    const isOwn = caller === this.#observer.caller;
+    const isForeign = version !== this.#program.version;
+    const seed = `${caller}/${sequence}`;
+    const changedBy: string[] = [];
+    const results = batch.calls.map(([name, args], position) => {
+      const action = this.#program.actions.get(name);
+      if (!action) this.#diverge({ kind: "unknown-action", action: name, index });
+      const context = createContext(progress.timeMs, seed, position);
+      const result = runAction(this.#state, (view) => action?.call(context, view, ...args), isOwn);
+      this.#verification.calls.push({ action: name, index, digest: result.digest, isForeign });
+      if (result.digest !== UNCHANGED) changedBy.push(name);
+      return result;
+    });
+    if (this.divergence) return;
+    if (isOwn) this.#observer.applied(sequence, results);
+    if (changedBy.length > 0) this.#observer.changed(index, changedBy);
+  }
+
+  #verify({ from, digests }: Checkpoint): void {
+    if (from !== this.#progress.verified) return;
+    this.#progress.verified += digests.length;
+    const calls = this.#verification.calls.splice(0, digests.length);
+    const wrong = calls.find((call, at) => call.digest !== digests[at]);
+    if (!wrong) return;
+    this.#diverge({ kind: "different-result", action: wrong.action, index: wrong.index });
+  }
+
+  #diverge(divergence: Divergence): void {
+    if (this.divergence) return;
+    this.#verification.divergence = divergence;
+    this.#observer.diverged(divergence);
+  }
+
+  #applyTransfer(entry: TransferEntry): void {
+    const progress = this.#progress;
+    const { transfer } = progress;
+    if (entry.kind === "begin") {
+      if (entry.replaces !== transfer?.id) return;
+      progress.transfer = { id: entry.id, isHeld: false, parts: 0, frames: [] };
+    } else if (entry.id !== transfer?.id) {
+      return;
+    } else if (entry.kind === "abort") {
+      progress.transfer = undefined;
+    } else if (entry.kind === "part") {
+      if (transfer.isHeld || entry.part !== transfer.parts) return;
+      transfer.parts++;
+      (transfer.frames[entry.frame] ??= []).push(entry.bytes);
+    } else if (!transfer.isHeld && entry.parts === transfer.parts) {
+      this.#install(transfer, entry.version);
+      const held = { id: entry.id, isHeld: true, parts: 0, frames: [] };
+      progress.transfer = entry.hold ? held : undefined;
+    }
+  }
+
+  #install({ frames }: Transfer, version: number): void {
+    const decoder = new StateDecoder();
+    for (const parts of frames) decoder.add(Buffer.concat(parts));
+    this.#state = decoder.finish();
+    this.#progress.version = version;
+    // The extra 1 invalidates any checkpoint that was computed from the replaced state.
+    this.#progress.verified += this.unverifiedCalls + 1;
+    this.#verification = { calls: [], divergence: undefined };
+    this.#observer.changed(this.index, []);
+  }
+}
+
+function lengthPrefixed(frame: Uint8Array): Uint8Array {
+  const bytes = Buffer.allocUnsafe(4 + frame.length);
+  bytes.writeUInt32LE(frame.length);
+  bytes.set(frame, 4);
+  return bytes;
+}

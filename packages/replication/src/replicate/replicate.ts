@@ -1,0 +1,57 @@
+import { systemClock, systemRandom } from "@quorate/runtime";
+import { is, type OptionRules } from "@quorate/runtime/options";
+import { requireThat } from "../driver/node-options.ts";
+import type { Consensus } from "../member/consensus.ts";
+import {
+  MEMBER_DEPENDENCY_RULES,
+  MEMBER_OPTION_RULES,
+  type MemberDependencies,
+  type MemberOptions,
+} from "../member/member-options.ts";
+import { startMember } from "../member/start-member.ts";
+import { validate } from "../replication-error.ts";
+import { type Actions, type Definition, DEFINITION_RULES, toProgram } from "./definition.ts";
+import type { Replicated } from "./replicated.ts";
+import { ReplicatedNode } from "./replicated-node.ts";
+import { PART_BYTES } from "./send-state.ts";
+
+/** The definition of the state, and where this node stores it and finds its cluster. */
+export interface ReplicateOptions<State extends object, A extends Actions<State>>
+  extends Definition<State, A>, MemberOptions {
+  /** Time after which a call or a read gives up, in milliseconds. @default 10_000 */
+  readonly timeoutMs?: number | undefined;
+}
+
+const RULES: OptionRules<ReplicateOptions<object, Actions<object>>> = {
+  ...MEMBER_OPTION_RULES,
+  ...DEFINITION_RULES,
+  timeoutMs: is.number({ min: 1, max: 2 ** 31 - 1 }),
+};
+const MIN_COMMAND_BYTES = 2 * PART_BYTES;
+
+/**
+ * Starts a node of a replicated state on the given algorithm. Applications call `replicate` of
+ * `@quorate/raft` or `@quorate/paxos` instead.
+ */
+export async function replicateWith<State extends object, A extends Actions<State>>(
+  consensus: Consensus,
+  options: ReplicateOptions<State, A>,
+  dependencies?: MemberDependencies,
+): Promise<Replicated<State, A>> {
+  const checked = validate.options("replicate", options, RULES);
+  const { state, actions, version, migrate, timeoutMs = 10_000, ...memberOptions } = checked;
+  const program = toProgram({ state, actions, version, migrate });
+  const { maxCommandBytes = MIN_COMMAND_BYTES } = memberOptions.log ?? {};
+  requireThat(
+    maxCommandBytes >= MIN_COMMAND_BYTES,
+    `log.maxCommandBytes must be at least ${MIN_COMMAND_BYTES}, not ${maxCommandBytes}`,
+  );
+  const injected = validate.options("replicate", dependencies, MEMBER_DEPENDENCY_RULES);
+  const { clock = systemClock, random = systemRandom } = injected;
+  // Snapshots write the whole state, so a large one is written only after as many bytes of calls.
+  const log = { snapshotAfterPercent: 100, ...memberOptions.log };
+  const node = new ReplicatedNode<State, A>({ program, timeoutMs, clock, random });
+  return node.start((machine) =>
+    startMember({ ...memberOptions, log }, { ...injected, consensus, machine }),
+  );
+}

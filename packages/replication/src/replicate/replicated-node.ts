@@ -1,0 +1,273 @@
+import { type Clock, emitWarning, Listeners, pause, type Random } from "@quorate/runtime";
+import { describeValue, is, type OptionRules } from "@quorate/runtime/options";
+import type { TlsOptions } from "@quorate/transport/tcp";
+import type { Member, RemoveOptions } from "../member/member.ts";
+import type { WaitOptions } from "../replicated-log.ts";
+import { ReplicationError, validate } from "../replication-error.ts";
+import { CallQueue } from "./call-queue.ts";
+import type { ActionCalls, Program } from "./definition.ts";
+import { describeDivergence, type Divergence } from "./divergence.ts";
+import { randomId } from "./random-id.ts";
+import { Readiness } from "./readiness.ts";
+import { Replica } from "./replica.ts";
+import type { Replicated, ReplicatedStatus, StateChange } from "./replicated.ts";
+import { runQuery } from "./run-action.ts";
+import { StateSync } from "./state-sync.ts";
+import { Upkeep } from "./upkeep.ts";
+
+interface Settings {
+  readonly program: Program;
+  readonly timeoutMs: number;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+/** The parts that exist once the member has started. */
+interface Running {
+  readonly member: Member<Replica>;
+  readonly calls: CallQueue;
+  readonly sync: StateSync;
+  readonly upkeep: Upkeep;
+}
+
+type StartMember = (machine: Replica) => Promise<Member<Replica>>;
+
+const DRAIN_MS = 2_000;
+const WAIT_RULES: OptionRules<WaitOptions> = {
+  signal: is.abortSignal,
+  timeoutMs: is.number({ min: 0, max: Infinity }),
+};
+const NOT_READABLE = Symbol("not readable");
+
+/** Implements `Replicated` on a member whose state machine is a `Replica`. */
+export class ReplicatedNode<State, A> implements Replicated<State, A> {
+  readonly actions: ActionCalls<A>;
+  readonly #settings: Settings;
+  readonly #caller: string;
+  readonly #replica: Replica;
+  readonly #readiness: Readiness;
+  readonly #changeListeners = new Listeners<[StateChange]>();
+  readonly #errorListeners = new Listeners<[ReplicationError]>();
+  /** Actions for which a warning was emitted, so that a busy action warns only once. */
+  readonly #warnedActions = new Set<string>();
+  #running!: Running;
+  #change: { index: number; readonly actions: Set<string> } | undefined;
+  #stopping: Promise<void> | undefined;
+
+  constructor(settings: Settings) {
+    const { program, clock, random } = settings;
+    this.#settings = settings;
+    this.#caller = randomId(random);
+    this.#replica = new Replica(program, {
+      caller: this.#caller,
+      applied: (sequence, results) => this.#running.calls.applied(sequence, results),
+      changed: (index, actions) => this.#changed(index, actions),
+      diverged: (divergence) => this.#diverged(divergence),
+      advanced: () => this.#readiness.notify(),
+    });
+    const explainMember = (): string[] => this.#running.member.explain();
+    this.#readiness = new Readiness({ program, clock, replica: this.#replica, explainMember });
+    const callers = [...program.actions.keys()].map((name) => [
+      name,
+      (...args: unknown[]) => this.#running.calls.call(name, args),
+    ]);
+    this.actions = Object.freeze(Object.fromEntries(callers)) as ActionCalls<A>;
+  }
+
+  async start(startMember: StartMember): Promise<this> {
+    const { program, timeoutMs, clock, random } = this.#settings;
+    const member = await startMember(this.#replica);
+    const { log, transport } = member;
+    const shared = { log, clock, readiness: this.#readiness };
+    const sender = { caller: this.#caller, version: program.version, timeoutMs };
+    const calls = new CallQueue({ ...shared, ...sender, replica: this.#replica });
+    const sync = new StateSync({ ...shared, program, transport, random });
+    const upkeep = new Upkeep({ ...shared, sync });
+    this.#running = { member, calls, sync, upkeep };
+    log.onFailure((error) => this.#failed(error));
+    upkeep.run().catch((cause: unknown) => {
+      this.#failed(new ReplicationError("invariant-broken", String(cause), { cause }));
+    });
+    this.#whenReadable(() => this.#warnAboutMissingKeys());
+    return this;
+  }
+
+  get address(): string {
+    return this.#running.member.address;
+  }
+
+  async read<Result>(query: (state: State) => Result, options?: WaitOptions): Promise<Result> {
+    validate.argument("query", query, is.function);
+    const { clock, timeoutMs: defaultMs } = this.#settings;
+    const { signal, timeoutMs = defaultMs } = validate.options("read", options, WAIT_RULES);
+    const readiness = this.#readiness;
+    readiness.requireRunning();
+    const deadlineMs = clock.now() + timeoutMs;
+    // The query's own errors are returned, so that they are not mistaken for the log's.
+    const attempt = (): (() => Result) | typeof NOT_READABLE => {
+      if (!readiness.isReadable) return NOT_READABLE;
+      try {
+        const result = this.readLocal(query);
+        return () => result;
+      } catch (error) {
+        return () => {
+          throw error;
+        };
+      }
+    };
+    do {
+      await readiness.until(() => readiness.isReadable || readiness.isHopeless, deadlineMs, signal);
+      signal?.throwIfAborted();
+      if (!readiness.isReadable) break;
+      const wait = { timeoutMs: Math.max(1, deadlineMs - clock.now()), ...(signal && { signal }) };
+      const read = await this.#running.member.log.read(attempt, wait).catch(() => undefined);
+      signal?.throwIfAborted();
+      if (!read) break;
+      if (read.value !== NOT_READABLE) return read.value();
+    } while (clock.now() < deadlineMs);
+    throw readiness.unavailable("cannot read the state");
+  }
+
+  readLocal<Result>(query: (state: State) => Result): Result {
+    validate.argument("query", query, is.function);
+    if (!this.#readiness.isReadable) throw this.#readiness.unavailable("cannot read the state");
+    return runQuery(this.#replica.state, query as (view: object) => Result);
+  }
+
+  ready(options?: WaitOptions): Promise<void> {
+    return this.read(() => {}, options);
+  }
+
+  onChange(listener: (change: StateChange) => void): () => void {
+    return this.#changeListeners.add(listener);
+  }
+
+  onLeader(listener: (leader: string | undefined) => void): () => void {
+    validate.argument("listener", listener, is.function);
+    // Deferred, so that a listener that throws cannot stop the log.
+    return this.#running.member.log.onLeader((leader) => queueMicrotask(() => listener(leader)));
+  }
+
+  onError(listener: (error: ReplicationError) => void): () => void {
+    return this.#errorListeners.add(listener);
+  }
+
+  status(): ReplicatedStatus {
+    const { member } = this.#running;
+    const { role, leader } = member.log.status();
+    const isReady = this.#readiness.isReadable && leader !== undefined;
+    const { version } = this.#replica;
+    return { isReady, isLeader: role === "leader", leader, ...member.members(), version };
+  }
+
+  explain(): string[] {
+    return this.#readiness.explain();
+  }
+
+  async leave(options?: WaitOptions): Promise<void> {
+    await this.#drain();
+    await this.#running.member.leave(options);
+    await this.stop();
+  }
+
+  remove(address: string, options?: RemoveOptions): Promise<void> {
+    return this.#running.member.remove(address, options);
+  }
+
+  async repair(): Promise<void> {
+    const readiness = this.#readiness;
+    readiness.requireRunning();
+    const { clock, timeoutMs } = this.#settings;
+    await readiness.until(() => readiness.isCaughtUp, clock.now() + timeoutMs);
+    if (readiness.isCaughtUp && (await this.#running.sync.imposeOwnState())) return;
+    const message = `the state may or may not have been replaced: ${readiness.describe()}`;
+    throw new ReplicationError("outcome-unknown", message);
+  }
+
+  reloadTls(tls: TlsOptions): void {
+    this.#running.member.reloadTls(tls);
+  }
+
+  stop(): Promise<void> {
+    this.#stopping ??= this.#stop();
+    return this.#stopping;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  async #stop(): Promise<void> {
+    const { member, calls, sync, upkeep } = this.#running;
+    this.#readiness.beginStop();
+    await this.#drain();
+    this.#readiness.stop();
+    await upkeep.snapshot();
+    sync.stop();
+    await member.stop();
+    await calls.drained;
+  }
+
+  #drain(): Promise<void> {
+    return pause(this.#settings.clock, DRAIN_MS, [], this.#running.calls.drained);
+  }
+
+  #failed(error: ReplicationError): void {
+    this.#readiness.stop(error);
+    this.#report(error, "QUORATE_NODE_FAILED");
+    this.stop().catch(() => {}); // The failure that caused this has been reported.
+  }
+
+  #diverged(divergence: Divergence): void {
+    const { program } = this.#settings;
+    // Old calls and calls of an older version are expected to replay differently after a deployment.
+    if (!this.#readiness.isCaughtUp || this.#replica.version !== program.version) return;
+    if (this.#errorListeners.size === 0 && this.#warnedActions.has(divergence.action)) return;
+    this.#warnedActions.add(divergence.action);
+    const message = `${this.address} is out of sync: ${describeDivergence(divergence, program)}`;
+    this.#report(new ReplicationError("out-of-sync", message), "QUORATE_OUT_OF_SYNC");
+  }
+
+  #report(error: ReplicationError, warningCode: string): void {
+    if (this.#errorListeners.size === 0) emitWarning(warningCode, error.message);
+    else queueMicrotask(() => this.#errorListeners.emit(error));
+  }
+
+  /** Listeners run after `apply` has returned, so one that throws cannot stop the log. */
+  #changed(index: number, actions: readonly string[]): void {
+    if (this.#changeListeners.size === 0) return;
+    if (!this.#change) this.#whenReadable(() => this.#emitChange());
+    this.#change ??= { index, actions: new Set() };
+    this.#change.index = index;
+    for (const action of actions) this.#change.actions.add(action);
+  }
+
+  #emitChange(): void {
+    const { index, actions } = this.#change!;
+    this.#change = undefined;
+    this.#changeListeners.emit({ index, actions: [...actions] });
+  }
+
+  /** Adding a property to the `state` option does not add it to a state that already exists. */
+  #warnAboutMissingKeys(): void {
+    const { state } = this.#replica;
+    const keys = Array.isArray(state) ? [] : Object.keys(this.#settings.program.state);
+    const missing = keys.filter((key) => !Object.hasOwn(state, key));
+    if (missing.length === 0) return;
+    emitWarning(
+      "QUORATE_STATE_SHAPE",
+      `the stored state is missing ${missing.map(describeValue).join(", ")} of the state option, ` +
+        "which applies only to a new cluster; to add properties, increase version and pass migrate",
+    );
+  }
+
+  /** Calls `callback` asynchronously once the state is readable, unless the node stops first. */
+  #whenReadable(callback: () => void): void {
+    const readiness = this.#readiness;
+    const run = (): void => {
+      if (readiness.isReadable) callback();
+      else if (!readiness.isStopped) this.#whenReadable(callback);
+    };
+    void readiness.until(() => readiness.isReadable, Infinity).then(() => queueMicrotask(run));
+  }
+}

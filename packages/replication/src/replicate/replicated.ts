@@ -1,0 +1,87 @@
+import type { TlsOptions } from "@quorate/transport/tcp";
+import type { RemoveOptions } from "../member/member.ts";
+import type { WaitOptions } from "../replicated-log.ts";
+import type { ReplicationError } from "../replication-error.ts";
+import type { ActionCalls } from "./definition.ts";
+
+/** One node's replica of a state. Returned by `replicate`. */
+export interface Replicated<State, A> extends AsyncDisposable {
+  /** The address by which the other nodes know this one; `"local"` if it does not listen. */
+  readonly address: string;
+  /**
+   * Runs an action exactly once, on every replica. A call resolves with a copy of the result once
+   * it is on the disks of a majority and this node has applied it. The calls of one node are applied
+   * in their order.
+   *
+   * A call rejects with whatever the action threw, or with a `ReplicationError`. The state is then
+   * unchanged, except with the code `outcome-unknown`: the action may have run, or may still run.
+   */
+  readonly actions: ActionCalls<A>;
+  /**
+   * Runs `query` on a state that includes every call that has resolved on any node, and returns a
+   * copy of its result. Changes that the query makes are discarded.
+   *
+   * @throws {ReplicationError} `unavailable`, `out-of-sync`, `version-mismatch`, `stopped`.
+   */
+  read<Result>(query: (state: State) => Result, options?: WaitOptions): Promise<Result>;
+  /**
+   * Same as `read`, but synchronous and without contacting other nodes. The state includes this
+   * node's own resolved calls, and may lag behind the others without bound.
+   *
+   * @throws {ReplicationError} `unavailable` until `ready` has resolved, and while out of sync.
+   */
+  readLocal<Result>(query: (state: State) => Result): Result;
+  /** Resolves once a majority is reachable and this node can serve. Calls and reads wait anyway. */
+  ready(options?: WaitOptions): Promise<void>;
+  /** Subscribes to changes of this node's state. The listener can use `readLocal`. */
+  onChange(listener: (change: StateChange) => void): () => void;
+  /** Subscribes to changes of the leader. `leader` is an address, or `undefined` during elections. */
+  onLeader(listener: (leader: string | undefined) => void): () => void;
+  /**
+   * Subscribes to problems that no call reports: this replica went out of sync (`out-of-sync`), or
+   * the node stopped because of a failure. Without a listener, they become process warnings.
+   */
+  onError(listener: (error: ReplicationError) => void): () => void;
+  status(): ReplicatedStatus;
+  /** Describes each problem that keeps this node from serving. Empty if there is none. */
+  explain(): string[];
+  /** Removes this node from the cluster, then stops it. */
+  leave(options?: WaitOptions): Promise<void>;
+  /** Removes another node, for example one whose machine is lost. */
+  remove(address: string, options?: RemoveOptions): Promise<void>;
+  /**
+   * Replaces the state of all replicas with this node's. It is needed only after an `out-of-sync`
+   * error that asks for it; replicas otherwise repair each other.
+   *
+   * @throws {ReplicationError} `outcome-unknown`.
+   */
+  repair(): Promise<void>;
+  /** Uses new certificates for future connections. */
+  reloadTls(tls: TlsOptions): void;
+  /**
+   * Lets pending calls finish for up to two seconds, takes a snapshot, and releases the port and the
+   * directory. The node remains a member.
+   */
+  stop(): Promise<void>;
+}
+
+/** Everything that changed the state since the previous notification. */
+export interface StateChange {
+  /** The log index of the last change. It is the same on all nodes, and never decreases. */
+  readonly index: number;
+  /** The names of the actions, each once. Empty if the state was only replaced as a whole. */
+  readonly actions: readonly string[];
+}
+
+export interface ReplicatedStatus {
+  /** Whether calls and reads are served, as far as this node knows. */
+  readonly isReady: boolean;
+  /** Not a lock: a partitioned leader believes this for up to two election timeouts longer. */
+  readonly isLeader: boolean;
+  readonly leader: string | undefined;
+  readonly voters: readonly string[];
+  /** The non-voting replicas. */
+  readonly learners: readonly string[];
+  /** The version of the state; 0 until the cluster has one. */
+  readonly version: number;
+}

@@ -1,0 +1,85 @@
+import { is, type OptionRules } from "@quorate/runtime/options";
+import { MemoryFileSystem } from "@quorate/runtime/testing";
+import { createMemoryNetwork } from "@quorate/transport";
+import type { Consensus } from "../member/consensus.ts";
+import { validate } from "../replication-error.ts";
+import { type Actions, type Definition, DEFINITION_RULES } from "./definition.ts";
+import { replicateWith } from "./replicate.ts";
+import type { Replicated } from "./replicated.ts";
+
+/** Three nodes in one process, with an in-memory network and in-memory disks. */
+export interface TestCluster<State, A> extends AsyncDisposable {
+  /** `restart` replaces an element of this array. */
+  readonly nodes: readonly [Replicated<State, A>, Replicated<State, A>, Replicated<State, A>];
+  /** Disconnects the node at this position from the other two. */
+  isolate(position: number): void;
+  /** Reconnects all nodes. */
+  heal(): void;
+  /** Stops the node at this position, if it runs, and starts it again from its disk. */
+  restart(position: number): Promise<Replicated<State, A>>;
+  stop(): Promise<void>;
+}
+
+export interface TestClusterOptions<
+  State extends object,
+  A extends Actions<State>,
+> extends Definition<State, A> {
+  /** Same as in `replicate`. */
+  readonly timeoutMs?: number | undefined;
+}
+
+const RULES: OptionRules<TestClusterOptions<object, Actions<object>>> = {
+  ...DEFINITION_RULES,
+  timeoutMs: is.anything,
+};
+const ADDRESSES = ["node-0:1", "node-1:1", "node-2:1"];
+const POSITION = is.integer({ min: 0, max: ADDRESSES.length - 1 });
+const FAST_ELECTIONS = { heartbeatMs: 20, electionTimeoutMs: 150 };
+
+/**
+ * Starts a test cluster on the given algorithm, and resolves when its nodes are ready. Applications
+ * call `replicateInMemory` of `@quorate/raft` or `@quorate/paxos` instead.
+ */
+export async function replicateInMemoryWith<State extends object, A extends Actions<State>>(
+  consensus: Consensus,
+  options: TestClusterOptions<State, A>,
+): Promise<TestCluster<State, A>> {
+  const definition = validate.options("replicateInMemory", options, RULES);
+  const network = createMemoryNetwork();
+  const disks = ADDRESSES.map(() => new MemoryFileSystem());
+  const nodes: Replicated<State, A>[] = [];
+  const start = async (position: number): Promise<Replicated<State, A>> => {
+    const place = { directory: "/data", listen: ADDRESSES[position], peers: ADDRESSES };
+    nodes[position] = await replicateWith(
+      consensus,
+      { ...definition, ...place, log: FAST_ELECTIONS },
+      { fileSystem: disks[position], createTransport: (address) => network.transport(address) },
+    );
+    return nodes[position];
+  };
+  const stop = async (): Promise<void> =>
+    void (await Promise.all(nodes.map((node) => node.stop())));
+  try {
+    for (const position of ADDRESSES.keys()) await start(position);
+    await Promise.all(nodes.map((node) => node.ready({ timeoutMs: 30_000 })));
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+  return {
+    nodes: nodes as unknown as TestCluster<State, A>["nodes"],
+    isolate(position) {
+      validate.argument("position", position, POSITION);
+      const isolated = ADDRESSES[position]!;
+      for (const other of ADDRESSES) if (other !== isolated) network.partition(isolated, other);
+    },
+    heal: () => network.heal(),
+    async restart(position) {
+      validate.argument("position", position, POSITION);
+      await nodes[position]!.stop();
+      return start(position);
+    },
+    stop,
+    [Symbol.asyncDispose]: stop,
+  };
+}

@@ -1,0 +1,103 @@
+import { type Clock, emitWarning } from "@quorate/runtime";
+import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
+import { encodeEntry } from "./entry.ts";
+import type { Readiness } from "./readiness.ts";
+import type { Replica } from "./replica.ts";
+import { isTransient, type StateSync } from "./state-sync.ts";
+
+interface Parts {
+  readonly log: ReconfigurableNode<Replica>;
+  readonly readiness: Readiness;
+  readonly sync: StateSync;
+  readonly clock: Clock;
+}
+
+/** Interval of the loop, and so of the leader's checkpoints. */
+const STEP_MS = 50;
+/** A follower writes a checkpoint after this long without one, as when the leader is out of sync. */
+const FOLLOWER_CHECKPOINT_MS = 500;
+const LOG_TIMEOUT_MS = 1_000;
+/** A snapshot is taken once no entry has arrived for this long. */
+const IDLE_MS = 200;
+/** Idle snapshots are this many times as far apart as the last one took. */
+const SNAPSHOT_REST_FACTOR = 50;
+
+/**
+ * A node's background loop: catches up, synchronizes the state, writes checkpoints and takes
+ * snapshots.
+ *
+ * A restart replays the calls since the last snapshot with the code that is deployed by then.
+ * Snapshots at idle moments and at a stop usually leave nothing to replay, so actions can be edited.
+ */
+export class Upkeep {
+  readonly #parts: Parts;
+  readonly #replica: Replica;
+  #unverifiedSinceMs: number | undefined;
+  #lastEntry = { index: 0, atMs: 0 };
+  #nextSnapshotMs = 0;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    this.#replica = parts.log.machine;
+  }
+
+  /** Runs until the node stops. */
+  async run(): Promise<void> {
+    const { log, readiness, sync, clock } = this.#parts;
+    while (!readiness.isStopped && log.status().role !== "stopped") {
+      try {
+        if (!readiness.isCaughtUp) {
+          await log.read(() => readiness.caughtUp(), { timeoutMs: LOG_TIMEOUT_MS });
+        }
+        await sync.step();
+        if (this.#isCheckpointDue()) await this.#checkpoint();
+        if (this.#isSnapshotDue()) await this.snapshot();
+      } catch (error) {
+        if (!isTransient(error)) throw error;
+      }
+      await readiness.until(() => false, clock.now() + STEP_MS);
+    }
+    readiness.stop();
+  }
+
+  /** Takes a snapshot, unless that would replace a good state with one that is out of sync. */
+  async snapshot(): Promise<void> {
+    const { log, clock } = this.#parts;
+    if (!this.#replica.isTrusted || this.#replica.index <= log.status().snapshotIndex) return;
+    const startedMs = clock.now();
+    try {
+      await log.takeSnapshot();
+      this.#nextSnapshotMs = clock.now() + SNAPSHOT_REST_FACTOR * (clock.now() - startedMs);
+    } catch (error) {
+      if (isTransient(error)) return;
+      // The log still has every call. It takes its own snapshots and reports their failures.
+      this.#nextSnapshotMs = Infinity;
+      emitWarning("QUORATE_SNAPSHOT_FAILED", `cannot take a snapshot: ${String(error)}`);
+    }
+  }
+
+  #isCheckpointDue(): boolean {
+    const { log, clock } = this.#parts;
+    if (this.#replica.unverifiedCalls === 0 || !this.#replica.isTrusted) {
+      this.#unverifiedSinceMs = undefined;
+      return false;
+    }
+    this.#unverifiedSinceMs ??= clock.now();
+    const isOverdue = clock.now() - this.#unverifiedSinceMs >= FOLLOWER_CHECKPOINT_MS;
+    return isOverdue || log.status().role === "leader";
+  }
+
+  async #checkpoint(): Promise<void> {
+    const entry = encodeEntry(this.#replica.checkpoint());
+    await this.#parts.log.propose(entry, { forward: true, timeoutMs: LOG_TIMEOUT_MS });
+    this.#unverifiedSinceMs = undefined;
+  }
+
+  #isSnapshotDue(): boolean {
+    const nowMs = this.#parts.clock.now();
+    const { index, transfer, unverifiedCalls } = this.#replica;
+    if (index !== this.#lastEntry.index) this.#lastEntry = { index, atMs: nowMs };
+    if (transfer || unverifiedCalls > 0) return false;
+    return nowMs - this.#lastEntry.atMs >= IDLE_MS && nowMs >= this.#nextSnapshotMs;
+  }
+}

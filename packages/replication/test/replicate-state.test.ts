@@ -1,0 +1,229 @@
+import { deserialize } from "node:v8";
+import fc from "fast-check";
+import { describe, expect, test } from "vitest";
+import { runAction, runQuery } from "../src/replicate/run-action.ts";
+import { encodeState, StateDecoder } from "../src/replicate/state/state-codec.ts";
+import { ValueCopier } from "../src/replicate/state/value-copier.ts";
+
+const initial = () => ({
+  object: { a: { n: 1 }, b: { n: 2 }, 7: { n: 3 } },
+  map: new Map(["a", "b", 7].map((key, n) => [key, { n }])),
+  set: new Set(["a", "b", 7]),
+  list: [{ n: 4 }, { n: 5 }, { n: 6 }],
+  date: new Date(0),
+  bytes: new Uint8Array(4),
+});
+
+/** Each step takes the state, a key and a small integer. What it returns is compared too. */
+const STEPS = {
+  setProperty: (s, key, n) => (s.object[key] = { n }),
+  deleteProperty: (s, key) => delete s.object[key],
+  changeProperty: (s, key) => s.object[key] && s.object[key].n++,
+  listProperties: (s, key) => [Object.entries(s.object), key in s.object, { ...s.object }],
+  defaultAndChange: (s, key, n) => ((s.object[key] ??= { n }).n += 10),
+  mapSet: (s, key, n) => s.map.set(key, { n }).size,
+  mapDelete: (s, key) => s.map.delete(key),
+  mapChange: (s) => s.map.forEach((value) => value.n++),
+  mapClear: (s) => s.map.clear(),
+  mapRead: (s, key) => [s.map.has(key), s.map.get(key), [...s.map], s.map instanceof Map],
+  mapReplace: (s) => void (s.map = new Map(s.map)),
+  setAdd: (s, key) => s.set.add(key).size,
+  setDelete: (s, key) => s.set.delete(key),
+  setRead: (s, key) => [s.set.has(key), [...s.set], [...s.set.entries()]],
+  push: (s, _, n) => s.list.push({ n }, { n: n + 1 }),
+  pushThenChange(s, _, n) {
+    const item = { n };
+    s.list.push(item);
+    item.n += 100;
+    return s.list.includes(item);
+  },
+  unshift: (s, _, n) => s.list.unshift({ n }),
+  pop: (s) => s.list.pop(),
+  shift: (s) => s.list.shift(),
+  splice: (s, _, n) => s.list.splice(n - 2, n % 3, { n }),
+  truncate: (s, _, n) => (s.list.length = Math.min(n, s.list.length)),
+  sort: (s) => s.list.sort((a, b) => b.n - a.n),
+  reverse: (s) => s.list.reverse().length,
+  filter: (s, _, n) => (s.list = s.list.filter((item) => item.n % 3 !== n % 3)),
+  changeItem: (s, _, n) => s.list[n] && s.list[n].n++,
+  shareItem: (s, key, n) => s.list[n] && s.map.set(key, s.list[n]).size,
+  moveItem: (s, key) => s.list.length > 0 && (s.object[key] = s.list.shift()),
+  wrapItem: (s, key, n) => s.list.push({ n, inner: s.map.get(key) }),
+  findShared: (s, key) => s.list.indexOf(s.map.get(key)),
+  changeDate: (s, _, n) => s.date.setTime(s.date.getTime() + n),
+  changeBytes: (s, _, n) => s.bytes.fill(n, n % 4).length,
+};
+
+const step = fc.tuple(
+  fc.constantFrom(...Object.keys(STEPS)),
+  fc.constantFrom("a", "b", "c", 7, 3),
+  fc.integer({ min: 0, max: 5 }),
+);
+const actions = fc.array(fc.tuple(fc.array(step, { maxLength: 8 }), fc.boolean()), {
+  maxLength: 8,
+});
+const run = (steps, state) => steps.map(([name, key, n]) => STEPS[name](state, key, n));
+
+function decode(frames) {
+  const decoder = new StateDecoder();
+  for (const frame of frames) decoder.add(frame);
+  return decoder.finish();
+}
+
+/** Unlike `toEqual`, this also compares the order of keys and which references are shared. */
+const fingerprint = (value) =>
+  JSON.stringify([...encodeState([value])].map((frame) => deserialize(frame)));
+const digestOf = (action, state = initial()) => runAction(state, action, false).digest;
+
+describe("an action on tracked state", () => {
+  test("behaves as on plain objects, and one that throws changes nothing, not even an order", () => {
+    const property = fc.property(actions, (program) => {
+      const state = initial();
+      let model = initial();
+      for (const [steps, throws] of program) {
+        const outcome = runAction(
+          state,
+          (view) => {
+            const results = run(steps, view);
+            if (throws) throw new Error("planned");
+            return results;
+          },
+          true,
+        );
+        const next = structuredClone(model);
+        const expected = run(steps, next);
+        expect(outcome.value).toEqual(throws ? new Error("planned") : expected);
+        if (!throws) model = next;
+        expect(fingerprint(state)).toBe(fingerprint(model));
+      }
+    });
+    fc.assert(property, { numRuns: 500 });
+  });
+
+  test("has the same digest and effect on a replica that was restored from a snapshot", () => {
+    const property = fc.property(actions, (program) => {
+      const state = initial();
+      for (const [steps] of program) {
+        const restored = decode(encodeState(state));
+        const action = (view) => run(steps, view);
+        expect(digestOf(action, restored)).toBe(digestOf(action, state));
+        expect(fingerprint(restored)).toBe(fingerprint(state));
+      }
+    });
+    fc.assert(property, { numRuns: 200 });
+  });
+
+  test("has another digest if a value, a key, a type or the changed object differs", () => {
+    const digests = [
+      () => {},
+      (s) => (s.object.a.n = 9),
+      (s) => (s.object.a.n = 10),
+      (s) => (s.object.a.n = "9"),
+      (s) => (s.object.a.n = 9n),
+      (s) => (s.object.a.m = 9),
+      (s) => (s.object.b.n = 9),
+      (s) => (s.list[0].n = 9),
+      (s) => (s.list[1].n = 9),
+      (s) => (s.object.a = { deep: [new Date(1)] }),
+      (s) => (s.object.a = { deep: [new Date(2)] }),
+      (s) => (s.object.a = s.list[0]),
+      (s) => (s.object.a = s.list[1]),
+      (s) => s.map.delete("a"),
+      (s) => s.map.delete("b"),
+      (s) => s.list.shift(),
+      (s) => s.list.pop(),
+      (s) => s.date.setTime(1),
+      (s) => (s.bytes[1] = 1),
+    ].map((action) => digestOf(action));
+    expect(new Set(digests).size).toBe(digests.length);
+  });
+
+  test("keeps the digests that are stored in existing logs", () => {
+    const action = (s) =>
+      run(
+        Object.keys(STEPS).map((name) => [name, "a", 1]),
+        s,
+      );
+    expect(digestOf(action)).toMatchInlineSnapshot(`-1493442426`);
+  });
+
+  test("reads only the objects that it uses, however large the state is", () => {
+    const untouchable = new Proxy({}, { getPrototypeOf: () => expect.unreachable() });
+    const state = { map: new Map([["other", untouchable]]), list: [untouchable], untouchable };
+    const action = (s) => [s.map.set("key", { n: 1 }).size, s.list.push({ n: 2 })];
+    expect(runAction(state, action, true).value).toEqual([2, 2]);
+  });
+
+  test.each([
+    [
+      "a class instance",
+      (s) => (s.list[0].n = { at: [new URL("a:b")] }),
+      '"n".at[0] is an instance of URL',
+    ],
+    ["a function", (s) => s.list.push(() => {}), "is a function"],
+    ["an object as a key", (s) => s.set.add({}), "cannot have an object"],
+    ["a property of a Map", (s) => (s.map.key = 1), "the property key"],
+    ["a negative index", (s) => (s.list[-1] = 1), "the property -1"],
+    ["a huge index", (s) => (s.list[1e9] = 1), "use a Map"],
+    ["a promise as its result", () => Promise.resolve(), "must not be async"],
+  ])("is rolled back with an error that names %s", (_, write, message) => {
+    const state = initial();
+    const { threw, value } = runAction(state, (s) => (s.list.shift(), write(s)), true);
+    expect([threw, value.message]).toEqual([true, expect.stringContaining(message)]);
+    expect(state).toEqual(initial());
+  });
+
+  test("shares no object with the program, through a written value or through its result", () => {
+    const state = initial();
+    const defaults = Object.freeze({ tags: [] });
+    const { value } = runAction(state, (s) => ((s.object.a = defaults), s.list), true);
+    runAction(state, (s) => s.object.a.tags.push("x"), true);
+    value[0].n = 99;
+    expect([defaults.tags, state.object.a.tags, state.list[0].n]).toEqual([[], ["x"], 4]);
+  });
+
+  test("cannot use the state after it has returned", () => {
+    let leaked;
+    runAction(initial(), (s) => void (leaked = s.object), true);
+    expect(() => (leaked.a = 1)).toThrow("after its action or query had returned");
+  });
+
+  test("stores __proto__ as an ordinary key", () => {
+    const state = initial();
+    runAction(state, (s) => ((s.object["__proto__"] ??= {}).n = 1), true);
+    const restored = decode(encodeState(state));
+    expect(Object.entries(restored.object).at(-1)).toEqual(["__proto__", { n: 1 }]);
+    expect({}.n).toBeUndefined();
+  });
+});
+
+test("a query returns what it computed, and its changes are discarded", () => {
+  const state = initial();
+  const result = runQuery(state, (s) => (s.map.clear(), [s.map, s.list.reverse()]));
+  expect(result).toEqual([new Map(), initial().list.reverse()]);
+  expect(state).toEqual(initial());
+});
+
+describe("copying and serializing", () => {
+  test("preserve every supported type", () => {
+    const value = fc.anything({ withBigInt: true, withDate: true, withNullPrototype: false });
+    const property = fc.property(value, fc.uint8Array(), (anything, bytes) => {
+      const state = [anything, new Map([[1n, bytes]]), new Set([NaN, null]), Buffer.from(bytes)];
+      expect(decode(encodeState(new ValueCopier().copy(state, "state")))).toEqual(state);
+    });
+    fc.assert(property);
+  });
+
+  test("handle a circular chain of 50,000 objects, in several frames", () => {
+    const last = { next: undefined };
+    let head = last;
+    for (let n = 1; n < 50_000; n++) head = { next: head };
+    last.next = head;
+    const frames = [...encodeState(new ValueCopier().copy(head, "state"))];
+    const restored = decode(frames);
+    let length = 1;
+    for (let at = restored.next; at !== restored; at = at.next) length++;
+    expect(length).toBe(50_000);
+    expect(() => decode(frames.slice(0, -1))).toThrow("incomplete");
+  });
+});

@@ -1,0 +1,366 @@
+import type { Consensus } from "@quorate/replication/member";
+import {
+  type Replicated,
+  replicateInMemoryWith,
+  type ReplicateOptions,
+  replicateWith,
+} from "@quorate/replication/replicate";
+import { FileSystemError, seededRandom } from "@quorate/runtime";
+import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
+import { createMemoryNetwork } from "@quorate/transport";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+
+type Options = Partial<ReplicateOptions<any, any>>;
+type Node = Replicated<any, any> & {
+  actions: Record<"buy" | "run", (...args: any[]) => Promise<any>>;
+};
+
+class SoldOut extends Error {}
+
+function buy(state: { soup: number }, count: number): number {
+  state.soup -= count;
+  if (state.soup < 0) throw new SoldOut("sold out");
+  return state.soup;
+}
+
+const [A, B, C, D] = ["a:1", "b:1", "c:1", "d:1"];
+const PEERS = [A, B, C];
+const soupOf = (state: { soup: number }): number => state.soup;
+
+/** Nodes on a virtual clock, with an in-memory network and disks. */
+function createLab(consensus: Consensus, defaults: Options = {}) {
+  const clock = new VirtualClock();
+  const random = seededRandom("replicate");
+  const network = createMemoryNetwork({ latencyMs: { min: 1, max: 5 } }, { clock, random });
+  const disks = new Map([...PEERS, D].map((address) => [address, new MemoryFileSystem()]));
+  const nodes = new Map<string, Node>();
+  const errors: Error[] = [];
+  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  onTestFinished(() =>
+    clock.until(Promise.all([...nodes.values()].map((node) => node.stop()))).then(),
+  );
+
+  async function start(listen: string, options: Options = {}): Promise<Node> {
+    await clock.until(nodes.get(listen)?.stop() ?? Promise.resolve());
+    const shop = {
+      directory: "/data",
+      listen,
+      peers: PEERS,
+      state: { soup: 10 },
+      actions: { buy },
+    };
+    const dependencies = { clock, random, fileSystem: disks.get(listen) };
+    const node = (await clock.until(
+      replicateWith(
+        consensus,
+        { ...shop, ...defaults, ...options },
+        { ...dependencies, createTransport: (address) => network.transport(address) },
+      ),
+    )) as Node;
+    node.onError((error) => errors.push(error));
+    nodes.set(listen, node);
+    return node;
+  }
+
+  return {
+    clock,
+    errors,
+    warn,
+    start,
+    done: <T>(promise: Promise<T>): Promise<T> => clock.until(promise),
+    async startAll(options?: Options): Promise<[Node, Node, Node]> {
+      const started: [Node, Node, Node] = [
+        await start(A, options),
+        await start(B, options),
+        await start(C, options),
+      ];
+      await clock.until(Promise.all(started.map((node) => node.ready())));
+      return started;
+    },
+    /** Stops a node as a crash would: without the snapshot that `stop` takes. */
+    async kill(address: string): Promise<void> {
+      const disk = disks.get(address)!;
+      disk.onOperation = ({ path }) => {
+        throw new FileSystemError("io-error", path, "the process is dead");
+      };
+      await clock.until(
+        nodes
+          .get(address)!
+          .stop()
+          .catch(() => {}),
+      );
+      nodes.delete(address);
+      disk.kill();
+      disk.onOperation = () => {};
+    },
+    isolate(address: string): void {
+      for (const other of PEERS) if (other !== address) network.partition(address, other);
+    },
+    heal: (): void => network.heal(),
+  };
+}
+
+/** Declares the tests of `replicate()` on one algorithm. */
+export function replicateCases(consensus: Consensus): void {
+  describe("calls", () => callCases(consensus));
+  describe("replicas that differ", () => divergenceCases(consensus));
+  describe("versions", () => versionCases(consensus));
+  describe("lifecycle", () => lifecycleCases(consensus));
+}
+
+function callCases(consensus: Consensus): void {
+  test("a call on any node is applied once, in order, and is visible to reads everywhere", async () => {
+    const { startAll, done } = createLab(consensus);
+    const [a, b, c] = await startAll();
+    expect(await done(Promise.all([1, 2, 3].map((n) => b.actions.buy(n))))).toEqual([9, 7, 4]);
+    expect(b.readLocal(soupOf)).toBe(4);
+    expect(await done(Promise.all([a.read(soupOf), c.read(soupOf)]))).toEqual([4, 4]);
+  });
+
+  test("an action that throws rejects only its call, with its own error, and changes nothing", async () => {
+    const { startAll, done } = createLab(consensus);
+    const [a, b] = await startAll();
+    const outcomes = await done(Promise.allSettled([1, 99, 2].map((n) => a.actions.buy(n))));
+    expect(outcomes).toMatchObject([{ value: 9 }, { reason: expect.any(SoldOut) }, { value: 7 }]);
+    expect(await done(b.read(soupOf))).toBe(7);
+  });
+
+  test("arguments are copied at the call, keep their types, and survive a restart", async () => {
+    const run = (state: any, value: unknown): void => void (state.value = value);
+    const { start, done } = createLab(consensus, { peers: [], actions: { run } });
+    const value = () => [new Map([[1n, new Set(["a"])]]), new Date(5), Buffer.from("b"), undefined];
+    const given = value();
+    const call = (await start(A)).actions.run(given);
+    given.length = 0;
+    await done(call);
+    expect(await done((await start(A)).read((state) => state.value))).toEqual(value());
+  });
+
+  test("a call that cannot be stored or exceeds a limit is rejected, and others continue", async () => {
+    const run = (): string => "ok";
+    const { start, done } = createLab(consensus, { peers: [], actions: { run } });
+    const { actions } = await start(A, { log: { maxCommandBytes: 600_000 } });
+    const args = [{ items: [1, new Error("x")] }, "x".repeat(700_000), "fine"];
+    expect(await done(Promise.allSettled(args.map((arg) => actions.run(arg))))).toMatchObject([
+      { reason: { code: "not-storable", message: expect.stringContaining("[0].items[1] is") } },
+      { reason: { code: "too-large" } },
+      { value: "ok" },
+    ]);
+    const large = "x".repeat(20_000_000);
+    const [, second] = await done(Promise.allSettled([actions.run(large), actions.run(large)]));
+    expect(second).toMatchObject({ reason: { code: "overloaded" } });
+  });
+
+  test("a timeout is outcome-unknown if the call may be in the log, and unavailable if not", async () => {
+    const { startAll, done, isolate, heal } = createLab(consensus);
+    const leader = (await startAll()).find((node) => node.status().isLeader)!;
+    isolate(leader.address);
+    await expect(done(leader.actions.buy(1))).rejects.toMatchObject({ code: "outcome-unknown" });
+    await expect(done(leader.actions.buy(4))).rejects.toMatchObject({ code: "unavailable" });
+    await expect(done(leader.read(soupOf))).rejects.toMatchObject({ code: "unavailable" });
+    heal();
+    expect(await done(leader.read(soupOf))).toBeGreaterThanOrEqual(9);
+  });
+
+  test("a call outlasts the loss of the leader", async () => {
+    const { startAll, done, isolate } = createLab(consensus);
+    const follower = (await startAll()).find((node) => !node.status().isLeader)!;
+    const leaders: unknown[] = [];
+    follower.onLeader((leader) => leaders.push(leader));
+    const call = follower.actions.buy(1);
+    isolate(follower.status().leader!);
+    expect(await done(call)).toBe(9);
+    expect(leaders.at(-1)).toBe(follower.status().leader);
+  });
+
+  test("this.now and this.random give every replica the same values", async () => {
+    function run(this: any, state: any): void {
+      state.seen.push(this.now, this.random(), this.randomUUID());
+    }
+    const lab = createLab(consensus, { state: { seen: [] }, actions: { run } });
+    const nodes = await lab.startAll();
+    await lab.done(Promise.all([nodes[0].actions.run(), nodes[0].actions.run()]));
+    await lab.clock.advance(1_000);
+    const [seen, ...others] = nodes.map((node) => node.readLocal((state) => state.seen));
+    expect(others).toEqual([seen, seen]);
+    expect(new Set(seen).size).toBe(5);
+    expect(seen[2]).toMatch(/^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/);
+    expect(lab.errors).toEqual([]);
+  });
+
+  test("onChange reports changes made on other nodes, but not calls that threw", async () => {
+    const { startAll, done, clock } = createLab(consensus);
+    const [a, b] = await startAll();
+    const seen: unknown[] = [];
+    b.onChange(({ actions }) => seen.push([actions, b.readLocal(soupOf)]));
+    await done(a.actions.buy(3));
+    await done(a.actions.buy(99).catch(() => {}));
+    await clock.advance(500);
+    expect(seen).toEqual([[["buy"], 7]]);
+  });
+}
+
+function divergenceCases(consensus: Consensus): void {
+  test("a nondeterministic action is named, and the replicas agree again", async () => {
+    const run = (state: any): void => void (state.noise = Math.random());
+    const { startAll, done, clock, errors } = createLab(consensus, { actions: { buy, run } });
+    const nodes = await startAll();
+    await done(nodes[1].actions.run());
+    await clock.advance(2_000);
+    const message = expect.stringMatching(/"run" at log index \d+ .* It calls Math\.random\(\)/);
+    expect(errors).toMatchObject([{ code: "out-of-sync", message }, { message }]);
+    expect(new Set(nodes.map((node) => node.readLocal((state) => state.noise))).size).toBe(1);
+    expect(await done(nodes[2].actions.buy(1))).toBe(9);
+  });
+
+  test("a node that does not have an action says so, and gets the state from one that does", async () => {
+    const { startAll, start, done, clock, errors } = createLab(consensus);
+    const [, b] = await startAll();
+    const a = await start(A, { actions: { buy, run: (state: any) => (state.soup = 50) } });
+    await done(a.actions.run());
+    expect(await done(b.read(soupOf))).toBe(50);
+    await clock.advance(500);
+    expect(errors[0]?.message).toContain('does not have the action "run"');
+  });
+
+  test("edited actions do not rewrite history after a stop, or after a crash when idle", async () => {
+    const { start, kill, done, clock } = createLab(consensus, { peers: [] });
+    const double = { buy: (state: any, count: number) => buy(state, 2 * count) };
+    await done((await start(A)).actions.buy(1));
+    expect(await done((await start(A, { actions: double })).actions.buy(1))).toBe(7);
+    await clock.advance(1_000);
+    await kill(A);
+    expect(await done((await start(A)).read(soupOf))).toBe(7);
+  });
+
+  test("a replay with edited actions is an error, until the old code or repair() settles it", async () => {
+    const { start, kill, done, clock } = createLab(consensus, { peers: [] });
+    const double = { buy: (state: any, count: number) => buy(state, 2 * count) };
+    const crashAfterBuying = async (node: Node): Promise<void> => {
+      await done(node.actions.buy(1));
+      await clock.advance(120);
+      await kill(A);
+    };
+    const failure = { code: "out-of-sync", message: expect.stringContaining('"buy"') };
+    await crashAfterBuying(await start(A));
+    await expect(done((await start(A, { actions: double })).read(soupOf))).rejects.toMatchObject(
+      failure,
+    );
+    const restored = await start(A);
+    expect(await done(restored.read(soupOf))).toBe(9);
+
+    await clock.advance(1_000);
+    await crashAfterBuying(restored);
+    const edited = await start(A, { actions: double });
+    await expect(done(edited.actions.buy(1))).rejects.toMatchObject(failure);
+    await done(edited.repair());
+    expect(await done(edited.read(soupOf))).toBe(7);
+  });
+}
+
+function versionCases(consensus: Consensus): void {
+  const second: Options = {
+    version: 2,
+    state: { stock: { soup: 0 } },
+    actions: { buy: (state: any, count: number) => buy(state.stock, count) },
+    migrate: (state: any) => ({ stock: state }),
+  };
+
+  test("a rolling upgrade migrates once a majority has the new version, even after kills", async () => {
+    const { startAll, start, kill, done } = createLab(consensus);
+    const [, , c] = await startAll();
+    await kill(A);
+    const a = await start(A, second);
+    expect(await done(c.actions.buy(1))).toBe(9);
+    await expect(done(a.actions.buy(1))).rejects.toThrow(
+      "once a majority of the voters run version 2",
+    );
+    await kill(B);
+    await start(B, second);
+    expect(await done(a.actions.buy(2))).toBe(7);
+    await expect(done(c.read(soupOf))).rejects.toMatchObject({ code: "version-mismatch" });
+    expect(await done((await start(C, second)).read((state) => state))).toEqual({
+      stock: { soup: 7 },
+    });
+  });
+
+  test.each([
+    ["is missing", undefined, "the migrate option is missing"],
+    ["returns nothing", (state: any) => void (state.soup = 0), "must be an object"],
+    ["throws", (state: any) => buy(state, 99), "sold out"],
+  ])(
+    "a migration that %s is reported, and the old version still works",
+    async (_, migrate, text) => {
+      const { start, done } = createLab(consensus, { peers: [] });
+      await done((await start(A)).actions.buy(1));
+      await expect(done((await start(A, { ...second, migrate })).ready())).rejects.toThrow(text);
+      expect(await done((await start(A)).actions.buy(1))).toBe(8);
+    },
+  );
+
+  test("a property that is added without a migration causes a warning", async () => {
+    const { start, done, warn } = createLab(consensus, { peers: [] });
+    await done((await start(A)).ready());
+    await done((await start(A, { state: { soup: 10, bread: 5 } })).ready());
+    expect(warn.mock.calls).toMatchObject([[expect.stringContaining('missing "bread"'), {}]]);
+  });
+}
+
+function lifecycleCases(consensus: Consensus): void {
+  test("all nodes adopt one initial state, also one that is larger than a command", async () => {
+    const { start, done } = createLab(consensus, { log: { maxCommandBytes: 600_000 } });
+    const nodes: Node[] = [];
+    for (const address of PEERS) {
+      nodes.push(await start(address, { state: { text: address.repeat(300_000) } }));
+    }
+    const texts = await done(Promise.all(nodes.map((node) => node.read((state) => state.text))));
+    expect([new Set(texts).size, texts[0].length]).toEqual([1, 900_000]);
+  });
+
+  test("a non-voting replica joins by one address, serves calls, and leaves", async () => {
+    const { startAll, start, done } = createLab(consensus);
+    const [a] = await startAll();
+    await done(a.actions.buy(1));
+    const d = await start(D, { peers: undefined, join: B, voting: false });
+    expect(await done(d.actions.buy(1))).toBe(8);
+    expect(d.status()).toMatchObject({ voters: PEERS, learners: [D] });
+    await done(d.leave());
+    await expect(d.actions.buy(1)).rejects.toMatchObject({ code: "stopped" });
+    await done(a.ready());
+    expect(a.status().learners).toEqual([]);
+  });
+
+  test("stop lets pending calls finish, and rejects later ones", async () => {
+    const { startAll, done } = createLab(consensus);
+    const [a] = await startAll();
+    const outcomes = Promise.allSettled([a.actions.buy(1), a.stop(), a.actions.buy(1)]);
+    expect(await done(outcomes)).toMatchObject([{ value: 9 }, {}, { reason: { code: "stopped" } }]);
+  });
+
+  test.each<[object, string]>([
+    [{ state: 5 }, "state must be an object"],
+    [{ state: { created: new URL("a:b") } }, "state.created is an instance of URL"],
+    [{ actions: { buy: 5 } }, "actions.buy must be a function"],
+    [{ actions: { async buy() {} } }, "actions.buy must be synchronous"],
+    [{ directory: undefined, dir: "/data" }, 'did you mean "directory"'],
+    [{ version: "2" }, "version must be an integer"],
+  ])("the options %o are rejected", async (options, message) => {
+    await expect(createLab(consensus).start(A, options)).rejects.toThrow(message);
+  });
+
+  test("the in-memory cluster serves calls with one node isolated, and restarts nodes", async () => {
+    const cluster = await replicateInMemoryWith(consensus, {
+      state: { soup: 10 },
+      actions: { buy },
+    });
+    onTestFinished(() => cluster.stop());
+    cluster.isolate(0);
+    const left: number = await cluster.nodes[1].actions.buy(2);
+    cluster.heal();
+    await cluster.restart(0);
+    expect([left, await cluster.nodes[0].read((state) => state.soup)]).toEqual([8, 8]);
+    // @ts-expect-error The types of the arguments are inferred.
+    await expect(cluster.nodes[0].actions.buy(Symbol())).rejects.toThrow("is a symbol");
+  });
+}
