@@ -16,10 +16,10 @@ interface Size {
   readonly batches: number;
 }
 
-/** A disk's part of the register: random keys are written over, and each batch is synced. */
+/** Measures the register's storage: overwrites of random keys, with a sync after each batch. */
 export default defineBench(async (options) => [await upserts(options)]);
 
-/** Shows why the register keeps its keys in a log of its own rather than in LMDB. */
+/** Compares the register's own log with LMDB. */
 function upserts(options: BenchOptions): Promise<Row | undefined> {
   const size = options.quick ? { keys: 1_000, batches: 2 } : { keys: 100_000, batches: 60 };
   const keys = size.keys.toLocaleString("en-US");
@@ -64,7 +64,7 @@ async function byLmdb(path: string, size: Size): Promise<number> {
   }
 }
 
-/** All keys in their order first, so that later ones are overwritten. */
+/** Writes every key once first, so that the timed writes are overwrites. */
 async function perSecond(
   size: Size,
   write: (keys: readonly string[]) => Promise<unknown>,

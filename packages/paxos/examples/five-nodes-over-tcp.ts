@@ -1,6 +1,6 @@
 /*
- * Five nodes over TCP, two of them down, decide what there is for dinner. Prints every message that
- * arrived, as a sequence diagram of Mermaid (https://mermaid.js.org):
+ * Five nodes over TCP, two of them down, choose a dinner. Prints every message received
+ * as a Mermaid sequence diagram (https://mermaid.js.org):
  *
  *   node --conditions=@quorate/source --import @oxc-node/core/register packages/paxos/examples/five-nodes-over-tcp.ts
  */
@@ -32,7 +32,7 @@ function text(value: Uint8Array): string {
   return new TextDecoder().decode(value);
 }
 
-function inWords(message: Message<Uint8Array>): string {
+function formatMessage(message: Message<Uint8Array>): string {
   switch (message.type) {
     case "prepare":
       return `prepare ${showBallot(message.ballot)}`;
@@ -75,16 +75,16 @@ subscribe("quorate:paxos:message", (event) => {
     readonly from: string;
     readonly message: Message<Uint8Array>;
   };
-  print(`  ${from}->>${nodeId}: ${inWords(message)}`);
+  print(`  ${from}->>${nodeId}: ${formatMessage(message)}`);
 });
 
-const folder = await mkdtemp(join(tmpdir(), "quorate-synod-"));
+const root = await mkdtemp(join(tmpdir(), "quorate-synod-"));
 const transports = await startTransports();
 const nodes = new Map<string, SynodNode>();
 for (const [name, transport] of transports) {
   const options = {
     quorums: majorityQuorums(ALL),
-    directory: join(folder, name),
+    directory: join(root, name),
     bootstrap: true,
   };
   const node = createSynodNode(options, { transport });
@@ -99,5 +99,5 @@ const [first, second] = await Promise.all([
 const third = await nodes.get("cyd")!.whenChosen();
 for (const node of nodes.values()) await node.stop();
 for (const transport of transports.values()) await transport.stop();
-await rm(folder, { recursive: true });
+await rm(root, { recursive: true });
 print(`  note over ada, cyd: ${[first, second, third].map(text).join(", ")}`);

@@ -10,7 +10,7 @@ import {
 
 type IsQuorum = (members: ReadonlySet<string>) => boolean;
 
-/** A quorum system, and the same in plain words, for an oracle that shares no code with it. */
+/** A quorum system, plus an independent implementation of it for the oracle. */
 export interface DrawnQuorums {
   readonly kind: string;
   readonly quorums: QuorumSystem;
@@ -18,7 +18,7 @@ export interface DrawnQuorums {
   readonly isPhase2Quorum: IsQuorum;
 }
 
-/** Any kind of quorum system, mostly the majority of three or five. */
+/** Generates a random quorum system, most often a majority of three or five nodes. */
 export function drawQuorums(random: Random): DrawnQuorums {
   const chance = random.next();
   if (chance < 0.15) return drawWeighted(random);
@@ -30,7 +30,7 @@ export function drawQuorums(random: Random): DrawnQuorums {
   return { kind: "majority", quorums, isPhase1Quorum: isQuorum, isPhase2Quorum: isQuorum };
 }
 
-/** Also sizes that must be refused: then they are made as large as they need to be. */
+/** First tries a phase-1 size that must be rejected, then the smallest valid one. */
 function drawFlexible(random: Random, nodes: readonly string[]): DrawnQuorums {
   const phase2 = integerBetween(random, 1, nodes.length);
   const needed = nodes.length + 1 - phase2;

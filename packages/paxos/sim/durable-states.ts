@@ -2,28 +2,28 @@ import type { Write } from "../src/core/persistence.ts";
 import { isSameBallot } from "../src/core/ballot.ts";
 import type { KeyState, RegisterRecord, RegisterStorage } from "../src/register/index.ts";
 
-/** What one disk must have of each key. */
+/** The states that one disk must contain. */
 class Expected {
-  /** What was durable last; a key that is not in it has no state. */
+  /** The last durable state of each key. An absent key has no state. */
   readonly durable = new Map<string, KeyState>();
-  /** What was on its way to the disk, oldest first: a crash may keep it or lose it. */
+  /** Writes in flight, oldest first. A crash may keep or lose each of them. */
   pending: Write<RegisterRecord>[] = [];
 }
 
 /**
- * Remembers what storages said to be durable, and looks after each restart whether it is there: what an
- * acceptor has promised or accepted, and that what was forgotten stays so. By what
- * users see, the loss of one acceptor's memory shows too rarely.
+ * Records what each storage reported as durable, and verifies it after every restart: promises and
+ * acceptances must survive, and removed keys must stay removed. Client histories rarely reveal that
+ * a single acceptor lost state.
  */
 export class DurableStates {
   readonly #byDisk = new Map<string, Expected>();
 
-  /** A disk of that name is empty. */
+  /** Records that a disk was wiped. */
   lost(disk: string): void {
     this.#byDisk.delete(disk);
   }
 
-  /** A storage has been loaded from a disk: whether it has all it should. */
+  /** Throws if a freshly loaded storage is missing durable state. */
   async check(disk: string, storage: RegisterStorage): Promise<void> {
     const expected = this.#byDisk.get(disk);
     if (!expected) return;
@@ -36,22 +36,20 @@ export class DurableStates {
       );
       const found = await storage.read(key);
       if (![state, ...later].some((each) => isSame(each, found))) {
-        throw new Error(
-          `${disk} has lost what it had of ${key}: ${show(state)}, now ${show(found)}`,
-        );
+        throw new Error(`${disk} lost the state of ${key}: ${show(state)}, now ${show(found)}`);
       }
       durable.set(key, found);
     }
     expected.pending = [];
   }
 
-  begun(disk: string, write: Write<RegisterRecord>): void {
+  started(disk: string, write: Write<RegisterRecord>): void {
     this.#of(disk).pending.push(write);
   }
 
   done(disk: string, write: Write<RegisterRecord>): void {
     const expected = this.#of(disk);
-    // The next process has looked already whether it is there, and may have written more.
+    // The restarted process has already verified this write, and may have written more since.
     if (!expected.pending.includes(write)) return;
     expected.pending = expected.pending.filter((each) => each !== write);
     for (const record of write.records) {
@@ -69,7 +67,8 @@ export class DurableStates {
 
 function isSame(a: KeyState, b: KeyState): boolean {
   if (!a || !b) return a === b;
-  const [mine, other] = [a.accepted?.ballot, b.accepted?.ballot];
+  const mine = a.accepted?.ballot;
+  const other = b.accepted?.ballot;
   const isAccepted = mine && other ? isSameBallot(mine, other) : mine === other;
   return isAccepted && isSameBallot(a.promised, b.promised);
 }

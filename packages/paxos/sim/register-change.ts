@@ -12,16 +12,16 @@ import {
 } from "../src/register/core/register-config.ts";
 import { carry, type RegisterCluster } from "../test/register-cluster.ts";
 
-/** Steps of the scheduler that a node may take to hear of a configuration, or it is passed over. */
+/** Scheduler steps to wait for a node to learn of a configuration before skipping it. */
 const MAX_TRIES = 60;
 
-/** What a change waits for: the outcome of an operation, or that some time has passed. */
-type Wish = Operation | "later";
-type Steps<R> = Generator<Wish, R, RegisterOutcome<unknown> | undefined>;
+/** The event that a change waits for: the outcome of an operation, or a later step. */
+type Dependency = Operation | "later";
+type Steps<R> = Generator<Dependency, R, RegisterOutcome<unknown> | undefined>;
 
 /**
- * `MemberChange` without promises, so that a scheduler of cores can put anything between two steps of
- * it, and end it at any.
+ * `MemberChange` as a generator, so that the scheduler can interleave anything between two of its
+ * steps, or abandon it at any step.
  */
 export class RegisterChange {
   readonly #cluster: RegisterCluster;
@@ -40,7 +40,7 @@ export class RegisterChange {
     return this.#at;
   }
 
-  /** Goes on if it can. */
+  /** Runs the next step, unless the change is waiting for an operation. */
   step(): void {
     const outcome = this.#awaited && this.#cluster.outcomeOf(this.#awaited);
     if (this.isOver || (this.#awaited && !outcome)) return;
@@ -50,12 +50,14 @@ export class RegisterChange {
     if (this.#awaited) this.#cluster.submit(this.#at, this.#awaited);
   }
 
-  /** Up to the next configuration that is no step between two. */
+  /** Runs until a configuration that is not joint is decided. */
   *#run(target: readonly string[]): Steps<void> {
     for (let next = yield* this.#decide(target); next?.next;) next = yield* this.#decide(target);
   }
 
-  /** The next configuration, decided and told; undefined when somebody or something was in the way. */
+  /**
+   * Decides and announces the next configuration. Returns undefined after a conflict or failure.
+   */
   *#decide(target: readonly string[]): Steps<RegisterConfig | undefined> {
     const core = this.#cluster.core(this.#at);
     const read = yield deciding(({ value }) => ({ kind: "keep", result: value }));
@@ -65,7 +67,7 @@ export class RegisterChange {
     if (config !== core.config) this.#adopt(config, nodesOf(config));
     let next: RegisterConfig;
     if (config.next) {
-      const forgotten = yield* this.#carryAll(config);
+      const forgotten = yield* this.#copyAll(config);
       if (!forgotten) return undefined;
       next = { epoch: config.epoch + 1, members: config.next, next: undefined, forgotten };
     } else {
@@ -89,27 +91,28 @@ export class RegisterChange {
     });
   }
 
-  *#carryAll(config: RegisterConfig): Steps<Ballot | undefined> {
+  *#copyAll(config: RegisterConfig): Steps<Ballot | undefined> {
     const quorums = quorumsOf(config);
-    let asked = NOBODY;
+    let copiedFrom = NOBODY;
     let { forgotten } = config;
     for (const { node } of config.members) {
-      for (let tries = 0; tries < MAX_TRIES && !this.#answers(node, config); tries++) yield "later";
-      if (!this.#answers(node, config)) continue;
+      for (let tries = 0; tries < MAX_TRIES && !this.#isInEpoch(node, config); tries++)
+        yield "later";
+      if (!this.#isInEpoch(node, config)) continue;
       for (const key of [...this.#cluster.disk(node).keys.keys()]) {
         const carried = yield carry(key);
         if (carried?.kind !== "committed") return undefined;
       }
       yield "later";
-      if (!this.#answers(node, config)) continue;
+      if (!this.#isInEpoch(node, config)) continue;
       forgotten = higherBallot(forgotten, this.#cluster.core(node).forgotten);
-      asked = withNode(asked, quorums.nodes, node);
-      if (quorums.isPhase1Quorum(asked)) return forgotten;
+      copiedFrom = withNode(copiedFrom, quorums.nodes, node);
+      if (quorums.isPhase1Quorum(copiedFrom)) return forgotten;
     }
     return undefined;
   }
 
-  #answers(node: string, { epoch }: RegisterConfig): boolean {
+  #isInEpoch(node: string, { epoch }: RegisterConfig): boolean {
     const core = this.#cluster.core(node);
     return core.config.epoch === epoch && core.votes && core.isSettled;
   }

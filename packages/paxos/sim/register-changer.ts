@@ -3,14 +3,14 @@ import type { SwarmContext } from "@quorate/simulation";
 import type { RegisterNode } from "../src/register/index.ts";
 import type { RegisterCoverage } from "./register-coverage.ts";
 
-/** Longer than it tells the nodes: one that crashed answers never. */
-const GIVE_UP_MS = 12_000;
+/** Longer than the call's own timeout. Needed because a crashed node never responds. */
+const MAX_WAIT_MS = 12_000;
 const TIMEOUT_MS = 10_000;
 
 /**
- * Somebody who changes the members now and then, at any node. Where disks are lost, and where only a
- * majority is healed in the end, it does no more than to take nodes in again: else it could leave a
- * cluster whose majority is gone.
+ * An operator that occasionally changes the members through a random node. In runs that wipe disks
+ * or heal only a majority, it only restores wiped nodes, because other changes could leave the
+ * cluster without a majority.
  */
 export class RegisterChanger {
   readonly #context: SwarmContext<RegisterNode>;
@@ -49,14 +49,14 @@ export class RegisterChanger {
 
   async #change(node: RegisterNode): Promise<void> {
     const before = node.status().epoch;
-    const changing = node.changeMembers(this.#draw(), { timeoutMs: TIMEOUT_MS });
-    const gaveUp = this.#context.world.sleep(GIVE_UP_MS).then(() => undefined);
-    const outcome = await Promise.race([changing, gaveUp]);
-    if (outcome?.kind !== "committed") return this.#cover("changes of members given up");
+    const changing = node.changeMembers(this.#randomTarget(), { timeoutMs: TIMEOUT_MS });
+    const expired = this.#context.world.sleep(MAX_WAIT_MS).then(() => undefined);
+    const outcome = await Promise.race([changing, expired]);
+    if (outcome?.kind !== "committed") return this.#cover("membership changes not committed");
     if (node.status().epoch > before) this.#cover("changes of members");
   }
 
-  #draw(): readonly string[] {
+  #randomTarget(): readonly string[] {
     const { names } = this.#context.swarm;
     if (!this.#isFree) return names;
     const most = names.length;

@@ -6,17 +6,17 @@ const mutants: MutantsOfTarget = {
   target: "register-core",
   maxSeeds: 400,
   mutants: [
-    // That frames of an earlier epoch count does no harm alone: an acceptor's answer has the epoch of
-    // the acceptor, and who asked in an earlier one drops it. So both at once:
+    // Either epoch check alone is enough: a reply carries the acceptor's epoch, and a proposer in
+    // an earlier epoch drops it. This bug therefore removes both.
     {
-      bug: "frames count whatever their epoch",
+      bug: "frames of any epoch are accepted",
       firstSeed: 24,
       file: `${REGISTER}/core/register-core.ts`,
       original: "    const { epoch } = this.#config;",
       planted: "    const { epoch } = frame;",
     },
     {
-      bug: "who is behind is not told of the configuration",
+      bug: "a node in an earlier epoch is not sent the configuration",
       file: `${REGISTER}/core/register-core.ts`,
       original: 'return this.#outbox.control(from, { kind: "config", config: this.#config });',
       planted: "return;",
@@ -29,9 +29,9 @@ const mutants: MutantsOfTarget = {
       planted: "isOld(set) && (isNew(set) || true)",
     },
     {
-      bug: "a request is never sent again",
+      bug: "a request is never retransmitted",
       file: `${REGISTER}/core/key-proposer.ts`,
-      original: "    else this.#sendAgain();",
+      original: "    else this.#retransmit();",
       planted: "    else this.#sinceSentMs = 0;",
     },
   ],

@@ -29,16 +29,16 @@ import { RegisterChange } from "./register-change.ts";
 
 const STEPS = 1_000;
 const KEYS = 2;
-const MAX_UNDER_WAY = 60;
-/** Operations of users at once: the check of a history is exponential in them. */
+const MAX_IN_FLIGHT = 60;
+/** Maximum number of concurrent operations. Checking a history is exponential in it. */
 const MAX_USERS = 4;
-/** Writes of unknown outcome after which a key is used no more, for the same reason. */
+/** A key is retired after this many writes with an unknown outcome, for the same reason. */
 const MAX_UNKNOWN = 2;
 const MAX_CHECK_STEPS = 2_000_000;
-/** Simulated time in which everything must come to its end once all messages arrive again. */
+/** Simulated time within which all operations must finish after the network heals. */
 const HEALED_MS = 5_000;
-/** How long users wait who do not wait for ever. */
-const PATIENCE_MS = 2_000;
+/** Timeout of operations, in runs that have one. */
+const TIMEOUT_MS = 2_000;
 const COVERAGE = [
   "answers under faults",
   "crashes",
@@ -49,16 +49,20 @@ const COVERAGE = [
 ] as const;
 
 /**
- * The register's cores alone, without driver, disk format or network: users of all nodes at once, members
- * that change, and a scheduler that delivers, loses and crashes as it likes. What users were told must
- * be linearizable for each key, and all of it must come to an end, whoever lost what was sent first.
+ * Simulates the register's cores without the driver, the disk format or a transport. Clients use
+ * all nodes concurrently, the members change, and the scheduler reorders, drops and crashes at
+ * random. Each key's history must be linearizable, and every operation must finish despite lost
+ * messages.
  */
 class RegisterCoreRun {
   readonly #random: Random;
   readonly #cluster: RegisterCluster;
   readonly #history = new History<KeyValueInput, KeyValueOutput>();
   readonly #handles = new Map<Operation, OperationHandle>();
-  readonly #asked = new Map<Operation, { readonly at: string; readonly input: KeyValueInput }>();
+  readonly #submitted = new Map<
+    Operation,
+    { readonly at: string; readonly input: KeyValueInput }
+  >();
   readonly #keys = new KeyRing(KEYS, MAX_UNKNOWN);
   readonly #used = new Set<string>();
   readonly #coverage = Object.fromEntries(COVERAGE.map((name) => [name, 0]));
@@ -66,11 +70,11 @@ class RegisterCoreRun {
   readonly #lossProbability: number;
   readonly #maxOvertaken: number;
   readonly #crashes: number;
-  /** Of them and of crashes, so many in a hundred steps. */
+  /** Membership changes per hundred steps. `#crashes` has the same unit. */
   readonly #changes: number;
-  /** Messages that arrive in one step, and writes that reach a disk: a change takes dozens of them. */
+  /** Messages delivered, or writes completed, in one step. A membership change needs dozens. */
   readonly #burst: number;
-  readonly #patienceMs: number;
+  readonly #timeoutMs: number;
   #change: RegisterChange | undefined;
   #blocked: ReadonlySet<string> = new Set();
   #operations = 0;
@@ -91,7 +95,7 @@ class RegisterCoreRun {
     this.#maxOvertaken = pick(random, [0, 8, 40]);
     this.#crashes = pick(random, this.#changes > 0 ? [0, 0.3] : [0, 1, 4]);
     this.#burst = this.#changes > 0 ? pick(random, [4, 12]) : 1;
-    this.#patienceMs = pick(random, [PATIENCE_MS, Number.POSITIVE_INFINITY]);
+    this.#timeoutMs = pick(random, [TIMEOUT_MS, Number.POSITIVE_INFINITY]);
     this.#cluster.onSettled = (operation, outcome) => {
       const handle = this.#handles.get(operation);
       if (handle === undefined) return;
@@ -137,7 +141,7 @@ class RegisterCoreRun {
     if (dice < 68) return this.#cluster.completeWrites(id, this.#burst);
     if (dice < 80) return this.#cluster.tick(id, integerBetween(this.#random, 1, 60));
     if (dice < 90) {
-      if (this.#handles.size < MAX_USERS) this.#submit(id, this.#draw());
+      if (this.#handles.size < MAX_USERS) this.#submit(id, this.#randomInput());
       return;
     }
     if (dice < 92) return this.#cut();
@@ -149,7 +153,7 @@ class RegisterCoreRun {
     if (dice < 96 + this.#crashes) return dice < 96 ? undefined : this.#crash(id);
   }
 
-  #draw(): KeyValueInput {
+  #randomInput(): KeyValueInput {
     const key = pick(this.#random, this.#keys.names);
     const dice = this.#random.next();
     const value = `${this.#operations};`;
@@ -162,9 +166,9 @@ class RegisterCoreRun {
 
   #submit(id: string, input: KeyValueInput): void {
     const { nowMs, config } = this.#cluster.core(id);
-    const made = { ...operationOf(input), deadlineMs: nowMs + this.#patienceMs };
+    const made = { ...operationOf(input), deadlineMs: nowMs + this.#timeoutMs };
     this.#handles.set(made, this.#history.invoke(`u${this.#operations++}`, input));
-    this.#asked.set(made, { at: id, input });
+    this.#submitted.set(made, { at: id, input });
     this.#used.add(input.key);
     this.#trace.record(id, input.op, input.key);
     const isBehind = this.#cluster.nodes.some(
@@ -185,19 +189,19 @@ class RegisterCoreRun {
     this.#change = new RegisterChange(this.#cluster, id, target);
   }
 
-  /** Whoever waits there is never answered. */
+  /** Restarts a node. Its pending operations never get a response. */
   #crash(id: string): void {
-    for (const [operation, { at }] of this.#asked) if (at === id) this.#unanswered(operation);
+    for (const [operation, { at }] of this.#submitted) if (at === id) this.#unanswered(operation);
     if (this.#change?.at === id) this.#change = undefined;
     this.#trace.record(id, "crash", "");
     this.#trace.count("crash");
     this.#cover("crashes");
-    this.#noteForgotten(id);
+    this.#coverCollected(id);
     this.#cluster.boot(id);
   }
 
   #unanswered(operation: Operation): void {
-    const { input } = this.#asked.get(operation)!;
+    const { input } = this.#submitted.get(operation)!;
     const handle = this.#handles.get(operation);
     if (handle === undefined) return;
     this.#handles.delete(operation);
@@ -207,7 +211,7 @@ class RegisterCoreRun {
 
   #deliver(): void {
     const { network } = this.#cluster;
-    while (network.length > MAX_UNDER_WAY) this.#take();
+    while (network.length > MAX_IN_FLIGHT) this.#take();
     if (network.length === 0) return;
     const envelope = this.#take();
     if (this.#random.next() < 0.1) network.push(envelope);
@@ -235,7 +239,9 @@ class RegisterCoreRun {
     this.#trace.count("partition");
   }
 
-  /** Everybody hears everybody again: what is under way ends, and all nodes read the same. */
+  /**
+   * Heals the network. All operations must then finish, and all nodes must read the same values.
+   */
   #heal(): void {
     const cluster = this.#cluster;
     this.#blocked = new Set();
@@ -246,10 +252,10 @@ class RegisterCoreRun {
       for (const id of cluster.nodes) this.#submit(id, { op: "get", key });
       cluster.run(HEALED_MS);
     }
-    for (const id of cluster.nodes) this.#noteForgotten(id);
+    for (const id of cluster.nodes) this.#coverCollected(id);
     const epochs = cluster.nodes.map((id) => cluster.core(id).config.epoch);
     this.#cover("changes of members", Math.floor(Math.max(...epochs) / 2));
-    if (this.#handles.size > 0) throw new Error(`${this.#handles.size} operations have no end`);
+    if (this.#handles.size > 0) throw new Error(`${this.#handles.size} operations never finished`);
   }
 
   #check(): void {
@@ -262,7 +268,7 @@ class RegisterCoreRun {
     if (result.kind === "linearizable") this.#cover("checked histories");
   }
 
-  #noteForgotten(id: string): void {
+  #coverCollected(id: string): void {
     this.#cover("keys forgotten", this.#cluster.core(id).collector.collected);
   }
 

@@ -1,4 +1,4 @@
-/** What runs of the register must have exercised. */
+/** Events that the register's simulation must exercise. */
 export const REGISTER_COVERAGE = [
   "restarts",
   "failed storages",
@@ -8,14 +8,14 @@ export const REGISTER_COVERAGE = [
   "compare-and-sets that changed",
   "compare-and-sets that failed",
   "unknown outcomes",
-  "outcomes that nobody can tell",
+  "lost-track outcomes",
   "promises kept",
-  "keys forgotten by all",
+  "keys garbage-collected",
   "states read from disk",
   "logs cleaned",
   "keys retired",
   "changes of members",
-  "changes of members given up",
+  "membership changes not committed",
   "nodes without a vote",
   "checked histories",
 ] as const;

@@ -5,12 +5,12 @@ import type { KeyRing } from "@quorate/test-kit/key-ring";
 import type { RegisterNode, RegisterOutcome, Versioned } from "../src/register/index.ts";
 import type { RegisterCoverage } from "./register-coverage.ts";
 
-/** Longer than any node lets an operation wait: a node that crashed answers never. */
-const GIVE_UP_MS = 6_000;
+/** Longer than the nodes' own timeout. Needed because a crashed node never responds. */
+const TIMEOUT_MS = 6_000;
 const ENCODER = new TextEncoder();
 const DECODER = new TextDecoder();
 
-/** What users do things with, all of them together. */
+/** The state that all simulated users share. */
 export interface RegisterUserWorld {
   readonly context: SwarmContext<RegisterNode>;
   readonly keys: KeyRing;
@@ -18,16 +18,16 @@ export interface RegisterUserWorld {
   readonly cover: (name: RegisterCoverage) => void;
 }
 
-/** What a call told; undefined when nobody answered. */
-type Told = RegisterOutcome<KeyValueOutput> | undefined;
+/** The outcome of a call, or undefined if the node never responded. */
+type CallOutcome = RegisterOutcome<KeyValueOutput> | undefined;
 
-/** A user that does one operation after the other, each on any node, and notes what it is told. */
+/** A user that runs one operation at a time, each on a random node, and records the history. */
 export class RegisterUser {
   readonly #name: string;
   readonly #world: RegisterUserWorld;
   readonly #random: Random;
   readonly #thinkMs: number;
-  /** What this user last knew of a key, for its compare-and-sets. */
+  /** The last value that this user saw for each key, used in its compare-and-sets. */
   readonly #seen = new Map<string, string | null>();
   #written = 0;
   #incarnation = 0;
@@ -44,42 +44,43 @@ export class RegisterUser {
     this.#stopped = true;
   }
 
-  /** Resolves after the operation during which `stop` was called. */
+  /** Runs until `stop` is called and the current operation has finished. */
   async run(): Promise<void> {
     const { world, nodes } = this.#world.context;
     while (!this.#stopped) {
       await world.sleep(2 * this.#thinkMs * this.#random.next());
       const running = nodes.filter(({ state }) => state === "running");
-      if (running.length > 0) await this.ask(pick(this.#random, running).instance!, this.#draw());
+      if (running.length > 0)
+        await this.execute(pick(this.#random, running).instance!, this.#randomInput());
     }
   }
 
-  /** Whether it was committed. */
-  async ask(node: RegisterNode, input: KeyValueInput): Promise<boolean> {
+  /** Runs one operation and returns whether it was committed. */
+  async execute(node: RegisterNode, input: KeyValueInput): Promise<boolean> {
     const { history, keys, cover, context } = this.#world;
     const handle = history.invoke(`${this.#name}#${this.#incarnation}`, input);
-    const told = await this.#patiently(perform(node, input));
-    if (told?.kind === "committed") {
-      history.complete(handle, told.result);
+    const response = await this.#withTimeout(perform(node, input));
+    if (response?.kind === "committed") {
+      history.complete(handle, response.result);
       context.operations++;
-      this.#learn(input, told.result);
+      this.#learn(input, response.result);
       return true;
     }
-    if (told?.kind === "unknown" && told.reason === "lost-track") {
-      cover("outcomes that nobody can tell");
+    if (response?.kind === "unknown" && response.reason === "lost-track") {
+      cover("lost-track outcomes");
     }
-    if (told?.kind === "rejected" || input.op === "get") {
+    if (response?.kind === "rejected" || input.op === "get") {
       history.fail(handle);
       return false;
     }
-    // It may still take effect, beside what this user does next.
+    // The write may still take effect, concurrently with this user's next operation.
     this.#incarnation++;
     cover("unknown outcomes");
     if (keys.noteUnknown(input.key)) cover("keys retired");
     return false;
   }
 
-  #draw(): KeyValueInput {
+  #randomInput(): KeyValueInput {
     const key = pick(this.#random, this.#world.keys.names);
     const dice = this.#random.next();
     const value = `${this.#name}.${this.#written++};`;
@@ -112,35 +113,35 @@ export class RegisterUser {
     }
   }
 
-  #patiently(outcome: Promise<Told>): Promise<Told> {
+  #withTimeout(outcome: Promise<CallOutcome>): Promise<CallOutcome> {
     const { clock } = this.#world.context.world;
     return new Promise((resolve, reject) => {
-      const timer = clock.setTimer(GIVE_UP_MS, () => resolve(undefined));
+      const timer = clock.setTimer(TIMEOUT_MS, () => resolve(undefined));
       const end = (): void => timer.cancel();
       outcome.then(
-        (told) => (end(), resolve(told)),
+        (response) => (end(), resolve(response)),
         (error: unknown) => (end(), reject(error)),
       );
     });
   }
 }
 
-async function perform(node: RegisterNode, input: KeyValueInput): Promise<Told> {
+async function perform(node: RegisterNode, input: KeyValueInput): Promise<CallOutcome> {
   const { key } = input;
   switch (input.op) {
     case "get":
-      return toldBy(await node.get(key), textOf);
+      return mapResult(await node.get(key), textOf);
     case "put":
-      return toldBy(await node.set(key, ENCODER.encode(input.value)), () => true);
+      return mapResult(await node.set(key, ENCODER.encode(input.value)), () => true);
     case "append":
-      return toldBy(await node.update(key, appending(input.value)), textOf);
+      return mapResult(await node.update(key, appending(input.value)), textOf);
     case "delete":
-      return toldBy(await node.delete(key), (wasThere) => wasThere);
+      return mapResult(await node.delete(key), (existed) => existed);
     case "compareAndSet": {
       const { expected, update } = input.value;
       const value = expected === null ? undefined : ENCODER.encode(expected);
       const compared = await node.compareAndSet(key, { value }, ENCODER.encode(update));
-      return toldBy(compared, ({ matched }) => matched);
+      return mapResult(compared, ({ matched }) => matched);
     }
   }
 }
@@ -153,7 +154,7 @@ function textOf(found: Versioned | undefined): string | null {
   return found ? DECODER.decode(found.value) : null;
 }
 
-function toldBy<R>(
+function mapResult<R>(
   outcome: RegisterOutcome<R>,
   output: (result: R) => KeyValueOutput,
 ): RegisterOutcome<KeyValueOutput> {

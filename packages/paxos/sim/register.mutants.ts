@@ -8,7 +8,7 @@ const mutants: MutantsOfTarget = {
   maxSeeds: 400,
   mutants: [
     {
-      bug: "a node takes all that the others send, however far its disk is behind",
+      bug: "a node accepts all frames, however far its disk is behind",
       file: "packages/paxos/src/core/persistence.ts",
       original: "return this.#recordedBytes - this.#durableBytes;",
       planted: "return 0;",
@@ -21,13 +21,13 @@ const mutants: MutantsOfTarget = {
       planted: "",
     },
     {
-      bug: "the promise that is kept is for the ballot that was used already",
+      bug: "the cached promise is for a ballot that was already used",
       file: `${REGISTER}/core/key-proposer.ts`,
       original: "new PromiseCount<Cell>(quorums, ballots.next())",
       planted: "new PromiseCount<Cell>(quorums, ballots && ballot)",
     },
     {
-      bug: "promises that were kept answer an operation by themselves",
+      bug: "cached promises complete an operation without a round trip",
       file: `${REGISTER}/core/key-proposer.ts`,
       original: "      return this.#settle(decided.settlements);",
       planted:
@@ -48,14 +48,14 @@ const mutants: MutantsOfTarget = {
       planted: "{ promised: state.promised, accepted: proposal }",
     },
     {
-      bug: "a read is answered by one acceptor",
+      bug: "a read relies on one acceptor",
       file: `${REGISTER}/core/query-tally.ts`,
       original:
         "return this.#quorums.isPhase1Quorum(nodes) && this.#quorums.isPhase2Quorum(nodes);",
       planted: "return nodes !== NOBODY;",
     },
     {
-      bug: "acceptors that disagree answer a read in one round trip",
+      bug: "a read completes in one round trip although the acceptors disagree",
       file: `${REGISTER}/core/query-tally.ts`,
       original: "this.#groups.find((each) => isSame(each.accepted, accepted))",
       planted: "this.#groups.find(() => true)",
@@ -67,31 +67,31 @@ const mutants: MutantsOfTarget = {
       planted: "if (decided.cell === cell) {",
     },
     {
-      bug: "an attempt that another proposer finished is made again",
+      bug: "an attempt that another proposer completed is applied again",
       file: `${REGISTER}/core/attempts.ts`,
       original: 'if (applied) return { kind: "applied", results: applied.results };',
       planted: "",
     },
     {
-      bug: "a timeout is called rejected",
+      bug: "a timeout is reported as rejected",
       file: `${REGISTER}/core/key-proposer.ts`,
       original: 'isProposed && operation.kind === "write"',
       planted: "isProposed && false",
     },
     {
-      bug: "a deleted key is forgotten with its promise, and resurrected by a late accept",
+      bug: "garbage collection drops a key's promise, so a late accept resurrects it",
       file: `${REGISTER}/core/forgotten-keys.ts`,
       original: "promised: this.#highest, accepted: undefined",
       planted: 'promised: { round: 0, node: "", incarnation: 0 }, accepted: undefined',
     },
     {
-      bug: "a key is forgotten once a majority has emptied it",
-      file: `${REGISTER}/core/key-proposer.ts`,
-      original: "isCollection ? this.#parts.everybody() : this.#parts.quorums()",
-      planted: "isCollection ? this.#parts.quorums() : this.#parts.quorums()",
+      bug: "a key is garbage-collected once a majority has its tombstone",
+      file: `${REGISTER}/core/key-collection.ts`,
+      original: "const quorums = parts.unanimous();",
+      planted: "const quorums = parts.quorums();",
     },
     {
-      bug: "a key is forgotten though something was written since",
+      bug: "a key is garbage-collected although it was written again",
       file: `${REGISTER}/core/forgotten-keys.ts`,
       original: `    accepted.value.value === undefined &&
     isSameBallot(accepted.ballot, ballot) &&
@@ -106,7 +106,7 @@ const mutants: MutantsOfTarget = {
       planted: "incarnation: last.incarnation",
     },
     {
-      bug: "an acceptor answers before its write is durable",
+      bug: "an acceptor responds before its write is durable",
       firstSeed: 55,
       file: `${REGISTER}/core/register-acceptor.ts`,
       original: "Math.max(writtenIn, this.#configWrittenIn) <= persistence.proof.sequence;",
@@ -120,20 +120,20 @@ const mutants: MutantsOfTarget = {
       planted: "member?.birth === 0 || member?.birth === identity.birth",
     },
     {
-      bug: "new members count before the keys are carried over",
+      bug: "new members count before the keys are copied",
       firstSeed: 58,
       file: `${REGISTER}/driver/member-change.ts`,
-      original: "const carried = await this.#carryAll(config);",
-      planted: "const carried = config.forgotten;",
+      original: "const fence = await this.#copyAll(config);",
+      planted: "const fence = config.forgotten;",
     },
     {
-      bug: "the cleaner brings back what is being replaced",
+      bug: "the cleaner restores a record that is being replaced",
       file: `${REGISTER}/storage/log-register-storage.ts`,
       original: "    if (this.#isPending(found.key)) return false;",
       planted: "",
     },
     {
-      bug: "a member comes back with what it knew",
+      bug: "a member that rejoins keeps its old keys",
       file: `${REGISTER}/core/register-core.ts`,
       original: "if (now && now.joined !== before?.joined) this.#acceptor.reset();",
       planted: "",

@@ -1,7 +1,7 @@
 import { pick } from "@quorate/runtime";
 import {
   FAULT_KINDS,
-  isOfTheDisk,
+  isDiskError,
   type NodeEnvironment,
   type SimulatedNode,
   type SimulationTarget,
@@ -31,20 +31,20 @@ import { RegisterUser, type RegisterUserWorld } from "./register-user.ts";
 
 const USERS = 4;
 const SHARED_KEYS = 3;
-/** Writes of unknown outcome after which a key is retired; those under way then may join. */
+/** A key is retired after this many writes with an unknown outcome, plus any still in flight. */
 const MAX_UNKNOWN = 2;
-/** Bytes that a node lets wait for its disk; so few that floods reach it. */
+/** The nodes' `maxPendingBytes`. Small, so that a flood reaches it. */
 const MAX_PENDING_BYTES = 20_000;
-/** What its log takes: here each record counts for a flood's, however small it is. */
+/** The most that a log may have pending. Every record counts as one `FLOOD_VALUE`. */
 const MAX_LOG_BYTES = 4 * MAX_PENDING_BYTES;
 const FLOOD_VALUE = new Uint8Array(400);
-/** Steps of the search: some seconds, which no history with so few unknown writes a key needs. */
+/** Limit of the linearizability search, a few seconds. These histories need far less. */
 const MAX_STEPS = 20_000_000;
 
 /**
- * The register's nodes with their logs on faulty disks, and users who ask any of them. What they were
- * told must be linearizable for each key, whatever is deleted, forgotten, wiped or exchanged meanwhile;
- * and a majority that is well must serve, each of its nodes.
+ * Simulates whole register nodes on faulty disks, with users that call any node. Each key's history
+ * must be linearizable across deletions, garbage collection, wipes and membership changes. Every
+ * node of a healthy majority must serve operations.
  */
 class RegisterRun implements SwarmRun<RegisterNode> {
   readonly #context: SwarmContext<RegisterNode>;
@@ -59,7 +59,7 @@ class RegisterRun implements SwarmRun<RegisterNode> {
   readonly #births = new Map<string, number>();
   readonly #durable = new DurableStates();
   readonly #collected = new Map<RegisterNode, number>();
-  /** The node whose disk is far behind the others', for a while. */
+  /** The node whose disk is currently much slower than the others. */
   #slow: string | undefined;
   #working: Promise<unknown> = Promise.resolve();
   #isEnding = false;
@@ -69,7 +69,7 @@ class RegisterRun implements SwarmRun<RegisterNode> {
     this.#context = context;
     const draws = context.random.fork("register");
     this.#collectAfterMs = pick(draws, [20, 200, 2_000]);
-    // So little that every other request finds its key on disk.
+    // The small cache makes about every other request read its key from disk.
     this.#cacheBytes = pick(draws, [500, 1_000_000]);
     const cover = (name: RegisterCoverage): void => this.#cover(name);
     this.#world = { context, keys: this.#keys, history: this.#history, cover };
@@ -96,9 +96,14 @@ class RegisterRun implements SwarmRun<RegisterNode> {
     );
     const node = createRegisterNode(
       {
-        ...{ members, directory, bootstrap, timeoutMs: 2_000, maxBackoffMs: 2_000 },
+        members,
+        directory,
+        bootstrap,
+        timeoutMs: 2_000,
+        maxBackoffMs: 2_000,
         maxPendingBytes: MAX_PENDING_BYTES,
-        ...{ collectAfterMs: this.#collectAfterMs, cacheBytes: this.#cacheBytes },
+        collectAfterMs: this.#collectAfterMs,
+        cacheBytes: this.#cacheBytes,
       },
       { transport, storage: this.#counted(name, storage), clock, random },
     );
@@ -120,7 +125,7 @@ class RegisterRun implements SwarmRun<RegisterNode> {
   check(): void {
     for (const { instance } of this.#context.running()) {
       const { keysCollected, promisedKeys } = instance!.metrics();
-      this.#cover("keys forgotten by all", keysCollected - (this.#collected.get(instance!) ?? 0));
+      this.#cover("keys garbage-collected", keysCollected - (this.#collected.get(instance!) ?? 0));
       this.#collected.set(instance!, keysCollected);
       if (promisedKeys > 0) this.#cover("promises kept");
     }
@@ -140,7 +145,7 @@ class RegisterRun implements SwarmRun<RegisterNode> {
     if (result.kind === "linearizable") return this.#cover("checked histories");
     const why =
       result.kind === "violation"
-        ? `of ${result.operations} operations on ${result.partition} these cannot be in any order:\n` +
+        ? `of ${result.operations} operations on ${result.partition} these have no valid order:\n` +
           result.subHistory.map((operation) => JSON.stringify(operation)).join("\n")
         : `${result.partition} is undecided: ${result.reason}`;
     throw new Error(`not linearizable: ${why}`);
@@ -150,17 +155,17 @@ class RegisterRun implements SwarmRun<RegisterNode> {
     return [JSON.stringify(node.status()), ...node.explain()].join("; ");
   }
 
-  /** What a log cannot tell from a torn write, no damage must be done to. */
+  /** No bit rot is injected, because a log cannot always distinguish it from a torn write. */
   mayRot(): boolean {
     return false;
   }
 
   onStartFailed({ name }: SimulatedNode, error: unknown): "retry" {
-    if (isOfTheDisk(error)) return "retry";
+    if (isDiskError(error)) return "retry";
     throw new Error(`${name} could not start`, { cause: error });
   }
 
-  /** In some runs, much more is written than one of the disks can take, on keys of its own. */
+  /** In some runs, writes separate keys much faster than one of the disks can persist them. */
   async #flood(): Promise<void> {
     const { world, random, swarm } = this.#context;
     const draws = random.fork("flood");
@@ -175,7 +180,7 @@ class RegisterRun implements SwarmRun<RegisterNode> {
     this.#slow = undefined;
   }
 
-  /** Each node of the core writes, and reads all that was ever used: as often as it takes. */
+  /** Each healthy node writes one key and reads every key used, retrying until it succeeds. */
   async #finish(core: readonly SimulatedNode<RegisterNode>[]): Promise<void> {
     this.#changer?.stop();
     for (const user of this.#users) user.stop();
@@ -183,19 +188,19 @@ class RegisterRun implements SwarmRun<RegisterNode> {
     const used = new Set(this.#history.operations.map(({ input }) => input.key));
     const user = new RegisterUser("final", this.#world, 0);
     for (const node of core) {
-      await this.#insist(user, node, { op: "put", key: `end/${node.name}`, value: "end" });
-      for (const key of used) await this.#insist(user, node, { op: "get", key });
+      await this.#retry(user, node, { op: "put", key: `end/${node.name}`, value: "end" });
+      for (const key of used) await this.#retry(user, node, { op: "get", key });
     }
     this.#hasEnded = true;
   }
 
-  async #insist(
+  async #retry(
     user: RegisterUser,
     node: SimulatedNode<RegisterNode>,
     input: KeyValueInput,
   ): Promise<void> {
     for (;;) {
-      if (node.instance && (await user.ask(node.instance, input))) return;
+      if (node.instance && (await user.execute(node.instance, input))) return;
       await this.#context.world.sleep(50);
     }
   }
@@ -210,7 +215,7 @@ class RegisterRun implements SwarmRun<RegisterNode> {
         if (this.#births.get(name) !== loaded.identity.birth) this.#durable.lost(name);
         this.#births.set(name, loaded.identity.birth);
         await this.#durable.check(name, storage).catch((error: unknown) => {
-          if (isOfTheDisk(error)) throw error;
+          if (isDiskError(error)) throw error;
           this.#context.world.fail(error);
         });
         return loaded;
@@ -221,13 +226,13 @@ class RegisterRun implements SwarmRun<RegisterNode> {
         return state;
       },
       persist: async (write) => {
-        this.#durable.begun(name, write);
+        this.#durable.started(name, write);
         const bytes = write.records.length * FLOOD_VALUE.length;
         if (waiting > 0 && waiting + bytes > MAX_LOG_BYTES) {
           throw new Error(`${waiting} bytes wait for the disk, and ${bytes} more do not fit`);
         }
         waiting += bytes;
-        // One after the other, as from a disk.
+        // Complete writes in order, as a disk does.
         last = last.then(() => (this.#slow === name ? this.#context.world.sleep(50) : undefined));
         const [persisted] = await Promise.all([storage.persist(write), last]);
         waiting -= bytes;
@@ -243,9 +248,9 @@ class RegisterRun implements SwarmRun<RegisterNode> {
     };
   }
 
-  /** A process that cannot write or read ends, and its supervisor starts it again. */
+  /** Restarts a node whose disk failed, as a supervisor would. */
   #failed(name: string, node: RegisterNode, error: PaxosError): void {
-    const isExpected = error.code === "storage-failed" && isOfTheDisk(error);
+    const isExpected = error.code === "storage-failed" && isDiskError(error);
     if (!isExpected) return this.#context.world.fail(error);
     this.#cover("failed storages");
     this.#context.replace(name, (instance) => instance === node);
@@ -260,7 +265,7 @@ const target: SimulationTarget = swarmTarget<RegisterNode>({
   name: "register",
   coverage: REGISTER_COVERAGE,
   durationMs: 15_000,
-  // Nobody leads.
+  // The register has no leader.
   faults: FAULT_KINDS.filter((kind) => kind !== "leader-cut-off"),
   unreliableMessages: true,
   damagedNodes: (size) => Math.floor((size - 1) / 2),

@@ -1,22 +1,22 @@
 import { type Ballot, compareBallots } from "../src/index.ts";
 import type { SynodCluster, Word } from "../test/synod-cluster.ts";
 
-/** What became of one ballot, as somebody who sees all disks would write it down. */
+/** The votes of one ballot, as seen by an observer of all disks. */
 interface BallotRecord {
   readonly value: Word;
-  /** Who has ever had it durably accepted, whatever happened to its disk afterwards. */
+  /** Every node that ever accepted it durably, even if its disk was wiped later. */
   readonly voters: Set<string>;
 }
 
 /**
- * The safety requirements of Paxos Made Simple, §2.1, checked after every step of a run: "Only a value
- * that has been proposed may be chosen", "Only a single value is chosen", "A process never learns that
- * a value has been chosen unless it actually has been". It sees what no node sees, and remembers what
- * lost disks had.
+ * Checks the safety requirements of Paxos Made Simple, §2.1, after every step: "Only a value that
+ * has been proposed may be chosen", "Only a single value is chosen", "A process never learns that a
+ * value has been chosen unless it actually has been". It observes all disks, and remembers wiped
+ * ones.
  */
 export class SynodSafety {
   readonly #cluster: SynodCluster;
-  /** Whether a set is a phase-2 quorum, found out in another way than the core does. */
+  /** Tests for a phase-2 quorum, independently of the core's implementation. */
   readonly #isQuorum: (members: ReadonlySet<string>) => boolean;
   readonly #ballots = new Map<string, BallotRecord>();
   readonly #proposed = new Set<Word>();
@@ -35,12 +35,12 @@ export class SynodSafety {
     return this.#chosen;
   }
 
-  /** The lowest ballot in which it was chosen. */
+  /** The lowest ballot that chose the value. */
   get chosenIn(): Ballot | undefined {
     return this.#chosenIn;
   }
 
-  /** Ballots in which anybody has voted. */
+  /** The number of ballots with at least one vote. */
   get ballots(): number {
     return this.#ballots.size;
   }
@@ -56,10 +56,10 @@ export class SynodSafety {
   }
 
   #voted(id: string, ballot: Ballot, value: Word): void {
-    if (!this.#proposed.has(value)) throw new Error(`nobody has proposed ${value}`);
+    if (!this.#proposed.has(value)) throw new Error(`${value} was never proposed`);
     const key = `${ballot.round}.${ballot.node}.${ballot.incarnation}`;
     const record = this.#ballots.get(key) ?? { value, voters: new Set<string>() };
-    if (record.value !== value) throw new Error(`B1: ballot ${key} is of two values`);
+    if (record.value !== value) throw new Error(`B1: ballot ${key} has two values`);
     this.#ballots.set(key, record);
     record.voters.add(id);
     if (this.#isQuorum(record.voters)) this.#choose(ballot, value);

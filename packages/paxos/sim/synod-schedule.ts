@@ -3,15 +3,15 @@ import type { Trace } from "@quorate/simulation";
 import { CORE_DEFAULTS, type Envelope, type SynodCluster } from "../test/synod-cluster.ts";
 import type { SynodSafety } from "./synod-safety.ts";
 
-/** Messages that may be under way; beyond, some are lost, as on a network. */
-const MAX_UNDER_WAY = 60;
+/** Maximum number of messages in flight. Beyond it, messages are dropped. */
+const MAX_IN_FLIGHT = 60;
 
 const LONGEST_BACKOFF_MS = CORE_DEFAULTS.maxBackoffMs;
 
-/** What may happen next, and how likely it is beside the others. Drawn anew for each run. */
+/** The kinds of step. Their weights are generated for each run. */
 type Step = "deliver" | "tick" | "write" | "propose" | "crash" | "wipe" | "cut" | "ballot";
 
-/** The most adverse scheduler there is: any message, write, tick or crash may come next. */
+/** An adversarial scheduler: any message, write, tick or crash may come next. */
 export class SynodSchedule {
   readonly #cluster: SynodCluster;
   readonly #safety: SynodSafety;
@@ -22,13 +22,13 @@ export class SynodSchedule {
   readonly #lossProbability: number;
   readonly #duplicationProbability: number;
   readonly #maxOvertaken: number;
-  /** How likely a message waits until it can pass. */
+  /** The probability that a message on a blocked link is delayed rather than dropped. */
   readonly #lateness: number;
   readonly #maxTickMs: number;
-  /** Whether disks are lost in this run. */
+  /** Whether this run wipes disks. */
   readonly #wipes: boolean;
   readonly #proposers: readonly string[];
-  /** As "from→to". */
+  /** Blocked links, as "from→to". */
   #blocked: ReadonlySet<string> = new Set();
   #proposals = 0;
 
@@ -63,10 +63,10 @@ export class SynodSchedule {
     ];
   }
 
-  /** Does one thing; returns whom it happened to. */
+  /** Runs one step and returns the affected node. */
   step(): string {
     const id = pick(this.#random, this.#cluster.nodes);
-    switch (this.#draw()) {
+    switch (this.#randomStep()) {
       case "deliver":
         return this.#deliver() ?? id;
       case "tick":
@@ -87,7 +87,7 @@ export class SynodSchedule {
         this.#cut();
         return id;
       case "ballot":
-        return this.#ballotCutShort(id);
+        return this.#partialBallot(id);
     }
   }
 
@@ -100,49 +100,49 @@ export class SynodSchedule {
   }
 
   /**
-   * A president that knows nothing begins a ballot, is heard by some at first and by others later, and
-   * gets only so far: so the acceptors come to have accepted different values in different ballots.
+   * Restarts a proposer and runs part of a ballot, with changing connectivity. Repeating this
+   * leaves the acceptors with different values from different ballots.
    */
-  #ballotCutShort(president: string): string {
-    this.#restart(president);
-    this.#trace.record(president, "ballot", "");
+  #partialBallot(proposer: string): string {
+    this.#restart(proposer);
+    this.#trace.record(proposer, "ballot", "");
     this.#trace.count("ballot cut short");
-    // What was under way may come late, or never.
+    // Messages in flight are either delayed or dropped.
     if (this.#random.next() < 0.5) this.#cluster.network.length = 0;
-    this.propose(president);
-    this.#hearEachOther(president);
-    this.#deliverSome(president);
-    this.#hearEachOther(president);
-    this.#deliverSome(president);
-    return president;
+    this.propose(proposer);
+    this.#connectSubset(proposer);
+    this.#deliverSome(proposer);
+    this.#connectSubset(proposer);
+    this.#deliverSome(proposer);
+    return proposer;
   }
 
-  /** Some, mostly a quorum, and nobody else. */
-  #hearEachOther(president: string): void {
+  /** Connects the proposer with a random subset of the nodes, usually a quorum. */
+  #connectSubset(proposer: string): void {
     const { nodes } = this.#cluster;
-    const heard = nodes.filter((id) => id === president || this.#random.next() < 0.6);
+    const connected = nodes.filter((id) => id === proposer || this.#random.next() < 0.6);
     this.#blocked = new Set(
       nodes.flatMap((from) =>
         nodes
-          .filter((to) => !heard.includes(from) || !heard.includes(to))
+          .filter((to) => !connected.includes(from) || !connected.includes(to))
           .map((to) => `${from}→${to}`),
       ),
     );
   }
 
-  #deliverSome(president: string): void {
+  #deliverSome(proposer: string): void {
     const most = 4 * this.#cluster.nodes.length;
     for (let left = integerBetween(this.#random, 0, most); left > 0; left--) {
       const to = this.#deliver();
-      // With nothing under way it has been outbid, and waits to try again.
-      if (to === undefined) this.#cluster.tick(president, LONGEST_BACKOFF_MS);
+      // With no messages in flight, the proposer was preempted and is backing off.
+      if (to === undefined) this.#cluster.tick(proposer, LONGEST_BACKOFF_MS);
       else if (this.#random.next() < 0.8) this.#cluster.completeWrites(to);
-      this.#safety.check(to ?? president);
-      if (this.#random.next() < 0.5) this.#cluster.completeWrites(president);
+      this.#safety.check(to ?? proposer);
+      if (this.#random.next() < 0.5) this.#cluster.completeWrites(proposer);
     }
   }
 
-  /** Mostly with its disk. */
+  /** Restarts a node, occasionally with a wiped disk. */
   #restart(id: string): void {
     if (this.#wipes && this.#random.next() < 0.1 && this.#mayWipe(id)) {
       this.#lose(id, "wipe", () => this.#cluster.wipe(id));
@@ -163,14 +163,14 @@ export class SynodSchedule {
   #deliver(): string | undefined {
     const { network } = this.#cluster;
     if (network.length === 0) return undefined;
-    if (network.length > MAX_UNDER_WAY) this.#drop(this.#take(network.length - 1));
+    if (network.length > MAX_IN_FLIGHT) this.#drop(this.#take(network.length - 1));
     const envelope = this.#take(Math.min(this.#maxOvertaken, network.length - 1));
     const { from, to, message } = envelope;
     if (this.#random.next() < this.#duplicationProbability) {
       this.#trace.count("message duplicated");
       network.push(envelope);
     }
-    if (this.#blocked.has(`${from}→${to}`)) return this.#holdUp(envelope);
+    if (this.#blocked.has(`${from}→${to}`)) return this.#delayOrDrop(envelope);
     if (this.#random.next() < this.#lossProbability) return this.#drop(envelope);
     this.#trace.record(to, `receive ${message.type}`, from);
     this.#cluster.deliver(envelope);
@@ -181,8 +181,8 @@ export class SynodSchedule {
     return this.#cluster.network.splice(integerBetween(this.#random, 0, last), 1)[0]!;
   }
 
-  /** What cannot pass comes late, or is lost. */
-  #holdUp(envelope: Envelope): string {
+  /** Delays or drops a message on a blocked link. */
+  #delayOrDrop(envelope: Envelope): string {
     if (this.#random.next() < this.#lateness) this.#cluster.network.push(envelope);
     else this.#drop(envelope);
     return envelope.to;
@@ -193,7 +193,7 @@ export class SynodSchedule {
     return to;
   }
 
-  /** Nobody is cut off any more, or a group is, or each from some others in some way. */
+  /** Heals the network, isolates a group, or cuts random directed links. */
   #cut(): void {
     const { nodes } = this.#cluster;
     const chance = this.#random.next();
@@ -212,7 +212,7 @@ export class SynodSchedule {
     );
   }
 
-  #draw(): Step {
+  #randomStep(): Step {
     let left = this.#random.next() * this.#weights.reduce((sum, [, weight]) => sum + weight, 0);
     for (const [step, weight] of this.#weights) if ((left -= weight) < 0) return step;
     return "deliver";

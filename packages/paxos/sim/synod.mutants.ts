@@ -59,12 +59,12 @@ const mutants: MutantsOfTarget = {
       file: `${CORE}/synod/learner.ts`,
       original: `    const { count, value } = this.#ballotOf(proposal);
     count.add(from, proposal.ballot);`,
-      planted: `    const same = this.#heard.find((heard) => heard.value === proposal.value);
+      planted: `    const same = this.#tallies.find((tally) => tally.value === proposal.value);
     const { count, value } = same ?? this.#ballotOf(proposal);
     count.add(from, count.ballot);`,
     },
     {
-      bug: "an answer that comes twice counts twice",
+      bug: "a duplicate response counts twice",
       firstSeed: 19,
       file: `${CORE}/quorum/node-set.ts`,
       original: "set | (1 << at)",
@@ -92,13 +92,13 @@ const mutants: MutantsOfTarget = {
       planted: "",
     },
     {
-      bug: "a new promise forgets what was accepted",
+      bug: "a new promise discards the accepted proposal",
       file: `${CORE}/acceptor-state.ts`,
       original: "{ promised: ballot, accepted: state.accepted }",
       planted: "{ promised: ballot, accepted: undefined }",
     },
     {
-      bug: "an acceptor answers one write too early",
+      bug: "an acceptor responds one write too early",
       file: "packages/replication/src/core/durability.ts",
       original: "findIndex(({ sequence }) => sequence > this.#proof.sequence)",
       planted: "findIndex(({ sequence }) => sequence > this.#proof.sequence + 1)",
@@ -117,7 +117,7 @@ const mutants: MutantsOfTarget = {
       planted: "sizeOf(set) >= phase2 - 1",
     },
     {
-      bug: "flexible quorums that need not meet are let through",
+      bug: "flexible quorums that may not intersect are accepted",
       file: `${CORE}/quorum/flexible-quorums.ts`,
       original: "phase1 + phase2 > nodes.length",
       planted: "phase1 + phase2 >= nodes.length",
@@ -130,25 +130,25 @@ const mutants: MutantsOfTarget = {
       planted: "2 * weightOf(set, byNode) >= total",
     },
     {
-      bug: "part of a row or column of the grid is a quorum",
+      bug: "a partial row or column of the grid is a quorum",
       file: `${CORE}/quorum/grid-quorums.ts`,
       original: "(set & quorum) === quorum",
       planted: "(set & quorum) !== 0",
     },
     {
-      bug: "a lost prepare or accept is never sent again",
+      bug: "a lost prepare or accept is never retransmitted",
       file: `${CORE}/synod/proposer.ts`,
       original: "if (this.#sinceSentMs >= this.#parts.retransmitMs) this.#send();",
       planted: "",
     },
     {
-      bug: "a learner that missed what is chosen does not ask",
+      bug: "a learner that missed the chosen value does not query the acceptors",
       file: `${CORE}/synod/learner.ts`,
       original: 'outbox.send(node, { type: "learn" });',
       planted: "void [node, outbox];",
     },
     {
-      bug: "a proposer that was outbid gives up",
+      bug: "a preempted proposer does not retry",
       firstSeed: 10,
       file: `${CORE}/synod/proposer.ts`,
       original: "if (this.#phase.remainingMs <= 0) this.#prepare();",

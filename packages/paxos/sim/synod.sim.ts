@@ -13,7 +13,7 @@ import { SynodSafety } from "./synod-safety.ts";
 import { SynodSchedule } from "./synod-schedule.ts";
 
 const STEPS = 400;
-/** Simulated time in which a healed cluster must have chosen: many times the longest backoff. */
+/** Simulated time within which a healed cluster must choose: many times the longest backoff. */
 const MAX_HEALED_MS = 60_000;
 const HOP_MS = 10;
 const COVERAGE = [
@@ -29,8 +29,9 @@ const COVERAGE = [
 ] as const;
 
 /**
- * The Synod's core alone, without driver, disk format or network: one value, under a scheduler that does
- * its worst. What only the order of messages, writes and crashes can break is found here.
+ * Simulates the Synod's core without the driver, the disk format or a transport, under an
+ * adversarial scheduler. It finds bugs that depend only on the order of messages, writes and
+ * crashes.
  */
 class SynodRun {
   readonly #mode: TargetOptions["mode"];
@@ -40,7 +41,7 @@ class SynodRun {
   readonly #safety: SynodSafety;
   readonly #schedule: SynodSchedule;
   readonly #trace: Trace;
-  /** For good cut off at the end, each link by a draw of its own. */
+  /** Nodes that stay partitioned at the end. Each of their links is cut at random. */
   readonly #lost: ReadonlySet<string>;
   readonly #cutLinks: ReadonlySet<string>;
   #steps = 0;
@@ -96,7 +97,7 @@ class SynodRun {
     return failure ? { ...result, failure } : result;
   }
 
-  /** As many as the others can do without. */
+  /** Picks as many nodes as can be lost while the rest still form quorums. */
   #drawLost(candidates: readonly string[]): ReadonlySet<string> {
     const lost = new Set<string>();
     for (const id of candidates) {
@@ -106,7 +107,7 @@ class SynodRun {
     return lost;
   }
 
-  /** Who votes and will be there at the end, when `without` does not. */
+  /** Returns the voters that stay connected at the end, excluding `without`. */
   #voters(without?: string): ReadonlySet<string> {
     return new Set(
       this.#cluster.nodes.filter(
@@ -119,7 +120,7 @@ class SynodRun {
     return this.#drawn.isPhase1Quorum(members) && this.#drawn.isPhase2Quorum(members);
   }
 
-  /** All but the lost work again: if they are enough, all of them must learn what is chosen. */
+  /** Heals all nodes but the lost ones. If they form quorums, all must learn the chosen value. */
   #heal(): void {
     const cluster = this.#cluster;
     const healed = cluster.nodes.filter((id) => !this.#lost.has(id));
@@ -135,7 +136,7 @@ class SynodRun {
     this.#cover("healed and chosen");
   }
 
-  /** Time passes, and every message that is under way arrives. */
+  /** Delivers every message in flight, then advances time. */
   #hop(): void {
     const cluster = this.#cluster;
     const arriving = cluster.network;

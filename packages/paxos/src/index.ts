@@ -1,6 +1,6 @@
 /**
- * Paxos in three layers over one synchronous core: the single-decree Synod here, a register without a
- * leader in `./register`, a replicated log in `./log`.
+ * Paxos in three forms that share one synchronous core: the single-decree Synod in this entry
+ * point, a leaderless register in `./register`, and a replicated log in `./log`.
  *
  * @packageDocumentation
  */

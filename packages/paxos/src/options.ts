@@ -1,55 +1,71 @@
+import { type OptionRules, required } from "@quorate/runtime/options";
 import {
   MAX_NODES_CHECKED,
+  QUORUM_SYSTEM,
   type QuorumSystem,
   requireIntersection,
+  requireNodes,
 } from "./core/quorum/quorum-system.ts";
-import { PaxosError } from "./paxos-error.ts";
+import { NODE_RULES, POSITIVE_INTEGER, requireConsistent } from "./node-options.ts";
+import { validate } from "./paxos-error.ts";
 
-/** How a node of the Synod behaves. The same on all nodes, but for `directory` and `bootstrap`. */
+/** Options for `createSynodNode`. Use the same on all nodes, except `directory` and `bootstrap`. */
 export interface SynodOptions {
-  /** Who accepts, and who of them must. A node that is none of them proposes and learns only. */
+  /** The acceptors and their quorums. A node that is not an acceptor only proposes and learns. */
   readonly quorums: QuorumSystem;
-  /** Where this node keeps its data; made when it does not exist. One node a directory. */
+  /** Data directory. Each node needs its own; it is created if missing. */
   readonly directory: string;
   /**
-   * True when this node starts for the first time ever. Then its empty directory says that it has never
-   * promised anything. Otherwise an empty directory says that its data was lost: it proposes and learns,
-   * but votes never again, since it could break promises it no longer knows of. Without effect on a
-   * directory that has data.
+   * Pass true only on the node's very first start, when its empty directory means that it has
+   * promised nothing. Otherwise an empty directory means that the data was lost. The node then
+   * proposes and learns but never votes again, because it could break earlier promises. Ignored if
+   * the directory has data.
    *
    * @default false
    */
   readonly bootstrap?: boolean;
   /**
-   * The name of what is decided, of 1 to 64 letters, digits, dots, underscores and hyphens, when several
-   * nodes share a transport.
+   * Distinguishes Synods that share a transport: 1 to 64 letters, digits, dots, underscores and
+   * hyphens.
    *
    * @default "synod"
    */
   readonly name?: string;
-  /** Milliseconds after which a message without an answer is sent again; from 1. @default 100 */
+  /** Delay before an unanswered message is resent, in ms. @default 100 */
   readonly retransmitMs?: number;
-  /** Milliseconds: the most that is waited after the first refusal; from 1. @default 50 */
+  /** Upper bound of the random backoff after the first rejected ballot, in ms. @default 50 */
   readonly minBackoffMs?: number;
-  /** Milliseconds: the most after many; far above two round trips and writes. @default 3_000 */
+  /**
+   * Upper bound of the backoff after many rejections, in ms. Set it far above the time of two round
+   * trips and two disk writes.
+   *
+   * @default 3_000
+   */
   readonly maxBackoffMs?: number;
-  /** At least 1 KiB below the transport's `maxMessageBytes`; at most 60 MiB. @default 1 MiB */
+  /**
+   * Maximum size of a value. At most 60 MiB, and at least 1 KiB below the transport's
+   * `maxMessageBytes`.
+   *
+   * @default 1 MiB
+   */
   readonly maxValueBytes?: number;
-  /** Callers that may wait for the value; more are `overloaded`. @default 10_000 */
+  /** Maximum number of waiting calls. Further calls reject with `overloaded`. @default 10_000 */
   readonly maxWaiting?: number;
 }
 
 export type ValidatedSynodOptions = Required<SynodOptions>;
 
-/** Part of a protocol's name, so without a slash, and short enough for any transport. */
-const NAME = /^[A-Za-z0-9._-]{1,64}$/;
-/** What a message has besides its value, at most: three ballots, with names of 255 bytes. */
-const MESSAGE_OVERHEAD_BYTES = 1_024;
-/** Below the write-ahead log's largest record, 64 MiB. */
-const LARGEST_VALUE_BYTES = 60 * 1024 * 1024;
+const RULES: OptionRules<SynodOptions> = {
+  quorums: required(QUORUM_SYSTEM),
+  ...NODE_RULES,
+  maxWaiting: POSITIVE_INTEGER,
+};
 
-/** Every default filled in, every field checked; the one place where options are validated. */
-export function validated(
+/** Upper bound on a message's size without its value: three ballots with 255-byte names. */
+const MESSAGE_OVERHEAD_BYTES = 1_024;
+
+/** Validates the options and applies the defaults. */
+export function resolveSynodOptions(
   options: SynodOptions,
   transport: { readonly maxMessageBytes: number },
 ): ValidatedSynodOptions {
@@ -61,28 +77,10 @@ export function validated(
     maxBackoffMs: 3_000,
     maxValueBytes: 1024 * 1024,
     maxWaiting: 10_000,
-    ...options,
+    ...validate.options("createSynodNode", options, RULES),
   };
-  for (const [name, value] of Object.entries(all)) {
-    if (typeof value !== "number") continue;
-    const isWhole = Number.isSafeInteger(value) && value >= 1;
-    requireThat(isWhole, `${name} must be a whole number from 1, not ${value}`);
-  }
-  requireThat(all.directory !== "", "directory must not be empty");
-  requireThat(NAME.test(all.name), `name must be 1 to 64 letters or digits, not ${all.name}`);
-  requireThat(
-    all.minBackoffMs <= all.maxBackoffMs,
-    `minBackoffMs (${all.minBackoffMs}) must be at most maxBackoffMs (${all.maxBackoffMs})`,
-  );
-  const most = Math.min(transport.maxMessageBytes - MESSAGE_OVERHEAD_BYTES, LARGEST_VALUE_BYTES);
-  requireThat(
-    all.maxValueBytes <= most,
-    `maxValueBytes must be at most ${most}, with this transport, not ${all.maxValueBytes}`,
-  );
+  requireConsistent(all, transport.maxMessageBytes - MESSAGE_OVERHEAD_BYTES);
+  requireNodes(all.quorums.nodes, "quorums.nodes");
   if (all.quorums.nodes.length <= MAX_NODES_CHECKED) requireIntersection(all.quorums);
   return all;
-}
-
-function requireThat(holds: boolean, message: string): void {
-  if (!holds) throw new PaxosError("invalid-option", message);
 }

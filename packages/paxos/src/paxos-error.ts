@@ -1,19 +1,20 @@
 import { brandError, QuorateError } from "@quorate/runtime/errors";
+import { Validator } from "@quorate/runtime/options";
 
 /**
- * Why a node cannot start or go on, or a call failed. A closed list:
+ * The complete list of error codes:
  *
- * - `invalid-option`: an option or argument is out of its range; the message names it.
- * - `too-large`: a value is above `maxValueBytes`. Nothing was done.
- * - `overloaded`: too many callers wait already. Nothing was done.
+ * - `invalid-option`: an option or argument is invalid. The message names it.
+ * - `too-large`: a value exceeds `maxValueBytes`. Nothing was proposed.
+ * - `overloaded`: too many calls are waiting. Nothing was proposed.
  * - `not-started`: `start` was not called, or has not resolved.
- * - `stopped`: the node was stopped, or had to stop by itself (`cause`). What was under way may
- *   still happen.
- * - `wrong-directory`: the data belongs to another node.
- * - `damaged`: a file holds what was not written there, or lacks what was; nothing was changed.
- * - `storage-failed`: a write failed. Final: the node has stopped, and must be opened anew.
- * - `invariant-broken`: the algorithm broke a promise. Final, as above.
- * - `malformed`: bytes are not what this version of the program writes or sends.
+ * - `stopped`: the node was stopped, or failed (see `cause`). Proposals in flight may still take
+ *   effect.
+ * - `wrong-directory`: the data belongs to another node or another cluster.
+ * - `damaged`: a file is corrupt or incomplete. Nothing was changed.
+ * - `storage-failed`: a disk operation failed. The node has stopped; create a new one to resume.
+ * - `invariant-broken`: an internal invariant was violated. The node has stopped.
+ * - `malformed`: a message or record cannot be decoded by this version.
  */
 export type PaxosErrorCode =
   | "invalid-option"
@@ -27,7 +28,7 @@ export type PaxosErrorCode =
   | "invariant-broken"
   | "malformed";
 
-/** The only error that this package throws of its own. */
+/** The error class of the Synod, the register and the quorum systems. */
 export class PaxosError extends QuorateError<PaxosErrorCode> {
   static {
     brandError(this, "PaxosError");
@@ -36,7 +37,11 @@ export class PaxosError extends QuorateError<PaxosErrorCode> {
   override readonly name = "PaxosError";
 }
 
-/** For bytes that are not what they should be. */
+export const validate: Validator = new Validator(
+  (message) => new PaxosError("invalid-option", message),
+);
+
+/** Creates the error for bytes that cannot be decoded. */
 export function malformed(reason: string): PaxosError {
   return new PaxosError("malformed", reason);
 }

@@ -49,7 +49,7 @@ describe("the acceptor's rules", () => {
           const of = request.kind === "prepare" ? request.ballot : request.proposal.ballot;
           const next =
             request.kind === "prepare" ? promise(state, of) : accept(state, request.proposal);
-          // A second way to say it: it answers iff nothing higher was answered before.
+          // Equivalently: it responds if and only if it has not responded to a higher ballot.
           expect(next !== undefined).toBe(!highest || compareBallots(of, highest) >= 0);
           if (!next) continue;
           state = next;
@@ -68,12 +68,12 @@ describe("the acceptor's rules", () => {
     expect(accept(high, { ballot: ballot(1), value: "tea" })).toBeUndefined();
   });
 
-  it("a promise takes nothing back: what was accepted stays until another is accepted", () => {
+  it("a promise keeps the accepted proposal until another is accepted", () => {
     const state = accept<string>(UNTOUCHED, { ballot: ballot(1), value: "noodles" })!;
     expect(promise(state, ballot(7))).toEqual({ promised: ballot(7), accepted: state.accepted });
   });
 
-  it("a message that comes twice is answered twice, and changes nothing", () => {
+  it("a duplicate request succeeds and changes nothing", () => {
     const promised = promise<string>(UNTOUCHED, ballot(1))!;
     expect(promise(promised, ballot(1))).toBe(promised);
     const accepted = accept(promised, { ballot: ballot(1), value: "noodles" })!;
@@ -98,7 +98,7 @@ describe("counting promises", () => {
     );
   });
 
-  it("not the first and not the most frequent value", () => {
+  it("the highest ballot wins over the first and the most frequent value", () => {
     const five = majorityQuorums(["a", "b", "c", "d", "e"]);
     const count = new PromiseCount<string>(five, ballot(9));
     count.add("a", ballot(9), { ballot: ballot(1), value: "tea" });
@@ -115,7 +115,7 @@ describe("counting promises", () => {
     expect([count.isQuorum, count.highest, count.has("a")]).toEqual([false, undefined, false]);
   });
 
-  it("each acceptor counts once, a stranger never", () => {
+  it("each acceptor counts once, and a non-member never", () => {
     const promises = new PromiseCount<string>(quorums, ballot(1));
     const accepts = new AcceptCount(quorums, ballot(1));
     const answers = [
@@ -133,7 +133,7 @@ describe("counting promises", () => {
     expect([promises.isQuorum, accepts.isQuorum]).toEqual([true, true]);
   });
 
-  it("counts as a set of pairs would", () => {
+  it("counts like a naive set of pairs", () => {
     const answer = fc.record({ from: fc.constantFrom("a", "b", "c", "x"), ballot: anyBallot });
     fc.assert(
       fc.property(anyBallot, fc.array(answer), (own, answers) => {

@@ -19,7 +19,7 @@ const ballot: fc.Arbitrary<Ballot> = fc.record({
 });
 
 describe("ballots", () => {
-  it("are totally ordered, and two that are neither higher nor lower are the same", () => {
+  it("are totally ordered, and compare as equal only if they are the same", () => {
     fc.assert(
       fc.property(ballot, ballot, ballot, (a, b, c) => {
         expect(Math.sign(compareBallots(a, b))).toBe(-Math.sign(compareBallots(b, a)) + 0);
@@ -60,7 +60,7 @@ describe("ballots", () => {
     );
   });
 
-  it("whoever lost its data is born anew, does not vote, and reuses no incarnation", () => {
+  it("a wiped node gets a new storage ID, does not vote, and reuses no incarnation", () => {
     const random = seededRandom("births");
     const first = born("a", true, random);
     const second = born("a", false, random);

@@ -6,7 +6,7 @@ import { describe, expect, it } from "vitest";
 const EXAMPLE = join(import.meta.dirname, "../examples/five-nodes-over-tcp.ts");
 
 describe("the example of five nodes over TCP", () => {
-  it("decides one value while two are down, and draws how", async () => {
+  it("chooses one value while two nodes are down, and prints the messages", async () => {
     const args = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register", EXAMPLE];
     const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: 120_000 });
     const lines = stdout.trimEnd().split("\n");

@@ -25,8 +25,8 @@ const message = fc.oneof(
   of("chosen", { value }),
 );
 
-describe("messages as bytes", () => {
-  it("every message comes back as it was", () => {
+describe("the message codec", () => {
+  it("every message round-trips", () => {
     fc.assert(
       fc.property(message, (sent) => {
         expect(decodeMessage(encodeMessage(sent))).toEqual(sent);
@@ -34,14 +34,14 @@ describe("messages as bytes", () => {
     );
   });
 
-  it("the first byte is the version, and another version is refused", () => {
+  it("the first byte is the version, and another version is rejected", () => {
     const bytes = encodeMessage({ type: "learn" }).slice();
     expect([...bytes]).toEqual([1, 5]);
     bytes[0] = 2;
-    expect(() => decodeMessage(bytes)).toThrow(/version 2 of messages is not known, only 1/);
+    expect(() => decodeMessage(bytes)).toThrow(/unsupported message version 2; expected 1/);
   });
 
-  it("a message that was cut or extended anywhere is refused with a typed error", () => {
+  it("a truncated or extended message is rejected with a typed error", () => {
     const malformed = expect.objectContaining({ code: "malformed" });
     fc.assert(
       fc.property(message, fc.nat(), (sent, cut) => {
@@ -52,7 +52,7 @@ describe("messages as bytes", () => {
     );
   });
 
-  it("garbage is refused with a typed error, or is a message; nothing else is thrown", () => {
+  it("random bytes either decode or throw a typed error", () => {
     const garbage = fc.uint8Array({ maxLength: 200 }).map((bytes) => {
       if (bytes.length > 1) [bytes[0], bytes[1]] = [1, bytes[1]! % 8];
       return bytes;

@@ -21,8 +21,8 @@ function allSets({ nodes }: QuorumSystem): NodeSet[] {
   return Array.from({ length: 2 ** nodes.length }, (_, set) => set);
 }
 
-/** Brute force: every pair of quorums, one of each phase. */
-function alwaysMeet(quorums: QuorumSystem): boolean {
+/** Checks by brute force that every phase-1 quorum intersects every phase-2 quorum. */
+function alwaysIntersect(quorums: QuorumSystem): boolean {
   const phase2 = allSets(quorums).filter((set) => quorums.isPhase2Quorum(set));
   return allSets(quorums)
     .filter((set) => quorums.isPhase1Quorum(set))
@@ -54,15 +54,15 @@ const grid = fc
 const anySystem = fc.oneof(majority, weighted, flexible, grid);
 
 describe("quorum systems", () => {
-  it("B2, Flexible Paxos §3: every phase-1 quorum meets every phase-2 quorum, by brute force", () => {
+  it("B2, Flexible Paxos §3: every phase-1 quorum intersects every phase-2 quorum, by brute force", () => {
     fc.assert(
       fc.property(anySystem, (quorums) => {
-        expect(alwaysMeet(quorums)).toBe(true);
+        expect(alwaysIntersect(quorums)).toBe(true);
       }),
     );
   });
 
-  it("all nodes together are a quorum of both phases, and nobody is of none", () => {
+  it("all nodes are a quorum in both phases, and the empty set in neither", () => {
     fc.assert(
       fc.property(anySystem, (quorums) => {
         const everybody = 2 ** quorums.nodes.length - 1;
@@ -72,7 +72,7 @@ describe("quorum systems", () => {
     );
   });
 
-  it("a set with more nodes than a quorum is a quorum", () => {
+  it("a superset of a quorum is a quorum", () => {
     fc.assert(
       fc.property(anySystem, fc.nat(), (quorums, drawn) => {
         for (const set of allSets(quorums)) {
@@ -84,12 +84,12 @@ describe("quorum systems", () => {
     );
   });
 
-  it("Flexible Paxos: sizes are refused exactly when quorums of them could miss each other", () => {
+  it("Flexible Paxos: sizes are rejected exactly when their quorums may not intersect", () => {
     for (let nodes = 1; nodes <= 6; nodes++) {
       for (let phase1 = 1; phase1 <= nodes; phase1++) {
         for (let phase2 = 1; phase2 <= nodes; phase2++) {
           const make = (): QuorumSystem => flexibleQuorums(names(nodes), { phase1, phase2 });
-          if (phase1 + phase2 > nodes) expect(alwaysMeet(make())).toBe(true);
+          if (phase1 + phase2 > nodes) expect(alwaysIntersect(make())).toBe(true);
           else expect(make).toThrow(PaxosError);
         }
       }
@@ -118,10 +118,12 @@ describe("quorum systems", () => {
     expect(quorums.isPhase2Quorum(setOf("a", "b", "c"))).toBe(false);
   });
 
-  it("quorums of one's own that can miss each other are found, and named", () => {
+  it("custom quorums that do not intersect are found and named", () => {
     const anyOne = (set: NodeSet): boolean => set !== 0;
     const own = { nodes: names(3), isPhase1Quorum: anyOne, isPhase2Quorum: anyOne };
-    expect(() => requireIntersection(own)).toThrow(/the phase-1 quorum of n1 misses .* n2, n3/);
+    expect(() => requireIntersection(own)).toThrow(
+      /the phase-1 quorum of n1 does not intersect .* n2, n3/,
+    );
     fc.assert(
       fc.property(anySystem, (quorums) => {
         expect(() => requireIntersection(quorums)).not.toThrow();
@@ -135,9 +137,14 @@ describe("quorum systems", () => {
     ["32 nodes", () => majorityQuorums(names(32))],
     ["rows of different lengths", () => gridQuorums([["a"], ["b", "c"]])],
     ["no weight at all", () => weightedQuorums({ a: 0 })],
-    ["half a weight", () => weightedQuorums({ a: 0.5 })],
-    ["a quorum of nobody", () => flexibleQuorums(names(3), { phase1: 3, phase2: 0 })],
-  ])("%s is refused", (_, make) => {
+    ["a string as the nodes", () => majorityQuorums("abc" as never)],
+    ["numbers as names", () => majorityQuorums([1, 2, 3] as never)],
+    ["missing sizes", () => flexibleQuorums(names(3), undefined as never)],
+    ["a flat grid", () => gridQuorums(["a", "b"] as never)],
+    ["an array of weights", () => weightedQuorums([1, 2] as never)],
+    ["a fractional weight", () => weightedQuorums({ a: 0.5 })],
+    ["an empty quorum", () => flexibleQuorums(names(3), { phase1: 3, phase2: 0 })],
+  ])("%s is rejected", (_, make) => {
     expect(make).toThrow(expect.objectContaining({ code: "invalid-option" }));
   });
 

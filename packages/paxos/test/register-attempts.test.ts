@@ -3,18 +3,18 @@ import { describe, expect, it } from "vitest";
 import { NO_BALLOT } from "../src/index.ts";
 import { Attempts } from "../src/register/core/attempts.ts";
 import { type Cell, type Mark, MAX_MARKS, written } from "../src/register/core/cell.ts";
-import { everybodyOf, quorumsOf } from "../src/register/core/config-quorums.ts";
+import { unanimousQuorumsOf, quorumsOf } from "../src/register/core/config-quorums.ts";
 import { nodesOf, type RegisterConfig } from "../src/register/core/register-config.ts";
 import { parseVersion, showVersion } from "../src/register/core/version.ts";
 
 const OWN = 1_000;
 const VALUE = new Uint8Array(1);
 
-describe("what became of an attempt", () => {
-  // A second implementation: the whole history of the key, which nobody keeps.
+describe("tracing an earlier attempt", () => {
+  // The reference implementation keeps the key's whole history.
   const others = fc.array(fc.integer({ min: 1, max: 12 }), { maxLength: 30 });
 
-  it("is never told wrong, and is known whenever fewer writers than MAX_MARKS came after it", () => {
+  it("is never wrong, and is conclusive while fewer than MAX_MARKS writers followed", () => {
     fc.assert(
       fc.property(others, others, fc.boolean(), (before, after, isChosen) => {
         let sequence = 0;
@@ -36,7 +36,7 @@ describe("what became of an attempt", () => {
     );
   });
 
-  it("is not known where the key was forgotten in between", () => {
+  it("is inconclusive if the key was garbage-collected in between", () => {
     const attempts = new Attempts<string>(OWN);
     attempts.add(undefined, 5, 1, "done");
     expect(attempts.trace(undefined, 4).kind).toBe("none");
@@ -45,7 +45,7 @@ describe("what became of an attempt", () => {
     expect(attempts.trace(anew, 0).kind).toBe("lost-track");
   });
 
-  it("a later attempt at the same is told apart from an earlier one", () => {
+  it("distinguishes a retry from the earlier attempt", () => {
     const attempts = new Attempts<string>(OWN);
     attempts.add(undefined, 5, 1, "first");
     attempts.add(undefined, 6, 2, "second");
@@ -64,15 +64,15 @@ describe("the quorums of a configuration", () => {
     next: RegisterConfig["members"] | undefined,
   ): RegisterConfig => ({ epoch: 0, members: some, next, forgotten: NO_BALLOT });
 
-  it("growing the accept set: whatever is chosen in a step is seen by each promise of the next", () => {
+  it("every phase-1 quorum of a step sees the values chosen in the previous step", () => {
     fc.assert(
       fc.property(members, members, (from, to) => {
         const steps = [config(from, undefined), config(from, to), config(to, undefined)];
         for (const [at, step] of steps.entries()) {
           for (const later of steps.slice(at, at + 2)) {
-            // From the first step to the second, and within each, by intersection; from the second to
-            // the third, since all keys were written in the second.
-            expect(meet(step, later)).toBe(true);
+            // Quorums intersect within each step and from the first to the second. From the second
+            // to the third, safety holds because the second step rewrote all keys.
+            expect(intersect(step, later)).toBe(true);
           }
         }
       }),
@@ -80,24 +80,26 @@ describe("the quorums of a configuration", () => {
     );
   });
 
-  it("everybody is everybody", () => {
-    const quorums = everybodyOf(
+  it("a unanimous quorum needs all old and new members", () => {
+    const quorums = unanimousQuorumsOf(
       config([{ node: "a", birth: 0, joined: 0 }], [{ node: "b", birth: 1, joined: 0 }]),
     );
     expect([1, 2, 3].map((set) => quorums.isPhase2Quorum(set))).toEqual([false, false, true]);
   });
 
-  /** Looks at all sets: does each phase-1 quorum of `later` have a node of each phase-2 one of `step`? */
-  function meet(step: RegisterConfig, later: RegisterConfig): boolean {
-    const [writers, readers] = [quorumsOf(step), quorumsOf(later)];
-    const [ofWriters, ofReaders] = [nodesOf(step), nodesOf(later)];
+  /** Whether every phase-1 quorum of `later` intersects every phase-2 quorum of `step`. */
+  function intersect(step: RegisterConfig, later: RegisterConfig): boolean {
+    const writers = quorumsOf(step);
+    const readers = quorumsOf(later);
+    const writerNodes = nodesOf(step);
+    const readerNodes = nodesOf(later);
     const asReaders = (set: number): number =>
-      ofWriters.reduce((sum, node, at) => {
-        const other = ofReaders.indexOf(node);
+      writerNodes.reduce((sum, node, at) => {
+        const other = readerNodes.indexOf(node);
         return set & (1 << at) && other !== -1 ? sum | (1 << other) : sum;
       }, 0);
-    const everybody = 2 ** ofReaders.length - 1;
-    for (let set = 0; set < 2 ** ofWriters.length; set++) {
+    const everybody = 2 ** readerNodes.length - 1;
+    for (let set = 0; set < 2 ** writerNodes.length; set++) {
       if (!writers.isPhase2Quorum(set)) continue;
       if (readers.isPhase1Quorum(everybody & ~asReaders(set))) return false;
     }
@@ -106,7 +108,7 @@ describe("the quorums of a configuration", () => {
 });
 
 describe("versions", () => {
-  it("come back as they were", () => {
+  it("round-trip through their string form", () => {
     const number = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });
     fc.assert(
       fc.property(number, number, (incarnation, sequence) => {
@@ -114,6 +116,6 @@ describe("versions", () => {
         expect(parseVersion(showVersion(mark))).toEqual(mark);
       }),
     );
-    expect(() => parseVersion("tea")).toThrow(/not a version/);
+    expect(() => parseVersion("tea")).toThrow(/version must be/);
   });
 });

@@ -24,7 +24,7 @@ export { isolated } from "@quorate/sim/stepped-cores";
 
 export type Envelope = Packet<Frame>;
 
-/** What a node's disk has, and the writes that are under way. */
+/** A node's durable state and its writes in flight. */
 interface RegisterDisk {
   identity: Identity | undefined;
   config: RegisterConfig;
@@ -46,9 +46,9 @@ export const CORE_DEFAULTS: RegisterCoreOptions = {
   maxPendingBytes: 1_000_000,
 };
 
-const FOR_EVER = Number.POSITIVE_INFINITY;
+const NO_DEADLINE = Number.POSITIVE_INFINITY;
 
-/** Cores with the disks that they start from and read. */
+/** Register cores with simulated disks. */
 export class RegisterCluster extends SteppedCores<
   Frame,
   Persisted,
@@ -79,7 +79,7 @@ export class RegisterCluster extends SteppedCores<
     for (const id of nodes) this.wipe(id, true);
   }
 
-  /** Starts a node from what is on its disk; what was not written is lost. */
+  /** Starts a node from its disk. Writes in flight are lost. */
   boot(id: string, isBootstrap = false): void {
     const disk = this.disk(id);
     const random = seededRandom(`${this.#seed}/${id}/${this.#boots++}`);
@@ -89,7 +89,7 @@ export class RegisterCluster extends SteppedCores<
     this.cores.set(id, new RegisterCore(this.#options, { identity, config, forgotten }, random));
   }
 
-  /** A node loses its disk, and starts again. */
+  /** Restarts a node with an empty disk. */
   wipe(id: string, isBootstrap = false): void {
     this.disks.set(id, {
       identity: undefined,
@@ -127,14 +127,14 @@ export class RegisterCluster extends SteppedCores<
     return this.outcomes.get(operation);
   }
 
-  /** Submits, and lets time pass until it has an outcome. */
+  /** Submits an operation and advances time until it has an outcome. */
   do(id: string, operation: Operation, withinMs = 10_000): unknown {
     this.submit(id, operation);
     for (let ms = 0; ms < withinMs && !this.outcomes.has(operation); ms += 100) this.run(100);
     return this.outcomes.get(operation);
   }
 
-  /** All that was sent of a kind so far, a line for each node that was to get it. */
+  /** Returns all items of a type sent so far, once per recipient. */
   sentOf<T extends Item["type"]>(type: T): (Extract<Item, { type: T }> & { to: string })[] {
     return this.sent.flatMap(({ to, message }) =>
       message.kind === "items"
@@ -160,21 +160,21 @@ export function bytes(value: string): Uint8Array {
   return new TextEncoder().encode(value);
 }
 
-function made(
+function createOperation(
   key: string,
   kind: Operation["kind"],
   decide: (current: Current) => Decision<unknown>,
 ): Operation {
-  return { key, kind, decide, deadlineMs: FOR_EVER };
+  return { key, kind, decide, deadlineMs: NO_DEADLINE };
 }
 
 export function read(key: string): Operation {
-  return made(key, "read", ({ value }) => ({ kind: "keep", result: text(value) }));
+  return createOperation(key, "read", ({ value }) => ({ kind: "keep", result: text(value) }));
 }
 
 export function put(key: string, value: string | null): Operation {
   const next = value === null ? undefined : bytes(value);
-  return made(key, "write", (current) => ({
+  return createOperation(key, "write", (current) => ({
     kind: "change",
     value: next,
     result: () => (value === null ? current.value !== undefined : undefined),
@@ -182,14 +182,14 @@ export function put(key: string, value: string | null): Operation {
 }
 
 export function append(key: string, more: string): Operation {
-  return made(key, "write", ({ value }) => {
+  return createOperation(key, "write", ({ value }) => {
     const all = (text(value) ?? "") + more;
     return { kind: "change", value: bytes(all), result: () => all };
   });
 }
 
 export function compareAndSet(key: string, expected: string | null, update: string): Operation {
-  return made(key, "write", ({ value }) =>
+  return createOperation(key, "write", ({ value }) =>
     text(value) === expected
       ? { kind: "change", value: bytes(update), result: () => true }
       : { kind: "keep", result: false },
@@ -197,10 +197,10 @@ export function compareAndSet(key: string, expected: string | null, update: stri
 }
 
 export function collect(key: string): Operation {
-  return made(key, "collect", () => ({ kind: "keep", result: true }));
+  return createOperation(key, "collect", () => ({ kind: "keep", result: true }));
 }
 
-/** Writes again what is there, so that acceptors have it that had not. */
+/** Rewrites the current value, which copies it to acceptors that are missing it. */
 export function carry(key: string): Operation {
-  return made(key, "write", () => ({ kind: "keep", result: true }));
+  return createOperation(key, "write", () => ({ kind: "keep", result: true }));
 }

@@ -36,11 +36,16 @@ const item: fc.Arbitrary<Item> = fc.oneof(
   fc.record({ type: fc.constant("forget" as const), id: number, key, ballot }),
   fc.record({
     type: fc.constant("promise" as const),
-    ...{ id: number, ballot, accepted, forgotten: fc.nat() },
+    id: number,
+    ballot,
+    accepted,
+    forgotten: fc.nat(),
   }),
   fc.record({
     type: fc.constant("accepted" as const),
-    ...{ id: number, ballot, promisedNext: fc.boolean() },
+    id: number,
+    ballot,
+    promisedNext: fc.boolean(),
   }),
   fc.record({ type: fc.constant("answer" as const), id: number, accepted }),
   fc.record({ type: fc.constant("forgotten" as const), id: number, ballot }),
@@ -61,8 +66,8 @@ const frame: fc.Arbitrary<Frame> = fc.oneof(
   }),
 );
 
-describe("frames as bytes", () => {
-  it("every frame comes back as it was, in pieces that are no larger than they may be", () => {
+describe("the frame codec", () => {
+  it("every frame round-trips, in pieces within the size limit", () => {
     fc.assert(
       fc.property(frame, fc.integer({ min: 1, max: 2_000 }), (sent, maxBytes) => {
         const pieces = encodeFrame(sent, maxBytes);
@@ -82,7 +87,7 @@ describe("frames as bytes", () => {
     );
   });
 
-  it("no bytes do more than be refused, or be a frame", () => {
+  it("random bytes either decode or throw a typed error", () => {
     fc.assert(
       fc.property(frame, fc.nat(), fc.nat(255), (sent, at, byte) => {
         const bytes = encodeFrame(sent, 1_000_000)[0]!.slice();
@@ -97,8 +102,8 @@ describe("frames as bytes", () => {
   });
 });
 
-describe("what the change of members asks, as bytes", () => {
-  it("comes back as it was", () => {
+describe("the membership protocol", () => {
+  it("round-trips", () => {
     fc.assert(
       fc.property(fc.array(key), ballot, number, (keys, forgotten, cursor) => {
         for (const request of [

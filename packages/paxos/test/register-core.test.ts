@@ -19,7 +19,7 @@ function committed(result: unknown): unknown {
   return { kind: "committed", result };
 }
 
-/** A node's part of the network is held back, item by item. */
+/** Returns a filter that holds back frames with items of these types. */
 function without(...types: Item["type"][]): (envelope: Envelope) => boolean {
   return ({ message }) =>
     message.kind !== "items" || !message.items.some(({ type }) => types.includes(type));
@@ -54,20 +54,20 @@ describe("one key", () => {
     expect(cluster.do("n2", read("k"))).toEqual(committed("01234"));
   });
 
-  it("a read of what a quorum agrees on takes one round trip, and writes nothing", () => {
+  it("a read on which a quorum agrees takes one round trip and writes nothing", () => {
     const cluster = new RegisterCluster(NODES);
     cluster.do("n1", put("k", "tea"));
     const before = cluster.sentOf("prepare").length + cluster.sentOf("accept").length;
     expect(cluster.do("n2", read("k"))).toEqual(committed("tea"));
     expect(cluster.do("n1", put("k", "noodles"))).toEqual(committed(undefined));
     const after = cluster.sentOf("prepare").length + cluster.sentOf("accept").length;
-    expect(after).toBe(before + 2); // the second write's accepts: its promises were not disturbed
+    expect(after).toBe(before + 2); // Only accepts: the read did not invalidate the promises.
   });
 
-  it("acceptors that disagree make a read a ballot, which finishes what was begun", () => {
+  it("if acceptors disagree, a read runs a ballot that completes the pending write", () => {
     const cluster = new RegisterCluster(NODES);
     cluster.do("n1", put("k", "old"));
-    // Only n3 gets to accept the new value; then n1 is gone.
+    // Only n3 accepts the new value, and then n1 is cut off.
     cluster.delivers = ({ from, to }) => from === "n1" && to === "n3";
     cluster.submit("n1", put("k", "new"));
     cluster.settle();
@@ -77,7 +77,7 @@ describe("one key", () => {
     expect(cluster.do("n2", read("k"))).toEqual(committed("new"));
   });
 
-  it("operations of one node on one key queue up, and go together in the next ballot", () => {
+  it("a node's queued operations on one key share the next ballot", () => {
     const cluster = new RegisterCluster(NODES);
     const all = Array.from({ length: 100 }, (_, at) => append("k", `${at};`));
     for (const each of all) cluster.submit("n1", each);
@@ -95,7 +95,7 @@ describe("one key", () => {
     cluster.delivers = isolated("n1");
     expect(cluster.do("n2", put("k", "second"))).toEqual(committed(undefined));
     cluster.delivers = ({ from, to }) => from === "n1" && to !== "n1";
-    cluster.tick("n1", 50); // asks again, and hears nothing
+    cluster.tick("n1", 50); // Retransmits and gets no reply.
     for (const envelope of held) {
       cluster.act("n1", (core) => core.receive(envelope.from, envelope.message));
     }
@@ -105,7 +105,7 @@ describe("one key", () => {
     expect(cluster.outcomeOf(first)).toEqual(committed(undefined));
   });
 
-  it("no more than `maxPendingBytes` wait for the disk, however many writes a node began at once", () => {
+  it("no more than `maxPendingBytes` wait for the disk, however many writes a node starts concurrently", () => {
     const maxPendingBytes = 10_000;
     const cluster = new RegisterCluster(["n1"], { maxPendingBytes });
     const value = "x".repeat(1_000);
@@ -125,7 +125,7 @@ describe("one key", () => {
     for (const each of all) expect(cluster.outcomeOf(each)).toEqual(committed(undefined));
   });
 
-  it("an accept raises the promise, so that a lower ballot is refused", () => {
+  it("an accept raises the promise, so that a lower ballot is rejected", () => {
     const cluster = new RegisterCluster(NODES);
     const late = holdBack(cluster, ({ from, to }) => from === "n1" && to !== "n1");
     const lost = put("k", "late");
@@ -140,7 +140,7 @@ describe("one key", () => {
     expect(compareBallots(cluster.disk("n3").keys.get("k")!.promised, promised)).toBe(0);
   });
 
-  it("proposers that outbid each other come to an end", () => {
+  it("competing proposers all finish", () => {
     const cluster = new RegisterCluster(NODES);
     const all = NODES.flatMap((id) =>
       Array.from({ length: 20 }, (_, at) => ({ id, operation: append("k", `${id}.${at};`) })),
@@ -158,7 +158,7 @@ describe("one key", () => {
     );
   });
 
-  it("a comparison that fails is ordered, and holds at its moment", () => {
+  it("a failed comparison is linearized like a write", () => {
     const cluster = new RegisterCluster(NODES);
     cluster.do("n1", put("k", "tea"));
     expect(cluster.do("n2", compareAndSet("k", "noodles", "x"))).toEqual(committed(false));
@@ -166,7 +166,7 @@ describe("one key", () => {
     expect(cluster.do("n2", read("k"))).toEqual(committed("x"));
   });
 
-  it("what was found absent is not answered again without asking", () => {
+  it("an absent key is not reported from a cached promise", () => {
     const cluster = new RegisterCluster(NODES);
     expect(cluster.do("n2", put("k", null))).toEqual(committed(false));
     expect(cluster.do("n2", compareAndSet("k", "tea", "x"))).toEqual(committed(false));
@@ -174,10 +174,11 @@ describe("one key", () => {
     expect(cluster.do("n2", compareAndSet("k", "tea", "x"))).toEqual(committed(true));
   });
 
-  it("an attempt that another proposer finished is not made again", () => {
+  it("an attempt that another proposer completed is not applied again", () => {
     const cluster = new RegisterCluster(NODES);
     cluster.do("n1", append("k", "a"));
-    // n3 alone accepts n1's "b"; n2 takes it up from there and adds "c"; n1 learns that it was outbid.
+    // Only n3 accepts n1's "b". n2 completes it and appends "c". n1 then learns that it was
+    // preempted.
     cluster.delivers = ({ from, to }) => from === "n1" && to === "n3";
     const ours = append("k", "b");
     cluster.submit("n1", ours);
@@ -190,10 +191,10 @@ describe("one key", () => {
     expect(cluster.do("n3", read("k"))).toEqual(committed("abc"));
   });
 
-  it("an attempt that nobody took up is made again, once", () => {
+  it("an attempt that no proposer completed is retried and applied once", () => {
     const cluster = new RegisterCluster(NODES);
     cluster.do("n1", append("k", "a"));
-    cluster.delivers = () => false; // nobody but n1 itself accepts
+    cluster.delivers = () => false; // Only n1 itself accepts.
     const ours = append("k", "b");
     cluster.submit("n1", ours);
     cluster.settle();
@@ -204,7 +205,7 @@ describe("one key", () => {
     expect(cluster.outcomeOf(ours)).toEqual(committed("acb"));
   });
 
-  it("a timeout before anything was proposed is surely without effect, after it is unknown", () => {
+  it("a timeout is rejected before phase 2, and unknown after it", () => {
     const cluster = new RegisterCluster(NODES);
     cluster.do("n1", put("k", "tea"));
     cluster.delivers = isolated("n1");
@@ -216,7 +217,7 @@ describe("one key", () => {
     expect(cluster.do("n1", reading)).toEqual({ kind: "rejected", reason: "unavailable" });
   });
 
-  it("as many operations as may wait, and one more is overloaded", () => {
+  it("an operation beyond maxOperations is overloaded", () => {
     const cluster = new RegisterCluster(NODES, { maxOperations: 2 });
     cluster.submit("n1", put("a", "x"));
     cluster.submit("n1", put("b", "x"));
@@ -225,13 +226,13 @@ describe("one key", () => {
     expect(cluster.outcomeOf(third)).toEqual({ kind: "rejected", reason: "overloaded" });
   });
 
-  it("no more promises are kept than there is room for", () => {
+  it("cached promises stay within their limit", () => {
     const cluster = new RegisterCluster(NODES, { maxPromisedKeys: 10 });
     for (let at = 0; at < 50; at++) cluster.do("n1", put(`k${at}`, "x"));
     expect(cluster.core("n1").proposer).toMatchObject({ promisedKeys: 10, busyKeys: 0 });
   });
 
-  it("states that were not used lately leave the memory, and are read again when they are", () => {
+  it("unused states are evicted, and read from disk when needed", () => {
     const cluster = new RegisterCluster(NODES, { cacheBytes: 10_000 });
     for (let at = 0; at < 200; at++) cluster.do("n1", put(`k${at}`, "x".repeat(100)));
     for (const id of NODES) expect(cluster.core(id).keysInMemory).toBeLessThan(60);
@@ -239,8 +240,8 @@ describe("one key", () => {
   });
 });
 
-describe("what a node must not forget", () => {
-  it("nothing is answered that a crash could take back", () => {
+describe("durability", () => {
+  it("no reply depends on state that a crash could lose", () => {
     const cluster = new RegisterCluster(NODES);
     cluster.disksAreFast = false;
     const written = put("k", "tea");
@@ -253,7 +254,7 @@ describe("what a node must not forget", () => {
     for (const id of NODES) expect(cluster.disk(id).keys.size).toBe(0);
   });
 
-  it("a reader is not told what is accepted and not durable", () => {
+  it("a query does not return a proposal before it is durable", () => {
     const cluster = new RegisterCluster(NODES);
     cluster.disksAreFast = false;
     cluster.submit("n1", put("k", "tea"));
@@ -269,7 +270,7 @@ describe("what a node must not forget", () => {
     expect(cluster.outcomeOf(reading)).toEqual(committed("tea"));
   });
 
-  it("no ballot and no mark of a life is used in the next", () => {
+  it("ballots and marks are not reused after a restart", () => {
     const cluster = new RegisterCluster(NODES);
     cluster.do("n1", put("k", "a"));
     const before = cluster.disk("n2").keys.get("k")!.accepted!;
@@ -295,7 +296,7 @@ describe("what a node must not forget", () => {
 });
 
 describe("deletion (CASPaxos §3.1)", () => {
-  it("a deleted key is forgotten by all, and its space given back", () => {
+  it("a deleted key is garbage-collected on all acceptors", () => {
     const cluster = new RegisterCluster(NODES, { collectAfterMs: 100 });
     cluster.do("n1", put("k", "tea"));
     cluster.do("n1", put("k", null));
@@ -306,7 +307,7 @@ describe("deletion (CASPaxos §3.1)", () => {
     expect(cluster.do("n3", append("k", "new"))).toEqual(committed("new"));
   });
 
-  it("an accept of before the deletion that comes late is refused", () => {
+  it("a delayed accept from before the deletion is rejected", () => {
     const cluster = new RegisterCluster(NODES);
     const late = holdBack(cluster, ({ from, to, message }) => {
       const isAccept =
@@ -327,24 +328,24 @@ describe("deletion (CASPaxos §3.1)", () => {
     expect(cluster.do("n3", read("k"))).toEqual(committed(null));
   });
 
-  it("a write by a proposer with low ballots is not hidden by an empty cell that is left", () => {
+  it("a leftover tombstone does not hide a write by a proposer with low ballots", () => {
     const cluster = new RegisterCluster(NODES);
     for (let at = 0; at < 20; at++) cluster.do("n1", put("k", `${at}`));
     cluster.do("n1", put("k", null));
-    // n3 does not hear that it may forget, and keeps the empty cell of a high ballot.
+    // n3 misses the removal, and keeps a tombstone with a high ballot.
     cluster.delivers = (envelope) => envelope.to !== "n3" || without("forget")(envelope);
     cluster.submit("n1", collect("k"));
     cluster.run(500);
     expect(cluster.disk("n1").keys.size).toBe(0);
     expect(cluster.disk("n3").keys.has("k")).toBe(true);
-    for (const id of NODES) cluster.boot(id); // whose ballots begin at the bottom
+    for (const id of NODES) cluster.boot(id); // Their rounds restart at 1.
     cluster.delivers = isolated("n3");
     expect(cluster.do("n2", put("k", "noodles"))).toEqual(committed(undefined));
     cluster.delivers = isolated("n1");
     expect(cluster.do("n3", read("k"))).toEqual(committed("noodles"));
   });
 
-  it("no key is forgotten anywhere while one acceptor is away", () => {
+  it("no key is garbage-collected while an acceptor is down", () => {
     const cluster = new RegisterCluster(NODES, { collectAfterMs: 100, timeoutMs: 500 });
     cluster.do("n1", put("k", "tea"));
     cluster.delivers = isolated("n3");
@@ -356,7 +357,7 @@ describe("deletion (CASPaxos §3.1)", () => {
     for (const id of NODES) expect(cluster.disk(id).keys.size).toBe(0);
   });
 
-  it("what is written again before it is collected is not forgotten", () => {
+  it("a key that is written again before its collection survives", () => {
     const cluster = new RegisterCluster(NODES);
     cluster.do("n1", put("k", "tea"));
     cluster.do("n1", put("k", null));
@@ -371,7 +372,7 @@ describe("deletion (CASPaxos §3.1)", () => {
     expect(cluster.do("n3", read("k"))).toEqual(committed("noodles"));
   });
 
-  it("whoever has promised a higher ballot since keeps its promise, and with it the key", () => {
+  it("an acceptor that has since promised a higher ballot keeps the key", () => {
     const cluster = new RegisterCluster(NODES);
     cluster.do("n1", put("k", "tea"));
     cluster.do("n1", put("k", null));
@@ -388,14 +389,14 @@ describe("deletion (CASPaxos §3.1)", () => {
     expect(cluster.disk("n3").keys.get("k")).toEqual(promised);
   });
 
-  it("whose key was deleted and forgotten meanwhile is told that nobody knows", () => {
+  it("a write whose key was garbage-collected in the meantime ends as lost-track", () => {
     const cluster = new RegisterCluster(NODES);
     cluster.do("n1", append("k", "a"));
     cluster.delivers = ({ from, to }) => from === "n1" && to === "n3";
     const ours = append("k", "b");
     cluster.submit("n1", ours);
     cluster.settle();
-    // n1 answers as an acceptor, and is not heard as a proposer.
+    // n1 works as an acceptor, but its requests as a proposer are held back.
     cluster.delivers = (envelope) =>
       envelope.from !== "n1" || without("prepare", "accept")(envelope);
     cluster.do("n2", put("k", null));
@@ -409,7 +410,7 @@ describe("deletion (CASPaxos §3.1)", () => {
 });
 
 describe("an acceptor that joins again", () => {
-  it("knows nothing of before, also while its disk still does", () => {
+  it("has no old keys, even before the reset is durable", () => {
     const cluster = new RegisterCluster(NODES);
     cluster.do("n1", put("k", "tea"));
     const member = (node: string, joined = 0) => ({ node, birth: 0, joined });
@@ -430,7 +431,7 @@ describe("an acceptor that joins again", () => {
 });
 
 describe("cells", () => {
-  it("have a version of their own for each change, in one ballot, too", () => {
+  it("get a distinct version for each change, even within one ballot", () => {
     const cluster = new RegisterCluster(NODES);
     const seen: unknown[] = [];
     const noting = (value: string) => ({

@@ -18,8 +18,8 @@ const state: fc.Arbitrary<KeyState> = fc.option(fc.record({ promised: ballot, ac
   nil: undefined,
 });
 
-describe("a state that is kept in place", () => {
-  it("is what was set last, whatever was there before; what was given out stays as it was", () => {
+describe("KeptState", () => {
+  it("returns the last state set, and does not modify copies returned earlier", () => {
     fc.assert(
       fc.property(fc.array(state, { minLength: 1, maxLength: 20 }), (states) => {
         const kept = new KeptState(undefined);
@@ -50,8 +50,8 @@ describe("a state that is kept in place", () => {
   });
 });
 
-describe("what is under way, by numbers", () => {
-  it("a number leads to its item until it is deleted, and to no other: as a Map", () => {
+describe("Routes", () => {
+  it("behaves like a Map from IDs to items", () => {
     const step = fc.record({ adds: fc.boolean(), which: fc.nat() });
     fc.assert(
       fc.property(fc.nat({ max: 2 ** 31 }), fc.array(step, { maxLength: 400 }), (last, steps) => {

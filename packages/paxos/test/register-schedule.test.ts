@@ -6,9 +6,9 @@ import { RegisterCluster } from "./register-cluster.ts";
 
 const SEEDS = 100;
 
-describe("the register's cores, under a scheduler that does its worst", () => {
+describe("the register's cores under an adversarial scheduler", () => {
   it(
-    "what users were told is linearizable for each key, and all of it comes to an end",
+    "each key's history is linearizable, and all operations finish",
     { tags: "long" },
     async () => {
       let answered = 0;
@@ -24,7 +24,7 @@ describe("the register's cores, under a scheduler that does its worst", () => {
     },
   );
 
-  it("a configuration of an epoch that has passed is not taken up again", () => {
+  it("a configuration of an earlier epoch is ignored", () => {
     const cluster = new RegisterCluster(["n1", "n2", "n3"]);
     const members = ["n1", "n2", "n3"].map((node) => ({ node, birth: 0, joined: 0 }));
     const config = { epoch: 2, members, next: undefined, forgotten: NO_BALLOT };

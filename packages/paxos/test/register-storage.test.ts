@@ -39,24 +39,24 @@ async function allKeys(storage: LogRegisterStorage): Promise<string[]> {
   return [...keys].toSorted();
 }
 
-/** A disk as one life of a process sees it: the life that is over does nothing more. */
+/** One process's view of a disk. After `end`, that process can no longer access it. */
 function mounted(disk: MemoryFileSystem): { fileSystem: MemoryFileSystem; end: () => void } {
-  let isOver = false;
+  let hasEnded = false;
   const fileSystem = new Proxy(disk, {
     get: (target, name) => {
       const value: unknown = Reflect.get(target, name);
       if (typeof value !== "function") return value;
       return (...args: unknown[]): unknown =>
-        isOver
+        hasEnded
           ? new Promise(() => {})
           : (value as (...all: unknown[]) => unknown).apply(target, args);
     },
   });
-  return { fileSystem, end: () => (isOver = true) };
+  return { fileSystem, end: () => (hasEnded = true) };
 }
 
 describe("LogRegisterStorage", () => {
-  it("is like a map that crashes: what was persisted is there, in whatever order and however often", async () => {
+  it("behaves like a map whose persisted writes survive any sequence of crashes", async () => {
     const step = fc.record({
       key: fc.integer({ min: 0, max: 12 }).map((number) => `k${number}`),
       value: fc.option(fc.string({ maxLength: 200 }), { nil: undefined }),
@@ -93,7 +93,7 @@ describe("LogRegisterStorage", () => {
     );
   });
 
-  it("many writes at once take effect in their order, while the log is cleaned under them", async () => {
+  it("concurrent writes take effect in order while the log is being cleaned", async () => {
     const disk = new MemoryFileSystem();
     const { storage } = await opened(disk, true);
     const random = seededRandom("writes");
@@ -107,7 +107,7 @@ describe("LogRegisterStorage", () => {
     }
     await Promise.all(under);
     for (const [key, value] of last) expect(await valueOf(storage, key)).toBe(value);
-    // Cleaning keeps up with writes that wait for each other.
+    // Cleaning keeps up with sequential writes.
     for (let at = 2_001; at <= 2_200; at++) {
       await storage.persist(new Write(at, [record("k0", at, `${at}`)]));
     }
@@ -119,13 +119,13 @@ describe("LogRegisterStorage", () => {
     await again.storage.close();
   });
 
-  it("a write of several batches is whole, though the log is cleaned before its last is durable", async () => {
+  it("a write of several batches is complete even if cleaning starts before it is durable", async () => {
     const { storage } = await opened(new MemoryFileSystem(), true);
     for (let round = 1; round <= 20; round++) {
       const large = Array.from({ length: 60 }, (_, at) =>
         record(`k${at}`, round, `${round}`.padEnd(200)),
       );
-      // The small write is durable with the first of the large one, and runs the cleaner.
+      // The small write becomes durable with the large one's first batch, and starts the cleaner.
       await Promise.all([
         storage.persist(new Write(round, [record("small", round, `${round}`)])),
         storage.persist(new Write(round, large)),
@@ -137,7 +137,7 @@ describe("LogRegisterStorage", () => {
     await storage.close();
   });
 
-  it("the space of what was replaced or forgotten is given back", async () => {
+  it("the space of replaced and removed keys is reclaimed", async () => {
     const disk = new MemoryFileSystem();
     const { storage } = await opened(disk, true);
     for (let at = 1; at <= 500; at++) {
@@ -152,7 +152,7 @@ describe("LogRegisterStorage", () => {
     await again.storage.close();
   });
 
-  it("identity, configuration and what was forgotten survive all cleaning", async () => {
+  it("the identity, the configuration and the fence survive cleaning", async () => {
     const disk = new MemoryFileSystem();
     const first = await opened(disk, true);
     const members = [{ node: "n4", birth: 7, joined: 2 }];
@@ -175,7 +175,7 @@ describe("LogRegisterStorage", () => {
     await storage.close();
   });
 
-  it("after a reset there are no keys but those of later, also under cleaning and after a crash", async () => {
+  it("a reset removes all earlier keys, also across cleaning and a crash", async () => {
     const disk = new MemoryFileSystem();
     const { storage } = await opened(disk, true);
     for (let at = 1; at <= 100; at++) {
@@ -199,7 +199,7 @@ describe("LogRegisterStorage", () => {
     await again.storage.close();
   });
 
-  it("keys that hold nothing are told of at the start", async () => {
+  it("load reports keys without a value", async () => {
     const disk = new MemoryFileSystem();
     const first = await opened(disk, true);
     await first.storage.persist(new Write(1, [record("a", 1, undefined), record("b", 2, "x")]));
@@ -210,7 +210,7 @@ describe("LogRegisterStorage", () => {
     await storage.close();
   });
 
-  it("an empty directory of a node that is not new has no vote, and another's is refused", async () => {
+  it("an empty directory without bootstrap has no vote, and another node's is rejected", async () => {
     const disk = new MemoryFileSystem();
     const { storage, loaded } = await opened(disk);
     expect(loaded.identity.votes).toBe(false);
@@ -220,7 +220,7 @@ describe("LogRegisterStorage", () => {
     });
   });
 
-  it("a bit that turned over in a record is found when it is read, or at the start", async () => {
+  it("a flipped bit in a record is detected on read or at startup", async () => {
     const disk = new MemoryFileSystem();
     const { storage } = await opened(disk, true);
     const value = "noodles".repeat(50);
@@ -236,7 +236,7 @@ describe("LogRegisterStorage", () => {
     await expect(opened(disk)).rejects.toMatchObject({ code: "damaged" });
   });
 
-  it("a write that fails is told, and nothing after it succeeds", async () => {
+  it("a failed write is reported, and all later writes fail", async () => {
     const disk = new MemoryFileSystem();
     const { storage } = await opened(disk, true);
     disk.onOperation = ({ operation }) => {
@@ -253,8 +253,8 @@ describe("LogRegisterStorage", () => {
 });
 
 describe("PlaceIndex", () => {
-  it("is a map of hashes, also where they collide and are deleted", () => {
-    // Few homes, so that runs are long and wrap around.
+  it("behaves like a map, including collisions and deletions", () => {
+    // Few home slots, so that probe sequences are long and wrap around.
     const hash = fc.record({ high: fc.nat(3), low: fc.constantFrom(0, 1, 2, 1_022, 1_023, 2_047) });
     const step = fc.record({ hash, place: fc.option(fc.nat(), { nil: undefined }) });
     fc.assert(
@@ -280,7 +280,7 @@ describe("PlaceIndex", () => {
   });
 
   it(
-    "takes 21 to 43 bytes for each of a million keys, none of which has another's hash",
+    "takes 21 to 43 bytes per key for a million keys, without hash collisions",
     { tags: "long" },
     () => {
       const hasher = new KeyHasher({ high: 123, low: 456 });

@@ -28,7 +28,7 @@ describe("WalSynodStorage", () => {
     await found.storage.close();
   });
 
-  it("what was persisted is there after a crash", async () => {
+  it("persisted state survives a crash", async () => {
     const disk = new MemoryFileSystem();
     const { storage } = await opened(disk, true);
     const write = new Write(1, [state(3), state(4, "noodles")]);
@@ -50,7 +50,7 @@ describe("WalSynodStorage", () => {
     expect(seen.size).toBe(40);
   });
 
-  it("an empty directory of a node that is not new has no vote, and never gets one", async () => {
+  it("an empty directory without bootstrap never gets a vote", async () => {
     const disk = new MemoryFileSystem();
     const first = await opened(disk);
     expect(first.identity.votes).toBe(false);
@@ -59,36 +59,32 @@ describe("WalSynodStorage", () => {
     expect(again.identity.votes).toBe(false);
   });
 
-  it(
-    "a record that a crash tears is as if it was never asked for, and no less is read",
-    { tags: "long" },
-    async () => {
-      const value = "noodles".repeat(500);
-      for (let seed = 0; seed < 100; seed++) {
-        const disk = new MemoryFileSystem();
-        const { storage } = await opened(disk, true);
-        await storage.persist(new Write(1, [state(3, value)]));
-        let isWritten = false;
-        disk.onOperation = ({ operation }) => {
-          if (operation === "sync") {
-            isWritten = true;
-            throw new FileSystemError("io-error", DIRECTORY, "the power went out");
-          }
-        };
-        await expect(storage.persist(new Write(2, [state(4, value)]))).rejects.toMatchObject({
-          code: "failed",
-        });
-        expect(isWritten).toBe(true);
-        disk.onOperation = () => {};
-        disk.crash(seededRandom(seed));
-        const found = await opened(disk);
-        expect([3, 4]).toContain(found.state.promised.round);
-        expect(found.state).toEqual(state(found.state.promised.round, value));
-      }
-    },
-  );
+  it("a torn record is discarded, and earlier records survive", { tags: "long" }, async () => {
+    const value = "noodles".repeat(500);
+    for (let seed = 0; seed < 100; seed++) {
+      const disk = new MemoryFileSystem();
+      const { storage } = await opened(disk, true);
+      await storage.persist(new Write(1, [state(3, value)]));
+      let isWritten = false;
+      disk.onOperation = ({ operation }) => {
+        if (operation === "sync") {
+          isWritten = true;
+          throw new FileSystemError("io-error", DIRECTORY, "the power went out");
+        }
+      };
+      await expect(storage.persist(new Write(2, [state(4, value)]))).rejects.toMatchObject({
+        code: "failed",
+      });
+      expect(isWritten).toBe(true);
+      disk.onOperation = () => {};
+      disk.crash(seededRandom(seed));
+      const found = await opened(disk);
+      expect([3, 4]).toContain(found.state.promised.round);
+      expect(found.state).toEqual(state(found.state.promised.round, value));
+    }
+  });
 
-  it("a bit that turned over anywhere is found, or changes nothing", async () => {
+  it("a flipped bit anywhere is either detected or harmless", async () => {
     const disk = new MemoryFileSystem();
     const { storage } = await opened(disk, true);
     await storage.persist(new Write(1, [state(3, "noodles")]));
@@ -107,7 +103,7 @@ describe("WalSynodStorage", () => {
         found++;
         disk.file(path).flipBit(at, at % 8);
       } else {
-        // Beyond what is used; or the seal at the end, which holds nothing.
+        // The bit was in unused space or in the final seal, which holds no data.
         expect(read).toMatchObject({ state: state(3, "noodles") });
         await damaged.close();
       }
@@ -115,14 +111,14 @@ describe("WalSynodStorage", () => {
     expect(found).toBeGreaterThan(100);
   });
 
-  it("another node's directory is refused", async () => {
+  it("another node's directory is rejected", async () => {
     const disk = new MemoryFileSystem();
     const { storage } = await opened(disk, true);
     await storage.close();
     await expect(opened(disk, false, "n2")).rejects.toMatchObject({ code: "wrong-directory" });
   });
 
-  it("a thousand records take no more room than a few", async () => {
+  it("a thousand records take no more space than a few", async () => {
     const disk = new MemoryFileSystem();
     const { storage } = await opened(disk, true);
     const value = "noodles".repeat(500);
@@ -138,7 +134,7 @@ describe("WalSynodStorage", () => {
   });
 });
 
-describe("records as bytes", () => {
+describe("the record codec", () => {
   const number = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });
   const name = fc.string({ minLength: 1, maxLength: 40 });
   const ballot = fc.record({ round: number, node: name, incarnation: number });
@@ -155,7 +151,7 @@ describe("records as bytes", () => {
     }),
   });
 
-  it("every record comes back as it was, and one that was cut is refused", () => {
+  it("every record round-trips, and a truncated one is rejected", () => {
     fc.assert(
       fc.property(record, fc.nat(), (written, cut) => {
         const bytes = encodeSynodRecord(written);
@@ -167,7 +163,7 @@ describe("records as bytes", () => {
     );
   });
 
-  it("the first byte is the version, and another version is refused", () => {
+  it("the first byte is the version, and another version is rejected", () => {
     const identity = { node: "a", birth: 1, incarnation: 1, votes: true };
     const bytes = encodeSynodRecord({ identity, state: UNTOUCHED }).slice();
     expect(bytes[0]).toBe(1);

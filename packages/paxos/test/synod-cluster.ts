@@ -15,12 +15,12 @@ import {
 
 export { isolated } from "@quorate/sim/stepped-cores";
 
-/** Values are words here: the core does not look at them. */
+/** The core treats values as opaque, so the tests use strings. */
 export type Word = string;
 
 export type Envelope = Packet<Message<Word>>;
 
-/** What a node's disk has, and the writes that are under way. */
+/** A node's durable state and its writes in flight. */
 interface CoreDisk {
   identity: Identity | undefined;
   state: AcceptorState<Word> | undefined;
@@ -33,7 +33,7 @@ export const CORE_DEFAULTS: Omit<SynodCoreOptions, "quorums"> = {
   maxBackoffMs: 1_600,
 };
 
-/** Cores with the disks that they start from. */
+/** Synod cores with simulated disks. */
 export class SynodCluster extends SteppedCores<
   Message<Word>,
   Persisted,
@@ -42,7 +42,7 @@ export class SynodCluster extends SteppedCores<
   CoreDisk
 > {
   readonly quorums: QuorumSystem;
-  /** Told of each state that has become durable, node by node. */
+  /** Called with each state that becomes durable. */
   onDurable: (id: string, state: AcceptorState<Word>) => void = () => {};
   readonly #seed: string;
   #boots = 0;
@@ -61,7 +61,7 @@ export class SynodCluster extends SteppedCores<
     return this.quorums.nodes;
   }
 
-  /** Starts a node from what is on its disk; what was not written is lost. */
+  /** Starts a node from its disk. Writes in flight are lost. */
   boot(id: string, isBootstrap = false): void {
     const disk = this.disk(id);
     const random = seededRandom(`${this.#seed}/${id}/${this.#boots++}`);
@@ -71,7 +71,7 @@ export class SynodCluster extends SteppedCores<
     this.cores.set(id, new SynodCore(options, disk.identity, disk.state, random));
   }
 
-  /** A node loses its disk, and starts again. */
+  /** Restarts a node with an empty disk. */
   wipe(id: string): void {
     this.disks.set(id, { identity: undefined, state: undefined, pending: [] });
     this.boot(id);
@@ -90,7 +90,7 @@ export class SynodCluster extends SteppedCores<
     return this.core(id).chosen?.value;
   }
 
-  /** All messages of a kind that were sent so far. */
+  /** Returns all messages of a type sent so far. */
   sentOf<T extends Message<Word>["type"]>(
     type: T,
   ): (Envelope & { message: Extract<Message<Word>, { type: T }> })[] {

@@ -22,7 +22,7 @@ interface Member {
   readonly transport: Transport;
 }
 
-/** Nodes on a virtual clock, a network in memory, and disks in memory. */
+/** Nodes with a virtual clock, an in-memory network and in-memory disks. */
 class VirtualSynod {
   readonly clock = new VirtualClock();
   readonly network: MemoryNetwork;
@@ -77,23 +77,23 @@ class VirtualSynod {
 
 let synod: VirtualSynod;
 
-/** Lets time pass, a minute at most, until `outcome` settles. */
-async function passing<T>(outcome: Promise<T>): Promise<T> {
-  const isOver = new AbortController();
-  const end = (): void => isOver.abort();
+/** Advances the clock until `outcome` settles, for at most a minute. */
+async function advanceUntil<T>(outcome: Promise<T>): Promise<T> {
+  const settled = new AbortController();
+  const end = (): void => settled.abort();
   void outcome.then(end, end);
-  for (let ms = 0; ms < 60_000 && !isOver.signal.aborted; ms += 20) await synod.clock.advance(20);
-  expect(isOver.signal.aborted, "nothing came of it in a minute").toBe(true);
+  for (let ms = 0; ms < 60_000 && !settled.signal.aborted; ms += 20) await synod.clock.advance(20);
+  expect(settled.signal.aborted, "the promise did not settle in a minute").toBe(true);
   return outcome;
 }
 
 afterEach(() => synod.stop());
 
 describe("SynodNode", () => {
-  it("decides one value; who proposes another, and who only waits, gets the same", async () => {
+  it("competing proposers and a learner all get the same value", async () => {
     synod = new VirtualSynod();
     const [a, b, c] = await synod.bootAll();
-    const values = await passing(
+    const values = await advanceUntil(
       Promise.all([a!.node.propose(NOODLES), b!.node.propose(TEA), c!.node.whenChosen()]),
     );
     expect(values[1]).toEqual(values[0]);
@@ -103,25 +103,47 @@ describe("SynodNode", () => {
     expect(a!.node.explain()).toEqual([]);
   });
 
+  it("a value that is not bytes is rejected, and a later one can still be chosen", async () => {
+    synod = new VirtualSynod();
+    const [a] = await synod.bootAll();
+    for (const wrong of ["text", { dish: "tea" }, undefined] as never[]) {
+      await expect(a!.node.propose(wrong)).rejects.toThrow(/value must be a Uint8Array/);
+    }
+    expect(await advanceUntil(a!.node.propose(TEA))).toEqual(TEA);
+  });
+
+  it("modifying the proposed or the returned buffer does not change the chosen value", async () => {
+    synod = new VirtualSynod();
+    const { node } = await synod.boot("n1");
+    await synod.boot("n2");
+    const buffer = TEA.slice();
+    const proposed = node.propose(buffer);
+    buffer.fill(0);
+    (await advanceUntil(proposed)).fill(1);
+    await synod.halt("n2");
+    const late = await synod.boot("n3");
+    expect(await advanceUntil(late.node.whenChosen())).toEqual(TEA);
+  });
+
   it("the value survives a crash of all nodes", async () => {
     synod = new VirtualSynod();
     const [a] = await synod.bootAll();
-    await passing(a!.node.propose(NOODLES));
+    await advanceUntil(a!.node.propose(NOODLES));
     for (const name of NAMES) {
       const disk = await synod.halt(name);
       disk.crash();
       await synod.boot(name, disk, { bootstrap: false });
     }
-    expect(await passing(synod.members.get("n3")!.node.propose(TEA))).toEqual(NOODLES);
+    expect(await advanceUntil(synod.members.get("n3")!.node.propose(TEA))).toEqual(NOODLES);
   });
 
-  it("two that lost their disks do not make a majority that forgot", async () => {
+  it("a wiped node does not help a second majority choose another value", async () => {
     synod = new VirtualSynod();
     const [a] = await synod.bootAll();
     synod.network.partition("n1", "n3");
     synod.network.partition("n2", "n3");
-    await passing(a!.node.propose(NOODLES));
-    // n1 and n2 have chosen; n2 loses its disk, and n1 is gone: n3 and n2 must not choose tea.
+    await advanceUntil(a!.node.propose(NOODLES));
+    // n1 and n2 chose noodles. With n1 down and n2 wiped, n2 and n3 must not choose tea.
     await synod.halt("n1");
     await synod.halt("n2");
     const { node } = await synod.boot("n2", new MemoryFileSystem(), { bootstrap: false });
@@ -138,7 +160,7 @@ describe("SynodNode", () => {
     await expect(proposed).rejects.toThrow("enough");
   });
 
-  it("a write that fails is final: the node stops, answers nothing, and says so", async () => {
+  it("a failed write stops the node and is reported", async () => {
     synod = new VirtualSynod();
     const [a, b] = await synod.bootAll();
     const failures: PaxosError[] = [];
@@ -149,7 +171,7 @@ describe("SynodNode", () => {
     };
     const waiting = b!.node.whenChosen();
     waiting.catch(() => {});
-    await passing(a!.node.propose(NOODLES));
+    await advanceUntil(a!.node.propose(NOODLES));
     await expect(waiting).rejects.toMatchObject({ code: "stopped" });
     expect(failures).toMatchObject([{ code: "storage-failed" }]);
     expect(b!.node.status().phase).toBe("stopped");
@@ -157,7 +179,7 @@ describe("SynodNode", () => {
     await expect(b!.node.propose(TEA)).rejects.toMatchObject({ code: "stopped" });
   });
 
-  it("bytes that no node sends are counted, and change nothing", async () => {
+  it("malformed messages are counted and ignored", async () => {
     synod = new VirtualSynod();
     const [a, b] = await synod.bootAll();
     const protocol = "quorate/paxos/synod";
@@ -168,7 +190,7 @@ describe("SynodNode", () => {
     }
     await synod.clock.advance(10);
     expect(a!.node.metrics().messagesRefused).toBe(3);
-    expect(await passing(a!.node.propose(NOODLES))).toEqual(NOODLES);
+    expect(await advanceUntil(a!.node.propose(NOODLES))).toEqual(NOODLES);
   });
 
   it("several synods share a transport, each with a name and a directory", async () => {
@@ -180,19 +202,22 @@ describe("SynodNode", () => {
       const directory = `/${nodeId}-dessert`;
       const storage = new WalSynodStorage({ directory, nodeId, bootstrap: true }, disk);
       const options = {
-        ...{ quorums: majorityQuorums(NAMES), directory, bootstrap: true, name: "dessert" },
+        quorums: majorityQuorums(NAMES),
+        directory,
+        bootstrap: true,
+        name: "dessert",
       };
       const node = createSynodNode(options, { transport, storage, clock: synod.clock });
       await node.start();
       seconds.push(node);
     }
-    const dessert = await passing(seconds[0]!.propose(TEA));
+    const dessert = await advanceUntil(seconds[0]!.propose(TEA));
     expect(dessert).toEqual(TEA);
     expect(members[0]!.node.chosen).toBeUndefined();
     for (const node of seconds) await node.stop();
   });
 
-  it("what is proposed too large, by too many, too early or too late is refused with its code", async () => {
+  it("too-large, overloaded, early and late proposals are rejected with their code", async () => {
     synod = new VirtualSynod();
     const { node } = await synod.boot("n1", new MemoryFileSystem(), {
       maxValueBytes: 10,
@@ -220,13 +245,15 @@ describe("SynodNode", () => {
     ["maxValueBytes", { maxValueBytes: 1024 * 1024 * 1024 }],
     ["directory", { directory: "" }],
     ["name", { name: "a/b" }],
+    ["bootstrap as a string", { bootstrap: "false" as never }],
+    ["quorums as a list of names", { quorums: NAMES as never }],
     [
-      "quorums that miss each other",
+      "quorums that do not intersect",
       {
         quorums: { nodes: NAMES, isPhase1Quorum: () => true, isPhase2Quorum: () => true },
       },
     ],
-  ])("an option out of its range is refused: %s", (_, options) => {
+  ])("an invalid option is rejected: %s", (_, options) => {
     synod = new VirtualSynod();
     const transport = synod.network.transport("n1");
     const all = { quorums: majorityQuorums(NAMES), directory: "/n1", ...options };

@@ -58,7 +58,7 @@ describe("the Synod, message by message", () => {
 
   it("P2c: a later proposer takes over the value that may be chosen, and not its own", () => {
     const cluster = new SynodCluster(THREE);
-    // n1's value is accepted by a majority, and nobody hears of it.
+    // A majority accepts n1's value, but no node learns of it.
     cluster.delivers = ({ message }) => message.type !== "accepted" && message.type !== "chosen";
     cluster.propose("n1", "noodles");
     cluster.settle();
@@ -69,7 +69,7 @@ describe("the Synod, message by message", () => {
     expect(knownIn(cluster)).toEqual(["noodles", "noodles", "noodles"]);
   });
 
-  it("promise and acceptance leave only when they are durable", () => {
+  it("promises and acceptances are sent only when they are durable", () => {
     const cluster = new SynodCluster(THREE);
     cluster.disksAreFast = false;
     cluster.propose("n1", "noodles");
@@ -87,7 +87,7 @@ describe("the Synod, message by message", () => {
     expect(cluster.chosenBy("n1")).toBe("noodles");
   });
 
-  it("a crash between write and reply takes nothing back: what was not durable was not promised", () => {
+  it("a crash between write and reply breaks no promise", () => {
     const cluster = new SynodCluster(THREE);
     cluster.disksAreFast = false;
     cluster.propose("n1", "noodles");
@@ -114,7 +114,7 @@ describe("the Synod, message by message", () => {
     expect(cluster.chosenBy("n5")).toBe("noodles");
   });
 
-  it("a learner forgets no ballot that matters: after a hundred others it still learns", () => {
+  it("a learner still learns after a hundred other ballots", () => {
     const cluster = new SynodCluster(THREE);
     for (let round = 1; round <= 100; round++) {
       const ballot = { round, node: "n1", incarnation: 1 };
@@ -141,7 +141,7 @@ describe("the Synod, message by message", () => {
     expect(cluster.core("n3").acceptor).toBeUndefined();
   });
 
-  it("each message may be lost once, whichever: it is sent again", () => {
+  it("any single lost message is retransmitted", () => {
     const lossless = new SynodCluster(THREE);
     lossless.propose("n1", "noodles");
     lossless.settle();
@@ -155,7 +155,7 @@ describe("the Synod, message by message", () => {
     }
   });
 
-  it("nine of ten messages are lost, and in the end all know", () => {
+  it("all nodes learn the value although nine of ten messages are lost", () => {
     const cluster = new SynodCluster(FIVE);
     const random = seededRandom("loss");
     cluster.delivers = () => random.next() < 0.1;
@@ -165,10 +165,10 @@ describe("the Synod, message by message", () => {
   });
 
   it.each([1, 2, 3, 4, 5, 6, 7, 8])(
-    "duelling proposers get through, also when one of them is not heard; seed %i",
+    "duelling proposers finish, even if one receives almost nothing; seed %i",
     (seed) => {
       const cluster = new SynodCluster(FIVE, `duel ${seed}`);
-      // n5 is heard by all, and hears only n4, which tells it of each higher ballot.
+      // All nodes receive from n5, but n5 receives only from n4, which reports each higher ballot.
       cluster.delivers = ({ from, to }) => to !== "n5" || from === "n4" || from === "n5";
       for (const id of cluster.nodes) cluster.propose(id, id);
       cluster.run(60_000);
@@ -178,7 +178,7 @@ describe("the Synod, message by message", () => {
     },
   );
 
-  it("messages of strangers are not counted", () => {
+  it("messages from non-members are not counted", () => {
     const cluster = new SynodCluster(THREE);
     cluster.delivers = () => false;
     cluster.propose("n1", "noodles");
@@ -217,8 +217,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 
 const someSteps = fc.array(step, { minLength: 100, maxLength: 300 });
 
-/** Carries out any steps in any order; all that goes wrong throws. */
-function carryOut(cluster: SynodCluster, safety: SynodSafety, steps: readonly Step[]): void {
+/** Runs arbitrary steps, and throws on a safety violation. */
+function runSteps(cluster: SynodCluster, safety: SynodSafety, steps: readonly Step[]): void {
   const { nodes } = cluster;
   for (const [number, one] of steps.entries()) {
     const { network } = cluster;
@@ -244,13 +244,13 @@ function carryOut(cluster: SynodCluster, safety: SynodSafety, steps: readonly St
   }
 }
 
-/** A state that became durable somewhere. */
+/** A state that became durable on a node. */
 interface Remembered {
   readonly id: string;
   readonly state: AcceptorState<string>;
 }
 
-/** All states that become durable from now on, in their order. */
+/** Records every state that becomes durable from now on, in order. */
 function rememberAll(cluster: SynodCluster): readonly Remembered[] {
   const all: Remembered[] = [];
   const { onDurable } = cluster;
@@ -261,7 +261,7 @@ function rememberAll(cluster: SynodCluster): readonly Remembered[] {
   return all;
 }
 
-/** For each two acceptors that promised `ballot`: the highest proposal that either had accepted. */
+/** For each pair of acceptors that promised `ballot`, returns their highest accepted proposal. */
 function highestOfMajorities(
   all: readonly Remembered[],
   ballot: Ballot,
@@ -278,7 +278,7 @@ function highestOfMajorities(
 }
 
 describe("Paxos Made Simple, §2.1, in any order of messages, writes, losses and restarts", () => {
-  it("only a proposed value is chosen, only one, and none is learned that is not; then all learn", () => {
+  it("only one proposed value is chosen, only that is learned, and all nodes learn it", () => {
     let chosen = 0;
     fc.assert(
       fc.property(fc.integer(), someSteps, (seed, steps) => {
@@ -286,7 +286,7 @@ describe("Paxos Made Simple, §2.1, in any order of messages, writes, losses and
         const cluster = new SynodCluster(drawn.quorums, String(seed));
         cluster.disksAreFast = false;
         const safety = new SynodSafety(cluster, drawn.isPhase2Quorum);
-        carryOut(cluster, safety, steps);
+        runSteps(cluster, safety, steps);
         cluster.disksAreFast = true;
         for (const id of cluster.nodes) cluster.completeWrites(id);
         const voters = new Set(cluster.nodes.filter((id) => cluster.core(id).acceptor));
@@ -306,14 +306,14 @@ describe("Paxos Made Simple, §2.1, in any order of messages, writes, losses and
     expect(chosen).toBeGreaterThan(50);
   });
 
-  it("B1 and P2c of every ballot that was begun; so theorem 1: later ballots are of the chosen value", () => {
+  it("every ballot satisfies B1 and P2c, so later ballots have the chosen value (theorem 1)", () => {
     let ballots = 0;
     fc.assert(
       fc.property(fc.integer(), someSteps, (seed, steps) => {
         const cluster = new SynodCluster(THREE, String(seed));
         const safety = new SynodSafety(cluster, ({ size }) => size >= 2);
         const all = rememberAll(cluster);
-        carryOut(
+        runSteps(
           cluster,
           safety,
           steps.filter(({ kind }) => kind !== "wipe"),

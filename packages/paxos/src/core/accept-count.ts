@@ -3,8 +3,9 @@ import { hasNode, NOBODY, type NodeSet, withNode } from "./quorum/node-set.ts";
 import type { QuorumSystem } from "./quorum/quorum-system.ts";
 
 /**
- * The acceptors that have accepted the proposal of one ballot, each once. A value is chosen when a
- * quorum has accepted it *in one ballot*: acceptances of equal values in different ballots choose nothing.
+ * Counts the distinct acceptors that accepted the proposal of one ballot. A value is chosen when a
+ * quorum accepts it *in the same ballot*. Acceptances of equal values in different ballots do not
+ * add up.
  */
 export class AcceptCount {
   readonly ballot: Ballot;
@@ -16,7 +17,7 @@ export class AcceptCount {
     this.ballot = ballot;
   }
 
-  /** False when it changes nothing: it is of another ballot, of a stranger, or was counted before. */
+  /** Counts an acceptance. Returns false for another ballot, a non-member or a duplicate. */
   add(from: string, ballot: Ballot): boolean {
     if (!isSameBallot(ballot, this.ballot)) return false;
     const accepted = withNode(this.#accepted, this.#quorums.nodes, from);

@@ -2,24 +2,24 @@ import { type Ballot, compareBallots, isSameBallot, NO_BALLOT } from "./ballot.t
 import type { Proposal } from "./proposal.ts";
 
 /**
- * All that an acceptor remembers, and must remember "even if it fails and then restarts" (Paxos Made
- * Simple, §2.2): nextBal and prevVote of the Parliament.
+ * The complete state of an acceptor, which it must remember "even if it fails and then restarts"
+ * (Paxos Made Simple, §2.2). "The Part-Time Parliament" calls these nextBal and prevVote.
  */
 export interface AcceptorState<V> {
-  /** It answers nothing of a lower ballot. */
+  /** The highest ballot promised. Requests with a lower ballot are rejected. */
   readonly promised: Ballot;
-  /** What it accepted last, never of a higher ballot than `promised`. */
+  /** The last proposal accepted. Its ballot is never higher than `promised`. */
   readonly accepted: Proposal<V> | undefined;
 }
 
-/** Of an acceptor that has not been asked for anything. */
+/** The initial state of an acceptor: nothing promised and nothing accepted. */
 export const UNTOUCHED: AcceptorState<never> = { promised: NO_BALLOT, accepted: undefined };
 
 /**
- * Phase 1b: promises to accept nothing of a lower ballot any more. Undefined when it has promised a
- * higher one; then `state.promised` is what to tell the proposer.
+ * Phase 1b: promises not to accept any lower ballot. Returns the next state, or undefined if a
+ * higher ballot was promised. In that case, report `state.promised` to the proposer.
  *
- * A prepare that comes twice is promised twice, and changes nothing: the same `state` comes back.
+ * A duplicate prepare succeeds and returns the same `state` object.
  */
 export function promise<V>(state: AcceptorState<V>, ballot: Ballot): AcceptorState<V> | undefined {
   const order = compareBallots(ballot, state.promised);
@@ -29,9 +29,10 @@ export function promise<V>(state: AcceptorState<V>, ballot: Ballot): AcceptorSta
 
 /**
  * Phase 2b, P1a: accepts "iff it has not responded to a prepare request having a number greater".
- * Whoever accepts has promised, too: else it could accept a lower ballot afterwards, and forget this one.
+ * Returns the next state, or undefined for a rejection. Accepting also promises the ballot.
+ * Otherwise a lower ballot could later overwrite this proposal.
  *
- * An accept that comes twice is accepted twice, and changes nothing: the same `state` comes back.
+ * A duplicate accept succeeds and returns the same `state` object.
  */
 export function accept<V>(
   state: AcceptorState<V>,

@@ -2,9 +2,9 @@ import { invariant } from "@quorate/replication/driver";
 import { type Ballot, compareBallots, NO_BALLOT } from "./ballot.ts";
 
 /**
- * Gives out the ballots of one node in one incarnation, each once and in rising order. Without a
- * disk: the incarnation was made durable before the first of them. One source serves all proposers of
- * a node, whatever they propose for.
+ * Generates unique, increasing ballots for one incarnation of a node. It needs no disk write,
+ * because the incarnation is persisted before the first ballot. All proposers of a node share one
+ * source.
  */
 export class BallotSource {
   readonly #node: string;
@@ -16,15 +16,15 @@ export class BallotSource {
     this.#incarnation = incarnation;
   }
 
-  /** Another node is at this ballot: the next one from here is higher. */
+  /** Records a ballot of another node, so that `next` returns a higher one. */
   observe(ballot: Ballot): void {
     if (compareBallots(ballot, this.#highest) > 0) this.#highest = ballot;
   }
 
-  /** A ballot that is higher than all that were given out or observed. */
+  /** Returns a ballot higher than every ballot generated or observed so far. */
   next(): Ballot {
     const round = this.#highest.round + 1;
-    invariant(Number.isSafeInteger(round), "the rounds are used up");
+    invariant(Number.isSafeInteger(round), "the ballot round exceeds the largest safe integer");
     this.#highest = { round, node: this.#node, incarnation: this.#incarnation };
     return this.#highest;
   }

@@ -1,21 +1,20 @@
 /**
- * A ballot's number. No two ballots have the same (B1 of "The Part-Time Parliament"): those of two
- * nodes differ in `node`, those of one node before and after a restart in `incarnation`, and those of
- * one incarnation in `round`.
+ * A ballot number. Ballots are unique (B1 of "The Part-Time Parliament"): they differ in `node`
+ * between nodes, in `incarnation` across restarts, and in `round` within one incarnation.
  */
 export interface Ballot {
-  /** Counts from 1. */
+  /** Starts at 1. */
   readonly round: number;
-  /** Who began the ballot. */
+  /** The node that started the ballot. */
   readonly node: string;
-  /** Which life of that node did; see `Identity`. */
+  /** The incarnation of that node; see `Identity`. */
   readonly incarnation: number;
 }
 
-/** Below every ballot: −∞ of the Parliament. */
+/** Lower than every real ballot: −∞ in "The Part-Time Parliament". */
 export const NO_BALLOT: Ballot = { round: 0, node: "", incarnation: 0 };
 
-/** Below 0 when `a` is the lower ballot, 0 when they are the same, above 0 when it is the higher. */
+/** Returns a negative number if `a` is lower, 0 if both are equal, and a positive one otherwise. */
 export function compareBallots(a: Ballot, b: Ballot): number {
   if (a.round !== b.round) return a.round - b.round;
   if (a.node !== b.node) return a.node < b.node ? -1 : 1;
@@ -30,7 +29,7 @@ export function higherBallot(a: Ballot, b: Ballot): Ballot {
   return compareBallots(a, b) >= 0 ? a : b;
 }
 
-/** For people to read: `7.ada`. The incarnation is left out; it matters to nobody who reads. */
+/** Formats a ballot for display, such as `7.ada`. The incarnation is omitted. */
 export function showBallot({ round, node }: Ballot): string {
   return round === 0 ? "none" : `${round}.${node}`;
 }

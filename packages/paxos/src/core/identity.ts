@@ -1,29 +1,27 @@
 import { integerBetween, type Random } from "@quorate/runtime";
 
-/**
- * Who a node is in this life: made durable at each start, before its first ballot and its first vote.
- */
+/** The identity of a running node. Persisted at every start, before any ballot or vote. */
 export interface Identity {
   readonly node: string;
   /**
-   * Drawn when the node's data was made, and written with all of it: data of another birth is not this
-   * node's.
+   * The storage ID: a random number generated when the data directory is created, and stored with
+   * the data. A different value means that the node's data was replaced.
    */
   readonly birth: number;
-  /** One more than in the life before; the first is its birth. Makes a node's ballots its own. */
+  /** Starts at `birth` and increases by one at every start, which keeps ballots unique. */
   readonly incarnation: number;
   /**
-   * Whether it may accept. A node that finds its data gone may not: it could break promises that it
-   * no longer knows of. It can still propose and learn.
+   * Whether the node may act as an acceptor. False if it lost its data, because it could then break
+   * its earlier promises. Such a node can still propose and learn.
    */
   readonly votes: boolean;
 }
 
-/** Leaves room above for 2^52 starts. */
+/** Leaves 2^52 safe integers for later incarnations. */
 const LARGEST_BIRTH = 2 ** 52;
 
 /**
- * The next life of a node whose data has `last`.
+ * Returns the identity for a restart, given the stored one.
  *
  * @internal
  */
@@ -32,8 +30,12 @@ export function reborn(last: Identity): Identity {
 }
 
 /**
- * The first life of a node without data. `isBootstrap` says that it never had any: only then does it
- * vote. Births are drawn from so many numbers that a node which lost its data reuses no ballot either.
+ * Creates the identity of a node that has no data. The node votes only if `isBootstrap` states that
+ * it never had any. The storage ID is one of 2^52 values, so a wiped node does not reuse its
+ * ballots.
+ *
+ * Pass a `random` that differs at every start. A `fork` with a fixed label repeats within a
+ * process.
  *
  * @internal
  */

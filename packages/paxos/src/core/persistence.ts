@@ -1,8 +1,8 @@
 import { Durability, DurableWrite, type Persisted } from "@quorate/replication/driver";
 
-/** What a core wants on disk. */
+/** A batch of records that a core needs persisted. */
 export class Write<R> extends DurableWrite {
-  /** In the order in which they were recorded; a later one may replace what an earlier one said. */
+  /** In recording order. A later record may supersede an earlier one. */
   readonly records: readonly R[];
 
   constructor(sequence: number, records: readonly R[]) {
@@ -11,16 +11,16 @@ export class Write<R> extends DurableWrite {
   }
 }
 
-/** Records of `R` that go to disk, and messages of `P` that promise that they are there. */
+/** Collects records `R` for the disk, and holds messages `P` until those records are durable. */
 export class Persistence<R, P> extends Durability<P> {
   #unwritten: R[] = [];
   #changedFrom = Number.POSITIVE_INFINITY;
   #recordedBytes = 0;
   #durableBytes = 0;
-  /** `#recordedBytes` when each of the writes that are under way was taken. */
+  /** For each write in flight, the value of `#recordedBytes` when the write was taken. */
   #recordedByWrites: number[] = [];
 
-  /** Of records that are not durable yet, as `record` was told. */
+  /** Size of the records that are not durable yet, as passed to `record`. */
   get pendingBytes(): number {
     return this.#recordedBytes - this.#durableBytes;
   }
@@ -34,8 +34,9 @@ export class Persistence<R, P> extends Durability<P> {
   }
 
   /**
-   * To be part of the next write, whose sequence number is returned. `from`: the first place in a log that it
-   * changes.
+   * Adds a record to the next write and returns that write's sequence number.
+   *
+   * @param from The first log position that the record changes, if it belongs to a log.
    */
   record(record: R, bytes: number = 0, from: number = Number.POSITIVE_INFINITY): number {
     this.#unwritten.push(record);
@@ -44,7 +45,7 @@ export class Persistence<R, P> extends Durability<P> {
     return this.nextSequence;
   }
 
-  /** All that was recorded since the last write, if anything was. */
+  /** Takes the records added since the last write. Returns undefined if there are none. */
   takeWrite(): Write<R> | undefined {
     if (!this.hasChanged) return undefined;
     const write = new Write(this.issue(), this.#unwritten);

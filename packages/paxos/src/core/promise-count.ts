@@ -3,7 +3,7 @@ import { higherProposal, type Proposal } from "./proposal.ts";
 import { hasNode, NOBODY, type NodeSet, withNode } from "./quorum/node-set.ts";
 import type { QuorumSystem } from "./quorum/quorum-system.ts";
 
-/** The promises that a proposer has for one ballot, each acceptor's once. */
+/** Counts the distinct acceptors that promised one ballot. */
 export class PromiseCount<V> {
   readonly ballot: Ballot;
   readonly #quorums: QuorumSystem;
@@ -16,8 +16,8 @@ export class PromiseCount<V> {
   }
 
   /**
-   * Counts an acceptor's promise, with what it has accepted so far. False when it changes nothing: it
-   * is of another ballot, of a stranger, or was counted before.
+   * Counts a promise, together with the proposal that the acceptor last accepted. Returns false for
+   * another ballot, a non-member or a duplicate.
    */
   add(from: string, ballot: Ballot, accepted: Proposal<V> | undefined): boolean {
     if (!isSameBallot(ballot, this.ballot)) return false;
@@ -37,8 +37,8 @@ export class PromiseCount<V> {
   }
 
   /**
-   * P2c: with a quorum, the only value that may be proposed is that of this; any value when it is
-   * undefined.
+   * The highest-ballot proposal among the promises. By P2c, the proposer must propose its value. If
+   * it is undefined after a quorum has promised, any value may be proposed.
    */
   get highest(): Proposal<V> | undefined {
     return this.#highest;

@@ -7,9 +7,9 @@ export interface Proposal<V> {
 }
 
 /**
- * Of what two acceptors have accepted, the one of the higher ballot; undefined stands for nothing
- * accepted. Folded over a quorum it is MaxVote of the Parliament, whose value B3 and P2c bind the next
- * ballot to: not the first that was heard of, and not the most frequent.
+ * Returns the proposal with the higher ballot. Undefined means that nothing was accepted. Folded
+ * over a quorum, this gives MaxVote of "The Part-Time Parliament". B3 and P2c bind the next ballot
+ * to that value, rather than to the first or the most frequent one.
  */
 export function higherProposal<V>(
   a: Proposal<V> | undefined,

@@ -1,6 +1,6 @@
 import { type Channel, channel } from "node:diagnostics_channel";
 
-/** A message of the Synod has come: `{ nodeId, from, message }`. */
+/** Publishes `{ nodeId, from, message }` for each Synod message received. */
 export const messageChannel: Channel = channel("quorate:paxos:message");
-/** This node had to stop by itself: `{ nodeId, error }`. */
+/** Publishes `{ nodeId, error }` when a node stops because of a failure. */
 export const failureChannel: Channel = channel("quorate:paxos:failed");

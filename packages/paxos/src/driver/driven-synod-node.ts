@@ -1,5 +1,6 @@
 import { Engine, type Persisted, startTicking, trySend } from "@quorate/replication/driver";
 import { type Clock, Listeners, type Random, type Timer } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { AcceptorState } from "../core/acceptor-state.ts";
 import type { Write } from "../core/persistence.ts";
@@ -7,7 +8,7 @@ import type { Message } from "../core/synod/message.ts";
 import { decodeMessage, encodeMessage } from "../core/synod/message-codec.ts";
 import { SynodCore } from "../core/synod/synod-core.ts";
 import type { ValidatedSynodOptions } from "../options.ts";
-import { PaxosError } from "../paxos-error.ts";
+import { PaxosError, validate } from "../paxos-error.ts";
 import type { SynodStorage } from "../storage/synod-storage.ts";
 import { failureChannel, messageChannel } from "./channels.ts";
 import { explain } from "./explain.ts";
@@ -15,6 +16,7 @@ import type { SynodMetrics, SynodNode, SynodStatus } from "./synod-node.ts";
 import { Waiters } from "./waiters.ts";
 
 const TICKS_PER_RETRANSMIT = 4;
+const WAIT_RULES = { signal: is.abortSignal };
 
 interface Dependencies {
   readonly transport: Transport;
@@ -30,7 +32,7 @@ type SynodEngine = Engine<
   SynodCore<Uint8Array>
 >;
 
-/** A node: the engine, with its callers on one side and the transport on the other. */
+/** Connects a `SynodCore` to its callers, the transport and the storage. */
 export class DrivenSynodNode implements SynodNode {
   readonly #options: ValidatedSynodOptions;
   readonly #dependencies: Dependencies;
@@ -39,9 +41,11 @@ export class DrivenSynodNode implements SynodNode {
   readonly #failureListeners = new Listeners<[error: PaxosError]>();
   readonly #counters = { sent: 0, dropped: 0, received: 0, refused: 0 };
   #engine: SynodEngine | undefined;
+  /** The callers' copy of the chosen value. The core sends its own copy to other nodes. */
+  #chosen: Uint8Array | undefined;
   #failure: PaxosError | undefined;
   #starting: Promise<void> | undefined;
-  #ended: Promise<void> | undefined;
+  #stopping: Promise<void> | undefined;
   #unsubscribe: Unsubscribe | undefined;
   #ticker: Timer | undefined;
 
@@ -60,22 +64,28 @@ export class DrivenSynodNode implements SynodNode {
   async #start(): Promise<void> {
     const { storage, transport, random, clock } = this.#dependencies;
     const { identity, state } = await storage.load();
-    if (this.#ended) {
+    if (this.#stopping) {
       await storage.close();
       throw this.#stoppedError();
     }
-    const draws = random.fork(`paxos/${this.#options.name}/${transport.nodeId}`);
+    const nodeRandom = random.fork(`paxos/${this.#options.name}/${transport.nodeId}`);
     const engine: SynodEngine = new Engine({
-      core: new SynodCore(this.#options, identity, state, draws),
+      core: new SynodCore(this.#options, identity, state, nodeRandom),
       send: (to, message) => this.#send(to, message),
       persist: (write) => storage.persist(write),
-      ready: () => this.#lookForChosen(),
+      ready: () => this.#publishChosen(),
       failed: (code, cause) => this.#fail(code, cause),
     });
     this.#engine = engine;
-    this.#unsubscribe = transport.onMessage(this.#protocol, (from, bytes) =>
-      this.#receive(engine, from, bytes),
-    );
+    try {
+      this.#unsubscribe = transport.onMessage(this.#protocol, (from, bytes) =>
+        this.#receive(engine, from, bytes),
+      );
+    } catch (error) {
+      // Typically another Synod with the same name uses this transport. Release the directory.
+      await this.stop();
+      throw error;
+    }
     const stepMs = Math.max(1, this.#options.retransmitMs / TICKS_PER_RETRANSMIT);
     this.#ticker = startTicking(clock, stepMs, (elapsedMs) => {
       engine.input((core) => core.tick(elapsedMs));
@@ -83,8 +93,8 @@ export class DrivenSynodNode implements SynodNode {
   }
 
   stop(): Promise<void> {
-    this.#ended ??= this.#end();
-    return this.#ended;
+    this.#stopping ??= this.#shutDown();
+    return this.#stopping;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -93,36 +103,45 @@ export class DrivenSynodNode implements SynodNode {
 
   async propose(
     value: Uint8Array,
-    { signal }: { readonly signal?: AbortSignal } = {},
+    options?: { readonly signal?: AbortSignal },
   ): Promise<Uint8Array> {
+    validate.argument("value", value, is.bytes);
+    const { signal } = validate.options("propose", options, WAIT_RULES);
     const { maxValueBytes } = this.#options;
     if (value.length > maxValueBytes) {
-      throw new PaxosError("too-large", `${value.length} bytes are above ${maxValueBytes}`);
+      throw new PaxosError(
+        "too-large",
+        `the value has ${value.length} bytes, more than maxValueBytes (${maxValueBytes})`,
+      );
     }
     if (this.chosen) return this.chosen;
     const engine = this.#requireRunning();
     const chosen = this.#waiters.wait(signal);
-    engine.input((core) => core.propose(value));
+    engine.input((core) => core.propose(copyOf(value)));
     return chosen;
   }
 
-  async whenChosen({ signal }: { readonly signal?: AbortSignal } = {}): Promise<Uint8Array> {
+  async whenChosen(options?: { readonly signal?: AbortSignal }): Promise<Uint8Array> {
+    const { signal } = validate.options("whenChosen", options, WAIT_RULES);
     if (this.chosen) return this.chosen;
     this.#requireRunning();
     return this.#waiters.wait(signal);
   }
 
   get chosen(): Uint8Array | undefined {
-    return this.#engine?.core.chosen?.value;
+    const chosen = this.#engine?.core.chosen;
+    this.#chosen ??= chosen && copyOf(chosen.value);
+    return this.#chosen;
   }
 
   onFailure(listener: (error: PaxosError) => void): () => void {
+    validate.argument("listener", listener, is.function);
     return this.#failureListeners.add(listener);
   }
 
   status(): SynodStatus {
     const core = this.#engine?.core;
-    const isRunning = core && !this.#ended;
+    const isRunning = core && !this.#stopping;
     return {
       nodeId: this.#dependencies.transport.nodeId,
       phase: isRunning ? core.proposer.phase : "stopped",
@@ -171,14 +190,15 @@ export class DrivenSynodNode implements SynodNode {
     this.#counters[isSent ? "sent" : "dropped"]++;
   }
 
-  #lookForChosen(): void {
+  #publishChosen(): void {
     const { chosen } = this;
     if (chosen) this.#waiters.resolveAll(chosen);
   }
 
   #requireRunning(): SynodEngine {
-    if (this.#ended) throw this.#stoppedError();
-    if (!this.#engine) throw new PaxosError("not-started", "the node was not started");
+    if (this.#stopping) throw this.#stoppedError();
+    if (!this.#engine)
+      throw new PaxosError("not-started", "the node is not started; await start() first");
     return this.#engine;
   }
 
@@ -186,24 +206,29 @@ export class DrivenSynodNode implements SynodNode {
     return new PaxosError("stopped", "the node is not running", { cause: this.#failure });
   }
 
-  /** The node must not go on: it answers nothing more, and tells whoever started it. */
+  /** Stops the node after a fatal error and notifies the failure listeners. */
   #fail(code: "storage-failed" | "invariant-broken", cause: unknown): void {
-    if (this.#failure || this.#ended) return;
+    if (this.#failure || this.#stopping) return;
     const reason = cause instanceof Error ? cause.message : String(cause);
     this.#failure = new PaxosError(code, reason, { cause });
     const { nodeId } = this.#dependencies.transport;
     failureChannel.publish({ nodeId, error: this.#failure });
-    this.#ended = this.#end().catch(() => {});
+    this.#stopping = this.#shutDown().catch(() => {});
     this.#failureListeners.emit(this.#failure);
   }
 
-  async #end(): Promise<void> {
+  async #shutDown(): Promise<void> {
     this.#ticker?.cancel();
     this.#unsubscribe?.();
     this.#waiters.rejectAll(this.#stoppedError());
-    // A start that is under way gives up, and closes what it has opened.
+    // A start in progress notices the stop and closes the storage itself.
     if (!this.#engine) return this.#starting?.catch(() => {});
     await this.#engine.stop();
     await this.#dependencies.storage.close();
   }
+}
+
+/** Copies bytes and keeps their class. `Buffer`'s own `slice` would share the memory. */
+function copyOf(value: Uint8Array): Uint8Array {
+  return Uint8Array.prototype.slice.call(value);
 }

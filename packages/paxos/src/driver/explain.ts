@@ -1,14 +1,15 @@
 import { showBallot } from "../core/ballot.ts";
 import type { SynodStatus } from "./synod-node.ts";
 
-/** In words: what keeps a node from knowing a value. */
+/** Returns human-readable reasons why the node does not know the chosen value yet. */
 export function explain({ nodeId, phase, ballot, votes, isChosen }: SynodStatus): string[] {
   if (phase === "stopped") return [`${nodeId} is not running`];
   if (isChosen) return [];
   const reasons: string[] = [];
-  if (!votes) reasons.push(`${nodeId} does not vote: its data was lost, or it is no acceptor`);
-  if (phase === "idle") reasons.push(`${nodeId} proposes nothing, and has not learned of a value`);
-  if (phase === "backoff") reasons.push(`${nodeId} was outbid, and will try again after a pause`);
+  if (!votes) reasons.push(`${nodeId} does not vote: its data was lost, or it is not an acceptor`);
+  if (phase === "idle") reasons.push(`${nodeId} has not proposed or learned a value`);
+  if (phase === "backoff")
+    reasons.push(`${nodeId} was preempted by a higher ballot and will retry`);
   if (ballot && phase === "prepare") {
     reasons.push(`ballot ${showBallot(ballot)} waits for a phase-1 quorum to promise`);
   }

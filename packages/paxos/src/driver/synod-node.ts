@@ -4,11 +4,11 @@ import type { Ballot } from "../core/ballot.ts";
 import type { PaxosError } from "../paxos-error.ts";
 import type { SynodStorage } from "../storage/synod-storage.ts";
 
-/** What a node needs from outside. */
+/** The dependencies of a Synod node. */
 export interface SynodDependencies {
-  /** Names this node. The caller starts it before the node, and stops it after. */
+  /** Also provides the node's ID. Start it before the node, and stop it after the node. */
   readonly transport: Transport;
-  /** @default a `WalSynodStorage` in `directory`, on the system's file system */
+  /** @default a `WalSynodStorage` in `directory`, on the real file system */
   readonly storage?: SynodStorage;
   /** @default systemClock */
   readonly clock?: Clock;
@@ -16,61 +16,65 @@ export interface SynodDependencies {
   readonly random?: Random;
 }
 
-/** One node of a Synod, which decides on one value, once. */
+/** One node of a Synod (single-decree Paxos), which chooses one value, once. */
 export interface SynodNode extends AsyncDisposable {
   /**
-   * Reads its disk, begins a new incarnation, and takes part from then on.
+   * Loads the node's data, persists a new incarnation, and starts to participate.
    *
    * @throws {PaxosError} `damaged`, `wrong-directory`.
    */
   start(): Promise<void>;
   /**
-   * Takes part no longer, without a word, as in a crash, and closes its files. Who waits is rejected
-   * with `stopped`. A second call has no effect; there is no second start.
+   * Stops the node, waits for disk writes in flight and closes its files. Peers are not notified.
+   * Waiting calls reject with `stopped`. Further calls have no effect, and the node cannot be
+   * restarted.
    */
   stop(): Promise<void>;
   /**
-   * Proposes a value, of up to `maxValueBytes`, and resolves to the one that is chosen, which may be
-   * another's. Waits for as long as no quorum answers. Of several values that are proposed here the
-   * first counts. Whether a value that was proposed is chosen after all, nobody knows until one is.
+   * Proposes a copy of `value` and resolves to the chosen value, which may be another node's. Waits
+   * for as long as no quorum responds, so pass a `signal` to set a deadline. Only the first value
+   * proposed on this node is used.
    *
-   * @throws {PaxosError} (as a rejection) `too-large`, `overloaded`, `not-started`: it was not proposed.
-   *   `stopped`: it may still be chosen.
-   * @throws the signal's reason when it aborts first; the proposal goes on.
+   * @throws {PaxosError} `invalid-option`, `too-large`, `overloaded` or `not-started` if the value
+   *   was not proposed; `stopped` if it may still be chosen.
+   * @throws the signal's reason if it aborts first. The proposal continues and may be chosen.
    */
   propose(value: Uint8Array, options?: { readonly signal?: AbortSignal }): Promise<Uint8Array>;
-  /** Resolves to the value that is chosen, without proposing one; rejects as `propose` does. */
+  /** Resolves to the chosen value without proposing one. Rejects in the same cases as `propose`. */
   whenChosen(options?: { readonly signal?: AbortSignal }): Promise<Uint8Array>;
-  /** The value that is chosen, once this node knows it. */
+  /** The chosen value, once this node has learned it. */
   readonly chosen: Uint8Array | undefined;
-  /** Told once if the node had to stop by itself: a write failed, or an invariant broke. */
+  /**
+   * Calls `listener` once if the node stops because a write failed or an invariant was violated.
+   */
   onFailure(listener: (error: PaxosError) => void): () => void;
   status(): SynodStatus;
-  /** In words: what keeps the node from knowing a value. */
+  /** Returns human-readable reasons why the node does not know the chosen value yet. */
   explain(): string[];
-  /** Counters since the start, and gauges. */
+  /** Returns gauges, and counters since the start. */
   metrics(): SynodMetrics;
 }
 
 export interface SynodStatus {
   readonly nodeId: string;
-  /** What its proposer does. */
+  /** The phase of this node's proposer. */
   readonly phase: "stopped" | "idle" | "prepare" | "accept" | "backoff";
-  /** Of its own proposer, while it has one under way. */
+  /** The ballot that this node's proposer has in progress. */
   readonly ballot: Ballot | undefined;
-  /** False in a node that lost its data, or is none of the acceptors. */
+  /** False if the node lost its data or is not an acceptor. */
   readonly votes: boolean;
-  /** The highest ballot that its acceptor has promised, durably or not yet. */
+  /** The highest ballot that this node has promised. It may not be durable yet. */
   readonly promised: Ballot | undefined;
   readonly isChosen: boolean;
 }
 
 export interface SynodMetrics {
   readonly messagesSent: number;
-  /** Messages that the transport had no room or connection for; they are sent again when they must. */
+  /** Messages that the transport had no capacity or connection for. They are resent if needed. */
   readonly messagesDropped: number;
   readonly messagesReceived: number;
-  /** Messages that no version of this program sends. */
+  /** Received messages that could not be decoded. */
   readonly messagesRefused: number;
+  /** Calls that are waiting for the chosen value. */
   readonly waiting: number;
 }

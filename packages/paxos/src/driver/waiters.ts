@@ -5,24 +5,30 @@ interface Waiter<T> {
   readonly reject: (reason: unknown) => void;
 }
 
-/** Those who wait for one value that comes at most once. */
+/** The callers that wait for a value that arrives at most once. */
 export class Waiters<T> {
-  readonly #most: number;
+  readonly #maxWaiting: number;
   readonly #waiting = new Set<Waiter<T>>();
 
-  constructor(most: number) {
-    this.#most = most;
+  constructor(maxWaiting: number) {
+    this.#maxWaiting = maxWaiting;
   }
 
   get size(): number {
     return this.#waiting.size;
   }
 
-  /** @throws {PaxosError} `overloaded`. @throws the signal's reason, also as a rejection. */
+  /**
+   * @throws {PaxosError} `overloaded`.
+   * @throws the signal's reason, synchronously or as a rejection.
+   */
   wait(signal: AbortSignal | undefined): Promise<T> {
     signal?.throwIfAborted();
-    if (this.#waiting.size >= this.#most) {
-      throw new PaxosError("overloaded", `${this.#waiting.size} callers are waiting already`);
+    if (this.#waiting.size >= this.#maxWaiting) {
+      throw new PaxosError(
+        "overloaded",
+        `maxWaiting (${this.#maxWaiting}) calls are already waiting`,
+      );
     }
     return new Promise((resolve, reject) => {
       const leave = (): void => {

@@ -1,6 +1,6 @@
 /**
- * Layer 2: a map of registers without a leader and without a log (CASPaxos). Any node reads, writes,
- * compares and updates; each key is a Synod of its own that goes on for ever.
+ * A replicated map of registers without a leader or a log (CASPaxos). Any node can read, write,
+ * compare and update. Each key is an independent Paxos instance whose value can be rewritten.
  *
  * @example
  * ```ts

@@ -5,11 +5,11 @@ import type { RegisterOutcome, Versioned } from "./core/outcome.ts";
 import type { Version } from "./core/version.ts";
 import type { RegisterStorage } from "./storage/register-storage.ts";
 
-/** What a node needs from outside. */
+/** The dependencies of a register node. */
 export interface RegisterDependencies {
-  /** Names this node. The caller starts it before the node, and stops it after. */
+  /** Also provides the node's ID. Start it before the node, and stop it after the node. */
   readonly transport: Transport;
-  /** @default a `LogRegisterStorage` in `directory`, on the system's file system */
+  /** @default a `LogRegisterStorage` in `directory`, on the real file system */
   readonly storage?: RegisterStorage;
   /** @default systemClock */
   readonly clock?: Clock;
@@ -18,50 +18,53 @@ export interface RegisterDependencies {
 }
 
 export interface CallOptions {
-  /** Nobody waits for the outcome any more: `aborted`. It may still take effect, if it is `unknown`. */
+  /** Ends the call with reason `aborted`. If the outcome is `unknown`, it may still take effect. */
   readonly signal?: AbortSignal;
-  /** Milliseconds, from 1. @default the node's `timeoutMs` */
+  /** Timeout in ms, at least 1. @default the node's `timeoutMs`, or 60_000 for `changeMembers` */
   readonly timeoutMs?: number;
 }
 
-/** What a key must hold for `compareAndSet` to change it. */
+/** The condition of a `compareAndSet`. */
 export type Expected =
-  /** These bytes; or nothing. */
+  /** The key has these bytes, or has no value if `value` is undefined. */
   | { readonly value: Uint8Array | undefined }
-  /** The value that this very write made: another of the same bytes does not match. */
+  /** The key's last write has this version. A later write of the same bytes does not match. */
   | { readonly version: Version };
 
-/** How a comparison came out. */
+/** The result of a `compareAndSet`. */
 export type Compared =
   | { readonly matched: true; readonly version: Version }
-  /** What was there instead. */
+  /** `current` is the value that the key had instead. */
   | { readonly matched: false; readonly current: Versioned | undefined };
 
-/** A map of registers. Any node serves all operations; those on one key have one order. */
+/**
+ * A replicated map of registers. Any node serves every operation, and the operations on one key are
+ * linearizable. Values are copied, so the caller may reuse its buffers.
+ *
+ * Operations resolve to a `RegisterOutcome`. They reject only for a programming error, with the
+ * `PaxosError` code `invalid-option` or `not-started`. A key must be a non-empty, well-formed
+ * string of at most `maxKeyBytes`, and a value must be a `Uint8Array`.
+ */
 export interface RegisterNode extends AsyncDisposable {
   /**
-   * Reads its disk, begins a new incarnation, and takes part from then on.
+   * Loads the node's data, persists a new incarnation, and starts to participate.
    *
    * @throws {PaxosError} `damaged`, `wrong-directory`.
    */
   start(): Promise<void>;
   /**
-   * Takes part no longer, without a word, as in a crash, and closes its files; what is under way ends as
-   * `stopped`. A second call has no effect; there is no second start.
+   * Rejects new operations, gives those in flight up to `drainTimeoutMs` to finish, ends the rest
+   * as `stopped` and closes the files. Peers are not notified. Further calls have no effect, and
+   * the node cannot be restarted.
    */
   stop(): Promise<void>;
-  /*
-   * All operations reject only for a mistake of the caller:
-   *
-   * throws {PaxosError} `invalid-option` (a key is empty, too long, or not well-formed), `not-started`.
-   */
-  /** The value of a key; undefined when it holds none. Linearizable. */
+  /** Reads a key. The result is undefined if the key has no value. */
   get(key: string, options?: CallOptions): Promise<RegisterOutcome<Versioned | undefined>>;
-  /** Gives a key a value, whatever it holds. */
+  /** Sets a key unconditionally. The result is the new version. */
   set(key: string, value: Uint8Array, options?: CallOptions): Promise<RegisterOutcome<Version>>;
   /**
-   * Gives a key a value, or with `undefined` none, if it holds what is expected. With an expected
-   * version it may be tried again after `unknown`: it matches once at most.
+   * Sets a key if it matches `expected`. A `value` of undefined deletes it. With an expected
+   * version, the call is safe to retry after `unknown`, because a version matches at most once.
    */
   compareAndSet(
     key: string,
@@ -70,71 +73,81 @@ export interface RegisterNode extends AsyncDisposable {
     options?: CallOptions,
   ): Promise<RegisterOutcome<Compared>>;
   /**
-   * Gives a key what `change` makes of what it holds; undefined for none, and the same object to leave
-   * it. `change` runs on this node, once for each ballot that it takes, and must depend on nothing else;
-   * one of its results is applied, once. It must be quick, and must not change what it is given.
+   * Replaces a key's value with `change(current)`. Undefined means no value, as argument and as
+   * result. `change` receives a copy, which it may modify and return. Returning it unmodified keeps
+   * the value and its version.
    *
-   * @throws what `change` throws; nothing was changed.
+   * `change` runs on this node, once per ballot, and only one of its results is applied. It must be
+   * synchronous, fast and free of side effects.
+   *
+   * @throws any error that `change` throws, or `invalid-option` if it returns anything but bytes or
+   *   undefined. The key is then unchanged.
    */
   update(
     key: string,
     change: (current: Uint8Array | undefined) => Uint8Array | undefined,
     options?: CallOptions,
   ): Promise<RegisterOutcome<Versioned | undefined>>;
-  /** Deletes a key; tells whether it held a value. Its space is given back a while later. */
+  /** Deletes a key. The result is whether it had a value. Its space is reclaimed later. */
   delete(key: string, options?: CallOptions): Promise<RegisterOutcome<boolean>>;
   /**
-   * Makes these nodes the acceptors: new ones are brought up to date, key by key, before they count. A
-   * node that lost its data is taken in again by naming it. Resolves when it is done; after anything but
-   * `committed` the cluster works by the old members, or by both, until somebody calls it again.
+   * Makes `members` the acceptors. New members receive every key before they count toward a quorum.
+   * To restore the vote of a node that lost its data, include it in `members`.
    *
-   * @throws {PaxosError} `invalid-option`, `not-started`.
+   * The outcome is `rejected` with reason `unavailable` if a majority of the new members is
+   * unreachable, because the change would stop the cluster. After `unknown`, the cluster uses the
+   * old members, or both sets, until any node calls this method again.
+   *
+   * @throws {PaxosError} `invalid-option`, `not-started`, or `wrong-directory` if a new member has
+   *   the data of another cluster.
    */
   changeMembers(
     members: readonly string[],
     options?: CallOptions,
   ): Promise<RegisterOutcome<readonly string[]>>;
-  /** Told once if the node had to stop by itself: a write failed, or an invariant broke. */
+  /**
+   * Calls `listener` once if the node stops because its disk failed or an invariant was violated.
+   */
   onFailure(listener: (error: PaxosError) => void): () => void;
   status(): RegisterStatus;
-  /** In words: what keeps operations waiting. */
+  /** Returns human-readable reasons why operations are waiting. */
   explain(): string[];
-  /** Counters since the start, and gauges. */
+  /** Returns gauges, and counters since the start. */
   metrics(): RegisterMetrics;
 }
 
 export interface RegisterStatus {
   readonly nodeId: string;
   readonly isRunning: boolean;
-  /** Of the configuration that this node knows; each change has two. */
+  /** The epoch of the latest configuration that this node knows. Each change adds two. */
   readonly epoch: number;
   readonly members: readonly string[];
-  /** During a change, who will be the members. */
+  /** The new members while a change is in progress. */
   readonly nextMembers: readonly string[] | undefined;
-  /** Whether this node accepts: false in one that is no member, or lost its data. */
+  /** Whether this node is an acceptor. False if it is not a member or lost its data. */
   readonly votes: boolean;
 }
 
 export interface RegisterMetrics {
   readonly framesSent: number;
-  /** Frames that the transport had no room or connection for. */
+  /** Frames dropped because the transport could not send them, or this node's disk was behind. */
   readonly framesDropped: number;
   readonly framesReceived: number;
-  /** Frames that no version of this program sends. */
+  /** Received frames that could not be decoded. */
   readonly framesRefused: number;
-  /** Operations under way or queued. */
+  /** Operations in flight or queued. */
   readonly operations: number;
-  /** Keys that operations are under way for. */
+  /** Keys with operations in flight. */
   readonly busyKeys: number;
-  /** Keys whose next write from here takes one round trip. */
+  /** Keys whose next write from this node takes one round trip. */
   readonly promisedKeys: number;
-  /** Keys whose state is in memory. */
+  /** Keys whose state is cached in memory. */
   readonly keysInMemory: number;
-  /** Keys that this acceptor has on disk. */
+  /** Keys that this acceptor stores on disk. */
   readonly keysOnDisk: number;
   readonly indexBytes: number;
   readonly logRecords: number;
-  /** Deleted keys that are not forgotten yet, as far as this node sees to them. */
+  /** Deleted keys that this node has scheduled for garbage collection. */
   readonly keysToCollect: number;
   readonly keysCollected: number;
 }

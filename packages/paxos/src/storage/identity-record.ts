@@ -2,7 +2,7 @@ import type { ByteReader, ByteWriter } from "@quorate/replication/driver";
 import type { Identity } from "../core/identity.ts";
 import { malformed } from "../paxos-error.ts";
 
-/** To be written with what it guards, in one record: then they are lost together or not at all. */
+/** Write the identity to the same log as the acceptor state, so that neither is lost alone. */
 export function writeIdentity(writer: ByteWriter, identity: Identity): void {
   const { node, birth, incarnation, votes } = identity;
   writer
@@ -15,9 +15,11 @@ export function writeIdentity(writer: ByteWriter, identity: Identity): void {
 /** @throws {PaxosError} `malformed`. */
 export function readIdentity(reader: ByteReader): Identity {
   const node = reader.name();
-  const [birth, incarnation, votes] = [reader.number(), reader.number(), reader.byte()];
+  const birth = reader.number();
+  const incarnation = reader.number();
+  const votes = reader.byte();
   if (birth >= 1 && incarnation >= birth && votes <= 1) {
     return { node, birth, incarnation, votes: votes === 1 };
   }
-  throw malformed(`${node} has an identity that none is given`);
+  throw malformed(`the stored identity of node ${node} is invalid`);
 }

@@ -12,7 +12,7 @@ import { readIdentity, writeIdentity } from "./identity-record.ts";
 
 const VERSION = 1;
 
-/** All that a node of the Synod must not forget. */
+/** The complete durable state of a Synod node. */
 export interface SynodRecord {
   readonly identity: Identity;
   readonly state: AcceptorState<Uint8Array>;
@@ -31,7 +31,7 @@ export function decodeSynodRecord(bytes: Uint8Array): SynodRecord {
   const reader = new ByteReader(bytes, malformed);
   const version = reader.byte();
   if (version !== VERSION) {
-    throw malformed(`version ${version} of records is not known, only ${VERSION}`);
+    throw malformed(`unsupported record version ${version}; expected ${VERSION}`);
   }
   const identity = readIdentity(reader);
   const state = { promised: readBallot(reader), accepted: readOptionalProposal(reader) };

@@ -4,28 +4,33 @@ import { openWal, type Wal } from "@quorate/wal";
 import { type AcceptorState, UNTOUCHED } from "../core/acceptor-state.ts";
 import { born, reborn } from "../core/identity.ts";
 import type { Write } from "../core/persistence.ts";
-import { PaxosError } from "../paxos-error.ts";
-import { inOurTerms } from "./in-our-terms.ts";
+import { STORAGE_RULES } from "../node-options.ts";
+import { PaxosError, validate } from "../paxos-error.ts";
+import { translateError } from "./translate-error.ts";
 import { decodeSynodRecord, encodeSynodRecord, type SynodRecord } from "./synod-record.ts";
 import type { SynodStorage } from "./synod-storage.ts";
 
-/** Records that are kept; only the last one counts. */
-const RECORDS_KEPT = 16;
-/** A node writes a few records in its life; a large one gets a file of its own. */
+/** Older records are dropped after this many appends. Only the last record matters. */
+const MAX_RECORDS = 16;
+/** Small, because a node writes only a few records. A large record gets its own segment. */
 const SEGMENT_BYTES = 64 * 1024;
 
 export interface WalSynodStorageOptions {
-  /** Where the node's data is; made when it does not exist. One node a directory. */
+  /** Data directory. Each node needs its own; it is created if missing. */
   readonly directory: string;
   readonly nodeId: string;
-  /** Whether an empty directory is that of a new node, which never promised anything. */
-  readonly bootstrap: boolean;
+  /**
+   * Whether an empty directory belongs to a new node, which has promised nothing.
+   *
+   * @default false
+   */
+  readonly bootstrap?: boolean;
 }
 
 /**
- * A node's data in one directory: a write-ahead log whose last record is all that the node must not
- * forget. A torn record was never acknowledged, so nobody has an answer that follows from it; damage
- * anywhere else is `damaged`, and never read as less than was promised.
+ * Stores a node's state in a write-ahead log whose last record is the complete state. A torn record
+ * is discarded, which is safe because no response depended on it. Any other corruption throws
+ * `damaged`, so the node never starts with less than it promised.
  */
 export class WalSynodStorage implements SynodStorage {
   readonly #options: WalSynodStorageOptions;
@@ -34,13 +39,13 @@ export class WalSynodStorage implements SynodStorage {
   #log!: Wal;
   #identity!: SynodRecord["identity"];
 
-  /** `random` draws the node's birth, and the seeds of the log's files. */
+  /** @param random Generates the storage ID and the seeds of the log's files. */
   constructor(
     options: WalSynodStorageOptions,
     fileSystem: FileSystem = systemFileSystem,
     random: Random = systemRandom,
   ) {
-    this.#options = options;
+    this.#options = validate.options("WalSynodStorage", options, STORAGE_RULES);
     this.#fileSystem = fileSystem;
     this.#random = random;
   }
@@ -51,13 +56,13 @@ export class WalSynodStorage implements SynodStorage {
     try {
       this.#log = await openWal({ directory, segmentBytes: SEGMENT_BYTES }, dependencies);
     } catch (error) {
-      throw inOurTerms(error);
+      throw translateError(error);
     }
     try {
-      return await this.#beginLife();
+      return await this.#startIncarnation();
     } catch (error) {
-      await this.#log.close().catch(() => {}); // what went wrong before says more
-      throw inOurTerms(error);
+      await this.#log.close().catch(() => {}); // The original error is more useful.
+      throw translateError(error);
     }
   }
 
@@ -70,11 +75,11 @@ export class WalSynodStorage implements SynodStorage {
     await this.#log.close();
   }
 
-  async #beginLife(): Promise<SynodRecord> {
-    const { directory, nodeId, bootstrap } = this.#options;
+  async #startIncarnation(): Promise<SynodRecord> {
+    const { directory, nodeId, bootstrap = false } = this.#options;
     const last = await this.#lastRecord();
     if (last && last.identity.node !== nodeId) {
-      const message = `${directory} has the data of node ${last.identity.node}, not of ${nodeId}`;
+      const message = `${directory} contains the data of node ${last.identity.node}, not of ${nodeId}`;
       throw new PaxosError("wrong-directory", message);
     }
     this.#identity = last ? reborn(last.identity) : born(nodeId, bootstrap, this.#random);
@@ -92,6 +97,6 @@ export class WalSynodStorage implements SynodStorage {
 
   async #append(record: SynodRecord): Promise<void> {
     const index = await this.#log.append([encodeSynodRecord(record)]);
-    if (index % RECORDS_KEPT === 0) await this.#log.dropBefore(index);
+    if (index % MAX_RECORDS === 0) await this.#log.dropBefore(index);
   }
 }

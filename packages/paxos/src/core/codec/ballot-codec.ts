@@ -3,13 +3,13 @@ import { malformed } from "../../paxos-error.ts";
 import { type Ballot, NO_BALLOT } from "../ballot.ts";
 import type { Proposal } from "../proposal.ts";
 
-/** Round, incarnation, node. */
+/** Writes the round, the incarnation and the node, in this order. */
 export function writeBallot(writer: ByteWriter, { round, incarnation, node }: Ballot): void {
   writer.number(round).number(incarnation).name(node);
 }
 
 /**
- * Also `NO_BALLOT`, which an acceptor may have promised.
+ * Reads a ballot. `NO_BALLOT` is valid, because it is an acceptor's initial promise.
  *
  * @throws {PaxosError} `malformed`.
  */
@@ -20,20 +20,19 @@ export function readBallot(reader: ByteReader): Ballot {
   throw malformed(`${ballot.round}.${ballot.node} is not a ballot`);
 }
 
-/** A proposal of bytes. */
 export function writeProposal(writer: ByteWriter, { ballot, value }: Proposal<Uint8Array>): void {
   writeBallot(writer, ballot);
   writer.bytes(value);
 }
 
-/** The value shares the memory. @throws {PaxosError} `malformed`. */
+/** The value shares memory with the reader's buffer. @throws {PaxosError} `malformed`. */
 export function readProposal(reader: ByteReader): Proposal<Uint8Array> {
   const ballot = readBallot(reader);
   if (ballot !== NO_BALLOT) return { ballot, value: reader.bytes() };
   throw malformed("a proposal has no ballot");
 }
 
-/** A proposal or nothing: a byte says which. */
+/** Writes a presence byte, followed by the proposal if there is one. */
 export function writeOptionalProposal(
   writer: ByteWriter,
   proposal: Proposal<Uint8Array> | undefined,
@@ -45,6 +44,6 @@ export function writeOptionalProposal(
 /** @throws {PaxosError} `malformed`. */
 export function readOptionalProposal(reader: ByteReader): Proposal<Uint8Array> | undefined {
   const kind = reader.byte();
-  if (kind > 1) throw malformed(`${kind} is neither a proposal nor none`);
+  if (kind > 1) throw malformed(`the presence byte of a proposal must be 0 or 1, not ${kind}`);
   return kind === 1 ? readProposal(reader) : undefined;
 }

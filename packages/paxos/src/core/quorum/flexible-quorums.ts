@@ -1,34 +1,31 @@
-import { PaxosError } from "../../paxos-error.ts";
+import { is, required } from "@quorate/runtime/options";
+import { PaxosError, validate } from "../../paxos-error.ts";
 import { type NodeSet, sizeOf } from "./node-set.ts";
 import { type QuorumSystem, requireNodes } from "./quorum-system.ts";
 
-/** How many nodes make a quorum in each phase. */
+/** The number of nodes in a quorum of each phase. */
 export interface QuorumSizes {
-  /** To become a proposer: rare where proposers stay for long. */
+  /** Nodes that must promise. With a stable proposer, this phase is rare. */
   readonly phase1: number;
-  /** To choose a value: as small as is wanted, at the cost of phase 1. */
+  /** Nodes that must accept. A smaller phase 2 requires a larger phase 1. */
   readonly phase2: number;
 }
 
 /**
- * Quorums by number alone, one for each phase (Flexible Paxos, §4, "simple quorums"): any `phase1` and
- * any `phase2` of N nodes meet iff `phase1` + `phase2` > N.
+ * Creates quorums with a separate size for each phase (Flexible Paxos, §4, "simple quorums"). With
+ * N nodes, all quorums intersect if and only if `phase1` + `phase2` > N.
  *
- * @throws {PaxosError} `invalid-option`: two quorums could miss each other, or a size is not 1 to N.
+ * @throws {PaxosError} `invalid-option` if the quorums may not intersect, or a size is not 1 to N.
  */
-export function flexibleQuorums(
-  nodes: readonly string[],
-  { phase1, phase2 }: QuorumSizes,
-): QuorumSystem {
+export function flexibleQuorums(nodes: readonly string[], sizes: QuorumSizes): QuorumSystem {
   requireNodes(nodes);
-  for (const size of [phase1, phase2]) {
-    if (Number.isInteger(size) && size >= 1 && size <= nodes.length) continue;
-    throw new PaxosError("invalid-option", `a quorum of ${size} in ${nodes.length} nodes`);
-  }
+  const size = required(is.integer({ min: 1, max: nodes.length }));
+  const rules = { phase1: size, phase2: size };
+  const { phase1, phase2 } = validate.options("flexibleQuorums", sizes, rules);
   if (!(phase1 + phase2 > nodes.length)) {
     throw new PaxosError(
       "invalid-option",
-      `quorums of ${phase1} and ${phase2} in ${nodes.length} nodes need not meet`,
+      `phase1 + phase2 must exceed the ${nodes.length} nodes, not be ${phase1} + ${phase2}`,
     );
   }
   return {
@@ -39,11 +36,12 @@ export function flexibleQuorums(
 }
 
 /**
- * More than half of the nodes, in both phases: of 3 it is 2, of 4 it is 3.
+ * Creates quorums of more than half of the nodes in both phases: 2 of 3, or 3 of 4.
  *
  * @throws {PaxosError} `invalid-option`.
  */
 export function majorityQuorums(nodes: readonly string[]): QuorumSystem {
+  requireNodes(nodes);
   const majority = Math.floor(nodes.length / 2) + 1;
   return flexibleQuorums(nodes, { phase1: majority, phase2: majority });
 }

@@ -1,16 +1,18 @@
-import { PaxosError } from "../../paxos-error.ts";
+import { is } from "@quorate/runtime/options";
+import { PaxosError, validate } from "../../paxos-error.ts";
 import type { NodeSet } from "./node-set.ts";
 import { type QuorumSystem, requireNodes } from "./quorum-system.ts";
 
 /**
- * Nodes in rows: a whole row is a phase-1 quorum, one of each row a phase-2 quorum's column. Every row
- * meets every column, so of 12 nodes in 3 rows, 4 nodes promise and 3 accept (Flexible Paxos, §5,
- * "grid quorums").
+ * Creates quorums from a grid of nodes: a full row is a phase-1 quorum, and a full column is a
+ * phase-2 quorum. Every row intersects every column, so with 12 nodes in 3 rows, 4 promise and 3
+ * accept (Flexible Paxos, §5, "grid quorums").
  *
- * @param rows All equally long, from 1.
+ * @param rows Non-empty rows of equal length.
  * @throws {PaxosError} `invalid-option`.
  */
 export function gridQuorums(rows: readonly (readonly string[])[]): QuorumSystem {
+  validate.argument("rows", rows, is.arrayOf(is.arrayOf(is.string)));
   const nodes = rows.flat();
   requireNodes(nodes);
   const width = rows[0]!.length;

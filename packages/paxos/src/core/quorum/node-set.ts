@@ -1,12 +1,13 @@
-/** A set of nodes as bits: bit i stands for the i-th of a quorum system's nodes. */
+/** A set of nodes as a bit mask. Bit i represents `nodes[i]` of a quorum system. */
 export type NodeSet = number;
 
+/** The empty set. */
 export const NOBODY: NodeSet = 0;
 
-/** As many as there are bits below the sign. */
+/** A `NodeSet` has the 31 value bits of a signed 32-bit integer. */
 export const MAX_NODES = 31;
 
-/** Adds a node; the same set comes back when it is in already, or is none of `nodes`. */
+/** Adds a node. Returns the same set if the node is already in it or is not in `nodes`. */
 export function withNode(set: NodeSet, nodes: readonly string[], node: string): NodeSet {
   const at = nodes.indexOf(node);
   return at === -1 ? set : set | (1 << at);
@@ -16,7 +17,7 @@ export function hasNode(set: NodeSet, nodes: readonly string[], node: string): b
   return (set & withNode(NOBODY, nodes, node)) !== NOBODY;
 }
 
-/** How many are in the set. */
+/** Returns the number of nodes in the set. */
 export function sizeOf(set: NodeSet): number {
   let size = 0;
   for (let rest = set; rest !== NOBODY; rest &= rest - 1) size++;

@@ -1,25 +1,31 @@
-import { PaxosError } from "../../paxos-error.ts";
+import { is } from "@quorate/runtime/options";
+import { PaxosError, validate } from "../../paxos-error.ts";
 import { type NodeSet, NOBODY } from "./node-set.ts";
 import { type QuorumSystem, requireNodes } from "./quorum-system.ts";
 
 /**
- * More than half of all weight, in both phases. A node of weight 0 accepts and counts for nothing.
+ * Creates quorums of more than half of the total weight in both phases. A node of weight 0 accepts
+ * proposals but does not count toward a quorum.
  *
  * Source: Gifford, "Weighted Voting for Replicated Data", 1979.
  *
- * @param weights By node: whole numbers from 0, whose sum is from 1.
+ * @param weights A non-negative integer for each node. At least one must be positive.
  * @throws {PaxosError} `invalid-option`.
  */
 export function weightedQuorums(weights: Readonly<Record<string, number>>): QuorumSystem {
+  validate.argument("weights", weights, {
+    expected: "an object such as { a: 2, b: 1 }",
+    accepts: is.options({}).accepts,
+  });
   const nodes = Object.keys(weights);
-  requireNodes(nodes);
+  requireNodes(nodes, "weights");
   const byNode = nodes.map((node) => weights[node]!);
   const total = byNode.reduce((sum, weight) => sum + weight, 0);
-  const areWhole = byNode.every((weight) => Number.isSafeInteger(weight) && weight >= 0);
-  if (!areWhole || !Number.isSafeInteger(total) || total === 0) {
+  const areIntegers = byNode.every((weight) => Number.isSafeInteger(weight) && weight >= 0);
+  if (!areIntegers || !Number.isSafeInteger(total) || total === 0) {
     throw new PaxosError(
       "invalid-option",
-      `weights must be whole and not all 0: ${byNode.join(", ")}`,
+      `weights must be non-negative integers with a positive sum, not ${byNode.join(", ")}`,
     );
   }
   const isQuorum = (set: NodeSet): boolean => 2 * weightOf(set, byNode) > total;

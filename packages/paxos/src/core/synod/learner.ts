@@ -5,35 +5,37 @@ import type { Proposal } from "../proposal.ts";
 import type { QuorumSystem } from "../quorum/quorum-system.ts";
 import type { FreeMessage, PromisingMessage } from "./message.ts";
 
-/** What is known to be accepted in one ballot. */
-interface Heard<V> {
+/** The acceptances received for one ballot. */
+interface BallotTally<V> {
   readonly value: V;
   readonly count: AcceptCount;
 }
 
-/** What a learner is made of. */
+/** The dependencies of a learner. */
 export interface LearnerParts<V> {
   readonly quorums: QuorumSystem;
   readonly outbox: Outbox<FreeMessage<V>, PromisingMessage<V>>;
-  /** Milliseconds until it asks the acceptors; doubled each time, up to 16 times this. */
+  /**
+   * Initial interval between queries to the acceptors, in ms. Doubles up to 16 times this value.
+   */
   readonly retransmitMs: number;
 }
 
 /**
- * Ballots whose acceptances a learner counts; of more, the lowest is forgotten. That may delay what it
- * learns, to the next ballot, and makes nothing wrong.
+ * Maximum number of ballots tracked. Beyond it, the lowest is evicted. That can delay learning
+ * until the next ballot, but never gives a wrong result.
  */
 const MAX_BALLOTS = 16;
 const MAX_PAUSE_FACTOR = 16;
 
 /**
- * Finds out which value is chosen, by counting acceptances. It asks for them, since each may be lost.
- * When too many acceptors are silent it may be that only a new proposal can tell (Paxos Made Simple,
- * §2.3).
+ * Learns the chosen value by counting acceptances. It polls the acceptors, because any message may
+ * be lost. If too many acceptors are unreachable, only a new proposal may reveal the value (Paxos
+ * Made Simple, §2.3).
  */
 export class Learner<V> {
   readonly #parts: LearnerParts<V>;
-  #heard: Heard<V>[] = [];
+  #tallies: BallotTally<V>[] = [];
   #chosen: { readonly value: V } | undefined;
   #pauseMs: number;
   #remainingMs: number;
@@ -44,12 +46,12 @@ export class Learner<V> {
     this.#remainingMs = parts.retransmitMs;
   }
 
-  /** Undefined until it is known. Never changes then. */
+  /** The chosen value, or undefined until it is known. It never changes afterwards. */
   get chosen(): { readonly value: V } | undefined {
     return this.#chosen;
   }
 
-  /** An acceptor says that it has accepted this. */
+  /** Counts an acceptor's report that it accepted `proposal`. */
   accepted(from: string, proposal: Proposal<V>): void {
     if (this.#chosen) return;
     const { count, value } = this.#ballotOf(proposal);
@@ -57,10 +59,10 @@ export class Learner<V> {
     if (count.isQuorum) this.choose(value);
   }
 
-  /** Somebody who knows says that this is chosen. */
+  /** Records that `value` is chosen. */
   choose(value: V): void {
     this.#chosen ??= { value };
-    this.#heard = [];
+    this.#tallies = [];
   }
 
   tick(elapsedMs: number): void {
@@ -72,13 +74,13 @@ export class Learner<V> {
     this.#remainingMs = this.#pauseMs;
   }
 
-  #ballotOf({ ballot, value }: Proposal<V>): Heard<V> {
-    const known = this.#heard.find(({ count }) => isSameBallot(count.ballot, ballot));
+  #ballotOf({ ballot, value }: Proposal<V>): BallotTally<V> {
+    const known = this.#tallies.find(({ count }) => isSameBallot(count.ballot, ballot));
     if (known) return known;
-    const heard = { value, count: new AcceptCount(this.#parts.quorums, ballot) };
-    this.#heard.push(heard);
-    this.#heard.sort((a, b) => compareBallots(b.count.ballot, a.count.ballot));
-    this.#heard.length = Math.min(this.#heard.length, MAX_BALLOTS);
-    return heard;
+    const tally = { value, count: new AcceptCount(this.#parts.quorums, ballot) };
+    this.#tallies.push(tally);
+    this.#tallies.sort((a, b) => compareBallots(b.count.ballot, a.count.ballot));
+    this.#tallies.length = Math.min(this.#tallies.length, MAX_BALLOTS);
+    return tally;
   }
 }

@@ -13,7 +13,7 @@ import type { Message } from "./message.ts";
 /** The first byte of each message. */
 const VERSION = 1;
 
-/** The second byte says the type: its place in this list. */
+/** The second byte of a message is the index of its type in this list. */
 const TYPES = [
   "prepare",
   "promise",
@@ -51,15 +51,15 @@ export function encodeMessage(message: Message<Uint8Array>): Uint8Array {
   return writer.finish();
 }
 
-/** Values share the memory of `bytes`. @throws {PaxosError} `malformed`. */
+/** Values share memory with `bytes`. @throws {PaxosError} `malformed`. */
 export function decodeMessage(bytes: Uint8Array): Message<Uint8Array> {
   const reader = new ByteReader(bytes, malformed);
   const version = reader.byte();
   if (version !== VERSION) {
-    throw malformed(`version ${version} of messages is not known, only ${VERSION}`);
+    throw malformed(`unsupported message version ${version}; expected ${VERSION}`);
   }
   const type = TYPES[reader.byte()];
-  if (type === undefined) throw malformed("no message has this type");
+  if (type === undefined) throw malformed("unknown message type");
   const message = readBody(type, reader);
   reader.end();
   return message;

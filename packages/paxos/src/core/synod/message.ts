@@ -2,11 +2,14 @@ import type { Ballot } from "../ballot.ts";
 import type { Proposal } from "../proposal.ts";
 
 /*
- * The messages of "Paxos Made Simple" (Lamport, 2001), §2.2 and §2.3; in brackets those of "The
- * Part-Time Parliament" (Lamport, 1998), §2.3.
+ * The messages of "Paxos Made Simple" (Lamport, 2001), §2.2 and §2.3. Brackets give their names in
+ * "The Part-Time Parliament" (Lamport, 1998), §2.3.
  */
 
-/** Phase 1a [NextBallot]: "a promise never again to accept a proposal numbered less than n", please. */
+/**
+ * Phase 1a [NextBallot]: requests "a promise never again to accept a proposal numbered less than
+ * n".
+ */
 export interface Prepare {
   readonly type: "prepare";
   readonly ballot: Ballot;
@@ -25,34 +28,34 @@ export interface Accept<V> {
   readonly proposal: Proposal<V>;
 }
 
-/** Phase 2b [Voted], to the proposer, and to every learner that asks. */
+/** Phase 2b [Voted]: sent to the proposer, and to every learner that requests it. */
 export interface Accepted<V> {
   readonly type: "accepted";
   readonly proposal: Proposal<V>;
 }
 
-/** No to a prepare or accept of `ballot`: a higher one is promised, and "should" be outbid (§2.2). */
+/** Rejects a prepare or accept for `ballot`, because the higher ballot `promised` exists (§2.2). */
 export interface Nack {
   readonly type: "nack";
   readonly ballot: Ballot;
   readonly promised: Ballot;
 }
 
-/** §2.3: a learner asks what was accepted, since it may have missed it. */
+/** A learner's request for the accepted proposal, which it may have missed (§2.3). */
 export interface Learn {
   readonly type: "learn";
 }
 
-/** [Success]: whoever knows what is chosen tells it. */
+/** [Success]: announces the chosen value. Any node that knows the value may send it. */
 export interface Chosen<V> {
   readonly type: "chosen";
   readonly value: V;
 }
 
-/** What may be sent at once: it promises nothing that a crash could take back. */
+/** A message that can be sent immediately, because it promises nothing that a crash could undo. */
 export type FreeMessage<V> = Prepare | Accept<V> | Nack | Learn | Chosen<V>;
 
-/** What may be sent only by whoever shows that it was persisted. */
+/** A message that can be sent only with proof that the state it reports is durable. */
 export type PromisingMessage<V> = Promised<V> | Accepted<V>;
 
 export type Message<V> = FreeMessage<V> | PromisingMessage<V>;

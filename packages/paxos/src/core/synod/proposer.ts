@@ -8,17 +8,17 @@ import type { Proposal } from "../proposal.ts";
 import type { QuorumSystem } from "../quorum/quorum-system.ts";
 import type { Accepted, FreeMessage, Nack, Promised, PromisingMessage } from "./message.ts";
 
-/** What a proposer is made of. */
+/** The dependencies of a proposer. */
 export interface ProposerParts<V> {
   readonly quorums: QuorumSystem;
   readonly ballots: BallotSource;
   readonly backoff: Backoff;
   readonly outbox: Outbox<FreeMessage<V>, PromisingMessage<V>>;
-  /** Milliseconds after which it asks those again that have not answered. */
+  /** Delay before a request is resent to acceptors that have not responded, in ms. */
   readonly retransmitMs: number;
 }
 
-/** Where a proposer is: the steps of the Parliament's basic protocol, §2.3. */
+/** The steps of the basic protocol in "The Part-Time Parliament", §2.3. */
 type Phase<V> =
   | { readonly name: "idle" }
   | { readonly name: "prepare"; readonly promises: PromiseCount<V> }
@@ -28,9 +28,9 @@ type Phase<V> =
 const IDLE = { name: "idle" } as const;
 
 /**
- * A proposer [president] of one value: it begins ballots until one is through. Two that outbid each
- * other for ever choose nothing (Paxos Made Simple, §2.4): one that was outbid draws a pause from a span
- * that doubles, so that one of them soon has the time for both phases to itself.
+ * The proposer of a single value (the "president"). It starts ballots until one succeeds. Two
+ * proposers can preempt each other forever (Paxos Made Simple, §2.4), so a preempted proposer waits
+ * with randomized exponential backoff. One of them then soon completes both phases undisturbed.
  */
 export class Proposer<V> {
   readonly #parts: ProposerParts<V>;
@@ -46,15 +46,15 @@ export class Proposer<V> {
     return this.#phase.name;
   }
 
-  /** The ballot that is under way. */
+  /** The ballot in progress. */
   get ballot(): Ballot | undefined {
     if (this.#phase.name === "prepare") return this.#phase.promises.ballot;
     return this.#phase.name === "accept" ? this.#phase.proposal.ballot : undefined;
   }
 
   /**
-   * Begins to have a value chosen: this one, unless an earlier ballot's may be chosen already. Of
-   * several calls the first counts.
+   * Proposes `value`. If an earlier ballot may have chosen another value, that one is proposed
+   * instead. Only the first call has an effect.
    */
   propose(value: V): void {
     if (this.#own) return;
@@ -62,12 +62,12 @@ export class Proposer<V> {
     this.#prepare();
   }
 
-  /** A value is chosen, and nothing is left to do. */
+  /** Stops proposing. Call it when a value is chosen. */
   stop(): void {
     this.#phase = IDLE;
   }
 
-  /** Phase 1b has come. */
+  /** Handles a promise (phase 1b). */
   promised(from: string, { ballot, accepted }: Promised<V>): void {
     if (this.#phase.name !== "prepare") return;
     const { promises } = this.#phase;
@@ -75,23 +75,23 @@ export class Proposer<V> {
     if (promises.isQuorum) this.#accept(promises);
   }
 
-  /** Phase 2b has come; whether a value is chosen by it, the learner knows. */
+  /** Handles an acceptance (phase 2b). The learner decides whether the value is chosen. */
   accepted(from: string, { proposal }: Accepted<V>): void {
     if (this.#phase.name === "accept") this.#phase.accepts.add(from, proposal.ballot);
   }
 
-  /** Outbid: tries a higher ballot, after a pause. */
+  /** Handles a rejection: retries with a higher ballot after a backoff. */
   refused({ ballot, promised }: Nack): void {
     const { ballots, backoff } = this.#parts;
     ballots.observe(promised);
     const current = this.ballot;
-    // An answer to an earlier ballot, or one that overtook the promise to this one.
+    // Ignore a rejection of an earlier ballot, and one that names no higher promise.
     if (!current || !isSameBallot(ballot, current)) return;
     if (compareBallots(promised, current) <= 0) return;
     this.#phase = { name: "backoff", remainingMs: backoff.next() };
   }
 
-  /** Nothing is ever lost for good: who has not answered is asked again. */
+  /** Advances time: ends a backoff, or retransmits to acceptors that have not responded. */
   tick(elapsedMs: number): void {
     if (this.#phase.name === "backoff") {
       this.#phase.remainingMs -= elapsedMs;
@@ -109,7 +109,7 @@ export class Proposer<V> {
     this.#send();
   }
 
-  /** Phase 2a: P2c leaves its own value only if nobody has accepted another. */
+  /** Phase 2a. By P2c, the proposer uses its own value only if no promise reports another. */
   #accept({ ballot, highest }: PromiseCount<V>): void {
     const { value } = highest ?? this.#own!;
     const accepts = new AcceptCount(this.#parts.quorums, ballot);
@@ -117,7 +117,7 @@ export class Proposer<V> {
     this.#send();
   }
 
-  /** Asks all that have not answered in this phase. */
+  /** Sends the current phase's request to every acceptor that has not responded. */
   #send(): void {
     this.#sinceSentMs = 0;
     const phase = this.#phase;

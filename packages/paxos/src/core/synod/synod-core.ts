@@ -18,29 +18,30 @@ import type {
 } from "./message.ts";
 import { Proposer } from "./proposer.ts";
 
-/** How a core behaves; validated by whoever makes it. */
+/** Options for `SynodCore`. The caller validates them. */
 export interface SynodCoreOptions extends BackoffOptions {
   readonly quorums: QuorumSystem;
-  /** Milliseconds after which a message without an answer is sent again. */
+  /** Delay before an unanswered message is resent, in ms. */
   readonly retransmitMs: number;
 }
 
-/** What a core wants done, since the last time it was asked. */
+/** The effects that a core has produced since the last call of `ready`. */
 export interface SynodReady<V> {
-  /** To be sent now, in this order; also before `write` is done. Those to itself it has dealt with. */
+  /** Send these now, in order, without waiting for `write`. Messages to this node are excluded. */
   readonly messages: readonly Outgoing<FreeMessage<V>, PromisingMessage<V>>[];
-  /** To be made durable; its proof goes to `persisted`. Of its records only the last counts. */
+  /** Persist this, then pass the proof to `persisted`. Only its last record matters. */
   readonly write: Write<AcceptorState<V>> | undefined;
 }
 
 /**
- * A node's three roles as one synchronous state machine without I/O: messages, a proposal, completed
- * writes and the passing of time go in, and `ready` says what is to be done. Nothing it does depends on
- * anything else, so the same inputs give the same outputs.
+ * The proposer, acceptor and learner of one node, as a deterministic, synchronous state machine
+ * without I/O. Its inputs are messages, a proposal, completed writes and elapsed time. `ready`
+ * returns the resulting effects.
  *
- * Source: Lamport, "The Part-Time Parliament", ACM TOCS 16(2), 1998, §2; "Paxos Made Simple", 2001, §2.
+ * Source: Lamport, "The Part-Time Parliament", ACM TOCS 16(2), 1998, §2; "Paxos Made Simple", 2001,
+ * §2.
  *
- * @throws {PaxosError} `invariant-broken` from any input: the node must stop.
+ * @throws {PaxosError} `invariant-broken` from any input. The node must then stop.
  */
 export class SynodCore<V> {
   readonly #id: string;
@@ -49,10 +50,10 @@ export class SynodCore<V> {
   readonly #persistence = new Persistence<AcceptorState<V>, PromisingMessage<V>>();
   readonly #proposer: Proposer<V>;
   readonly #learner: Learner<V>;
-  /** Absent in a node that lost its data, or is none of the acceptors. */
+  /** Undefined if the node lost its data or is not an acceptor. */
   readonly #acceptor: Acceptor<V> | undefined;
 
-  /** `recovered`: what its acceptor had made durable; undefined in a node that has no data yet. */
+  /** @param recovered The acceptor's persisted state, or undefined if the node has no data yet. */
   constructor(
     options: SynodCoreOptions,
     identity: Identity,
@@ -62,7 +63,8 @@ export class SynodCore<V> {
     const { quorums, retransmitMs } = options;
     this.#id = identity.node;
     this.#quorums = quorums;
-    const [outbox, persistence] = [this.#outbox, this.#persistence];
+    const outbox = this.#outbox;
+    const persistence = this.#persistence;
     const ballots = new BallotSource(identity);
     const { minBackoffMs, maxBackoffMs } = options;
     const backoff = new Backoff({ minBackoffMs, maxBackoffMs }, random);
@@ -74,33 +76,33 @@ export class SynodCore<V> {
       : undefined;
   }
 
-  /** What is chosen, once this node knows it. */
+  /** The chosen value, once this node has learned it. */
   get chosen(): { readonly value: V } | undefined {
     return this.#learner.chosen;
   }
 
-  /** To be read, not changed. */
+  /** A read-only view of the proposer. */
   get proposer(): Pick<Proposer<V>, "phase" | "ballot"> {
     return this.#proposer;
   }
 
-  /** To be read, not changed. Undefined in a node that does not vote. */
+  /** A read-only view of the acceptor. Undefined if the node does not vote. */
   get acceptor(): Pick<Acceptor<V>, "state"> | undefined {
     return this.#acceptor;
   }
 
-  /** Begins to have a value chosen. Of several calls the first counts. */
+  /** Proposes a value. Only the first call has an effect. */
   propose(value: V): void {
     if (!this.chosen) this.#proposer.propose(value);
   }
 
-  /** Takes a message. Whoever sends it, only acceptors are counted. */
+  /** Handles a message. Any node may send one, but only acceptors count toward a quorum. */
   receive(from: string, message: Message<V>): void {
     switch (message.type) {
       case "prepare":
       case "accept":
       case "learn":
-        return this.#answer(from, message);
+        return this.#respond(from, message);
       case "promise":
         return this.#proposer.promised(from, message);
       case "accepted":
@@ -113,22 +115,22 @@ export class SynodCore<V> {
     }
   }
 
-  /** Lets time pass. */
+  /** Advances time. */
   tick(elapsedMs: number): void {
     if (this.chosen) return;
     this.#proposer.tick(elapsedMs);
     this.#learner.tick(elapsedMs);
   }
 
-  /** A write, and all before it, are durable. */
+  /** Reports that a write and all earlier writes are durable. */
   persisted(proof: Persisted): void {
     this.#persistence.persisted(proof);
   }
 
-  /** What is to be done, since the last call. */
+  /** Takes the effects produced since the last call. */
   ready(): SynodReady<V> {
     const messages: Outgoing<FreeMessage<V>, PromisingMessage<V>>[] = [];
-    // What a node says to itself takes the same way, disk and all, except for the network.
+    // Messages to this node skip the network, but wait for the disk like any other.
     for (let batch = this.#released(); batch.length > 0; batch = this.#released()) {
       for (const outgoing of batch) {
         if (outgoing.to === this.#id) this.receive(this.#id, outgoing.message);
@@ -145,8 +147,8 @@ export class SynodCore<V> {
     return this.#outbox.take();
   }
 
-  /** Who knows what is chosen need not vote on it any more. */
-  #answer(from: string, message: Prepare | Accept<V> | Learn): void {
+  /** A node that knows the chosen value responds with it instead of voting. */
+  #respond(from: string, message: Prepare | Accept<V> | Learn): void {
     if (this.chosen) {
       this.#outbox.send(from, { type: "chosen", value: this.chosen.value });
     } else if (message.type === "prepare") {

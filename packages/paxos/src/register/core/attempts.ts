@@ -1,18 +1,19 @@
 import { type Cell, type Mark, MAX_MARKS } from "./cell.ts";
 
-/** A write that was proposed, and may be chosen. */
+/** A write that was proposed and may have been chosen. */
 interface Attempt<R> {
-  /** Of the mark that its cell has. */
+  /** The sequence number of the mark in the proposed cell. */
   readonly sequence: number;
   readonly results: R;
 }
 
 /**
- * What became of earlier attempts, as the cell shows that the next ballot is bound to:
+ * The fate of earlier attempts, derived from the cell that the next ballot must build on:
  *
- * - `none`: none of them is part of it, and so none is chosen or will be once this ballot is.
- * - `applied`: this one is; the cell followed from it.
- * - `lost-track`: too many others have written since, or the key was forgotten: nobody can tell.
+ * - `none`: the cell includes none of them. Once this ballot is chosen, none of them can be.
+ * - `applied`: the cell derives from this attempt.
+ * - `lost-track`: the fate is unknown, because too many other nodes have written since or the key
+ *   was garbage-collected.
  */
 export type Trace<R> =
   | { readonly kind: "none" }
@@ -23,9 +24,9 @@ const NONE = { kind: "none" } as const;
 const LOST_TRACK = { kind: "lost-track" } as const;
 
 /**
- * The attempts of one writer at one batch of operations on one key. A proposal that was outbid may have
- * been accepted by somebody, and be taken up and chosen by another proposer: to write it again would
- * write it twice, and to give up would leave the caller in the dark.
+ * Tracks one node's attempts to write one batch of operations to one key. A preempted proposal may
+ * have been accepted by some acceptors and then completed by another proposer. Retrying blindly
+ * could apply it twice, and aborting would leave its outcome unknown.
  */
 export class Attempts<R> {
   readonly #incarnation: number;
@@ -41,7 +42,7 @@ export class Attempts<R> {
     return this.#made.length === 0;
   }
 
-  /** In a ballot of `round`, a write with this mark is proposed, which follows from `base`. */
+  /** Records a write with mark `sequence` that was derived from `base` and proposed in `round`. */
   add(base: Cell | undefined, round: number, sequence: number, results: R): void {
     if (this.isEmpty) {
       this.#base = base?.marks ?? [];
@@ -50,18 +51,21 @@ export class Attempts<R> {
     this.#made.push({ sequence, results });
   }
 
-  /** @param forgotten The highest round that any acceptor of a phase-1 quorum has forgotten. */
+  /**
+   * @param forgotten The highest round that any acceptor of the phase-1 quorum has
+   *   garbage-collected.
+   */
   trace(cell: Cell | undefined, forgotten: number): Trace<R> {
     if (this.isEmpty) return NONE;
     const own = cell?.marks.find(({ incarnation }) => incarnation === this.#incarnation);
     const applied = this.#made.find(({ sequence }) => sequence === own?.sequence);
     if (applied) return { kind: "applied", results: applied.results };
-    // Where the cell's marks begin anew, an attempt from before is in none of them.
+    // Garbage collection erases a key's marks, including those of earlier attempts.
     if ((cell?.forgotten ?? forgotten) >= this.#firstRound) return LOST_TRACK;
     return cell && this.#isFull(cell.marks) ? LOST_TRACK : NONE;
   }
 
-  /** Whether so many have written since the first attempt that its mark may have been pushed out. */
+  /** Whether enough nodes have written since the first attempt to evict its mark. */
   #isFull(marks: readonly Mark[]): boolean {
     if (marks.length < MAX_MARKS) return false;
     return !marks.some((mark) =>

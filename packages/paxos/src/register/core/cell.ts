@@ -1,33 +1,36 @@
 /**
- * Which write made a value: the writer's incarnation, and how many writes it had tried before. No two
- * writes have the same, on no node and in no life of one.
+ * Identifies a write by the writer's incarnation and a counter of its attempts. Marks are unique
+ * across nodes and restarts.
  */
 export interface Mark {
   readonly incarnation: number;
-  /** Counts from 1. */
+  /** Starts at 1. */
   readonly sequence: number;
 }
 
-/** What acceptors accept for a key: its value, and how it came about. */
+/** The state that acceptors store for a key: its value and its recent writers. */
 export interface Cell {
-  /** Undefined when it was deleted, until the key is forgotten altogether. */
+  /** Undefined in a tombstone, which stays until the key is garbage-collected. */
   readonly value: Uint8Array | undefined;
   /**
-   * The writers of this value and of those that it followed from, each with its last write, the latest
-   * first: up to `MAX_MARKS`. By it a writer finds out whether what it proposed was chosen.
+   * The latest write of each of the last `MAX_MARKS` writers, newest first. A writer looks for its
+   * own mark here to find out whether its proposal was chosen.
    */
   readonly marks: readonly Mark[];
-  /** The key may have been forgotten before, and marks with it, in ballots of up to this round. */
+  /** Ballots up to this round may have garbage-collected the key, and its marks with it. */
   readonly forgotten: number;
 }
 
-/** Writers that a cell remembers. As many nodes can write to a key at once without ever `lost-track`. */
+/**
+ * Writers that a cell records. Up to this many nodes can contend for a key without `lost-track`.
+ */
 export const MAX_MARKS = 8;
 
 /**
- * The cell that a write makes of the one before.
+ * Returns the cell that results from a write to `before`.
  *
- * @param forgotten Where `before` is undefined, the highest round that any acceptor has forgotten.
+ * @param forgotten The highest round that any acceptor has garbage-collected. Used only if `before`
+ *   is undefined.
  */
 export function written(
   before: Cell | undefined,
@@ -42,7 +45,7 @@ export function written(
   return { value, marks, forgotten: before?.forgotten ?? forgotten };
 }
 
-/** Of a key that was never written, or forgotten: to be put everywhere before it is forgotten. */
+/** Returns a tombstone for a key that was never written or was garbage-collected. */
 export function emptied(forgotten: number): Cell {
   return { value: undefined, marks: [], forgotten };
 }

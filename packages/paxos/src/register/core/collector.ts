@@ -2,31 +2,35 @@ import { integerBetween, type Random } from "@quorate/runtime";
 import type { Operation } from "./operation.ts";
 
 export interface CollectorOptions {
-  /** Milliseconds after which the node that deleted a key has it forgotten. */
+  /** Delay before the node that deleted a key garbage-collects it, in ms. */
   readonly collectAfterMs: number;
-  /** Milliseconds that one collection may take. */
+  /** Timeout for one collection, in ms. */
   readonly timeoutMs: number;
 }
 
-/** Keys that wait to be collected; more are found again when the node restarts. */
+/** Maximum number of queued keys. Further keys are found again when the node restarts. */
 const MAX_WAITING = 100_000;
-/** Collections under way at once. */
-const MAX_UNDER_WAY = 64;
-/** Of `collectAfterMs`: when the others see to a key that its deleter has left, or try again. */
-const PATIENCE = { min: 10, max: 20 } as const;
+/** Maximum number of concurrent collections. */
+const MAX_IN_FLIGHT = 64;
+/**
+ * Multiples of `collectAfterMs` to wait before a retry, or before collecting a key that another
+ * node deleted.
+ */
+const FALLBACK_DELAY = { min: 10, max: 20 } as const;
 
 /**
- * Sees to it that deleted keys are forgotten everywhere (CASPaxos, §3.1): by the node that deleted it,
- * soon, or else by any acceptor, later. It takes all acceptors, so a key waits for one that is down.
+ * Schedules the garbage collection of deleted keys (CASPaxos, §3.1). The node that deleted a key
+ * collects it first, and any other acceptor does so later if it still exists. A collection needs
+ * every acceptor, so it waits while one is down.
  */
 export class Collector {
   readonly #options: CollectorOptions;
   readonly #random: Random;
   readonly #submit: (operation: Operation) => boolean;
-  /** When each is due, by the core's time. */
+  /** The time at which each key is due, on the core's clock. */
   readonly #dueMs = new Map<string, number>();
-  #underWay = new Set<string>();
-  #nextLookMs = 0;
+  #inFlight = new Set<string>();
+  #nextScanMs = 0;
   #collected = 0;
 
   constructor(
@@ -39,46 +43,46 @@ export class Collector {
     this.#submit = submit;
   }
 
-  /** Keys that wait to be forgotten. */
+  /** The number of keys that are queued or being collected. */
   get waiting(): number {
-    return this.#dueMs.size + this.#underWay.size;
+    return this.#dueMs.size + this.#inFlight.size;
   }
 
-  /** Collections that came to their end. */
+  /** The number of completed collections. */
   get collected(): number {
     return this.#collected;
   }
 
-  /** A key holds nothing, as far as this acceptor knows. */
+  /** Queues a key that this acceptor considers empty. `isOwn` is true if this node deleted it. */
   add(key: string, isOwn: boolean, nowMs: number): void {
-    if (this.#underWay.has(key)) return;
+    if (this.#inFlight.has(key)) return;
     if (this.#dueMs.size >= MAX_WAITING && !this.#dueMs.has(key)) return;
     const { collectAfterMs } = this.#options;
-    const patience = isOwn ? 1 : integerBetween(this.#random, PATIENCE.min, PATIENCE.max);
-    const dueMs = nowMs + patience * collectAfterMs;
+    const factor = isOwn ? 1 : integerBetween(this.#random, FALLBACK_DELAY.min, FALLBACK_DELAY.max);
+    const dueMs = nowMs + factor * collectAfterMs;
     this.#dueMs.set(key, Math.min(dueMs, this.#dueMs.get(key) ?? dueMs));
   }
 
-  /** A key holds something again, or nobody here knows of it any more. */
+  /** Dequeues a key that has a value again or was garbage-collected. */
   remove(key: string): void {
     if (this.#dueMs.size > 0) this.#dueMs.delete(key);
   }
 
   tick(nowMs: number): void {
-    if (nowMs < this.#nextLookMs) return;
-    this.#nextLookMs = nowMs + this.#options.collectAfterMs / 4;
+    if (nowMs < this.#nextScanMs) return;
+    this.#nextScanMs = nowMs + this.#options.collectAfterMs / 4;
     for (const [key, dueMs] of this.#dueMs) {
-      if (this.#underWay.size >= MAX_UNDER_WAY) return;
+      if (this.#inFlight.size >= MAX_IN_FLIGHT) return;
       if (dueMs > nowMs) continue;
       if (!this.#submit(this.#collection(key, nowMs))) return;
       this.#dueMs.delete(key);
-      this.#underWay.add(key);
+      this.#inFlight.add(key);
     }
   }
 
-  /** How a collection ended that this had submitted. */
-  ended({ key }: Operation, isDone: boolean, nowMs: number): void {
-    this.#underWay.delete(key);
+  /** Handles the result of a collection that this collector submitted. */
+  finished({ key }: Operation, isDone: boolean, nowMs: number): void {
+    this.#inFlight.delete(key);
     if (isDone) this.#collected++;
     else this.add(key, false, nowMs);
   }

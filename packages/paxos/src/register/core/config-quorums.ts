@@ -3,11 +3,12 @@ import { type QuorumSystem, requireNodes } from "../../core/quorum/quorum-system
 import { type Member, nodesOf, type RegisterConfig } from "./register-config.ts";
 
 /**
- * The quorums of a configuration. During a change ("grow the accept set"; CASPaxos, §2.3) a value is
- * chosen only once majorities of the old *and* of the new members have accepted it, and promises come
- * from the old: so the new ones come to know all that is chosen before anybody relies on them.
+ * Returns the quorums of a configuration. During a membership change ("grow the accept set";
+ * CASPaxos, §2.3), promises come from the old members, and a value is chosen only when majorities
+ * of the old *and* the new members accept it. The new members thus hold every chosen value before
+ * any proposer relies on them alone.
  *
- * @throws {PaxosError} `invalid-option`: more than 31 nodes, or none.
+ * @throws {PaxosError} `invalid-option` for no nodes or more than 31.
  */
 export function quorumsOf(config: RegisterConfig): QuorumSystem {
   const nodes = nodesOf(config);
@@ -17,8 +18,8 @@ export function quorumsOf(config: RegisterConfig): QuorumSystem {
   return { nodes, isPhase1Quorum: isOld, isPhase2Quorum: (set) => isOld(set) && isNew(set) };
 }
 
-/** Everybody, in both phases: what it takes to forget a key. */
-export function everybodyOf(config: RegisterConfig): QuorumSystem {
+/** Returns quorums that need every node in both phases, as garbage collection does. */
+export function unanimousQuorumsOf(config: RegisterConfig): QuorumSystem {
   const nodes = nodesOf(config);
   const isAll = (set: NodeSet): boolean => sizeOf(set) === nodes.length;
   return { nodes, isPhase1Quorum: isAll, isPhase2Quorum: isAll };

@@ -2,22 +2,22 @@ import { type Cell, type Mark, written } from "./cell.ts";
 import type { Operation } from "./operation.ts";
 import type { RegisterOutcome } from "./outcome.ts";
 
-/** How an operation ends once the ballot that it is in has chosen. */
+/** The outcome that an operation gets once its ballot has chosen a value. */
 export interface Settlement {
   readonly operation: Operation;
   readonly outcome: RegisterOutcome<unknown>;
 }
 
-/** What a batch of operations, one after the other, makes of a cell. */
+/** The result of applying a batch of operations to a cell. */
 export interface DecidedBatch {
-  /** The very same cell when nothing has changed it. */
+  /** The original cell object if no operation changed it. */
   readonly cell: Cell | undefined;
   readonly settlements: readonly Settlement[];
 }
 
 /**
- * Carries out operations on one key in their order. Each that changes something gets a mark of its
- * own, so that no two values have the same version; the cell keeps the last.
+ * Applies operations to one key in order. Each change gets its own mark, so that no two values
+ * share a version. The cell stores the last mark.
  *
  * @param forgotten See `written`.
  */

@@ -4,12 +4,12 @@ import type { Cell } from "./cell.ts";
 import type { KeyState } from "./register-record.ts";
 
 /**
- * What an acceptor remembers of keys that it has forgotten: one ballot for all of them, the highest.
- * It stands for the promise that each of them had, so that nothing of before the deletion is accepted
- * afterwards, and no later write is hidden by an empty cell that somebody still has.
+ * The fence that an acceptor keeps for all garbage-collected ("forgotten") keys: the highest of
+ * their ballots. It replaces each key's promise. A proposal from before a deletion is therefore
+ * rejected, and a tombstone left on another acceptor cannot hide a later write.
  *
- * After the ages of proposers in CASPaxos, §3.1: there each proposer must be reached before a key is
- * forgotten; here the acceptors do by themselves, and a proposer that is below is told.
+ * Adapted from the proposer ages of CASPaxos, §3.1, where every proposer must be contacted before a
+ * key is removed. Here acceptors enforce the fence, and report it to a proposer that is below it.
  */
 export class ForgottenKeys {
   #highest: Ballot;
@@ -22,12 +22,12 @@ export class ForgottenKeys {
     return this.#highest;
   }
 
-  /** The state of a key by which it is to be answered. */
+  /** Returns the effective state of a key: its stored state, or the fence if it has none. */
   stateOf(known: KeyState): AcceptorState<Cell> {
     return known ?? { promised: this.#highest, accepted: undefined };
   }
 
-  /** False when nothing changes by it. */
+  /** Raises the fence. Returns false if it was already at least as high. */
   raise(ballot: Ballot): boolean {
     const highest = higherBallot(this.#highest, ballot);
     if (highest === this.#highest) return false;
@@ -37,8 +37,8 @@ export class ForgottenKeys {
 }
 
 /**
- * Whether a key may be forgotten that everybody was to empty in `ballot`: nothing has happened to it
- * since. Whoever has promised a higher ballot may be needed for the value that comes in it.
+ * Whether a key may be removed: it still holds the tombstone of `ballot`, and no higher ballot was
+ * promised. The proposer of a higher ballot may depend on this acceptor's promise.
  */
 export function mayForget({ promised, accepted }: AcceptorState<Cell>, ballot: Ballot): boolean {
   return (

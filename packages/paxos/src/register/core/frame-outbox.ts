@@ -1,13 +1,13 @@
 import type { Frame } from "./frame.ts";
 import type { Item, Reply, Request } from "./item.ts";
 
-/** A frame on its way out. Several may share one frame, which is then to be encoded once. */
+/** An outgoing frame. Several recipients may share one frame, which is then encoded once. */
 export interface OutgoingFrame {
   readonly to: string;
   readonly message: Frame;
 }
 
-/** Gathers what a node has to say in one turn: one frame for all others, and one for each. */
+/** Batches the items of one turn into one broadcast frame and one frame per recipient. */
 export class FrameOutbox {
   readonly #self: string;
   #toAll: Request[] = [];
@@ -38,7 +38,7 @@ export class FrameOutbox {
     if (to !== this.#self) this.#control.push({ to, message });
   }
 
-  /** What the node says to itself. */
+  /** Takes the items that this node addressed to itself. */
   takeOwn(): readonly Item[] {
     const own = this.#toSelf;
     if (own.length > 0) this.#toSelf = [];
@@ -62,7 +62,7 @@ export class FrameOutbox {
     return frames;
   }
 
-  /** What was meant for another epoch need not be sent any more. */
+  /** Discards the queued items. Called when the epoch changes. */
   clear(): void {
     this.#toAll = [];
     this.#toOne = new Map();

@@ -2,12 +2,12 @@ import type { Item } from "./item.ts";
 import type { RegisterConfig } from "./register-config.ts";
 
 /**
- * A message between nodes: what one has to say to another after one turn of the event loop. Frames of
- * another epoch than one's own are dropped, whatever they say, and answered by who knows more.
+ * A message between nodes, which batches the items of one turn of the event loop. Items of another
+ * epoch are dropped, and the node with the later epoch sends its configuration.
  */
 export type Frame =
   | { readonly kind: "items"; readonly epoch: number; readonly items: readonly Item[] }
-  /** I am at this epoch: tell me if there is a later one. */
+  /** Reports the sender's epoch, and requests the configuration if a later one exists. */
   | { readonly kind: "epoch"; readonly epoch: number }
-  /** This is decided. */
+  /** Announces a decided configuration. */
   | { readonly kind: "config"; readonly config: RegisterConfig };

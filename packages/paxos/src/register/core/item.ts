@@ -3,8 +3,8 @@ import type { Proposal } from "../../core/proposal.ts";
 import type { Cell } from "./cell.ts";
 
 /*
- * What nodes say to each other, about one key each. `id` names what a proposer has under way; it is
- * drawn from so many numbers that a later life of the node does not use it again.
+ * The requests and replies between nodes. Each concerns one key. `id` matches a reply to its
+ * request, and is not reused after a restart.
  */
 
 /** Phase 1a. */
@@ -15,7 +15,7 @@ export interface Prepare {
   readonly ballot: Ballot;
 }
 
-/** Phase 2a; with `next`, asks for the promise of that ballot as well (CASPaxos, §2.2.1). */
+/** Phase 2a. If `next` is set, also requests a promise for that ballot (CASPaxos, §2.2.1). */
 export interface Accept {
   readonly type: "accept";
   readonly id: number;
@@ -24,14 +24,14 @@ export interface Accept {
   readonly next: Ballot | undefined;
 }
 
-/** What have you accepted? Asks for no promise, and costs no write. */
+/** Requests the accepted proposal. It needs no promise and no disk write. */
 export interface Query {
   readonly type: "query";
   readonly id: number;
   readonly key: string;
 }
 
-/** Forget the key if what it holds is still this ballot's, and nothing. */
+/** Requests the removal of the key, if it still holds the tombstone of `ballot`. */
 export interface Forget {
   readonly type: "forget";
   readonly id: number;
@@ -45,11 +45,11 @@ export interface Promised {
   readonly id: number;
   readonly ballot: Ballot;
   readonly accepted: Proposal<Cell> | undefined;
-  /** The highest round of what this acceptor has forgotten. */
+  /** The highest round that this acceptor has garbage-collected. */
   readonly forgotten: number;
 }
 
-/** Phase 2b; `promisedNext`: and the ballot that was asked for as well is promised. */
+/** Phase 2b. `promisedNext` is true if the acceptor also promised the request's `next` ballot. */
 export interface Accepted {
   readonly type: "accepted";
   readonly id: number;
@@ -57,21 +57,21 @@ export interface Accepted {
   readonly promisedNext: boolean;
 }
 
-/** The answer to a query. */
+/** The reply to a `Query`. */
 export interface Answer {
   readonly type: "answer";
   readonly id: number;
   readonly accepted: Proposal<Cell> | undefined;
 }
 
-/** It is forgotten, durably; or it is not, since another ballot has come. */
+/** The reply to `Forget`: the key is durably removed, or a later ballot has superseded `ballot`. */
 export interface Forgotten {
   readonly type: "forgotten";
   readonly id: number;
   readonly ballot: Ballot;
 }
 
-/** No to what was asked in `ballot`: a higher one is promised. */
+/** Rejects a request for `ballot`, because a higher ballot was promised. */
 export interface Nack {
   readonly type: "nack";
   readonly id: number;
@@ -80,7 +80,7 @@ export interface Nack {
 }
 
 export type Request = Prepare | Accept | Query | Forget;
-/** What may be sent only by whoever shows that it was persisted. */
+/** A reply that can be sent only after the state it reports is durable. */
 export type PromisingReply = Promised | Accepted | Answer | Forgotten;
 export type Reply = PromisingReply | Nack;
 export type Item = Request | Reply;

@@ -1,6 +1,6 @@
 import type { KeyProposer } from "./key-proposer.ts";
 
-/** One of two generations: what is idle in it, with promises. */
+/** One generation of the cache. `keys` and `bytes` count only its idle proposers. */
 class Generation {
   readonly all = new Map<string, KeyProposer>();
   keys = 0;
@@ -8,9 +8,9 @@ class Generation {
 }
 
 /**
- * The proposers of the keys that are busy, and of those that were used last, as far as they have a
- * promise. Two generations, as of `KeyStates`: what is used is in the young one, and when that has half
- * of what is allowed, what is idle in the old one goes.
+ * Caches the proposers of busy keys, and of recently used keys that hold a promise. Like
+ * `KeyStates`, it has two generations. A proposer in use moves to the young one. When that reaches
+ * half of a limit, the idle proposers of the old one are evicted.
  */
 export class KeptProposers {
   readonly #maxKeys: number;
@@ -23,7 +23,7 @@ export class KeptProposers {
     this.#maxBytes = maxBytes / 2;
   }
 
-  /** Those that are idle. */
+  /** The number of idle proposers. */
   get keys(): number {
     return this.#young.keys + this.#old.keys;
   }
@@ -32,7 +32,7 @@ export class KeptProposers {
     return this.#young.all.get(key) ?? this.#old.all.get(key);
   }
 
-  /** It is busy from now on. */
+  /** Marks a proposer as busy. */
   busy(proposer: KeyProposer): void {
     const { key, isReady, keptBytes } = proposer;
     const generation = this.#old.all.delete(key) ? this.#old : this.#young;
@@ -43,7 +43,7 @@ export class KeptProposers {
     if (generation === this.#old || !isReady) this.#young.all.set(key, proposer);
   }
 
-  /** It is idle from now on. */
+  /** Marks a proposer as idle. */
   idle(proposer: KeyProposer): void {
     const { key, isReady, keptBytes } = proposer;
     if (!isReady || keptBytes > this.#maxBytes) return this.#delete(key);
@@ -54,7 +54,7 @@ export class KeptProposers {
     this.#young.bytes += keptBytes;
   }
 
-  /** All promises are void. */
+  /** Evicts all proposers except `busy`. Called when their promises become invalid. */
   clear(busy: Iterable<KeyProposer>): void {
     this.#old = new Generation();
     this.#young = new Generation();

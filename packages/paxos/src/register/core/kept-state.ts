@@ -3,39 +3,39 @@ import type { Cell, Mark } from "./cell.ts";
 import { ValueSlab } from "./codec/value-slab.ts";
 import type { KeyState } from "./register-record.ts";
 
-/** Room for a value comes in steps of so many bytes, since the next one is about as long. */
-const ROOM_STEP_BYTES = 64;
-const NO_ROOM = new Uint8Array(0);
-/** What stands for the length of a value that is not there. */
+/** The value buffer is a multiple of this size, so that a similar value fits next time. */
+const CAPACITY_STEP_BYTES = 64;
+const NO_BYTES = new Uint8Array(0);
+/** The length that represents an absent value. */
 const NO_VALUE = -1;
 const COPIES = new ValueSlab();
 const NO_CELL: Cell = { value: undefined, marks: [], forgotten: 0 };
-const SOME_CELL: Cell = { value: NO_ROOM, marks: [], forgotten: 0 };
+const SOME_CELL: Cell = { value: NO_BYTES, marks: [], forgotten: 0 };
 
 /**
- * A key's state in memory, written over in place. As objects it would be a dozen new ones an update, which
- * live just long enough to be copied by the garbage collector, twice.
+ * A key's state in memory, overwritten in place. Immutable objects would cost a dozen allocations
+ * per update, which live just long enough for the garbage collector to copy them twice.
  */
 export class KeptState {
   #hasState = false;
   #promisedRound = 0;
   #promisedNode = "";
   #promisedIncarnation = 0;
-  /** 0 when nothing was accepted. */
+  /** 0 if nothing was accepted. */
   #acceptedRound = 0;
   #acceptedNode = "";
   #acceptedIncarnation = 0;
   #forgotten = 0;
-  /** Of each mark two numbers. */
+  /** The incarnation and the sequence number of each mark, flattened. */
   readonly #marks: number[] = [];
-  #room: Uint8Array = NO_ROOM;
+  #buffer: Uint8Array = NO_BYTES;
   #length = NO_VALUE;
 
   constructor(state: KeyState) {
     this.set(state);
   }
 
-  /** The state as it is now, which stays as it is: a copy. */
+  /** A copy of the current state. */
   get state(): KeyState {
     if (!this.#hasState) return undefined;
     const promised = this.#promised;
@@ -43,7 +43,10 @@ export class KeptState {
     return { promised, accepted: { ballot: this.#acceptedBallot, value: this.#cell } };
   }
 
-  /** As `state`, but without what was accepted besides its ballot and whether it has a value. */
+  /**
+   * Same as `state`, but cheaper: the accepted cell is a placeholder that only shows whether it has
+   * a value.
+   */
   get outline(): KeyState {
     if (!this.#hasState) return undefined;
     const promised = this.#promised;
@@ -52,7 +55,7 @@ export class KeptState {
     return { promised, accepted: { ballot: this.#acceptedBallot, value } };
   }
 
-  /** Whether the last that was accepted was in this ballot. */
+  /** Whether the last accepted proposal has this ballot. */
   hasAccepted({ round, node, incarnation }: Ballot): boolean {
     return (
       this.#hasState &&
@@ -76,9 +79,9 @@ export class KeptState {
     this.#setCell(accepted.value);
   }
 
-  /** What the value has room in. */
-  get roomBytes(): number {
-    return this.#room.length;
+  /** The size of the value buffer. */
+  get capacityBytes(): number {
+    return this.#buffer.length;
   }
 
   get #promised(): Ballot {
@@ -102,8 +105,8 @@ export class KeptState {
     for (let at = 0; at < this.#marks.length; at += 2) {
       marks.push({ incarnation: this.#marks[at]!, sequence: this.#marks[at + 1]! });
     }
-    const isThere = this.#length !== NO_VALUE;
-    const value = isThere ? COPIES.copy(this.#room.subarray(0, this.#length)) : undefined;
+    const hasValue = this.#length !== NO_VALUE;
+    const value = hasValue ? COPIES.copy(this.#buffer.subarray(0, this.#length)) : undefined;
     return { value, marks, forgotten: this.#forgotten };
   }
 
@@ -116,9 +119,9 @@ export class KeptState {
     }
     this.#length = value?.length ?? NO_VALUE;
     if (!value) return;
-    const roomBytes = ROOM_STEP_BYTES * Math.ceil(value.length / ROOM_STEP_BYTES);
-    const fits = value.length <= this.#room.length && this.#room.length <= 2 * roomBytes;
-    if (!fits) this.#room = new Uint8Array(roomBytes);
-    this.#room.set(value);
+    const capacityBytes = CAPACITY_STEP_BYTES * Math.ceil(value.length / CAPACITY_STEP_BYTES);
+    const fits = value.length <= this.#buffer.length && this.#buffer.length <= 2 * capacityBytes;
+    if (!fits) this.#buffer = new Uint8Array(capacityBytes);
+    this.#buffer.set(value);
   }
 }

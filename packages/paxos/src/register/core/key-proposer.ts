@@ -5,40 +5,42 @@ import type { AcceptorState } from "../../core/acceptor-state.ts";
 import type { BallotSource } from "../../core/ballot-source.ts";
 import { PromiseCount } from "../../core/promise-count.ts";
 import type { Proposal } from "../../core/proposal.ts";
-import { hasNode, NOBODY, type NodeSet, withNode } from "../../core/quorum/node-set.ts";
+import { NOBODY, type NodeSet, withNode } from "../../core/quorum/node-set.ts";
 import type { QuorumSystem } from "../../core/quorum/quorum-system.ts";
 import { Attempts } from "./attempts.ts";
 import { type Cell, emptied, type Mark } from "./cell.ts";
 import { decideBatch, type Settlement } from "./decide-batch.ts";
 import { KeptState } from "./kept-state.ts";
-import type { Accepted, Answer, Forgotten, Nack, Promised, Reply, Request } from "./item.ts";
+import type { Accepted, Answer, Nack, Promised, Reply, Request } from "./item.ts";
+import { KeyCollection } from "./key-collection.ts";
 import type { Operation } from "./operation.ts";
 import type { RegisterOutcome } from "./outcome.ts";
 import { QueryTally } from "./query-tally.ts";
 
-/** What the proposers of all keys of a node share. */
+/** The dependencies that all key proposers of a node share. */
 export interface KeyProposerParts {
   readonly incarnation: number;
   readonly ballots: BallotSource;
   readonly random: Random;
   readonly options: BackoffOptions & { readonly retransmitMs: number };
-  /** Those of the current configuration. */
+  /** Returns the quorums of the current configuration. */
   readonly quorums: () => QuorumSystem;
-  readonly everybody: () => QuorumSystem;
+  /** Returns the quorums that need every acceptor. */
+  readonly unanimous: () => QuorumSystem;
   readonly nextMark: () => Mark;
-  /** A number for answers to come back by; the one before is not needed any more. */
+  /** Allocates a request ID that routes replies to `proposer`, and releases the ID `replaced`. */
   readonly route: (proposer: KeyProposer, replaced: number) => number;
   readonly send: (to: string, request: Request) => void;
   readonly broadcast: (request: Request) => void;
   readonly settle: (operation: Operation, outcome: RegisterOutcome<unknown>) => void;
-  /** Nothing is left to do for this key. */
+  /** Called when the proposer has no operations left. */
   readonly idle: (proposer: KeyProposer) => void;
 }
 
-/** What a quorum has promised, by which a value may be proposed. */
+/** The result of phase 1, which entitles the proposer to propose a value. */
 interface Promises {
   readonly ballot: Ballot;
-  /** Of what they had accepted, that of the highest ballot. */
+  /** The highest-ballot proposal that the quorum had accepted. */
   readonly highest: Proposal<Cell> | undefined;
 }
 
@@ -57,40 +59,40 @@ type Phase =
       readonly quorums: QuorumSystem;
       readonly proposal: Proposal<Cell>;
       readonly accepts: AcceptCount;
-      /** For the ballot after this one, as its promises come with the acceptances. */
+      /** Promises for the next ballot, which are piggybacked on the acceptances. */
       readonly next: PromiseCount<Cell> | undefined;
       readonly settlements: readonly Settlement[];
       refused: NodeSet;
     }
-  | { readonly name: "forget"; readonly ballot: Ballot; answered: NodeSet }
+  | { readonly name: "collect"; readonly collection: KeyCollection }
   | { readonly name: "backoff"; remainingMs: number };
 
 const IDLE = { name: "idle" } as const;
-const NOTHING: readonly Operation[] = [];
-/** Operations that are carried out in one ballot; more wait for the next. */
+const NO_OPERATIONS: readonly Operation[] = [];
+/** Maximum number of operations in one ballot. The rest wait for the next. */
 const MAX_BATCH = 256;
-/** Of the time after which a message is sent again. */
+/** Maximum number of times that the retransmission delay doubles. */
 const MAX_DOUBLINGS = 4;
 
 /**
- * The proposer of one key, and the operations that queue up for it: one ballot at a time, for all that
- * have come meanwhile. With the promises that came along with the last acceptances it goes straight to
- * phase 2 the next time (CASPaxos, §2.2.1).
+ * The proposer and the operation queue of one key. It runs one ballot at a time, for all operations
+ * that queued up during the previous one. If the last acceptances carried promises for the next
+ * ballot, it skips phase 1 (CASPaxos, §2.2.1).
  */
 export class KeyProposer {
   readonly key: string;
   readonly #parts: KeyProposerParts;
   #id = 0;
-  /** What waits for the next ballot. */
+  /** Operations that wait for the next ballot. */
   #queue: Operation[] = [];
-  #batch: readonly Operation[] = NOTHING;
+  #batch: readonly Operation[] = NO_OPERATIONS;
   #phase: Phase = IDLE;
-  /** A quorum's promise for the next ballot, and what it last accepted; if `isReady`. */
+  /** The promised next ballot and the last accepted proposal. Valid only if `isReady`. */
   #kept: KeptState | undefined;
   #isReady = false;
   #attempts: Attempts<readonly Settlement[]> | undefined;
   #backoff: Backoff | undefined;
-  #refusals = 0;
+  #rejections = 0;
   #sinceSentMs = 0;
   #resent = 0;
 
@@ -107,14 +109,14 @@ export class KeyProposer {
     return this.#id;
   }
 
-  /** Whether the next write needs one round trip only. */
+  /** Whether the next write needs only one round trip. */
   get isReady(): boolean {
     return this.#isReady;
   }
 
-  /** Of the value that it keeps for that. */
+  /** The size of the value cached with the promise. */
   get keptBytes(): number {
-    return this.#kept?.roomBytes ?? 0;
+    return this.#kept?.capacityBytes ?? 0;
   }
 
   submit(operation: Operation): void {
@@ -123,6 +125,7 @@ export class KeyProposer {
   }
 
   receive(from: string, reply: Reply): void {
+    if (this.#phase.name === "collect") return this.#phase.collection.receive(from, reply);
     switch (reply.type) {
       case "promise":
         return this.#promised(from, reply);
@@ -131,13 +134,13 @@ export class KeyProposer {
       case "answer":
         return this.#answered(from, reply);
       case "forgotten":
-        return this.#forgotten(from, reply);
+        return undefined;
       case "nack":
-        return this.#refused(from, reply);
+        return this.#rejected(from, reply);
     }
   }
 
-  /** Nothing is lost for good: who has not answered is asked again. */
+  /** Advances time: ends a backoff, or retransmits to acceptors that have not responded. */
   tick(elapsedMs: number): void {
     const phase = this.#phase;
     if (phase.name === "backoff") {
@@ -146,40 +149,40 @@ export class KeyProposer {
       return;
     }
     this.#sinceSentMs += elapsedMs;
-    // Ever more rarely: who is slow gets slower by what is sent again.
+    // Back off exponentially, because retransmissions make a slow acceptor slower.
     if (this.#sinceSentMs < this.#parts.options.retransmitMs * 2 ** this.#resent) return;
     const isRefused = (phase.name === "prepare" || phase.name === "accept") && phase.refused !== 0;
-    if (isRefused) this.#outbid();
+    if (isRefused) this.#retry();
     else if (phase.name === "query" && phase.tally.isQuorum) this.#prepare();
-    else this.#sendAgain();
+    else this.#retransmit();
   }
 
-  /** Gives up the operations that `isOver` names; `reason` says why. */
-  giveUp(
-    isOver: (operation: Operation) => boolean,
+  /** Cancels the operations that match `isCanceled`. */
+  cancel(
+    isCanceled: (operation: Operation) => boolean,
     reason: "timeout" | "aborted" | "stopped",
   ): void {
-    if (this.#queue.some(isOver)) {
-      const over = this.#queue.filter(isOver);
-      this.#queue = this.#queue.filter((operation) => !isOver(operation));
-      for (const operation of over) this.#settleAs(operation, reason, false);
+    if (this.#queue.some(isCanceled)) {
+      const canceled = this.#queue.filter(isCanceled);
+      this.#queue = this.#queue.filter((operation) => !isCanceled(operation));
+      for (const operation of canceled) this.#settleAs(operation, reason, false);
     }
-    if (!this.#batch.some(isOver)) return;
-    const over = this.#batch.filter(isOver);
-    this.#batch = this.#batch.filter((operation) => !isOver(operation));
+    if (!this.#batch.some(isCanceled)) return;
+    const canceled = this.#batch.filter(isCanceled);
+    this.#batch = this.#batch.filter((operation) => !isCanceled(operation));
     const isProposed = this.#attempts !== undefined;
-    for (const operation of over) {
+    for (const operation of canceled) {
       this.#settleAs(operation, reason, isProposed && operation.kind === "write");
     }
     if (this.#batch.length === 0) this.#finish();
   }
 
-  /** Other acceptors count now: what is under way begins again, in a ballot of its own. */
+  /** Handles a configuration change: restarts the current batch with the new quorums. */
   reconfigured(): void {
     this.#isReady = false;
     if (this.#phase === IDLE) return;
-    if (this.#batch[0]?.kind === "collect") return this.#collected(false);
-    this.#refusals = 0;
+    if (this.#phase.name === "collect") return this.#collected(false);
+    this.#rejections = 0;
     if (this.#phase.name === "query") this.#query();
     else this.#prepare();
   }
@@ -190,12 +193,13 @@ export class KeyProposer {
     const kept = this.#isReady ? this.#kept?.state : undefined;
     this.#isReady = false;
     this.#id = this.#parts.route(this, this.#id);
-    if (!kept || this.#batch[0]?.kind === "collect") return this.#prepare();
+    if (this.#batch[0]?.kind === "collect") return this.#collect();
+    if (!kept) return this.#prepare();
     const promises = { ballot: kept.promised, highest: kept.accepted };
     this.#propose(promises, 0, this.#parts.quorums());
   }
 
-  /** All that wait, up to `MAX_BATCH`; but a collection is alone. */
+  /** Takes up to `MAX_BATCH` queued operations. A collection always runs alone. */
   #takeBatch(): readonly Operation[] {
     const queue = this.#queue;
     const at = queue.findIndex(({ kind }) => kind === "collect");
@@ -212,8 +216,7 @@ export class KeyProposer {
 
   /** Phase 1a. */
   #prepare(): void {
-    const isCollection = this.#batch[0]?.kind === "collect";
-    const quorums = isCollection ? this.#parts.everybody() : this.#parts.quorums();
+    const quorums = this.#parts.quorums();
     const promises = new PromiseCount<Cell>(quorums, this.#parts.ballots.next());
     this.#phase = { name: "prepare", quorums, promises, refused: NOBODY, forgotten: 0 };
     this.#sinceSentMs = this.#resent = 0;
@@ -229,22 +232,21 @@ export class KeyProposer {
   }
 
   /**
-   * Phase 2a: what is chosen already, or may be, and what the operations make of it. `forgotten` is the
-   * highest round that any of the quorum has forgotten.
+   * Phase 2a: applies the batch to the value that is or may be chosen, and proposes the result.
+   * `forgotten` is the highest round that any acceptor of the quorum has garbage-collected.
    */
   #propose({ ballot, highest }: Promises, forgotten: number, quorums: QuorumSystem): void {
     const cell = highest?.value;
-    if (this.#batch[0]?.kind === "collect") return this.#empty(ballot, cell, forgotten, quorums);
     const trace = this.#attempts?.trace(cell, forgotten);
     if (trace?.kind === "lost-track") return this.#lostTrack();
     if (trace?.kind === "applied") return this.#accept(ballot, cell!, trace.results, quorums);
     const decided = decideBatch(cell, this.#batch, this.#parts.nextMark, forgotten);
     if (!decided.cell && !this.#attempts) {
-      // A quorum has nothing, and has just promised to accept nothing earlier: nothing was chosen so
-      // far. Promises that were kept would not do, but there are none without a cell.
+      // A quorum has no value and has just promised to reject earlier ballots, so nothing was
+      // chosen. A cached promise would not prove this, but promises are cached only with a cell.
       return this.#settle(decided.settlements);
     }
-    // Also when nothing changes: what was attempted before is dead only once something else is chosen.
+    // Propose even an unchanged cell: an earlier attempt is void only once another is chosen.
     const proposed = decided.cell ?? emptied(forgotten);
     if (decided.cell && decided.cell !== cell) {
       const { sequence } = decided.cell.marks[0]!;
@@ -261,9 +263,10 @@ export class KeyProposer {
     quorums: QuorumSystem,
   ): void {
     const { ballots, broadcast } = this.#parts;
-    // Who was outbid has company: a promise kept for the next time would only be in its way.
-    const isAlone = this.#refusals === 0 && this.#batch[0]?.kind !== "collect";
-    const next = isAlone ? new PromiseCount<Cell>(quorums, ballots.next()) : undefined;
+    // After a rejection the key is contended, and a promise for the next ballot would only obstruct
+    // the other proposers.
+    const isUncontended = this.#rejections === 0;
+    const next = isUncontended ? new PromiseCount<Cell>(quorums, ballots.next()) : undefined;
     const proposal = { ballot, value: cell };
     const accepts = new AcceptCount(quorums, ballot);
     this.#phase = {
@@ -284,10 +287,9 @@ export class KeyProposer {
     const phase = this.#phase;
     if (phase.name !== "accept" || !phase.accepts.add(from, ballot)) return;
     const { next, proposal } = phase;
-    // Its promise for the next ballot shows this proposal as the last that it has accepted.
+    // The acceptor's promise for the next ballot implies that it last accepted this proposal.
     if (next && promisedNext) next.add(from, next.ballot, proposal);
     if (!phase.accepts.isQuorum) return;
-    if (this.#batch[0]?.kind === "collect") return this.#forget(ballot);
     if (next?.isQuorum) this.#keep({ promised: next.ballot, accepted: proposal });
     this.#settle(phase.settlements);
   }
@@ -311,7 +313,7 @@ export class KeyProposer {
     }
   }
 
-  #refused(from: string, { ballot, promised }: Nack): void {
+  #rejected(from: string, { ballot, promised }: Nack): void {
     this.#parts.ballots.observe(promised);
     const phase = this.#phase;
     if (phase.name !== "prepare" && phase.name !== "accept") return;
@@ -322,14 +324,16 @@ export class KeyProposer {
     const left = (2 ** quorums.nodes.length - 1) & ~phase.refused;
     const isPossible =
       phase.name === "prepare" ? quorums.isPhase1Quorum(left) : quorums.isPhase2Quorum(left);
-    if (!isPossible) this.#outbid();
+    if (!isPossible) this.#retry();
   }
 
-  /** The first time may be because this node's ballots are low; then others are at it, too. */
-  #outbid(): void {
-    if (this.#batch[0]?.kind === "collect") return this.#collected(false);
+  /**
+   * Retries a rejected ballot. The first retry is immediate, because this node's ballots may simply
+   * be low. Further rejections indicate contention and back off.
+   */
+  #retry(): void {
     const { options, random } = this.#parts;
-    if (++this.#refusals === 1) return this.#prepare();
+    if (++this.#rejections === 1) return this.#prepare();
     const { minBackoffMs, maxBackoffMs } = options;
     this.#backoff ??= new Backoff({ minBackoffMs, maxBackoffMs }, random);
     this.#phase = { name: "backoff", remainingMs: this.#backoff.next() };
@@ -345,28 +349,16 @@ export class KeyProposer {
     this.#finish();
   }
 
-  /** §3.1, step 1: all acceptors, and not only a quorum, are to hold nothing, in the same ballot. */
-  #empty(ballot: Ballot, cell: Cell | undefined, forgotten: number, quorums: QuorumSystem): void {
-    if (cell?.value !== undefined) return this.#collected(true);
-    this.#accept(ballot, cell ?? emptied(forgotten), [], quorums);
+  #collect(): void {
+    const collection = new KeyCollection(this.key, this.#id, this.#parts, {
+      sent: () => (this.#sinceSentMs = this.#resent = 0),
+      finished: (isDone) => this.#collected(isDone),
+    });
+    this.#phase = { name: "collect", collection };
+    collection.start();
   }
 
-  /** §3.1, step 2: they may forget the key, each unless something has happened to it since. */
-  #forget(ballot: Ballot): void {
-    this.#phase = { name: "forget", ballot, answered: NOBODY };
-    this.#sinceSentMs = this.#resent = 0;
-    this.#parts.broadcast({ type: "forget", id: this.#id, key: this.key, ballot });
-  }
-
-  #forgotten(from: string, { ballot }: Forgotten): void {
-    const phase = this.#phase;
-    if (phase.name !== "forget" || !isSameBallot(ballot, phase.ballot)) return;
-    const everybody = this.#parts.everybody();
-    phase.answered = withNode(phase.answered, everybody.nodes, from);
-    if (everybody.isPhase2Quorum(phase.answered)) this.#collected(true);
-  }
-
-  /** `isDone`: nothing is left to be collected, here at least. */
+  /** Finishes a collection. `isDone` is false if it must be retried. */
   #collected(isDone: boolean): void {
     const [operation] = this.#batch;
     if (operation) this.#parts.settle(operation, { kind: "committed", result: isDone });
@@ -381,13 +373,13 @@ export class KeyProposer {
   }
 
   #finish(): void {
-    // Nothing that an idle proposer keeps may lead to an operation that is over: it would be as old as
-    // the proposer to the garbage collector, and take the operation along.
+    // An idle proposer must not reference finished operations. It lives in V8's old generation, and
+    // would keep them alive until the next major collection.
     this.#phase = IDLE;
-    this.#batch = NOTHING;
+    this.#batch = NO_OPERATIONS;
     this.#attempts = undefined;
     this.#backoff = undefined;
-    this.#refusals = 0;
+    this.#rejections = 0;
     if (this.#queue.length > 0) this.#start(this.#takeBatch());
     else this.#parts.idle(this);
   }
@@ -404,11 +396,12 @@ export class KeyProposer {
     );
   }
 
-  #sendAgain(): void {
+  #retransmit(): void {
     this.#sinceSentMs = 0;
     this.#resent = Math.min(this.#resent + 1, MAX_DOUBLINGS);
-    const { send, quorums, everybody } = this.#parts;
     const phase = this.#phase;
+    if (phase.name === "collect") return phase.collection.retransmit();
+    const { send, quorums } = this.#parts;
     const { key } = this;
     const id = this.#id;
     for (const node of quorums().nodes) {
@@ -419,9 +412,6 @@ export class KeyProposer {
       if (phase.name === "accept" && !phase.accepts.has(node)) {
         const { proposal, next } = phase;
         send(node, { type: "accept", id, key, proposal, next: next?.ballot });
-      }
-      if (phase.name === "forget" && !hasNode(phase.answered, everybody().nodes, node)) {
-        send(node, { type: "forget", id, key, ballot: phase.ballot });
       }
     }
   }

@@ -1,7 +1,7 @@
 import { KeptState } from "./kept-state.ts";
 import type { KeyState } from "./register-record.ts";
 
-/** A key's state, and the write that makes it durable: 0 for one that came from the disk. */
+/** A key's state and the sequence number of the write that persists it, or 0 if read from disk. */
 export class KeyEntry extends KeptState {
   writtenIn: number;
 
@@ -11,13 +11,12 @@ export class KeyEntry extends KeptState {
   }
 }
 
-/** What an entry takes besides its key and value, in the memory of V8, about. */
+/** Approximate heap size of an entry without its key and value. */
 const ENTRY_BYTES = 400;
 
 /**
- * The states of the keys that were used last, in bounded memory; all others are on disk. Two
- * generations instead of a list of all: what is used moves to the young one, and when that is half of
- * the memory, the old one goes.
+ * A bounded cache of the states of recently used keys. It approximates LRU with two generations: a
+ * used key moves to the young one, and when that fills half of the memory, the old one is evicted.
  */
 export class KeyStates {
   readonly #maxBytes: number;
@@ -33,7 +32,7 @@ export class KeyStates {
     return this.#young.size + this.#old.size;
   }
 
-  /** Undefined when it is not in memory. */
+  /** Returns undefined if the key is not cached. */
   get(key: string): KeyEntry | undefined {
     const young = this.#young.get(key);
     if (young) return young;
@@ -45,28 +44,30 @@ export class KeyStates {
     return old;
   }
 
-  /** Adds a key that is not in memory. */
+  /** Adds a key that is not cached. */
   add(key: string, entry: KeyEntry): void {
     this.#young.set(key, entry);
-    this.#youngBytes += ENTRY_BYTES + 2 * key.length + entry.roomBytes;
+    this.#youngBytes += ENTRY_BYTES + 2 * key.length + entry.capacityBytes;
   }
 
-  /** Gives a key that is in memory, since it was just got, another state. */
-  become(entry: KeyEntry, state: KeyState, writtenIn: number): void {
-    const roomBefore = entry.roomBytes;
+  /** Updates an entry that was just returned by `get` or passed to `add`. */
+  update(entry: KeyEntry, state: KeyState, writtenIn: number): void {
+    const capacityBefore = entry.capacityBytes;
     entry.set(state);
     entry.writtenIn = writtenIn;
-    this.#youngBytes += entry.roomBytes - roomBefore;
+    this.#youngBytes += entry.capacityBytes - capacityBefore;
   }
 
-  /** All of it is of no use any more. */
   clear(): void {
     this.#young = new Map();
     this.#old = new Map();
     this.#youngBytes = 0;
   }
 
-  /** To be called now and then. What is not durable stays in memory, however much that is. */
+  /**
+   * Evicts the old generation if needed. Call it periodically. Entries written after write number
+   * `durable` are never evicted, even above the limit.
+   */
   shrink(durable: number): void {
     if (this.#youngBytes <= this.#maxBytes / 2) return;
     const dropped = this.#old;

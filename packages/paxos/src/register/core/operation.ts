@@ -1,24 +1,24 @@
 import type { Mark } from "./cell.ts";
 import type { RegisterOutcome } from "./outcome.ts";
 
-/** What a key holds at one moment. */
+/** The current content of a key. */
 export interface Current {
-  /** Undefined when it holds nothing. */
+  /** Undefined if the key has no value. */
   readonly value: Uint8Array | undefined;
-  /** Of the last write; undefined when nobody remembers one. */
+  /** The mark of the last write, or undefined if none is recorded. */
   readonly mark: Mark | undefined;
 }
 
-/** What an operation makes of what a key holds. */
+/** The effect of an operation on a key's current content. */
 export type Decision<R> =
   | {
       readonly kind: "change";
       readonly value: Uint8Array | undefined;
-      /** Given the new value's mark. */
+      /** Computes the result from the new value's mark. */
       readonly result: (mark: Mark) => R;
     }
   | { readonly kind: "keep"; readonly result: R }
-  /** Has no effect, and is not ordered either. */
+  /** Fails the operation without effect. */
   | { readonly kind: "refuse"; readonly outcome: RegisterOutcome<R> };
 
 /** One operation on one key. */
@@ -26,12 +26,12 @@ export interface Operation<R = unknown> {
   readonly key: string;
   /**
    * - `read`: changes nothing.
-   * - `write`: may change something; is carried out in a ballot even if it does not.
-   * - `collect`: forgets the key everywhere if it holds nothing.
+   * - `write`: may change the value. It runs in a ballot even if it does not.
+   * - `collect`: removes the key from all acceptors if it has no value.
    */
   readonly kind: "read" | "write" | "collect";
-  /** Pure. Called once for each ballot in which the operation is proposed. */
+  /** Must be pure. Called once for each ballot in which the operation is proposed. */
   decide(current: Current): Decision<R>;
-  /** Milliseconds of the core's time after which nobody waits for it any more. */
+  /** The time at which the operation times out, in ms on the core's clock. */
   deadlineMs: number;
 }

@@ -1,12 +1,12 @@
 import type { Version } from "./version.ts";
 
 /**
- * How an operation on a key ended.
+ * The outcome of an operation on a key.
  *
- * - `committed`: it took effect, once, in its place in the order of all operations on the key. A
- *   comparison that failed is such an answer, too: it was so at that moment.
- * - `rejected`: it surely had no effect, and never will.
- * - `unknown`: it may have taken effect, once, or may still; or not.
+ * - `committed`: it took effect exactly once, at one point in the order of the key's operations. A
+ *   comparison that did not match is also committed.
+ * - `rejected`: it had no effect and never will.
+ * - `unknown`: it may have taken effect or may still do so, at most once.
  */
 export type RegisterOutcome<R> = RegisterCommitted<R> | RegisterRejected | RegisterUnknown;
 
@@ -26,23 +26,29 @@ export interface RegisterUnknown {
 }
 
 /**
- * - `unavailable`: no quorum answered within the time allowed.
- * - `overloaded`: as many operations, or keys, are under way as may be. Try again later.
- * - `too-large`: the new value is above `maxValueBytes`.
- * - `aborted`, `stopped`: by the caller's signal, or with the node.
+ * The reason for a `rejected` outcome.
+ *
+ * - `unavailable`: no quorum responded in time.
+ * - `overloaded`: the node reached `maxOperations` or `maxPendingBytes`, or is already changing the
+ *   members. Retry later.
+ * - `too-large`: the new value exceeds `maxValueBytes`.
+ * - `aborted`: the caller's signal aborted.
+ * - `stopped`: the node was stopped.
  */
 export type RegisterRejection = "unavailable" | "overloaded" | "too-large" | "aborted" | "stopped";
 
 /**
- * - `timeout`, `aborted`, `stopped`: as above, after acceptors were asked to accept it.
- * - `lost-track`: it was outbid, and since then so many nodes wrote to the key, or it was deleted and
- *   forgotten, that nobody can tell any more.
+ * The reason for an `unknown` outcome.
+ *
+ * - `timeout`, `aborted`, `stopped`: the call ended after the write was sent to the acceptors.
+ * - `lost-track`: the write was preempted, and the evidence of whether it was chosen is gone. Too
+ *   many other nodes have written the key since, or it was deleted and garbage-collected.
  */
 export type RegisterUncertainty = "timeout" | "aborted" | "stopped" | "lost-track";
 
-/** A value that is there. */
+/** A stored value and its version. */
 export interface Versioned {
   readonly value: Uint8Array;
-  /** Of the write that made it. */
+  /** The version of the write that stored the value. */
   readonly version: Version;
 }

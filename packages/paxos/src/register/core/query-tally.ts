@@ -4,16 +4,16 @@ import { hasNode, NOBODY, type NodeSet, withNode } from "../../core/quorum/node-
 import type { QuorumSystem } from "../../core/quorum/quorum-system.ts";
 import type { Cell } from "./cell.ts";
 
-/** Those who have accepted the same. */
+/** The acceptors that accepted the same proposal. */
 interface Group {
   readonly accepted: Proposal<Cell> | undefined;
   nodes: NodeSet;
 }
 
 /**
- * What acceptors have accepted, each asked once: a read in one round trip. If a phase-2 quorum has
- * accepted in the same ballot, its value is chosen. If they are a phase-1 quorum as well, nothing later
- * was chosen when the first of them was asked: one of its quorum would be among them.
+ * Counts the replies to a query, which is a read in one round trip. If a phase-2 quorum accepted
+ * the same ballot, its value is chosen. If those acceptors are also a phase-1 quorum, no later
+ * value was chosen before the query started, because its quorum would include one of them.
  */
 export class QueryTally {
   readonly #quorums: QuorumSystem;
@@ -38,13 +38,13 @@ export class QueryTally {
     return hasNode(this.#answered, this.#quorums.nodes, node);
   }
 
-  /** What is chosen, once enough agree. */
+  /** The chosen cell, once enough acceptors agree. */
   get agreed(): { readonly cell: Cell | undefined } | undefined {
     const group = this.#groups.find(({ nodes }) => this.#isEnough(nodes));
     return group && { cell: group.accepted?.value };
   }
 
-  /** Whether those who have not answered could still make some agree. */
+  /** Whether the outstanding replies could still produce agreement. */
   get mayAgree(): boolean {
     const missing = (2 ** this.#quorums.nodes.length - 1) & ~this.#answered;
     return (
@@ -52,7 +52,7 @@ export class QueryTally {
     );
   }
 
-  /** Whether a ballot would find enough to talk to. */
+  /** Whether enough acceptors replied for a ballot to succeed. */
   get isQuorum(): boolean {
     return this.#quorums.isPhase1Quorum(this.#answered);
   }

@@ -8,68 +8,68 @@ import type { Accept, Forget, Nack, Prepare, PromisingReply, Query, Request } fr
 import { KeyEntry, type KeyStates } from "./key-states.ts";
 import type { KeyState, RegisterRecord } from "./register-record.ts";
 
-/** What an acceptor of many keys is made of. */
+/** The dependencies of a `RegisterAcceptor`. */
 export interface RegisterAcceptorParts {
   readonly states: KeyStates;
   readonly forgotten: ForgottenKeys;
   readonly persistence: Persistence<RegisterRecord, PromisingReply>;
-  /** Sees all ballots that come by, so that this node's next one is not far below. */
+  /** Observes every ballot received, so that this node's next ballot is high enough. */
   readonly ballots: BallotSource;
-  /** Sends what promises nothing that is not durable. */
+  /** Sends a reply that depends only on durable state. */
   readonly reply: (to: string, reply: PromisingReply | Nack) => void;
-  /** A key came to hold nothing, by that node's proposal: to be forgotten by all, in time. */
+  /** Called when a proposal of node `by` leaves a tombstone, which must be collected later. */
   readonly emptied: (key: string, by: string) => void;
-  /** That is over: it holds something again, or is forgotten. */
+  /** Called when a tombstone is replaced by a value or removed. */
   readonly notEmpty: (key: string) => void;
-  /** Requests that may wait until their keys are read; one more is lost. */
+  /** Maximum number of requests that wait for a disk read. Further requests are dropped. */
   readonly maxParked: number;
-  /** Bytes that may wait for the disk; from then on, requests to write are lost. */
+  /** Requests that need a write are dropped while this many bytes wait for the disk. */
   readonly maxPendingBytes: number;
 }
 
-/** What a key's record has besides its key and value, about. */
+/** Approximate size of a record without its key and value. */
 const RECORD_OVERHEAD_BYTES = 256;
 
-/** A request whose key is being read from the disk. */
+/** A request that waits for its key to be read from disk. */
 interface Parked {
   readonly from: string;
   readonly request: Request;
 }
 
-/** An acceptor of many keys: the rules of one value, for each key. */
+/** An acceptor for many keys, which applies the single-decree rules to each key. */
 export class RegisterAcceptor {
   readonly #parts: RegisterAcceptorParts;
   readonly #parked = new Map<string, Parked[]>();
   #parkedCount = 0;
   #reads: string[] = [];
-  /** Keys whose reads were under way when all was reset. */
+  /** Keys whose disk reads were in flight during a reset. */
   readonly #outdatedReads = new Set<string>();
-  /** The write that makes the last reset durable. */
+  /** The sequence number of the write that persists the last reset. */
   #resetIn = 0;
-  /** The write that makes the configuration durable, by which it votes. */
+  /** The sequence number of the write that persists the current configuration. */
   #configWrittenIn = 0;
 
   constructor(parts: RegisterAcceptorParts) {
     this.#parts = parts;
   }
 
-  /** Answers nothing before write `sequence` is durable. */
+  /** Withholds promises and acceptances until write `sequence` is durable. */
   waitFor(sequence: number): void {
     this.#configWrittenIn = sequence;
   }
 
-  /** Whether it answers already by the configuration that it has. */
+  /** Whether the current configuration is durable. */
   get isSettled(): boolean {
     return this.#configWrittenIn <= this.#parts.persistence.proof.sequence;
   }
 
   receive(from: string, request: Request): void {
     const entry = this.#parts.states.get(request.key) ?? this.#knownAbsent(request.key);
-    if (entry) this.#answer(from, request, entry);
+    if (entry) this.#handle(from, request, entry);
     else this.#park(from, request);
   }
 
-  /** What the disk has of a key that was asked for by `takeReads`. */
+  /** Handles the result of a disk read that `takeReads` requested. */
   loaded(key: string, state: KeyState): void {
     const parked = this.#parked.get(key) ?? [];
     this.#parked.delete(key);
@@ -77,10 +77,10 @@ export class RegisterAcceptor {
     const isOutdated = this.#outdatedReads.delete(key);
     const entry = new KeyEntry(isOutdated ? undefined : state, 0);
     this.#parts.states.add(key, entry);
-    for (const { from, request } of parked) this.#answer(from, request, entry);
+    for (const { from, request } of parked) this.#handle(from, request, entry);
   }
 
-  /** The keys to be read from the disk. */
+  /** Takes the keys that must be read from disk. */
   takeReads(): readonly string[] {
     const reads = this.#reads;
     if (reads.length > 0) this.#reads = [];
@@ -88,8 +88,8 @@ export class RegisterAcceptor {
   }
 
   /**
-   * This node is an acceptor anew, having been none: it knows nothing. What it had accepted before may
-   * have been deleted and forgotten by all others since.
+   * Discards all keys. Called when this node joins as an acceptor, because the other members may
+   * have deleted and garbage-collected the values that it accepted in an earlier membership.
    */
   reset(): void {
     this.#parts.states.clear();
@@ -97,13 +97,13 @@ export class RegisterAcceptor {
     this.#resetIn = this.#parts.persistence.record({ kind: "reset" });
   }
 
-  /** The configuration has changed: who asked will ask again. */
+  /** Drops the waiting requests after a configuration change. Their senders retry them. */
   dropParked(): void {
     for (const parked of this.#parked.values()) parked.length = 0;
     this.#parkedCount = 0;
   }
 
-  /** Until all is gone from the disk, too, the disk is not to be asked. */
+  /** Until a reset is durable, the disk still has the old keys and must not be read. */
   #knownAbsent(key: string): KeyEntry | undefined {
     const { persistence, states } = this.#parts;
     if (this.#resetIn <= persistence.proof.sequence) return undefined;
@@ -124,9 +124,9 @@ export class RegisterAcceptor {
     this.#reads.push(request.key);
   }
 
-  #answer(from: string, request: Request, entry: KeyEntry): void {
+  #handle(from: string, request: Request, entry: KeyEntry): void {
     const { persistence, maxPendingBytes } = this.#parts;
-    // This node's own too: thousands of its proposals may get their promises at the same time.
+    // This node's own requests are dropped too: thousands may reach phase 2 at the same time.
     if (request.type !== "query" && persistence.pendingBytes >= maxPendingBytes) return undefined;
     switch (request.type) {
       case "prepare":
@@ -145,8 +145,8 @@ export class RegisterAcceptor {
     ballots.observe(ballot);
     const state = forgotten.stateOf(entry.state);
     const next = promise(state, ballot);
-    if (!next) return this.#refuse(from, id, ballot, state);
-    this.#become(key, entry, state, next);
+    if (!next) return this.#reject(from, id, ballot, state);
+    this.#update(key, entry, state, next);
     const { round } = forgotten.highest;
     this.#reply(from, entry, {
       type: "promise",
@@ -161,15 +161,15 @@ export class RegisterAcceptor {
     const { forgotten, ballots } = this.#parts;
     const { ballot } = proposal;
     ballots.observe(next ?? ballot);
-    // An accept that comes twice, after the promise that came with the first, is still accepted.
+    // A duplicate accept succeeds, although the original also promised a higher ballot.
     const isRepeated = entry.hasAccepted(ballot);
-    // What was accepted before is replaced, else: no need to copy it.
+    // Unless this is a duplicate, the accepted value is replaced and need not be copied.
     const state = forgotten.stateOf(isRepeated ? entry.state : entry.outline);
     const accepted = isRepeated ? state : accept(state, proposal);
-    if (!accepted) return this.#refuse(from, id, ballot, state);
+    if (!accepted) return this.#reject(from, id, ballot, state);
     const promised = next ? promise(accepted, next) : undefined;
-    this.#become(key, entry, state, promised ?? accepted);
-    if (accepted !== state) this.#note(from, key, state, proposal.value);
+    this.#update(key, entry, state, promised ?? accepted);
+    if (accepted !== state) this.#trackTombstone(from, key, state, proposal.value);
     this.#reply(from, entry, {
       type: "accepted",
       id,
@@ -178,7 +178,7 @@ export class RegisterAcceptor {
     });
   }
 
-  /** Tells only what is durable: a reader takes what a quorum tells for chosen. */
+  /** Reports only durable state, because the reader treats a quorum of equal replies as chosen. */
   #query(from: string, { id }: Query, entry: KeyEntry): void {
     const accepted = entry.state?.accepted;
     this.#reply(from, entry, { type: "answer", id, accepted });
@@ -191,13 +191,13 @@ export class RegisterAcceptor {
       if (forgotten.raise(ballot)) persistence.record({ kind: "forgotten", ballot });
       const bytes = RECORD_OVERHEAD_BYTES + key.length;
       const writtenIn = persistence.record({ kind: "key", key, state: undefined }, bytes);
-      states.become(entry, undefined, writtenIn);
+      states.update(entry, undefined, writtenIn);
       this.#parts.notEmpty(key);
     }
     this.#reply(from, entry, { type: "forgotten", id, ballot });
   }
 
-  #become(
+  #update(
     key: string,
     entry: KeyEntry,
     state: AcceptorState<Cell>,
@@ -206,15 +206,15 @@ export class RegisterAcceptor {
     if (next === state) return;
     const { persistence, states } = this.#parts;
     const bytes = RECORD_OVERHEAD_BYTES + key.length + (next.accepted?.value.value?.length ?? 0);
-    states.become(entry, next, persistence.record({ kind: "key", key, state: next }, bytes));
+    states.update(entry, next, persistence.record({ kind: "key", key, state: next }, bytes));
   }
 
-  #note(from: string, key: string, before: AcceptorState<Cell>, cell: Cell): void {
+  #trackTombstone(from: string, key: string, before: AcceptorState<Cell>, cell: Cell): void {
     if (cell.value === undefined) this.#parts.emptied(key, from);
     else if (before.accepted && !before.accepted.value.value) this.#parts.notEmpty(key);
   }
 
-  /** At once when the key's state is durable, else with the write that makes it so. */
+  /** Replies immediately if the key's state is durable, and otherwise once it is. */
   #reply(to: string, { writtenIn }: KeyEntry, reply: PromisingReply): void {
     const { persistence } = this.#parts;
     const isDurable = Math.max(writtenIn, this.#configWrittenIn) <= persistence.proof.sequence;
@@ -222,7 +222,7 @@ export class RegisterAcceptor {
     else persistence.promise(to, reply);
   }
 
-  #refuse(to: string, id: number, ballot: Ballot, { promised }: AcceptorState<Cell>): void {
+  #reject(to: string, id: number, ballot: Ballot, { promised }: AcceptorState<Cell>): void {
     this.#parts.reply(to, { type: "nack", id, ballot, promised });
   }
 }

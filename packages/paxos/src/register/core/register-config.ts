@@ -1,44 +1,44 @@
 import type { Ballot } from "../../core/ballot.ts";
 import type { Identity } from "../../core/identity.ts";
 
-/** An acceptor in one of its lives with data. */
+/** An acceptor, bound to one data directory. */
 export interface Member {
   readonly node: string;
-  /** Of its data; 0 stands for a node that was there when the cluster began. */
+  /** The storage ID (see `Identity`), or 0 for an initial member. */
   readonly birth: number;
-  /** The epoch in which it became an acceptor; 0 for the first ones. */
+  /** The epoch in which it became an acceptor, or 0 for an initial member. */
   readonly joined: number;
 }
 
 /**
- * Who accepts. Each change of it is decided in the register itself, under the key `CONFIG_KEY`, by the
- * configuration before; and each message is of one epoch and does not count in another.
+ * The membership. Each configuration is decided by the previous one, as the value of `CONFIG_KEY`
+ * in the register itself. Every message belongs to one epoch and is ignored in any other.
  */
 export interface RegisterConfig {
-  /** Counts from 0, the configuration that the cluster began with. */
+  /** 0 for the initial configuration, and one higher for each later one. */
   readonly epoch: number;
-  /** Majorities of these promise, and accept. */
+  /** The current members. A majority of them must promise and accept. */
   readonly members: readonly Member[];
-  /** During a change: majorities of these, too, must accept, while `members` alone promise. */
+  /** The new members during a change. A majority of them must also accept, but need not promise. */
   readonly next: readonly Member[] | undefined;
-  /** What members must have forgotten at least: see `ForgottenKeys`. */
+  /** The lowest garbage-collection fence that a member may have; see `ForgottenKeys`. */
   readonly forgotten: Ballot;
 }
 
-/** Where the cluster's configuration is kept; no user's key is empty. */
+/** The key that stores the configuration. Users cannot use the empty key. */
 export const CONFIG_KEY = "";
 
-/** All acceptors of a configuration: bit i of a `NodeSet` stands for the i-th. */
+/** Returns the current and the new members, in the order of the bits of a `NodeSet`. */
 export function nodesOf({ members, next = [] }: RegisterConfig): readonly string[] {
   return [...new Set([...members, ...next].map(({ node }) => node))];
 }
 
-/** As which member of the configuration this life of a node votes, if it does. */
+/** Returns the member that `identity` votes as, or undefined if it has no vote. */
 export function voterOf(
   { members, next = [] }: RegisterConfig,
   identity: Identity,
 ): Member | undefined {
   const member = [...members, ...next].find(({ node }) => node === identity.node);
-  const isIt = member?.birth === 0 ? identity.votes : member?.birth === identity.birth;
-  return isIt ? member : undefined;
+  const hasSameData = member?.birth === 0 ? identity.votes : member?.birth === identity.birth;
+  return hasSameData ? member : undefined;
 }

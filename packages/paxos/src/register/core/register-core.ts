@@ -6,7 +6,7 @@ import type { Identity } from "../../core/identity.ts";
 import { Persistence, type Write } from "../../core/persistence.ts";
 import type { QuorumSystem } from "../../core/quorum/quorum-system.ts";
 import { Collector, type CollectorOptions } from "./collector.ts";
-import { everybodyOf, quorumsOf } from "./config-quorums.ts";
+import { unanimousQuorumsOf, quorumsOf } from "./config-quorums.ts";
 import { ForgottenKeys } from "./forgotten-keys.ts";
 import type { Frame } from "./frame.ts";
 import { FrameOutbox, type OutgoingFrame } from "./frame-outbox.ts";
@@ -19,50 +19,50 @@ import { type RegisterConfig, voterOf } from "./register-config.ts";
 import { RegisterProposer, type RegisterProposerOptions } from "./register-proposer.ts";
 import type { KeyState, RegisterRecord } from "./register-record.ts";
 
-/** How a core behaves; validated by whoever makes it. */
+/** Options for `RegisterCore`. The caller validates them. */
 export interface RegisterCoreOptions
   extends BackoffOptions, CollectorOptions, RegisterProposerOptions {
-  /** Milliseconds after which a message without an answer is sent again. */
+  /** Delay before an unanswered message is resent, in ms. */
   readonly retransmitMs: number;
-  /** Bytes of memory for the states of the keys used last. */
+  /** Memory for the states of recently used keys. */
   readonly cacheBytes: number;
-  /** Bytes that may wait for the disk. */
+  /** Maximum number of bytes that wait for the disk. */
   readonly maxPendingBytes: number;
 }
 
-/** What a node had made durable, besides its keys. */
+/** The durable state of a node, apart from its keys. */
 export interface RecoveredRegister {
   readonly identity: Identity;
   readonly config: RegisterConfig;
   readonly forgotten: Ballot;
 }
 
-/** What a core wants done, since the last time it was asked. */
+/** The effects that a core has produced since the last call of `ready`. */
 export interface RegisterReady {
-  /** To be sent now, in this order; also before `write` is done. */
+  /** Send these now, in order, without waiting for `write`. */
   readonly messages: readonly OutgoingFrame[];
-  /** To be made durable; its proof goes to `persisted`. Of records of one key the last counts. */
+  /** Persist this, then pass the proof to `persisted`. The last record of each key wins. */
   readonly write: Write<RegisterRecord> | undefined;
-  /** Keys whose states are to be read and handed to `loaded`. */
+  /** Read the states of these keys and pass them to `loaded`. */
   readonly reads: readonly string[];
-  /** Operations that have come to their end. */
+  /** Operations that have finished. */
   readonly settled: readonly {
     readonly operation: Operation;
     readonly outcome: RegisterOutcome<unknown>;
   }[];
 }
 
-/** Requests that may wait for the disk. */
+/** Maximum number of requests that wait for a disk read. */
 const MAX_PARKED = 20_000;
 
 /**
- * A node of the register: proposers and acceptors of all keys as one synchronous state machine without
- * I/O. Operations, frames, completed reads and writes and the passing of time go in, and `ready` says
- * what is to be done.
+ * The proposers and acceptors of all keys on one node, as a synchronous state machine without I/O.
+ * Its inputs are operations, frames, completed reads and writes, and elapsed time. `ready` returns
+ * the resulting effects.
  *
  * Source: Rystsov, "CASPaxos: Replicated State Machines without logs", 2018.
  *
- * @throws {PaxosError} `invariant-broken` from any input: the node must stop.
+ * @throws {PaxosError} `invariant-broken` from any input. The node must then stop.
  */
 export class RegisterCore {
   readonly #identity: Identity;
@@ -75,7 +75,7 @@ export class RegisterCore {
   readonly #collector: Collector;
   #config: RegisterConfig;
   #quorums: QuorumSystem;
-  #everybody: QuorumSystem;
+  #unanimous: QuorumSystem;
   #votes: boolean;
   #settled: { operation: Operation; outcome: RegisterOutcome<unknown> }[] = [];
   #nowMs = 0;
@@ -85,7 +85,7 @@ export class RegisterCore {
     this.#identity = identity;
     this.#config = config;
     this.#quorums = quorumsOf(config);
-    this.#everybody = everybodyOf(config);
+    this.#unanimous = unanimousQuorumsOf(config);
     this.#votes = voterOf(config, identity) !== undefined;
     this.#outbox = new FrameOutbox(identity.node);
     this.#states = new KeyStates(options.cacheBytes);
@@ -111,7 +111,7 @@ export class RegisterCore {
       random: random.fork("backoff"),
       options,
       quorums: () => this.#quorums,
-      everybody: () => this.#everybody,
+      unanimous: () => this.#unanimous,
       nextMark: () => ({ incarnation: identity.incarnation, sequence: ++sequence }),
       send: (to, request) => this.#outbox.send(to, request),
       broadcast: (request) => this.#outbox.broadcast(request, this.#quorums.nodes),
@@ -131,12 +131,12 @@ export class RegisterCore {
     return this.#votes;
   }
 
-  /** Whether what it votes by is durable. */
+  /** Whether the current configuration is durable. */
   get isSettled(): boolean {
     return this.#acceptor.isSettled;
   }
 
-  /** What this acceptor has forgotten so far. */
+  /** This acceptor's garbage-collection fence; see `ForgottenKeys`. */
   get forgotten(): Ballot {
     return this.#forgotten.highest;
   }
@@ -149,7 +149,7 @@ export class RegisterCore {
     return this.#collector;
   }
 
-  /** What waits for the disk, or will with the next write. */
+  /** Bytes that are being written or are queued for the next write. */
   get pendingBytes(): number {
     return this.#persistence.pendingBytes;
   }
@@ -158,23 +158,23 @@ export class RegisterCore {
     return this.#states.size;
   }
 
-  /** Milliseconds since the core was made, as far as `tick` told. */
+  /** The core's clock: the sum of all `tick` calls. */
   get nowMs(): number {
     return this.#nowMs;
   }
 
-  /** Begins an operation, or settles it as overloaded. */
+  /** Starts an operation, or rejects it as `overloaded`. */
   submit(operation: Operation): void {
     if (this.#proposer.submit(operation)) return;
     this.#settled.push({ operation, outcome: { kind: "rejected", reason: "overloaded" } });
   }
 
-  /** Nobody waits for an operation any more. */
+  /** Cancels an operation. */
   abort(operation: Operation): void {
     this.#proposer.abort(operation);
   }
 
-  /** Settles all that is under way. */
+  /** Settles all operations in flight as `stopped`. */
   stop(): void {
     this.#proposer.stop();
   }
@@ -190,13 +190,14 @@ export class RegisterCore {
     for (const item of frame.items) this.#receive(from, item);
   }
 
-  /** A configuration that is decided. Of another epoch than the last it has no effect. */
+  /** Adopts a decided configuration, unless its epoch is not newer than the current one. */
   adopt(config: RegisterConfig): void {
     if (config.epoch <= this.#config.epoch) return;
-    const [before, now] = [voterOf(this.#config, this.#identity), voterOf(config, this.#identity)];
+    const before = voterOf(this.#config, this.#identity);
+    const now = voterOf(config, this.#identity);
     this.#config = config;
     this.#quorums = quorumsOf(config);
-    this.#everybody = everybodyOf(config);
+    this.#unanimous = unanimousQuorumsOf(config);
     this.#votes = now !== undefined;
     if (now && now.joined !== before?.joined) this.#acceptor.reset();
     const { forgotten } = config;
@@ -209,28 +210,28 @@ export class RegisterCore {
     this.#proposer.reconfigured();
   }
 
-  /** Tells the configuration to those whom it concerns. */
+  /** Sends the current configuration to `nodes`. */
   announce(nodes: Iterable<string>): void {
     const frame: Frame = { kind: "config", config: this.#config };
     for (const node of nodes) this.#outbox.control(node, frame);
   }
 
-  /** What the disk has of a key; see `RegisterReady.reads`. */
+  /** Handles the result of a disk read; see `RegisterReady.reads`. */
   loaded(key: string, state: KeyState): void {
     this.#acceptor.loaded(key, state);
   }
 
-  /** Keys that hold nothing, as the disk has them. */
-  foundEmpty(keys: Iterable<string>): void {
+  /** Queues the tombstones found at startup for garbage collection. */
+  collectLater(keys: Iterable<string>): void {
     for (const key of keys) this.#collector.add(key, false, this.#nowMs);
   }
 
-  /** Whether anything waits for time to pass. */
+  /** Whether any operation or collection needs `tick` to be called. */
   get awaitsTime(): boolean {
     return this.#proposer.operations > 0 || this.#collector.waiting > 0;
   }
 
-  /** Lets time pass. False when nothing waited for it. */
+  /** Advances time. Returns false if nothing was waiting for it. */
   tick(elapsedMs: number): boolean {
     const { awaitsTime } = this;
     this.#nowMs += elapsedMs;
@@ -240,15 +241,15 @@ export class RegisterCore {
     return awaitsTime;
   }
 
-  /** A write, and all before it, are durable. */
+  /** Reports that a write and all earlier writes are durable. */
   persisted(proof: Persisted): void {
     this.#persistence.persisted(proof);
   }
 
-  /** What is to be done, since the last call. */
+  /** Takes the effects produced since the last call. */
   ready(): RegisterReady {
     this.#persistence.release((to, message) => this.#outbox.send(to, message));
-    // What a node says to itself takes the same way, disk and all, except for the network.
+    // Items for this node skip the network, but wait for the disk like any other.
     for (let own = this.#outbox.takeOwn(); own.length > 0; own = this.#outbox.takeOwn()) {
       for (const item of own) this.#receive(this.#identity.node, item);
     }
@@ -282,7 +283,7 @@ export class RegisterCore {
   #settle(operation: Operation, outcome: RegisterOutcome<unknown>): void {
     if (operation.kind === "collect") {
       const isDone = outcome.kind === "committed" && outcome.result === true;
-      return this.#collector.ended(operation, isDone, this.#nowMs);
+      return this.#collector.finished(operation, isDone, this.#nowMs);
     }
     this.#settled.push({ operation, outcome });
   }

@@ -1,29 +1,35 @@
-import { integerBetween } from "@quorate/runtime";
+import { integerBetween, type Random } from "@quorate/runtime";
 import { KeptProposers } from "./kept-proposers.ts";
 import { KeyProposer, type KeyProposerParts } from "./key-proposer.ts";
 import type { Reply } from "./item.ts";
 import type { Operation } from "./operation.ts";
 import { Routes } from "./routes.ts";
 
-/** The bounds of what a node has under way, and remembers. */
+/** Limits on the operations in flight and on the cached promises. */
 export interface RegisterProposerOptions {
-  /** Operations that may be under way or wait. */
+  /** Maximum number of operations in flight or queued. */
   readonly maxOperations: number;
-  /** Keys for which promises are kept, and with them their values, when nothing is under way. */
+  /** Maximum number of idle keys whose promise and value are cached. */
   readonly maxPromisedKeys: number;
-  /** Bytes of those values. */
+  /** Maximum total size of those values. */
   readonly maxPromisedBytes: number;
 }
 
-/** So many numbers that two lives of a node do not use the same, for as long as a message lasts. */
-const LARGEST_FIRST_ID = 2 ** 52;
+/**
+ * Picks the request ID that an incarnation counts up from. IDs must not repeat after a restart, or a
+ * delayed reply to an old query would be taken for the reply to a new one. A forked `random` repeats
+ * when the node restarts within one process, so the incarnation moves the start by 2^31 IDs.
+ */
+function firstRequestId(random: Random, incarnation: number): number {
+  return integerBetween(random, 1, 2 ** 52) + (incarnation % 2 ** 20) * 2 ** 31;
+}
 
-/** A proposer for each key that is in use, and of those that are not, the ones used last. */
+/** Routes operations and replies to one `KeyProposer` per key, and caches recently used ones. */
 export class RegisterProposer {
   readonly #options: RegisterProposerOptions;
   readonly #parts: KeyProposerParts;
   readonly #kept: KeptProposers;
-  /** Those that operations are under way for. */
+  /** The proposers that have operations in flight, by request ID. */
   readonly #busy: Routes<KeyProposer>;
   #operations = 0;
 
@@ -33,7 +39,7 @@ export class RegisterProposer {
   ) {
     this.#options = options;
     this.#kept = new KeptProposers(options.maxPromisedKeys, options.maxPromisedBytes);
-    this.#busy = new Routes(integerBetween(parts.random, 1, LARGEST_FIRST_ID));
+    this.#busy = new Routes(firstRequestId(parts.random, parts.incarnation));
     this.#parts = {
       ...parts,
       route: (proposer, replaced) => this.#route(proposer, replaced),
@@ -45,22 +51,22 @@ export class RegisterProposer {
     };
   }
 
-  /** Operations under way. */
+  /** The number of operations in flight or queued. */
   get operations(): number {
     return this.#operations;
   }
 
-  /** Keys that operations are under way for. */
+  /** The number of keys with operations in flight. */
   get busyKeys(): number {
     return this.#busy.size;
   }
 
-  /** Keys whose next write needs one round trip only. */
+  /** The number of keys whose next write needs only one round trip. */
   get promisedKeys(): number {
     return this.#kept.keys;
   }
 
-  /** False when there are too many already: nothing was done. */
+  /** Starts or queues an operation. Returns false, without effect, at `maxOperations`. */
   submit(operation: Operation): boolean {
     if (this.#operations >= this.#options.maxOperations) return false;
     this.#operations++;
@@ -71,25 +77,25 @@ export class RegisterProposer {
     return true;
   }
 
-  /** An answer to nothing that is under way is ignored. */
+  /** Passes a reply to its proposer. A reply to a finished request is ignored. */
   receive(from: string, reply: Reply): void {
     this.#busy.get(reply.id)?.receive(from, reply);
   }
 
   tick(elapsedMs: number, nowMs: number): void {
-    const isOver = ({ deadlineMs }: Operation): boolean => deadlineMs <= nowMs;
+    const isExpired = ({ deadlineMs }: Operation): boolean => deadlineMs <= nowMs;
     for (const proposer of this.#busy.all()) {
-      proposer.giveUp(isOver, "timeout");
+      proposer.cancel(isExpired, "timeout");
       proposer.tick(elapsedMs);
     }
   }
 
   abort(operation: Operation): void {
-    this.#kept.get(operation.key)?.giveUp((each) => each === operation, "aborted");
+    this.#kept.get(operation.key)?.cancel((each) => each === operation, "aborted");
   }
 
   stop(): void {
-    for (const proposer of this.#busy.all()) proposer.giveUp(() => true, "stopped");
+    for (const proposer of this.#busy.all()) proposer.cancel(() => true, "stopped");
   }
 
   reconfigured(): void {

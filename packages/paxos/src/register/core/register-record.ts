@@ -3,14 +3,14 @@ import type { Ballot } from "../../core/ballot.ts";
 import type { Cell } from "./cell.ts";
 import type { RegisterConfig } from "./register-config.ts";
 
-/** What an acceptor has on disk for a key; undefined when it has nothing. */
+/** An acceptor's stored state for a key, or undefined if it has none. */
 export type KeyState = AcceptorState<Cell> | undefined;
 
-/** A piece of what a node must not forget. A later one of the same kind, and key, replaces it. */
+/** A unit of durable state. A later record of the same kind and key replaces it. */
 export type RegisterRecord =
   | { readonly kind: "key"; readonly key: string; readonly state: KeyState }
-  /** All keys so far are gone. */
+  /** Removes all keys. */
   | { readonly kind: "reset" }
   | { readonly kind: "config"; readonly config: RegisterConfig }
-  /** The highest ballot of all keys that were forgotten: durable with, or before, the first of them. */
+  /** The garbage-collection fence. Must be durable no later than the removal that raised it. */
   | { readonly kind: "forgotten"; readonly ballot: Ballot };

@@ -1,8 +1,8 @@
 const FIRST_SLOTS = 64;
 
 /**
- * What is under way, by numbers that rise. A ring instead of a Map: the tables that a Map leaves behind
- * as it grows and shrinks keep their contents alive, as the garbage collector sees it, for a while.
+ * Maps increasing request IDs to items. It is a ring instead of a `Map`, because the tables that a
+ * `Map` discards when it resizes keep their contents from being garbage-collected for a while.
  */
 export class Routes<T> {
   #slots: (T | undefined)[] = Array.from({ length: FIRST_SLOTS });
@@ -10,7 +10,7 @@ export class Routes<T> {
   #last: number;
   #size = 0;
 
-  /** The numbers begin after `last`. */
+  /** The first ID is `last + 1`. */
   constructor(last: number) {
     this.#last = last;
   }
@@ -24,7 +24,7 @@ export class Routes<T> {
     return this.#numbers[slot] === number ? this.#slots[slot] : undefined;
   }
 
-  /** Returns its number. */
+  /** Adds an item and returns its ID. */
   add(item: T): number {
     if (2 * this.#size >= this.#slots.length) this.#grow();
     let slot: number;
@@ -43,7 +43,7 @@ export class Routes<T> {
     this.#size--;
   }
 
-  /** As it is now: what is done to it meanwhile does not count. */
+  /** Returns a copy of the current items. */
   all(): readonly T[] {
     return this.#slots.filter((item) => item !== undefined);
   }
@@ -53,7 +53,8 @@ export class Routes<T> {
   }
 
   #grow(): void {
-    const [slots, numbers] = [this.#slots, this.#numbers];
+    const slots = this.#slots;
+    const numbers = this.#numbers;
     this.#slots = Array.from({ length: 2 * slots.length });
     this.#numbers = new Float64Array(2 * slots.length);
     for (const [at, item] of slots.entries()) {

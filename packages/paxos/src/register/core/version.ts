@@ -1,9 +1,10 @@
+import { describeValue } from "@quorate/runtime/options";
 import { PaxosError } from "../../paxos-error.ts";
 import type { Mark } from "./cell.ts";
 
 /**
- * Names one write to one key, for ever: no other write has the same, also not of the same value, after
- * a deletion or on another node. To be compared, not ordered.
+ * Identifies one write to one key. A version is never reused, not even for the same value, after a
+ * deletion or on another node. Versions can be compared for equality but have no order.
  */
 export type Version = string;
 
@@ -15,9 +16,12 @@ const PATTERN = /^([0-9a-z]{1,11})\.([0-9a-z]{1,11})$/;
 
 /** @throws {PaxosError} `invalid-option`. */
 export function parseVersion(version: Version): Mark {
-  const [, incarnation, sequence] = PATTERN.exec(version) ?? [];
+  const [, incarnation, sequence] = (typeof version === "string" && PATTERN.exec(version)) || [];
   if (incarnation === undefined || sequence === undefined) {
-    throw new PaxosError("invalid-option", `${version} is not a version`);
+    throw new PaxosError(
+      "invalid-option",
+      `version must be a string that the register returned, not ${describeValue(version)}`,
+    );
   }
   return { incarnation: parseInt(incarnation, 36), sequence: parseInt(sequence, 36) };
 }

@@ -1,7 +1,7 @@
 import type { Current, Decision, Operation } from "../core/operation.ts";
 import type { RegisterOutcome } from "../core/outcome.ts";
 
-/** An operation that somebody waits for. */
+/** An operation that a caller is waiting for. */
 export class Call<R> implements Operation<R> {
   readonly key: string;
   readonly kind: "read" | "write";
@@ -27,7 +27,7 @@ export class Call<R> implements Operation<R> {
     this.#signal = signal;
   }
 
-  /** `abort` is called when the caller's signal aborts before the outcome is there. */
+  /** Returns the outcome's promise. Calls `abort` if the caller's signal aborts first. */
   outcome(abort: () => void): Promise<RegisterOutcome<R>> {
     if (this.#signal) {
       this.#onAbort = abort;
@@ -39,7 +39,7 @@ export class Call<R> implements Operation<R> {
     });
   }
 
-  /** What the caller's own function throws is the caller's, and no reason for the node to stop. */
+  /** An exception from the caller's function fails this call only, and does not stop the node. */
   decide(current: Current): Decision<R> {
     this.#thrown = undefined;
     try {

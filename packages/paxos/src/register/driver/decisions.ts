@@ -1,12 +1,35 @@
+import { Buffer } from "node:buffer";
+import { is, type Rule } from "@quorate/runtime/options";
+import { validate } from "../../paxos-error.ts";
 import type { Mark } from "../core/cell.ts";
+import { ValueSlab } from "../core/codec/value-slab.ts";
 import type { Current, Decision } from "../core/operation.ts";
 import type { Versioned } from "../core/outcome.ts";
 import { parseVersion, showVersion, type Version } from "../core/version.ts";
 import type { Compared, Expected } from "../register-node.ts";
 
-/* What each operation makes of what a key holds. */
+/*
+ * The register's operations, as functions of a key's current content.
+ *
+ * Bytes are copied wherever they pass between the caller and the core. A proposal is encoded again
+ * for each retransmission, so a buffer that changed in between would give two acceptors different
+ * values for the same ballot.
+ */
 
 type Decide<R> = (current: Current) => Decision<R>;
+
+const COPIES = new ValueSlab();
+const BYTES_OR_NONE: Rule = {
+  expected: "a Uint8Array or undefined",
+  accepts: (value) => value === undefined || is.bytes.accepts(value),
+};
+const EXPECTED: Rule = {
+  expected: "{ value } or { version }",
+  accepts: (expected) =>
+    typeof expected === "object" &&
+    expected !== null &&
+    ("value" in expected || "version" in expected),
+};
 
 export const getting: Decide<Versioned | undefined> = (current) => ({
   kind: "keep",
@@ -14,7 +37,8 @@ export const getting: Decide<Versioned | undefined> = (current) => ({
 });
 
 export function setting(value: Uint8Array): Decide<Version> {
-  return () => ({ kind: "change", value, result: showVersion });
+  const copy = COPIES.copy(value);
+  return () => ({ kind: "change", value: copy, result: showVersion });
 }
 
 export const deleting: Decide<boolean> = ({ value }) =>
@@ -22,15 +46,16 @@ export const deleting: Decide<boolean> = ({ value }) =>
     ? { kind: "keep", result: false }
     : { kind: "change", value: undefined, result: () => true };
 
-/** @throws {PaxosError} `invalid-option` for what is no version. */
+/** @throws {PaxosError} `invalid-option` if `expected` is not a value or a version. */
 export function comparing(expected: Expected, value: Uint8Array | undefined): Decide<Compared> {
   const isExpected = matcher(expected);
+  const copy = copyOf(value);
   return (current) => {
     if (!isExpected(current)) {
       return { kind: "keep", result: { matched: false, current: versioned(current) } };
     }
     const result = (mark: Mark): Compared => ({ matched: true, version: showVersion(mark) });
-    return { kind: "change", value, result };
+    return { kind: "change", value: copy, result };
   };
 }
 
@@ -39,29 +64,43 @@ export function updating(
   maxValueBytes: number,
 ): Decide<Versioned | undefined> {
   return (current) => {
-    const value = change(current.value);
-    if (value === current.value) return { kind: "keep", result: versioned(current) };
+    const input = copyOf(current.value);
+    const value = change(input);
+    validate.argument("the result of the change function", value, BYTES_OR_NONE);
+    const isUnchanged = value === input && isEqual(value, current.value);
+    if (isUnchanged) return { kind: "keep", result: versioned(current) };
     if (value && value.length > maxValueBytes) {
       return { kind: "refuse", outcome: { kind: "rejected", reason: "too-large" } };
     }
-    return { kind: "change", value, result: (mark) => versioned({ value, mark }) };
+    return {
+      kind: "change",
+      value: copyOf(value),
+      result: (mark) => value && { value, version: showVersion(mark) },
+    };
   };
 }
 
 function matcher(expected: Expected): (current: Current) => boolean {
+  validate.argument("expected", expected, EXPECTED);
   if ("version" in expected) {
     const { incarnation, sequence } = parseVersion(expected.version);
     return ({ value, mark }) =>
       value !== undefined && mark?.incarnation === incarnation && mark.sequence === sequence;
   }
-  return ({ value }) => isEqual(value, expected.value);
+  validate.argument("expected.value", expected.value, BYTES_OR_NONE);
+  const copy = copyOf(expected.value);
+  return ({ value }) => isEqual(value, copy);
+}
+
+function copyOf(value: Uint8Array | undefined): Uint8Array | undefined {
+  return value && COPIES.copy(value);
 }
 
 function isEqual(a: Uint8Array | undefined, b: Uint8Array | undefined): boolean {
   if (!a || !b) return a === b;
-  return a.length === b.length && a.every((byte, at) => byte === b[at]);
+  return Buffer.compare(a, b) === 0;
 }
 
 function versioned({ value, mark }: Current): Versioned | undefined {
-  return value && mark && { value, version: showVersion(mark) };
+  return value && mark && { value: COPIES.copy(value), version: showVersion(mark) };
 }

@@ -1,10 +1,11 @@
 import { Engine, type Persisted, startTicking } from "@quorate/replication/driver";
 import { type Clock, Listeners, type Random, type Timer } from "@quorate/runtime";
+import { describeValue, is, type OptionRules } from "@quorate/runtime/options";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { Write } from "../../core/persistence.ts";
 import { requireNodes } from "../../core/quorum/quorum-system.ts";
 import { failureChannel } from "../../driver/channels.ts";
-import { PaxosError } from "../../paxos-error.ts";
+import { PaxosError, validate } from "../../paxos-error.ts";
 import type { Frame } from "../core/frame.ts";
 import type { Current, Decision } from "../core/operation.ts";
 import type { RegisterOutcome, Versioned } from "../core/outcome.ts";
@@ -26,13 +27,19 @@ import { Call } from "./call.ts";
 import { comparing, deleting, getting, setting, updating } from "./decisions.ts";
 import { explainRegister } from "./explain-register.ts";
 import { FrameLink } from "./frame-link.ts";
-import { MemberChange } from "./member-change.ts";
+import { MemberChange, type MemberChangeParts } from "./member-change.ts";
 import { serveMembers } from "./member-service.ts";
 
+const CALL_RULES: OptionRules<CallOptions> = {
+  signal: is.abortSignal,
+  timeoutMs: is.number({ min: 1, max: Infinity }),
+};
+const NO_OPTIONS: CallOptions = {};
+const MEMBER_CHANGE_TIMEOUT_MS = 60_000;
 const TICKS_PER_RETRANSMIT = 4;
 const MAX_BYTES_PER_CHARACTER = 3;
 const ENCODER = new TextEncoder();
-const HALF_CHARACTER = /\p{Surrogate}/u;
+const LONE_SURROGATE = /\p{Surrogate}/u;
 
 interface Dependencies {
   readonly transport: Transport;
@@ -43,7 +50,7 @@ interface Dependencies {
 
 type RegisterEngine = Engine<Frame, Write<RegisterRecord>, Persisted, RegisterCore>;
 
-/** A node: the engine, with its callers on one side and the transport on the other. */
+/** Connects a `RegisterCore` to its callers, the transport and the storage. */
 export class DrivenRegisterNode implements RegisterNode {
   readonly #options: ValidatedRegisterOptions;
   readonly #dependencies: Dependencies;
@@ -52,10 +59,12 @@ export class DrivenRegisterNode implements RegisterNode {
   #engine: RegisterEngine | undefined;
   #failure: PaxosError | undefined;
   #starting: Promise<void> | undefined;
-  #ended: Promise<void> | undefined;
+  #stopping: Promise<void> | undefined;
   #unsubscribe: readonly Unsubscribe[] = [];
   #ticker: Timer | undefined;
-  #isChanging = false;
+  #change: MemberChange | undefined;
+  /** Ends the wait of `stop` for operations in flight. */
+  #endDrain: (() => void) | undefined;
 
   constructor(options: ValidatedRegisterOptions, dependencies: Dependencies) {
     this.#options = options;
@@ -71,34 +80,41 @@ export class DrivenRegisterNode implements RegisterNode {
   async #start(): Promise<void> {
     const { storage, transport, random } = this.#dependencies;
     const loaded = await storage.load();
-    if (this.#ended) {
+    if (this.#stopping) {
       await storage.close();
-      throw new PaxosError("stopped", "the node was stopped meanwhile");
+      throw new PaxosError("stopped", "the node was stopped while it was starting");
     }
-    const draws = random.fork(`register/${this.#options.name}/${transport.nodeId}`);
+    const nodeRandom = random.fork(`register/${this.#options.name}/${transport.nodeId}`);
     const engine: RegisterEngine = new Engine({
-      core: new RegisterCore(this.#options, loaded, draws),
+      core: new RegisterCore(this.#options, loaded, nodeRandom),
       send: (to, message) => this.#link.send(to, message),
       persist: (write) => storage.persist(write),
       ready: (ready) => {
         this.#carryOut(engine, ready);
-        this.#letTimePass(engine);
+        this.#ensureTicking(engine);
+        if (engine.core.proposer.operations === 0) this.#endDrain?.();
       },
       failed: (code, cause) => this.#fail(code, cause),
     });
     this.#engine = engine;
-    engine.input((core) => core.foundEmpty(loaded.empty));
+    engine.input((core) => core.collectLater(loaded.empty));
     const { core } = engine;
-    this.#unsubscribe = [
-      this.#link.listen((from, frame) => engine.input((each) => each.receive(from, frame)), {
-        hasRoom: () => core.pendingBytes < this.#options.maxPendingBytes,
-      }),
-      serveMembers(transport, this.#memberProtocol, { identity: loaded.identity, core, storage }),
-    ];
+    try {
+      this.#unsubscribe = [
+        this.#link.listen((from, frame) => engine.input((each) => each.receive(from, frame)), {
+          hasCapacity: () => core.pendingBytes < this.#options.maxPendingBytes,
+        }),
+        serveMembers(transport, this.#memberProtocol, { identity: loaded.identity, core, storage }),
+      ];
+    } catch (error) {
+      // Typically another register with the same name uses this transport. Release the directory.
+      await this.stop();
+      throw error;
+    }
   }
 
-  /** From an input on until nothing waits for it: a node that nobody asks has no timer. */
-  #letTimePass(engine: RegisterEngine): void {
+  /** Ticks from an input until nothing waits for time, so that an idle node has no timer. */
+  #ensureTicking(engine: RegisterEngine): void {
     const stepMs = Math.max(1, this.#options.retransmitMs / TICKS_PER_RETRANSMIT);
     this.#ticker ??= startTicking(this.#dependencies.clock, stepMs, (elapsedMs) => {
       engine.tick(elapsedMs);
@@ -109,8 +125,8 @@ export class DrivenRegisterNode implements RegisterNode {
   }
 
   stop(): Promise<void> {
-    this.#ended ??= this.#end();
-    return this.#ended;
+    this.#stopping ??= this.#shutDown();
+    return this.#stopping;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -118,7 +134,7 @@ export class DrivenRegisterNode implements RegisterNode {
   }
 
   async get(key: string, options?: CallOptions): Promise<RegisterOutcome<Versioned | undefined>> {
-    return this.#call(this.#checked(key), "read", getting, options);
+    return this.#call(this.#validKey(key), "read", getting, options);
   }
 
   async set(
@@ -126,7 +142,8 @@ export class DrivenRegisterNode implements RegisterNode {
     value: Uint8Array,
     options?: CallOptions,
   ): Promise<RegisterOutcome<Version>> {
-    this.#checked(key);
+    this.#validKey(key);
+    validate.argument("value", value, is.bytes);
     if (this.#isTooLarge(value)) return { kind: "rejected", reason: "too-large" };
     return this.#call(key, "write", setting(value), options);
   }
@@ -137,10 +154,12 @@ export class DrivenRegisterNode implements RegisterNode {
     value: Uint8Array | undefined,
     options?: CallOptions,
   ): Promise<RegisterOutcome<Compared>> {
-    this.#checked(key);
-    const decide = comparing(expected, value);
-    if (value && this.#isTooLarge(value)) return { kind: "rejected", reason: "too-large" };
-    return this.#call(key, "write", decide, options);
+    this.#validKey(key);
+    if (value !== undefined) {
+      validate.argument("value", value, is.bytes);
+      if (this.#isTooLarge(value)) return { kind: "rejected", reason: "too-large" };
+    }
+    return this.#call(key, "write", comparing(expected, value), options);
   }
 
   async update(
@@ -148,42 +167,41 @@ export class DrivenRegisterNode implements RegisterNode {
     change: (current: Uint8Array | undefined) => Uint8Array | undefined,
     options?: CallOptions,
   ): Promise<RegisterOutcome<Versioned | undefined>> {
+    validate.argument("change", change, is.function);
     const decide = updating(change, this.#options.maxValueBytes);
-    return this.#call(this.#checked(key), "write", decide, options);
+    return this.#call(this.#validKey(key), "write", decide, options);
   }
 
   async delete(key: string, options?: CallOptions): Promise<RegisterOutcome<boolean>> {
-    return this.#call(this.#checked(key), "write", deleting, options);
+    return this.#call(this.#validKey(key), "write", deleting, options);
   }
 
   async changeMembers(
     members: readonly string[],
-    { signal, timeoutMs = 60_000 }: CallOptions = {},
+    options?: CallOptions,
   ): Promise<RegisterOutcome<readonly string[]>> {
-    requireNodes(members);
-    this.#requireStarted();
-    if (this.#isChanging) return { kind: "rejected", reason: "overloaded" };
-    this.#isChanging = true;
+    requireNodes(members, "members");
+    const checked = validate.options("changeMembers", options, CALL_RULES);
+    const { signal, timeoutMs = MEMBER_CHANGE_TIMEOUT_MS } = checked;
+    const engine = this.#requireStarted();
+    if (this.#change) return { kind: "rejected", reason: "overloaded" };
     const { clock } = this.#dependencies;
-    const endMs = clock.now() + timeoutMs;
-    const whyNot = (): "stopped" | "aborted" | "timeout" | undefined => {
-      if (this.#ended) return "stopped";
+    const deadlineMs = clock.now() + timeoutMs;
+    const parts = this.#memberChangeParts(engine, () => {
+      if (this.#stopping) return "stopped";
       if (signal?.aborted) return "aborted";
-      return clock.now() >= endMs ? "timeout" : undefined;
-    };
+      return clock.now() >= deadlineMs ? "timeout" : undefined;
+    });
+    this.#change = new MemberChange(parts, [...members]);
     try {
-      await this.#memberChange(members, () => whyNot() !== undefined).run();
-      return { kind: "committed", result: this.status().members };
-    } catch (error) {
-      const reason = whyNot();
-      if (reason === undefined || !(error instanceof GivenUp)) throw error;
-      return { kind: "unknown", reason };
+      return await this.#change.run();
     } finally {
-      this.#isChanging = false;
+      this.#change = undefined;
     }
   }
 
   onFailure(listener: (error: PaxosError) => void): () => void {
+    validate.argument("listener", listener, is.function);
     return this.#failureListeners.add(listener);
   }
 
@@ -193,7 +211,7 @@ export class DrivenRegisterNode implements RegisterNode {
     const next = core?.config.next;
     return {
       nodeId: this.#dependencies.transport.nodeId,
-      isRunning: core !== undefined && !this.#ended,
+      isRunning: core !== undefined && !this.#stopping,
       epoch: core?.config.epoch ?? 0,
       members: core ? names(core.config.members) : this.#options.members,
       nextMembers: next && names(next),
@@ -203,7 +221,7 @@ export class DrivenRegisterNode implements RegisterNode {
 
   explain(): string[] {
     if (this.#failure) return [`the node has stopped: ${this.#failure.message}`];
-    return explainRegister(this.status(), this.metrics());
+    return [...explainRegister(this.status(), this.metrics()), ...(this.#change?.explain() ?? [])];
   }
 
   metrics(): RegisterMetrics {
@@ -239,24 +257,23 @@ export class DrivenRegisterNode implements RegisterNode {
     key: string,
     kind: "read" | "write",
     decide: (current: Current) => Decision<R>,
-    { signal, timeoutMs = this.#options.timeoutMs }: CallOptions = {},
+    options?: CallOptions,
   ): RegisterOutcome<R> | Promise<RegisterOutcome<R>> {
+    const { signal, timeoutMs = this.#options.timeoutMs } =
+      options === undefined ? NO_OPTIONS : validate.options("an operation", options, CALL_RULES);
     const engine = this.#requireStarted();
-    if (this.#ended) return { kind: "rejected", reason: "stopped" };
+    if (this.#stopping) return { kind: "rejected", reason: "stopped" };
     if (kind === "write" && engine.core.pendingBytes >= this.#options.maxPendingBytes) {
       return { kind: "rejected", reason: "overloaded" };
     }
     if (signal?.aborted) return { kind: "rejected", reason: "aborted" };
-    if (!(timeoutMs >= 1)) {
-      throw new PaxosError("invalid-option", `timeoutMs must be from 1, not ${timeoutMs}`);
-    }
     const call = new Call(key, kind, decide, engine.core.nowMs + timeoutMs, signal);
     const outcome = call.outcome(() => engine.input((core) => core.abort(call)));
     engine.input((core) => core.submit(call));
     return outcome;
   }
 
-  /** Reads come back later, or at once; then they are part of the same turn. */
+  /** Settles finished calls and starts disk reads. A synchronous read completes in this turn. */
   #carryOut(
     engine: RegisterEngine,
     { reads, settled }: Pick<RegisterReady, "reads" | "settled">,
@@ -272,37 +289,36 @@ export class DrivenRegisterNode implements RegisterNode {
     state.then(loaded, (error: unknown) => this.#fail("storage-failed", error));
   }
 
-  #memberChange(target: readonly string[], isOver: () => boolean): MemberChange {
+  #memberChangeParts(
+    engine: RegisterEngine,
+    cancellation: MemberChangeParts["cancellation"],
+  ): MemberChangeParts {
     const { transport, clock } = this.#dependencies;
-    const engine = this.#requireStarted();
-    return new MemberChange(
-      {
-        transport,
-        protocol: this.#memberProtocol,
-        clock,
-        config: () => engine.core.config,
-        write: async (key, decide) => this.#call(key, "write", decide),
-        adopt: (config, nodes) =>
-          engine.input((core) => {
-            core.adopt(config);
-            core.announce(new Set(nodes));
-          }),
-        requireWanted: () => {
-          if (isOver()) throw new GivenUp();
-        },
-      },
-      target,
-    );
+    return {
+      transport,
+      protocol: this.#memberProtocol,
+      clock,
+      maxOperations: this.#options.maxOperations,
+      config: () => engine.core.config,
+      write: async (key, decide) => this.#call(key, "write", decide),
+      adopt: (config, nodes) =>
+        engine.input((core) => {
+          core.adopt(config);
+          core.announce(new Set(nodes));
+        }),
+      cancellation,
+    };
   }
 
-  #checked(key: string): string {
+  #validKey(key: string): string {
+    validate.argument("key", key, is.string);
     const { maxKeyBytes } = this.#options;
     const isShort =
       key.length * MAX_BYTES_PER_CHARACTER <= maxKeyBytes ||
       ENCODER.encode(key).length <= maxKeyBytes;
-    if (key !== "" && isShort && !HALF_CHARACTER.test(key)) return key;
-    const rule = `a key must be 1 to ${maxKeyBytes} bytes of well-formed UTF-16`;
-    throw new PaxosError("invalid-option", `${rule}, not ${JSON.stringify(key.slice(0, 40))}`);
+    if (key !== "" && isShort && !LONE_SURROGATE.test(key)) return key;
+    const rule = `key must be a well-formed string of 1 to ${maxKeyBytes} bytes in UTF-8`;
+    throw new PaxosError("invalid-option", `${rule}, not ${describeValue(key)}`);
   }
 
   #isTooLarge(value: Uint8Array): boolean {
@@ -311,32 +327,41 @@ export class DrivenRegisterNode implements RegisterNode {
 
   #requireStarted(): RegisterEngine {
     if (this.#engine) return this.#engine;
-    throw new PaxosError("not-started", "the node was not started");
+    throw new PaxosError("not-started", "the node is not started; await start() first");
   }
 
-  /** The node must not go on: it answers nothing more, and tells whoever started it. */
+  /** Stops the node after a fatal error and notifies the failure listeners. */
   #fail(code: "storage-failed" | "invariant-broken", cause: unknown): void {
-    if (this.#failure || this.#ended) return;
+    this.#endDrain?.();
+    if (this.#failure || this.#stopping) return;
     const reason = cause instanceof Error ? cause.message : String(cause);
     this.#failure = new PaxosError(code, reason, { cause });
     const { nodeId } = this.#dependencies.transport;
     failureChannel.publish({ nodeId, error: this.#failure });
-    this.#ended = this.#end().catch(() => {});
+    this.#stopping = this.#shutDown().catch(() => {});
     this.#failureListeners.emit(this.#failure);
   }
 
-  async #end(): Promise<void> {
+  /** Resolves when no operation is in flight, the node fails, or `drainTimeoutMs` has passed. */
+  async #drain(): Promise<void> {
+    const drained = new Promise<void>((resolve) => (this.#endDrain = resolve));
+    const { clock } = this.#dependencies;
+    const deadline = clock.setTimer(this.#options.drainTimeoutMs, () => this.#endDrain?.());
+    await drained;
+    deadline.cancel();
+  }
+
+  async #shutDown(): Promise<void> {
+    const engine = this.#engine;
+    // A start in progress notices the stop and closes the storage itself.
+    if (!engine) return this.#starting?.catch(() => {});
+    const mayDrain = !this.#failure && this.#options.drainTimeoutMs > 0;
+    if (mayDrain && engine.core.proposer.operations > 0) await this.#drain();
     this.#ticker?.cancel();
     for (const unsubscribe of this.#unsubscribe) unsubscribe();
-    const engine = this.#engine;
-    // A start that is under way gives up, and closes what it has opened.
-    if (!engine) return this.#starting?.catch(() => {});
     engine.core.stop();
     this.#carryOut(engine, { settled: engine.core.ready().settled, reads: [] });
     await engine.stop();
     await this.#dependencies.storage.close();
   }
 }
-
-/** Nobody waits for a change of members any more. */
-class GivenUp extends Error {}

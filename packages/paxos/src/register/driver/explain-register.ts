@@ -1,17 +1,19 @@
 import type { RegisterMetrics, RegisterStatus } from "../register-node.ts";
 
-/** In words: what keeps a node's operations waiting. */
+/** Returns human-readable reasons why a node's operations are waiting. */
 export function explainRegister(status: RegisterStatus, metrics: RegisterMetrics): string[] {
   const { nodeId, isRunning, epoch, members, nextMembers, votes } = status;
   if (!isRunning) return [`${nodeId} is not running`];
   const reasons: string[] = [];
   if (!votes && [...members, ...(nextMembers ?? [])].includes(nodeId)) {
-    reasons.push(`${nodeId} accepts nothing: its data was lost, until changeMembers takes it in`);
+    reasons.push(
+      `${nodeId} does not vote because its data was lost; call changeMembers to add it again`,
+    );
   }
   if (nextMembers) {
     reasons.push(
-      `the members are being changed to ${nextMembers.join(", ")} (epoch ${epoch}): until it is ` +
-        `done, majorities of them and of ${members.join(", ")} must accept`,
+      `the members are changing to ${nextMembers.join(", ")} (epoch ${epoch}); until then, ` +
+        `writes need a majority of them and a majority of ${members.join(", ")}`,
     );
   }
   if (metrics.operations > 0) {
@@ -21,7 +23,9 @@ export function explainRegister(status: RegisterStatus, metrics: RegisterMetrics
     );
   }
   if (metrics.keysToCollect > 0) {
-    reasons.push(`${metrics.keysToCollect} deleted keys wait until all members answer`);
+    reasons.push(
+      `${metrics.keysToCollect} deleted keys await garbage collection, which needs all members`,
+    );
   }
   return reasons;
 }

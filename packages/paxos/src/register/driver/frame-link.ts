@@ -4,7 +4,7 @@ import { PaxosError } from "../../paxos-error.ts";
 import { decodeFrame, encodeFrame } from "../core/codec/frame-codec.ts";
 import type { Frame } from "../core/frame.ts";
 
-/** Frames over a transport. */
+/** Sends and receives frames over a transport. */
 export class FrameLink {
   readonly #transport: Transport;
   readonly #protocol: string;
@@ -21,13 +21,13 @@ export class FrameLink {
     this.#protocol = protocol;
   }
 
-  /** Frames that come while there is no room for them are as if they were lost on their way. */
+  /** Subscribes to frames. A frame that arrives while `hasCapacity` is false is dropped. */
   listen(
     receive: (from: string, frame: Frame) => void,
-    { hasRoom }: { readonly hasRoom: () => boolean },
+    { hasCapacity }: { readonly hasCapacity: () => boolean },
   ): Unsubscribe {
     return this.#transport.onMessage(this.#protocol, (from, bytes) => {
-      if (!hasRoom()) {
+      if (!hasCapacity()) {
         this.dropped++;
         return;
       }
@@ -36,7 +36,10 @@ export class FrameLink {
     });
   }
 
-  /** What cannot be sent is lost, and sent again when it must. One frame to several is encoded once. */
+  /**
+   * Sends a frame, or drops it if the transport cannot take it; proposers retransmit. Consecutive
+   * sends of the same frame encode it once.
+   */
   send(to: string, frame: Frame): void {
     if (frame !== this.#lastFrame) {
       this.#lastPieces = encodeFrame(frame, this.#transport.maxMessageBytes, this.#writer);

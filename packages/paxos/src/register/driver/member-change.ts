@@ -1,66 +1,96 @@
 import type { Clock } from "@quorate/runtime";
 import { type Transport, TransportError } from "@quorate/transport";
 import { type Ballot, higherBallot } from "../../core/ballot.ts";
+import { MAX_NODES, NOBODY, withNode } from "../../core/quorum/node-set.ts";
 import { PaxosError } from "../../paxos-error.ts";
 import { decodeConfig, encodeConfig } from "../core/codec/config-codec.ts";
 import { quorumsOf } from "../core/config-quorums.ts";
 import type { Current, Decision } from "../core/operation.ts";
 import type { RegisterOutcome } from "../core/outcome.ts";
 import { CONFIG_KEY, type Member, nodesOf, type RegisterConfig } from "../core/register-config.ts";
-import { NOBODY, withNode } from "../../core/quorum/node-set.ts";
-import { decodeHello, decodeKeys, encodeMemberRequest, type Keys } from "./member-protocol.ts";
+import {
+  decodeDescription,
+  decodeHello,
+  decodeKeys,
+  type Description,
+  encodeMemberRequest,
+  type Hello,
+  type Keys,
+} from "./member-protocol.ts";
 
-/** What a change of the members needs of its node. */
+/** The node's services that a membership change uses. */
 export interface MemberChangeParts {
   readonly transport: Transport;
   readonly protocol: string;
   readonly clock: Clock;
+  readonly maxOperations: number;
   readonly config: () => RegisterConfig;
-  /** Does a write, whatever its outcome. */
+  /** Runs a write operation, with the node's default timeout. */
   readonly write: <R>(
     key: string,
     decide: (current: Current) => Decision<R>,
   ) => Promise<RegisterOutcome<R>>;
-  /** A configuration is decided: takes it up, and tells these nodes. */
+  /** Adopts a decided configuration and announces it to `nodes`. */
   readonly adopt: (config: RegisterConfig, nodes: readonly string[]) => void;
-  /** Throws when nobody waits any more. */
-  readonly requireWanted: () => void;
+  /** Returns the reason why the caller no longer waits, if any. */
+  readonly cancellation: () => "stopped" | "aborted" | "timeout" | undefined;
 }
 
 const REQUEST_TIMEOUT_MS = 1_000;
-const PAUSE_MS = 50;
-/** Keys that are carried over at once. */
-const MAX_CARRIED = 256;
+const RETRY_DELAY_MS = 50;
+/** Time that a majority of the new members has to become reachable before the change is rejected. */
+const REACHABILITY_TIMEOUT_MS = 3_000;
+/** Maximum number of keys that are copied concurrently. */
+const MAX_CONCURRENT_COPIES = 256;
 
 /**
- * Changes the members (CASPaxos, §2.3): decide that the accept set grows, carry over all keys, decide
- * that the prepare set is the new one. Each decision is a write to the register itself, by the quorums
- * that hold at the time; so it is one, whoever else tries, and whoever calls this after a crash goes on
- * where it was. Acceptors hear nothing of another epoch than their own, so that no proposer works by
- * quorums that others have left.
+ * Coordinates a membership change (CASPaxos, §2.3) in three steps:
+ *
+ * 1. Decide a joint configuration, in which the old and the new members must both accept.
+ * 2. Write every key again, which copies it to the new members.
+ * 3. Decide the configuration of the new members alone.
+ *
+ * Each decision is a compare-and-set on the register itself, under the current quorums. Concurrent
+ * coordinators therefore cannot conflict, and any node can resume the change after a crash.
+ * Acceptors ignore other epochs, so no proposer can succeed with outdated quorums.
  */
 export class MemberChange {
   readonly #parts: MemberChangeParts;
   readonly #target: readonly string[];
+  /** The latest `hello` response of each node queried, or undefined if it did not respond. */
+  readonly #hellos = new Map<string, Hello | undefined>();
+  /** The time since which a majority of the new members has been unreachable. */
+  #noQuorumSinceMs: number | undefined;
+  /** Whether a configuration was proposed. From then on, the change cannot be `rejected`. */
+  #hasProposed = false;
 
   constructor(parts: MemberChangeParts, target: readonly string[]) {
     this.#parts = parts;
     this.#target = target;
   }
 
-  /** Resolves when the members are those that were wanted. */
-  async run(): Promise<void> {
+  /** Resolves when the members equal the target, or the change is rejected or canceled. */
+  async run(): Promise<RegisterOutcome<readonly string[]>> {
     for (;;) {
-      this.#parts.requireWanted();
+      const reason = this.#parts.cancellation();
+      if (reason) return { kind: "unknown", reason };
       const config = await this.#current();
       const next = config && (await this.#nextOf(config));
-      if (next === "done") return;
+      if (next === "done") {
+        return { kind: "committed", result: config!.members.map(({ node }) => node) };
+      }
+      if (next === "unavailable") return { kind: "rejected", reason: next };
       if (next) await this.#decide(config, next);
       else await this.#pause();
     }
   }
 
-  /** What is decided, also if a coordinator that is gone has told nobody. */
+  explain(): string[] {
+    const unreachable = [...this.#hellos].filter(([, hello]) => !hello).map(([node]) => node);
+    return unreachable.length > 0 ? [`changeMembers cannot reach ${unreachable.join(", ")}`] : [];
+  }
+
+  /** Reads the decided configuration, which a crashed coordinator may not have announced. */
   async #current(): Promise<RegisterConfig | undefined> {
     const outcome = await this.#parts.write(CONFIG_KEY, ({ value }) => ({
       kind: "keep",
@@ -74,53 +104,120 @@ export class MemberChange {
     return decided;
   }
 
-  /** The next step; undefined when somebody does not answer who must. */
-  async #nextOf(config: RegisterConfig): Promise<RegisterConfig | "done" | undefined> {
+  /** Returns the next configuration to decide, or undefined if the step must be retried. */
+  async #nextOf(
+    config: RegisterConfig,
+  ): Promise<RegisterConfig | "done" | "unavailable" | undefined> {
     const { epoch, members, next, forgotten } = config;
     if (next) {
-      const carried = await this.#carryAll(config);
+      const fence = await this.#copyAll(config);
       return (
-        carried && {
+        fence && {
           epoch: epoch + 1,
           members: next,
           next: undefined,
-          forgotten: higherBallot(forgotten, carried),
+          forgotten: higherBallot(forgotten, fence),
         }
       );
     }
+    this.#hellos.clear();
     const wanted = await this.#wanted(config);
     if (!wanted) return undefined;
     const isChanged = (member: Member): boolean =>
       wanted.some(({ node, birth }) => node === member.node && birth !== member.birth);
-    // One that lost its data goes first, and comes back as another.
+    // A node that lost its data is first removed, and then added as a new member.
     const kept = members.filter((member) => !isChanged(member));
     const step = kept.length < members.length ? kept : wanted;
     if (step.length === 0) {
-      throw new PaxosError("invalid-option", "no member would be left that has its data");
+      throw new PaxosError(
+        "invalid-option",
+        "cannot change the members: all of them have lost their data",
+      );
     }
     if (isSame(step, members)) return "done";
-    return { epoch: epoch + 1, members, next: step, forgotten };
+    const joint = { epoch: epoch + 1, members, next: step, forgotten };
+    if (nodesOf(joint).length > MAX_NODES) {
+      throw new PaxosError(
+        "invalid-option",
+        `the old and new members together are ${nodesOf(joint).length} nodes, more than ` +
+          `${MAX_NODES}; change them in smaller steps`,
+      );
+    }
+    if (await this.#hasReachableQuorum(step)) {
+      this.#noQuorumSinceMs = undefined;
+      return joint;
+    }
+    const nowMs = this.#parts.clock.now();
+    this.#noQuorumSinceMs ??= nowMs;
+    const isOverdue = nowMs - this.#noQuorumSinceMs >= REACHABILITY_TIMEOUT_MS;
+    return isOverdue && !this.#hasProposed ? "unavailable" : undefined;
   }
 
-  /** The members as they are to be; undefined while a new one does not answer. */
-  async #wanted({ epoch, members }: RegisterConfig): Promise<readonly Member[] | undefined> {
+  /**
+   * A joint configuration cannot be rolled back, and it accepts nothing without a majority of the new
+   * members. Deciding it while that majority is down would stop a working cluster.
+   */
+  async #hasReachableQuorum(members: readonly Member[]): Promise<boolean> {
+    let reachable = 0;
+    for (const member of members) {
+      const hello = await this.#hello(member.node);
+      if (hello && hasSameData(member, hello)) reachable++;
+    }
+    return 2 * reachable > members.length;
+  }
+
+  /** Binds each target node to its data. Returns undefined while a new node is unreachable. */
+  async #wanted(config: RegisterConfig): Promise<readonly Member[] | undefined> {
     const wanted: Member[] = [];
     for (const node of this.#target) {
-      const known = members.find((member) => member.node === node);
-      const bytes = await this.#request(node, encodeMemberRequest({ kind: "hello" }));
-      const hello = bytes && decodeHello(bytes);
-      if (!hello && !known) return undefined;
-      const isKnown =
-        known && (!hello || (known.birth === 0 ? hello.isFirst : known.birth === hello.birth));
-      wanted.push(isKnown ? known : { node, birth: hello!.birth, joined: epoch + 1 });
+      const known = config.members.find((member) => member.node === node);
+      const hello = await this.#hello(node);
+      if (known && (!hello || hasSameData(known, hello))) {
+        wanted.push(known);
+      } else if (hello && (await this.#mayJoin(node, config))) {
+        wanted.push({ node, birth: hello.birth, joined: config.epoch + 1 });
+      } else {
+        return undefined;
+      }
     }
     return wanted;
   }
 
+  /**
+   * Checks that a new member does not belong to another cluster. Such a node would lose its keys, or
+   * impose its own configuration if that has a later epoch. Returns false to request a retry.
+   */
+  async #mayJoin(node: string, config: RegisterConfig): Promise<boolean> {
+    const response = await this.#request(node, encodeMemberRequest({ kind: "describe" }));
+    // An older version does not know this request, and joins unchecked.
+    if (response instanceof TransportError) return response.code === "remote-error";
+    const description = decodeDescription(response);
+    if (!isForeign(node, description, config)) return true;
+    // The node may only be ahead because of a concurrent change in this cluster.
+    if ((await this.#current())?.epoch !== config.epoch) return false;
+    throw new PaxosError(
+      "wrong-directory",
+      `node ${node} has the data of another cluster (members ` +
+        `${nodesOf(description.config).join(", ")}); start it with an empty directory`,
+    );
+  }
+
+  async #hello(node: string): Promise<Hello | undefined> {
+    if (!this.#hellos.has(node)) {
+      const response = await this.#request(node, encodeMemberRequest({ kind: "hello" }));
+      this.#hellos.set(
+        node,
+        response instanceof TransportError ? undefined : decodeHello(response),
+      );
+    }
+    return this.#hellos.get(node);
+  }
+
   async #decide(from: RegisterConfig, to: RegisterConfig): Promise<void> {
+    this.#hasProposed = true;
     const outcome = await this.#parts.write(CONFIG_KEY, ({ value }) => {
       const epoch = value ? decodeConfig(value).epoch : 0;
-      // Somebody else was faster.
+      // Another coordinator decided this epoch first.
       if (epoch !== from.epoch) return { kind: "keep", result: false };
       return { kind: "change", value: encodeConfig(to), result: () => true };
     });
@@ -129,61 +226,77 @@ export class MemberChange {
   }
 
   /**
-   * Writes all keys again that a quorum of the old members has: what was chosen before is then accepted
-   * by the new ones, too. Resolves to the highest ballot that any of that quorum has forgotten.
+   * Rewrites every key that a quorum of the old members stores, so that the new members accept all
+   * values chosen earlier. Returns the highest garbage-collection fence in that quorum, or
+   * undefined if the step must be retried.
    */
-  async #carryAll(config: RegisterConfig): Promise<Ballot | undefined> {
+  async #copyAll(config: RegisterConfig): Promise<Ballot | undefined> {
     const quorums = quorumsOf(config);
-    let asked = NOBODY;
+    let copiedFrom = NOBODY;
     let forgotten = config.forgotten;
     for (const { node } of config.members) {
-      const highest = await this.#carryFrom(node, config);
+      const highest = await this.#copyFrom(node, config);
       if (!highest) continue;
       forgotten = higherBallot(forgotten, highest);
-      asked = withNode(asked, quorums.nodes, node);
-      if (quorums.isPhase1Quorum(asked)) return forgotten;
+      copiedFrom = withNode(copiedFrom, quorums.nodes, node);
+      if (quorums.isPhase1Quorum(copiedFrom)) return forgotten;
     }
     return undefined;
   }
 
-  /** Undefined when it did not answer to the end. */
-  async #carryFrom(node: string, { epoch }: RegisterConfig): Promise<Ballot | undefined> {
+  /** Rewrites the keys of one node. Returns its fence, or undefined after a failure. */
+  async #copyFrom(node: string, { epoch }: RegisterConfig): Promise<Ballot | undefined> {
+    const concurrency = Math.min(MAX_CONCURRENT_COPIES, this.#parts.maxOperations);
     for (let cursor: number | undefined = 0; ;) {
-      this.#parts.requireWanted();
+      if (this.#parts.cancellation()) return undefined;
       const request = encodeMemberRequest({ kind: "keys", epoch, cursor });
-      const bytes = await this.#request(node, request);
-      if (!bytes) return undefined;
-      const page: Keys = decodeKeys(bytes);
-      for (let at = 0; at < page.keys.length; at += MAX_CARRIED) {
-        const some = page.keys.slice(at, at + MAX_CARRIED);
-        const outcomes = await Promise.all(some.map((key) => this.#carry(key)));
+      const response = await this.#request(node, request);
+      if (response instanceof TransportError) return undefined;
+      const page: Keys = decodeKeys(response);
+      for (let at = 0; at < page.keys.length; at += concurrency) {
+        const some = page.keys.slice(at, at + concurrency);
+        const outcomes = await Promise.all(some.map((key) => this.#copy(key)));
         if (!outcomes.every(Boolean)) return undefined;
       }
       if (page.next === undefined) return page.forgotten;
-      // What is there is not durable yet: no need to ask at once.
+      // The remaining records are not durable yet.
       if (page.next === cursor) await this.#pause();
       cursor = page.next;
     }
   }
 
-  async #carry(key: string): Promise<boolean> {
+  async #copy(key: string): Promise<boolean> {
     const outcome = await this.#parts.write(key, () => ({ kind: "keep", result: true }));
     return outcome.kind === "committed";
   }
 
-  async #request(node: string, bytes: Uint8Array): Promise<Uint8Array | undefined> {
+  async #request(node: string, bytes: Uint8Array): Promise<Uint8Array | TransportError> {
     const { transport, protocol } = this.#parts;
     try {
       return await transport.request(node, protocol, bytes, { timeoutMs: REQUEST_TIMEOUT_MS });
     } catch (error) {
-      if (error instanceof TransportError) return undefined;
+      if (error instanceof TransportError) return error;
       throw error;
     }
   }
 
   #pause(): Promise<void> {
-    return new Promise((resolve) => void this.#parts.clock.setTimer(PAUSE_MS, resolve));
+    if (this.#parts.cancellation()) return Promise.resolve();
+    return new Promise((resolve) => void this.#parts.clock.setTimer(RETRY_DELAY_MS, resolve));
   }
+}
+
+function hasSameData({ birth }: Member, hello: Hello): boolean {
+  return birth === 0 ? hello.isFirst : birth === hello.birth;
+}
+
+/** Whether the configuration that `node` reports does not fit the history of this cluster. */
+function isForeign(node: string, { config, holdsKeys }: Description, own: RegisterConfig): boolean {
+  if (config.epoch > own.epoch) return true;
+  // A new node's epoch 0 lists whichever members it was started with, so it proves nothing.
+  if (config.epoch === own.epoch && own.epoch > 0) return !isSame(config.members, own.members);
+  const others = nodesOf(config).filter((each) => each !== node);
+  return holdsKeys && !others.some((each) => nodesOf(own).includes(each));
 }
 
 function isSame(a: readonly Member[], b: readonly Member[]): boolean {

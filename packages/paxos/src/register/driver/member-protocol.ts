@@ -2,46 +2,55 @@ import { ByteReader, ByteWriter } from "@quorate/replication/driver";
 import type { Ballot } from "../../core/ballot.ts";
 import { readBallot, writeBallot } from "../../core/codec/ballot-codec.ts";
 import { malformed } from "../../paxos-error.ts";
+import { readConfig, writeConfig } from "../core/codec/config-codec.ts";
+import type { RegisterConfig } from "../core/register-config.ts";
 import type { KeyPage } from "../storage/register-storage.ts";
 
-/* What the node that changes the members asks the others, as requests of the transport. */
+/* The requests that the coordinator of a membership change sends to other nodes. */
 
 const VERSION = 1;
-const HELLO = 0;
-const KEYS = 1;
+const KINDS = ["hello", "keys", "describe"] as const satisfies readonly MemberRequest["kind"][];
 
-/** Who are you? Or: which keys do you have from `cursor` on, in this epoch? */
+/**
+ * - `hello`: requests the node's identity.
+ * - `keys`: requests a page of the node's keys, which it returns only if it is in `epoch`.
+ * - `describe`: requests the node's configuration. Older versions respond with an error.
+ */
 export type MemberRequest =
-  | { readonly kind: "hello" }
+  | { readonly kind: "hello" | "describe" }
   | { readonly kind: "keys"; readonly epoch: number; readonly cursor: number };
 
 export interface Hello {
   readonly birth: number;
-  /** Whether it was there when the cluster began. */
+  /** Whether the node was started with `bootstrap: true` on its current data. */
   readonly isFirst: boolean;
 }
 
+export interface Description {
+  /** The latest configuration that the node knows. */
+  readonly config: RegisterConfig;
+  /** Whether the node is an acceptor of that configuration and stores at least one key. */
+  readonly holdsKeys: boolean;
+}
+
 export interface Keys extends KeyPage {
-  /** The highest ballot of all that it has forgotten. */
+  /** The node's garbage-collection fence; see `ForgottenKeys`. */
   readonly forgotten: Ballot;
 }
 
 export function encodeMemberRequest(request: MemberRequest): Uint8Array {
-  const writer = new ByteWriter().byte(VERSION);
-  if (request.kind === "hello") writer.byte(HELLO);
-  else writer.byte(KEYS).number(request.epoch).number(request.cursor);
+  const writer = new ByteWriter().byte(VERSION).byte(KINDS.indexOf(request.kind));
+  if (request.kind === "keys") writer.number(request.epoch).number(request.cursor);
   return writer.finish();
 }
 
 /** @throws {PaxosError} `malformed`. */
 export function decodeMemberRequest(bytes: Uint8Array): MemberRequest {
-  const reader = begin(bytes);
-  const kind = reader.byte();
-  if (kind > KEYS) throw malformed(`no request is of kind ${kind}`);
+  const reader = readHeader(bytes);
+  const kind = KINDS[reader.byte()];
+  if (kind === undefined) throw malformed("unknown kind of membership request");
   const request: MemberRequest =
-    kind === HELLO
-      ? { kind: "hello" }
-      : { kind: "keys", epoch: reader.number(), cursor: reader.number() };
+    kind === "keys" ? { kind, epoch: reader.number(), cursor: reader.number() } : { kind };
   reader.end();
   return request;
 }
@@ -56,10 +65,24 @@ export function encodeHello({ birth, isFirst }: Hello): Uint8Array {
 
 /** @throws {PaxosError} `malformed`. */
 export function decodeHello(bytes: Uint8Array): Hello {
-  const reader = begin(bytes);
+  const reader = readHeader(bytes);
   const hello = { birth: reader.number(), isFirst: reader.byte() === 1 };
   reader.end();
   return hello;
+}
+
+export function encodeDescription({ config, holdsKeys }: Description): Uint8Array {
+  const writer = new ByteWriter().byte(VERSION).byte(holdsKeys ? 1 : 0);
+  writeConfig(writer, config);
+  return writer.finish();
+}
+
+/** @throws {PaxosError} `malformed`. */
+export function decodeDescription(bytes: Uint8Array): Description {
+  const reader = readHeader(bytes);
+  const description = { holdsKeys: reader.byte() === 1, config: readConfig(reader) };
+  reader.end();
+  return description;
 }
 
 export function encodeKeys({ keys, next, forgotten }: Keys): Uint8Array {
@@ -71,16 +94,17 @@ export function encodeKeys({ keys, next, forgotten }: Keys): Uint8Array {
 
 /** @throws {PaxosError} `malformed`. */
 export function decodeKeys(bytes: Uint8Array): Keys {
-  const reader = begin(bytes);
-  const [next, forgotten] = [reader.number(), readBallot(reader)];
+  const reader = readHeader(bytes);
+  const next = reader.number();
+  const forgotten = readBallot(reader);
   const keys: string[] = [];
   while (!reader.isAtEnd) keys.push(reader.text());
   return { keys, next: next === 0 ? undefined : next, forgotten };
 }
 
-function begin(bytes: Uint8Array): ByteReader {
+function readHeader(bytes: Uint8Array): ByteReader {
   const reader = new ByteReader(bytes, malformed);
   const version = reader.byte();
   if (version === VERSION) return reader;
-  throw malformed(`version ${version} is not known, only ${VERSION}`);
+  throw malformed(`unsupported message version ${version}; expected ${VERSION}`);
 }

@@ -3,9 +3,14 @@ import type { Identity } from "../../core/identity.ts";
 import { PaxosError } from "../../paxos-error.ts";
 import type { RegisterCore } from "../core/register-core.ts";
 import type { RegisterStorage } from "../storage/register-storage.ts";
-import { decodeMemberRequest, encodeHello, encodeKeys } from "./member-protocol.ts";
+import {
+  decodeMemberRequest,
+  encodeDescription,
+  encodeHello,
+  encodeKeys,
+} from "./member-protocol.ts";
 
-/** Answers the node that changes the members. */
+/** Serves the requests of the coordinator of a membership change. */
 export function serveMembers(
   transport: Transport,
   protocol: string,
@@ -17,14 +22,17 @@ export function serveMembers(
 ): Unsubscribe {
   const { identity, core, storage } = node;
   const requireEpoch = (epoch: number): void => {
-    // What was accepted in an earlier epoch stands before the configuration in the log.
+    // Once the configuration is durable, so is every proposal accepted in an earlier epoch.
     if (core.config.epoch === epoch && core.votes && core.isSettled) return;
     throw new PaxosError("invalid-option", `this acceptor is not in epoch ${epoch}`);
   };
   return transport.onRequest(protocol, async (_, bytes) => {
     const request = decodeMemberRequest(bytes);
-    if (request.kind === "hello") {
-      return encodeHello({ birth: identity.birth, isFirst: identity.votes });
+    if (request.kind !== "keys") {
+      const holdsKeys = core.votes && storage.metrics().keys > 0;
+      return request.kind === "hello"
+        ? encodeHello({ birth: identity.birth, isFirst: identity.votes })
+        : encodeDescription({ config: core.config, holdsKeys });
     }
     requireEpoch(request.epoch);
     const { keys, next } = await storage.keys(request.cursor);

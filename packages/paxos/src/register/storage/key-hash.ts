@@ -1,12 +1,12 @@
-/** A hash of 64 bits, as two numbers of 32. */
+/** A 64-bit hash as two 32-bit halves. */
 export interface KeyHash {
   readonly high: number;
   readonly low: number;
 }
 
 /**
- * Hashes keys with a seed that nobody outside knows, so that nobody can choose keys that collide. The
- * mixing is MurmurHash3's, over UTF-16 units; two lanes with seeds of their own make 64 bits.
+ * Hashes keys with a private random seed, so that clients cannot choose colliding keys. It runs
+ * MurmurHash3's mixing over UTF-16 code units, in two separately seeded 32-bit lanes.
  */
 export class KeyHasher {
   readonly #seed: KeyHash;

@@ -12,31 +12,31 @@ import { readConfig, writeConfig } from "../core/codec/config-codec.ts";
 import type { RegisterConfig } from "../core/register-config.ts";
 
 /*
- * The records of a node's log. Each begins with its CRC-32, since one that is read by its place is not
- * checked by the log, and its kind.
+ * The records of a node's log. Each starts with its CRC-32 and its kind. The CRC is needed because
+ * the log does not verify a record that is read by position.
  */
 
 const CRC_BYTES = 4;
 const KINDS = ["meta", "state", "forgotten", "reset"] as const;
 const VERSION = 1;
 
-/** What a node must not forget besides its keys. */
+/** The durable state of a node, apart from its keys. */
 export interface RegisterMeta {
   readonly identity: Identity;
   readonly config: RegisterConfig;
   readonly forgotten: Ballot;
 }
 
-/** A record of the log, as far as it is to be looked at. */
+/** A decoded log record. */
 export type LogRecord =
   | { readonly kind: "meta"; readonly meta: RegisterMeta }
   | { readonly kind: "state"; readonly key: string; readonly state: AcceptorState<Cell> }
-  /** The key has no state any more. */
+  /** Removes the key's state. */
   | { readonly kind: "forgotten"; readonly key: string }
-  /** No key has any more. */
+  /** Removes all keys. */
   | { readonly kind: "reset" };
 
-/** The record is in the writer's memory, behind what that has already. */
+/** Appends the record to `writer`. The result shares the writer's memory. */
 export function encodeRecord(record: LogRecord, writer: ByteWriter = new ByteWriter()): Uint8Array {
   const start = writer.length;
   for (let at = 0; at < CRC_BYTES; at++) writer.byte(0);
@@ -64,33 +64,33 @@ export function encodeRecord(record: LogRecord, writer: ByteWriter = new ByteWri
   return bytes;
 }
 
-/** Values share the memory of `bytes`. @throws {PaxosError} `malformed`. */
+/** Verifies the CRC and decodes a record. @throws {PaxosError} `malformed`. */
 export function decodeRecord(bytes: Uint8Array): LogRecord {
   const { buffer, byteOffset, length } = bytes;
   const isShort = length < CRC_BYTES;
   if (isShort || new DataView(buffer, byteOffset).getUint32(0, true) !== crcOf(bytes)) {
-    throw malformed("a record is not what was written");
+    throw malformed("a record does not match its checksum");
   }
-  const { kind, reader } = begin(bytes);
+  const { kind, reader } = readKind(bytes);
   const record = readBody(kind, reader);
   reader.end();
   return record;
 }
 
-/** What a record is about, without its state. */
+/** The kind and the key of a record, without its state. */
 export type RecordHead =
   | { readonly kind: "meta" | "reset" }
   | { readonly kind: "state" | "forgotten"; readonly key: string };
 
-/** Of a record that the log has just checked: not once more. @throws {PaxosError} `malformed`. */
+/** Decodes the head of a record that the log has verified. @throws {PaxosError} `malformed`. */
 export function headOfRecord(bytes: Uint8Array): RecordHead {
-  const { kind, reader } = begin(bytes);
+  const { kind, reader } = readKind(bytes);
   return kind === "meta" || kind === "reset" ? { kind } : { kind, key: reader.text() };
 }
 
-function begin(bytes: Uint8Array): { kind: LogRecord["kind"]; reader: ByteReader } {
+function readKind(bytes: Uint8Array): { kind: LogRecord["kind"]; reader: ByteReader } {
   const kind = KINDS[bytes[CRC_BYTES] ?? -1];
-  if (kind === undefined) throw malformed("a record is of no kind");
+  if (kind === undefined) throw malformed("unknown record kind");
   return { kind, reader: new ByteReader(bytes.subarray(CRC_BYTES + 1), malformed) };
 }
 
@@ -98,7 +98,7 @@ function readBody(kind: LogRecord["kind"], reader: ByteReader): LogRecord {
   if (kind === "meta") {
     const version = reader.byte();
     if (version !== VERSION) {
-      throw malformed(`version ${version} is not known, only ${VERSION}`);
+      throw malformed(`unsupported record version ${version}; expected ${VERSION}`);
     }
     const identity = readIdentity(reader);
     const config = readConfig(reader);

@@ -6,12 +6,15 @@ import {
   systemFileSystem,
   systemRandom,
 } from "@quorate/runtime";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import { LogCleaner, openWal, type Wal, WalError } from "@quorate/wal";
 import { NO_BALLOT } from "../../core/ballot.ts";
 import { born, reborn } from "../../core/identity.ts";
 import type { Write } from "../../core/persistence.ts";
-import { PaxosError } from "../../paxos-error.ts";
-import { inOurTerms } from "../../storage/in-our-terms.ts";
+import { requireNodes } from "../../core/quorum/quorum-system.ts";
+import { POSITIVE_INTEGER, STORAGE_RULES } from "../../node-options.ts";
+import { PaxosError, validate } from "../../paxos-error.ts";
+import { translateError } from "../../storage/translate-error.ts";
 import type { KeyState, RegisterRecord } from "../core/register-record.ts";
 import { KeyHasher } from "./key-hash.ts";
 
@@ -25,34 +28,49 @@ import type {
 } from "./register-storage.ts";
 
 export interface LogRegisterStorageOptions {
-  /** Where the node's data is; made when it does not exist. One node a directory. */
+  /** Data directory. Each node needs its own; it is created if missing. */
   readonly directory: string;
   readonly nodeId: string;
-  /** Whether an empty directory is that of a new node, which never promised anything. */
-  readonly bootstrap: boolean;
-  /** The acceptors that the cluster begins with. */
+  /**
+   * Whether an empty directory belongs to a new node, which has promised nothing.
+   *
+   * @default false
+   */
+  readonly bootstrap?: boolean;
+  /** The initial members of the cluster. */
   readonly members: readonly string[];
-  /** Bytes of one file, by which space is given back. @default 64 MiB */
+  /** Size of a log file. Disk space is reclaimed one file at a time. @default 64 MiB */
   readonly segmentBytes?: number;
-  /** Records beyond twice the keys that are there, before cleaning begins. @default 50_000 */
+  /**
+   * Cleaning starts when the log exceeds twice the number of keys by this many records.
+   *
+   * @default 50_000
+   */
   readonly slackRecords?: number;
 }
+
+const RULES: OptionRules<LogRegisterStorageOptions> = {
+  ...STORAGE_RULES,
+  members: required(is.arrayOf(is.string)),
+  segmentBytes: POSITIVE_INTEGER,
+  slackRecords: is.number({ min: 0, max: Infinity }),
+};
 
 const DEFAULT_SEGMENT_BYTES = 64 * 1024 * 1024;
 const DEFAULT_SLACK_RECORDS = 50_000;
 const LARGEST_SEED = 2 ** 32 - 1;
-/** Bytes of the log that are read at once, for a page of keys. */
+/** Bytes of the log that are read for one page of keys. */
 const PAGE_BYTES = 256 * 1024;
-/** Empty keys that are told of after a start. */
+/** Maximum number of tombstones that `load` reports. */
 const MAX_EMPTY = 10_000;
 
 /**
- * A node's data as a write-ahead log that is its only file: the last record of a key is its state. An
- * index in memory says where that stands; values are on disk alone. What later records replaced is
- * waste, and goes when the log is twice as long as it need be: see `LogCleaner`.
+ * Stores a node's data in a write-ahead log, in which the last record of a key is its state. An
+ * in-memory index holds the position of that record; values stay on disk. `LogCleaner` reclaims
+ * superseded records when the log reaches twice the necessary length.
  *
- * After Bitcask (Sheehy and Smith, 2010), with the log cleaned from its oldest end as in "The Design
- * and Implementation of a Log-Structured File System" (Rosenblum and Ousterhout, 1992).
+ * Based on Bitcask (Sheehy and Smith, 2010). The log is cleaned from its oldest end, as in "The
+ * Design and Implementation of a Log-Structured File System" (Rosenblum and Ousterhout, 1992).
  */
 export class LogRegisterStorage implements RegisterStorage {
   readonly #options: LogRegisterStorageOptions;
@@ -60,24 +78,25 @@ export class LogRegisterStorage implements RegisterStorage {
   readonly #random: Random;
   readonly #hasher: KeyHasher;
   readonly #index = new PlaceIndex();
-  /** The keys of the writes that are on their way to the disk, and the last record before each. */
+  /** For each write in flight: its keys, and the index of the last record before it. */
   readonly #pending = new Map<ReadonlyMap<string, KeyState>, number>();
-  /** The log copies what it is given: the same memory does for all writes. */
+  /** Reused for all writes, because the log copies its input. */
   readonly #writer = new ByteWriter();
   #log!: Wal;
   #cleaner!: LogCleaner;
   #meta!: RegisterMeta;
   #metaPlace = -1;
-  /** Records on their way to the disk by which all keys are gone. */
+  /** The number of reset records in flight. */
   #resets = 0;
 
-  /** `random` draws the node's birth, the seed of its hashes, and those of the log's files. */
+  /** @param random Generates the storage ID, the hash seed and the seeds of the log's files. */
   constructor(
     options: LogRegisterStorageOptions,
     fileSystem: FileSystem = systemFileSystem,
     random: Random = systemRandom,
   ) {
-    this.#options = options;
+    this.#options = validate.options("LogRegisterStorage", options, RULES);
+    requireNodes(options.members, "members");
     this.#fileSystem = fileSystem;
     this.#random = random;
     this.#hasher = new KeyHasher({
@@ -92,7 +111,7 @@ export class LogRegisterStorage implements RegisterStorage {
     try {
       this.#log = await openWal({ directory, segmentBytes }, dependencies);
     } catch (error) {
-      throw inOurTerms(error);
+      throw translateError(error);
     }
     this.#cleaner = new LogCleaner(this.#log, slackRecords ?? DEFAULT_SLACK_RECORDS, {
       live: () => this.#index.size + 1,
@@ -101,10 +120,10 @@ export class LogRegisterStorage implements RegisterStorage {
       moved: (from, to, record) => this.#moved(from, to, record),
     });
     try {
-      return await this.#beginLife();
+      return await this.#startIncarnation();
     } catch (error) {
-      await this.#log.close().catch(() => {}); // what went wrong before says more
-      throw inOurTerms(error);
+      await this.#log.close().catch(() => {}); // The original error is more useful.
+      throw translateError(error);
     }
   }
 
@@ -150,7 +169,7 @@ export class LogRegisterStorage implements RegisterStorage {
           keys.push(found.key);
       }
     } catch (error) {
-      // The log was cleaned meanwhile: what counts of that stands behind now.
+      // The cleaner dropped these records, after copying the live ones to the end of the log.
       if (!isDropped(error)) throw error;
       next = Math.max(next, log.firstIndex);
     }
@@ -171,11 +190,11 @@ export class LogRegisterStorage implements RegisterStorage {
     await this.#log.close();
   }
 
-  async #beginLife(): Promise<LoadedRegister> {
-    const { directory, nodeId, bootstrap, members } = this.#options;
+  async #startIncarnation(): Promise<LoadedRegister> {
+    const { directory, nodeId, bootstrap = false, members } = this.#options;
     const { meta: last, empty } = await this.#replay();
     if (last && last.identity.node !== nodeId) {
-      const message = `${directory} has the data of node ${last.identity.node}, not of ${nodeId}`;
+      const message = `${directory} contains the data of node ${last.identity.node}, not of ${nodeId}`;
       throw new PaxosError("wrong-directory", message);
     }
     const first = members.map((node) => ({ node, birth: 0, joined: 0 }));
@@ -192,7 +211,7 @@ export class LogRegisterStorage implements RegisterStorage {
     return { ...this.#meta, empty: [...empty] };
   }
 
-  /** Reads all of the log once: whatever was cut as torn was never acknowledged. */
+  /** Rebuilds the index by reading the whole log. A torn tail was never acknowledged. */
   async #replay(): Promise<{ meta: RegisterMeta | undefined; empty: ReadonlySet<string> }> {
     let meta: RegisterMeta | undefined;
     const empty = new Set<string>();
@@ -224,7 +243,7 @@ export class LogRegisterStorage implements RegisterStorage {
     return { meta, empty };
   }
 
-  /** Of each key the last record, after what the node must know first. */
+  /** Encodes a write: the reset and the metadata first, then the last record of each key. */
   #encode(written: readonly RegisterRecord[]): {
     keys: Map<string, KeyState>;
     records: Uint8Array[];
@@ -260,25 +279,31 @@ export class LogRegisterStorage implements RegisterStorage {
     try {
       record = decodeRecord(await this.#log.readAt(place));
     } catch (error) {
-      // The log was cleaned while the file was opened: it stands elsewhere now.
+      // The cleaner moved the record during the read.
       const moved = this.#index.get(this.#hasher.hash(key));
       if (moved !== undefined && moved !== place) return this.#readAt(key, moved);
-      // Or it was forgotten since.
+      // The key was garbage-collected during the read.
       if (moved === undefined && isDropped(error)) return undefined;
-      throw inOurTerms(error);
+      throw translateError(error);
     }
     if (record.kind === "state" && record.key === key) return record.state;
     const other = record.kind === "state" ? record.key : record.kind;
-    throw new PaxosError("invariant-broken", `"${key}" has the hash of "${other}": start anew`);
+    throw new PaxosError(
+      "invariant-broken",
+      `the keys "${key}" and "${other}" have the same hash; restart the node to pick a new seed`,
+    );
   }
 
-  /** A large write becomes durable piece by piece, and the index learns its places at the end. */
+  /**
+   * The last log index that the key index covers. A large write becomes durable in pieces, but is
+   * indexed only when it completes.
+   */
   get #lastSettled(): number {
     const [before = Infinity] = this.#pending.values();
     return before;
   }
 
-  /** Whether nothing that is in the log, or on its way there, replaces a record. */
+  /** Whether no record in the log or in flight supersedes this one. */
   #isLive(place: number, record: Uint8Array): boolean {
     const found = headOfRecord(record);
     if (found.kind === "meta") return place === this.#metaPlace;

@@ -2,15 +2,16 @@ import type { KeyHash } from "./key-hash.ts";
 
 const FIRST_SLOTS = 1_024;
 const MAX_LOAD = 0.75;
-/** What an empty slot has for a place. */
+/** The position that marks an empty slot. */
 const EMPTY = -1;
 
 /**
- * Where the last record of each key stands: 16 bytes a slot, outside of V8's heap, at most 3 of 4 slots
- * in use and at least 3 of 8 after it grew: 21 to 43 bytes a key. Keys are known by 64 bits of hash;
- * whoever reads a record compares its key.
+ * Maps each key to the position of its last record. A slot takes 16 bytes outside V8's heap, and
+ * the load factor is 3/8 to 3/4, so a key takes 21 to 43 bytes. Only a 64-bit hash of the key is
+ * stored, so a reader must compare the key in the record.
  *
- * Open addressing with linear probing; deletion closes the gap (Knuth, TAOCP vol. 3, §6.4, algorithm R).
+ * Uses open addressing with linear probing. Deletion closes the gap (Knuth, TAOCP vol. 3, §6.4,
+ * algorithm R).
  */
 export class PlaceIndex {
   #high = new Uint32Array(FIRST_SLOTS);
@@ -18,7 +19,7 @@ export class PlaceIndex {
   #places = new Float64Array(FIRST_SLOTS).fill(EMPTY);
   #size = 0;
 
-  /** Keys. */
+  /** The number of keys. */
   get size(): number {
     return this.#size;
   }
@@ -58,7 +59,7 @@ export class PlaceIndex {
     const mask = this.#places.length - 1;
     for (let slot = (gap + 1) & mask; this.#places[slot] !== EMPTY; slot = (slot + 1) & mask) {
       const home = this.#low[slot]! & mask;
-      // Whatever would not be found across the gap moves into it.
+      // Move an entry into the gap if a lookup would otherwise stop before reaching it.
       if (((slot - home) & mask) < ((slot - gap) & mask)) continue;
       this.#move(slot, gap);
       gap = slot;
@@ -66,7 +67,7 @@ export class PlaceIndex {
     this.#places[gap] = EMPTY;
   }
 
-  /** The slot of a key, or the empty one where it would be. */
+  /** Returns the key's slot, or the empty slot where it would be inserted. */
   #find({ high, low }: KeyHash): number {
     const mask = this.#places.length - 1;
     let slot = low & mask;
@@ -83,7 +84,9 @@ export class PlaceIndex {
   }
 
   #grow(): void {
-    const [high, low, places] = [this.#high, this.#low, this.#places];
+    const high = this.#high;
+    const low = this.#low;
+    const places = this.#places;
     const slots = 2 * places.length;
     this.#high = new Uint32Array(slots);
     this.#low = new Uint32Array(slots);

@@ -3,36 +3,40 @@ import type { Write } from "../../core/persistence.ts";
 import type { KeyState, RegisterRecord } from "../core/register-record.ts";
 import type { RegisterMeta } from "./log-record.ts";
 
-/** What a node finds when it starts. */
+/** The state that a node loads at startup. */
 export interface LoadedRegister extends RegisterMeta {
-  /** Keys that hold nothing: to be collected. Not more than some thousands. */
+  /** Keys without a value, which must be garbage-collected. At most about 10,000. */
   readonly empty: readonly string[];
 }
 
-/** Some of a node's keys. */
+/** One page of a node's keys. */
 export interface KeyPage {
   readonly keys: readonly string[];
-  /** Where the next page begins; undefined after the last. */
+  /** The cursor of the next page, or undefined after the last page. */
   readonly next: number | undefined;
 }
 
-/** Where a node keeps what must survive a crash. */
+/** Durable storage for a register node. */
 export interface RegisterStorage {
   /**
-   * Begins the node's next life: what it had, under a new incarnation, which is durable when this
-   * resolves. To be called once, before anything else.
+   * Returns the stored state with a new incarnation, which is durable when this resolves. Called
+   * once, before any other method.
    */
   load(): Promise<LoadedRegister>;
-  /** What it has of a key, at once where that needs no file. To be asked only of what is durable. */
+  /**
+   * Returns a key's state, synchronously if no file must be read. Called only for keys that have no
+   * write in flight.
+   */
   read(key: string): KeyState | Promise<KeyState>;
   /**
-   * Makes a write durable and resolves to the proof of it (`write.persisted()`). Calls take effect in
-   * their order, also when they do not wait for each other. A rejection is final.
+   * Makes a write durable and resolves to the proof (`write.persisted()`). Concurrent calls must
+   * take effect in call order. After a rejection, the node stops.
    */
   persist(write: Write<RegisterRecord>): Promise<Persisted>;
   /**
-   * Keys from `cursor` on, 0 for the first, in no order. All that are there from the first page to the
-   * last are given; those that are written meanwhile may come several times.
+   * Returns a page of keys in no particular order, starting with cursor 0. Every key that exists
+   * throughout the scan is returned. A key that is written during the scan may appear several
+   * times.
    */
   keys(cursor: number): Promise<KeyPage>;
   metrics(): RegisterStorageMetrics;
@@ -40,10 +44,10 @@ export interface RegisterStorage {
 }
 
 export interface RegisterStorageMetrics {
-  /** Keys that this acceptor has a state of. */
+  /** The number of keys that have a stored state. */
   readonly keys: number;
-  /** Bytes of the index in memory. */
+  /** The size of the in-memory index. */
   readonly indexBytes: number;
-  /** Records in the log, of which those that a later one replaced are waste. */
+  /** The number of records in the log, including superseded ones. */
   readonly records: number;
 }

@@ -8,7 +8,7 @@ import { ValueSlab } from "./value-slab.ts";
 
 const SLAB = new ValueSlab();
 
-/** Bit 7 of the count of marks: whether there is a value. */
+/** Set in the byte that counts the marks if the cell has a value. */
 const HAS_VALUE = 0x80;
 
 function writeCell(writer: ByteWriter, { value, marks, forgotten }: Cell): void {
@@ -17,12 +17,12 @@ function writeCell(writer: ByteWriter, { value, marks, forgotten }: Cell): void 
   if (value) writer.bytes(value);
 }
 
-/** The value is a copy, since it may be kept for long. @throws {PaxosError} `malformed`. */
+/** Copies the value, which may outlive the buffer. @throws {PaxosError} `malformed`. */
 function readCell(reader: ByteReader): Cell {
   const head = reader.byte();
   const forgotten = reader.number();
   const count = head & ~HAS_VALUE;
-  if (count > MAX_MARKS) throw malformed(`${count} marks are too many`);
+  if (count > MAX_MARKS) throw malformed(`a cell has ${count} marks; the limit is ${MAX_MARKS}`);
   const marks: Mark[] = [];
   for (let left = count; left > 0; left--) {
     marks.push({ incarnation: reader.number(), sequence: reader.number() });
@@ -42,7 +42,7 @@ export function readCellProposal(reader: ByteReader): Proposal<Cell> {
   throw malformed("a proposal has no ballot");
 }
 
-/** A proposal or nothing: a byte says which. */
+/** Writes a presence byte, followed by the proposal if there is one. */
 export function writeOptionalCellProposal(
   writer: ByteWriter,
   proposal: Proposal<Cell> | undefined,
@@ -54,6 +54,6 @@ export function writeOptionalCellProposal(
 /** @throws {PaxosError} `malformed`. */
 export function readOptionalCellProposal(reader: ByteReader): Proposal<Cell> | undefined {
   const kind = reader.byte();
-  if (kind > 1) throw malformed(`${kind} is neither a proposal nor none`);
+  if (kind > 1) throw malformed(`the presence byte of a proposal must be 0 or 1, not ${kind}`);
   return kind === 1 ? readCellProposal(reader) : undefined;
 }

@@ -2,7 +2,7 @@ import { ByteReader, ByteWriter } from "@quorate/replication/driver";
 import { readBallot, writeBallot } from "../../../core/codec/ballot-codec.ts";
 import { MAX_NODES } from "../../../core/quorum/node-set.ts";
 import { malformed } from "../../../paxos-error.ts";
-import type { Member, RegisterConfig } from "../register-config.ts";
+import { type Member, nodesOf, type RegisterConfig } from "../register-config.ts";
 
 export function writeConfig(writer: ByteWriter, config: RegisterConfig): void {
   const { epoch, members, next, forgotten } = config;
@@ -14,13 +14,18 @@ export function writeConfig(writer: ByteWriter, config: RegisterConfig): void {
 
 /** @throws {PaxosError} `malformed`. */
 export function readConfig(reader: ByteReader): RegisterConfig {
-  const [epoch, members, next] = [reader.number(), readMembers(reader), readMembers(reader)];
+  const epoch = reader.number();
+  const members = readMembers(reader);
+  const next = readMembers(reader);
   if (members.length === 0) throw malformed("a configuration has no members");
   const forgotten = readBallot(reader);
-  return { epoch, members, next: next.length > 0 ? next : undefined, forgotten };
+  const config = { epoch, members, next: next.length > 0 ? next : undefined, forgotten };
+  const nodes = nodesOf(config);
+  if (nodes.length <= MAX_NODES && !nodes.includes("")) return config;
+  throw malformed(`a configuration has an unnamed node or more than ${MAX_NODES} nodes`);
 }
 
-/** As the value of the key that the configuration is decided under. */
+/** Encodes a configuration as the value of `CONFIG_KEY`. */
 export function encodeConfig(config: RegisterConfig): Uint8Array {
   const writer = new ByteWriter();
   writeConfig(writer, config);
@@ -42,7 +47,8 @@ function writeMembers(writer: ByteWriter, members: readonly Member[]): void {
 
 function readMembers(reader: ByteReader): Member[] {
   const count = reader.byte();
-  if (count > MAX_NODES) throw malformed(`${count} members are too many`);
+  if (count > MAX_NODES)
+    throw malformed(`a configuration has ${count} members; the limit is ${MAX_NODES}`);
   const members: Member[] = [];
   for (let left = count; left > 0; left--) {
     members.push({ node: reader.name(), birth: reader.number(), joined: reader.number() });

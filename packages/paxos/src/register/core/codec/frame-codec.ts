@@ -12,11 +12,11 @@ import {
 } from "./cell-codec.ts";
 import { readConfig, writeConfig } from "./config-codec.ts";
 
-/** The first byte of each frame; its kind and, of items and epochs, the epoch follow. */
+/** The first byte of a frame. The kind follows, and then the epoch unless the kind is `config`. */
 const VERSION = 1;
 const KINDS = ["items", "epoch", "config"] as const satisfies readonly Frame["kind"][];
 
-/** The first byte of each item says its type: its place in this list. */
+/** The first byte of an item is the index of its type in this list. */
 const TYPES = [
   "prepare",
   "accept",
@@ -30,15 +30,15 @@ const TYPES = [
 ] as const satisfies readonly Item["type"][];
 
 /**
- * In pieces of up to `maxBytes` each, since the items of one turn may be many. An item that is larger
- * is a piece of its own. The pieces are copies: `writer` may be used again for the next frame.
+ * Encodes a frame as messages of up to `maxBytes` each. An item that exceeds the limit gets its own
+ * message. The messages are copies, so `writer` can be reused for the next frame.
  */
 export function encodeFrame(
   frame: Frame,
   maxBytes: number,
   writer: ByteWriter = new ByteWriter(),
 ): readonly Uint8Array[] {
-  begin(writer, frame);
+  writeHeader(writer, frame);
   if (frame.kind === "config") writeConfig(writer, frame.config);
   if (frame.kind !== "items") return [writer.since(0).slice()];
   const pieces: Uint8Array[] = [];
@@ -48,7 +48,7 @@ export function encodeFrame(
     writeItem(writer, item);
     if (writer.length <= maxBytes || length === headBytes) continue;
     pieces.push(writer.since(0).slice(0, length));
-    begin(writer, frame);
+    writeHeader(writer, frame);
     writeItem(writer, item);
   }
   pieces.push(writer.since(0).slice());
@@ -60,16 +60,16 @@ export function decodeFrame(bytes: Uint8Array): Frame {
   const reader = new ByteReader(bytes, malformed);
   const version = reader.byte();
   if (version !== VERSION) {
-    throw malformed(`version ${version} of frames is not known, only ${VERSION}`);
+    throw malformed(`unsupported frame version ${version}; expected ${VERSION}`);
   }
   const kind = KINDS[reader.byte()];
-  if (kind === undefined) throw malformed("no frame is of this kind");
+  if (kind === undefined) throw malformed("unknown frame kind");
   const frame = readFrame(kind, reader);
   reader.end();
   return frame;
 }
 
-function begin(writer: ByteWriter, frame: Frame): void {
+function writeHeader(writer: ByteWriter, frame: Frame): void {
   writer.cutTo(0);
   writer.byte(VERSION).byte(KINDS.indexOf(frame.kind));
   if (frame.kind !== "config") writer.number(frame.epoch);
@@ -92,7 +92,7 @@ function writeItem(writer: ByteWriter, item: Item): void {
       return writeBallot(writer.text(item.key), item.ballot);
     case "accept":
       writeCellProposal(writer.text(item.key), item.proposal);
-      // The next ballot is the same node's, in the same life.
+      // The next ballot has the same node and incarnation, so its round is enough.
       writer.number(item.next?.round ?? 0);
       return;
     case "query":
@@ -121,14 +121,17 @@ function readItem(reader: ByteReader): Item {
     case "forget":
       return { type, id, key: reader.text(), ballot: readBallot(reader) };
     case "accept": {
-      const [key, proposal, round] = [reader.text(), readCellProposal(reader), reader.number()];
+      const key = reader.text();
+      const proposal = readCellProposal(reader);
+      const round = reader.number();
       const next: Ballot | undefined = round > 0 ? { ...proposal.ballot, round } : undefined;
       return { type, id, key, proposal, next };
     }
     case "query":
       return { type, id, key: reader.text() };
     case "promise": {
-      const [forgotten, ballot] = [reader.number(), readBallot(reader)];
+      const forgotten = reader.number();
+      const ballot = readBallot(reader);
       return { type, id, ballot, accepted: readOptionalCellProposal(reader), forgotten };
     }
     case "accepted":
@@ -140,6 +143,6 @@ function readItem(reader: ByteReader): Item {
     case "nack":
       return { type, id, ballot: readBallot(reader), promised: readBallot(reader) };
     default:
-      throw malformed("no item has this type");
+      throw malformed("unknown item type");
   }
 }

@@ -1,11 +1,10 @@
 const SLAB_BYTES = 8_192;
-/** From here on a value has memory of its own. */
+/** Values of at least this size get their own buffer. */
 const LARGE_BYTES = 2_048;
 
 /**
- * Copies of small values, side by side in pieces of memory: one of its own for each would cost more
- * than all the rest of a message. A value that is kept for long keeps 8 KiB, with its neighbours, which
- * came at about the same time.
+ * Copies small values into shared 8 KiB slabs, because allocating a buffer for each would cost more
+ * than the rest of handling a message. A long-lived value keeps its whole slab alive.
  */
 export class ValueSlab {
   #slab = new Uint8Array(SLAB_BYTES);
