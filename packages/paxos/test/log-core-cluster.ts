@@ -26,7 +26,7 @@ export { isolated } from "@quorate/sim/stepped-cores";
 
 export type LogEnvelope = Packet<LogMessage>;
 
-/** What a disk has: the records that were written, and the writes under way. */
+/** A node's disk: the state from its completed writes, and its pending writes. */
 export class LogDisk {
   identity: ReturnType<typeof born>;
   promised: Ballot = NO_BALLOT;
@@ -44,7 +44,7 @@ export class LogDisk {
     for (const record of write.records) this.#complete(record);
   }
 
-  /** What a node finds when it starts again. */
+  /** Returns the state that a node loads when it restarts. */
   recovered(): ConstructorParameters<typeof LogCore>[2] {
     const { promised, configurations, snapshot } = this;
     const decided = Math.max(this.decided, snapshot.index);
@@ -77,7 +77,7 @@ export const LOG_CORE_DEFAULTS: Omit<LogCoreOptions, "id" | "voters"> = {
   maxUncommittedBytes: 1_000_000,
 };
 
-/** Cores with the disks that they start from. */
+/** A cluster of log cores with in-memory disks, stepped by the test. */
 export class LogCoreCluster extends SteppedCores<
   LogMessage,
   Persisted,
@@ -96,12 +96,12 @@ export class LogCoreCluster extends SteppedCores<
   }[] = [];
   /** All nodes. */
   readonly voters: readonly string[];
-  /** Those that vote in the first slots. */
+  /** The initial voters. */
   readonly initial: readonly string[];
   readonly #options: Partial<LogCoreOptions>;
   readonly #seed: string;
   #lastChange = 0;
-  #births = 0;
+  #disksCreated = 0;
 
   constructor(
     size: number,
@@ -121,7 +121,7 @@ export class LogCoreCluster extends SteppedCores<
     return this.core(id).server.acceptor;
   }
 
-  /** Starts a node from what is on its disk; what was not written is lost. */
+  /** Restarts a node from its disk. Pending writes are lost. */
   boot(id: string, disk: LogDisk = this.disk(id)): void {
     disk.pending = [];
     disk.identity = reborn(disk.identity);
@@ -134,7 +134,7 @@ export class LogCoreCluster extends SteppedCores<
     this.abandonedReads.set(id, []);
   }
 
-  /** A node loses its data, and starts again with nothing. */
+  /** Restarts a node with an empty disk. */
   wipe(id: string): void {
     this.boot(id, this.#newDisk(id, false));
   }
@@ -160,7 +160,7 @@ export class LogCoreCluster extends SteppedCores<
     for (const to of ready.snapshotsToSend) this.snapshotsToSend.push({ from: id, to, term });
   }
 
-  /** A snapshot of what a node has applied is on its disk; the log before it goes. */
+  /** Takes a snapshot of everything a node has applied, and compacts its log. */
   compact(id: string, keepEntries: number): void {
     this.completeWrites(id);
     const core = this.core(id);
@@ -172,7 +172,7 @@ export class LogCoreCluster extends SteppedCores<
     this.disk(id).snapshot = position;
   }
 
-  /** Sends the snapshots that leaders want sent; they arrive whole, or not at all. */
+  /** Performs the requested snapshot transfers. Each arrives completely or not at all. */
   transferSnapshots(arrives: boolean): void {
     for (const { from, to, term } of this.snapshotsToSend.splice(0)) {
       const { snapshot } = this.core(from).server;
@@ -185,12 +185,12 @@ export class LogCoreCluster extends SteppedCores<
     }
   }
 
-  /** From now on only what this lets through arrives. */
+  /** From now on, delivers only the messages for which `delivers` returns true. */
   connect(delivers: (way: { readonly from: string; readonly to: string }) => boolean): void {
     this.delivers = delivers;
   }
 
-  /** Lets `id` campaign and win: the others have not heard of a leader for long enough. */
+  /** Advances time so that `id` campaigns first and wins. */
   elect(id: string): void {
     for (const other of this.voters) {
       if (other !== id) this.tick(other, LOG_CORE_DEFAULTS.electionTimeoutMs - 1);
@@ -205,7 +205,7 @@ export class LogCoreCluster extends SteppedCores<
     return this.act(id, (core) => core.propose(bytes(text)));
   }
 
-  /** Returns its number; its end is in `changesEnded`. */
+  /** Returns the ID of the change. Its result appears in `changesEnded`. */
   reconfigure(id: string, change: Change, force: boolean = false): number {
     const number = ++this.#lastChange;
     this.act(id, (core) => core.reconfigure(number, change, force));
@@ -220,13 +220,13 @@ export class LogCoreCluster extends SteppedCores<
     return this.voters.filter((id) => this.core(id).role === "leader");
   }
 
-  /** What a node has applied, in order; the entries without a command are left out. */
+  /** The commands that a node has applied, in order. */
   appliedBy(id: string): string[] {
     const entries = [...this.applied.get(id)!.values()];
     return entries.filter(({ kind }) => kind === "command").map(textOf);
   }
 
-  /** All messages of a kind that were sent so far. */
+  /** All messages of a type that have been sent so far. */
   sentOf<T extends LogMessage["type"]>(
     type: T,
   ): (LogEnvelope & { message: Extract<LogMessage, { type: T }> })[] {
@@ -234,7 +234,7 @@ export class LogCoreCluster extends SteppedCores<
   }
 
   #newDisk(id: string, isBootstrap: boolean): LogDisk {
-    const random = seededRandom(`${this.#seed}/${id}/${this.#births++}`);
+    const random = seededRandom(`${this.#seed}/${id}/${this.#disksCreated++}`);
     return new LogDisk(born(id, isBootstrap, random));
   }
 }

@@ -3,7 +3,7 @@ import { compareBallots } from "../src/index.ts";
 import { type LogMessage } from "../src/log/index.ts";
 import { bytes, isolated, LogCoreCluster, textOf } from "./log-core-cluster.ts";
 
-/** A cluster in which `n1` leads, and whose voters are bound to their data. */
+/** Returns a cluster in which `n1` leads and the voters are pinned to their data. */
 function led(size = 3, options = {}): LogCoreCluster {
   const cluster = new LogCoreCluster(size, options);
   cluster.elect("n1");
@@ -18,15 +18,15 @@ function configurationsOf(cluster: LogCoreCluster, id: string): readonly (readon
 }
 
 describe("a restarted proposer never reuses a ballot", () => {
-  it("its ballots differ from those of its life before, also when none of those was written", () => {
+  it("its ballots differ from those before the restart, even if none was persisted", () => {
     const cluster = new LogCoreCluster(3);
-    // Nor does anybody hear of it: only its own life makes the ballot another.
+    // No other node sees the ballots either, so only the incarnation can make them differ.
     cluster.delivers = ({ message }) => message.type !== "prepare";
     const ballots = new Set<string>();
     let prepares = 0;
-    for (let life = 0; life < 5; life++) {
-      cluster.disksAreFast = false; // nothing that it does is on its disk when it crashes
-      for (const id of cluster.voters) cluster.boot(id); // so that nobody follows anybody
+    for (let restarts = 0; restarts < 5; restarts++) {
+      cluster.disksAreFast = false; // No write completes before the crash.
+      for (const id of cluster.voters) cluster.boot(id); // No node has a leader.
       for (let at = 0; at < 100; at++) {
         cluster.tick("n1", 10);
         for (const id of ["n2", "n3"]) cluster.completeWrites(id);
@@ -35,8 +35,8 @@ describe("a restarted proposer never reuses a ballot", () => {
       const sent = cluster.sentOf("prepare").slice(prepares);
       prepares += sent.length;
       expect(sent.length).toBeGreaterThan(0);
-      const ofThisLife = new Set(sent.map(({ message }) => JSON.stringify(message.ballot)));
-      for (const ballot of ofThisLife) {
+      const ofThisRun = new Set(sent.map(({ message }) => JSON.stringify(message.ballot)));
+      for (const ballot of ofThisRun) {
         expect(ballots).not.toContain(ballot);
         ballots.add(ballot);
       }
@@ -45,7 +45,7 @@ describe("a restarted proposer never reuses a ballot", () => {
 });
 
 describe("a promise for an earlier ballot does not count for the current one", () => {
-  it("a candidate that has begun another ballot counts no promise to the first", () => {
+  it("a candidate ignores promises for its previous ballots", () => {
     const cluster = new LogCoreCluster(3);
     const kept: LogMessage[] = [];
     cluster.delivers = ({ message, to }) => {
@@ -68,7 +68,7 @@ describe("a promise for an earlier ballot does not count for the current one", (
 });
 
 describe("promise and accept are on disk before the reply", () => {
-  it("no promise and no acceptance is sent while the write is under way", () => {
+  it("no promise and no acceptance is sent while the write is pending", () => {
     const cluster = new LogCoreCluster(3);
     cluster.disksAreFast = false;
     cluster.elect("n1");
@@ -97,7 +97,7 @@ describe("promise and accept are on disk before the reply", () => {
 });
 
 describe("accept raises the promise too", () => {
-  it("whoever accepted a ballot that it never promised refuses a lower one", () => {
+  it("a node that accepted a ballot without promising it rejects a lower one", () => {
     const cluster = led();
     const { promised } = cluster.acceptor("n3");
     const ballot = { round: promised.round + 5, node: "n2", incarnation: 1 };
@@ -112,16 +112,16 @@ describe("accept raises the promise too", () => {
 });
 
 describe("a new leader", () => {
-  it("5: adopts the entry of the highest ballot, and keeps whose it was", () => {
+  it("adopts the entry of the highest ballot, with its original term", () => {
     const cluster = led(5);
     const slot = cluster.acceptor("n1").decided + 1;
-    // n1 proposes to nobody but itself, then n2 to itself and n3; both are cut off.
+    // The first entry reaches only n1, and the second only the next leader and one more node.
     cluster.connect(isolated("n1"));
     cluster.propose("n1", "first");
     cluster.run(400);
     const second = cluster.leaders.find((id) => id !== "n1")!;
-    const friend = cluster.voters.find((id) => id !== "n1" && id !== second)!;
-    cluster.connect(({ from, to }) => [from, to].every((id) => id === second || id === friend));
+    const witness = cluster.voters.find((id) => id !== "n1" && id !== second)!;
+    cluster.connect(({ from, to }) => [from, to].every((id) => id === second || id === witness));
     cluster.propose(second, "second");
     cluster.settle();
     const { term } = cluster.acceptor(second).log.entryAt(slot)!;
@@ -134,10 +134,10 @@ describe("a new leader", () => {
     expect(cluster.core(third!).server.term).toBeGreaterThan(term);
   });
 
-  it("10: recovers every slot above its decided prefix, fills no-ops, applies across no gap", () => {
+  it("recovers every undecided slot, fills gaps with no-ops, and applies in order", () => {
     const cluster = led(3, { maxAppendBytes: 1 });
     const slot = cluster.acceptor("n1").decided + 1;
-    // Of three proposals only the last one reaches anybody.
+    // Only the last of three proposals is delivered.
     cluster.delivers = ({ message }) => message.type === "accept" && message.first === slot + 2;
     for (const text of ["a", "b", "c"]) cluster.propose("n1", text);
     cluster.settle();
@@ -155,7 +155,7 @@ describe("a new leader", () => {
     expect(indices).toEqual(indices.map((_, at) => indices[0]! + at));
   });
 
-  it("10: a promise of more than fits in a message comes in chunks, and counts when all has come", () => {
+  it("receives a large promise in chunks, and counts it once it is complete", () => {
     const cluster = led(3, { maxAppendBytes: 20, window: 64 });
     cluster.delivers = ({ message }) => message.type === "accept";
     for (let at = 0; at < 20; at++) cluster.propose("n1", `command ${at}`);
@@ -174,7 +174,7 @@ describe("a new leader", () => {
 });
 
 describe("acceptances", () => {
-  it("of one acceptor count once, however often they come", () => {
+  it("count once per acceptor, even if they are duplicated", () => {
     const cluster = led(5);
     cluster.delivers = ({ to, from, message }) =>
       message.type !== "accept" || to === "n2" || from === "n2";
@@ -196,7 +196,7 @@ describe("acceptances", () => {
 describe("duelling proposers make progress", () => {
   it.each(Array.from({ length: 20 }, (_, at) => `duel ${at}`))("%s", (seed) => {
     const cluster = new LogCoreCluster(5, {}, seed);
-    // n1 hears nobody but is heard by all: an asymmetric partition.
+    // An asymmetric partition: n1 can send but not receive.
     cluster.connect(({ to }) => to !== "n1");
     for (const id of cluster.voters) cluster.tick(id, 199);
     cluster.run(2_000);
@@ -209,7 +209,7 @@ describe("duelling proposers make progress", () => {
 });
 
 describe("a node that lost its data", () => {
-  it("does not vote under its old identity, and is fed all the same", () => {
+  it("does not vote under its old identity, but still receives the log", () => {
     const cluster = led();
     cluster.propose("n1", "a");
     cluster.run(50);
@@ -224,7 +224,7 @@ describe("a node that lost its data", () => {
     expect(cluster.acceptor("n1").decided).toBe(index - 1);
   });
 
-  it("votes again once it is added anew", () => {
+  it("votes again once it is added again", () => {
     const cluster = led();
     cluster.wipe("n3");
     cluster.run(50);
@@ -240,7 +240,7 @@ describe("a node that lost its data", () => {
 });
 
 describe("a reconfiguration decided at slot i is used from i+α on, never before", () => {
-  it("slots before are decided by the old voters, slots from there on by the new ones", () => {
+  it("the old voters decide earlier slots, and the new voters later ones", () => {
     const window = 8;
     const cluster = new LogCoreCluster(4, { window }, "test", 3);
     cluster.elect("n1");
@@ -252,14 +252,14 @@ describe("a reconfiguration decided at slot i is used from i+α on, never before
     expect(configurations.at(index + window - 1).nodes).toEqual(["n1", "n2", "n3"]);
     expect(configurations.at(index + window).nodes).toEqual(["n1", "n2", "n3", "n4"]);
     expect(cluster.changesEnded).toEqual([{ id: 1, index }]);
-    // Of four voters two are no quorum any more.
+    // Two of four voters are not a quorum.
     cluster.connect(isolated("n3", "n4"));
     const next = cluster.propose("n1", "a") as number;
     cluster.run(50);
     expect(cluster.acceptor("n1").decided).toBe(next - 1);
   });
 
-  it("a joiner is fed by itself, from the first slot or by a snapshot", () => {
+  it("a new node catches up automatically from a snapshot", () => {
     const cluster = new LogCoreCluster(4, {}, "test", 3);
     cluster.elect("n1");
     cluster.run(100);
@@ -276,7 +276,7 @@ describe("a reconfiguration decided at slot i is used from i+α on, never before
     expect(cluster.core("n4").server.isVoter).toBe(true);
   });
 
-  it("no snapshot is taken before it is known, and on disk, who votes after it", () => {
+  it("a snapshot is accepted only after its configurations are known and persisted", () => {
     const cluster = new LogCoreCluster(4, {}, "test", 3);
     cluster.elect("n1");
     cluster.run(100);
@@ -306,7 +306,7 @@ describe("a reconfiguration decided at slot i is used from i+α on, never before
     expect(cluster.core("n1").role).toBe("follower");
   });
 
-  it("indices go on without a gap", () => {
+  it("indices continue without a gap", () => {
     const cluster = led();
     cluster.reconfigure("n1", { remove: "n3" });
     cluster.run(200);
@@ -318,7 +318,7 @@ describe("a reconfiguration decided at slot i is used from i+α on, never before
 });
 
 describe("a prepare for a trimmed slot", () => {
-  it('is answered with "trimmed", not "empty", and leads to a snapshot', () => {
+  it('gets the response "trimmed" and a snapshot, not an empty promise', () => {
     const cluster = led();
     cluster.connect(isolated("n3"));
     for (const text of ["a", "b"]) cluster.propose("n1", text);
@@ -326,12 +326,12 @@ describe("a prepare for a trimmed slot", () => {
     cluster.compact("n2", 0);
     const { base } = cluster.acceptor("n2").log;
     const before = cluster.acceptor("n2").promised;
-    cluster.boot("n2"); // so that it follows nobody
+    cluster.boot("n2"); // It now has no leader.
     const ballot = { round: before.round + 1, node: "n3", incarnation: 7 };
     const from = base.index;
     cluster.act("n2", (core) => core.receive("n3", { type: "prepare", ballot, from }));
-    const answers = cluster.sent.filter(({ to }) => to === "n3").slice(-2);
-    expect(answers.map(({ message }) => message)).toMatchObject([
+    const responses = cluster.sent.filter(({ to }) => to === "n3").slice(-2);
+    expect(responses.map(({ message }) => message)).toMatchObject([
       { type: "trimmed", base: base.index },
       { type: "configurations" },
     ]);
@@ -343,8 +343,8 @@ describe("a prepare for a trimmed slot", () => {
   });
 });
 
-describe("a log that is larger than what may be in memory", () => {
-  it("sends a node that lags what is on disk alone, in order", () => {
+describe("a log larger than maxLogBytesInMemory", () => {
+  it("sends evicted entries from disk to a lagging node, in order", () => {
     const cluster = led(3, { maxLogBytesInMemory: 100, maxAppendBytes: 60 });
     cluster.connect(isolated("n3"));
     const texts = Array.from({ length: 100 }, (_, at) => `command ${at}`);
@@ -360,7 +360,7 @@ describe("a log that is larger than what may be in memory", () => {
     expect(cluster.snapshotsToSend).toEqual([]);
   });
 
-  it("keeps what is not on disk yet, however much that is", () => {
+  it("never evicts entries that are not on disk yet", () => {
     const cluster = led(3, { maxLogBytesInMemory: 0 });
     const { log } = cluster.acceptor("n1");
     const before = log.firstInMemory;
@@ -377,12 +377,12 @@ describe("a log that is larger than what may be in memory", () => {
     expect(log.firstInMemory).toBe(before + 5);
   });
 
-  it("one that must lead is told from the disk what it lacks: nobody promises it less", () => {
+  it("sends evicted entries to a lagging candidate instead of an incomplete promise", () => {
     const cluster = led(3, { maxLogBytesInMemory: 0 });
     cluster.connect(isolated("n3"));
     for (let at = 0; at < 10; at++) cluster.propose("n1", `${at}`);
     cluster.run(50);
-    // Without n1, and n2 cannot lead either.
+    // n1 is unreachable, and n2 cannot campaign.
     cluster.delivers = ({ from, to, message }) =>
       from !== "n1" && to !== "n1" && (from !== "n2" || message.type !== "canvass");
     cluster.run(2_000);
@@ -393,7 +393,7 @@ describe("a log that is larger than what may be in memory", () => {
 });
 
 describe("no stale read", () => {
-  it("a leader that was cut off confirms none, and gives it up when it learns of another", () => {
+  it("a partitioned leader confirms no read, and abandons it when it steps down", () => {
     const cluster = led();
     cluster.connect(isolated("n1"));
     cluster.act("n1", (core) => core.read(1));
@@ -403,7 +403,7 @@ describe("no stale read", () => {
     expect(cluster.abandonedReads.get("n1")).toEqual([1]);
   });
 
-  it("answers from before the read are not counted for it", () => {
+  it("heartbeat replies from before a read do not confirm it", () => {
     const cluster = led();
     cluster.run(50);
     cluster.connect(isolated("n1"));
@@ -416,7 +416,7 @@ describe("no stale read", () => {
     expect(cluster.reads.get("n1")).toEqual([]);
   });
 
-  it("a paused leader serves nothing when it wakes up: another one may have decided meanwhile", () => {
+  it("a paused leader that was replaced serves no read when it resumes", () => {
     const cluster = led();
     cluster.connect(isolated("n1"));
     for (let at = 0; at < 200; at++) {
@@ -436,7 +436,7 @@ describe("no stale read", () => {
   });
 });
 
-describe("what was lost is sent again", () => {
+describe("lost messages are retransmitted", () => {
   it.each(["prepare", "promise", "accept", "accepted", "heartbeat"] as const)("%s", (type) => {
     const cluster = new LogCoreCluster(3);
     let lost = 0;
@@ -451,7 +451,7 @@ describe("what was lost is sent again", () => {
 });
 
 describe("a stable leader", () => {
-  it("is not deposed by a node that was cut off and comes back", () => {
+  it("is not deposed by a node that returns from a partition", () => {
     const cluster = led();
     const { promised } = cluster.acceptor("n1");
     cluster.connect(isolated("n3"));
@@ -462,14 +462,14 @@ describe("a stable leader", () => {
     expect(cluster.acceptor("n1").promised).toEqual(promised);
   });
 
-  it("that hears no quorum steps down", () => {
+  it("steps down when no quorum responds", () => {
     const cluster = led();
     cluster.connect(isolated("n1"));
     cluster.run(300);
     expect(cluster.core("n1").role).not.toBe("leader");
   });
 
-  it("knows as decided what its state machine had applied before it started", () => {
+  it("treats the slots that its state machine applied before a restart as decided", () => {
     const cluster = led();
     for (const text of ["a", "b"]) cluster.propose("n1", text);
     cluster.run(50);
@@ -480,7 +480,7 @@ describe("a stable leader", () => {
     expect(cluster.acceptor("n1").decided).toBe(decided);
   });
 
-  it("tells at once what is decided, also when nothing else is to be sent", () => {
+  it("announces decided slots immediately, even with nothing else to send", () => {
     const cluster = led();
     cluster.propose("n1", "a");
     cluster.settle();
@@ -498,7 +498,7 @@ describe("a stable leader", () => {
     expect(cluster.appliedBy("n2")).toHaveLength(20);
   });
 
-  it("of a round is the only one: an acceptor promises one ballot a round", () => {
+  it("is the only leader of its round, because an acceptor promises one ballot per round", () => {
     const cluster = new LogCoreCluster(3);
     const ballot = { round: 3, node: "n1", incarnation: 1 };
     const rival = { round: 3, node: "n2", incarnation: 1 };

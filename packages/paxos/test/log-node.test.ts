@@ -3,7 +3,7 @@ import type { ReplicationError } from "@quorate/replication";
 import { Ledger } from "@quorate/replication/compliance";
 import { FileSystemError } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
-import { memberCases } from "@quorate/test-kit/log-cases";
+import { memberCases, membershipSafetyCases } from "@quorate/test-kit/log-cases";
 import { describe, expect, it } from "vitest";
 import { VirtualPaxosCluster } from "./log-virtual-cluster.ts";
 
@@ -19,9 +19,10 @@ function started(size: number, options: object = {}): Promise<Cluster> {
 }
 
 memberCases((options) => started(3, options));
+membershipSafetyCases((options) => started(3, options));
 
-describe("a node of the log", () => {
-  it("a failed fsync is fatal: it says so, and answers nothing more", async () => {
+describe("a Multi-Paxos node", () => {
+  it("reports a failed fsync and stops serving", async () => {
     const cluster = await started(3);
     const failing = await cluster.leader();
     await propose(cluster, failing, "before");
@@ -40,7 +41,7 @@ describe("a node of the log", () => {
     await cluster.stop();
   });
 
-  it("everything acknowledged is there after all nodes lost power at once", async () => {
+  it("keeps every acknowledged command when all nodes lose power together", async () => {
     const cluster = await started(3);
     const first = await cluster.leader();
     for (let at = 0; at < 50; at++) await propose(cluster, first, `${at}`);
@@ -56,11 +57,11 @@ describe("a node of the log", () => {
     await cluster.stop();
   });
 
-  it("a node whose disk was emptied does not vote, says so, and is taken back", async () => {
+  it("does not vote after its disk is wiped, until it is added again", async () => {
     const cluster = await started(3);
     const first = await cluster.leader();
     await propose(cluster, first, "a");
-    await cluster.pass(1_000); // its voters are bound to their data
+    await cluster.pass(1_000); // The leader pins the voters to their data.
     const victim = cluster.members.find((member) => member !== first)!;
     await victim.stop();
     const again = await cluster.boot(victim.name, new MemoryFileSystem());
@@ -78,11 +79,15 @@ describe("a node of the log", () => {
     [{ voters: ["n1", "n1"] }, "voter names must be unique"],
     [{ window: 0 }, "window"],
     [{ window: 100_000 }, "window"],
+    [{ window: "64" }, "window"],
+    [{ voters: "n1" }, "voters"],
+    [{ bootstrap: "false" }, "bootstrap"],
+    [{ bootstrapp: false }, 'did you mean "bootstrap"'],
     [{ directory: "" }, "directory"],
     [{ electionTimeoutMs: 10, heartbeatMs: 10 }, "electionTimeoutMs"],
     [{ group: "a/b" }, "group"],
     [{ maxUncommittedBytes: 2 ** 30 }, "maxUncommittedBytes"],
-  ])("refuses %j by name", async (options, name) => {
+  ])("rejects %j and names the option", async (options, name) => {
     const error = await started(1, options).catch((reason: unknown) => reason);
     expect(error).toMatchObject({ code: "invalid-option" });
     expect((error as Error).message).toContain(name);

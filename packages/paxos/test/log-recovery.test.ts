@@ -21,8 +21,12 @@ recoveryCases({
 });
 
 const N1 = {
-  ...{ directory: "/n1", nodeId: "n1", voters: ["n1", "n2", "n3"] },
-  ...{ window: 8, bootstrap: true, segmentBytes: 4_096 },
+  directory: "/n1",
+  nodeId: "n1",
+  voters: ["n1", "n2", "n3"],
+  window: 8,
+  bootstrap: true,
+  segmentBytes: 4_096,
 };
 const OLD: Ballot = { round: 2, node: "n2", incarnation: 5 };
 const NEW: Ballot = { ...OLD, round: nextEra(OLD.round, seededRandom("era")) + 1 };
@@ -32,7 +36,7 @@ function accepted(first: number, ...texts: string[]): AcceptedRecord {
   return { kind: "accepted", ballot: OLD, first, entries, decided: 0 };
 }
 
-/** Of a node that has accepted three slots, and one more behind a gap. */
+/** Returns the disk of a node that has accepted three slots, and one more after a gap. */
 async function diskOfN1(): Promise<MemoryFileSystem> {
   const disk = new MemoryFileSystem();
   const storage = new LogWalStorage(N1, disk, seededRandom("n1"));
@@ -43,7 +47,7 @@ async function diskOfN1(): Promise<MemoryFileSystem> {
 }
 
 describe("recoverPaxosLog", () => {
-  it("leaves the old state or the new one, without what stands behind a gap, wherever a crash comes", async () => {
+  it("is atomic under crashes, and drops the slots after a gap", async () => {
     await crashAtEachStep(
       diskOfN1,
       (fileSystem) => recoverPaxosLog({ directory: "/n1", nodeId: "n1" }, { fileSystem }),
@@ -53,7 +57,9 @@ describe("recoverPaxosLog", () => {
         const slots = log.accepted(1).map(({ slot }) => slot);
         if (!survivor) {
           expect({ slots, decided, promised }).toEqual({
-            ...{ slots: [1, 2, 3, 5], decided: 0, promised: OLD },
+            slots: [1, 2, 3, 5],
+            decided: 0,
+            promised: OLD,
           });
           return false;
         }
@@ -64,7 +70,7 @@ describe("recoverPaxosLog", () => {
     );
   });
 
-  it("refuses what is not the data of that node, and changes nothing", async () => {
+  it("rejects another node's data or an empty directory, and changes nothing", async () => {
     const disk = await diskOfN1();
     const options = { directory: "/n1", nodeId: "n1" };
     const dependencies = { fileSystem: disk };
@@ -73,15 +79,17 @@ describe("recoverPaxosLog", () => {
       await expect(recovery).rejects.toMatchObject({ code: "wrong-directory" });
     }
     expect(await recoverPaxosLog(options, dependencies)).toEqual({
-      ...{ last: { index: 3, term: 2 }, voters: N1.voters, isChanged: true },
+      last: { index: 3, term: 2 },
+      voters: N1.voters,
+      isChanged: true,
     });
   });
 });
 
-describe("an acceptor, when the cluster was recovered", () => {
+describe("an acceptor in a recovered cluster", () => {
   const heartbeat: LogMessage = { type: "heartbeat", ballot: NEW, decided: 0, readRound: 0 };
 
-  it("neither promises nor accepts, if it has data from before", () => {
+  it("neither promises nor accepts if its data predates the recovery", () => {
     const cluster = new LogCoreCluster(3);
     cluster.disk("n1").promised = OLD;
     cluster.boot("n1");
@@ -96,14 +104,14 @@ describe("an acceptor, when the cluster was recovered", () => {
     }
   });
 
-  it("has no vote because it began the log, if it has no data", () => {
+  it("loses its initial vote if it has no data", () => {
     const core = new LogCoreCluster(3).core("n1");
     expect(core.server.isVoter).toBe(true);
     core.receive("n2", heartbeat);
     expect(core.server).toMatchObject({ isVoter: false, term: NEW.round });
   });
 
-  it("tells a node from before of it, and nothing of what is decided", () => {
+  it("reports the recovery to an outdated node, without sending it entries", () => {
     const cluster = new LogCoreCluster(3);
     const disk = cluster.disk("n1");
     const [entry] = accepted(1, "a").entries;

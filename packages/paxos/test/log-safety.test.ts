@@ -11,7 +11,7 @@ describe.each([
   { tags: "long" },
   (target, seeds) => {
     it.each(["safety", "liveness"] as const)(
-      `one entry a slot for ever, one leader a round, fresh reads, progress; %s (${seeds} seeds)`,
+      `keeps one entry per slot and one leader per round, reads fresh state and makes progress: %s (${seeds} seeds)`,
       async (mode) => {
         let chosen = 0;
         for (let seed = 1; seed <= seeds; seed++) {
@@ -19,19 +19,19 @@ describe.each([
           expect(failure, `pnpm sim ${target.name} --seed ${seed} --mode ${mode}`).toBeUndefined();
           chosen += coverage["entries chosen"]!;
         }
-        // A run in which nothing is chosen would show nothing.
+        // Runs that choose nothing would prove nothing.
         expect(chosen).toBeGreaterThan(seeds * 10);
       },
     );
   },
 );
 
-describe("seeds that failed once", () => {
+describe("regression seeds", () => {
   it.each([
-    ["a leader that promises itself late leads all the same", members, 989, "liveness"],
-    ["a promise that is pulled goes on from what is not decided", members, 575, "liveness"],
-    ["one that was voted out tells what it knows", members, 168, "safety"],
-    ["a message of more than its first guess of memory", nodes, 36, "safety"],
+    ["a leader whose own promise arrives late still leads", members, 989, "liveness"],
+    ["a chunked promise continues at the first undecided slot", members, 575, "liveness"],
+    ["a removed node passes on its decided slots", members, 168, "safety"],
+    ["a message outgrows its initial buffer", nodes, 36, "safety"],
   ] as const)("%s", async (_, target, seed, mode) => {
     const { failure } = await target.run(seed, { mode });
     expect(failure).toBeUndefined();

@@ -19,7 +19,7 @@ const HIGH: Ballot = { round: 2, node: "n1", incarnation: 9 };
 interface Opened {
   readonly storage: LogWalStorage;
   readonly found: RecoveredNode;
-  /** What was accepted, as "slot:round:text". */
+  /** The accepted slots, as "slot:round:text". */
   readonly accepted: readonly string[];
 }
 
@@ -61,8 +61,8 @@ async function* chunks(text: string): AsyncIterable<Uint8Array> {
   yield new TextEncoder().encode(text);
 }
 
-describe("the log of an acceptor on its disk", () => {
-  it("what was persisted is there after a crash", async () => {
+describe("LogWalStorage", () => {
+  it("keeps persisted records across a crash", async () => {
     const disk = new MemoryFileSystem();
     const { storage } = await opened(disk);
     await storage.persist(write(promised(LOW), accepted(LOW, 1, ["a", "b"])));
@@ -73,7 +73,7 @@ describe("the log of an acceptor on its disk", () => {
     expect(again.accepted).toEqual(["1:1:a", "2:1:b"]);
   });
 
-  it("accepting a ballot has promised it", async () => {
+  it("treats an accepted ballot as promised", async () => {
     const disk = new MemoryFileSystem();
     const { storage } = await opened(disk);
     await storage.persist(write(promised(LOW), accepted(HIGH, 1, ["a"])));
@@ -81,7 +81,7 @@ describe("the log of an acceptor on its disk", () => {
     expect((await opened(disk)).found.promised).toEqual(HIGH);
   });
 
-  it("what was accepted later takes the place of the earlier, and gaps stay gaps", async () => {
+  it("replaces earlier entries with later ones, and preserves gaps", async () => {
     const disk = new MemoryFileSystem();
     const { storage } = await opened(disk);
     await storage.persist(write(accepted(LOW, 1, ["a", "b", "c"]), accepted(LOW, 5, ["e"])));
@@ -90,7 +90,7 @@ describe("the log of an acceptor on its disk", () => {
     expect((await opened(disk)).accepted).toEqual(["1:1:a", "2:2:B", "3:1:c", "5:1:e"]);
   });
 
-  it("each start is another life of the same birth", async () => {
+  it("keeps the storage ID and increments the incarnation at each start", async () => {
     const disk = new MemoryFileSystem();
     const first = (await opened(disk)).found.identity;
     disk.crash();
@@ -98,7 +98,7 @@ describe("the log of an acceptor on its disk", () => {
     expect(second).toEqual({ ...first, incarnation: first.incarnation + 1 });
   });
 
-  it("an emptied disk is another birth, and one that was not begun does not vote", async () => {
+  it("gives a wiped disk a new storage ID, and no vote without bootstrap", async () => {
     const first = (await opened(new MemoryFileSystem())).found.identity;
     const storage = new LogWalStorage(
       { ...NODE, bootstrap: false },
@@ -111,39 +111,33 @@ describe("the log of an acceptor on its disk", () => {
     expect(identity.birth).not.toBe(first.birth);
   });
 
-  it(
-    "a torn record is not read as never promised: what was acknowledged is there",
-    { tags: "long" },
-    async () => {
-      await fc.assert(
-        fc.asyncProperty(fc.nat(), fc.nat({ max: 5 }), async (seed, acknowledged) => {
-          const disk = new MemoryFileSystem();
-          const { storage } = await opened(disk, { segmentBytes: 4_096 });
-          const writes: Promise<unknown>[] = [];
-          for (let round = 1; round <= 6; round++) {
-            const ballot = { ...LOW, round };
-            const done = storage.persist(
-              write(promised(ballot), accepted(ballot, 1, [`v${round}`])),
-            );
-            if (round <= acknowledged) await done;
-            else writes.push(done.catch(() => {}));
-          }
-          disk.crash(seededRandom(seed));
-          await Promise.all(writes);
-          const { found, accepted: values } = await opened(disk, { segmentBytes: 4_096 });
-          expect(found.promised.round).toBeGreaterThanOrEqual(acknowledged);
-          if (acknowledged > 0) {
-            expect(Number(values[0]!.split(":")[1])).toBeGreaterThanOrEqual(acknowledged);
-            expect(values[0]).toMatch(/^1:(\d):v\1$/);
-          }
-        }),
-        { numRuns: 50 },
-      );
-    },
-  );
+  it("keeps every acknowledged promise after a torn write", { tags: "long" }, async () => {
+    await fc.assert(
+      fc.asyncProperty(fc.nat(), fc.nat({ max: 5 }), async (seed, acknowledged) => {
+        const disk = new MemoryFileSystem();
+        const { storage } = await opened(disk, { segmentBytes: 4_096 });
+        const writes: Promise<unknown>[] = [];
+        for (let round = 1; round <= 6; round++) {
+          const ballot = { ...LOW, round };
+          const done = storage.persist(write(promised(ballot), accepted(ballot, 1, [`v${round}`])));
+          if (round <= acknowledged) await done;
+          else writes.push(done.catch(() => {}));
+        }
+        disk.crash(seededRandom(seed));
+        await Promise.all(writes);
+        const { found, accepted: values } = await opened(disk, { segmentBytes: 4_096 });
+        expect(found.promised.round).toBeGreaterThanOrEqual(acknowledged);
+        if (acknowledged > 0) {
+          expect(Number(values[0]!.split(":")[1])).toBeGreaterThanOrEqual(acknowledged);
+          expect(values[0]).toMatch(/^1:(\d):v\1$/);
+        }
+      }),
+      { numRuns: 50 },
+    );
+  });
 
   it(
-    "a damaged record before the end is reported, and nothing is changed",
+    "reports a corrupt record before the tail, and changes nothing",
     { tags: "long" },
     async () => {
       const disk = new MemoryFileSystem();
@@ -164,7 +158,7 @@ describe("the log of an acceptor on its disk", () => {
     },
   );
 
-  it("a snapshot takes the place of slots, and of no promise and no later slot", async () => {
+  it("keeps the promise and later slots when it compacts", async () => {
     const disk = new MemoryFileSystem();
     const { storage } = await opened(disk, { segmentBytes: 512 });
     await storage.persist(write(promised(HIGH)));
@@ -183,7 +177,7 @@ describe("the log of an acceptor on its disk", () => {
     expect(values).toHaveLength(40);
   });
 
-  it("entries can be read again, as they were accepted last, until they are compacted", async () => {
+  it("reads the last accepted entry of each slot until it is compacted", async () => {
     const disk = new MemoryFileSystem();
     const small = { segmentBytes: 512 };
     const { storage } = await opened(disk, small);
@@ -203,7 +197,7 @@ describe("the log of an acceptor on its disk", () => {
     expect(await read(again, 7, 7)).toBe("G");
   });
 
-  it("decided slots that are not there are damage: the snapshot that had them is gone", async () => {
+  it("reports missing decided slots as corruption", async () => {
     const disk = new MemoryFileSystem();
     const { storage } = await opened(disk);
     await storage.persist(write(accepted(LOW, 10, ["j"], 9)));
@@ -211,7 +205,7 @@ describe("the log of an acceptor on its disk", () => {
     await expect(opened(disk)).rejects.toMatchObject({ code: "damaged" });
   });
 
-  it("the directory of another node, other voters or another window is refused by name", async () => {
+  it("rejects a directory of another node, other voters or another window", async () => {
     const disk = new MemoryFileSystem();
     await opened(disk);
     for (const [options, message] of [

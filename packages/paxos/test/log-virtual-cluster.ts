@@ -7,7 +7,7 @@ import {
   type PaxosLogOptions,
 } from "../src/log/index.ts";
 
-/** Multi-Paxos nodes on a virtual clock, a network in memory, and disks in memory. */
+/** Multi-Paxos nodes with a virtual clock and an in-memory network and disks. */
 export class VirtualPaxosCluster<S extends StateMachine> extends VirtualCluster<
   S,
   PaxosLogNode<S>
