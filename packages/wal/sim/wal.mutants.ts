@@ -58,6 +58,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "corruption of durable batches is mistaken for a torn tail and discarded",
+      firstSeed: 3_100,
       file: `${SRC}/torn-tail.ts`,
       original: "if (header && header.number > batchNumber)",
       planted: "if (header && header.number > Infinity)",
@@ -71,7 +72,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "the last batch is not sealed on close: its corruption is mistaken for a torn write",
-      firstSeed: 44,
+      firstSeed: 179,
       file: `${SRC}/log-writer.ts`,
       original: "async finish(): Promise<void> {\n    await this.#seal();",
       planted: "async finish(): Promise<void> {",
