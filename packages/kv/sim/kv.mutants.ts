@@ -18,12 +18,12 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a write whose outcome is unknown is called rejected",
       file: `${CLIENT}/write-task.ts`,
-      original: "return this.#maybeTaken ? unknown(end.reason) : notTaken(end);",
-      planted: "return notTaken(end);",
+      original: "return this.#maybeTaken ? unknown(end.reason) : notAccepted(end);",
+      planted: "return notAccepted(end);",
     },
     {
       bug: "reads are answered from any node's state, unconfirmed",
-      file: "packages/kv/src/read-together.ts",
+      file: "packages/kv/src/read-batcher.ts",
       original: "consistency: this.#consistency,",
       planted: 'consistency: "stale" as const,',
     },

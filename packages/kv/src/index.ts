@@ -1,6 +1,7 @@
 /**
  * An ordered, replicated key-value store with etcd's revisions and transactions, and its client:
- * `KvStateMachine` behind a `ReplicatedLog` on each node, `serveKv` in front of it, `createKvClient`
+ * `KvStateMachine` behind a `ReplicatedLog` on each node, `serveKv` in front of it,
+ * `createKvClient`
  * anywhere.
  *
  * @example
@@ -15,7 +16,13 @@
  *
  * @packageDocumentation
  */
-export { createKvClient, type KvClient, type KvClientDependencies } from "./client/kv-client.ts";
+export type { CacheChange, CacheOptions, CacheState, KvCache } from "./client/cache/kv-cache.ts";
+export {
+  createKvClient,
+  type ExtendedKvClient,
+  type KvClient,
+  type KvClientDependencies,
+} from "./client/kv-client.ts";
 export type {
   DeleteOptions,
   PutOptions,
@@ -27,8 +34,18 @@ export type { CallOptions, KvClientOptions } from "./client/client-options.ts";
 export type * from "./client/write-outcome.ts";
 export type { KvLease } from "./client/lease/client-lease.ts";
 export type { GrantLeaseOptions } from "./client/lease/client-leases.ts";
-export type { KvWatch, WatchBatch, WatchOptions } from "./client/watch/kv-watch.ts";
-export { serveKv, type ServeKvDependencies, type ServeKvOptions } from "./serve-kv.ts";
+export type {
+  ExtendedKvWatch,
+  KvWatch,
+  WatchBatch,
+  WatchOptions,
+} from "./client/watch/kv-watch.ts";
+export {
+  type KvServer,
+  serveKv,
+  type ServeKvDependencies,
+  type ServeKvOptions,
+} from "./serve-kv.ts";
 export {
   type KvMachineDependencies,
   KvStateMachine,

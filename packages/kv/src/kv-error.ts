@@ -1,31 +1,35 @@
 import { brandError, QuorateError } from "@quorate/runtime/errors";
+import { Validator } from "@quorate/runtime/options";
 
 /**
- * Why a command was refused. A closed list; in all cases it changed nothing, on any replica.
+ * The reasons why the store rejects a command. A rejected command changes no data on any replica.
  *
- * - `malformed`: the bytes are no command.
- * - `unsupported-version`: they are one of a later version of this package.
- * - `empty-key`: a key has no bytes.
- * - `duplicate-key`: a transaction writes a key twice, or puts one that it deletes.
- * - `too-many-operations`: above `MAX_OPERATIONS`, nested transactions included.
- * - `request-too-large`: above `MAX_REQUEST_BYTES`.
- * - `result-too-large`: the result would be above `MAX_RESULT_BYTES`: ask for less, with a limit.
- * - `not-a-read`: a query that would change the state.
- * - `future-revision`: a revision above the current one was to be read or compacted.
- * - `compacted`: one below the compacted one was to be read, or one not above it to be compacted.
- * - `value-provided`, `lease-provided`: a put that keeps the value or the lease also gives one.
- * - `key-not-found`: a put that keeps the value or the lease, of a key that does not exist.
- * - `lease-not-found`: no lease has this id (any more).
- * - `lease-exists`: a lease with this id was granted already.
- * - `lease-ttl-too-large`: above `MAX_LEASE_TTL_SECONDS`.
- * - `no-space`: the store is, or would be, above its quota. Deletes, reads and compaction go on;
- *   writes do once it was disarmed.
- * - `key-too-large`: above what the store's engine takes.
- * - `not-empty`: a backup was to be restored into a store that has been written to.
+ * - `malformed`: the bytes are not a valid command.
+ * - `unsupported-version`: the command was encoded by a later version of this package.
+ * - `empty-key`: a key is empty.
+ * - `duplicate-key`: a transaction puts a key twice, or both puts and deletes it.
+ * - `too-many-operations`: more than `MAX_OPERATIONS`, counting nested transactions.
+ * - `request-too-large`: the command is larger than `MAX_REQUEST_BYTES`.
+ * - `result-too-large`: the result would be larger than `MAX_RESULT_BYTES`; read it in pages with
+ *   `limit`. Also reported by a cache that would exceed its `maxBytes`.
+ * - `not-a-read`: a read-only call contains a write.
+ * - `future-revision`: the revision to read or compact is later than the current one.
+ * - `compacted`: the revision to read is before the compacted one, or the revision to compact is
+ *   not after it.
+ * - `value-provided`, `lease-provided`: a put with `ignoreValue` has a value, or a put with
+ *   `ignoreLease` has a lease.
+ * - `key-not-found`: a put with `ignoreValue` or `ignoreLease` names a key that does not exist.
+ * - `lease-not-found`: no lease has this ID. It may have expired or been revoked.
+ * - `lease-exists`: a lease with this ID already exists.
+ * - `lease-ttl-too-large`: the TTL is longer than `MAX_LEASE_TTL_SECONDS`.
+ * - `no-space`: the store is, or would be, over its quota. Deletes, reads and compaction still
+ *   work. Other writes work again after `disarm`.
+ * - `key-too-large`: the key is longer than the storage engine allows.
+ * - `not-empty`: a backup cannot be restored into a store that has been written to.
  */
 export type CommandErrorCode = (typeof COMMAND_ERROR_CODES)[number];
 
-/** In the order of their numbers in an encoded result: new ones go to the end. */
+/** The positions are the numbers in encoded results, so add new codes at the end. */
 export const COMMAND_ERROR_CODES = [
   "malformed",
   "unsupported-version",
@@ -49,22 +53,24 @@ export const COMMAND_ERROR_CODES = [
 ] as const;
 
 /**
- * Why a call failed. A closed list; how a *write* through the client ends is a `WriteOutcome`.
+ * The codes of `KvError`. A client reports the failure of a write as a `WriteOutcome` instead.
  *
- * - those of `CommandErrorCode`.
- * - `invalid-option`: an option or argument is out of its range; the message names it.
- * - `unavailable`: no node answered a read before its deadline, took a grant, or could tell a watch;
- *   `cause` has the last failure. Or an archive's server was of no use for as long as it was tried.
- * - `unknown`: a grant may have been carried out, and no answer came: then its lease runs out by itself.
- * - `lease-expired`: as far as this client knows, the lease's time is over: it could not be renewed.
- * - `overloaded`: as many calls are under way as `maxInflight` allows, or watches as a stream or lease
- *   of a client may have. Nothing was done.
- * - `refused`: an archive's server will not do it, however often it is asked; the message says what to do.
- * - `stopped`: the client was stopped, or the lease was given up by its owner.
- * - `corrupt`: bytes that a snapshot or a backup gave, or a node answered, are not what was put there.
- * - `not-found`: there is no such object, or no backup of a moment.
- * - `truncated`: a backup ends before its final mark.
- * - `wrong-part`: a part of a backup does not go on where the one before it ends.
+ * - Every `CommandErrorCode`.
+ * - `invalid-option`: an option or argument has the wrong type or range. The message names it.
+ * - `unavailable`: no node served a read, a lease grant or a watch before the deadline, or an
+ *   archive's server kept failing. `cause` is the last failure.
+ * - `unknown`: a lease grant or a restore got no reply and may have been applied. Such a lease
+ *   expires on its own.
+ * - `lease-expired`: the client could not renew the lease within its TTL.
+ * - `overloaded`: the client has `maxInflight` calls in flight, or its stream has the maximum
+ *   number
+ *   of watches. Nothing was done.
+ * - `refused`: an archive's server rejected the request permanently. The message says what to do.
+ * - `stopped`: the client or cache was stopped, or the lease was revoked by its owner.
+ * - `corrupt`: a snapshot, a backup or a node's reply contains corrupt data.
+ * - `not-found`: an archived object does not exist, or no backup covers the requested time.
+ * - `truncated`: a backup ends before its trailer.
+ * - `wrong-part`: a backup part does not start where the previous part ends.
  */
 export type KvErrorCode =
   | CommandErrorCode
@@ -80,27 +86,41 @@ export type KvErrorCode =
   | "truncated"
   | "wrong-part";
 
-/** The only error that this package throws of its own. */
+/** The error class of this package. */
 export class KvError extends QuorateError<KvErrorCode> {
   static {
     brandError(this, "KvError");
   }
 
   override readonly name = "KvError";
-  /** Of a watch that ended as `compacted`: the earliest revision that can be read and watched still. */
+  /** For a watch that failed as `compacted`: a revision from which it can read and watch again. */
   readonly compactRevision: number | undefined;
+  /**
+   * True if a watch failed or a lease was lost because the store was wiped, restored or recovered.
+   * Revisions and data read earlier do not apply to the new store.
+   */
+  readonly isStoreReplaced: boolean;
 
   constructor(
     code: KvErrorCode,
     message: string,
-    options: ErrorOptions & { readonly compactRevision?: number } = {},
+    options: ErrorOptions & {
+      readonly compactRevision?: number;
+      readonly isStoreReplaced?: boolean;
+    } = {},
   ) {
     super(code, message, options);
     this.compactRevision = options.compactRevision;
+    this.isStoreReplaced = options.isStoreReplaced ?? false;
   }
 }
 
-/** The code if `error` says why a command is refused, else undefined. */
+/** Validates this package's options and arguments, and throws `invalid-option`. */
+export const validate: Validator = new Validator(
+  (message) => new KvError("invalid-option", message),
+);
+
+/** Returns the error's code if it is a `CommandErrorCode`, and otherwise undefined. */
 export function commandErrorCode(error: unknown): CommandErrorCode | undefined {
   if (!(error instanceof KvError)) return undefined;
   return COMMAND_ERROR_CODES.find((code) => code === error.code);

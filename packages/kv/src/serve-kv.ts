@@ -4,156 +4,207 @@ import {
   type ReplicatedLog,
   ReplicationError,
 } from "@quorate/replication";
-import { type Clock, systemClock } from "@quorate/runtime";
-import type { Transport, Unsubscribe } from "@quorate/transport";
-import { AnswerBatch, refusal } from "./answer-batch.ts";
+import { type Clock, pause, systemClock } from "@quorate/runtime";
+import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import type { Transport } from "@quorate/transport";
+import { ReplyBatch, errorReply } from "./reply-batch.ts";
 import { serveExports } from "./backup/serve-exports.ts";
-import { KvError } from "./kv-error.ts";
+import { validate } from "./kv-error.ts";
 import type { KvStateMachine } from "./kv-state-machine.ts";
 import { type KeepAlivesOutcome, LeaseKeeper } from "./lease/lease-keeper.ts";
-import { encodeAnswers } from "./protocol/answer-codec.ts";
-import type { Answer, Request } from "./protocol/protocol.ts";
+import { encodeReplies } from "./protocol/reply-codec.ts";
+import { type Reply, MAX_REPLY_BYTES, type Request } from "./protocol/protocol.ts";
 import { decodeRequests } from "./protocol/request-codec.ts";
-import { exportsOf, protocolOf } from "./protocol/store-protocol.ts";
-import { ReadTogether } from "./read-together.ts";
+import { identityOf } from "./protocol/store-identity.ts";
+import { exportsOf, protocolOf, STORE_NAME } from "./protocol/store-protocol.ts";
+import { ReadBatcher } from "./read-batcher.ts";
 import { WatchHub } from "./watch/watch-hub.ts";
 import { WatchServer } from "./watch/watch-server.ts";
 
-/** Far below what a frame may have, which is for the ids of watches, too. */
+/** Well below the frame limit, because a frame also carries watch IDs. */
 const MAX_WATCH_MESSAGE_BYTES = 4_194_304;
+/** How long `stop` waits for requests in flight. */
+const DRAIN_TIMEOUT_MS = 5_000;
 
-/** How a store is served. */
+/** Options for `serveKv`. */
 export interface ServeKvOptions {
   /**
-   * The name of the store, of 1 to 64 letters, digits, dots, underscores and hyphens, when a
-   * transport serves several; its clients are given the same.
+   * Name of the store, needed if one transport serves several. It consists of 1 to 64 letters,
+   * digits, dots, underscores and hyphens. Clients must use the same name.
    *
    * @default no name
    */
   readonly store?: string;
   /**
-   * About how many bytes of events a message to a watch may have, from 1 to 4,194,304: a revision above
-   * it comes in fragments, each of at least one event.
+   * Approximate maximum size of the events in one watch message, from 1 to 4,194,304 bytes. A
+   * larger
+   * revision is split into fragments of at least one event each.
    *
    * @default 1_048_576
    */
   readonly watchMessageBytes?: number;
 }
 
-/** What serving needs from outside; each has a default. */
+/** Dependencies of `serveKv`. All are optional. */
 export interface ServeKvDependencies {
   /** @default systemClock */
   readonly clock?: Clock;
   /**
-   * Counts the leases of this node's store; who brings one stops it. There must be one a node, since
-   * one that hears no keep-alives would revoke what another renews.
+   * Tracks lease expiry. If you pass one, you must stop it. A node must have only one keeper per
+   * store: a second one would receive no keep-alives and revoke live leases.
    *
-   * @default one of its own
+   * @default a new keeper, stopped with the server
    */
   readonly leases?: LeaseKeeper;
   /**
-   * Has the watches of this node's store; who brings one stops it.
+   * Delivers the store's changes to watches. If you pass one, you must stop it.
    *
-   * @default one of its own
+   * @default a new hub, stopped with the server
    */
   readonly watches?: WatchHub;
 }
 
-/** What answers the requests of one store. */
+/** The result of `serveKv`. */
+export interface KvServer extends AsyncDisposable {
+  /** Same as `stop`, but does not wait. */
+  (): void;
+  /**
+   * Stops accepting requests and closes the watch streams, whose clients resume on other nodes.
+   * Resolves when the requests in flight have their replies, or after 5 s. Stop the log and the
+   * transport afterwards.
+   */
+  stop(): Promise<void>;
+}
+
+const RULES: OptionRules<ServeKvOptions> = {
+  store: critical(STORE_NAME, ["name", "storeName"]),
+  watchMessageBytes: is.number({ min: 1, max: MAX_WATCH_MESSAGE_BYTES }),
+};
+const LOG = is.object("a replicated log", ["propose", "openSession", "read", "status"]);
+const MACHINE = is.object("a KvStateMachine", ["query", "listen"]);
+const TRANSPORT = is.object("a Transport", ["onRequest", "onStream"]);
+
+/** The parts that handle one store's requests. */
 interface Served {
   readonly log: ReplicatedLog<KvStateMachine>;
   readonly leases: LeaseKeeper;
-  readonly reads: Readonly<Record<ReadConsistency, ReadTogether>>;
+  readonly reads: Readonly<Record<ReadConsistency, ReadBatcher>>;
+  /** The replies that are still being prepared. */
+  readonly inFlight: Set<Promise<unknown>>;
 }
 
 /**
- * Answers `createKvClient` on this node, counts its leases while it leads, and tells its watches, until
- * the returned function is called. Requests that are under way then are answered still; watches go on
- * elsewhere. How many requests may be under way is for the transport and the log to bound; each ends
- * within the time that its client allows.
+ * Serves a store to `createKvClient` clients: handles their requests and watches, and expires
+ * leases
+ * while this node is the leader. The transport and the log limit the number of requests in flight,
+ * and each request ends within its client's timeout.
  *
- * @throws {TransportError} `already-handled` when this transport serves a store of that name already.
+ * @throws {TransportError} `already-handled` if the transport already serves a store of this name.
  * @throws {KvError} `invalid-option`.
  */
 export function serveKv(
   log: ReplicatedLog<KvStateMachine>,
   transport: Transport,
-  { store, watchMessageBytes = 1_048_576 }: ServeKvOptions = {},
+  options?: ServeKvOptions,
   { clock = systemClock, leases, watches }: ServeKvDependencies = {},
-): Unsubscribe {
+): KvServer {
+  validate.argument("log", log, LOG);
+  validate.argument("log.machine", log.machine, MACHINE);
+  validate.argument("transport", transport, TRANSPORT);
+  const { store, watchMessageBytes = 1_048_576 } = validate.options("serveKv", options, RULES);
   const protocol = protocolOf(store);
-  if (!(watchMessageBytes >= 1 && watchMessageBytes <= MAX_WATCH_MESSAGE_BYTES)) {
-    const rule = `watchMessageBytes must be from 1 to ${MAX_WATCH_MESSAGE_BYTES}`;
-    throw new KvError("invalid-option", `${rule}, not ${watchMessageBytes}`);
-  }
   const keeper = leases ?? new LeaseKeeper(log, log.machine, { clock });
   const hub = watches ?? new WatchHub(log.machine);
   const reads = {
-    linearizable: new ReadTogether(log, "linearizable"),
-    stale: new ReadTogether(log, "stale"),
+    linearizable: new ReadBatcher(log, "linearizable"),
+    stale: new ReadBatcher(log, "stale"),
   };
-  const served = { log, leases: keeper, reads };
-  const watching = new WatchServer(log, hub, { clock, maxMessageBytes: watchMessageBytes });
-  const ends: (() => void)[] = [];
-  if (!leases) ends.push(() => keeper.stop());
-  if (!watches) ends.push(() => hub.stop());
-  ends.push(() => watching.stop());
-  const end = (): void => {
-    for (const each of ends.splice(0)) each();
+  const served: Served = { log, leases: keeper, reads, inFlight: new Set() };
+  const watchServer = new WatchServer(log, hub, { clock, maxMessageBytes: watchMessageBytes });
+  const cleanups: (() => void)[] = [];
+  if (!leases) cleanups.push(() => keeper.stop());
+  if (!watches) cleanups.push(() => hub.stop());
+  cleanups.push(() => watchServer.stop());
+  const close = (): void => {
+    for (const cleanup of cleanups.splice(0)) cleanup();
   };
   try {
-    ends.push(transport.onRequest(protocol, (_from, message) => answered(served, message)));
-    ends.push(transport.onStream(protocol, (_from, stream) => watching.serve(stream)));
-    ends.push(serveExports(log, transport, exportsOf(protocol)));
+    cleanups.push(transport.onRequest(protocol, (_from, bytes) => handleMessage(served, bytes)));
+    cleanups.push(transport.onStream(protocol, (_from, stream) => watchServer.serve(stream)));
+    cleanups.push(serveExports(log, transport, exportsOf(protocol)));
   } catch (error) {
-    end();
+    close();
     throw error;
   }
-  return end;
+  const stop = (): Promise<void> => {
+    close();
+    return pause(clock, DRAIN_TIMEOUT_MS, [], Promise.allSettled(served.inFlight));
+  };
+  return Object.assign(close, { stop, [Symbol.asyncDispose]: stop });
 }
 
-function answered(served: Served, message: Uint8Array): Promise<Uint8Array> | Uint8Array {
+function handleMessage(served: Served, message: Uint8Array): Promise<Uint8Array> | Uint8Array {
   try {
-    const { maxAnswerBytes, requests } = decodeRequests(message);
-    const answers = new AnswerBatch(requests.length, maxAnswerBytes);
-    for (let at = 0; at < requests.length; at++) answer(served, requests[at]!, answers, at);
-    return answers.whole.then((all) => encodeAnswers(all, maxAnswerBytes));
+    const { version, maxReplyBytes, requests } = decodeRequests(message);
+    const maxBytes = Math.min(maxReplyBytes, MAX_REPLY_BYTES);
+    const replies = new ReplyBatch(requests.length, maxBytes);
+    for (let at = 0; at < requests.length; at++) dispatch(served, requests[at]!, replies, at);
+    const encoded = replies.complete.then((all) => {
+      const isConfirmed = all.some((each, at) => involvedQuorum(requests[at]!, each));
+      const store = isConfirmed ? identityOf(served.log) : undefined;
+      return encodeReplies(all, maxBytes, version, store);
+    });
+    const untrack = (): void => void served.inFlight.delete(encoded);
+    served.inFlight.add(encoded);
+    encoded.then(untrack, untrack);
+    return encoded;
   } catch (error) {
-    const why = refusal(error);
-    if (!why) throw error;
-    return encodeAnswers([why], 0);
+    const reply = errorReply(error);
+    if (!reply) throw error;
+    return encodeReplies([reply], 0);
   }
 }
 
-// Neither proposals nor reads are given the request's signal: they end by their timeout, and a
-// listener each would cost more than the few that are given up earlier.
-function answer(served: Served, request: Request, answers: AnswerBatch, at: number): void {
+/**
+ * Whether a quorum confirmed the reply. Only then may it carry the store's identity: a node left
+ * over from a replaced store can still serve stale reads, and must not make clients drop leases.
+ */
+function involvedQuorum(request: Request, { kind }: Reply): boolean {
+  if (request.kind === "read") return kind === "value" && request.consistency === "linearizable";
+  return kind !== "rejected" && kind !== "unknown" && kind !== "unreadable" && kind !== "refused";
+}
+
+// Proposals and reads do not get the request's abort signal. They end by their timeout, and a
+// listener for each would cost more than aborting a few of them early would save.
+function dispatch(served: Served, request: Request, replies: ReplyBatch, at: number): void {
   const { timeoutMs } = request;
   if (request.kind === "read") {
     const { command, consistency } = request;
-    return served.reads[consistency].add({ command, answers, at }, timeoutMs);
+    return served.reads[consistency].add({ command, replies, at }, timeoutMs);
   }
-  answerTo(served, request).then(
-    (each) => answers.set(at, each),
-    (error: unknown) => answers.failed(at, error),
+  handleRequest(served, request).then(
+    (each) => replies.set(at, each),
+    (error: unknown) => replies.failed(at, error),
   );
 }
 
-function answerTo(
+function handleRequest(
   { log, leases }: Served,
   request: Exclude<Request, { readonly kind: "read" }>,
-): Promise<Answer> {
+): Promise<Reply> {
   const { timeoutMs } = request;
   switch (request.kind) {
     case "propose": {
       const { sessionId, sequence, answeredBelow, command } = request;
       const session = { sessionId, sequence, answeredBelow };
-      return log.propose(command, { session, timeoutMs }).then(proposed);
+      return log.propose(command, { session, timeoutMs }).then(proposalReply);
     }
-    case "open-session":
-      return log.openSession({ timeoutMs }).then(opened);
+    case "open-session": {
+      const { nonce } = request;
+      return log.openSession({ timeoutMs, ...(nonce > 0 && { nonce }) }).then(sessionReply);
+    }
     case "keep-alive":
-      return leases.keepAliveMany(request.leases, { timeoutMs }).then(kept);
+      return leases.keepAliveMany(request.leases, { timeoutMs }).then(keepAliveReply);
     case "time-to-live":
       return read(log, timeoutMs, () => timeToLive(log, leases, request.lease));
     case "leases":
@@ -164,39 +215,39 @@ function answerTo(
 async function read(
   log: ReplicatedLog<KvStateMachine>,
   timeoutMs: number,
-  ask: () => Answer,
-): Promise<Answer> {
+  query: () => Reply,
+): Promise<Reply> {
   try {
-    return (await log.read(ask, { timeoutMs })).value;
+    return (await log.read(query, { timeoutMs })).value;
   } catch (error) {
     if (!(error instanceof ReplicationError) || error.code === "invalid-option") throw error;
     return { kind: "unreadable", leader: log.status().leader };
   }
 }
 
-function kept(outcome: KeepAlivesOutcome): Answer {
+function keepAliveReply(outcome: KeepAlivesOutcome): Reply {
   return outcome.kind === "kept" ? outcome : { kind: "unreadable", leader: outcome.leader };
 }
 
-function timeToLive(log: ReplicatedLog, leases: LeaseKeeper, id: number): Answer {
+function timeToLive(log: ReplicatedLog, leases: LeaseKeeper, id: number): Reply {
   const lease = leases.timeToLive(id);
   if (!lease) return { kind: "refused", code: "lease-not-found" };
   const { remainingMs } = lease;
-  // Only who leads knows how long it has left.
+  // Only the leader tracks the remaining time.
   if (remainingMs === undefined) return { kind: "unreadable", leader: log.status().leader };
   return { kind: "time-to-live", lease: { ...lease, remainingMs } };
 }
 
-function proposed(outcome: Outcome): Answer {
-  return outcome.kind === "committed" ? outcome : unsettled(outcome);
+function proposalReply(outcome: Outcome): Reply {
+  return outcome.kind === "committed" ? outcome : failureReply(outcome);
 }
 
-function opened(outcome: Outcome<number>): Answer {
+function sessionReply(outcome: Outcome<number>): Reply {
   if (outcome.kind === "committed") return { kind: "session", sessionId: outcome.result };
-  return unsettled(outcome);
+  return failureReply(outcome);
 }
 
-function unsettled(outcome: Exclude<Outcome, { readonly kind: "committed" }>): Answer {
+function failureReply(outcome: Exclude<Outcome, { readonly kind: "committed" }>): Reply {
   if (outcome.kind === "unknown") return outcome;
   return { kind: "rejected", reason: outcome.reason, leader: outcome.leader };
 }

@@ -10,7 +10,7 @@ import {
   version,
   withPrefix,
 } from "../src/index.ts";
-import { encodeAnswers } from "../src/protocol/answer-codec.ts";
+import { encodeReplies } from "../src/protocol/reply-codec.ts";
 import { decodeRequests } from "../src/protocol/request-codec.ts";
 import { protocolOf } from "../src/protocol/store-protocol.ts";
 import { type Mishap, TestCluster } from "./test-cluster.ts";
@@ -345,7 +345,7 @@ describe("KvClient", () => {
   it("takes garbage for a lost answer: unknown for a write, unavailable for a read", async () => {
     await begin();
     const garbler = cluster.network.transport("garbler");
-    const session = encodeAnswers([{ kind: "session", sessionId: 1 }], 0);
+    const session = encodeReplies([{ kind: "session", sessionId: 1 }], 0);
     garbler.onRequest(protocolOf(undefined), (_from, message) =>
       decodeRequests(message).requests[0]!.kind === "open-session" ? session : Uint8Array.of(1, 99),
     );

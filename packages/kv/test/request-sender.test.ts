@@ -2,14 +2,14 @@ import { VirtualClock } from "@quorate/runtime/testing";
 import { createMemoryNetwork, type Transport } from "@quorate/transport";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { createKvClient, encodeCommand, type KvClient, KvStateMachine, put } from "../src/index.ts";
-import { encodeAnswers } from "../src/protocol/answer-codec.ts";
+import { encodeReplies } from "../src/protocol/reply-codec.ts";
 import {
-  type Answer,
-  MAX_ANSWER_BYTES,
+  type Reply,
+  MAX_REPLY_BYTES,
   MAX_REQUESTS,
   type Request,
 } from "../src/protocol/protocol.ts";
-import { decodeRequests, MAX_TOGETHER_BYTES } from "../src/protocol/request-codec.ts";
+import { decodeRequests, MAX_BATCH_BYTES } from "../src/protocol/request-codec.ts";
 import { protocolOf } from "../src/protocol/store-protocol.ts";
 import { TestCluster } from "./test-cluster.ts";
 
@@ -21,7 +21,7 @@ class ShownNode {
   readonly #maxMessageBytes: number;
   readonly #started: Transport[] = [];
   /** Of answers to a message of several; undefined answers none. */
-  shorten: (answers: readonly Answer[]) => readonly Answer[] | undefined = (answers) => answers;
+  shorten: (answers: readonly Reply[]) => readonly Reply[] | undefined = (answers) => answers;
 
   constructor(maxMessageBytes: number = 16_777_216) {
     this.#maxMessageBytes = maxMessageBytes;
@@ -48,14 +48,14 @@ class ShownNode {
   }
 
   #answer(message: Uint8Array): Promise<Uint8Array> | Uint8Array {
-    const { requests, maxAnswerBytes } = decodeRequests(message);
+    const { requests, maxReplyBytes } = decodeRequests(message);
     this.messages.push(requests);
-    const all = requests.map((request): Answer => {
+    const all = requests.map((request): Reply => {
       if (request.kind !== "read") return { kind: "unreadable", leader: undefined };
       return { kind: "value", index: 1, result: this.machine.query(request.command) };
     });
     const answers = this.shorten(all);
-    return answers ? encodeAnswers(answers, maxAnswerBytes) : new Promise(() => {});
+    return answers ? encodeReplies(answers, maxReplyBytes) : new Promise(() => {});
   }
 }
 
@@ -101,12 +101,12 @@ describe("calls of one turn", () => {
     await got(keys);
     expect(node.messages.map(({ length }) => length)).toEqual([MAX_REQUESTS, 1]);
     node.messages.length = 0;
-    await got(["a", "b", "c"].map((key) => key.repeat(MAX_TOGETHER_BYTES / 2)));
+    await got(["a", "b", "c"].map((key) => key.repeat(MAX_BATCH_BYTES / 2)));
     expect(node.messages.map(({ length }) => length)).toEqual([1, 1, 1]);
   });
 
   it("are asked for again, at once, where the answer had no room for theirs", async () => {
-    const large = "v".repeat(MAX_ANSWER_BYTES / 2);
+    const large = "v".repeat(MAX_REPLY_BYTES / 2);
     node.write(...KEYS.map((key) => [key, large] as const));
     expect(await got(KEYS)).toEqual(KEYS.map(() => large));
     expect(node.messages.map(({ length }) => length)).toEqual([10, 8, 6, 4, 2]);
@@ -159,7 +159,7 @@ describe("a node", () => {
   it("asks its log once for the reads of a turn, and makes no answer that it has no room for", async () => {
     cluster = new TestCluster();
     const client = await cluster.start();
-    const value = Buffer.alloc(MAX_ANSWER_BYTES / 2, "v");
+    const value = Buffer.alloc(MAX_REPLY_BYTES / 2, "v");
     for (const key of KEYS) await cluster.settled(client.put(key, value));
     cluster.asked.length = 0;
     let queries = 0;

@@ -2,9 +2,9 @@ import fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
 import { encodeCommand, MAX_LEASE_TTL_SECONDS, put } from "../src/index.ts";
 import { COMMAND_ERROR_CODES } from "../src/kv-error.ts";
-import { decodeAnswers, encodeAnswers } from "../src/protocol/answer-codec.ts";
+import { decodeReplies, encodeReplies } from "../src/protocol/reply-codec.ts";
 import {
-  type Answer,
+  type Reply,
   CONSISTENCIES,
   REJECTION_REASONS,
   type Request,
@@ -12,8 +12,8 @@ import {
 } from "../src/protocol/protocol.ts";
 import { decodeRequests, encodeRequests } from "../src/protocol/request-codec.ts";
 import { addFrame, readFrames } from "../src/protocol/frames.ts";
-import { decodeCall, decodeNews, encodeCall, encodeNews } from "../src/protocol/watch-codec.ts";
-import type { WatchCall, WatchNews } from "../src/protocol/watch-protocol.ts";
+import { decodeCall, decodeUpdate, encodeCall, encodeUpdate } from "../src/protocol/watch-codec.ts";
+import type { WatchCall, WatchUpdate } from "../src/protocol/watch-protocol.ts";
 import { protocolOf } from "../src/protocol/store-protocol.ts";
 import { TestCluster } from "./test-cluster.ts";
 
@@ -48,7 +48,7 @@ const request: fc.Arbitrary<Request> = fc.oneof(
 );
 
 const requests = fc.record({
-  maxAnswerBytes: number,
+  maxReplyBytes: number,
   requests: fc.array(request, { minLength: 1 }),
 });
 
@@ -70,7 +70,7 @@ const call: fc.Arbitrary<WatchCall> = fc.oneof(
   fc.record({ kind: fc.constant("progress" as const), timeoutMs: number }),
 );
 
-const news: fc.Arbitrary<WatchNews> = fc.oneof(
+const news: fc.Arbitrary<WatchUpdate> = fc.oneof(
   fc.record({
     kind: fc.constant("events" as const),
     watchIds: fc.array(number),
@@ -91,7 +91,7 @@ const news: fc.Arbitrary<WatchNews> = fc.oneof(
   fc.constant({ kind: "alive" } as const),
 );
 
-const answer: fc.Arbitrary<Answer> = fc.oneof(
+const answer: fc.Arbitrary<Reply> = fc.oneof(
   fc.record({
     kind: fc.constant("kept" as const),
     renewals: fc.array(fc.oneof(ttlSeconds, fc.constantFrom("not-found", "expired"))),
@@ -125,7 +125,7 @@ describe("the protocol between client and node", () => {
     fc.assert(
       fc.property(requests, fc.array(answer), (some, others) => {
         expect(decodeRequests(encodeRequests(some))).toEqual(some);
-        expect(decodeAnswers(encodeAnswers(others, Infinity))).toEqual(others);
+        expect(decodeReplies(encodeReplies(others, Infinity))).toEqual(others);
       }),
       { numRuns: 500 },
     );
@@ -137,14 +137,18 @@ describe("the protocol between client and node", () => {
         const chunk: Uint8Array[] = [];
         for (const each of calls) addFrame(chunk, encodeCall(each));
         for (const each of told) {
-          addFrame(chunk, encodeNews(each), each.kind === "events" ? each.events : Buffer.alloc(0));
+          addFrame(
+            chunk,
+            encodeUpdate(each),
+            each.kind === "events" ? each.events : Buffer.alloc(0),
+          );
         }
         const frames: Uint8Array[] = [];
         for await (const frame of readFrames(cutInto(Buffer.concat(chunk), cut + 1))) {
           frames.push(frame);
         }
         expect(frames.slice(0, calls.length).map(decodeCall)).toEqual(calls);
-        expect(frames.slice(calls.length).map(decodeNews)).toEqual(told);
+        expect(frames.slice(calls.length).map(decodeUpdate)).toEqual(told);
       }),
     );
   });
@@ -165,8 +169,8 @@ describe("the protocol between client and node", () => {
   it("a node answers garbage with a refusal, and goes on", async () => {
     cluster = new TestCluster();
     const client = await cluster.start();
-    const ask = async (message: Uint8Array): Promise<Answer> =>
-      decodeAnswers(
+    const ask = async (message: Uint8Array): Promise<Reply> =>
+      decodeReplies(
         await cluster.settled(cluster.clientTransport.request("a", PROTOCOL, message)),
       )[0]!;
     const command = encodeCommand(put("k", "v"));
@@ -176,7 +180,7 @@ describe("the protocol between client and node", () => {
       kind: "refused",
       code: "unsupported-version",
     });
-    expect(await ask(encodeRequests({ maxAnswerBytes: 0, requests: [read] }))).toMatchObject({
+    expect(await ask(encodeRequests({ maxReplyBytes: 0, requests: [read] }))).toMatchObject({
       kind: "value",
     });
     expect(cluster.machine.machine.revision).toBe(1);

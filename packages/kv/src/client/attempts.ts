@@ -1,43 +1,44 @@
 import { Backoff, type Clock, pause, type Random } from "@quorate/runtime";
 import { type NodeId, type Transport, TransportError } from "@quorate/transport";
-import type { Answer, Request } from "../protocol/protocol.ts";
+import type { Reply, Request } from "../protocol/protocol.ts";
 import { protocolOf } from "../protocol/store-protocol.ts";
 import { Call, type Caller } from "./call.ts";
 import type { ValidatedClientOptions } from "./client-options.ts";
-import type { LeaderTracker } from "./leader-tracker.ts";
-import { type Asker, RequestSender } from "./request-sender.ts";
+import { LeaderTracker } from "./leader-tracker.ts";
+import { type ReplyHandler, RequestSender } from "./request-sender.ts";
+import type { StoreTracker } from "./store-tracker.ts";
 
-/** What is to be got done, in as many attempts as it takes. */
+/** An operation that is retried until it has a result. */
 export interface Task<R> {
-  /** Milliseconds that an attempt may take, where the client's own bound is too long. */
+  /** Timeout for one attempt, in ms. Applies if it is shorter than the client's. */
   readonly maxAttemptMs?: number;
-  /** The request of the next attempt; the node should end it within `timeoutMs`. */
+  /** Builds the request for the next attempt. The node should reply within `timeoutMs`. */
   request(timeoutMs: number): Request;
-  /** What came of it, or undefined to try again. */
-  take(answer: Answer): R | undefined;
-  /** An attempt ended without an answer. */
-  lost(error: Error): R | undefined;
+  /** Handles a reply. Returns the result, or undefined to retry. */
+  onReply(reply: Reply): R | undefined;
+  /** Handles an attempt that got no reply. Returns the result, or undefined to retry. */
+  onError(error: Error): R | undefined;
 }
 
-/** Until when a task may be tried. */
+/** When to stop retrying a task. */
 export interface Deadline {
   readonly atMs: number;
   readonly signal: AbortSignal | undefined;
 }
 
-/** Why a task was tried no more, before anything came of it. */
-export class GaveUp {
+/** The reason why a task was abandoned without a result. */
+export class Abandoned {
   readonly reason: "timeout" | "aborted" | "stopped";
-  /** How the last attempt failed, if there was one. */
-  readonly cause: Answer | Error | undefined;
+  /** The failure of the last attempt, if there was an attempt. */
+  readonly cause: Reply | Error | undefined;
 
-  constructor(reason: GaveUp["reason"], cause: Answer | Error | undefined) {
+  constructor(reason: Abandoned["reason"], cause: Reply | Error | undefined) {
     this.reason = reason;
     this.cause = cause;
   }
 }
 
-/** Makes attempts, at one node after the other, with a wait that grows between them. */
+/** Runs tasks: sends each attempt to the presumed leader, and retries with backoff. */
 export class Attempts {
   readonly #options: ValidatedClientOptions;
   readonly #clock: Clock;
@@ -49,66 +50,66 @@ export class Attempts {
   constructor(
     options: ValidatedClientOptions,
     dependencies: { transport: Transport; clock: Clock; random: Random },
-    leader: LeaderTracker,
+    store: StoreTracker,
     stopping: AbortSignal,
   ) {
     this.#options = options;
     this.#clock = dependencies.clock;
     this.#random = dependencies.random;
-    this.#leader = leader;
-    this.#sender = new RequestSender(dependencies.transport, protocolOf(options.store));
+    this.#leader = new LeaderTracker(options.nodes);
+    this.#sender = new RequestSender(dependencies, protocolOf(options.store), store);
     this.#stopping = stopping;
   }
 
-  /** The node to ask next. */
+  /** The node for the next attempt. */
   get target(): NodeId {
     return this.#leader.target;
   }
 
-  /** Attempts in a row that may follow a redirection at once. */
+  /** Maximum consecutive redirects that are followed without a delay. */
   get maxRedirects(): number {
     return this.#options.nodes().length;
   }
 
-  /** Why nothing more is to be tried, or undefined. */
-  end(deadline: Deadline, cause?: Answer | Error): GaveUp | undefined {
-    if (this.#stopping.aborted || isStopped(cause)) return new GaveUp("stopped", cause);
-    if (deadline.signal?.aborted) return new GaveUp("aborted", cause);
-    return this.#clock.now() >= deadline.atMs ? new GaveUp("timeout", cause) : undefined;
+  /** Returns the reason to stop retrying, or undefined to continue. */
+  checkDeadline(deadline: Deadline, cause?: Reply | Error): Abandoned | undefined {
+    if (this.#stopping.aborted || isStopped(cause)) return new Abandoned("stopped", cause);
+    if (deadline.signal?.aborted) return new Abandoned("aborted", cause);
+    return this.#clock.now() >= deadline.atMs ? new Abandoned("timeout", cause) : undefined;
   }
 
-  /** Tries until the deadline. */
-  begin<R extends object>(task: Task<R>, deadline: Deadline, caller: Caller<R>): void {
+  /** Starts a task and reports its result to `caller`. */
+  start<R extends object>(task: Task<R>, deadline: Deadline, caller: Caller<R>): void {
     new Call(this, task, deadline, caller).next();
   }
 
-  /** As `begin`. Rejects with what the task throws. */
-  run<R extends object>(task: Task<R>, deadline: Deadline): Promise<R | GaveUp> {
-    return new Promise((ended, failed) => this.begin(task, deadline, { ended, failed }));
+  /** Same as `start`, but returns a promise. Rejects if the task throws. */
+  run<R extends object>(task: Task<R>, deadline: Deadline): Promise<R | Abandoned> {
+    return new Promise((ended, failed) => this.start(task, deadline, { ended, failed }));
   }
 
-  /** Waits `ms`, or for `until`, but not beyond the deadline. */
+  /** Waits for `ms` or until `until` settles, but not past the deadline. */
   wait(ms: number, { atMs, signal }: Deadline, until?: Promise<unknown>): Promise<void> {
     const leftMs = Math.max(0, atMs - this.#clock.now());
     return pause(this.#clock, Math.min(ms, leftMs), [signal, this.#stopping], until);
   }
 
-  ask(node: NodeId, task: Task<unknown>, { atMs }: Deadline, asker: Asker): void {
-    // Whole milliseconds on the wire, and never none.
-    const mostMs = Math.min(this.#options.attemptTimeoutMs, task.maxAttemptMs ?? Infinity);
-    const leftMs = Math.min(mostMs, atMs - this.#clock.now());
-    this.#sender.ask(node, task.request(Math.ceil(leftMs)), asker);
+  send(node: NodeId, task: Task<unknown>, { atMs }: Deadline, handler: ReplyHandler): void {
+    const maxMs = Math.min(this.#options.attemptTimeoutMs, task.maxAttemptMs ?? Infinity);
+    const leftMs = Math.min(maxMs, atMs - this.#clock.now());
+    // The wire format needs a positive integer.
+    this.#sender.send(node, task.request(Math.max(1, Math.ceil(leftMs))), handler);
   }
 
-  /** Learns from how an attempt ended. Returns whether the next one may follow at once. */
-  moveOn(asked: NodeId, last: Answer | Error): boolean {
-    if (last instanceof Error || last.kind === "unknown") return this.#leader.rotate(asked);
-    if (last.kind === "unreadable") return this.#leader.redirect(asked, last.leader);
+  /** Picks the next node after a failed attempt. Returns whether to retry without a delay. */
+  retarget(node: NodeId, last: Reply | Error): boolean {
+    if (last instanceof Error || last.kind === "unknown") return this.#leader.rotate(node);
+    if (last.kind === "unreadable") return this.#leader.redirect(node, last.leader);
     if (last.kind !== "rejected") return false;
     switch (last.reason) {
       case "not-leader":
       case "stopped":
-        return this.#leader.redirect(asked, last.leader);
+        return this.#leader.redirect(node, last.leader);
       case "overloaded":
       case "superseded":
       case "too-large":
@@ -118,13 +119,13 @@ export class Attempts {
     }
   }
 
-  /** Of the waits between the attempts of a call. */
+  /** Creates the backoff for one call's retries. */
   backoff(): Backoff {
     return new Backoff(this.#options.retryBackoff, this.#random);
   }
 }
 
-/** This program's own transport was stopped: no attempt can succeed any more. */
-function isStopped(cause: Answer | Error | undefined): boolean {
+/** Whether the client's own transport was stopped, so that no retry can succeed. */
+function isStopped(cause: Reply | Error | undefined): boolean {
   return cause instanceof TransportError && cause.code === "stopped";
 }

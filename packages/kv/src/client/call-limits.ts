@@ -1,9 +1,9 @@
 import type { Clock } from "@quorate/runtime";
 import { KvError } from "../kv-error.ts";
 import type { Deadline } from "./attempts.ts";
-import { type CallOptions, checkedMs, type ValidatedClientOptions } from "./client-options.ts";
+import type { CallOptions, ValidatedClientOptions } from "./client-options.ts";
 
-/** How many calls are under way, how many may be, and until when one may be tried. */
+/** Limits the number of calls in flight, and computes their deadlines. */
 export class CallLimits {
   readonly #options: ValidatedClientOptions;
   readonly #clock: Clock;
@@ -15,12 +15,12 @@ export class CallLimits {
     this.#clock = clock;
   }
 
-  /** Of a call that begins now. @throws {KvError} `invalid-option`. */
+  /** Returns the deadline of a call that starts now. The options must already be validated. */
   deadline({ signal, timeoutMs = this.#options.timeoutMs }: CallOptions): Deadline {
-    return { atMs: this.#clock.now() + checkedMs("timeoutMs", timeoutMs), signal };
+    return { atMs: this.#clock.now() + timeoutMs, signal };
   }
 
-  /** False when too many are under way; else `leave` must follow. */
+  /** Takes a slot, which `leave` must release. Returns false if none is free. */
   enter(): boolean {
     if (this.#inflight >= this.#options.maxInflight) return false;
     this.#inflight++;
@@ -32,13 +32,13 @@ export class CallLimits {
     for (const resolve of this.#whenIdle.splice(0)) resolve();
   }
 
-  /** Resolves when none is under way. */
+  /** Resolves when no call is in flight. */
   idle(): Promise<void> {
     if (this.#inflight === 0) return Promise.resolve();
     return new Promise((resolve) => this.#whenIdle.push(resolve));
   }
 
-  /** Runs `call` as one of those that are under way. @throws {KvError} `overloaded`. */
+  /** Runs `call` in a slot. @throws {KvError} `overloaded`. */
   async counted<T>(call: () => Promise<T>): Promise<T> {
     if (!this.enter()) throw this.overloaded();
     try {
@@ -49,6 +49,7 @@ export class CallLimits {
   }
 
   overloaded(): KvError {
-    return new KvError("overloaded", `${this.#options.maxInflight} calls are under way already`);
+    const message = `${this.#options.maxInflight} calls are already in flight (maxInflight)`;
+    return new KvError("overloaded", message);
   }
 }

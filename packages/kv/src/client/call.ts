@@ -1,23 +1,23 @@
 import type { Backoff } from "@quorate/runtime";
 import { type NodeId, TransportError } from "@quorate/transport";
-import type { Answer } from "../protocol/protocol.ts";
-import type { Attempts, Deadline, GaveUp, Task } from "./attempts.ts";
-import type { Asker } from "./request-sender.ts";
+import type { Reply } from "../protocol/protocol.ts";
+import type { Attempts, Deadline, Abandoned, Task } from "./attempts.ts";
+import type { ReplyHandler } from "./request-sender.ts";
 
-/** Told how a call ended. */
+/** Receives the outcome of a call. */
 export interface Caller<R> {
-  ended(result: R | GaveUp): void;
-  /** What the task threw. */
+  ended(result: R | Abandoned): void;
+  /** Called with an error that the task threw. */
   failed(error: unknown): void;
 }
 
-/** A task that is being tried, until something comes of it or its time is over. */
-export class Call<R extends object> implements Asker {
+/** The retry loop of one task. It runs until there is a result or the deadline passes. */
+export class Call<R extends object> implements ReplyHandler {
   readonly #attempts: Attempts;
   readonly #task: Task<R>;
   readonly #deadline: Deadline;
   readonly #caller: Caller<R>;
-  #asked: NodeId = "";
+  #node: NodeId = "";
   #redirects = 0;
   #backoff: Backoff | undefined;
 
@@ -28,48 +28,48 @@ export class Call<R extends object> implements Asker {
     this.#caller = caller;
   }
 
-  /** Makes the next attempt; `last` is how the one before ended. */
-  next(last?: Answer | Error): void {
-    const end = this.#attempts.end(this.#deadline, last);
+  /** Makes the next attempt. `last` is the failure of the previous one. */
+  next(last?: Reply | Error): void {
+    const end = this.#attempts.checkDeadline(this.#deadline, last);
     if (end) return this.#caller.ended(end);
     const { signal } = this.#deadline;
-    this.#asked = this.#attempts.target;
-    const asker = signal ? this.#until(signal) : this;
-    this.#attempts.ask(this.#asked, this.#task, this.#deadline, asker);
+    this.#node = this.#attempts.target;
+    const handler = signal ? this.#abortable(signal) : this;
+    this.#attempts.send(this.#node, this.#task, this.#deadline, handler);
   }
 
-  answered(last: Answer | Error): void {
+  settle(last: Reply | Error): void {
     try {
-      const result = last instanceof Error ? this.#task.lost(last) : this.#task.take(last);
-      if (result === undefined) this.#again(last);
+      const result = last instanceof Error ? this.#task.onError(last) : this.#task.onReply(last);
+      if (result === undefined) this.#retry(last);
       else this.#caller.ended(result);
     } catch (error) {
       this.#caller.failed(error);
     }
   }
 
-  #again(last: Answer | Error): void {
-    // Whoever else was in the message has an answer now, so this comes to an end.
+  #retry(last: Reply | Error): void {
+    // The first request of a batch is never deferred, so this cannot loop forever.
     if (!(last instanceof Error) && last.kind === "deferred") return this.next(last);
-    // Two nodes may each hold the other for the leader: they are not asked in a circle for long.
-    const isAtOnce = this.#attempts.moveOn(this.#asked, last);
-    if (isAtOnce && this.#redirects++ < this.#attempts.maxRedirects) return this.next(last);
+    // Two nodes may each name the other as leader, so immediate redirects are limited.
+    const isImmediate = this.#attempts.retarget(this.#node, last);
+    if (isImmediate && this.#redirects++ < this.#attempts.maxRedirects) return this.next(last);
     this.#redirects = 0;
     this.#backoff ??= this.#attempts.backoff();
     void this.#attempts.wait(this.#backoff.next(), this.#deadline).then(() => this.next(last));
   }
 
-  /** Who waits for the answer no longer than until `signal` aborts. */
-  #until(signal: AbortSignal): Asker {
-    let isOver = false;
-    const answered = (last: Answer | Error): void => {
-      if (isOver) return;
-      isOver = true;
+  /** Returns a handler that stops waiting for the reply when `signal` aborts. */
+  #abortable(signal: AbortSignal): ReplyHandler {
+    let isSettled = false;
+    const settle = (last: Reply | Error): void => {
+      if (isSettled) return;
+      isSettled = true;
       signal.removeEventListener("abort", abort);
-      this.answered(last);
+      this.settle(last);
     };
-    const abort = (): void => answered(new TransportError("connection-lost", "the caller gave up"));
+    const abort = (): void => settle(new TransportError("connection-lost", "the call was aborted"));
     signal.addEventListener("abort", abort);
-    return { answered };
+    return { settle };
   }
 }

@@ -5,9 +5,9 @@ import { decodeExportAnswer, encodeExportRequest } from "../backup/export-codec.
 import { KvError } from "../kv-error.ts";
 import { addFrame, readFrames } from "../protocol/frames.ts";
 import { exportsOf, protocolOf } from "../protocol/store-protocol.ts";
-import { type CallOptions, checkedMs, type ValidatedClientOptions } from "./client-options.ts";
+import type { CallOptions, ValidatedClientOptions } from "./client-options.ts";
 
-/** Asks nodes for parts of a backup, one after the other: any of them has all, followers too. */
+/** Requests backup parts from the nodes in round-robin order. Followers can serve them too. */
 export class ClientExports {
   readonly #options: ValidatedClientOptions;
   readonly #protocol: string;
@@ -30,45 +30,49 @@ export class ClientExports {
   }
 
   async from(revision: number, { signal, timeoutMs }: CallOptions): Promise<BackupPart> {
-    const untilMs =
-      this.#clock.now() + checkedMs("timeoutMs", timeoutMs ?? this.#options.timeoutMs);
+    const untilMs = this.#clock.now() + (timeoutMs ?? this.#options.timeoutMs);
     const backoff = new Backoff(this.#options.retryBackoff, this.#random);
-    const ends = [signal, this.#stopping];
+    const signals = [signal, this.#stopping];
     for (let attempt = 1; ; attempt++) {
       const nodes = this.#options.nodes();
-      // Where all are slow, one of them is given the time that it takes.
-      const attemptMs = attempt * this.#options.attemptTimeoutMs;
-      const failure = await this.#ask(nodes[attempt % nodes.length]!, revision, attemptMs, ends);
+      // The timeout grows with each attempt, so that an export succeeds even if all nodes are slow.
+      const attemptMs = Math.ceil(attempt * this.#options.attemptTimeoutMs);
+      const failure = await this.#request(
+        nodes[attempt % nodes.length]!,
+        revision,
+        attemptMs,
+        signals,
+      );
       if (!(failure instanceof Error)) return failure;
       if (failure instanceof KvError) throw failure;
       signal?.throwIfAborted();
       if (this.#stopping.aborted) throw new KvError("stopped", "the client was stopped");
       if (this.#clock.now() >= untilMs) {
-        const why = `no node could export the store: ${failure.message}`;
-        throw new KvError("unavailable", why, { cause: failure });
+        const message = `no node could export the store: ${failure.message}`;
+        throw new KvError("unavailable", message, { cause: failure });
       }
-      await pause(this.#clock, backoff.next(), ends);
+      await pause(this.#clock, backoff.next(), signals);
     }
   }
 
-  /** The part; a `KvError` if the store refuses it, or why another node should be asked. */
-  async #ask(
+  /** Returns the part, a `KvError` if the store rejects the export, or another error to retry. */
+  async #request(
     node: NodeId,
     fromRevision: number,
     timeoutMs: number,
-    ends: readonly (AbortSignal | undefined)[],
+    signals: readonly (AbortSignal | undefined)[],
   ): Promise<BackupPart | Error> {
-    const ending = new AbortController();
-    const end = (): void => ending.abort(new Error("it was given up"));
-    for (const each of ends) each?.addEventListener("abort", end, { once: true });
+    const controller = new AbortController();
+    const end = (): void => controller.abort(new Error("the export was aborted"));
+    for (const each of signals) each?.addEventListener("abort", end, { once: true });
     const release = (): void => {
-      ending.abort();
-      for (const each of ends) each?.removeEventListener("abort", end);
+      controller.abort();
+      for (const each of signals) each?.removeEventListener("abort", end);
     };
-    /** Whoever is silent for too long is given up, which resets the stream. */
-    const within = async <T>(call: () => Promise<T>): Promise<T> => {
-      const silence = new Error(`${node} said nothing for ${timeoutMs} ms`);
-      const timer = this.#clock.setTimer(timeoutMs, () => ending.abort(silence));
+    /** Runs `call` with a timeout, which resets the stream. */
+    const withTimeout = async <T>(call: () => Promise<T>): Promise<T> => {
+      const silence = new Error(`${node} sent nothing for ${timeoutMs} ms`);
+      const timer = this.#clock.setTimer(timeoutMs, () => controller.abort(silence));
       try {
         return await call();
       } finally {
@@ -76,8 +80,8 @@ export class ClientExports {
       }
     };
     try {
-      const { signal } = ending;
-      const stream = await within(() =>
+      const { signal } = controller;
+      const stream = await withTimeout(() =>
         this.#transport.openStream(node, this.#protocol, { signal }),
       );
       const request: Uint8Array[] = [];
@@ -85,20 +89,20 @@ export class ClientExports {
       await stream.write(Buffer.concat(request));
       const frames = readFrames(stream);
       const next = async (): Promise<Uint8Array> => {
-        const { value, done } = await within(() => frames.next());
+        const { value, done } = await withTimeout(() => frames.next());
         if (!done) return value;
         throw new TransportError("stream-reset", `${node} ended the stream too early`);
       };
-      const answer = decodeExportAnswer(await next());
-      if (answer.kind === "part")
-        return { ...answer, [Symbol.asyncIterator]: () => chunks(next, release) };
+      const reply = decodeExportAnswer(await next());
+      if (reply.kind === "part")
+        return { ...reply, [Symbol.asyncIterator]: () => chunks(next, release) };
       release();
-      if (answer.kind === "unreadable") return new Error(`${node} is not up to date`);
-      const { code, compactRevision } = answer;
-      return new KvError(code, `the export was refused: ${code}`, { compactRevision });
+      if (reply.kind === "unreadable") return new Error(`${node} is not up to date`);
+      const { code, compactRevision } = reply;
+      return new KvError(code, `the store rejected the export: ${code}`, { compactRevision });
     } catch (error) {
       release();
-      // A message that is not understood: another node may be of this version.
+      // The node's message could not be decoded. Another node may run a compatible version.
       return error instanceof KvError ? new Error(`${node}: ${error.message}`) : (error as Error);
     }
   }
@@ -111,8 +115,8 @@ async function* chunks(
   try {
     for (let chunk = await next(); chunk.length > 0; chunk = await next()) yield chunk;
   } catch (error) {
-    const why = `the node that exported the store was lost: ${(error as Error).message}`;
-    throw new KvError("unavailable", why, { cause: error });
+    const message = `lost the connection to the exporting node: ${(error as Error).message}`;
+    throw new KvError("unavailable", message, { cause: error });
   } finally {
     end();
   }

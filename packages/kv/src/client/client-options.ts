@@ -1,71 +1,73 @@
 import type { BackoffOptions } from "@quorate/runtime";
+import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import type { NodeId } from "@quorate/transport";
-import { KvError } from "../kv-error.ts";
+import { validate } from "../kv-error.ts";
+import { STORE_NAME } from "../protocol/store-protocol.ts";
 
-/** How a client behaves. All fields are fixed once it is made. */
+/** Options for `createKvClient`. */
 export interface KvClientOptions {
   /**
-   * The nodes that serve the store, at least one. It finds the leader among them by itself. Where nodes come
-   * and go, a function that names those of the moment; it is asked at each attempt.
+   * The nodes that serve the store, at least one. The client finds the leader among them. If the
+   * membership changes, pass a function; the client calls it whenever it picks a node. If a later
+   * call throws or returns no nodes, the client continues with the previous list.
    */
   readonly nodes: readonly NodeId[] | (() => readonly NodeId[]);
-  /** As `serveKv` was given it on all nodes. @default no name */
+  /** Name of the store, as passed to `serveKv` on every node. @default no name */
   readonly store?: string;
   /**
-   * Milliseconds, above 0, that a call may take with all its attempts.
+   * Timeout for a call, including all its retries, in ms.
    *
    * @default 5_000
    */
   readonly timeoutMs?: number;
   /**
-   * Milliseconds, above 0, after which an attempt is given up for another, at another node.
+   * Timeout for one attempt, in ms. The client then retries on another node.
    *
    * @default 1_000
    */
   readonly attemptTimeoutMs?: number;
   /**
-   * Most calls under way at once, from 1; one more is turned away with `overloaded`.
+   * Maximum number of calls in flight. Further calls are rejected as `overloaded`.
    *
    * @default 1_024
    */
   readonly maxInflight?: number;
   /**
-   * Milliseconds, above 0, that the wait before another attempt is at most, at first. It doubles
-   * with each attempt; how much of it is waited is drawn at random.
+   * Upper bound of the random delay before the first retry, in ms. It doubles with each retry.
    *
    * @default 10
    */
   readonly firstRetryDelayMs?: number;
   /**
-   * Milliseconds, at least `firstRetryDelayMs`, that it grows to.
+   * Largest value of that bound, in ms. At least `firstRetryDelayMs`.
    *
    * @default 250
    */
   readonly maxRetryDelayMs?: number;
   /**
-   * Milliseconds, above 0, after which the node that tells this client's watches is asked how far they
-   * are: so it shows that it is not cut off, and where they would go on elsewhere.
+   * Interval between progress requests on the watch stream, in ms. They detect a partitioned node,
+   * and advance the revision at which idle watches would resume.
    *
    * @default 5_000
    */
   readonly watchProgressMs?: number;
   /**
-   * Bytes of events of one watch, from 1, that wait for its reader (one batch may be more). What comes
-   * beyond is not kept: once the reader has taken these, the watch goes on from the store's history.
+   * Maximum size of the unread events that one watch buffers, in bytes. A single batch may be
+   * larger. Further events are fetched from the store's history after the reader has caught up.
    *
    * @default 4_194_304
    */
   readonly watchBufferBytes?: number;
 }
 
-/** What each call takes. */
+/** Options that every call accepts. */
 export interface CallOptions {
-  /** Gives up waiting. */
+  /** Aborts the call. */
   readonly signal?: AbortSignal;
   /**
-   * Milliseconds, above 0, that this call may take with all its attempts.
+   * Timeout for this call, including all its retries, in ms.
    *
-   * @default the client's
+   * @default the client's `timeoutMs`
    */
   readonly timeoutMs?: number;
 }
@@ -73,45 +75,78 @@ export interface CallOptions {
 export type ValidatedClientOptions = Required<
   Omit<KvClientOptions, "nodes" | "store" | "firstRetryDelayMs" | "maxRetryDelayMs">
 > & {
+  /** Never throws, and never returns an empty list. */
   readonly nodes: () => readonly NodeId[];
   readonly retryBackoff: BackoffOptions;
   readonly store: string | undefined;
 };
 
-/** Every default filled in, every field checked; the one place where options are validated. */
-export function validated(options: KvClientOptions): ValidatedClientOptions {
+const NODES: Rule = {
+  expected: "a non-empty array of node names",
+  accepts: (value) =>
+    Array.isArray(value) && value.length > 0 && value.every(is.nonEmptyString.accepts),
+};
+
+const RULES: OptionRules<KvClientOptions> = {
+  nodes: required(is.either(NODES, is.function)),
+  store: critical(STORE_NAME, ["name", "storeName"]),
+  timeoutMs: is.positiveNumber,
+  attemptTimeoutMs: is.positiveNumber,
+  maxInflight: is.integer({ min: 1 }),
+  firstRetryDelayMs: is.positiveNumber,
+  maxRetryDelayMs: is.positiveNumber,
+  watchProgressMs: is.positiveNumber,
+  watchBufferBytes: is.number({ min: 1, max: Infinity }),
+};
+
+/** Validates the options and fills in the defaults. @throws {KvError} `invalid-option`. */
+export function validateClientOptions(options: KvClientOptions): ValidatedClientOptions {
   const {
-    nodes: given,
+    nodes,
+    store,
     timeoutMs = 5_000,
     attemptTimeoutMs = 1_000,
     maxInflight = 1_024,
-  } = options;
-  const { firstRetryDelayMs = 10, maxRetryDelayMs = Math.max(250, firstRetryDelayMs) } = options;
-  const nodes = typeof given === "function" ? given : () => given;
-  if (nodes().length === 0)
-    throw new KvError("invalid-option", "nodes must name at least one node");
-  checkedMs("timeoutMs", timeoutMs);
-  checkedMs("attemptTimeoutMs", attemptTimeoutMs);
-  checkedMs("firstRetryDelayMs", firstRetryDelayMs);
-  const watchProgressMs = checkedMs("watchProgressMs", options.watchProgressMs ?? 5_000);
-  if (!(maxRetryDelayMs >= firstRetryDelayMs && Number.isFinite(maxRetryDelayMs))) {
-    throw new KvError("invalid-option", "maxRetryDelayMs must be at least firstRetryDelayMs");
-  }
-  if (!(Number.isInteger(maxInflight) && maxInflight >= 1)) {
-    const message = `maxInflight must be a whole number from 1, not ${maxInflight}`;
-    throw new KvError("invalid-option", message);
-  }
-  const retryBackoff = { minBackoffMs: firstRetryDelayMs, maxBackoffMs: maxRetryDelayMs };
-  const bounds = { timeoutMs, attemptTimeoutMs, maxInflight, retryBackoff };
-  const { watchBufferBytes = 4_194_304 } = options;
-  if (!(watchBufferBytes >= 1)) {
-    const message = `watchBufferBytes must be from 1, not ${watchBufferBytes}`;
-    throw new KvError("invalid-option", message);
-  }
-  return { nodes, store: options.store, watchProgressMs, watchBufferBytes, ...bounds };
+    firstRetryDelayMs = 10,
+    maxRetryDelayMs = Math.max(250, firstRetryDelayMs),
+    watchProgressMs = 5_000,
+    watchBufferBytes = 4_194_304,
+  } = validate.options("createKvClient", options, RULES);
+  validate.argument("maxRetryDelayMs", maxRetryDelayMs, is.number({ min: firstRetryDelayMs }));
+  return {
+    nodes: keepingLastValid(typeof nodes === "function" ? nodes : () => nodes),
+    store,
+    timeoutMs,
+    attemptTimeoutMs,
+    maxInflight,
+    retryBackoff: { minBackoffMs: firstRetryDelayMs, maxBackoffMs: maxRetryDelayMs },
+    watchProgressMs,
+    watchBufferBytes,
+  };
 }
 
+/** Later calls happen in retry timers, where an error could not reach any caller. */
+function keepingLastValid(nodes: () => readonly NodeId[]): () => readonly NodeId[] {
+  const first = nodes();
+  validate.argument("nodes()", first, NODES);
+  let last = [...first];
+  let hasWarned = false;
+  return () => {
+    try {
+      const current = nodes();
+      validate.argument("nodes()", current, NODES);
+      last = [...current];
+    } catch (cause) {
+      const message = "the kv client's nodes() failed or returned no nodes; using the last list";
+      if (!hasWarned) process.emitWarning(new Error(message, { cause }));
+      hasWarned = true;
+    }
+    return last;
+  };
+}
+
+/** Returns `ms`. @throws {KvError} `invalid-option` unless it is finite and greater than 0. */
 export function checkedMs(name: string, ms: number): number {
-  if (ms > 0 && Number.isFinite(ms)) return ms;
-  throw new KvError("invalid-option", `${name} must be above 0, not ${ms}`);
+  validate.argument(name, ms, is.positiveNumber);
+  return ms;
 }

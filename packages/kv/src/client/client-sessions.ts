@@ -1,83 +1,89 @@
-import { type Attempts, type Deadline, GaveUp, type Task } from "./attempts.ts";
+import { type Attempts, type Deadline, Abandoned, type Task } from "./attempts.ts";
+import type { UniqueIds } from "./unique-ids.ts";
 
-/** Numbers the writes of one session, and knows below which all have been answered. */
+/** Assigns sequence numbers to a session's writes, and tracks which of them have finished. */
 class SequenceWindow {
-  readonly #answered = new Set<number>();
+  readonly #finished = new Set<number>();
   #next = 1;
   #answeredBelow = 1;
 
-  /** All numbers below this one have been answered or given up: none of them is asked for again. */
+  /** Every write with a lower number has finished or was abandoned, and will not be retried. */
   get answeredBelow(): number {
     return this.#answeredBelow;
   }
 
-  /** The number of a new write; it counts as unanswered until `end`. */
-  begin(): number {
+  /** Returns the number for a new write, which is in flight until `end` is called. */
+  allocate(): number {
     return this.#next++;
   }
 
   end(sequence: number): void {
-    this.#answered.add(sequence);
-    while (this.#answered.delete(this.#answeredBelow)) this.#answeredBelow++;
+    this.#finished.add(sequence);
+    while (this.#finished.delete(this.#answeredBelow)) this.#answeredBelow++;
   }
 }
 
-/** A session that a cluster opened for this client. */
+/** A session that the cluster opened for this client. */
 export interface ClientSession {
   readonly id: number;
   readonly sequences: SequenceWindow;
 }
 
-// A session that was opened by an attempt whose answer was lost is never used, and expires.
-const OPEN_SESSION: Task<ClientSession> = {
-  request: (timeoutMs) => ({ kind: "open-session", timeoutMs }),
-  take: (answer) =>
-    answer.kind === "session"
-      ? { id: answer.sessionId, sequences: new SequenceWindow() }
-      : undefined,
-  lost: () => undefined,
-};
-
-/** The session that writes are numbered in: opened by the first write, and again once it expired. */
+/** Opens a session with the first write, and a new one after it expires. */
 export class ClientSessions {
   readonly #attempts: Attempts;
-  readonly #openWithin: () => Deadline;
+  readonly #ids: UniqueIds;
+  readonly #newDeadline: () => Deadline;
   #current: ClientSession | undefined;
-  #opening: Promise<ClientSession | GaveUp> | undefined;
+  #opening: Promise<ClientSession | Abandoned> | undefined;
+  /** Sent with every attempt until one succeeds, so that retries open only one session. */
+  #nonce: number | undefined;
 
-  constructor(attempts: Attempts, openWithin: () => Deadline) {
+  constructor(attempts: Attempts, ids: UniqueIds, newDeadline: () => Deadline) {
     this.#attempts = attempts;
-    this.#openWithin = openWithin;
+    this.#ids = ids;
+    this.#newDeadline = newDeadline;
   }
 
   get current(): ClientSession | undefined {
     return this.#current;
   }
 
-  /** The cluster knows `session` no more; whoever comes next opens another. */
-  expire(session: ClientSession): void {
+  /** Discards `session`, by default the current one. The next write opens a new session. */
+  expire(session: ClientSession | undefined = this.#current): void {
     if (this.#current === session) this.#current = undefined;
   }
 
-  /** Waits for the session that some write has begun to open, or begins. */
-  async open(deadline: Deadline): Promise<ClientSession | GaveUp> {
+  /** Waits for a session. Concurrent callers share one request. */
+  async open(deadline: Deadline): Promise<ClientSession | Abandoned> {
     while (!this.#current) {
-      const end = this.#attempts.end(deadline);
+      const end = this.#attempts.checkDeadline(deadline);
       if (end) return end;
-      // Not within this caller's deadline, since others will wait for it too.
+      // The request has its own deadline, because other writes wait for it too.
       this.#opening ??= this.#open();
-      let opened: ClientSession | GaveUp | undefined;
+      let opened: ClientSession | Abandoned | undefined;
       const opening = this.#opening.then((result) => (opened = result));
       await this.#attempts.wait(Infinity, deadline, opening);
-      if (opened instanceof GaveUp && opened.reason !== "timeout") return opened;
+      if (opened instanceof Abandoned && opened.reason !== "timeout") return opened;
     }
     return this.#current;
   }
 
-  async #open(): Promise<ClientSession | GaveUp> {
+  async #open(): Promise<ClientSession | Abandoned> {
+    const nonce = (this.#nonce ??= this.#ids.next());
+    const task: Task<ClientSession> = {
+      request: (timeoutMs) => ({ kind: "open-session", timeoutMs, nonce }),
+      onReply: (reply) =>
+        reply.kind === "session"
+          ? { id: reply.sessionId, sequences: new SequenceWindow() }
+          : undefined,
+      onError: () => undefined,
+    };
     try {
-      const result = await this.#attempts.run(OPEN_SESSION, this.#openWithin());
-      if (!(result instanceof GaveUp)) this.#current = result;
+      const result = await this.#attempts.run(task, this.#newDeadline());
+      if (result instanceof Abandoned) return result;
+      this.#current = result;
+      this.#nonce = undefined;
       return result;
     } finally {
       this.#opening = undefined;

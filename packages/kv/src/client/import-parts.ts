@@ -1,35 +1,45 @@
 import type { CommittedOutcome } from "@quorate/replication";
+import { critical, is, type OptionRules } from "@quorate/runtime/options";
 import { importBackup, type ImportOptions } from "../backup/import-backup.ts";
 import { MemoryEngine } from "../engine/memory-engine.ts";
 import type { Entry } from "../history/entry.ts";
-import { KvError } from "../kv-error.ts";
+import { KvError, validate } from "../kv-error.ts";
 import { MAX_REQUEST_BYTES } from "../limits.ts";
 import type { Load } from "../operation.ts";
 import type { KeyValue, LoadResult } from "../operation-result.ts";
 import { sizeOf } from "../store/store.ts";
 import type { WriteOutcome } from "./write-outcome.ts";
 
-/** Writes that are under way at once. */
-const WINDOW = 8;
-/** Of keys and values in one write; a larger one has a write of its own. */
+/** Maximum concurrent writes. */
+const MAX_CONCURRENT_WRITES = 8;
+/** Maximum size of the keys and values in one write. A larger entry is written alone. */
 const PIECE_BYTES = MAX_REQUEST_BYTES / 2;
-/** In one write. */
-const LEASES = 10_000;
+/** Maximum leases in one write. */
+const LEASES_PER_WRITE = 10_000;
 
+/** Options for `KvClient.importFrom`. */
 export interface RestoreOptions extends Pick<ImportOptions, "revision"> {
-  /** Told how many bytes are restored, of how many. */
+  /** Called after each write with the bytes restored so far and the total. */
   readonly onProgress?: (bytes: number, all: number) => void;
 }
 
+const RULES: OptionRules<RestoreOptions> = {
+  revision: critical(is.integer({ min: 0 })),
+  onProgress: is.function,
+};
+const PARTS = is.arrayOf(is.object("a backup part"));
+
 type Piece = Omit<Load<Uint8Array>, "kind" | "revision">;
 
-/** @returns the revision that the store is at then. */
+/** Restores a backup through the log, and returns the store's new revision. */
 export async function importParts(
   write: (piece: Load<Uint8Array>) => Promise<WriteOutcome<LoadResult>>,
   parts: readonly AsyncIterable<Uint8Array>[],
-  { onProgress, ...options }: RestoreOptions,
+  restoreOptions: RestoreOptions | undefined,
 ): Promise<number> {
-  // All is read and checked before anything is written.
+  validate.argument("parts", parts, PARTS);
+  const { onProgress, ...options } = validate.options("importFrom", restoreOptions, RULES);
+  // The whole backup is read and verified before anything is written.
   const backup = await importBackup(new MemoryEngine(), parts, {
     ...options,
     keepsPast: false,
@@ -38,56 +48,59 @@ export async function importParts(
   let done = 0;
   const load = async (piece: Piece): Promise<void> => {
     const outcome = await write({ kind: "load", revision, ...piece });
-    if (outcome.kind !== "committed") throw notRestored(outcome);
+    if (outcome.kind !== "committed") throw restoreError(outcome);
     done += piece.kvs.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
     onProgress?.(done, backup.bytes);
   };
   const leases = backup.leases.all();
-  for (let at = 0; at === 0 || at < leases.length; at += LEASES) {
-    await load({ leases: leases.slice(at, at + LEASES), kvs: [] });
+  for (let at = 0; at === 0 || at < leases.length; at += LEASES_PER_WRITE) {
+    await load({ leases: leases.slice(at, at + LEASES_PER_WRITE), kvs: [] });
   }
   const writing = new Set<Promise<void>>();
   for (const kvs of pieces(backup.reads.range("\0", "\0"))) {
     const one = load({ leases: [], kvs });
     writing.add(one);
-    // A failure is met by whoever waits.
+    // A failed write stays in the set, so the next `await` below throws its error.
     one.then(
       () => writing.delete(one),
       () => {},
     );
-    if (writing.size >= WINDOW) await Promise.race(writing);
+    if (writing.size >= MAX_CONCURRENT_WRITES) await Promise.race(writing);
   }
   await Promise.all(writing);
   return revision;
 }
 
 function* pieces(entries: readonly Entry[]): Generator<KeyValue[]> {
-  let [piece, bytes] = [[] as KeyValue[], 0];
-  // Keys with leases first: these run out meanwhile.
+  let piece: KeyValue[] = [];
+  let bytes = 0;
+  // Leased keys come first, because their leases can expire during the restore.
   const leased = entries.filter(({ lease }) => lease !== 0);
   const others = entries.filter(({ lease }) => lease === 0);
   for (const entry of [...leased, ...others]) {
     const size = sizeOf(entry);
     if (piece.length > 0 && bytes + size > PIECE_BYTES) {
       yield piece;
-      [piece, bytes] = [[], 0];
+      piece = [];
+      bytes = 0;
     }
-    const [key, value] = [Buffer.from(entry.key, "latin1"), Buffer.from(entry.value, "latin1")];
+    const key = Buffer.from(entry.key, "latin1");
+    const value = Buffer.from(entry.value, "latin1");
     piece.push({ ...entry, key, value });
     bytes += size;
   }
   if (piece.length > 0) yield piece;
 }
 
-function notRestored(outcome: Exclude<WriteOutcome<unknown>, CommittedOutcome<unknown>>): KvError {
-  const anew = "begin anew, with an empty store";
+function restoreError(outcome: Exclude<WriteOutcome<unknown>, CommittedOutcome<unknown>>): KvError {
+  const startOver = "start again with an empty store";
   if (outcome.kind === "unknown" || outcome.reason === "aborted") {
     return new KvError(
       "unknown",
-      `the backup may be restored in part (${outcome.reason}): ${anew}`,
+      `the backup may be partly restored (${outcome.reason}): ${startOver}`,
     );
   }
   const { reason } = outcome;
-  const advice = reason === "not-empty" ? "the store has been written to" : anew;
+  const advice = reason === "not-empty" ? "the store has been written to" : startOver;
   return new KvError(reason, `the backup was not restored (${reason}): ${advice}`);
 }

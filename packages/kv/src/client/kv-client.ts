@@ -1,11 +1,12 @@
 import { setMaxListeners } from "node:events";
 import type { ReadConsistency } from "@quorate/replication";
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
 import type { Transport } from "@quorate/transport";
 import type { BackupPart } from "../backup/export-backup.ts";
-import type { BytesLike } from "../byte-string.ts";
+import { type BytesLike, utf8 } from "../byte-string.ts";
 import { encodeCommand } from "../codec/encode-operation.ts";
-import { commandErrorCode } from "../kv-error.ts";
+import { commandErrorCode, validate } from "../kv-error.ts";
 import type { Lease } from "../lease/lease-table.ts";
 import type { Command, Delete, Load, Put, Range, Transaction } from "../operation.ts";
 import type {
@@ -20,48 +21,67 @@ import type {
   RevokeLeaseResult,
   TransactionResult,
 } from "../operation-result.ts";
-import type { KeyRange } from "../prefix.ts";
+import { type KeyRange, withPrefix } from "../prefix.ts";
 import type { TimeToLive } from "../protocol/protocol.ts";
 import { put, remove } from "../transaction-parts.ts";
 import { Attempts } from "./attempts.ts";
+import type { CacheOptions, KvCache } from "./cache/kv-cache.ts";
+import { WatchedCache } from "./cache/watched-cache.ts";
+import {
+  BYTES,
+  CALL_RULES,
+  checkKeys,
+  checkOptions,
+  checkRange,
+  checkTransaction,
+  DELETE_RULES,
+  NATURAL,
+  PUT_RULES,
+  RANGE_RULES,
+  READ_RULES,
+} from "./call-arguments.ts";
 import { CallLimits } from "./call-limits.ts";
 import {
   type CallOptions,
   type KvClientOptions,
   type ValidatedClientOptions,
-  validated,
+  validateClientOptions,
 } from "./client-options.ts";
 import { ClientExports } from "./client-exports.ts";
 import { ClientSessions } from "./client-sessions.ts";
 import { expected } from "./expected.ts";
 import { importParts, type RestoreOptions } from "./import-parts.ts";
-import { LeaderTracker } from "./leader-tracker.ts";
 import type { KvLease } from "./lease/client-lease.ts";
 import { ClientLeases, type GrantLeaseOptions, type LeaseCalls } from "./lease/client-leases.ts";
-import { type Picked, ReadCall, readOf } from "./read-call.ts";
+import { type ResultPicker, ReadCall, unwrapRead } from "./read-call.ts";
 import { ReadTask } from "./read-task.ts";
+import { StoreTracker } from "./store-tracker.ts";
+import { UniqueIds } from "./unique-ids.ts";
 import { ClientWatches } from "./watch/client-watches.ts";
-import type { KvWatch, WatchOptions } from "./watch/kv-watch.ts";
+import type { ExtendedKvWatch, KvWatch, WatchOptions } from "./watch/kv-watch.ts";
 import { WatchLink } from "./watch/watch-link.ts";
 import type { WriteOutcome } from "./write-outcome.ts";
 import { type ResultOf, WriteCall, type WriteDependencies } from "./write-call.ts";
 import { rejected } from "./write-task.ts";
 
-/** Of each write of a restore, which has to begin anew if one of them fails. */
+/**
+ * Timeout for each write of a restore. It is long because one failure aborts the asRange restore.
+ */
 const RESTORE_TIMEOUT_MS = 60_000;
 
-/** What a client needs from outside. */
+/** Dependencies of `createKvClient`. */
 export interface KvClientDependencies {
-  /** Started by the caller, and stopped by it after the client. */
+  /** The caller starts the transport, and stops it after the client. */
   readonly transport: Transport;
   /** @default systemClock */
   readonly clock?: Clock;
-  /** Draws how long to wait before another attempt. @default systemRandom */
+  /** Source of retry jitter, lease IDs and session nonces. @default systemRandom */
   readonly random?: Random;
 }
 
+/** Options that every read accepts. */
 export interface ReadCallOptions extends CallOptions {
-  /** @default "linearizable" */
+  /** A `stale` read needs no quorum but may miss recent writes. @default "linearizable" */
   readonly consistency?: ReadConsistency;
 }
 
@@ -70,121 +90,183 @@ export type DeleteOptions = CallOptions & Pick<Delete, "prevKv">;
 export type RangeOptions = ReadCallOptions & Omit<Range, "kind" | "key" | "rangeEnd">;
 
 /**
- * A client of a replicated store. Strings given as keys and values stand for their UTF-8; keys and
- * values in results are views on the answer's memory: whoever keeps one keeps what came with it, up to 1 MiB
- * and one result.
+ * A client of a replicated store. Strings passed as keys and values are encoded as UTF-8. Keys and
+ * values in results are views of the reply message, so retaining one retains up to 1 MiB plus one
+ * result.
  *
- * Calls of one turn of the event loop that are alike (writes; reads of one consistency; of one time) travel in
- * one message, at most 256 of them, and cost a fraction of what they cost one by one.
+ * A write is retried within a session until its deadline, and is applied at most once. Cluster
+ * failures are reported in its `WriteOutcome`; the promise rejects with `invalid-option` for an
+ * invalid argument. Concurrent writes may be applied in any order, so await one write to order it
+ * before another.
  *
- * Writes are retried within a session, so that each is applied at most once, until their deadline;
- * they never reject for what may happen to a cluster: that is in the outcome. Reads are retried
- * freely. Writes that are under way at once may be applied in any order: await one to order it before
- * another.
+ * Calls made in the same turn of the event loop share a message, up to 256 of them, if they have
+ * the
+ * same kind, consistency and timeout. That is much cheaper than sending them one by one.
  */
 export interface KvClient extends AsyncDisposable {
+  /** Sets the value of a key. */
   put(key: BytesLike, value: BytesLike, options?: PutOptions): Promise<WriteOutcome<PutResult>>;
-  /** Deletes one key, or a range of them. */
+  /** Deletes a key or a range of keys. */
   delete(keys: BytesLike | KeyRange, options?: DeleteOptions): Promise<WriteOutcome<DeleteResult>>;
-  /** The operations of one branch, at one revision, or none of them; see `Transaction`. */
+  /** Atomically runs the operations of one branch, at one revision. See `Transaction`. */
   transaction(
     transaction: Omit<Transaction, "kind">,
     options?: CallOptions,
   ): Promise<WriteOutcome<TransactionResult>>;
   /**
-   * What a key holds; undefined when it is not there.
+   * Returns a key's entry, or undefined if the key does not exist.
    *
-   * @throws {KvError} as `range`.
+   * @throws Same as `range`.
    */
   get(key: BytesLike, options?: ReadCallOptions): Promise<KeyValue | undefined>;
   /**
-   * The keys of a range and what they hold.
+   * Returns the entries in a key range.
    *
-   * @throws {KvError} `unavailable`, `overloaded`, `stopped`, or a code of `CommandErrorCode`.
-   * @throws the signal's reason when it aborts first.
+   * @throws {KvError} `unavailable`, `overloaded`, `stopped`, `invalid-option`, or a
+   *   `CommandErrorCode`.
+   * @throws The signal's reason, if it aborts.
    */
   range(keys: KeyRange, options?: RangeOptions): Promise<RangeResult>;
   /**
-   * A transaction that only reads: several ranges at one revision, and compares. It writes nothing to the log.
+   * Runs a read-only transaction, for example to read several ranges at one revision. It adds
+   * nothing to the log.
    *
-   * @throws as `range`; `not-a-read` when it would write.
+   * @throws Same as `range`, and `not-a-read` if the transaction contains a write.
    */
   read(
     transaction: Omit<Transaction, "kind">,
     options?: ReadCallOptions,
   ): Promise<TransactionResult>;
   /**
-   * What happens to a key or a range, from the one revision on; see `KvWatch`. All watches of a client
-   * share a stream to one node, whichever: it need not lead.
+   * Watches a key or a range for changes. See `KvWatch`. All watches of a client share one stream
+   * to
+   * one node, which need not be the leader.
    *
    * @throws {KvError} `invalid-option`, `empty-key`.
    */
   watch(keys: BytesLike | KeyRange, options?: WatchOptions): KvWatch;
   /**
-   * Grants a lease, which is renewed by itself until it is lost, revoked, or the client is stopped.
+   * Grants a lease. By default, the client renews it until it is lost or revoked, or until the
+   * client stops.
    *
-   * @throws {KvError} a reason of `WriteRejection`, or `unknown`: it may have been granted, and runs out.
-   * @throws the signal's reason when it aborts first.
+   * @throws {KvError} A `WriteRejection`, or `unknown` if the lease may have been granted. Such a
+   *   lease expires on its own.
+   * @throws The signal's reason, if it aborts.
    */
   grantLease(options: GrantLeaseOptions): Promise<KvLease>;
-  /** Ends a lease, whoever was granted it, and deletes its keys in one revision. */
+  /** Revokes a lease of any client, and deletes its keys in one revision. */
   revokeLease(id: number, options?: CallOptions): Promise<WriteOutcome<RevokeLeaseResult>>;
   /**
-   * What the leader says of a lease, and the keys that go with it; undefined if there is none.
+   * Returns a lease's remaining time and keys, or undefined if the lease does not exist.
    *
-   * @throws as `range`.
+   * @throws Same as `range`.
    */
   timeToLive(id: number, options?: CallOptions): Promise<TimeToLive | undefined>;
   /**
-   * All leases of the store, in the order of their ids.
+   * Returns all leases in the store, ordered by ID.
    *
-   * @throws as `range`.
+   * @throws Same as `range`.
    */
   leases(options?: CallOptions): Promise<readonly Lease[]>;
-  /** Forgets what was before a revision; see `Compact`. */
+  /** Discards the history before a revision. See `Compact`. */
   compact(revision: number, options?: CallOptions): Promise<WriteOutcome<CompactResult>>;
   /**
-   * A part of a backup, as of `KvStateMachine.exportFrom`: with all that was acknowledged before the call. It must be
-   * read at once and to its end, since a node holds it ready.
+   * Exports a backup part, like `KvStateMachine.exportFrom`. It contains every write acknowledged
+   * before the call. Read it promptly and to its end, because a node holds resources for it until
+   * then. No attempt starts after `timeoutMs`, but a running attempt may finish later.
    *
    * @throws {KvError} `compacted`, `future-revision`, `unavailable`, `stopped`.
-   * @throws the signal's reason when it aborts first.
+   * @throws The signal's reason, if it aborts.
    */
   exportFrom(revision: number, options?: CallOptions): Promise<BackupPart>;
   /**
-   * Restores a backup into a store that was never written to, and that nobody else writes to meanwhile: a full part and
-   * those that follow it. Keys keep their revisions and versions, and leases their ids; the past stays in the backup.
-   * Resolves with the revision that the store has then, the next one. When it fails in the midst, begin with an empty
-   * store again.
+   * Restores a backup, given as a full part followed by its incremental parts. The store must never
+   * have been written to, and no other client may write during the restore. Keys keep their
+   * revisions and versions, and leases keep their IDs. History is not restored. If the restore
+   * fails
+   * partway, start again with an empty store.
    *
-   * @throws {KvError} `truncated`, `corrupt`, `wrong-part`, `unsupported-version`, `compacted`, `future-revision`:
-   *   nothing was written. `not-empty`, `unknown`, and what writes are rejected with.
+   * @returns The store's revision, which is the backup's revision plus one.
+   * @throws {KvError} Before anything is written: `truncated`, `corrupt`, `wrong-part`,
+   *   `unsupported-version`, `compacted`, `future-revision`. Later: `unknown`, or a
+   *   `WriteRejection` such as `not-empty`.
    */
   importFrom(
     parts: readonly AsyncIterable<Uint8Array>[],
     options?: RestoreOptions,
   ): Promise<number>;
-  /** Ends the alarm that refuses writes with `no-space`. */
+  /** Clears the quota alarm, so that writes are no longer rejected with `no-space`. */
   disarm(options?: CallOptions): Promise<WriteOutcome<DisarmResult>>;
   /**
-   * No more attempts are made: what is under way ends with the attempt that it is at, so within
-   * `attemptTimeoutMs`. Watches fail, and leases are lost, as `stopped`. Resolves then. A second call
-   * has no effect.
+   * Stops the client. Calls in flight finish their current attempt but are not retried, so this
+   * resolves within `attemptTimeoutMs`. Watches fail and leases are lost with `stopped`, and caches
+   * stop. Calling it again has no effect.
    */
   stop(): Promise<void>;
 }
 
-/** @throws {KvError} `invalid-option`. */
-export function createKvClient(
-  options: KvClientOptions,
-  { transport, clock = systemClock, random = systemRandom }: KvClientDependencies,
-): KvClient {
-  return new RetryingKvClient(validated(options), { transport, clock, random });
+/**
+ * The client that `createKvClient` returns. It adds strings and caches to `KvClient`, which is the
+ * smaller interface for wrappers and test doubles to implement.
+ */
+export interface ExtendedKvClient extends KvClient {
+  /**
+   * An opaque ID of the store that replied most recently. It changes when the store is wiped,
+   * restored or recovered, and once when an upgraded cluster first gets an ID. Undefined until a
+   * node has reported one.
+   */
+  readonly storeId: string | undefined;
+  /**
+   * Returns a key's value decoded as UTF-8, or undefined if the key does not exist.
+   *
+   * @throws Same as `range`.
+   */
+  getString(key: BytesLike, options?: ReadCallOptions): Promise<string | undefined>;
+  /**
+   * Returns all keys that start with `prefix` and their values, decoded as UTF-8, in key order.
+   * They
+   * are read in one request, so use `scan` for more than 8 MiB.
+   *
+   * @throws Same as `range`.
+   */
+  getStrings(prefix: BytesLike, options?: ReadCallOptions): Promise<Map<string, string>>;
+  watch(keys: BytesLike | KeyRange, options?: WatchOptions): ExtendedKvWatch;
+  /**
+   * Loads all keys that start with `prefix` into memory and keeps them current. See `KvCache`.
+   *
+   * @throws Same as `range`, and `result-too-large` if the keys exceed `maxBytes`.
+   */
+  cache(prefix: BytesLike, options?: CacheOptions): Promise<KvCache>;
 }
 
-class RetryingKvClient implements KvClient {
+const DEPENDENCIES = is.object("an object such as { transport }");
+const TRANSPORT = is.object("a Transport", ["request", "openStream"]);
+const CLOCK = is.object("a Clock", ["now", "setTimer"]);
+const RANDOM = is.object("a Random", ["next"]);
+
+/**
+ * Creates a client for a store that `serveKv` serves.
+ *
+ * @throws {KvError} `invalid-option`.
+ */
+export function createKvClient(
+  options: KvClientOptions,
+  dependencies: KvClientDependencies,
+): ExtendedKvClient {
+  const checked = validateClientOptions(options);
+  validate.argument("dependencies", dependencies, DEPENDENCIES);
+  const { transport, clock = systemClock, random = systemRandom } = dependencies;
+  validate.argument("transport", transport, TRANSPORT);
+  validate.argument("clock", clock, CLOCK);
+  validate.argument("random", random, RANDOM);
+  return new RetryingKvClient(checked, { transport, clock, random });
+}
+
+class RetryingKvClient implements ExtendedKvClient {
   readonly #options: ValidatedClientOptions;
   readonly #clock: Clock;
+  readonly #random: Random;
+  readonly #store = new StoreTracker();
   readonly #limits: CallLimits;
   readonly #attempts: Attempts;
   readonly #writing: WriteDependencies;
@@ -197,101 +279,152 @@ class RetryingKvClient implements KvClient {
   constructor(options: ValidatedClientOptions, dependencies: Required<KvClientDependencies>) {
     this.#options = options;
     this.#clock = dependencies.clock;
-    // One listener for each call that waits for its next attempt: bounded by maxInflight.
-    setMaxListeners(0, this.#stopping.signal);
-    const leader = new LeaderTracker(options.nodes);
-    this.#attempts = new Attempts(options, dependencies, leader, this.#stopping.signal);
+    this.#random = dependencies.random;
+    const stopping = this.#stopping.signal;
+    // Each call that waits for a retry adds a listener, so `maxInflight` bounds their number.
+    setMaxListeners(0, stopping);
+    this.#attempts = new Attempts(options, dependencies, this.#store, stopping);
     const limits = new CallLimits(options, dependencies.clock);
     this.#limits = limits;
-    const sessions = new ClientSessions(this.#attempts, () => limits.deadline({}));
+    const ids = new UniqueIds(dependencies);
+    const sessions = new ClientSessions(this.#attempts, ids, () => limits.deadline({}));
     this.#writing = { attempts: this.#attempts, sessions, limits };
-    this.#leases = new ClientLeases(this.#leaseCalls());
-    this.#exports = new ClientExports(options, dependencies, this.#stopping.signal);
+    this.#leases = new ClientLeases(this.#leaseCalls(), ids);
+    this.#exports = new ClientExports(options, dependencies, stopping);
     const revision = (): Promise<number> => this.#currentRevision();
-    this.#link = new WatchLink(options, dependencies, this.#stopping.signal, revision);
+    this.#link = new WatchLink(options, dependencies, this.#store, stopping, revision);
     this.#watches = new ClientWatches(this.#link, revision, options);
+    this.#store.onReplaced(() => {
+      sessions.expire();
+      this.#link.storeReplaced();
+      this.#leases.storeReplaced();
+    });
   }
 
-  put(
-    key: BytesLike,
-    value: BytesLike,
-    options: PutOptions = {},
-  ): Promise<WriteOutcome<PutResult>> {
-    const { signal: _, timeoutMs: __, ...operation } = options;
-    return this.#write(put(key, value, operation), options);
+  get storeId(): string | undefined {
+    return this.#store.id;
   }
 
-  delete(
-    keys: BytesLike | KeyRange,
-    { prevKv = false, ...call }: DeleteOptions = {},
-  ): Promise<WriteOutcome<DeleteResult>> {
-    return this.#write(remove(keys, { prevKv }), call);
+  put(key: BytesLike, value: BytesLike, options?: PutOptions): Promise<WriteOutcome<PutResult>> {
+    return rejectOnThrow(() => {
+      validate.argument("key", key, BYTES);
+      validate.argument("value", value, BYTES);
+      const call = checkOptions("put", options, PUT_RULES);
+      return this.#write(put(key, value, call), call);
+    });
+  }
+
+  delete(keys: BytesLike | KeyRange, options?: DeleteOptions): Promise<WriteOutcome<DeleteResult>> {
+    return rejectOnThrow(() => {
+      checkKeys(keys);
+      const call = checkOptions("delete", options, DELETE_RULES);
+      return this.#write(remove(keys, { prevKv: call.prevKv ?? false }), call);
+    });
   }
 
   transaction(
     transaction: Omit<Transaction, "kind">,
-    call: CallOptions = {},
+    options?: CallOptions,
   ): Promise<WriteOutcome<TransactionResult>> {
-    return this.#write({ kind: "transaction", ...transaction }, call);
+    return rejectOnThrow(() => {
+      const call = checkOptions("transaction", options, CALL_RULES);
+      return this.#write(checkTransaction(transaction), call);
+    });
   }
 
-  get(key: BytesLike, options: ReadCallOptions = {}): Promise<KeyValue | undefined> {
-    return this.#read({ kind: "range", key, rangeEnd: "" }, options, firstOf);
+  get(key: BytesLike, options?: ReadCallOptions): Promise<KeyValue | undefined> {
+    return rejectOnThrow(() => {
+      validate.argument("key", key, BYTES);
+      const call = checkOptions("get", options, READ_RULES);
+      return this.#read({ kind: "range", key, rangeEnd: "" }, call, firstEntry);
+    });
   }
 
-  range(keys: KeyRange, options: RangeOptions = {}): Promise<RangeResult> {
-    const { consistency: _, signal: __, timeoutMs: ___, ...range } = options;
-    return this.#read({ kind: "range", ...keys, ...range }, options, whole);
+  async getString(key: BytesLike, options?: ReadCallOptions): Promise<string | undefined> {
+    const entry = await this.get(key, options);
+    return entry && utf8(entry.value);
+  }
+
+  async getStrings(prefix: BytesLike, options?: ReadCallOptions): Promise<Map<string, string>> {
+    validate.argument("prefix", prefix, BYTES);
+    const call = checkOptions("getStrings", options, READ_RULES);
+    const { kvs } = await this.range(withPrefix(prefix), call);
+    return new Map(kvs.map(({ key, value }) => [utf8(key), utf8(value)]));
+  }
+
+  range(keys: KeyRange, options?: RangeOptions): Promise<RangeResult> {
+    return rejectOnThrow(() => {
+      checkRange(keys);
+      const call = checkOptions("range", options, RANGE_RULES);
+      return this.#read({ ...keys, ...call, kind: "range" }, call, asRange);
+    });
   }
 
   read(
     transaction: Omit<Transaction, "kind">,
-    options: ReadCallOptions = {},
+    options?: ReadCallOptions,
   ): Promise<TransactionResult> {
-    return this.#read({ kind: "transaction", ...transaction }, options, (read) =>
-      expected(read, "transaction"),
-    );
+    return rejectOnThrow(() => {
+      const call = checkOptions("read", options, READ_RULES);
+      const checked = checkTransaction(transaction);
+      return this.#read(checked, call, (result) => expected(result, "transaction"));
+    });
   }
 
-  watch(keys: BytesLike | KeyRange, options: WatchOptions = {}): KvWatch {
+  watch(keys: BytesLike | KeyRange, options?: WatchOptions): ExtendedKvWatch {
     return this.#watches.watch(keys, options);
   }
 
-  async grantLease(options: GrantLeaseOptions): Promise<KvLease> {
+  cache(prefix: BytesLike, options?: CacheOptions): Promise<KvCache> {
+    return WatchedCache.open(prefix, options, {
+      kv: this,
+      clock: this.#clock,
+      random: this.#random,
+      timeoutMs: this.#options.timeoutMs,
+      stopping: this.#stopping.signal,
+    });
+  }
+
+  grantLease(options: GrantLeaseOptions): Promise<KvLease> {
     return this.#leases.grant(options);
   }
 
-  revokeLease(lease: number, call: CallOptions = {}): Promise<WriteOutcome<RevokeLeaseResult>> {
-    return this.#write({ kind: "revoke-lease", lease }, call);
+  async revokeLease(id: number, options?: CallOptions): Promise<WriteOutcome<RevokeLeaseResult>> {
+    validate.argument("id", id, NATURAL);
+    const call = checkOptions("revokeLease", options, CALL_RULES);
+    return this.#write({ kind: "revoke-lease", lease: id }, call);
   }
 
-  async timeToLive(id: number, call: CallOptions = {}): Promise<TimeToLive | undefined> {
-    return this.#leases.timeToLive(id, call);
+  async timeToLive(id: number, options?: CallOptions): Promise<TimeToLive | undefined> {
+    validate.argument("id", id, NATURAL);
+    return this.#leases.timeToLive(id, checkOptions("timeToLive", options, CALL_RULES));
   }
 
-  async leases(call: CallOptions = {}): Promise<readonly Lease[]> {
-    return this.#leases.all(call);
+  async leases(options?: CallOptions): Promise<readonly Lease[]> {
+    return this.#leases.all(checkOptions("leases", options, CALL_RULES));
   }
 
-  compact(revision: number, call: CallOptions = {}): Promise<WriteOutcome<CompactResult>> {
-    return this.#write({ kind: "compact", revision }, call);
+  async compact(revision: number, options?: CallOptions): Promise<WriteOutcome<CompactResult>> {
+    validate.argument("revision", revision, NATURAL);
+    return this.#write({ kind: "compact", revision }, checkOptions("compact", options, CALL_RULES));
   }
 
-  exportFrom(revision: number, call: CallOptions = {}): Promise<BackupPart> {
-    return this.#exports.from(revision, call);
+  async exportFrom(revision: number, options?: CallOptions): Promise<BackupPart> {
+    validate.argument("revision", revision, NATURAL);
+    return this.#exports.from(revision, checkOptions("exportFrom", options, CALL_RULES));
   }
 
   importFrom(
     parts: readonly AsyncIterable<Uint8Array>[],
-    options: RestoreOptions = {},
+    options?: RestoreOptions,
   ): Promise<number> {
     const write = (piece: Load): Promise<WriteOutcome<LoadResult>> =>
       this.#write(piece, { timeoutMs: RESTORE_TIMEOUT_MS });
     return importParts(write, parts, options);
   }
 
-  disarm(call: CallOptions = {}): Promise<WriteOutcome<DisarmResult>> {
-    return this.#write({ kind: "disarm" }, call);
+  async disarm(options?: CallOptions): Promise<WriteOutcome<DisarmResult>> {
+    return this.#write({ kind: "disarm" }, checkOptions("disarm", options, CALL_RULES));
   }
 
   async stop(): Promise<void> {
@@ -304,13 +437,13 @@ class RetryingKvClient implements KvClient {
     await this.stop();
   }
 
-  #read<T>(read: Range | Transaction, options: ReadCallOptions, pick: Picked<T>): Promise<T> {
+  #read<T>(read: Range | Transaction, options: ReadCallOptions, pick: ResultPicker<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const task = new ReadTask(encodeCommand(read), options.consistency ?? "linearizable");
       const deadline = this.#limits.deadline(options);
       if (!this.#limits.enter()) throw this.#limits.overloaded();
       const call = new ReadCall(this.#limits, options.signal, pick, resolve, reject);
-      this.#attempts.begin(task, deadline, call);
+      this.#attempts.start(task, deadline, call);
     });
   }
 
@@ -318,7 +451,7 @@ class RetryingKvClient implements KvClient {
     const command = encodeCommand({ kind: "range", key: "\0", countOnly: true });
     const task = new ReadTask(command, "linearizable");
     const read = await this.#attempts.run(task, this.#limits.deadline({}));
-    return whole(readOf(read, undefined)).revision;
+    return asRange(unwrapRead(read, undefined)).revision;
   }
 
   #leaseCalls(): LeaseCalls {
@@ -339,24 +472,33 @@ class RetryingKvClient implements KvClient {
   ): Promise<WriteOutcome<ResultOf<K>>> {
     return new Promise((resolve, reject) => {
       const deadline = this.#limits.deadline(options);
-      const command = encoded(operation);
+      const command = encodeOrReject(operation);
       if (!(command instanceof Uint8Array)) return resolve(command);
       if (!this.#limits.enter()) return resolve(rejected("overloaded"));
       const { kind } = operation;
-      new WriteCall<K>(this.#writing, { kind, command }, deadline, resolve, reject).begin();
+      new WriteCall<K>(this.#writing, { kind, command }, deadline, resolve, reject).start();
     });
   }
 }
 
-function whole(read: CommandResult): RangeResult {
+/** Turns a throw into a rejection, without the extra promises of an `async` method. */
+function rejectOnThrow<T>(call: () => Promise<T>): Promise<T> {
+  try {
+    return call();
+  } catch (error) {
+    return Promise.reject(error as Error);
+  }
+}
+
+function asRange(read: CommandResult): RangeResult {
   return expected(read, "range");
 }
 
-function firstOf(read: CommandResult): KeyValue | undefined {
-  return whole(read).kvs[0];
+function firstEntry(read: CommandResult): KeyValue | undefined {
+  return asRange(read).kvs[0];
 }
 
-function encoded(operation: Command): Uint8Array | ReturnType<typeof rejected> {
+function encodeOrReject(operation: Command): Uint8Array | ReturnType<typeof rejected> {
   try {
     return encodeCommand(operation);
   } catch (error) {

@@ -1,6 +1,6 @@
 import type { NodeId } from "@quorate/transport";
 
-/** Which node to ask next, from what the last ones said. Shared by all calls of a client. */
+/** Tracks the presumed leader. All calls of a client share it. */
 export class LeaderTracker {
   readonly #nodes: () => readonly NodeId[];
   #target: NodeId;
@@ -15,23 +15,23 @@ export class LeaderTracker {
   }
 
   /**
-   * `asked` does not lead, and `leader`, if given, is whom it holds for the leader. Returns whether
-   * there is somebody to ask at once.
+   * Records that `node` is not the leader. `leader` is that node's hint, if it gave one. Returns
+   * whether there is another node to try immediately.
    */
-  redirect(asked: NodeId, leader: NodeId | undefined): boolean {
-    // Another call has moved on already; many fail at once when a leader dies.
-    if (asked !== this.#target) return true;
-    if (leader === undefined || leader === asked) return this.rotate(asked);
+  redirect(node: NodeId, leader: NodeId | undefined): boolean {
+    // Another call has already switched nodes. Many calls fail together when a leader dies.
+    if (node !== this.#target) return true;
+    if (leader === undefined || leader === node) return this.rotate(node);
     this.#target = leader;
     return true;
   }
 
-  /** `asked` was of no use: the next in the list is tried, after a wait. Returns false. */
-  rotate(asked: NodeId): false {
-    if (asked === this.#target) {
-      // The first, after one that is in the list no more.
+  /** Moves on from a failed node to the next in the list. Returns false: retry after a delay. */
+  rotate(node: NodeId): false {
+    if (node === this.#target) {
+      // If the failed node is no longer in the list, this picks the first one.
       const nodes = this.#nodes();
-      this.#target = nodes[(nodes.indexOf(asked) + 1) % nodes.length] as NodeId;
+      this.#target = nodes[(nodes.indexOf(node) + 1) % nodes.length] as NodeId;
     }
     return false;
   }

@@ -1,24 +1,24 @@
 import type { CommandResult } from "../operation-result.ts";
-import { GaveUp } from "./attempts.ts";
+import { Abandoned } from "./attempts.ts";
 import type { Caller } from "./call.ts";
 import type { CallLimits } from "./call-limits.ts";
-import { refusedRead, unread } from "./read-task.ts";
+import { rejectedReadError, abandonedReadError } from "./read-task.ts";
 
-/** What a caller wants of what was read. */
-export type Picked<T> = (result: CommandResult) => T;
+/** Extracts the caller's value from a read result. */
+export type ResultPicker<T> = (result: CommandResult) => T;
 
-/** Whoever waits for a read: one promise, since to read takes less than a few of them. */
+/** Settles the promise of a read. It avoids chained promises, which cost more than the read. */
 export class ReadCall<T> implements Caller<CommandResult> {
   readonly #limits: CallLimits;
   readonly #signal: AbortSignal | undefined;
-  readonly #pick: Picked<T>;
+  readonly #pick: ResultPicker<T>;
   readonly #resolve: (value: T) => void;
   readonly #reject: (error: unknown) => void;
 
   constructor(
     limits: CallLimits,
     signal: AbortSignal | undefined,
-    pick: Picked<T>,
+    pick: ResultPicker<T>,
     resolve: (value: T) => void,
     reject: (error: unknown) => void,
   ) {
@@ -29,10 +29,10 @@ export class ReadCall<T> implements Caller<CommandResult> {
     this.#reject = reject;
   }
 
-  ended(result: CommandResult | GaveUp): void {
+  ended(result: CommandResult | Abandoned): void {
     this.#limits.leave();
     try {
-      this.#resolve(this.#pick(readOf(result, this.#signal)));
+      this.#resolve(this.#pick(unwrapRead(result, this.#signal)));
     } catch (error) {
       this.#reject(error);
     }
@@ -44,12 +44,12 @@ export class ReadCall<T> implements Caller<CommandResult> {
   }
 }
 
-/** What a read came to. @throws {KvError} when it came to nothing */
-export function readOf(
-  read: CommandResult | GaveUp,
+/** Returns the result of a read, or throws its failure. */
+export function unwrapRead(
+  read: CommandResult | Abandoned,
   signal: AbortSignal | undefined,
 ): CommandResult {
-  if (read instanceof GaveUp) throw unread(read, signal);
-  if (read.kind === "refused") throw refusedRead(read);
+  if (read instanceof Abandoned) throw abandonedReadError(read, signal);
+  if (read.kind === "refused") throw rejectedReadError(read);
   return read;
 }

@@ -2,10 +2,10 @@ import type { ReadConsistency } from "@quorate/replication";
 import { decodeResult } from "../codec/decode-result.ts";
 import { KvError } from "../kv-error.ts";
 import type { CommandResult, RefusedResult } from "../operation-result.ts";
-import type { Answer, Request } from "../protocol/protocol.ts";
-import type { GaveUp, Task } from "./attempts.ts";
+import type { Reply, Request } from "../protocol/protocol.ts";
+import type { Abandoned, Task } from "./attempts.ts";
 
-/** One read. It changes nothing, so it is tried as often as there is time for. */
+/** One read. It changes nothing, so it can always be retried. */
 export class ReadTask implements Task<CommandResult> {
   readonly #command: Uint8Array;
   readonly #consistency: ReadConsistency;
@@ -16,26 +16,31 @@ export class ReadTask implements Task<CommandResult> {
   }
 
   request(timeoutMs: number): Request {
-    const [command, consistency] = [this.#command, this.#consistency];
-    return { kind: "read", timeoutMs, consistency, command };
+    return { kind: "read", timeoutMs, consistency: this.#consistency, command: this.#command };
   }
 
-  take(answer: Answer): CommandResult | undefined {
-    if (answer.kind === "refused") return { kind: "refused", code: answer.code };
-    return answer.kind === "value" ? decodeResult(answer.result) : undefined;
+  onReply(reply: Reply): CommandResult | undefined {
+    if (reply.kind === "refused") return { kind: "refused", code: reply.code };
+    return reply.kind === "value" ? decodeResult(reply.result) : undefined;
   }
 
-  lost(): undefined {}
+  onError(): undefined {}
 }
 
-/** The error that a refused read ends with. */
-export function refusedRead({ code }: RefusedResult): KvError {
-  return new KvError(code, `the read was refused: ${code}`);
+/** Returns the error for a read that the store rejected. */
+export function rejectedReadError({ code }: RefusedResult): KvError {
+  return new KvError(code, `the store rejected the read: ${code}`);
 }
 
-/** What a read throws that was tried no more. */
-export function unread({ reason, cause }: GaveUp, signal: AbortSignal | undefined): unknown {
+/** Returns the error for a read that was abandoned. */
+export function abandonedReadError(
+  { reason, cause }: Abandoned,
+  signal: AbortSignal | undefined,
+): unknown {
   if (reason === "aborted") return signal?.reason;
   if (reason === "stopped") return new KvError("stopped", "the client was stopped", { cause });
-  return new KvError("unavailable", "no node answered the read in time", { cause });
+  const last = cause instanceof Error ? `; the last attempt failed with: ${cause.message}` : "";
+  return new KvError("unavailable", `no node served the read before its deadline${last}`, {
+    cause,
+  });
 }

@@ -1,34 +1,46 @@
+import type { Clock } from "@quorate/runtime";
 import { type NodeId, type Transport, TransportError } from "@quorate/transport";
 import { KvError } from "../kv-error.ts";
-import { decodeAnswers } from "../protocol/answer-codec.ts";
-import { type Answer, MAX_ANSWER_BYTES, MAX_REQUESTS, type Request } from "../protocol/protocol.ts";
-import { encodeRequests, MAX_TOGETHER_BYTES } from "../protocol/request-codec.ts";
+import { decodeReplies, type ReplyMessage } from "../protocol/reply-codec.ts";
+import {
+  type Reply,
+  MAX_REPLY_BYTES,
+  MAX_REQUESTS,
+  type Request,
+  type Version,
+  VERSION_WITH_IDENTITY,
+} from "../protocol/protocol.ts";
+import { encodeRequests, MAX_BATCH_BYTES } from "../protocol/request-codec.ts";
+import type { StoreTracker } from "./store-tracker.ts";
 
-/** Whoever asked. */
-export interface Asker {
-  /** Called once: with the answer, or with why there is none. */
-  answered(last: Answer | Error): void;
+/** How long the client uses version 1 with a node before it checks for an upgrade. */
+const OLD_VERSION_MS = 60_000;
+
+/** Receives the outcome of one attempt. */
+export interface ReplyHandler {
+  /** Called once, with the reply or with the error that prevented one. */
+  settle(last: Reply | Error): void;
 }
 
-/** Requests that travel to one node in one message. All are of one kind, and have the same time. */
+/** Requests for one node that share a message. They have the same kind and timeout. */
 class Batch {
   readonly node: NodeId;
   readonly requests: Request[] = [];
-  readonly askers: Asker[] = [];
+  readonly handlers: ReplyHandler[] = [];
   #bytes = 0;
 
   constructor(node: NodeId) {
     this.node = node;
   }
 
-  add(request: Request, asker: Asker): void {
+  add(request: Request, handler: ReplyHandler): void {
     this.requests.push(request);
-    this.askers.push(asker);
+    this.handlers.push(handler);
     this.#bytes += bytesOf(request);
   }
 
-  /** One that is slow must not hold up another: so what takes longer by its nature goes apart. */
-  takes(node: NodeId, request: Request): boolean {
+  /** Only similar requests share a batch, so that a slow kind does not delay a fast one. */
+  accepts(node: NodeId, request: Request): boolean {
     const first = this.requests[0]!;
     return (
       this.node === node &&
@@ -38,30 +50,40 @@ class Batch {
         request.kind !== "read" ||
         first.consistency === request.consistency) &&
       this.requests.length < MAX_REQUESTS &&
-      this.#bytes + bytesOf(request) <= MAX_TOGETHER_BYTES
+      this.#bytes + bytesOf(request) <= MAX_BATCH_BYTES
     );
   }
 }
 
-/** Sends requests: those of one turn of the event loop that are alike in one message. */
+/** Sends requests, and batches similar ones from the same turn of the event loop. */
 export class RequestSender {
   readonly #transport: Transport;
+  readonly #clock: Clock;
   readonly #protocol: string;
-  /** Of this turn. As many requests as calls are under way, at most. */
+  readonly #store: StoreTracker;
+  /** The nodes that only know version 1, with the time at which to try version 2 again. */
+  readonly #oldNodes = new Map<NodeId, number>();
+  /** The batches of this turn. They hold at most one request per call in flight. */
   #batches: Batch[] = [];
 
-  constructor(transport: Transport, protocol: string) {
+  constructor(
+    { transport, clock }: { readonly transport: Transport; readonly clock: Clock },
+    protocol: string,
+    store: StoreTracker,
+  ) {
     this.#transport = transport;
+    this.#clock = clock;
     this.#protocol = protocol;
+    this.#store = store;
   }
 
-  ask(node: NodeId, request: Request, asker: Asker): void {
-    let batch = this.#batches.findLast((each) => each.takes(node, request));
+  send(node: NodeId, request: Request, handler: ReplyHandler): void {
+    let batch = this.#batches.findLast((each) => each.accepts(node, request));
     if (!batch) {
       batch = new Batch(node);
       if (this.#batches.push(batch) === 1) queueMicrotask(() => this.#flush());
     }
-    batch.add(request, asker);
+    batch.add(request, handler);
   }
 
   #flush(): void {
@@ -73,47 +95,69 @@ export class RequestSender {
   #send(batch: Batch): void {
     const { node, requests } = batch;
     const { timeoutMs } = requests[0]!;
-    const maxAnswerBytes = Math.min(MAX_ANSWER_BYTES, this.#transport.maxMessageBytes >>> 1);
-    let message: Uint8Array;
+    const maxReplyBytes = Math.min(MAX_REPLY_BYTES, this.#transport.maxMessageBytes >>> 1);
+    const version = this.#versionFor(node);
     try {
-      message = encodeRequests({ maxAnswerBytes, requests });
+      const message = encodeRequests({ version, maxReplyBytes, requests });
+      this.#transport.request(node, this.#protocol, message, { timeoutMs }).then(
+        (reply) => this.#receive(batch, version, reply),
+        (error: unknown) => this.#fail(batch, asError(error)),
+      );
     } catch (error) {
-      return this.#failed(batch, error as Error);
+      this.#fail(batch, asError(error));
     }
-    this.#transport.request(node, this.#protocol, message, { timeoutMs }).then(
-      (answer) => settle(batch, answer),
-      (error: Error) => this.#failed(batch, error),
-    );
   }
 
-  #failed({ node, requests, askers }: Batch, error: Error): void {
-    // The other side may take smaller messages than this one: each by itself is told whether it is too large.
-    const isTogether = requests.length > 1;
-    if (isTogether && error instanceof TransportError && error.code === "too-large") {
+  #versionFor(node: NodeId): Version {
+    const untilMs = this.#oldNodes.get(node);
+    if (untilMs !== undefined && this.#clock.now() < untilMs) return 1;
+    this.#oldNodes.delete(node);
+    return VERSION_WITH_IDENTITY;
+  }
+
+  #receive(batch: Batch, sentVersion: Version, bytes: Uint8Array): void {
+    const { node, handlers } = batch;
+    const message = decodeFor(handlers.length, bytes);
+    if (message instanceof Error) return this.#fail(batch, message);
+    const { version, store, replies } = message;
+    const first = replies[0]!;
+    if (version < sentVersion && first.kind === "refused" && first.code === "unsupported-version") {
+      this.#oldNodes.set(node, this.#clock.now() + OLD_VERSION_MS);
+      return this.#send(batch);
+    }
+    // This comes first, so that no caller acts on a new store's reply while it holds old leases.
+    if (store) this.#store.observe(store);
+    for (const [at, handler] of handlers.entries()) handler.settle(replies[at] ?? first);
+  }
+
+  #fail({ node, requests, handlers }: Batch, error: Error): void {
+    // The node's message limit may be lower than ours. Resend the requests separately, so that
+    // only those that are too large on their own fail.
+    const isBatch = requests.length > 1;
+    if (isBatch && error instanceof TransportError && error.code === "too-large") {
       for (const [at, request] of requests.entries()) {
         const alone = new Batch(node);
-        alone.add(request, askers[at]!);
+        alone.add(request, handlers[at]!);
         this.#send(alone);
       }
-    } else for (const asker of askers) asker.answered(error);
+    } else for (const handler of handlers) handler.settle(error);
   }
 }
 
-function settle({ askers }: Batch, message: Uint8Array): void {
-  const answers = answersIn(message, askers.length);
-  for (const [at, asker] of askers.entries()) {
-    asker.answered(answers instanceof Error ? answers : (answers[at] ?? answers[0]!));
-  }
-}
-
-function answersIn(message: Uint8Array, asked: number): Answer[] | Error {
+function decodeFor(requests: number, bytes: Uint8Array): ReplyMessage | Error {
   try {
-    const answers = decodeAnswers(message);
-    if (answers.length === asked || answers.length === 1) return answers;
-    return new KvError("malformed", `${answers.length} answers to ${asked} requests`);
+    const message = decodeReplies(bytes);
+    const { length } = message.replies;
+    if (length === requests || length === 1) return message;
+    return new KvError("malformed", `received ${length} replies to ${requests} requests`);
   } catch (error) {
     return error as Error;
   }
+}
+
+/** A custom transport may throw anything, and only an `Error` can be told apart from a reply. */
+function asError(error: unknown): Error {
+  return error instanceof Error ? error : new Error("the transport failed", { cause: error });
 }
 
 function bytesOf(request: Request): number {

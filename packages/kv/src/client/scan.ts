@@ -1,35 +1,44 @@
-import { KvError } from "../kv-error.ts";
+import { is, type OptionRules } from "@quorate/runtime/options";
+import { KvError, validate } from "../kv-error.ts";
 import type { KeyValue, RangeResult } from "../operation-result.ts";
 import type { KeyRange } from "../prefix.ts";
-import type { KvClient, ReadCallOptions } from "./kv-client.ts";
+import { RANGE_RULES } from "./call-arguments.ts";
+import type { KvClient, RangeOptions, ReadCallOptions } from "./kv-client.ts";
 
-/** What to read, and how. */
+/** Options for `scan`. */
 export interface ScanOptions extends ReadCallOptions {
   /**
-   * All keys as they were then. Without it each page is as it is when it is read, so that a scan of any length
-   * goes on while the store is written to and forgets its past.
+   * Read every page at this revision. By default, each page is read at the current revision, so
+   * compaction cannot interrupt a long scan.
    */
   readonly revision?: number;
-  /** Keys that are read at once, at most: fewer where their values are large. @default 1_000 */
+  /** Maximum keys per page. The scan uses fewer if their values are large. @default 1_000 */
   readonly pageKeys?: number;
 }
 
 const PAGE_KEYS = 1_000;
+/** Options of `range`, such as `keysOnly`, are passed on to it. */
+const RULES: OptionRules<RangeOptions & ScanOptions> = {
+  ...RANGE_RULES,
+  pageKeys: is.integer({ min: 0, max: Infinity }),
+};
 
 /**
- * All keys of a range, however many, in their order: page by page, as they are asked for.
+ * Iterates over a range of any size in key order, reading one page at a time as needed.
  *
  * @example
  * ```ts fragment
  * for await (const { key, value } of scan(client, withPrefix("orders/"))) …
  * ```
- * @throws {KvError} `unavailable`; `compacted` when `revision` is no longer kept.
+ * @throws {KvError} Same as `KvClient.range`, including `compacted` if `revision` is compacted.
  */
 export async function* scan(
   kv: Pick<KvClient, "range">,
   keys: KeyRange,
-  { pageKeys = PAGE_KEYS, ...options }: ScanOptions = {},
+  scanOptions?: ScanOptions,
 ): AsyncGenerator<KeyValue> {
+  const checked = validate.options<RangeOptions & ScanOptions>("scan", scanOptions, RULES);
+  const { pageKeys = PAGE_KEYS, ...options } = checked;
   let limit = pageKeys;
   const page = async (range: KeyRange): Promise<RangeResult> => {
     for (;;) {
@@ -38,7 +47,7 @@ export async function* scan(
       } catch (error) {
         const isTooLarge = error instanceof KvError && error.code === "result-too-large";
         if (!isTooLarge || limit === 1) throw error;
-        limit = Math.ceil(limit / 4);
+        limit = Math.ceil((limit || PAGE_KEYS) / 4);
       }
     }
   };
@@ -47,7 +56,7 @@ export async function* scan(
     yield* kvs;
     const last = kvs.at(-1);
     if (!more || !last) return;
-    // The first key that there can be after the last one.
+    // Appending a zero byte gives the smallest key after the last one.
     rest = { ...rest, key: Buffer.concat([last.key, Buffer.of(0)]) };
   }
 }

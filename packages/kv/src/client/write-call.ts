@@ -1,23 +1,25 @@
 import type { CommandResult } from "../operation-result.ts";
-import { type Attempts, type Deadline, GaveUp } from "./attempts.ts";
+import { type Attempts, type Deadline, Abandoned } from "./attempts.ts";
 import type { Caller } from "./call.ts";
 import type { CallLimits } from "./call-limits.ts";
 import type { ClientSession, ClientSessions } from "./client-sessions.ts";
 import { expected } from "./expected.ts";
 import type { WriteOutcome } from "./write-outcome.ts";
-import { notTaken, WriteTask, type Written } from "./write-task.ts";
+import { notAccepted, WriteTask, type Written } from "./write-task.ts";
 
-/** What a command of a kind answers. */
+/** The result type of a command kind. */
 export type ResultOf<K> = Extract<CommandResult, { readonly kind: K }>;
 
-/** What a write needs of its client. */
+/** The parts of the client that a write uses. */
 export interface WriteDependencies {
   readonly attempts: Attempts;
   readonly sessions: ClientSessions;
   readonly limits: CallLimits;
 }
 
-/** A write that is under way, in one session after the other, and whoever waits for it. */
+/**
+ * A write in flight. If its session had expired before it was applied, it restarts in a new one.
+ */
 export class WriteCall<K extends CommandResult["kind"]> implements Caller<Written> {
   readonly #client: WriteDependencies;
   readonly #kind: K;
@@ -43,29 +45,29 @@ export class WriteCall<K extends CommandResult["kind"]> implements Caller<Writte
     this.#reject = reject;
   }
 
-  begin(): void {
+  start(): void {
     const { sessions } = this.#client;
-    if (sessions.current) return this.#beginIn(sessions.current);
+    if (sessions.current) return this.#startIn(sessions.current);
     sessions.open(this.#deadline).then(
       (session) =>
-        session instanceof GaveUp ? this.#settle(notTaken(session)) : this.#beginIn(session),
+        session instanceof Abandoned ? this.#settle(notAccepted(session)) : this.#startIn(session),
       (error: unknown) => this.failed(error),
     );
   }
 
-  ended(outcome: Written | GaveUp): void {
+  ended(outcome: Written | Abandoned): void {
     const task = this.#task!;
     task.end();
-    if (outcome instanceof GaveUp) return this.#settle(task.givenUp(outcome));
+    if (outcome instanceof Abandoned) return this.#settle(task.abandoned(outcome));
     if (outcome.kind === "committed") {
       const { kind, index, result } = outcome;
       return this.#settle({ kind, index, result: expected(result, this.#kind) });
     }
-    const anew = outcome.kind === "begin-anew";
-    if (anew || outcome.reason === "session-expired") {
-      this.#client.sessions.expire(this.#session!);
+    const mayRestart = outcome.kind === "restart";
+    if (mayRestart || outcome.reason === "session-expired") {
+      this.#client.sessions.expire(this.#session);
     }
-    if (anew) this.begin();
+    if (mayRestart) this.start();
     else this.#settle(outcome);
   }
 
@@ -74,10 +76,10 @@ export class WriteCall<K extends CommandResult["kind"]> implements Caller<Writte
     this.#reject(error);
   }
 
-  #beginIn(session: ClientSession): void {
+  #startIn(session: ClientSession): void {
     this.#session = session;
     this.#task = new WriteTask(this.#command, session);
-    this.#client.attempts.begin(this.#task, this.#deadline, this);
+    this.#client.attempts.start(this.#task, this.#deadline, this);
   }
 
   #settle(outcome: WriteOutcome<ResultOf<K>>): void {

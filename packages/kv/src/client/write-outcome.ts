@@ -2,11 +2,11 @@ import type { CommittedOutcome } from "@quorate/replication";
 import type { CommandErrorCode } from "../kv-error.ts";
 
 /**
- * How a write ended.
+ * The outcome of a write.
  *
- * - `committed`: it was applied, once, and `result` is what it answered.
- * - `rejected`: it surely was not applied and never will be.
- * - `unknown`: it may have been applied, once, or may still be; or not.
+ * - `committed`: the write was applied exactly once, and `result` is its result.
+ * - `rejected`: the write was not applied and never will be.
+ * - `unknown`: the write may have been applied or may still be, at most once.
  */
 export type WriteOutcome<R> = CommittedOutcome<R> | RejectedWrite | UnknownWrite;
 
@@ -21,12 +21,14 @@ export interface UnknownWrite {
 }
 
 /**
- * Those of `CommandErrorCode`: the command can never be carried out. And:
+ * The reason why a write was rejected:
  *
- * - `overloaded`: as many calls are under way as `maxInflight` allows, or the cluster turned it away
- *   as overloaded until the deadline.
- * - `unavailable`: no leader took it before the deadline.
- * - `aborted`, `stopped`: by the caller's signal or `stop`, before any node may have taken it.
+ * - A `CommandErrorCode`: the store rejected the command.
+ * - `overloaded`: the client has `maxInflight` calls in flight, or the cluster was still overloaded
+ *   at the deadline.
+ * - `unavailable`: no leader accepted the write before the deadline.
+ * - `aborted`, `stopped`: the signal aborted or `stop` was called before any node could have
+ *   accepted the write.
  */
 export type WriteRejection =
   | CommandErrorCode
@@ -36,9 +38,11 @@ export type WriteRejection =
   | "stopped";
 
 /**
- * - `timeout`: an attempt may have been taken, and no answer came before the deadline.
- * - `aborted`, `stopped`: by the caller's signal or `stop`, after an attempt that may have been taken.
- * - `session-expired`: an earlier attempt may have been taken, and the session that would tell
- *   expired before the next one.
+ * The reason why a write's outcome is unknown. In each case, a node may have accepted an attempt.
+ *
+ * - `timeout`: no reply arrived before the deadline.
+ * - `aborted`, `stopped`: the signal aborted, or `stop` was called.
+ * - `session-expired`: the session, which records whether the write was applied, expired before the
+ *   retry.
  */
 export type UnknownWriteReason = "timeout" | "aborted" | "stopped" | "session-expired";

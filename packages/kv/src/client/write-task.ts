@@ -1,12 +1,12 @@
 import { TransportError, type TransportErrorCode } from "@quorate/transport";
 import { decodeResult } from "../codec/decode-result.ts";
 import type { CommandResult, DoneResult } from "../operation-result.ts";
-import type { Answer, Request } from "../protocol/protocol.ts";
-import type { GaveUp, Task } from "./attempts.ts";
+import type { Reply, Request } from "../protocol/protocol.ts";
+import type { Abandoned, Task } from "./attempts.ts";
 import type { ClientSession } from "./client-sessions.ts";
 import type { RejectedWrite, UnknownWrite, WriteOutcome } from "./write-outcome.ts";
 
-/** After these the other side surely did nothing (see `TransportErrorCode`). */
+/** Transport errors that guarantee that the node did not run the request. */
 const NOTHING_DONE: ReadonlySet<TransportErrorCode> = new Set<TransportErrorCode>([
   "not-started",
   "unknown-peer",
@@ -16,24 +16,24 @@ const NOTHING_DONE: ReadonlySet<TransportErrorCode> = new Set<TransportErrorCode
   "no-handler",
 ]);
 
-/** The session is not known, and no attempt was taken before: the write may begin anew. */
-const BEGIN_ANEW: { readonly kind: "begin-anew" } = { kind: "begin-anew" };
+/** The session expired and no attempt was accepted, so the write can restart in a new session. */
+const RESTART: { readonly kind: "restart" } = { kind: "restart" };
 
-/** How a write in one session ended. */
-export type Written = WriteOutcome<DoneResult> | typeof BEGIN_ANEW;
+/** The outcome of a write within one session. */
+export type Written = WriteOutcome<DoneResult> | typeof RESTART;
 
-/** One write in one session: all its attempts carry the same number. */
+/** One write in one session. All its attempts have the same sequence number. */
 export class WriteTask implements Task<Written> {
   readonly #command: Uint8Array;
   readonly #session: ClientSession;
   readonly #sequence: number;
-  /** Whether some attempt may be in the log, or get there yet. */
-  #maybeTaken = false;
+  /** Whether an attempt may be in the log or may still reach it. */
+  #maybeAccepted = false;
 
   constructor(command: Uint8Array, session: ClientSession) {
     this.#command = command;
     this.#session = session;
-    this.#sequence = session.sequences.begin();
+    this.#sequence = session.sequences.allocate();
   }
 
   request(timeoutMs: number): Request {
@@ -42,25 +42,24 @@ export class WriteTask implements Task<Written> {
       timeoutMs,
       sessionId: this.#session.id,
       sequence: this.#sequence,
-      // As of this attempt: others may have been answered since the one before.
+      // Read for each attempt, because other writes may have finished since the previous one.
       answeredBelow: this.#session.sequences.answeredBelow,
       command: this.#command,
     };
   }
 
-  take(answer: Answer): Written | undefined {
-    switch (answer.kind) {
+  onReply(reply: Reply): Written | undefined {
+    switch (reply.kind) {
       case "committed":
-        return this.#committed(answer.index, answer.result);
+        return this.#committed(reply.index, reply.result);
       case "refused":
-        return rejected(answer.code);
+        return this.#rejectAttempt(reply.code);
       case "rejected":
-        // Sure of this attempt only: an earlier one may be in the log all the same.
-        if (answer.reason === "too-large") return rejected("request-too-large");
-        if (answer.reason !== "session-expired") return undefined;
-        return this.#maybeTaken ? unknown("session-expired") : BEGIN_ANEW;
+        if (reply.reason === "too-large") return this.#rejectAttempt("request-too-large");
+        if (reply.reason !== "session-expired") return undefined;
+        return this.#maybeAccepted ? unknown("session-expired") : RESTART;
       case "unknown":
-        this.#maybeTaken = true;
+        this.#maybeAccepted = true;
         return undefined;
       case "session":
       case "value":
@@ -69,18 +68,23 @@ export class WriteTask implements Task<Written> {
       case "time-to-live":
       case "leases":
       case "deferred":
-        this.#maybeTaken = true; // it has no answer: who knows what the node did
+        this.#maybeAccepted = true; // Not a reply to a write, so the node may have done anything.
         return undefined;
     }
   }
 
-  lost(error: Error): Written | undefined {
+  onError(error: Error): Written | undefined {
     const nothingDone = error instanceof TransportError && NOTHING_DONE.has(error.code);
-    if (!nothingDone) this.#maybeTaken = true;
+    if (!nothingDone) this.#maybeAccepted = true;
     if (error instanceof TransportError && error.code === "too-large") {
-      return rejected("request-too-large");
+      return this.#rejectAttempt("request-too-large");
     }
     return undefined;
+  }
+
+  /** A node's rejection covers only this attempt. If an earlier one may be in the log, retry. */
+  #rejectAttempt(reason: RejectedWrite["reason"]): Written | undefined {
+    return this.#maybeAccepted ? undefined : rejected(reason);
   }
 
   #committed(index: number, bytes: Uint8Array): Written | undefined {
@@ -88,27 +92,27 @@ export class WriteTask implements Task<Written> {
     try {
       result = decodeResult(bytes);
     } catch {
-      this.#maybeTaken = true; // of a later version, perhaps; another node may speak ours
+      this.#maybeAccepted = true; // The node may run a later version. Another node may be compatible.
       return undefined;
     }
-    // Refused by the state machine, on every replica alike: it changed nothing.
+    // The state machine rejected the command on every replica, so it changed nothing.
     if (result.kind === "refused") return rejected(result.code);
     return { kind: "committed", index, result };
   }
 
-  /** How it ended, when it is tried no more. */
-  givenUp(end: GaveUp): RejectedWrite | UnknownWrite {
-    return this.#maybeTaken ? unknown(end.reason) : notTaken(end);
+  /** Returns the outcome of a write that was abandoned. */
+  abandoned(end: Abandoned): RejectedWrite | UnknownWrite {
+    return this.#maybeAccepted ? unknown(end.reason) : notAccepted(end);
   }
 
-  /** No attempt will be made any more. */
+  /** Releases the sequence number. No attempt may follow. */
   end(): void {
     this.#session.sequences.end(this.#sequence);
   }
 }
 
-/** How a write ended that no node may have taken. */
-export function notTaken({ reason, cause }: GaveUp): RejectedWrite {
+/** Returns the outcome of an abandoned write that no node can have accepted. */
+export function notAccepted({ reason, cause }: Abandoned): RejectedWrite {
   if (reason !== "timeout") return rejected(reason);
   const overloaded =
     cause instanceof TransportError

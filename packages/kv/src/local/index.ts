@@ -1,6 +1,6 @@
 /**
- * A store of one node in this process, with real clients of it: for tests of programs that use the
- * store, and for trying it out. It keeps nothing.
+ * A single-node store in this process, with real clients. Use it to test programs that use the
+ * store, or to try the API. It persists nothing.
  *
  * @example
  * ```ts

@@ -1,14 +1,17 @@
 import { LocalLog } from "@quorate/replication";
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
 import { createMemoryNetwork, type Transport } from "@quorate/transport";
 import type { KvClientOptions } from "../client/client-options.ts";
-import { createKvClient, type KvClient } from "../client/kv-client.ts";
+import { createKvClient, type ExtendedKvClient } from "../client/kv-client.ts";
+import { validate } from "../kv-error.ts";
 import { KvStateMachine } from "../kv-state-machine.ts";
 import type { KvMachineOptions } from "../machine-options.ts";
 import { serveKv } from "../serve-kv.ts";
 
 const NODE = "local";
 
+/** Dependencies of `startLocalKv`. */
 export interface LocalKvDependencies {
   /** @default systemClock */
   readonly clock?: Clock;
@@ -16,21 +19,27 @@ export interface LocalKvDependencies {
   readonly random?: Random;
 }
 
-/** A store of one node. Its disposal stops its clients, too. */
+/** A single-node store in memory. */
 export interface LocalKv extends AsyncDisposable {
   readonly machine: KvStateMachine;
-  /** Another client each time, over a network in memory. */
-  client(options?: Partial<Omit<KvClientOptions, "nodes" | "store">>): Promise<KvClient>;
+  /** Creates a new client, connected over an in-memory network. */
+  client(options?: Partial<Omit<KvClientOptions, "nodes" | "store">>): Promise<ExtendedKvClient>;
+  /** Stops the store and all its clients. */
+  stop(): Promise<void>;
 }
 
-/** @throws {KvError} `invalid-option`. */
+/**
+ * Starts a single-node store in memory.
+ *
+ * @throws {KvError} `invalid-option`.
+ */
 export async function startLocalKv(
   options: KvMachineOptions = {},
   { clock = systemClock, random = systemRandom }: LocalKvDependencies = {},
 ): Promise<LocalKv> {
   const network = createMemoryNetwork({}, { clock, random });
   const started: Transport[] = [];
-  const starting = async (name: string): Promise<Transport> => {
+  const startTransport = async (name: string): Promise<Transport> => {
     const transport = network.transport(name);
     started.push(transport);
     await transport.start();
@@ -38,21 +47,25 @@ export async function startLocalKv(
   };
   const machine = new KvStateMachine(options);
   const log = new LocalLog(machine, { nodeId: NODE }, { clock });
-  const end = serveKv(log, await starting(NODE), {}, { clock });
-  const clients: KvClient[] = [];
+  const server = serveKv(log, await startTransport(NODE), {}, { clock });
+  const clients: ExtendedKvClient[] = [];
+  const stop = async (): Promise<void> => {
+    await Promise.all(clients.map((client) => client.stop()));
+    await server.stop();
+    log.stop();
+    await Promise.all(started.map((transport) => transport.stop()));
+  };
   return {
     machine,
-    client: async (given = {}) => {
-      const transport = await starting(`client-${started.length}`);
-      const client = createKvClient({ ...given, nodes: [NODE] }, { transport, clock, random });
+    client: async (clientOptions = {}) => {
+      validate.argument("options", clientOptions, is.object("an options object"));
+      const transport = await startTransport(`client-${started.length}`);
+      const dependencies = { transport, clock, random };
+      const client = createKvClient({ ...clientOptions, nodes: [NODE] }, dependencies);
       clients.push(client);
       return client;
     },
-    [Symbol.asyncDispose]: async () => {
-      await Promise.all(clients.map((client) => client.stop()));
-      end();
-      log.stop();
-      await Promise.all(started.map((transport) => transport.stop()));
-    },
+    stop,
+    [Symbol.asyncDispose]: stop,
   };
 }

@@ -2,12 +2,12 @@ import { asBuffer } from "../byte-string.ts";
 import { KvError } from "../kv-error.ts";
 import { MAX_RESULT_BYTES } from "../limits.ts";
 
-/** The largest frame: far above what one event, or the ids of all watches of a stream, take. */
+/** Maximum frame size. Far more than one event or the IDs of all watches on a stream need. */
 export const MAX_FRAME_BYTES: number = 2 * MAX_RESULT_BYTES;
 
 const LENGTH_BYTES = 4;
 
-/** Adds a message to a chunk for a stream of bytes, as `readFrames` finds it there; in parts. */
+/** Appends a length-prefixed frame, made of `parts`, to `chunk`. Returns the bytes added. */
 export function addFrame(chunk: Uint8Array[], ...parts: readonly Uint8Array[]): number {
   const length = parts.reduce((sum, part) => sum + part.length, 0);
   const header = Buffer.allocUnsafe(LENGTH_BYTES);
@@ -17,9 +17,10 @@ export function addFrame(chunk: Uint8Array[], ...parts: readonly Uint8Array[]): 
 }
 
 /**
- * The messages in a stream of bytes, as views on what came. Ends with it, also in the midst of one.
+ * Splits a byte stream into frames, which may be views of its chunks. If the stream ends within a
+ * frame, that frame is dropped.
  *
- * @throws {KvError} `malformed` where one would be above `MAX_FRAME_BYTES`.
+ * @throws {KvError} `malformed` if a frame is larger than `MAX_FRAME_BYTES`.
  */
 export async function* readFrames(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let parts: Uint8Array[] = [];
@@ -46,5 +47,6 @@ export async function* readFrames(chunks: AsyncIterable<Uint8Array>): AsyncGener
 function checkedLength(buffer: Buffer, at: number): number {
   const length = buffer.readUInt32LE(at);
   if (length <= MAX_FRAME_BYTES) return length;
-  throw new KvError("malformed", `a message of ${length} bytes, above ${MAX_FRAME_BYTES}`);
+  const message = `received a frame of ${length} bytes; the limit is ${MAX_FRAME_BYTES}`;
+  throw new KvError("malformed", message);
 }

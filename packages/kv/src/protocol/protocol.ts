@@ -1,11 +1,25 @@
 import type { ReadConsistency, RejectionReason, UnknownReason } from "@quorate/replication";
-import type { CommandErrorCode } from "../kv-error.ts";
+import type { ByteReader } from "../codec/byte-reader.ts";
+import { type CommandErrorCode, KvError } from "../kv-error.ts";
 import type { Lease } from "../lease/lease-table.ts";
 
 /**
- * What a client asks of a node, with others of its kind in one message. Commands are as `encodeCommand` made
- * them.
+ * The first byte of a request or reply message. Version 2 adds the store's identity to replies and
+ * a nonce to `open-session`. A node replies in the version of the request. A node that only knows
+ * version 1 replies `unsupported-version` and executes nothing, so the client can resend.
  */
+export type Version = 1 | 2;
+
+export const VERSION_WITH_IDENTITY: Version = 2;
+
+/** @throws {KvError} `malformed`, `unsupported-version`. */
+export function readVersion(reader: ByteReader): Version {
+  const version = reader.byte();
+  if (version === 1 || version === 2) return version;
+  throw new KvError("unsupported-version", `protocol version ${version} is not 1 or 2`);
+}
+
+/** A client's request. One message carries a batch of them. `command` is from `encodeCommand`. */
 export type Request =
   | {
       readonly kind: "propose";
@@ -15,7 +29,8 @@ export type Request =
       readonly answeredBelow: number;
       readonly command: Uint8Array;
     }
-  | { readonly kind: "open-session"; readonly timeoutMs: number }
+  /** Retries with the same `nonce` open one session. 0 means no nonce. */
+  | { readonly kind: "open-session"; readonly timeoutMs: number; readonly nonce: number }
   | {
       readonly kind: "read";
       readonly timeoutMs: number;
@@ -31,8 +46,8 @@ export type Request =
   | { readonly kind: "time-to-live"; readonly timeoutMs: number; readonly lease: number }
   | { readonly kind: "leases"; readonly timeoutMs: number };
 
-/** What a node answers: how a proposal ended, what was read, or why not. One may stand for all of a message. */
-export type Answer =
+/** A node's reply to a request. A message with a single reply applies to the whole batch. */
+export type Reply =
   | { readonly kind: "committed"; readonly index: number; readonly result: Uint8Array }
   | {
       readonly kind: "rejected";
@@ -42,46 +57,46 @@ export type Answer =
   | { readonly kind: "unknown"; readonly reason: UnknownReason }
   | { readonly kind: "session"; readonly sessionId: number }
   | { readonly kind: "value"; readonly index: number; readonly result: Uint8Array }
-  /** The node cannot read now; perhaps `leader` can. */
+  /** The node cannot serve the read now. `leader`, if known, may be able to. */
   | { readonly kind: "unreadable"; readonly leader: string | undefined }
-  /** The node does not understand the request, or will not do it. */
+  /** The request is invalid, or the store rejected it. */
   | { readonly kind: "refused"; readonly code: CommandErrorCode }
-  /** What became of the leases that were asked for, in their order. */
-  | { readonly kind: "kept"; readonly renewals: readonly KeptLease[] }
+  /** The result of a keep-alive for each lease, in request order. */
+  | { readonly kind: "kept"; readonly renewals: readonly RenewalResult[] }
   | { readonly kind: "time-to-live"; readonly lease: TimeToLive }
   | { readonly kind: "leases"; readonly leases: readonly Lease[] }
-  /** There was no room for the answer: ask again. What was asked for may be done. */
+  /** The reply did not fit in the message, so the client must retry. The request may have run. */
   | { readonly kind: "deferred" };
 
-export const DEFERRED: Answer = { kind: "deferred" };
+export const DEFERRED: Reply = { kind: "deferred" };
 
-/** The seconds that a lease was renewed for, or why it was not; `expired` is not yet revoked. */
-export type KeptLease = number | "not-found" | "expired";
+/** The renewed TTL in seconds, or the failure. An `expired` lease has not been revoked yet. */
+export type RenewalResult = number | "not-found" | "expired";
 
-/** What the leader says of a lease. */
+/** The state of a lease, as the leader reports it. */
 export interface TimeToLive {
   readonly id: number;
-  /** Seconds, as it was granted. */
+  /** The granted TTL, in seconds. */
   readonly ttlSeconds: number;
-  /** Milliseconds until it falls due; 0 when it has, and is not yet revoked. */
+  /** Time until the lease expires, in ms. 0 if it has expired but has not been revoked yet. */
   readonly remainingMs: number;
-  /** In the order of their bytes. */
+  /** The keys attached to the lease, in byte order. */
   readonly keys: readonly Uint8Array[];
 }
 
-/** Requests in one message, at most: so the first answers arrive while the next are worked at. */
+/** Maximum requests per message. Small enough that early replies overlap with later work. */
 export const MAX_REQUESTS = 256;
 
 /**
- * Bytes of answers in one message, about, at most, but for its last one. Whoever keeps a value of one keeps
- * all of it.
+ * Approximate maximum size of a reply message, not counting its last reply. Values are views of the
+ * message, so retaining one value retains all of it.
  */
-export const MAX_ANSWER_BYTES = 1_048_576;
+export const MAX_REPLY_BYTES = 1_048_576;
 
-/** Leases that one keep-alive renews; a client with more asks more often. */
+/** Maximum leases per keep-alive request. A client with more sends several requests. */
 export const MAX_KEEP_ALIVES = 4_096;
 
-// The places are the numbers on the wire: new ones go to the end.
+// The positions are the numbers on the wire, so add new kinds at the end.
 export const REQUEST_KINDS = [
   "propose",
   "open-session",
@@ -90,7 +105,7 @@ export const REQUEST_KINDS = [
   "time-to-live",
   "leases",
 ] as const;
-export const ANSWER_KINDS = [
+export const REPLY_KINDS = [
   "committed",
   "rejected",
   "unknown",
@@ -105,7 +120,7 @@ export const ANSWER_KINDS = [
 ] as const;
 export const CONSISTENCIES: readonly ReadConsistency[] = ["linearizable", "stale"];
 
-export const REJECTION_REASONS: readonly RejectionReason[] = allOf<RejectionReason>({
+export const REJECTION_REASONS: readonly RejectionReason[] = inWireOrder<RejectionReason>({
   "not-leader": 0,
   overloaded: 1,
   "too-large": 2,
@@ -115,7 +130,7 @@ export const REJECTION_REASONS: readonly RejectionReason[] = allOf<RejectionReas
   "no-quorum": 6,
 });
 
-export const UNKNOWN_REASONS: readonly UnknownReason[] = allOf<UnknownReason>({
+export const UNKNOWN_REASONS: readonly UnknownReason[] = inWireOrder<UnknownReason>({
   timeout: 0,
   aborted: 1,
   "leadership-lost": 2,
@@ -124,8 +139,8 @@ export const UNKNOWN_REASONS: readonly UnknownReason[] = allOf<UnknownReason>({
   "connection-lost": 5,
 });
 
-/** A list that the compiler keeps complete. */
-function allOf<Name extends string>(numbers: Record<Name, number>): readonly Name[] {
+/** Lists the names in wire order. The compiler rejects a missing name. */
+function inWireOrder<Name extends string>(numbers: Record<Name, number>): readonly Name[] {
   const names = Object.keys(numbers) as Name[];
   return names.toSorted((a, b) => numbers[a] - numbers[b]);
 }

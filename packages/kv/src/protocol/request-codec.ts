@@ -1,6 +1,5 @@
-import { type ByteReader, malformed, versionedReader } from "../codec/byte-reader.ts";
+import { ByteReader, malformed } from "../codec/byte-reader.ts";
 import { ByteWriter } from "../codec/byte-writer.ts";
-import { CODEC_VERSION } from "../codec/wire-numbers.ts";
 import { MAX_REQUEST_BYTES } from "../limits.ts";
 import {
   CONSISTENCIES,
@@ -8,37 +7,44 @@ import {
   MAX_REQUESTS,
   type Request,
   REQUEST_KINDS,
+  readVersion,
+  type Version,
+  VERSION_WITH_IDENTITY,
 } from "./protocol.ts";
 
-/** Commands that travel together have so many bytes, at most; one that has more travels alone. */
-export const MAX_TOGETHER_BYTES = 262_144;
+/** Maximum total size of the commands in a batch. A larger command is sent alone. */
+export const MAX_BATCH_BYTES = 262_144;
 
-/** Room for the largest command, or keep-alive, and for what else there may be. */
-const MAX_MESSAGE_BYTES = MAX_REQUEST_BYTES + MAX_TOGETHER_BYTES + 4_096;
+/** Fits the largest command or keep-alive, plus the rest of a batch. */
+const MAX_MESSAGE_BYTES = MAX_REQUEST_BYTES + MAX_BATCH_BYTES + 4_096;
 
-/** Requests of a client, and about how many bytes their answers may have together. */
+/** A batch of requests. */
 export interface RequestMessage {
-  readonly maxAnswerBytes: number;
+  readonly version: Version;
+  /** Approximate maximum size of the reply message. */
+  readonly maxReplyBytes: number;
   readonly requests: readonly Request[];
 }
 
 const writer = new ByteWriter(MAX_MESSAGE_BYTES, "request-too-large");
 
 /** @throws {KvError} `request-too-large`. */
-export function encodeRequests({ maxAnswerBytes, requests }: RequestMessage): Uint8Array {
+export function encodeRequests({ version, maxReplyBytes, requests }: RequestMessage): Uint8Array {
   return writer.message(() => {
-    writer.byte(CODEC_VERSION);
-    writer.varint(maxAnswerBytes);
+    writer.byte(version);
+    writer.varint(maxReplyBytes);
     writer.varint(requests.length);
-    for (const request of requests) writeRequest(request);
+    for (const request of requests) writeRequest(request, version);
   });
 }
 
-function writeRequest(request: Request): void {
+function writeRequest(request: Request, version: Version): void {
   writer.byte(REQUEST_KINDS.indexOf(request.kind));
   writer.varint(request.timeoutMs);
   switch (request.kind) {
     case "open-session":
+      if (version >= VERSION_WITH_IDENTITY) writer.varint(request.nonce);
+      return;
     case "leases":
       return;
     case "propose":
@@ -61,26 +67,30 @@ function writeRequest(request: Request): void {
 }
 
 /**
- * Commands are views on `bytes`.
+ * Decodes a request message. Commands are views of `bytes`, not copies.
  *
  * @throws {KvError} `malformed`, `unsupported-version`.
  */
 export function decodeRequests(bytes: Uint8Array): RequestMessage {
-  const reader = versionedReader(bytes);
-  const maxAnswerBytes = reader.varint();
+  const reader = new ByteReader(bytes);
+  const version = readVersion(reader);
+  const maxReplyBytes = reader.varint();
   const count = reader.count();
-  if (count === 0 || count > MAX_REQUESTS) throw malformed(`1 to ${MAX_REQUESTS} requests`);
+  if (count === 0 || count > MAX_REQUESTS) {
+    throw malformed(`a message must have 1 to ${MAX_REQUESTS} requests, not ${count}`);
+  }
   const requests: Request[] = [];
-  while (requests.length < count) requests.push(readRequest(reader));
+  while (requests.length < count) requests.push(readRequest(reader, version));
   reader.end();
-  return { maxAnswerBytes, requests };
+  return { version, maxReplyBytes, requests };
 }
 
-function readRequest(reader: ByteReader): Request {
+function readRequest(reader: ByteReader, version: Version): Request {
   const kind = reader.oneOf(REQUEST_KINDS);
   const timeoutMs = reader.varint();
   switch (kind) {
     case "open-session":
+      return { kind, timeoutMs, nonce: version >= VERSION_WITH_IDENTITY ? reader.varint() : 0 };
     case "leases":
       return { kind, timeoutMs };
     case "time-to-live":

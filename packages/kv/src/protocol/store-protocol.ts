@@ -1,22 +1,26 @@
-import { KvError } from "../kv-error.ts";
+import type { Rule } from "@quorate/runtime/options";
+import { validate } from "../kv-error.ts";
 
 const PROTOCOL = "quorate/kv";
-/** Part of a protocol's name, so without a slash, and short enough for any transport. */
-const STORE_NAME = /^[A-Za-z0-9._-]{1,64}$/;
+
+/** The name becomes part of a protocol name, so it has no slash and is short. */
+export const STORE_NAME: Rule = {
+  expected: '1 to 64 letters, digits, ".", "_" and "-"',
+  accepts: (value) => typeof value === "string" && /^[A-Za-z0-9._-]{1,64}$/.test(value),
+};
 
 /**
- * The name under which nodes and clients of a store talk; see `Transport`.
+ * Returns the `Transport` protocol name that a store's nodes and clients use.
  *
- * @throws {KvError} `invalid-option` for a name that cannot be one.
+ * @throws {KvError} `invalid-option` for an invalid store name.
  */
 export function protocolOf(store: string | undefined): string {
   if (store === undefined) return PROTOCOL;
-  if (STORE_NAME.test(store)) return `${PROTOCOL}@${store}`;
-  const rule = `store must be 1 to 64 letters, digits, ".", "_" and "-"`;
-  throw new KvError("invalid-option", `${rule}, not ${JSON.stringify(store)}`);
+  validate.argument("store", store, STORE_NAME);
+  return `${PROTOCOL}@${store}`;
 }
 
-/** Of a store, by its protocol: where parts of a backup are sent. */
+/** Returns the protocol name for a store's backup exports. */
 export function exportsOf(protocol: string): string {
   return `${protocol}/export`;
 }

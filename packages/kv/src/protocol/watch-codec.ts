@@ -3,9 +3,10 @@ import { ByteWriter } from "../codec/byte-writer.ts";
 import { CODEC_VERSION } from "../codec/wire-numbers.ts";
 import { COMMAND_ERROR_CODES } from "../kv-error.ts";
 import { MAX_FRAME_BYTES } from "./frames.ts";
-import { CALL_KINDS, NEWS_KINDS, type WatchCall, type WatchNews } from "./watch-protocol.ts";
+import { readIdentity, writeIdentity } from "./store-identity.ts";
+import { CALL_KINDS, UPDATE_KINDS, type WatchCall, type WatchUpdate } from "./watch-protocol.ts";
 
-const FLAGS = { prevKv: 1, noPuts: 2, noDeletes: 4 } as const;
+const FLAGS = { prevKv: 1, noPuts: 2, noDeletes: 4, wantsIdentity: 8 } as const;
 
 const writer = new ByteWriter(MAX_FRAME_BYTES, "request-too-large");
 
@@ -19,7 +20,10 @@ export function encodeCall(call: WatchCall): Uint8Array {
     if (call.kind === "cancel") return;
     const { key, rangeEnd, startRevision, prevKv, noPuts, noDeletes } = call.request;
     writer.byte(
-      (prevKv ? FLAGS.prevKv : 0) | (noPuts ? FLAGS.noPuts : 0) | (noDeletes ? FLAGS.noDeletes : 0),
+      (prevKv ? FLAGS.prevKv : 0) |
+        (noPuts ? FLAGS.noPuts : 0) |
+        (noDeletes ? FLAGS.noDeletes : 0) |
+        (call.wantsIdentity ? FLAGS.wantsIdentity : 0),
     );
     writer.varint(startRevision);
     writer.bytes(key);
@@ -36,38 +40,46 @@ export function decodeCall(bytes: Uint8Array): WatchCall {
   return call;
 }
 
-/** The part of news that goes before the events, which are many watches' alike. */
-export function encodeNews(news: WatchNews): Uint8Array {
+/** Encodes an update without its events. Those are encoded once and shared between streams. */
+export function encodeUpdate(update: WatchUpdate): Uint8Array {
   return writer.message(() => {
     writer.byte(CODEC_VERSION);
-    writer.byte(NEWS_KINDS.indexOf(news.kind));
-    switch (news.kind) {
+    writer.byte(UPDATE_KINDS.indexOf(update.kind));
+    switch (update.kind) {
       case "events":
-        writeIds(news.watchIds);
-        writer.byte(news.isFragment ? 1 : 0);
+        writeIds(update.watchIds);
+        writer.byte(update.isFragment ? 1 : 0);
         return;
       case "progress":
-        writeIds(news.watchIds);
-        writer.varint(news.revision);
+        writeIds(update.watchIds);
+        writer.varint(update.revision);
         return;
       case "compacted":
-        writer.varint(news.watchId);
-        writer.varint(news.compactRevision);
+        writer.varint(update.watchId);
+        writer.varint(update.compactRevision);
         return;
       case "refused":
-        writer.varint(news.watchId);
-        // 0 is `overloaded`, which no command is refused with.
-        writer.byte(news.code === "overloaded" ? 0 : COMMAND_ERROR_CODES.indexOf(news.code) + 1);
+        writer.varint(update.watchId);
+        // 0 means `overloaded`, which is not a command error code.
+        writer.byte(
+          update.code === "overloaded" ? 0 : COMMAND_ERROR_CODES.indexOf(update.code) + 1,
+        );
         return;
+      case "store":
+        return writeIdentity(writer, update.store);
       case "alive":
     }
   });
 }
 
-/** The events are a view on `bytes`. @throws {KvError} `malformed`, `unsupported-version`. */
-export function decodeNews(bytes: Uint8Array): WatchNews {
+/**
+ * Decodes an update. Its events are a view of `bytes`.
+ *
+ * @throws {KvError} `malformed`, `unsupported-version`.
+ */
+export function decodeUpdate(bytes: Uint8Array): WatchUpdate {
   const reader = versionedReader(bytes);
-  const kind = reader.oneOf(NEWS_KINDS);
+  const kind = reader.oneOf(UPDATE_KINDS);
   switch (kind) {
     case "events": {
       const watchIds = readIds(reader);
@@ -82,6 +94,8 @@ export function decodeNews(bytes: Uint8Array): WatchNews {
       const watchId = reader.varint();
       return { kind, watchId, code: reader.oneOf(["overloaded", ...COMMAND_ERROR_CODES]) };
     }
+    case "store":
+      return { kind, store: readIdentity(reader) };
     case "alive":
       return { kind };
   }
@@ -91,15 +105,16 @@ function readWatch(reader: ByteReader): WatchCall {
   const watchId = reader.varint();
   const flags = reader.byte();
   const startRevision = reader.varint();
-  if (startRevision === 0) throw malformed("a watch needs a revision to begin at");
-  const [key, rangeEnd] = [reader.bytes(), reader.bytes()];
+  if (startRevision === 0) throw malformed("a watch must have a start revision");
   const request = {
-    ...{ key, rangeEnd, startRevision },
+    key: reader.bytes(),
+    rangeEnd: reader.bytes(),
+    startRevision,
     prevKv: (flags & FLAGS.prevKv) !== 0,
     noPuts: (flags & FLAGS.noPuts) !== 0,
     noDeletes: (flags & FLAGS.noDeletes) !== 0,
   };
-  return { kind: "watch", watchId, request };
+  return { kind: "watch", watchId, request, wantsIdentity: (flags & FLAGS.wantsIdentity) !== 0 };
 }
 
 function readOther(kind: "cancel" | "progress", reader: ByteReader): WatchCall {

@@ -1,26 +1,29 @@
 import type { CommandErrorCode } from "../kv-error.ts";
 import type { WatchRequest } from "../watch/watch-request.ts";
+import type { StoreIdentity } from "./store-identity.ts";
 
-/** What a client says on its stream of watches. Ids are the client's, unique in the stream. */
+/** A client's message on its watch stream. The client assigns IDs, unique within the stream. */
 export type WatchCall =
   | {
       readonly kind: "watch";
       readonly watchId: number;
-      /** From a revision on, and not from whatever is the node's current one. */
+      /** `startRevision` is never 0, because the node's current revision may be out of date. */
       readonly request: Required<WatchRequest>;
+      /** Whether the client can decode `store` updates. Older nodes ignore this flag. */
+      readonly wantsIdentity: boolean;
     }
   | { readonly kind: "cancel"; readonly watchId: number }
-  /** Say how far all are, once the log has confirmed, within the time, that the node is up to date. */
+  /** Requests progress for all watches, once the log confirms that the node is up to date. */
   | { readonly kind: "progress"; readonly timeoutMs: number };
 
-/** What a node says there. Several watches that are told the same are told at once. */
-export type WatchNews =
+/** A node's message on a watch stream. Watches with identical updates share one message. */
+export type WatchUpdate =
   | {
       readonly kind: "events";
       readonly watchIds: readonly number[];
-      /** Whether the next events of these watches go on with the last one's revision. */
+      /** Whether the next update for these watches continues the last event's revision. */
       readonly isFragment: boolean;
-      /** As `EventBatch` encodes them. */
+      /** The output of `EventBatch.encode`. */
       readonly events: Uint8Array;
     }
   | { readonly kind: "progress"; readonly watchIds: readonly number[]; readonly revision: number }
@@ -30,9 +33,18 @@ export type WatchNews =
       readonly watchId: number;
       readonly code: CommandErrorCode | "overloaded";
     }
-  /** The node is up to date: it answers a `progress`, also where there are no watches. */
-  | { readonly kind: "alive" };
+  /** Replies to `progress`, even if there are no watches: the node is up to date. */
+  | { readonly kind: "alive" }
+  /** Replaces `alive` if the client set `wantsIdentity`, and precedes the stream's first events. */
+  | { readonly kind: "store"; readonly store: StoreIdentity };
 
-// The places are the numbers on the wire: new ones go to the end.
+// The positions are the numbers on the wire, so add new kinds at the end.
 export const CALL_KINDS = ["watch", "cancel", "progress"] as const;
-export const NEWS_KINDS = ["events", "progress", "compacted", "refused", "alive"] as const;
+export const UPDATE_KINDS = [
+  "events",
+  "progress",
+  "compacted",
+  "refused",
+  "alive",
+  "store",
+] as const;

@@ -1,18 +1,18 @@
 import type { StoreReads } from "../engine/store-engine.ts";
 import type { KvStateMachine } from "../kv-state-machine.ts";
-import type { History, Told, WatchGroup } from "./watch-group.ts";
+import type { History, Delivery, WatchGroup } from "./watch-group.ts";
 
-/** Changes that one step reads: some milliseconds, after which others have their turn. */
+/** Changes read per step. A step takes a few milliseconds, and then other work gets a turn. */
 const STEP_CHANGES = 4_096;
 
-/** Steps that are kept: watches that lag often lag together. */
-const MAX_KEPT_STEPS = 64;
+/** Maximum cached steps. Caching helps because watches often lag together. */
+const MAX_CACHED_STEPS = 64;
 
-/** Reads, in bounded steps, what watches missed. */
+/** Reads the events that watches missed from the store's history, in bounded steps. */
 export class HistoryReader implements History {
   readonly #machine: KvStateMachine;
-  /** By where they begin, the oldest first. What they tell is past, and does not change any more. */
-  readonly #steps = new Map<number, Map<WatchGroup, Told>>();
+  /** Cached steps by start revision, oldest first. History is immutable, so they stay valid. */
+  readonly #steps = new Map<number, Map<WatchGroup, Delivery>>();
 
   constructor(machine: KvStateMachine) {
     this.#machine = machine;
@@ -30,28 +30,28 @@ export class HistoryReader implements History {
     return this.#machine.compactRevision;
   }
 
-  /** The store is another one. */
-  forget(): void {
+  /** Clears the cache. Called when the state is replaced. */
+  clear(): void {
     this.#steps.clear();
   }
 
-  /** The events of a group in the next revisions from `from` on, which is not compacted. */
-  step(group: WatchGroup, from: number): Told {
-    const known = this.#steps.get(from)?.get(group);
-    if (known) return known;
+  /** Returns a group's next events, starting at revision `from`, which must not be compacted. */
+  step(group: WatchGroup, from: number): Delivery {
+    const cached = this.#steps.get(from)?.get(group);
+    if (cached) return cached;
     const changes = this.reads.changes(from, STEP_CHANGES);
     const wanted = changes.filter((entry) => group.wants(entry));
     const next = (changes.at(-1)?.modRevision ?? this.revision) + 1;
-    const told = { batch: group.eventsOf(wanted, this), next };
-    this.#keep(group, from, told);
-    return told;
+    const delivery = { batch: group.eventsOf(wanted, this), next };
+    this.#cache(group, from, delivery);
+    return delivery;
   }
 
-  #keep(group: WatchGroup, from: number, told: Told): void {
-    const steps = this.#steps.get(from) ?? new Map<WatchGroup, Told>();
-    if (steps.size >= MAX_KEPT_STEPS) steps.clear();
-    steps.set(group, told);
+  #cache(group: WatchGroup, from: number, delivery: Delivery): void {
+    const steps = this.#steps.get(from) ?? new Map<WatchGroup, Delivery>();
+    if (steps.size >= MAX_CACHED_STEPS) steps.clear();
+    steps.set(group, delivery);
     this.#steps.set(from, steps);
-    if (this.#steps.size > MAX_KEPT_STEPS) this.#steps.delete(this.#steps.keys().next().value!);
+    if (this.#steps.size > MAX_CACHED_STEPS) this.#steps.delete(this.#steps.keys().next().value!);
   }
 }

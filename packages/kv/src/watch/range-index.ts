@@ -1,6 +1,6 @@
 import { type ByteString, FROM_KEY } from "../byte-string.ts";
 
-/** Something on a range of keys, named as in `Range`; its end is not empty. */
+/** A key range, as in `Range`, whose `rangeEnd` is not empty. */
 export interface Ranged {
   readonly key: ByteString;
   readonly rangeEnd: ByteString;
@@ -11,13 +11,13 @@ interface Node<R extends Ranged> {
   readonly priority: number;
   left: Node<R> | undefined;
   right: Node<R> | undefined;
-  /** The latest end of this node and those below. */
+  /** The largest range end in this subtree. */
   maxEnd: ByteString;
 }
 
 /**
- * Ranges that may overlap, and which of them a key is in: O(log n) and what is found. A treap by first
- * key, in which each node knows the latest end below it.
+ * Finds the ranges that contain a key, in O(log n) plus the number of matches. Ranges may overlap.
+ * This is a treap ordered by first key, in which each node stores the largest end in its subtree.
  *
  * Source: R. Seidel, C. Aragon, "Randomized Search Trees", 1996; T. Cormen et al., "Introduction to
  * Algorithms", interval trees.
@@ -46,7 +46,7 @@ export class RangeIndex<R extends Ranged> {
     this.#root = without(this.#root, range);
   }
 
-  /** Calls `found` with each range that `key` is in. */
+  /** Calls `found` with each range that contains `key`. */
   at(key: ByteString, found: (range: R) => void): void {
     visit(this.#root, key, found);
   }
@@ -77,7 +77,7 @@ function inserted<R extends Ranged>(root: Node<R> | undefined, node: Node<R>): N
 function without<R extends Ranged>(root: Node<R> | undefined, range: R): Node<R> | undefined {
   if (!root) return undefined;
   if (root.range === range) return merged(root.left, root.right);
-  // Equal first keys may stand on both sides, since rotations move them.
+  // Equal first keys can be in either subtree, because rotations move them.
   if (range.key <= root.range.key) root.left = without(root.left, range);
   if (range.key >= root.range.key) root.right = without(root.right, range);
   return updated(root);

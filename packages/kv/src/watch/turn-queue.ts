@@ -1,4 +1,4 @@
-/** The one place that something may have in a `TurnQueue`. */
+/** An item's slot in a `TurnQueue`. */
 export class Turn<T> {
   readonly of: T;
   isQueued = false;
@@ -8,54 +8,55 @@ export class Turn<T> {
   }
 }
 
-/** Places that were passed or left, beyond which the queue is shortened. */
-const MAX_EMPTY = 4_096;
+/** Number of unused slots above which the array is compacted. */
+const MAX_UNUSED_SLOTS = 4_096;
 
 /**
- * Each is in it once, in the order in which it came, and may leave before its turn. As a `Set`, at a fraction
- * of the cost: with each telling, all watches of a store may pass through two of them.
+ * A FIFO queue without duplicates, from which items can also be removed early. It behaves like a
+ * `Set` at a fraction of the cost, which matters because one write can pass every watch through two
+ * such queues.
  */
 export class TurnQueue<T> {
-  #places: Turn<T>[] = [];
-  #passed = 0;
+  #slots: Turn<T>[] = [];
+  #head = 0;
   #size = 0;
 
   get size(): number {
     return this.#size;
   }
 
-  /** Has no effect on one that is in already. */
+  /** Has no effect if the item is already queued. */
   add(turn: Turn<T>): void {
     if (turn.isQueued) return;
     turn.isQueued = true;
-    this.#places.push(turn);
+    this.#slots.push(turn);
     this.#size++;
   }
 
-  /** Its place stays, and is passed over. */
+  /** Marks the slot as unused; `take` skips it. */
   delete(turn: Turn<T>): void {
     if (!turn.isQueued) return;
     turn.isQueued = false;
     this.#size--;
-    this.#shorten();
+    this.#compact();
   }
 
-  /** Takes out whose turn it is. */
+  /** Removes and returns the first item. */
   take(): T | undefined {
-    while (this.#passed < this.#places.length) {
-      const turn = this.#places[this.#passed++]!;
+    while (this.#head < this.#slots.length) {
+      const turn = this.#slots[this.#head++]!;
       if (!turn.isQueued) continue;
       turn.isQueued = false;
       this.#size--;
-      this.#shorten();
+      this.#compact();
       return turn.of;
     }
     return undefined;
   }
 
-  #shorten(): void {
-    if (this.#places.length <= 2 * this.#size + MAX_EMPTY) return;
-    this.#places = this.#places.slice(this.#passed).filter(({ isQueued }) => isQueued);
-    this.#passed = 0;
+  #compact(): void {
+    if (this.#slots.length <= 2 * this.#size + MAX_UNUSED_SLOTS) return;
+    this.#slots = this.#slots.slice(this.#head).filter(({ isQueued }) => isQueued);
+    this.#head = 0;
   }
 }

@@ -4,34 +4,38 @@ import type { TransportStream } from "@quorate/transport";
 import { commandErrorCode, KvError } from "../kv-error.ts";
 import type { KvStateMachine } from "../kv-state-machine.ts";
 import { addFrame, readFrames } from "../protocol/frames.ts";
-import { decodeCall, encodeNews } from "../protocol/watch-codec.ts";
-import type { WatchCall, WatchNews } from "../protocol/watch-protocol.ts";
-import { NewsCollector } from "./news-collector.ts";
+import { decodeCall, encodeUpdate } from "../protocol/watch-codec.ts";
+import { identityOf } from "../protocol/store-identity.ts";
+import type { WatchCall, WatchUpdate } from "../protocol/watch-protocol.ts";
+import { UpdateCollector } from "./update-collector.ts";
 import type { WatchHub } from "./watch-hub.ts";
 import type { WatchStream } from "./watch-stream.ts";
 
-/** Answers to calls that wait to leave; beyond it no more calls are read. */
-const MAX_WAITING_ANSWERS = 1_024;
-/** What one telling took is rested for so many times as long: who watches much slows writes little. */
-const REST_FACTOR = 9;
-/** But not for longer, in milliseconds: it is what a watch may come later under load. */
-const MAX_REST_MS = 10;
+/** Maximum queued replies. At this limit, the connection stops reading calls. */
+const MAX_QUEUED_REPLIES = 1_024;
+/** The sender pauses this many times as long as it worked, so that watches barely slow writes. */
+const PAUSE_FACTOR = 9;
+/** Maximum pause, and therefore the maximum latency that pausing adds to an event. */
+const MAX_PAUSE_MS = 10;
 
 export interface WatchConnectionOptions {
   readonly clock: Clock;
-  /** As of a `WatchStream`. */
+  /** Same as `WatchStreamOptions.maxMessageBytes`. */
   readonly maxMessageBytes: number;
 }
 
-/** The node's side of one client's stream of watches. */
+/** The node's end of one client's watch stream. */
 export class WatchConnection {
   readonly #stream: TransportStream;
   readonly #log: ReplicatedLog<KvStateMachine>;
   readonly #clock: Clock;
   readonly #watches: WatchStream;
-  readonly #collector: NewsCollector;
-  #answers: Uint8Array[] = [];
-  #isOver = false;
+  readonly #collector: UpdateCollector;
+  #replies: Uint8Array[] = [];
+  #isClosed = false;
+  #wantsIdentity = false;
+  /** Whether the log has confirmed, since the stream opened, that this node is up to date. */
+  #isConfirmed = false;
   #wake: () => void = () => {};
   #drained: () => void = () => {};
 
@@ -45,91 +49,97 @@ export class WatchConnection {
     this.#log = log;
     this.#clock = clock;
     this.#watches = hub.openStream({ maxMessageBytes, onReadable: () => this.#wake() });
-    this.#collector = new NewsCollector(this.#watches);
+    this.#collector = new UpdateCollector(this.#watches);
   }
 
-  /** Resolves when it is over. */
+  /** Resolves when the stream has closed. */
   async run(): Promise<void> {
-    const telling = this.#tell().catch(() => this.end("it could not be told"));
+    const sending = this.#sendLoop().catch(() => this.end("sending to the client failed"));
     try {
       for await (const frame of readFrames(this.#stream)) {
-        this.#take(decodeCall(frame));
-        if (this.#answers.length >= MAX_WAITING_ANSWERS) await this.#room();
+        this.#handle(decodeCall(frame));
+        if (this.#replies.length >= MAX_QUEUED_REPLIES) await this.#waitForCapacity();
       }
-      this.end("the client has ended it");
+      this.end("the client closed the stream");
     } catch (error) {
       this.end(error instanceof KvError ? error.message : "the stream was lost");
     }
-    await telling;
+    await sending;
   }
 
   end(reason: string): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.#watches.close();
     this.#stream.reset(reason);
     this.#wake();
     this.#drained();
   }
 
-  #take(call: WatchCall): void {
+  #handle(call: WatchCall): void {
     if (call.kind === "cancel") return this.#collector.cancel(call.watchId);
     if (call.kind === "progress") return this.#confirm(call.timeoutMs);
     const { watchId, request } = call;
+    this.#wantsIdentity ||= call.wantsIdentity;
     try {
       this.#collector.watch(watchId, request);
     } catch (error) {
       const isOverloaded = error instanceof KvError && error.code === "overloaded";
       const code = isOverloaded ? "overloaded" : commandErrorCode(error);
       if (code === undefined) throw error;
-      this.#answer({ kind: "refused", watchId, code });
+      this.#reply({ kind: "refused", watchId, code });
     }
   }
 
-  // A node that is cut off has nothing to tell, and does not know it: its clients must go elsewhere.
+  // A partitioned node has no events to send and cannot tell why. Closing the stream when a
+  // linearizable read fails makes its clients move to another node.
   #confirm(timeoutMs: number): void {
     this.#log
       .read(() => undefined, { timeoutMs })
       .then(
         () => {
+          const store = this.#wantsIdentity ? identityOf(this.#log) : undefined;
+          this.#isConfirmed = true;
           this.#watches.requestProgress();
-          this.#answer({ kind: "alive" });
+          this.#reply(store ? { kind: "store", store } : { kind: "alive" });
         },
         () => this.end("this node is not up to date"),
       );
   }
 
-  #answer(news: WatchNews): void {
-    addFrame(this.#answers, encodeNews(news));
+  #reply(update: WatchUpdate): void {
+    addFrame(this.#replies, encodeUpdate(update));
     this.#wake();
   }
 
-  #room(): Promise<void> {
+  #waitForCapacity(): Promise<void> {
     return new Promise((resolve) => {
       this.#drained = resolve;
-      if (this.#isOver) resolve();
+      if (this.#isClosed) resolve();
     });
   }
 
-  async #tell(): Promise<void> {
+  async #sendLoop(): Promise<void> {
     for (;;) {
-      // Set before anything is taken, so that what comes meanwhile is not slept through.
+      // Created before collecting, so that a wake-up during the write is not missed.
       const woken = new Promise<void>((resolve) => (this.#wake = resolve));
       const startedAtMs = this.#clock.now();
-      const chunk = this.#answers;
-      this.#answers = [];
-      const isMore = this.#collector.collect(chunk);
+      const chunk = this.#replies;
+      this.#replies = [];
+      // The client must learn which store this is before it receives any events from it.
+      const isHeld = this.#wantsIdentity && !this.#isConfirmed;
+      const hasMore = !isHeld && this.#collector.collect(chunk);
       const spentMs = this.#clock.now() - startedAtMs;
       if (chunk.length > 0) await this.#stream.write(Buffer.concat(chunk));
       this.#drained();
-      if (this.#isOver) return;
-      if (isMore) await this.#sleep(0);
+      if (this.#isClosed) return;
+      if (hasMore) await this.#sleep(0);
       else {
-        const restMs = Math.min(MAX_REST_MS, REST_FACTOR * spentMs);
-        if (restMs >= 1) await this.#sleep(restMs);
+        const pauseMs = Math.min(MAX_PAUSE_MS, PAUSE_FACTOR * spentMs);
+        if (pauseMs >= 1) await this.#sleep(pauseMs);
         await woken;
       }
-      if (this.#isOver) return;
+      if (this.#isClosed) return;
     }
   }
 

@@ -6,31 +6,31 @@ import { writeKeyValue } from "../codec/encode-result.ts";
 import { MAX_RESULT_BYTES } from "../limits.ts";
 import type { KeyValue } from "../operation-result.ts";
 
-/** One change of one key. `B` is how it holds keys and values. */
+/** One change to one key. `B` is the type of keys and values. */
 export interface WatchEvent<B = Uint8Array> {
   readonly kind: "put" | "delete";
-  /** Of a deleted key: the key, and the revision of the deletion as `modRevision`. */
+  /** The new entry. For a delete, it has the key, and the deletion's revision as `modRevision`. */
   readonly kv: KeyValue<B>;
-  /** What the key was before the revision, where that was asked for, and it was, and is known. */
+  /** The previous entry, if `prevKv` was requested, the key existed and it is not compacted. */
   readonly prevKv: KeyValue<B> | undefined;
 }
 
 const KINDS = ["put", "delete"] as const;
-/** About what an event takes beside its keys and values. */
+/** Approximate size of an encoded event without its keys and values. */
 const EVENT_BYTES = 32;
 
 const writer = new ByteWriter(4 * MAX_RESULT_BYTES, "result-too-large");
 
-/** A batch as what fits into a message and what does not. */
+/** A batch split into the part that fits in a message and the rest. */
 interface Split {
   readonly maxBytes: number;
   readonly head: EventBatch;
   readonly rest: EventBatch;
-  /** Whether the rest begins in the midst of a revision. */
+  /** Whether the split is within a revision. */
   readonly isFragment: boolean;
 }
 
-/** Events that several watches are told: encoded once, when the first of them asks. */
+/** Events shared by several watches. They are encoded once, on first use. */
 export class EventBatch {
   readonly events: readonly WatchEvent<ByteString>[];
   #encoded: Uint8Array | undefined;
@@ -41,20 +41,20 @@ export class EventBatch {
     this.events = events;
   }
 
-  /** About how many they take in a message. */
+  /** Approximate encoded size. */
   get bytes(): number {
     this.#bytes ??= this.events.reduce((sum, event) => sum + bytesOf(event), 0);
     return this.#bytes;
   }
 
   /**
-   * For messages of about `maxBytes`: as many whole revisions as fit, or a part of one. Undefined if all
-   * fits. Those who have the same limit share the parts.
+   * Splits off as many whole revisions as fit in about `maxBytes`, or part of a revision if none
+   * fits. Returns undefined if the whole batch fits. Callers with the same limit share the result.
    */
   split(maxBytes: number): Split | undefined {
     if (this.bytes <= maxBytes || this.events.length === 1) return undefined;
     if (this.#split?.maxBytes === maxBytes) return this.#split;
-    const count = fitting(this.events, maxBytes);
+    const count = countFitting(this.events, maxBytes);
     const rest = this.events.slice(count);
     if (rest.length === 0) return undefined;
     this.#split = {
@@ -66,7 +66,7 @@ export class EventBatch {
     return this.#split;
   }
 
-  /** For `decodeWatchEvents`. */
+  /** Encodes the events for `decodeWatchEvents`. */
   encode(): Uint8Array {
     this.#encoded ??= writer.message(() => {
       writer.varint(this.events.length);
@@ -81,7 +81,11 @@ export class EventBatch {
   }
 }
 
-/** Keys and values are views on `bytes`. @throws {KvError} `malformed`. */
+/**
+ * Decodes the output of `EventBatch.encode`. Keys and values are views of `bytes`.
+ *
+ * @throws {KvError} `malformed`.
+ */
 export function decodeWatchEvents(bytes: Uint8Array): WatchEvent[] {
   const reader = new ByteReader(bytes);
   const events: WatchEvent[] = [];
@@ -95,13 +99,13 @@ export function decodeWatchEvents(bytes: Uint8Array): WatchEvent[] {
   return events;
 }
 
-/** About how many bytes an event takes in a message. */
+/** Approximate encoded size of an event. */
 function bytesOf({ kv, prevKv }: WatchEvent<ByteString>): number {
   const before = prevKv ? prevKv.key.length + prevKv.value.length + EVENT_BYTES : 0;
   return kv.key.length + kv.value.length + EVENT_BYTES + before;
 }
 
-function fitting(events: readonly WatchEvent<ByteString>[], maxBytes: number): number {
+function countFitting(events: readonly WatchEvent<ByteString>[], maxBytes: number): number {
   let bytes = 0;
   let wholeRevisions = 0;
   for (const [at, event] of events.entries()) {

@@ -7,21 +7,21 @@ import { type Turn, TurnQueue } from "./turn-queue.ts";
 import type { WatchTarget } from "./watch-request.ts";
 
 /**
- * Recent events that a group keeps while one of its watches was not told them; those that are further
- * behind read history.
+ * Maximum events that a group buffers for members that have not received them. A member that is
+ * further behind reads the store's history.
  */
 const MAX_RECENT_EVENTS = 16_384;
-/** And bytes of them, but for the last revision. */
+/** Maximum size of that buffer, not counting the last revision. */
 const MAX_RECENT_BYTES = 8_388_608;
 
-/** Some events of whole revisions, and where to go on after them. */
-export interface Told {
+/** The events of some whole revisions, and the revision at which to continue. */
+export interface Delivery {
   readonly batch: EventBatch;
-  /** Everything before this revision is told. */
+  /** All events before this revision have been covered. */
   readonly next: number;
 }
 
-/** The store, as far as events are made of it. */
+/** The part of the store that is needed to build events. */
 export interface History {
   readonly reads: StoreReads;
   readonly revision: number;
@@ -29,15 +29,15 @@ export interface History {
 }
 
 interface Member {
-  /** There is something new. */
+  /** Called when there are new events. */
   wake(): void;
-  /** Its place among those of its group that were told everything. */
+  /** The member's slot in the group's queue of caught-up members. */
   readonly waitingTurn: Turn<Member>;
 }
 
 /**
- * All watches that are told the same. What happened lately is kept once for all of them, and each knows
- * up to where it was told.
+ * All watches with the same range and filters. Recent changes are buffered once for the group, and
+ * each member tracks its own position.
  */
 export class WatchGroup implements WatchTarget {
   readonly key: ByteString;
@@ -46,13 +46,13 @@ export class WatchGroup implements WatchTarget {
   readonly noPuts: boolean;
   readonly noDeletes: boolean;
   readonly members: Set<Member> = new Set<Member>();
-  /** Those that were told everything. */
+  /** The members that have received every event. */
   readonly #waiting = new TurnQueue<Member>();
-  /** What was written, as the store has it: events are made of it when somebody takes them. */
+  /** Recent changes as store entries. They are converted to events on delivery. */
   #recent: Entry[] = [];
   #recentBytes = 0;
   #coversFrom: number;
-  #lastTold: (Told & { readonly from: number; readonly upTo: number }) | undefined;
+  #lastDelivery: (Delivery & { readonly from: number; readonly upTo: number }) | undefined;
 
   constructor(target: WatchTarget, coversFrom: number) {
     this.key = target.key;
@@ -63,7 +63,7 @@ export class WatchGroup implements WatchTarget {
     this.#coversFrom = coversFrom;
   }
 
-  /** From this revision on, every event of the group is among the recent ones. */
+  /** The buffer holds every event of the group from this revision on. */
   get coversFrom(): number {
     return this.#coversFrom;
   }
@@ -72,7 +72,7 @@ export class WatchGroup implements WatchTarget {
     return this.wantsKindOf(entry) && isInRange(entry.key, this.key, this.rangeEnd);
   }
 
-  /** Of an entry whose key is in the range. */
+  /** Applies the put and delete filters, without checking the key range. */
   wantsKindOf(entry: Entry): boolean {
     return !(isTombstone(entry) ? this.noDeletes : this.noPuts);
   }
@@ -81,24 +81,24 @@ export class WatchGroup implements WatchTarget {
     return new EventBatch(entries.map((entry) => this.#eventOf(entry, history)));
   }
 
-  /** Adds what was written at the newest revision. */
+  /** Buffers a change of the newest revision. */
   add(entry: Entry): void {
     this.#recent.push(entry);
     this.#recentBytes += entry.key.length + entry.value.length;
     if (this.#recent.length > MAX_RECENT_EVENTS || this.#recentBytes > MAX_RECENT_BYTES) {
-      this.#shorten();
+      this.#trim();
     }
   }
 
-  /** Tells all who wait that there is something. */
+  /** Wakes all caught-up members. */
   wake(): void {
     for (let left = this.#waiting.size; left > 0; left--) this.#waiting.take()?.wake();
   }
 
-  /** `member` was told everything before `next`, which is to come, and is woken by the next event. */
+  /** Marks `member` as caught up to just before revision `next`. The next event wakes it. */
   wait(member: Member, next: number): void {
     this.#waiting.add(member.waitingTurn);
-    if (this.#recent.length > 0 && this.#waiting.size === this.members.size) this.forget(next);
+    if (this.#recent.length > 0 && this.#waiting.size === this.members.size) this.reset(next);
   }
 
   leave(member: Member): void {
@@ -106,23 +106,23 @@ export class WatchGroup implements WatchTarget {
     this.#waiting.delete(member.waitingTurn);
   }
 
-  /** What was recent is not needed, or not true any more; everything from `coversFrom` on will be. */
-  forget(coversFrom: number): void {
+  /** Empties the buffer, which then covers the revisions from `coversFrom` on. */
+  reset(coversFrom: number): void {
     this.#recent = [];
     this.#recentBytes = 0;
     this.#coversFrom = coversFrom;
-    this.#lastTold = undefined;
+    this.#lastDelivery = undefined;
   }
 
-  /** What is new from a revision on, that is covered, up to the current one; members share it. */
-  since(from: number, history: History): Told | undefined {
+  /** Returns the buffered events from revision `from` on. Members share the result. */
+  since(from: number, history: History): Delivery | undefined {
     const last = this.#recent.at(-1)?.modRevision ?? 0;
     if (last < from) return undefined;
-    const known = this.#lastTold;
-    if (known && known.from === from && known.upTo === last) return known;
+    const cached = this.#lastDelivery;
+    if (cached && cached.from === from && cached.upTo === last) return cached;
     const batch = this.eventsOf(this.#recent.slice(this.#find(from)), history);
-    this.#lastTold = { batch, next: history.revision + 1, from, upTo: last };
-    return this.#lastTold;
+    this.#lastDelivery = { batch, next: history.revision + 1, from, upTo: last };
+    return this.#lastDelivery;
   }
 
   #eventOf(entry: Entry, { reads, compactRevision }: History): WatchEvent<ByteString> {
@@ -143,8 +143,8 @@ export class WatchGroup implements WatchTarget {
     return low;
   }
 
-  /** Forgets the older half, and with an event its whole revision. */
-  #shorten(): void {
+  /** Drops the older half of the buffer, without splitting a revision. */
+  #trim(): void {
     const middle = this.#recent[this.#recent.length >>> 1]!.modRevision;
     this.#coversFrom = middle + 1;
     this.#recent = this.#recent.slice(this.#find(middle + 1));
@@ -152,6 +152,6 @@ export class WatchGroup implements WatchTarget {
       (sum, each) => sum + each.key.length + each.value.length,
       0,
     );
-    this.#lastTold = undefined;
+    this.#lastDelivery = undefined;
   }
 }

@@ -5,7 +5,7 @@ import { RangeIndex } from "./range-index.ts";
 import { WatchGroup } from "./watch-group.ts";
 import { nameOf, type WatchTarget } from "./watch-request.ts";
 
-/** All groups of watches, found by the keys that they are on. */
+/** All watch groups, indexed by the keys that they watch. */
 export class WatchGroups {
   readonly #machine: KvStateMachine;
   readonly #byName = new Map<string, WatchGroup>();
@@ -16,11 +16,11 @@ export class WatchGroups {
     this.#machine = machine;
   }
 
-  /** The group of a target; whoever is its last member must `leave` it. */
+  /** Returns the group for `target`, creating it if needed. Each member must call `leave`. */
   join(target: WatchTarget): WatchGroup {
     const name = nameOf(target);
-    const known = this.#byName.get(name);
-    if (known) return known;
+    const existing = this.#byName.get(name);
+    if (existing) return existing;
     const group = new WatchGroup(target, this.#machine.revision + 1);
     this.#byName.set(name, group);
     if (group.rangeEnd === "") {
@@ -41,28 +41,28 @@ export class WatchGroups {
     if (others?.size === 0) this.#byKey.delete(group.key);
   }
 
-  /** What one revision wrote. */
+  /** Distributes the changes of one revision. */
   committed(entries: readonly Entry[]): void {
     if (this.#byName.size === 0) return;
-    for (const entry of entries) this.#tell(entry);
+    for (const entry of entries) this.#distribute(entry);
   }
 
-  /** The store is another one, at another revision: all look for themselves what they missed. */
+  /** The state was replaced by a snapshot, so every watch must read its gap from history. */
   restored(): void {
     for (const group of this.#byName.values()) {
-      group.forget(this.#machine.revision + 1);
+      group.reset(this.#machine.revision + 1);
       group.wake();
     }
   }
 
-  #tell(entry: Entry): void {
+  #distribute(entry: Entry): void {
     const onKey = this.#byKey.size > 0 ? this.#byKey.get(entry.key) : undefined;
     if (onKey) for (const group of onKey) add(group, entry);
     if (!this.#ranges.isEmpty) this.#ranges.at(entry.key, (group) => add(group, entry));
   }
 }
 
-// Who waits is woken with the first change of a revision; messages are not taken from within.
+// Waking on a revision's first change is safe, because messages are never taken synchronously.
 function add(group: WatchGroup, entry: Entry): void {
   if (!group.wantsKindOf(entry)) return;
   group.add(entry);

@@ -4,16 +4,18 @@ import { WatchGroups } from "./watch-groups.ts";
 import { WatchStream, type WatchStreamOptions } from "./watch-stream.ts";
 
 /**
- * The watches on one replica's store, as etcd has them:
+ * The watches on one replica, with etcd's guarantees:
  *
- * - ordered: events of a watch come in the order of their revisions;
- * - unique: none comes twice;
- * - atomic: all of a revision come together, or as marked fragments;
- * - reliable: none in between is left out: a watch that cannot be told everything ends with `compacted`;
- * - resumable: one that begins after the last revision it was told goes on without a gap.
+ * - Ordered: a watch receives events in revision order.
+ * - Unique: no event is delivered twice.
+ * - Atomic: the events of a revision arrive together, or in marked fragments.
+ * - Reliable: no event is skipped. If events are no longer available, the watch ends as
+ *   `compacted`.
+ * - Resumable: a watch that starts after the last received revision continues without a gap.
  *
- * A pure core: it is called by the state machine as commands are applied, and messages are taken from
- * its streams. A write costs what the distinct ranges cost that its keys are in, not the watches.
+ * The hub does no I/O. The state machine calls it as commands are applied, and the caller pulls
+ * messages from its streams. The cost of a write depends on the number of distinct ranges that
+ * contain its keys, not on the number of watches.
  *
  * Source: https://etcd.io/docs/v3.5/learning/api_guarantees/, "Watch APIs".
  */
@@ -28,18 +30,22 @@ export class WatchHub {
     this.#unlisten = machine.listen({
       committed: (_revision, entries) => this.#groups.committed(entries),
       restored: () => {
-        this.#history.forget();
+        this.#history.clear();
         this.#groups.restored();
       },
     });
   }
 
-  /** A stream of its own, for one client. Its `close` ends its watches. @throws {KvError} `invalid-option`. */
+  /**
+   * Opens a stream for one client. Closing the stream cancels its watches.
+   *
+   * @throws {KvError} `invalid-option`.
+   */
   openStream(options: WatchStreamOptions = {}): WatchStream {
     return new WatchStream(this.#groups, this.#history, options);
   }
 
-  /** Hears no more of the store: its streams are told nothing new. */
+  /** Unsubscribes from the store. The streams receive no further changes. */
   stop(): void {
     this.#unlisten();
   }

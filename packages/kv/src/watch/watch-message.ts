@@ -1,23 +1,23 @@
 import type { EventBatch } from "./watch-event.ts";
 
-/** What a stream of watches is told. All events of a watch come in their order, each once. */
+/** A message from a `WatchStream`. Each watch receives its events once, in order. */
 export type WatchMessage =
   /**
-   * Events of whole revisions: of one revision all are in one message, or `isFragment` is set and the
-   * next message of this watch goes on with it.
+   * Events of whole revisions, unless `isFragment` is set. In that case, the next message for this
+   * watch continues the last revision.
    */
   | {
       readonly kind: "events";
       readonly watchId: number;
-      /** The store's revision when they were taken, at least that of the last event. */
+      /** The store's revision when the message was created. At least that of the last event. */
       readonly revision: number;
       readonly batch: EventBatch;
       readonly isFragment: boolean;
     }
-  /** The watch was told everything up to this revision. */
+  /** The watch has received every event up to this revision. */
   | { readonly kind: "progress"; readonly watchId: number; readonly revision: number }
   /**
-   * The watch is over: what it was to be told next is compacted. What was not told is lost to it; one
-   * that begins at `compactRevision`, after a read there, misses nothing.
+   * The watch has ended because its next events were compacted. To recover, read the keys at
+   * `compactRevision` and start a new watch there.
    */
   | { readonly kind: "compacted"; readonly watchId: number; readonly compactRevision: number };

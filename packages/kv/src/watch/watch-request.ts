@@ -1,35 +1,38 @@
 import { type BytesLike, type ByteString, toByteString } from "../byte-string.ts";
-import { KvError } from "../kv-error.ts";
+import { is } from "@quorate/runtime/options";
+import { KvError, validate } from "../kv-error.ts";
 
-/** What to watch. */
+const REVISION = is.integer({ min: 0 });
+
+/** The keys to watch, and filters for their events. */
 export interface WatchRequest {
   /** The first key, at least one byte. */
   readonly key: BytesLike;
   /**
-   * As of `Range`.
+   * Same as `Range.rangeEnd`.
    *
    * @default ""
    */
   readonly rangeEnd?: BytesLike;
   /**
-   * The first revision whose changes are told; 0 for the one after the current. It may be ahead.
+   * The first revision to report. It may be in the future. 0 means the one after the current.
    *
    * @default 0
    */
   readonly startRevision?: number;
   /**
-   * Tell what each key held before the revision, while that is not compacted.
+   * Include each key's previous entry in its events, unless that entry is compacted.
    *
    * @default false
    */
   readonly prevKv?: boolean;
-  /** @default false */
+  /** Omit put events. @default false */
   readonly noPuts?: boolean;
-  /** @default false */
+  /** Omit delete events. @default false */
   readonly noDeletes?: boolean;
 }
 
-/** What watches that are told the same have in common. */
+/** The range and filters of a watch. Watches with equal targets receive the same events. */
 export interface WatchTarget {
   readonly key: ByteString;
   readonly rangeEnd: ByteString;
@@ -42,15 +45,12 @@ export interface WatchTarget {
 export function targetOf(request: WatchRequest): WatchTarget {
   const { prevKv = false, noPuts = false, noDeletes = false, startRevision = 0 } = request;
   const key = toByteString(request.key);
-  if (key === "") throw new KvError("empty-key", "a key needs at least one byte");
-  if (!(Number.isSafeInteger(startRevision) && startRevision >= 0)) {
-    const rule = "startRevision must be a whole number from 0";
-    throw new KvError("invalid-option", `${rule}, not ${startRevision}`);
-  }
+  if (key === "") throw new KvError("empty-key", "the key to watch must not be empty");
+  validate.argument("startRevision", startRevision, REVISION);
   return { key, rangeEnd: toByteString(request.rangeEnd ?? ""), prevKv, noPuts, noDeletes };
 }
 
-/** Equal for equal targets only. */
+/** Returns a string that is equal only for equal targets. */
 export function nameOf({ key, rangeEnd, prevKv, noPuts, noDeletes }: WatchTarget): string {
   return JSON.stringify([key, rangeEnd, prevKv, noPuts, noDeletes]);
 }

@@ -4,7 +4,7 @@ import type { KvStateMachine } from "../kv-state-machine.ts";
 import { WatchConnection, type WatchConnectionOptions } from "./watch-connection.ts";
 import type { WatchHub } from "./watch-hub.ts";
 
-/** Tells clients their watches, each on a stream of its own. */
+/** Serves watches, with one stream per client. */
 export class WatchServer {
   readonly #log: ReplicatedLog<KvStateMachine>;
   readonly #hub: WatchHub;
@@ -17,7 +17,7 @@ export class WatchServer {
     this.#options = options;
   }
 
-  /** Resolves when the stream is over. How many there may be is for the transport to bound. */
+  /** Resolves when the stream has closed. The transport limits the number of streams. */
   async serve(stream: TransportStream): Promise<void> {
     const connection = new WatchConnection(stream, this.#log, this.#hub, this.#options);
     this.#connections.add(connection);
@@ -25,8 +25,8 @@ export class WatchServer {
     this.#connections.delete(connection);
   }
 
-  /** Ends all: their clients go on elsewhere. */
+  /** Closes all streams. Their clients resume on other nodes. */
   stop(): void {
-    for (const connection of this.#connections) connection.end("this node serves no more");
+    for (const connection of this.#connections) connection.end("this node stopped serving");
   }
 }

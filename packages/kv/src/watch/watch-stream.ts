@@ -1,4 +1,5 @@
-import { KvError } from "../kv-error.ts";
+import { is, type OptionRules } from "@quorate/runtime/options";
+import { KvError, validate } from "../kv-error.ts";
 import type { HistoryReader } from "./history-reader.ts";
 import { TurnQueue } from "./turn-queue.ts";
 import { Watcher } from "./watcher.ts";
@@ -6,30 +7,36 @@ import type { WatchGroups } from "./watch-groups.ts";
 import type { WatchMessage } from "./watch-message.ts";
 import { targetOf, type WatchRequest } from "./watch-request.ts";
 
-/** Watches of one stream; one more is refused with `overloaded`. */
+/** Maximum watches per stream. Further watches are rejected as `overloaded`. */
 const MAX_WATCHES = 100_000;
 const DEFAULT_MESSAGE_BYTES = 1_048_576;
 
-/** How a stream behaves. */
+/** Options for `WatchHub.openStream`. */
 export interface WatchStreamOptions {
   /**
-   * Told when `next` has something after it had nothing. To be called soon, not from within.
+   * Called when a message may be available after `next` returned undefined. Do not call `next` from
+   * within this callback; schedule the call instead.
    *
-   * @default nobody is told
+   * @default no callback
    */
   readonly onReadable?: () => void;
   /**
-   * About how many bytes of events a message may have, from 1: a revision above it comes in fragments,
-   * each of at least one event.
+   * Approximate maximum size of the events in one message, at least 1 byte. A larger revision is
+   * split into fragments of at least one event each.
    *
    * @default 1_048_576
    */
   readonly maxMessageBytes?: number;
 }
 
+const RULES: OptionRules<WatchStreamOptions> = {
+  onReadable: is.function,
+  maxMessageBytes: is.number({ min: 1, max: Infinity }),
+};
+
 /**
- * Many watches whose messages are taken one by one. Nothing is kept for one that takes them slowly but
- * where it is: it reads what it missed from the store's history.
+ * A set of watches whose messages the caller pulls one at a time. A slow caller costs no memory:
+ * each watch stores only its position and reads missed events from the store's history.
  */
 export class WatchStream {
   readonly maxMessageBytes: number;
@@ -37,16 +44,14 @@ export class WatchStream {
   readonly #history: HistoryReader;
   readonly #onReadable: () => void;
   readonly #watchers = new Map<number, Watcher>();
-  /** Those that may have something to tell, in the order of their turns. */
+  /** The watches that may have a message, in round-robin order. */
   readonly #ready = new TurnQueue<Watcher>();
   #nextId = 1;
   #isTaking = false;
 
   constructor(groups: WatchGroups, history: HistoryReader, options: WatchStreamOptions) {
-    const { onReadable = () => {}, maxMessageBytes = DEFAULT_MESSAGE_BYTES } = options;
-    if (!(maxMessageBytes >= 1)) {
-      throw new KvError("invalid-option", `maxMessageBytes must be from 1, not ${maxMessageBytes}`);
-    }
+    const checked = validate.options("openStream", options, RULES);
+    const { onReadable = () => {}, maxMessageBytes = DEFAULT_MESSAGE_BYTES } = checked;
     this.#groups = groups;
     this.#history = history;
     this.#onReadable = onReadable;
@@ -58,14 +63,14 @@ export class WatchStream {
   }
 
   /**
-   * Begins a watch and returns its id, unique in this stream.
+   * Starts a watch and returns its ID, which is unique within this stream.
    *
    * @throws {KvError} `empty-key`, `invalid-option`, `overloaded`.
    */
   watch(request: WatchRequest): number {
     const target = targetOf(request);
     if (this.#watchers.size >= MAX_WATCHES) {
-      throw new KvError("overloaded", `the stream has ${MAX_WATCHES} watches already`);
+      throw new KvError("overloaded", `the stream already has ${MAX_WATCHES} watches`);
     }
     const id = this.#nextId++;
     const group = this.#groups.join(target);
@@ -76,7 +81,7 @@ export class WatchStream {
     return id;
   }
 
-  /** Ends a watch: nothing more is told of it. False if there is none of this id. */
+  /** Cancels a watch. Returns false if no watch has this ID. */
   cancel(watchId: number): boolean {
     const watcher = this.#watchers.get(watchId);
     if (!watcher) return false;
@@ -86,15 +91,15 @@ export class WatchStream {
     return true;
   }
 
-  /** Has a watch, or all, say how far they are once they were told everything. */
+  /** Requests a `progress` message from one watch, or from all, once it has caught up. */
   requestProgress(watchId?: number): void {
     if (watchId !== undefined) this.#watchers.get(watchId)?.wantProgress();
     else for (const watcher of this.#watchers.values()) watcher.wantProgress();
   }
 
   /**
-   * The next message; undefined if there is none, until `onReadable` says so. `working` after a step
-   * through history that found nothing: call again, once others have had their turn.
+   * Returns the next message, or undefined if there is none until `onReadable` is called. `working`
+   * means that a step through history found no events: yield to other work, then call again.
    */
   next(): WatchMessage | "working" | undefined {
     this.#isTaking = true;
@@ -111,12 +116,12 @@ export class WatchStream {
     }
   }
 
-  /** Ends all watches. */
+  /** Cancels all watches. */
   close(): void {
     for (const id of [...this.#watchers.keys()]) this.cancel(id);
   }
 
-  /** Called by its watches. */
+  /** Called by a watch that may have a message. */
   ready(watcher: Watcher): void {
     const wasEmpty = this.#ready.size === 0;
     this.#ready.add(watcher.readyTurn);

@@ -1,28 +1,28 @@
 import type { HistoryReader } from "./history-reader.ts";
-import type { Told, WatchGroup } from "./watch-group.ts";
+import type { Delivery, WatchGroup } from "./watch-group.ts";
 import { Turn } from "./turn-queue.ts";
 import type { WatchMessage } from "./watch-message.ts";
 
-/** A watch's stream, as the watch sees it. */
+/** The part of `WatchStream` that a watcher uses. */
 interface Stream {
   readonly maxMessageBytes: number;
-  /** `watcher` has something to tell. */
+  /** Reports that `watcher` may have a message. */
   ready(watcher: Watcher): void;
 }
 
-/** One watch: up to where it was told, and what comes next. */
+/** One watch on a node. Tracks its position and produces its next message. */
 export class Watcher {
   readonly id: number;
   readonly group: WatchGroup;
-  /** Its place among those of its stream that may have something to tell. */
+  /** Slot in the stream's queue of watches that may have a message. */
   readonly readyTurn: Turn<Watcher> = new Turn<Watcher>(this);
-  /** And among those of its group that were told everything. */
+  /** Slot in the group's queue of caught-up members. */
   readonly waitingTurn: Turn<Watcher> = new Turn<Watcher>(this);
   readonly #stream: Stream;
   readonly #history: HistoryReader;
   #next: number;
-  /** What of a message that was too large is still to be told. */
-  #rest: Told | undefined;
+  /** The unsent remainder of a batch that was too large for one message. */
+  #rest: Delivery | undefined;
   #wantsProgress = false;
 
   constructor(
@@ -42,28 +42,28 @@ export class Watcher {
     this.#stream.ready(this);
   }
 
-  /** Tell how far it is, once it has been told everything. */
+  /** Requests a `progress` message once the watch has caught up. */
   wantProgress(): void {
     this.#wantsProgress = true;
     this.wake();
   }
 
   /**
-   * What comes next: `working` if a step through history found nothing, and undefined if there is
-   * nothing, and it will wake when there is.
+   * Returns the next message. Returns `working` if a step through history found no events, and
+   * undefined if the watch has caught up, in which case the next event wakes it.
    */
   take(): WatchMessage | "working" | undefined {
     const { revision, compactRevision } = this.#history;
-    if (this.#rest) return this.#part(this.#rest, revision);
+    if (this.#rest) return this.#nextMessage(this.#rest, revision);
     if (this.#next > revision) return this.#wait(revision);
     if (this.#next < this.group.coversFrom) {
       if (this.#next < compactRevision) {
         return { kind: "compacted", watchId: this.id, compactRevision };
       }
-      return this.#tell(this.#history.step(this.group, this.#next), revision);
+      return this.#deliver(this.#history.step(this.group, this.#next), revision);
     }
-    const told = this.group.since(this.#next, this.#history);
-    if (told) return this.#tell(told, revision);
+    const delivery = this.group.since(this.#next, this.#history);
+    if (delivery) return this.#deliver(delivery, revision);
     this.#next = revision + 1;
     return this.#wait(revision);
   }
@@ -72,30 +72,30 @@ export class Watcher {
     if (this.#wantsProgress) {
       this.#wantsProgress = false;
       this.group.wait(this, revision + 1);
-      // A watch that is to begin ahead was told everything up to now, too.
+      // This also holds for a watch that starts in the future.
       return { kind: "progress", watchId: this.id, revision };
     }
     this.group.wait(this, revision + 1);
     return undefined;
   }
 
-  #tell(told: Told, revision: number): WatchMessage | "working" {
-    if (told.batch.events.length === 0) {
-      this.#next = told.next;
+  #deliver(delivery: Delivery, revision: number): WatchMessage | "working" {
+    if (delivery.batch.events.length === 0) {
+      this.#next = delivery.next;
       this.wake();
       return "working";
     }
-    return this.#part(told, revision);
+    return this.#nextMessage(delivery, revision);
   }
 
-  #part(told: Told, revision: number): WatchMessage {
-    const split = told.batch.split(this.#stream.maxMessageBytes);
-    const batch = split ? split.head : told.batch;
+  #nextMessage(delivery: Delivery, revision: number): WatchMessage {
+    const split = delivery.batch.split(this.#stream.maxMessageBytes);
+    const batch = split ? split.head : delivery.batch;
     const isFragment = split?.isFragment ?? false;
-    this.#rest = split && { batch: split.rest, next: told.next };
-    this.#next = told.next;
-    const isTold = !split && told.next > revision && !this.#wantsProgress;
-    if (isTold) this.group.wait(this, told.next);
+    this.#rest = split && { batch: split.rest, next: delivery.next };
+    this.#next = delivery.next;
+    const isCaughtUp = !split && delivery.next > revision && !this.#wantsProgress;
+    if (isCaughtUp) this.group.wait(this, delivery.next);
     else this.wake();
     return { kind: "events", watchId: this.id, revision, batch, isFragment };
   }

@@ -1,44 +1,50 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import { KvError } from "../../kv-error.ts";
 import type { RevokeLeaseResult } from "../../operation-result.ts";
+import { CALL_RULES, checkOptions } from "../call-arguments.ts";
 import type { CallOptions } from "../client-options.ts";
 import type { WriteOutcome } from "../write-outcome.ts";
 
 /**
- * A lease that this client was granted. Its time is counted here from when the request was *sent* that
- * granted or renewed it, so it is over here before it is at the store, as far as both clocks run alike:
- * leave a margin where that matters. After a failover the store gives it more; here it does not count.
+ * A lease granted to this client. The client counts the TTL from when it *sent* the grant or
+ * renewal,
+ * so it considers the lease expired before the store does, provided that their clocks run at the
+ * same rate. Leave a margin if that matters. A new leader extends all leases, but the client does
+ * not rely on that.
  */
 export interface KvLease extends AsyncDisposable {
   readonly id: number;
-  /** Seconds, as granted: at least what was asked for. */
+  /** The granted TTL in seconds, which is at least the requested one. */
   readonly ttlSeconds: number;
   /**
-   * Aborts once the lease cannot be relied on any more, with a `KvError`: `lease-expired` when its time
-   * is over and no renewal was answered; `lease-not-found` when the store says that it is gone; `stopped`
-   * when it is revoked by this object, or the client is stopped. A process that was paused hears it late:
-   * what must not happen without the lease compares with `validUntilMs` too.
+   * Aborts when the lease can no longer be relied on. The reason is a `KvError`:
+   *
+   * - `lease-expired`: no renewal succeeded within the TTL.
+   * - `lease-not-found`: the store does not have the lease, or was replaced (`isStoreReplaced`).
+   * - `stopped`: `revoke` was called, or the client was stopped.
+   *
+   * The signal fires late in a paused process, so also check `validUntilMs` before acting.
    */
   readonly lost: AbortSignal;
-  /** Until when it is surely held, by the client's clock. It grows with each renewal. */
+  /** The time on the client's clock until which the lease is held. Each renewal advances it. */
   readonly validUntilMs: number;
   /**
-   * Renews it now. Returns the seconds that it has from when this was sent.
+   * Renews the lease now. Returns its TTL in seconds, counted from when the request was sent.
    *
-   * @throws {KvError} `lease-not-found`, `unavailable`, `stopped`; what it was lost by, if it was.
-   * @throws the signal's reason when it aborts first.
+   * @throws {KvError} `lease-not-found`, `unavailable`, `stopped`, or the reason of `lost`.
+   * @throws The signal's reason, if it aborts.
    */
   keepAliveOnce(options?: CallOptions): Promise<number>;
-  /** Ends it, and deletes its keys. No renewals from now on, whatever the outcome. */
+  /** Revokes the lease and deletes its keys. Renewals stop regardless of the outcome. */
   revoke(options?: CallOptions): Promise<WriteOutcome<RevokeLeaseResult>>;
 }
 
-/** What a lease has its client do. */
+/** The client operations that a lease needs. */
 export interface LeaseOwner {
   keepAliveOnce(lease: ClientLease, options: CallOptions): Promise<number>;
   revoke(lease: ClientLease, options: CallOptions): Promise<WriteOutcome<RevokeLeaseResult>>;
-  /** It is over. */
-  forget(lease: ClientLease): void;
+  /** Called when the lease is lost. */
+  remove(lease: ClientLease): void;
 }
 
 export class ClientLease implements KvLease {
@@ -50,7 +56,7 @@ export class ClientLease implements KvLease {
   #renewedAtMs: number;
   #timer: Timer | undefined;
 
-  /** Granted by a request that was sent at `sentAtMs`. */
+  /** @param sentAtMs When the grant request was first sent. */
   constructor(
     { id, ttlSeconds }: { readonly id: number; readonly ttlSeconds: number },
     sentAtMs: number,
@@ -62,7 +68,7 @@ export class ClientLease implements KvLease {
     this.#clock = clock;
     this.#owner = owner;
     this.#renewedAtMs = sentAtMs;
-    this.#watchTime();
+    this.#checkExpiry();
   }
 
   get lost(): AbortSignal {
@@ -73,12 +79,12 @@ export class ClientLease implements KvLease {
     return this.#renewedAtMs + this.ttlSeconds * 1_000;
   }
 
-  /** When the request was sent that renewed it last. */
+  /** When the last successful grant or renewal was sent. */
   get renewedAtMs(): number {
     return this.#renewedAtMs;
   }
 
-  /** It has its full time again, from when that was asked for. One that was lost stays so. */
+  /** Restarts the TTL from `sentAtMs`. A lost lease stays lost. */
   renewed(sentAtMs: number): void {
     this.#renewedAtMs = Math.max(this.#renewedAtMs, sentAtMs);
   }
@@ -86,31 +92,33 @@ export class ClientLease implements KvLease {
   lose(error: KvError): void {
     this.#timer?.cancel();
     if (this.#lost.signal.aborted) return;
-    this.#owner.forget(this);
+    this.#owner.remove(this);
     this.#lost.abort(error);
   }
 
-  async keepAliveOnce(options: CallOptions = {}): Promise<number> {
+  async keepAliveOnce(options?: CallOptions): Promise<number> {
+    const call = checkOptions("keepAliveOnce", options, CALL_RULES);
     this.#lost.signal.throwIfAborted();
-    return this.#owner.keepAliveOnce(this, options);
+    return this.#owner.keepAliveOnce(this, call);
   }
 
-  async revoke(options: CallOptions = {}): Promise<WriteOutcome<RevokeLeaseResult>> {
+  async revoke(options?: CallOptions): Promise<WriteOutcome<RevokeLeaseResult>> {
+    const call = checkOptions("revoke", options, CALL_RULES);
     this.lose(new KvError("stopped", `lease ${this.id} was revoked by its owner`));
-    return this.#owner.revoke(this, options);
+    return this.#owner.revoke(this, call);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.revoke();
   }
 
-  // One timer a turn of its time, not one a renewal.
-  #watchTime(): void {
+  // The timer is re-armed when it fires, which is cheaper than resetting it at every renewal.
+  #checkExpiry(): void {
     const leftMs = this.validUntilMs - this.#clock.now();
     if (leftMs <= 0) {
-      const why = `lease ${this.id} could not be renewed within ${this.ttlSeconds} s`;
-      return this.lose(new KvError("lease-expired", why));
+      const message = `lease ${this.id} could not be renewed within ${this.ttlSeconds} s`;
+      return this.lose(new KvError("lease-expired", message));
     }
-    this.#timer = this.#clock.setTimer(leftMs, () => this.#watchTime());
+    this.#timer = this.#clock.setTimer(leftMs, () => this.#checkExpiry());
   }
 }

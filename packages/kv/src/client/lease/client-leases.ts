@@ -1,36 +1,46 @@
 import type { Clock } from "@quorate/runtime";
-import { KvError } from "../../kv-error.ts";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { KvError, validate } from "../../kv-error.ts";
 import type { Lease } from "../../lease/lease-table.ts";
 import type { GrantLeaseResult, RevokeLeaseResult } from "../../operation-result.ts";
 import type { GrantLease, RevokeLease } from "../../operation.ts";
-import type { Answer, Request, TimeToLive } from "../../protocol/protocol.ts";
-import { type Attempts, type Deadline, GaveUp, type Task } from "../attempts.ts";
+import type { Reply, Request, TimeToLive } from "../../protocol/protocol.ts";
+import { type Attempts, type Deadline, Abandoned, type Task } from "../attempts.ts";
+import { CALL_RULES, NATURAL } from "../call-arguments.ts";
 import type { CallOptions } from "../client-options.ts";
-import { unread } from "../read-task.ts";
+import { abandonedReadError } from "../read-task.ts";
+import type { UniqueIds } from "../unique-ids.ts";
 import type { WriteOutcome } from "../write-outcome.ts";
 import { ClientLease, type KvLease, type LeaseOwner } from "./client-lease.ts";
-import { gone, KeepAliveTask, settle } from "./keep-alive-task.ts";
+import { leaseNotFound, KeepAliveTask, settle } from "./keep-alive-task.ts";
 import { KeepAliver } from "./keep-aliver.ts";
 
-/** Which lease, and how. */
+/** Options for `grantLease`. */
 export interface GrantLeaseOptions extends CallOptions {
-  /** Seconds, a whole number from 0; the store grants no less than its `minLeaseTtlSeconds`. */
+  /** TTL in seconds, as an integer. The store raises it to its `minLeaseTtlSeconds`. */
   readonly ttlSeconds: number;
   /**
-   * A number of the caller's that no lease has, up to 2^53 - 1; 0 to have one drawn.
+   * The lease's ID, up to 2^53 - 1, which no existing lease may have. 0 generates a random ID.
    *
    * @default 0
    */
   readonly id?: number;
   /**
-   * Renew it at a third of its time, with all others of this client in one request, until it is lost.
+   * Renew the lease automatically after each third of its TTL, until it is lost.
    *
    * @default true
    */
   readonly keepAlive?: boolean;
 }
 
-/** How the client does what leases need. */
+const GRANT_RULES: OptionRules<GrantLeaseOptions> = {
+  ...CALL_RULES,
+  ttlSeconds: required({ ...NATURAL, aliases: ["ttl", "ttlMs"] }),
+  id: NATURAL,
+  keepAlive: is.boolean,
+};
+
+/** The client operations that leases need. */
 export interface LeaseCalls {
   readonly attempts: Attempts;
   readonly clock: Clock;
@@ -38,29 +48,34 @@ export interface LeaseCalls {
   deadline(call: CallOptions): Deadline;
   grant(command: GrantLease, call: CallOptions): Promise<WriteOutcome<GrantLeaseResult>>;
   revoke(command: RevokeLease, call: CallOptions): Promise<WriteOutcome<RevokeLeaseResult>>;
-  /** Runs `call` as one of those that may be under way at once. @throws {KvError} `overloaded`. */
+  /** Runs `call` within the `maxInflight` limit. @throws {KvError} `overloaded`. */
   counted<T>(call: () => Promise<T>): Promise<T>;
 }
 
-/** The leases of a client. */
+/** Grants and tracks the leases of one client. */
 export class ClientLeases implements LeaseOwner {
   readonly #calls: LeaseCalls;
+  readonly #ids: UniqueIds;
   readonly #keepAliver: KeepAliver;
   readonly #held = new Set<ClientLease>();
   #isStopped = false;
 
-  constructor(calls: LeaseCalls) {
+  constructor(calls: LeaseCalls, ids: UniqueIds) {
     this.#calls = calls;
+    this.#ids = ids;
     this.#keepAliver = new KeepAliver(calls.attempts, calls.clock, calls.timeoutMs);
   }
 
   async grant(options: GrantLeaseOptions): Promise<KvLease> {
-    const { ttlSeconds, id = 0, keepAlive = true, ...call } = options;
+    const checked = validate.options("grantLease", options, GRANT_RULES);
+    const { ttlSeconds, id: chosenId, keepAlive = true, ...call } = checked;
+    // The store would derive an ID from the log index, and so repeat its IDs after a wipe.
+    const id = chosenId || this.#ids.next();
     const { clock } = this.#calls;
-    // An attempt of which no answer came may have granted it: none was sent before this.
+    // Any attempt may be the one that grants the lease, so the TTL counts from before the first.
     const sentAtMs = clock.now();
     const outcome = await this.#calls.grant({ kind: "grant-lease", lease: id, ttlSeconds }, call);
-    if (outcome.kind !== "committed") throw notGranted(outcome, call.signal);
+    if (outcome.kind !== "committed") throw grantError(outcome, call.signal);
     const { lease, ttlSeconds: granted } = outcome.result;
     const held = new ClientLease({ id: lease, ttlSeconds: granted }, sentAtMs, this, clock);
     if (this.#isStopped) held.lose(stopped());
@@ -73,43 +88,53 @@ export class ClientLeases implements LeaseOwner {
   async keepAliveOnce(lease: ClientLease, call: CallOptions): Promise<number> {
     const task = new KeepAliveTask(() => [lease], this.#calls.clock, {
       maxAttemptMs: Infinity,
-      isPatient: true,
+      retriesExpired: true,
     });
-    const kept = await this.#run(task, call);
-    settle(kept);
-    const [renewal] = kept.renewals;
+    const result = await this.#run(task, call);
+    settle(result);
+    const [renewal] = result.renewals;
+    // The reply may have revealed that the store was replaced.
+    lease.lost.throwIfAborted();
     if (typeof renewal === "number") return renewal;
-    throw gone(lease.id);
+    throw leaseNotFound(lease.id);
   }
 
   revoke({ id }: ClientLease, call: CallOptions): Promise<WriteOutcome<RevokeLeaseResult>> {
     return this.#calls.revoke({ kind: "revoke-lease", lease: id }, call);
   }
 
-  forget(lease: ClientLease): void {
+  remove(lease: ClientLease): void {
     this.#held.delete(lease);
     this.#keepAliver.delete(lease);
   }
 
   async all(call: CallOptions): Promise<readonly Lease[]> {
-    const asked = question("leases", (timeoutMs) => ({ kind: "leases", timeoutMs }));
-    const { leases } = await this.#run(asked, call);
+    const task = queryTask("leases", (timeoutMs) => ({ kind: "leases", timeoutMs }));
+    const { leases } = await this.#run(task, call);
     return leases;
   }
 
   async timeToLive(lease: number, call: CallOptions): Promise<TimeToLive | undefined> {
     const kind = "time-to-live";
     try {
-      const asked = question(kind, (timeoutMs) => ({ kind, timeoutMs, lease }));
-      const answer = await this.#run(asked, call);
-      return answer.lease;
+      const task = queryTask(kind, (timeoutMs) => ({ kind, timeoutMs, lease }));
+      const reply = await this.#run(task, call);
+      return reply.lease;
     } catch (error) {
       if (error instanceof KvError && error.code === "lease-not-found") return undefined;
       throw error;
     }
   }
 
-  /** Renews nothing any more; what was held lives on at the store until its time is over. */
+  /** Drops all leases. A lease with the same ID in the new store may have other keys or owners. */
+  storeReplaced(): void {
+    for (const lease of [...this.#held]) {
+      const message = `lease ${lease.id} was lost because the store was wiped, restored or recovered`;
+      lease.lose(new KvError("lease-not-found", message, { isStoreReplaced: true }));
+    }
+  }
+
+  /** Stops all renewals. The leases remain in the store until they expire. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     for (const lease of [...this.#held]) lease.lose(stopped());
@@ -120,30 +145,30 @@ export class ClientLeases implements LeaseOwner {
     const deadline = this.#calls.deadline(call);
     return this.#calls.counted(async () => {
       const result = await this.#calls.attempts.run(task, deadline);
-      if (result instanceof GaveUp) throw unread(result, call.signal);
+      if (result instanceof Abandoned) throw abandonedReadError(result, call.signal);
       return result;
     });
   }
 }
 
-/** A request that changes nothing, and the kind of answer that it has. */
-function question<K extends Answer["kind"]>(
+/** Builds the task for a read-only request whose reply has the given kind. */
+function queryTask<K extends Reply["kind"]>(
   kind: K,
   request: (timeoutMs: number) => Request,
-): Task<Extract<Answer, { readonly kind: K }>> {
+): Task<Extract<Reply, { readonly kind: K }>> {
   return {
     request,
-    take: (answer) => {
-      if (answer.kind === "refused") {
-        throw new KvError(answer.code, `a node refused to answer: ${answer.code}`);
+    onReply: (reply) => {
+      if (reply.kind === "refused") {
+        throw new KvError(reply.code, `the store rejected the request: ${reply.code}`);
       }
-      return answer.kind === kind ? (answer as Extract<Answer, { readonly kind: K }>) : undefined;
+      return reply.kind === kind ? (reply as Extract<Reply, { readonly kind: K }>) : undefined;
     },
-    lost: () => undefined,
+    onError: () => undefined,
   };
 }
 
-function notGranted(
+function grantError(
   outcome: Exclude<WriteOutcome<unknown>, { readonly kind: "committed" }>,
   signal: AbortSignal | undefined,
 ): unknown {

@@ -1,27 +1,27 @@
 import type { Clock } from "@quorate/runtime";
 import { KvError } from "../../kv-error.ts";
-import type { Answer, KeptLease, Request } from "../../protocol/protocol.ts";
+import type { Reply, RenewalResult, Request } from "../../protocol/protocol.ts";
 import type { Task } from "../attempts.ts";
 import type { ClientLease } from "./client-lease.ts";
 
-/** What became of leases, and when the request was sent that was answered. */
-interface Kept {
+/** The result of a keep-alive, and the time at which its successful attempt was sent. */
+interface KeepAliveResult {
   readonly leases: readonly ClientLease[];
-  readonly renewals: readonly KeptLease[];
+  readonly renewals: readonly RenewalResult[];
   readonly sentAtMs: number;
 }
 
 export interface KeepAliveTaskOptions {
-  /** Milliseconds that an attempt may take, whatever the client's own bound. */
+  /** Timeout for one attempt, in ms. Applies if it is shorter than the client's. */
   readonly maxAttemptMs: number;
-  /** Ask again until it is decided what becomes of a lease that fell due. */
-  readonly isPatient: boolean;
+  /** Whether to retry while a lease is expired but not yet revoked. */
+  readonly retriesExpired: boolean;
 }
 
-/** Renews leases at once: those that are due when an attempt is made. */
-export class KeepAliveTask implements Task<Kept> {
+/** Renews several leases in one request. Each attempt calls `due` to select them. */
+export class KeepAliveTask implements Task<KeepAliveResult> {
   readonly maxAttemptMs: number;
-  readonly #isPatient: boolean;
+  readonly #retriesExpired: boolean;
   readonly #due: () => readonly ClientLease[];
   readonly #clock: Clock;
   #leases: readonly ClientLease[] = [];
@@ -30,12 +30,12 @@ export class KeepAliveTask implements Task<Kept> {
   constructor(
     due: () => readonly ClientLease[],
     clock: Clock,
-    { maxAttemptMs, isPatient }: KeepAliveTaskOptions,
+    { maxAttemptMs, retriesExpired }: KeepAliveTaskOptions,
   ) {
     this.#due = due;
     this.#clock = clock;
     this.maxAttemptMs = maxAttemptMs;
-    this.#isPatient = isPatient;
+    this.#retriesExpired = retriesExpired;
   }
 
   request(timeoutMs: number): Request {
@@ -44,29 +44,26 @@ export class KeepAliveTask implements Task<Kept> {
     return { kind: "keep-alive", timeoutMs, leases: this.#leases.map(({ id }) => id) };
   }
 
-  take(answer: Answer): Kept | undefined {
-    if (answer.kind !== "kept" || answer.renewals.length !== this.#leases.length) return undefined;
-    const { renewals } = answer;
-    if (this.#isPatient && renewals.includes("expired")) return undefined;
+  onReply(reply: Reply): KeepAliveResult | undefined {
+    if (reply.kind !== "kept" || reply.renewals.length !== this.#leases.length) return undefined;
+    const { renewals } = reply;
+    if (this.#retriesExpired && renewals.includes("expired")) return undefined;
     return { leases: this.#leases, renewals, sentAtMs: this.#sentAtMs };
   }
 
-  lost(): undefined {}
+  onError(): undefined {}
 }
 
-/** Tells leases what became of them. */
-export function settle({ leases, renewals, sentAtMs }: Kept): void {
+/** Applies the result of a keep-alive to its leases. */
+export function settle({ leases, renewals, sentAtMs }: KeepAliveResult): void {
   for (const [at, lease] of leases.entries()) {
     const renewal = renewals[at]!;
     if (typeof renewal === "number") lease.renewed(sentAtMs);
-    else if (renewal === "not-found") lease.lose(gone(lease.id));
-    // One that fell due there is over here already, or is in the hands of the next leader.
+    else if (renewal === "not-found") lease.lose(leaseNotFound(lease.id));
+    // `expired` needs no action: the client's own timer has fired, or a new leader will decide.
   }
 }
 
-export function gone(id: number): KvError {
-  return new KvError(
-    "lease-not-found",
-    `lease ${id} is gone: it was revoked, or its time was over`,
-  );
+export function leaseNotFound(id: number): KvError {
+  return new KvError("lease-not-found", `lease ${id} not found: it was revoked or has expired`);
 }

@@ -1,17 +1,17 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import { MAX_KEEP_ALIVES } from "../../protocol/protocol.ts";
-import { type Attempts, GaveUp } from "../attempts.ts";
+import { type Attempts, Abandoned } from "../attempts.ts";
 import type { ClientLease } from "./client-lease.ts";
 import { KeepAliveTask, settle } from "./keep-alive-task.ts";
 
-/** A lease is renewed after a third of its time: so two renewals may fail. */
-const RENEWALS = 3;
-/** One that will be due within a sixth goes with those that are: so all of a client keep together. */
-const TOGETHER = 6;
-/** Milliseconds after a renewal that failed. */
+/** A lease is renewed after a third of its TTL, so it survives two failed renewals. */
+const RENEWALS_PER_TTL = 3;
+/** A lease that is due within a sixth of its TTL is renewed early, so that renewals are batched. */
+const SLACK_DIVISOR = 6;
+/** Delay after a failed renewal. */
 const RETRY_MS = 100;
 
-/** Renews the leases of a client by itself, all in one request. */
+/** Renews a client's leases automatically, in batches. */
 export class KeepAliver {
   readonly #attempts: Attempts;
   readonly #clock: Clock;
@@ -36,18 +36,18 @@ export class KeepAliver {
 
   delete(lease: ClientLease): void {
     this.#leases.delete(lease);
-    if (this.#leases.size === 0) this.#sleep();
+    if (this.#leases.size === 0) this.#cancelTimer();
   }
 
-  /** Resolves once nothing is under way. */
+  /** Resolves when no renewal is in flight. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#leases.clear();
-    this.#sleep();
+    this.#cancelTimer();
     await this.#renewing;
   }
 
-  #sleep(): void {
+  #cancelTimer(): void {
     this.#timer?.cancel();
     this.#timerAtMs = Infinity;
   }
@@ -64,15 +64,15 @@ export class KeepAliver {
   }
 
   async #renew(): Promise<void> {
-    const shortestMs = Math.min(...[...this.#due()].map(({ ttlSeconds }) => ttlSeconds * 1_000));
+    const shortestMs = Math.min(...this.#due().map(({ ttlSeconds }) => ttlSeconds * 1_000));
     let retryAtMs = 0;
     if (shortestMs < Infinity) {
-      // So that a node that does not answer costs no more than one of the renewals.
-      const options = { maxAttemptMs: shortestMs / TOGETHER, isPatient: false };
+      // A short attempt timeout leaves time to try other nodes before the lease expires.
+      const options = { maxAttemptMs: shortestMs / SLACK_DIVISOR, retriesExpired: false };
       const task = new KeepAliveTask(() => this.#due(), this.#clock, options);
       const atMs = this.#clock.now() + this.#timeoutMs;
       const result = await this.#attempts.run(task, { atMs, signal: undefined });
-      if (result instanceof GaveUp) retryAtMs = this.#clock.now() + RETRY_MS;
+      if (result instanceof Abandoned) retryAtMs = this.#clock.now() + RETRY_MS;
       else settle(result);
     }
     this.#renewing = undefined;
@@ -87,7 +87,7 @@ export class KeepAliver {
     const due: ClientLease[] = [];
     for (const lease of this.#leases) {
       if (due.length >= MAX_KEEP_ALIVES) break;
-      const slackMs = (lease.ttlSeconds * 1_000) / TOGETHER;
+      const slackMs = (lease.ttlSeconds * 1_000) / SLACK_DIVISOR;
       if (dueAtMs(lease) - slackMs <= nowMs) due.push(lease);
     }
     return due;
@@ -95,5 +95,5 @@ export class KeepAliver {
 }
 
 function dueAtMs({ renewedAtMs, ttlSeconds }: ClientLease): number {
-  return renewedAtMs + (ttlSeconds * 1_000) / RENEWALS;
+  return renewedAtMs + (ttlSeconds * 1_000) / RENEWALS_PER_TTL;
 }

@@ -1,72 +1,79 @@
 import type { WatchEvent } from "../../watch/watch-event.ts";
 import type { WatchRequest } from "../../watch/watch-request.ts";
-import type { KvWatch, WatchBatch } from "./kv-watch.ts";
+import type { ExtendedKvWatch, WatchBatch } from "./kv-watch.ts";
 
-interface Waiting {
+interface Reader {
   readonly resolve: (result: IteratorResult<WatchBatch>) => void;
   readonly reject: (reason: unknown) => void;
 }
 
-/** Whoever gets a watch told. */
+/** Supplies watches with events. */
 export interface WatchSource {
-  /** Tell it, from `request` on. */
+  /** Increases each time the store is replaced. */
+  readonly storeGeneration: number;
+  /** Starts delivering events, from the position in `watch.request`. */
   attach(watch: ClientWatch): void;
-  /** Tell it no more. */
+  /** Stops delivering events. */
   detach(watch: ClientWatch): void;
+  requestProgress(): void;
 }
 
 export interface ClientWatchOptions {
-  readonly tellsProgress: boolean;
+  readonly reportsProgress: boolean;
   readonly timeoutMs: number;
-  /** Bytes of events that wait for the reader; what comes beyond is told again later. */
-  readonly maxWaitingBytes: number;
+  /** Maximum size of the unread events. Further events are fetched again later. */
+  readonly maxBufferedBytes: number;
   readonly signal: AbortSignal | undefined;
 }
 
-/** One watch, whoever tells it: up to where it was told, and what its reader has not taken yet. */
-export class ClientWatch implements KvWatch {
+/** The client's state of one watch: its position and unread batches. It outlives connections. */
+export class ClientWatch implements ExtendedKvWatch {
   readonly started: Promise<number>;
-  /** Milliseconds without a node that can tell it, after which it fails. */
+  /** The watch fails after this many ms without a node that serves it. */
   readonly timeoutMs: number;
-  /** As the source knows it, where it is attached. */
+  /** The ID that the source assigned when the watch was last attached. */
   watchId = 0;
-  /** When it was attached, by the source's clock. */
+  /** When the watch was last attached, on the source's clock. */
   attachedAtMs = 0;
+  /** The source's `storeGeneration` when the watch started. Its position is valid only there. */
+  storeGeneration = 0;
   readonly #request: Required<WatchRequest>;
-  readonly #tellsProgress: boolean;
-  readonly #maxWaitingBytes: number;
+  readonly #reportsProgress: boolean;
+  readonly #maxBufferedBytes: number;
   readonly #signal: AbortSignal | undefined;
   readonly #source: WatchSource;
-  /** Everything before it was told; 0 until it is known where to begin. */
+  /** The first revision that has not been fully received. 0 until the start revision is known. */
   #next = 0;
-  /** So many events of `#next` were told, too: those that come first when it is told again. */
-  #toldOfNext = 0;
+  /** The number of events of revision `#next` that have been received in fragments. */
+  #receivedOfNext = 0;
+  /** The number of those events that the current node has yet to repeat. */
   #skip = 0;
-  /** Whether a store had all before `#next`, and not only the caller said so. */
-  #isTold = false;
+  /** Whether a node, and not just the caller, confirmed that the store reached `#next - 1`. */
+  #isConfirmed = false;
   #batches: { readonly batch: WatchBatch; readonly bytes: number }[] = [];
-  #waitingBytes = 0;
-  #waiting: Waiting[] = [];
+  #bufferedBytes = 0;
+  #readers: Reader[] = [];
   #isAttached = false;
   #end: { readonly error: unknown } | "ended" | undefined;
 
-  /** Begins once `starting` says at which revision. */
+  /** @param starting Resolves with the start revision. */
   constructor(
     request: Required<WatchRequest>,
-    { tellsProgress, timeoutMs, maxWaitingBytes, signal }: ClientWatchOptions,
+    { reportsProgress, timeoutMs, maxBufferedBytes, signal }: ClientWatchOptions,
     source: WatchSource,
     starting: Promise<number>,
   ) {
     this.#request = request;
-    this.#tellsProgress = tellsProgress;
+    this.#reportsProgress = reportsProgress;
     this.timeoutMs = timeoutMs;
-    this.#maxWaitingBytes = maxWaitingBytes;
+    this.#maxBufferedBytes = maxBufferedBytes;
     this.#signal = signal;
     this.#source = source;
     signal?.addEventListener("abort", this.#abort, { once: true });
     this.started = starting.then((revision) => {
       this.#next = revision;
-      this.#isTold = request.startRevision === 0;
+      this.storeGeneration = source.storeGeneration;
+      this.#isConfirmed = request.startRevision === 0;
       this.#attach();
       return revision;
     });
@@ -74,78 +81,84 @@ export class ClientWatch implements KvWatch {
     if (signal?.aborted) this.#abort();
   }
 
-  /** What to ask of a node, so that it goes on where it is. */
+  /** The request that resumes this watch at its current position. */
   get request(): Required<WatchRequest> {
     return { ...this.#request, startRevision: this.#next };
   }
 
-  /** The store has had this revision; 0 while that is not known. */
-  get toldUpTo(): number {
-    return this.#isTold ? this.#next - 1 : 0;
+  /** A revision that the store is known to have reached, or 0. */
+  get confirmedRevision(): number {
+    return this.#isConfirmed ? this.#next - 1 : 0;
   }
 
-  /** A node is about to tell it `request`, from its beginning. */
-  toldAnew(): void {
-    this.#skip = this.#toldOfNext;
+  /** Called when `request` is sent to a node, which will repeat a partly received revision. */
+  onResume(): void {
+    this.#skip = this.#receivedOfNext;
   }
 
-  /** Returns false when there was no room: then it tells nothing of this, and is detached. */
-  tell(events: readonly WatchEvent[], isFragment: boolean, bytes: number): boolean {
-    if (this.#waitingBytes > 0 && this.#waitingBytes + bytes > this.#maxWaitingBytes) {
+  /**
+   * Accepts events. Returns false if the buffer is full: they are dropped and the watch detaches.
+   */
+  receive(events: readonly WatchEvent[], isFragment: boolean, bytes: number): boolean {
+    if (this.#bufferedBytes > 0 && this.#bufferedBytes + bytes > this.#maxBufferedBytes) {
       this.#isAttached = false;
       return false;
     }
-    this.#isTold = true;
-    const fresh = this.#withoutTold(events);
+    this.#isConfirmed = true;
+    const fresh = this.#dropDuplicates(events);
     const last = events.at(-1)!.kv.modRevision;
     if (isFragment) {
-      const before = last === this.#next ? this.#toldOfNext : 0;
+      const before = last === this.#next ? this.#receivedOfNext : 0;
       const ofLast = fresh.filter(({ kv }) => kv.modRevision === last).length;
       this.#next = last;
-      this.#toldOfNext = before + ofLast;
+      this.#receivedOfNext = before + ofLast;
     } else {
       this.#next = last + 1;
-      this.#toldOfNext = 0;
+      this.#receivedOfNext = 0;
     }
     if (fresh.length > 0 || !isFragment) {
-      this.#give({ revision: last, events: fresh, isFragment }, bytes);
+      this.#enqueue({ revision: last, events: fresh, isFragment }, bytes);
     }
     return true;
   }
 
-  /** It was told everything up to a revision. */
+  /** Records that every event up to `revision` has been received. */
   progress(revision: number): void {
-    if (revision + 1 < this.#next || this.#toldOfNext > 0) return;
+    if (revision + 1 < this.#next || this.#receivedOfNext > 0) return;
     this.#next = revision + 1;
-    this.#isTold = true;
-    if (!this.#tellsProgress) return;
-    // Of marks that nobody took the last one says it all.
-    if (this.#batches.at(-1)?.batch.events.length === 0) this.#batches.pop();
-    this.#give({ revision, events: [], isFragment: false }, 0);
+    this.#isConfirmed = true;
+    if (!this.#reportsProgress) return;
+    // A new progress mark supersedes an unread one.
+    const last = this.#batches.at(-1);
+    if (last?.batch.events.length === 0) {
+      this.#batches.pop();
+      this.#bufferedBytes -= last.bytes;
+    }
+    this.#enqueue({ revision, events: [], isFragment: false }, 0);
   }
 
-  /** It is over; what waits for the reader is still given. */
+  /** Ends the watch with an error. The reader receives the buffered batches first. */
   fail(error: unknown): void {
     if (this.#end) return;
     this.#end = { error };
-    this.#over();
-    const [first] = this.#waiting.splice(0, 1);
+    this.#release();
+    const [first] = this.#readers.splice(0, 1);
     if (!first) return;
     this.#end = "ended";
     first.reject(error);
-    this.#settleAll();
+    this.#endReaders();
   }
 
   next(): Promise<IteratorResult<WatchBatch>> {
     const first = this.#batches.shift();
     if (first) {
-      this.#waitingBytes -= first.bytes;
+      this.#bufferedBytes -= first.bytes;
       if (this.#batches.length === 0) this.#attach();
       return Promise.resolve({ done: false, value: first.batch });
     }
     const end = this.#end;
     if (end === undefined) {
-      return new Promise((resolve, reject) => this.#waiting.push({ resolve, reject }));
+      return new Promise((resolve, reject) => this.#readers.push({ resolve, reject }));
     }
     this.#end = "ended";
     return end === "ended"
@@ -157,15 +170,23 @@ export class ClientWatch implements KvWatch {
     this.#batches = [];
     if (this.#end === undefined) {
       this.#end = "ended";
-      this.#over();
+      this.#release();
     }
     this.#end = "ended";
-    this.#settleAll();
+    this.#endReaders();
     return Promise.resolve({ done: true, value: undefined });
   }
 
   [Symbol.asyncIterator](): this {
     return this;
+  }
+
+  requestProgress(): void {
+    if (this.#isAttached) this.#source.requestProgress();
+  }
+
+  async stop(): Promise<void> {
+    await this.return();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -177,20 +198,21 @@ export class ClientWatch implements KvWatch {
     this.fail(this.#signal?.reason);
   };
 
-  // Only of a revision that a node was lost in the midst of.
-  #withoutTold(events: readonly WatchEvent[]): readonly WatchEvent[] {
+  // Duplicates occur only if the previous node was lost between two fragments of a revision.
+  #dropDuplicates(events: readonly WatchEvent[]): readonly WatchEvent[] {
     if (this.#skip === 0) return events;
-    let told = 0;
-    while (told < this.#skip && events[told]?.kv.modRevision === this.#next) told++;
-    this.#skip -= told;
-    return events.slice(told);
+    let duplicates = 0;
+    while (duplicates < this.#skip && events[duplicates]?.kv.modRevision === this.#next)
+      duplicates++;
+    this.#skip -= duplicates;
+    return events.slice(duplicates);
   }
 
-  #give(batch: WatchBatch, bytes: number): void {
-    const reader = this.#waiting.shift();
+  #enqueue(batch: WatchBatch, bytes: number): void {
+    const reader = this.#readers.shift();
     if (reader) return reader.resolve({ done: false, value: batch });
     this.#batches.push({ batch, bytes });
-    this.#waitingBytes += bytes;
+    this.#bufferedBytes += bytes;
   }
 
   #attach(): void {
@@ -199,13 +221,13 @@ export class ClientWatch implements KvWatch {
     this.#source.attach(this);
   }
 
-  #over(): void {
+  #release(): void {
     if (this.#isAttached) this.#source.detach(this);
     this.#isAttached = false;
     this.#signal?.removeEventListener("abort", this.#abort);
   }
 
-  #settleAll(): void {
-    for (const { resolve } of this.#waiting.splice(0)) resolve({ done: true, value: undefined });
+  #endReaders(): void {
+    for (const { resolve } of this.#readers.splice(0)) resolve({ done: true, value: undefined });
   }
 }

@@ -1,20 +1,32 @@
+import { is, type OptionRules } from "@quorate/runtime/options";
 import { type BytesLike, toBytes } from "../../byte-string.ts";
-import { KvError } from "../../kv-error.ts";
 import type { KeyRange } from "../../prefix.ts";
-import type { ValidatedClientOptions } from "../client-options.ts";
 import { targetOf } from "../../watch/watch-request.ts";
+import { checkKeys, checkOptions, REVISION } from "../call-arguments.ts";
+import type { ValidatedClientOptions } from "../client-options.ts";
 import { ClientWatch } from "./client-watch.ts";
-import type { KvWatch, WatchOptions } from "./kv-watch.ts";
+import type { ExtendedKvWatch, WatchOptions } from "./kv-watch.ts";
 import type { WatchLink } from "./watch-link.ts";
 
-/** Begins watches. */
+const RULES: OptionRules<WatchOptions> = {
+  signal: is.abortSignal,
+  timeoutMs: is.either(is.positiveNumber, is.oneOf(Infinity)),
+  // Ignoring a misspelled start revision would silently skip events.
+  startRevision: { ...REVISION, aliases: ["revision", "fromRevision"] },
+  progress: is.boolean,
+  prevKv: is.boolean,
+  noPuts: is.boolean,
+  noDeletes: is.boolean,
+};
+
+/** Validates and starts watches. */
 export class ClientWatches {
   readonly #link: WatchLink;
   readonly #currentRevision: () => Promise<number>;
   readonly #options: ValidatedClientOptions;
   #reading: Promise<number> | undefined;
 
-  /** `currentRevision` reads it, linearizably. */
+  /** @param currentRevision Reads the store's revision linearizably. */
   constructor(
     link: WatchLink,
     currentRevision: () => Promise<number>,
@@ -26,25 +38,23 @@ export class ClientWatches {
   }
 
   /** @throws {KvError} `invalid-option`, `empty-key`. */
-  watch(keys: BytesLike | KeyRange, options: WatchOptions): KvWatch {
+  watch(keys: BytesLike | KeyRange, watchOptions: WatchOptions | undefined): ExtendedKvWatch {
+    const range = checkKeys(keys);
+    const options = checkOptions("watch", watchOptions, RULES);
     const { signal, progress = false, startRevision = 0 } = options;
     const { timeoutMs = this.#options.timeoutMs } = options;
-    if (!(timeoutMs > 0)) {
-      throw new KvError("invalid-option", `timeoutMs must be above 0, not ${timeoutMs}`);
-    }
     const { prevKv = false, noPuts = false, noDeletes = false } = options;
-    const range =
-      typeof keys === "string" || keys instanceof Uint8Array ? { key: keys, rangeEnd: "" } : keys;
-    const [key, rangeEnd] = [toBytes(range.key), toBytes(range.rangeEnd)];
+    const key = toBytes(range.key);
+    const rangeEnd = toBytes(range.rangeEnd ?? "");
     const request = { key, rangeEnd, startRevision, prevKv, noPuts, noDeletes };
-    targetOf(request); // throws what a node would refuse
+    targetOf(request); // Throws if a node would reject the request.
     const starting = startRevision > 0 ? Promise.resolve(startRevision) : this.#afterCurrent();
-    const maxWaitingBytes = this.#options.watchBufferBytes;
-    const settings = { tellsProgress: progress, timeoutMs, maxWaitingBytes, signal };
+    const maxBufferedBytes = this.#options.watchBufferBytes;
+    const settings = { reportsProgress: progress, timeoutMs, maxBufferedBytes, signal };
     return new ClientWatch(request, settings, this.#link, starting);
   }
 
-  /** Those that begin within a turn share a read. */
+  /** Returns the revision after the current one. Watches started in one turn share the read. */
   #afterCurrent(): Promise<number> {
     this.#reading ??= Promise.resolve().then(async () => {
       this.#reading = undefined;

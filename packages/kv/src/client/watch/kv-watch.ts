@@ -2,46 +2,62 @@ import type { WatchEvent } from "../../watch/watch-event.ts";
 import type { WatchRequest } from "../../watch/watch-request.ts";
 import type { CallOptions } from "../client-options.ts";
 
-/** What to watch, and how. */
+/** Options for `KvClient.watch`. */
 export interface WatchOptions extends CallOptions, Omit<WatchRequest, "key" | "rangeEnd"> {
   /**
-   * Also give marks of progress: batches without events, now and then while nothing happens
-   * (`watchProgressMs`). The watch was told everything up to their revision.
+   * Also deliver progress marks, about every `watchProgressMs`. A mark is a batch without events.
+   * It means that every event up to its revision has been delivered.
    *
    * @default false
    */
   readonly progress?: boolean;
   /**
-   * Milliseconds, above 0, without any node that can tell the watch, after which it fails as
-   * `unavailable`; `Infinity` for never.
+   * The watch fails as `unavailable` after this many ms without a node that serves it. With
+   * `Infinity`, a watch that has started waits forever.
    *
-   * @default the client's
+   * @default the client's `timeoutMs`
    */
   readonly timeoutMs?: number;
 }
 
 /**
- * A watch. Its events are ordered, unique, and atomic; those of a revision are in one batch, unless that is
- * a marked fragment. It goes on by itself when its node is lost, without gap or repeat.
+ * A stream of changes for one reader. Events arrive in revision order, each exactly once. The
+ * events
+ * of a revision are in one batch, unless the batch is marked as a fragment. If its node fails, the
+ * watch resumes on another without gaps or duplicates.
  *
- * For one reader. One that takes its batches slowly is told the rest from the store's history later; where
- * that is compacted meanwhile, the watch ends. Leaving the loop ends it, too.
+ * A slow reader is served from the store's history, and the watch fails if that history has been
+ * compacted. Leaving the `for await` loop cancels the watch.
  *
- * @throws {KvError} (by the iteration) `compacted`, with `compactRevision`, also when the store has lost what the
- *   watch was told: read what there is, and watch from there; `unavailable`, `stopped`, `overloaded`, `empty-key`.
- * @throws the signal's reason when it aborts.
+ * @throws {KvError} From the iteration: `unavailable`, `stopped`, `overloaded`, `empty-key`, or
+ *   `compacted`. After `compacted`, read the keys again and watch from that read's revision. A
+ * watch
+ *   also fails as `compacted`, with `isStoreReplaced`, if the store was wiped, restored or
+ * recovered.
+ * @throws The signal's reason, if it aborts.
  */
 export interface KvWatch extends AsyncIterableIterator<WatchBatch>, AsyncDisposable {
-  /** The first revision of which it tells changes: without `startRevision`, the one after the current. */
+  /** Resolves with the first watched revision: `startRevision`, or the one after the current. */
   readonly started: Promise<number>;
 }
 
-/** Some of what a watch is told. */
+/** The watch that `ExtendedKvClient.watch` returns. */
+export interface ExtendedKvWatch extends KvWatch {
+  /**
+   * Requests a progress mark now instead of at the next interval. The mark is delivered only if the
+   * watch has the `progress` option.
+   */
+  requestProgress(): void;
+  /** Cancels the watch. The iteration ends without an error. */
+  stop(): Promise<void>;
+}
+
+/** A batch of events from a watch. */
 export interface WatchBatch {
-  /** Everything up to this revision has been told, unless it is a fragment. */
+  /** Every event up to this revision has been delivered, unless the batch is a fragment. */
   readonly revision: number;
-  /** In the order of their revisions; empty in a mark of progress. */
+  /** The events in revision order. Empty in a progress mark. */
   readonly events: readonly WatchEvent[];
-  /** Whether the next batch goes on with the last event's revision, which was too large for one. */
+  /** Whether the last event's revision was too large for one batch and continues in the next. */
   readonly isFragment: boolean;
 }

@@ -8,30 +8,34 @@ import {
 import { KvError } from "../../kv-error.ts";
 import { addFrame, readFrames } from "../../protocol/frames.ts";
 import { protocolOf } from "../../protocol/store-protocol.ts";
-import { decodeNews, encodeCall } from "../../protocol/watch-codec.ts";
-import type { WatchCall, WatchNews } from "../../protocol/watch-protocol.ts";
+import { decodeUpdate, encodeCall } from "../../protocol/watch-codec.ts";
+import type { WatchCall, WatchUpdate } from "../../protocol/watch-protocol.ts";
 import { decodeWatchEvents } from "../../watch/watch-event.ts";
 import type { ValidatedClientOptions } from "../client-options.ts";
+import type { StoreTracker } from "../store-tracker.ts";
 import type { ClientWatch, WatchSource } from "./client-watch.ts";
 
-/** Calls that wait to leave for a node; one that takes them so slowly is left for another. */
-const MAX_WAITING_CALLS = 262_144;
+/** Maximum unsent calls. If a node reads so slowly that this is reached, the client switches. */
+const MAX_UNSENT_CALLS = 262_144;
 
-/** A node that tells this client its watches. */
+/** The stream to the node that currently serves this client's watches. */
 interface Connection {
-  readonly ending: AbortController;
+  readonly controller: AbortController;
   readonly calls: WatchCall[];
   stream: TransportStream | undefined;
   isWriting: boolean;
-  /** Whether it has said anything. */
+  /** Whether the node has sent anything. */
   isServing: boolean;
-  /** Ends it unless something comes. */
+  /** Closes the connection unless the node sends something first. */
   silence: Timer | undefined;
 }
 
 /**
- * All watches of a client on one stream to some node; when that is lost, on one to another, each from where
- * it is. Every node may tell them, since none tells what is before the revision that is asked for.
+ * Multiplexes a client's watches over one stream to one node. If the stream fails, each watch
+ * resumes
+ * from its own position on the next node. Any node will do, even a lagging one, because a node
+ * never
+ * sends events from before the requested revision.
  */
 export class WatchLink implements WatchSource {
   readonly #options: ValidatedClientOptions;
@@ -39,22 +43,24 @@ export class WatchLink implements WatchSource {
   readonly #transport: Transport;
   readonly #clock: Clock;
   readonly #random: Random;
+  readonly #store: StoreTracker;
   readonly #stopping: AbortSignal;
   readonly #currentRevision: () => Promise<number>;
   readonly #watches = new Map<number, ClientWatch>();
   #nextId = 1;
-  #at: number;
+  #nodeIndex: number;
   #connection: Connection | undefined;
   #running: Promise<void> | undefined;
-  /** Since when no node has served. */
+  /** When a node last served the watches. */
   #unservedSinceMs: number;
   #lastError: unknown;
   #overdue: Timer | undefined;
 
-  /** `currentRevision` reads it, linearizably. */
+  /** @param currentRevision Reads the store's revision linearizably. */
   constructor(
     options: ValidatedClientOptions,
     dependencies: { transport: Transport; clock: Clock; random: Random },
+    store: StoreTracker,
     stopping: AbortSignal,
     currentRevision: () => Promise<number>,
   ) {
@@ -63,39 +69,60 @@ export class WatchLink implements WatchSource {
     this.#transport = dependencies.transport;
     this.#clock = dependencies.clock;
     this.#random = dependencies.random;
+    this.#store = store;
     this.#stopping = stopping;
     this.#currentRevision = currentRevision;
-    this.#at = Math.floor(this.#random.next() * options.nodes().length);
+    this.#nodeIndex = Math.floor(this.#random.next() * options.nodes().length);
     this.#unservedSinceMs = this.#clock.now();
-    stopping.addEventListener("abort", () => this.#connection?.ending.abort(), { once: true });
+    stopping.addEventListener("abort", () => this.#connection?.controller.abort(), { once: true });
   }
 
-  /** Resolves once nothing is under way any more. */
+  /** Resolves when the stream has closed and will not be reopened. */
   get idle(): Promise<void> | undefined {
     return this.#running;
   }
 
+  get storeGeneration(): number {
+    return this.#store.generation;
+  }
+
+  /** Fails all watches. The stream may lead to the previous store, so it is closed too. */
+  storeReplaced(): void {
+    for (const watch of [...this.#watches.values()]) watch.fail(this.#replacedError());
+    this.#connection?.controller.abort();
+  }
+
+  requestProgress(): void {
+    const connection = this.#connection;
+    // Without a connection there is nothing to do: every new stream starts with this request.
+    if (connection && connection.calls.at(-1)?.kind !== "progress") {
+      this.#sendProgress(connection);
+    }
+  }
+
   attach(watch: ClientWatch): void {
+    if (this.#stopping.aborted) return watch.fail(stoppedError());
+    if (watch.storeGeneration !== this.storeGeneration) return watch.fail(this.#replacedError());
     watch.watchId = this.#nextId++;
     watch.attachedAtMs = this.#clock.now();
     this.#watches.set(watch.watchId, watch);
-    if (this.#connection?.stream) this.#ask(this.#connection, watch);
-    if (!this.#connection?.isServing) this.#lookForOverdue();
+    if (this.#connection?.stream) this.#sendWatch(this.#connection, watch);
+    if (!this.#connection?.isServing) this.#failOverdue();
     this.#running ??= this.#run();
   }
 
   detach(watch: ClientWatch): void {
     const { watchId } = watch;
     if (!this.#watches.delete(watchId)) return;
-    if (this.#connection?.stream) this.#say(this.#connection, { kind: "cancel", watchId });
+    if (this.#connection?.stream) this.#send(this.#connection, { kind: "cancel", watchId });
   }
 
   async #run(): Promise<void> {
     const backoff = new Backoff(this.#options.retryBackoff, this.#random);
     while (this.#watches.size > 0 && !this.#stopping.aborted) {
       const nodes = this.#options.nodes();
-      const hasServed = await this.#serveFrom(nodes[this.#at % nodes.length]!);
-      this.#at++;
+      const hasServed = await this.#serveFrom(nodes[this.#nodeIndex % nodes.length]!);
+      this.#nodeIndex++;
       if (hasServed) backoff.reset();
       if (this.#watches.size > 0) {
         await pause(this.#clock, backoff.next(), [this.#stopping]);
@@ -104,134 +131,154 @@ export class WatchLink implements WatchSource {
     this.#running = undefined;
     this.#overdue?.cancel();
     this.#overdue = undefined;
-    const stopped = new KvError("stopped", "the client was stopped");
-    for (const watch of [...this.#watches.values()]) watch.fail(stopped);
+    for (const watch of [...this.#watches.values()]) watch.fail(stoppedError());
   }
 
-  /** Resolves once the node tells no more; whether it told anything. Never rejects. */
+  /** Resolves when the stream closes, with whether the node sent anything. Never rejects. */
   async #serveFrom(node: NodeId): Promise<boolean> {
     const connection: Connection = {
-      ending: new AbortController(),
-      ...{ calls: [], stream: undefined, isWriting: false, isServing: false, silence: undefined },
+      controller: new AbortController(),
+      calls: [],
+      stream: undefined,
+      isWriting: false,
+      isServing: false,
+      silence: undefined,
     };
     this.#connection = connection;
-    this.#giveUpUnlessHeard(connection);
-    const progress = new Repeating(this.#clock, this.#options.watchProgressMs, () =>
-      this.#keepUp(connection),
+    this.#expectReply(connection);
+    const progress = new Interval(this.#clock, this.#options.watchProgressMs, () =>
+      this.#onInterval(connection),
     );
     try {
-      const { signal } = connection.ending;
+      const { signal } = connection.controller;
       connection.stream = await this.#transport.openStream(node, this.#protocol, { signal });
-      for (const watch of this.#watches.values()) this.#ask(connection, watch);
-      this.#askForProgress(connection);
+      for (const watch of this.#watches.values()) this.#sendWatch(connection, watch);
+      this.#sendProgress(connection);
       for await (const frame of readFrames(connection.stream)) {
-        this.#heard(connection);
-        this.#take(decodeNews(frame), frame.length);
+        if (signal.aborted) break;
+        this.#onFrame(connection);
+        this.#dispatch(decodeUpdate(frame), frame.length);
       }
     } catch (error) {
-      if (!connection.ending.signal.aborted) this.#lastError = error;
-      if (!isOfTheConnection(error, connection)) throw error;
+      if (!connection.controller.signal.aborted) this.#lastError = error;
+      if (!isRetryable(error, connection)) {
+        for (const watch of [...this.#watches.values()]) watch.fail(error);
+      }
     } finally {
       progress.stop();
       connection.silence?.cancel();
-      connection.ending.abort();
+      connection.controller.abort();
       this.#connection = undefined;
       if (connection.isServing) this.#unservedSinceMs = this.#clock.now();
-      this.#lookForOverdue();
+      this.#failOverdue();
     }
     return connection.isServing;
   }
 
-  #heard(connection: Connection): void {
+  #onFrame(connection: Connection): void {
     connection.silence?.cancel();
     connection.silence = undefined;
     if (connection.isServing) return;
     connection.isServing = true;
     this.#overdue?.cancel();
     this.#overdue = undefined;
-    void this.#noticeOlderStore();
+    void this.#checkRevision();
   }
 
   /**
-   * A store that came back empty, or from a backup, has other changes under the revisions that were told, and would
-   * tell none until it is beyond them. A node that only lags behind has them soon.
+   * Detects a replaced store by its lower revision. This covers the cases without a new identity:
+   * nodes of earlier versions, and data directories that were restored from copies. The read is
+   * linearizable, so a node that merely lags does not trigger it.
    */
-  async #noticeOlderStore(): Promise<void> {
-    const told = [...this.#watches.values()].map((watch) => [watch, watch.toldUpTo] as const);
-    if (told.every(([, revision]) => revision === 0)) return;
+  async #checkRevision(): Promise<void> {
+    const positions = [...this.#watches.values()].map(
+      (watch) => [watch, watch.confirmedRevision] as const,
+    );
+    if (positions.every(([, revision]) => revision === 0)) return;
     let compactRevision: number;
     try {
       compactRevision = await this.#currentRevision();
     } catch {
-      return; // the next node that serves is the next occasion
+      return; // The check is repeated on the next connection.
     }
-    for (const [watch, revision] of told) {
+    for (const [watch, revision] of positions) {
       if (revision <= compactRevision) continue;
-      const why = `the store ends at revision ${compactRevision}, and the watch was told ${revision}`;
-      watch.fail(new KvError("compacted", why, { compactRevision }));
+      const message = `the store was replaced: it is at revision ${compactRevision}, but the watch had reached ${revision}`;
+      watch.fail(new KvError("compacted", message, { compactRevision, isStoreReplaced: true }));
     }
   }
 
-  #take(news: WatchNews, bytes: number): void {
-    switch (news.kind) {
+  #replacedError(): KvError {
+    const message = "the store was wiped, restored or recovered; read the keys and watch schedule";
+    const compactRevision = this.#store.revision;
+    return new KvError("compacted", message, { compactRevision, isStoreReplaced: true });
+  }
+
+  #dispatch(update: WatchUpdate, bytes: number): void {
+    switch (update.kind) {
       case "events": {
-        const events = decodeWatchEvents(news.events);
-        for (const id of news.watchIds) {
+        const events = decodeWatchEvents(update.events);
+        for (const id of update.watchIds) {
           const watch = this.#watches.get(id);
-          if (watch && !watch.tell(events, news.isFragment, bytes)) this.detach(watch);
+          if (watch && !watch.receive(events, update.isFragment, bytes)) this.detach(watch);
         }
         return;
       }
       case "progress":
-        for (const id of news.watchIds) this.#watches.get(id)?.progress(news.revision);
+        for (const id of update.watchIds) this.#watches.get(id)?.progress(update.revision);
         return;
       case "compacted": {
-        const { watchId, compactRevision } = news;
-        const why = `what the watch was to be told next is compacted up to ${compactRevision}`;
-        const error = new KvError("compacted", why, { compactRevision });
+        const { watchId, compactRevision } = update;
+        const message = `the watch's next events were compacted; history starts at revision ${compactRevision}`;
+        const error = new KvError("compacted", message, { compactRevision });
         return this.#watches.get(watchId)?.fail(error);
       }
       case "refused":
         return this.#watches
-          .get(news.watchId)
-          ?.fail(new KvError(news.code, `a node refused the watch: ${news.code}`));
+          .get(update.watchId)
+          ?.fail(new KvError(update.code, `the node rejected the watch: ${update.code}`));
+      case "store":
+        return this.#store.observe(update.store);
       case "alive":
     }
   }
 
-  #ask(connection: Connection, watch: ClientWatch): void {
-    watch.toldAnew();
+  #sendWatch(connection: Connection, watch: ClientWatch): void {
+    watch.onResume();
     const { watchId, request } = watch;
-    this.#say(connection, { kind: "watch", watchId, request });
+    this.#send(connection, { kind: "watch", watchId, request, wantsIdentity: true });
   }
 
-  /** A stream without watches is kept for a while: who watched one key often watches another soon. */
-  #keepUp(connection: Connection): void {
-    if (this.#watches.size === 0) connection.ending.abort();
-    else this.#askForProgress(connection);
+  /** A stream without watches stays open until this tick, because a new watch often follows. */
+  #onInterval(connection: Connection): void {
+    if (this.#watches.size === 0) connection.controller.abort();
+    else this.#sendProgress(connection);
   }
 
-  #askForProgress(connection: Connection): void {
+  #sendProgress(connection: Connection): void {
     if (!connection.stream) return;
     const timeoutMs = Math.ceil(this.#options.attemptTimeoutMs);
-    this.#say(connection, { kind: "progress", timeoutMs });
-    this.#giveUpUnlessHeard(connection);
+    this.#send(connection, { kind: "progress", timeoutMs });
+    this.#expectReply(connection);
   }
 
-  #giveUpUnlessHeard(connection: Connection): void {
+  #expectReply(connection: Connection): void {
     connection.silence ??= this.#clock.setTimer(this.#options.attemptTimeoutMs, () => {
-      this.#lastError = new KvError("unavailable", "the node said nothing in time");
-      connection.ending.abort();
+      this.#lastError = new KvError(
+        "unavailable",
+        "the node did not reply within attemptTimeoutMs",
+      );
+      connection.controller.abort();
     });
   }
 
-  #say(connection: Connection, call: WatchCall): void {
+  #send(connection: Connection, call: WatchCall): void {
     connection.calls.push(call);
-    if (connection.calls.length > MAX_WAITING_CALLS) return connection.ending.abort();
+    if (connection.calls.length > MAX_UNSENT_CALLS) return connection.controller.abort();
     if (connection.isWriting) return;
     connection.isWriting = true;
-    // What follows within this turn goes with it; how it ends, the reading side hears, too.
-    queueMicrotask(() => void this.#write(connection).catch(() => connection.ending.abort()));
+    // Calls from the same turn share a write. After a write error, the abort stops the reader.
+    queueMicrotask(() => void this.#write(connection).catch(() => connection.controller.abort()));
   }
 
   async #write(connection: Connection): Promise<void> {
@@ -244,8 +291,8 @@ export class WatchLink implements WatchSource {
     connection.isWriting = false;
   }
 
-  /** Fails the watches that no node has told for too long, now or when it is time. */
-  #lookForOverdue(): void {
+  /** Fails the watches that have been without a node for too long, and schedules the next check. */
+  #failOverdue(): void {
     this.#overdue?.cancel();
     this.#overdue = undefined;
     if (this.#stopping.aborted) return;
@@ -255,27 +302,27 @@ export class WatchLink implements WatchSource {
       const sinceMs = Math.max(watch.attachedAtMs, this.#unservedSinceMs);
       const failsAtMs = sinceMs + watch.timeoutMs;
       if (failsAtMs <= nowMs) {
-        const why = `no node could tell the watch for ${watch.timeoutMs} ms`;
-        watch.fail(new KvError("unavailable", why, { cause: this.#lastError }));
+        const message = `no node served the watch for ${watch.timeoutMs} ms`;
+        watch.fail(new KvError("unavailable", message, { cause: this.#lastError }));
       } else nextMs = Math.min(nextMs, failsAtMs);
     }
     if (nextMs === Infinity) return;
-    this.#overdue = this.#clock.setTimer(nextMs - nowMs, () => this.#lookForOverdue());
+    this.#overdue = this.#clock.setTimer(nextMs - nowMs, () => this.#failOverdue());
   }
 }
 
-/** Calls something again and again. */
-class Repeating {
+/** Calls a function periodically. */
+class Interval {
   #timer: Timer | undefined;
 
-  constructor(clock: Clock, everyMs: number, act: () => void) {
-    const again = (): void => {
+  constructor(clock: Clock, everyMs: number, callback: () => void) {
+    const schedule = (): void => {
       this.#timer = clock.setTimer(everyMs, () => {
-        act();
-        again();
+        callback();
+        schedule();
       });
     };
-    again();
+    schedule();
   }
 
   stop(): void {
@@ -283,7 +330,11 @@ class Repeating {
   }
 }
 
-/** Whether another node may do better. */
-function isOfTheConnection(error: unknown, { ending }: Connection): boolean {
-  return ending.signal.aborted || error instanceof TransportError || error instanceof KvError;
+function stoppedError(): KvError {
+  return new KvError("stopped", "the client was stopped");
+}
+
+/** Whether the error concerns only this connection, so that another node may work. */
+function isRetryable(error: unknown, { controller }: Connection): boolean {
+  return controller.signal.aborted || error instanceof TransportError || error instanceof KvError;
 }

@@ -1,0 +1,147 @@
+import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import type { BytesLike } from "../byte-string.ts";
+import { COMPARE_TARGETS, RELATIONS, SORT_TARGETS } from "../codec/wire-numbers.ts";
+import { validate } from "../kv-error.ts";
+import type { Compare, Delete, Operation, Put, Range, Sort, Transaction } from "../operation.ts";
+import type { KeyRange } from "../prefix.ts";
+import type { CallOptions } from "./client-options.ts";
+import type { DeleteOptions, PutOptions, RangeOptions, ReadCallOptions } from "./kv-client.ts";
+
+export const BYTES: Rule = {
+  expected: "a string or a Uint8Array",
+  accepts: (value) => typeof value === "string" || is.bytes.accepts(value),
+};
+export const NATURAL: Rule = is.integer({ min: 0 });
+export const REVISION: Rule = critical(NATURAL);
+
+const KEYS: Rule = {
+  expected: "a key or a range such as withPrefix(prefix)",
+  accepts: is.object().accepts,
+};
+const RANGE: Rule = {
+  expected: "a range such as withPrefix(prefix)",
+  accepts: (value) => KEYS.accepts(value) && !is.bytes.accepts(value),
+};
+
+const PUT_FIELDS: OptionRules<Omit<Put, "kind" | "key" | "value">> = {
+  // Ignoring a misspelled lease would store a key that never expires.
+  lease: critical({ ...NATURAL, expected: "a lease ID" }, ["leaseId", "ttl", "ttlSeconds"]),
+  ignoreValue: critical(is.boolean),
+  ignoreLease: critical(is.boolean),
+  prevKv: is.boolean,
+};
+const RANGE_FIELDS: OptionRules<Omit<Range, "kind" | "key" | "rangeEnd">> = {
+  limit: NATURAL,
+  sort: is.options<Partial<Sort>>({
+    target: is.oneOf(...SORT_TARGETS),
+    order: is.oneOf("ascending", "descending"),
+  }),
+  keysOnly: is.boolean,
+  countOnly: is.boolean,
+  revision: REVISION,
+  minModRevision: NATURAL,
+  maxModRevision: NATURAL,
+  minCreateRevision: NATURAL,
+  maxCreateRevision: NATURAL,
+};
+
+export const CALL_RULES: OptionRules<CallOptions> = {
+  signal: is.abortSignal,
+  timeoutMs: is.positiveNumber,
+};
+export const READ_RULES: OptionRules<ReadCallOptions> = {
+  ...CALL_RULES,
+  consistency: is.oneOf("linearizable", "stale"),
+};
+export const PUT_RULES: OptionRules<PutOptions> = { ...CALL_RULES, ...PUT_FIELDS };
+export const DELETE_RULES: OptionRules<DeleteOptions> = { ...CALL_RULES, prevKv: is.boolean };
+export const RANGE_RULES: OptionRules<RangeOptions> = { ...READ_RULES, ...RANGE_FIELDS };
+
+const NO_OPTIONS = Object.freeze({});
+
+/**
+ * Same as `validate.options` for rules without required keys, but cheap enough for every write:
+ * valid options are returned as they are, without a copy.
+ */
+export function checkOptions<Options extends object>(
+  owner: string,
+  options: Options | undefined,
+  rules: NoInfer<OptionRules<Options>>,
+): Options {
+  if (options === undefined) return NO_OPTIONS as Options;
+  return isPlainlyValid(options, rules) ? options : validate.options(owner, options, rules);
+}
+
+/** False if a key is unknown or invalid, or if only the full validation can tell. */
+function isPlainlyValid(options: object | null, rules: Readonly<Record<string, Rule>>): boolean {
+  if (options?.constructor !== Object) return false;
+  for (const key in options) {
+    const value = (options as Record<string, unknown>)[key];
+    const rule = rules[key];
+    if (!rule?.accepts || (value !== undefined && (rule.fields || !rule.accepts(value)))) {
+      return false;
+    }
+  }
+  return true;
+}
+
+/** Validates a key or a range, and returns it as a range. */
+export function checkKeys(keys: BytesLike | KeyRange): Pick<Range, "key" | "rangeEnd"> {
+  if (BYTES.accepts(keys)) return { key: keys as BytesLike };
+  validate.argument("keys", keys, KEYS);
+  checkRange(keys as KeyRange);
+  return keys as KeyRange;
+}
+
+export function checkRange(keys: KeyRange): void {
+  validate.argument("keys", keys, RANGE);
+  validate.argument("keys.key", keys.key, BYTES);
+  validate.argument("keys.rangeEnd", keys.rangeEnd ?? "", BYTES);
+}
+
+const TRANSACTION = is.object("an object with compares, success and failure");
+const LIST: Rule = { expected: "an array", accepts: Array.isArray };
+const COMPARE = is.object("a compare such as version(key, relation, operand)");
+const TARGET = is.oneOf(...COMPARE_TARGETS);
+const RELATION = is.oneOf(...RELATIONS);
+const OPERATION = is.object("an operation such as put(key, value)");
+const KIND = is.oneOf("put", "delete", "range", "transaction");
+const KEY_FIELDS = { kind: required(KIND), key: required(BYTES) };
+const PUT: OptionRules<Put> = { ...KEY_FIELDS, value: required(BYTES), ...PUT_FIELDS };
+const DELETE: OptionRules<Delete> = { ...KEY_FIELDS, rangeEnd: BYTES, prevKv: is.boolean };
+const READ: OptionRules<Range> = { ...KEY_FIELDS, rangeEnd: BYTES, ...RANGE_FIELDS };
+
+/** Validates a transaction and everything in it, and returns it as a command. */
+export function checkTransaction(transaction: Omit<Transaction, "kind">): Transaction {
+  validate.argument("transaction", transaction, TRANSACTION);
+  const { compares, success, failure } = transaction;
+  validate.argument("compares", compares, LIST);
+  validate.argument("success", success, LIST);
+  validate.argument("failure", failure, LIST);
+  for (const compare of compares) checkCompare(compare);
+  for (const operation of success) checkOperation(operation);
+  for (const operation of failure) checkOperation(operation);
+  return { kind: "transaction", compares, success, failure };
+}
+
+function checkCompare(compare: Compare): void {
+  validate.argument("a compare", compare, COMPARE);
+  validate.argument("a compare's target", compare.target, TARGET);
+  validate.argument("a compare's key", compare.key, BYTES);
+  validate.argument("a compare's rangeEnd", compare.rangeEnd ?? "", BYTES);
+  validate.argument("a compare's relation", compare.relation, RELATION);
+  const operand = compare.target === "value" ? BYTES : NATURAL;
+  validate.argument("a compare's operand", compare.operand, operand);
+}
+
+function checkOperation(operation: Operation): void {
+  validate.argument("an operation", operation, OPERATION);
+  validate.argument("an operation's kind", operation.kind, KIND);
+  if (operation.kind === "transaction") return void checkTransaction(operation);
+  validate.argument("an operation's key", operation.key, BYTES);
+  if (operation.kind === "put") {
+    validate.argument("a put's value", operation.value, BYTES);
+    checkOptions("put", operation, PUT);
+  } else if (operation.kind === "delete") checkOptions("remove", operation, DELETE);
+  else checkOptions("range", operation, READ);
+}

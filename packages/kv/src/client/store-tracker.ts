@@ -1,0 +1,46 @@
+import { Listeners } from "@quorate/runtime";
+import type { StoreIdentity } from "../protocol/store-identity.ts";
+
+/** Tracks the identity that nodes report, to detect a wiped, restored or recovered store. */
+export class StoreTracker {
+  readonly #replaced = new Listeners();
+  #clusterId = "";
+  #era: number | undefined;
+  #id: string | undefined;
+  #generation = 0;
+  #revision = 0;
+
+  /** See `ExtendedKvClient.storeId`. */
+  get id(): string | undefined {
+    return this.#id;
+  }
+
+  /** The number of replacements seen so far. */
+  get generation(): number {
+    return this.#generation;
+  }
+
+  /** The store's revision in the latest report. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  onReplaced(listener: () => void): () => void {
+    return this.#replaced.add(listener);
+  }
+
+  observe({ clusterId, era, revision }: StoreIdentity): void {
+    this.#revision = revision;
+    if (era === this.#era && (clusterId === "" || clusterId === this.#clusterId)) return;
+    // An upgraded cluster gets its ID while it runs, so a missing ID matches any other.
+    const isOtherCluster =
+      clusterId !== "" && this.#clusterId !== "" && clusterId !== this.#clusterId;
+    const isOtherEra = this.#era !== undefined && era !== this.#era;
+    this.#clusterId = clusterId;
+    this.#era = era;
+    this.#id = `${clusterId}/${era}`;
+    if (!isOtherCluster && !isOtherEra) return;
+    this.#generation++;
+    this.#replaced.emit();
+  }
+}
