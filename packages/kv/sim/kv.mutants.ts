@@ -13,12 +13,12 @@ const mutants: MutantsOfTarget = {
       bug: "duplicate apply: each attempt of a write has a number of its own",
       file: `${CLIENT}/write-task.ts`,
       original: "      sequence: this.#sequence,",
-      planted: "      sequence: this.#session.sequences.begin(),",
+      planted: "      sequence: this.#session.sequences.allocate(),",
     },
     {
       bug: "a write whose outcome is unknown is called rejected",
       file: `${CLIENT}/write-task.ts`,
-      original: "return this.#maybeTaken ? unknown(end.reason) : notAccepted(end);",
+      original: "return this.#maybeAccepted ? unknown(end.reason) : notAccepted(end);",
       planted: "return notAccepted(end);",
     },
     {
@@ -37,7 +37,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a watch skips what a snapshot brought",
       file: "packages/kv/src/watch/watch-groups.ts",
-      original: "group.forget(this.#machine.revision + 1);",
+      original: "group.reset(this.#machine.revision + 1);",
       planted: "",
     },
     {
@@ -109,7 +109,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "what a watch was told of a revision is told again by the next node",
       file: `${CLIENT}/watch/client-watch.ts`,
-      original: "this.#skip = this.#toldOfNext;",
+      original: "this.#skip = this.#receivedOfNext;",
       planted: "this.#skip = 0;",
     },
     {

@@ -31,7 +31,7 @@ const request: fc.Arbitrary<Request> = fc.oneof(
     answeredBelow: number,
     command: bytes,
   }),
-  fc.record({ kind: fc.constant("open-session" as const), timeoutMs: number }),
+  fc.record({ kind: fc.constant("open-session" as const), timeoutMs: number, nonce: number }),
   fc.record({
     kind: fc.constant("read" as const),
     timeoutMs: number,
@@ -47,7 +47,9 @@ const request: fc.Arbitrary<Request> = fc.oneof(
   fc.record({ kind: fc.constant("leases" as const), timeoutMs: number }),
 );
 
+const store = fc.record({ clusterId: fc.string(), era: number, revision: number });
 const requests = fc.record({
+  version: fc.constant(2 as const),
   maxReplyBytes: number,
   requests: fc.array(request, { minLength: 1 }),
 });
@@ -57,6 +59,7 @@ const call: fc.Arbitrary<WatchCall> = fc.oneof(
   fc.record({
     kind: fc.constant("watch" as const),
     watchId: number,
+    wantsIdentity: fc.boolean(),
     request: fc.record({
       key: bytes,
       rangeEnd: bytes,
@@ -89,6 +92,7 @@ const news: fc.Arbitrary<WatchUpdate> = fc.oneof(
     code: fc.constantFrom("overloaded" as const, ...COMMAND_ERROR_CODES),
   }),
   fc.constant({ kind: "alive" } as const),
+  fc.record({ kind: fc.constant("store" as const), store }),
 );
 
 const answer: fc.Arbitrary<Reply> = fc.oneof(
@@ -123,9 +127,11 @@ const answer: fc.Arbitrary<Reply> = fc.oneof(
 describe("the protocol between client and node", () => {
   it("gives back every request and answer", () => {
     fc.assert(
-      fc.property(requests, fc.array(answer), (some, others) => {
+      fc.property(requests, fc.array(answer), store, (some, replies, identity) => {
         expect(decodeRequests(encodeRequests(some))).toEqual(some);
-        expect(decodeReplies(encodeReplies(others, Infinity))).toEqual(others);
+        expect(decodeReplies(encodeReplies(replies, Infinity))).toEqual({ version: 1, replies });
+        const decoded = decodeReplies(encodeReplies(replies, Infinity, 2, identity));
+        expect(decoded).toEqual({ version: 2, replies, store: identity });
       }),
       { numRuns: 500 },
     );
@@ -170,9 +176,8 @@ describe("the protocol between client and node", () => {
     cluster = new TestCluster();
     const client = await cluster.start();
     const ask = async (message: Uint8Array): Promise<Reply> =>
-      decodeReplies(
-        await cluster.settled(cluster.clientTransport.request("a", PROTOCOL, message)),
-      )[0]!;
+      decodeReplies(await cluster.settled(cluster.clientTransport.request("a", PROTOCOL, message)))
+        .replies[0]!;
     const command = encodeCommand(put("k", "v"));
     const read = { kind: "read", timeoutMs: 1, consistency: "stale", command } as const;
     expect(await ask(new Uint8Array(0))).toEqual({ kind: "refused", code: "malformed" });
@@ -180,7 +185,9 @@ describe("the protocol between client and node", () => {
       kind: "refused",
       code: "unsupported-version",
     });
-    expect(await ask(encodeRequests({ maxReplyBytes: 0, requests: [read] }))).toMatchObject({
+    expect(
+      await ask(encodeRequests({ version: 1, maxReplyBytes: 0, requests: [read] })),
+    ).toMatchObject({
       kind: "value",
     });
     expect(cluster.machine.machine.revision).toBe(1);

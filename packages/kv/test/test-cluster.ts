@@ -88,7 +88,9 @@ export class TestCluster {
     return this.#clientTransport as Transport;
   }
 
-  /** Moves the clock on until `promise` settles, at most two minutes; its value or its rejection. */
+  /**
+   * Moves the clock on until `promise` settles, at most two minutes; its value or its rejection.
+   */
   settled<T>(promise: Promise<T>): Promise<T> {
     return this.clock.until(promise, 120_000);
   }
@@ -151,7 +153,7 @@ class TestLog implements ReplicatedLog<KvStateMachine> {
 
   status(): ReplicationStatus {
     const { hints, leader } = this.#cluster;
-    return { leader: hints[this.#node] ?? leader } as ReplicationStatus;
+    return { term: 1, leader: hints[this.#node] ?? leader } as ReplicationStatus;
   }
 
   explain(): string[] {

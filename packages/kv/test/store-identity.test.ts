@@ -1,0 +1,106 @@
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { type ExtendedKvClient, put } from "../src/index.ts";
+import { encodeReplies } from "../src/protocol/reply-codec.ts";
+import { ReplaceableStore } from "./replaceable-store.ts";
+
+let store: ReplaceableStore;
+let client: ExtendedKvClient;
+
+beforeEach(async () => {
+  store = await ReplaceableStore.start();
+  client = await store.client();
+});
+afterEach(() => store.stop());
+
+const REPLACEMENTS = [
+  ["a wipe", { clusterId: "second" }],
+  ["a recovery", { clusterId: "first", term: 2 ** 26 }],
+] as const;
+
+describe("a replaced store", () => {
+  it.each(REPLACEMENTS)("%s fails a watch although the revision is higher", async (_, identity) => {
+    const watch = client.watch("k");
+    await store.settled(watch.started);
+    store.apply(put("k", "old"));
+    await store.settled(watch.next());
+    store.replace(identity);
+    store.apply(put("k", "1"), put("k", "2"), put("k", "3"));
+    const failure = { code: "compacted", isStoreReplaced: true, compactRevision: 4 };
+    await expect(store.settled(watch.next())).rejects.toMatchObject(failure);
+    const next = await store.settled(client.watch("k", { startRevision: 4 }).next());
+    expect(next.value).toMatchObject({ revision: 4 });
+  });
+
+  it("fails a watch that starts from a revision read in the previous store", async () => {
+    await store.settled(client.get("k"));
+    store.replace({ clusterId: "second" });
+    store.apply(put("k", "1"));
+    const next = client.watch("k", { startRevision: 2 }).next();
+    await expect(store.settled(next)).rejects.toMatchObject({ isStoreReplaced: true });
+  });
+
+  it.each(REPLACEMENTS)("%s loses a lease although its ID exists again", async (_, identity) => {
+    const lease = await store.settled(client.grantLease({ ttlSeconds: 60 }));
+    store.replace(identity);
+    store.apply({ kind: "grant-lease", lease: lease.id, ttlSeconds: 60 });
+    await expect(store.settled(lease.keepAliveOnce())).rejects.toBeDefined();
+    expect(lease.lost.reason).toMatchObject({ code: "lease-not-found", isStoreReplaced: true });
+  });
+
+  it("an election, or an upgraded cluster that gets its first ID, is no replacement", async () => {
+    store.replace({ clusterId: undefined });
+    const lease = await store.settled(client.grantLease({ ttlSeconds: 60 }));
+    for (const clusterId of ["assigned", undefined, "assigned"]) {
+      store.log.identity = { clusterId, term: store.log.identity.term + 1 };
+      await store.settled(lease.keepAliveOnce());
+    }
+    expect(lease.lost.aborted).toBe(false);
+  });
+
+  it("a stale read does not report an identity", async () => {
+    await store.settled(client.get("k", { consistency: "stale" }));
+    expect(client.storeId).toBeUndefined();
+  });
+});
+
+describe("identities that a client generates", () => {
+  it("lease IDs and nonces differ after a wipe and between clients with one seed", async () => {
+    const ids = new Set<unknown>();
+    for (const clusterId of ["second", "third"]) {
+      store.replace({ clusterId });
+      const openSession = vi.spyOn(store.log, "openSession");
+      const another = await store.client();
+      ids.add((await store.settled(another.grantLease({ ttlSeconds: 5 }))).id);
+      ids.add(Reflect.get(openSession.mock.calls[0]![0]!, "nonce"));
+    }
+    expect(ids.size).toBe(4);
+  });
+
+  it("every retry of opening a session has the same nonce, even across writes", async () => {
+    const openSession = vi.spyOn(store.log, "openSession");
+    openSession.mockResolvedValue({ kind: "unknown", reason: "timeout" });
+    await store.settled(client.put("k", "v"));
+    await store.settled(client.put("k", "v"));
+    const nonces = openSession.mock.calls.map(([options]) => Reflect.get(options!, "nonce"));
+    expect(nonces.length).toBeGreaterThan(2);
+    expect([...new Set(nonces)]).toEqual([expect.any(Number)]);
+  });
+});
+
+describe("a node that only knows protocol version 1", () => {
+  it("is asked in version 1 after one rejection, and in version 2 again later", async () => {
+    const versions: number[] = [];
+    const onRequest = store.transport.onRequest.bind(store.transport);
+    store.transport.onRequest = (protocol, handler) =>
+      onRequest(protocol, (from, message, context) => {
+        versions.push(message[0]!);
+        if (message[0] === 1) return handler(from, message, context);
+        return encodeReplies([{ kind: "refused", code: "unsupported-version" }], 0);
+      });
+    store.replace({ clusterId: "first" });
+    expect(await store.settled(client.put("k", "v"))).toMatchObject({ kind: "committed" });
+    await store.clock.advance(60_000);
+    expect(await store.settled(client.getString("k"))).toBe("v");
+    expect(versions).toEqual([2, 1, 1, 2, 1]);
+  });
+});
