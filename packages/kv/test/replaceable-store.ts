@@ -24,7 +24,7 @@ class IdentifiedLog extends LocalLog<KvStateMachine> {
   identity: Identity = { clusterId: undefined, term: 1 };
 
   override status(): ReplicationStatus {
-    return { ...super.status(), ...this.identity } as ReplicationStatus;
+    return { ...super.status(), ...this.identity };
   }
 }
 
