@@ -87,7 +87,7 @@ const NODES: Rule = {
     Array.isArray(value) && value.length > 0 && value.every(is.nonEmptyString.accepts),
 };
 
-const RULES: OptionRules<KvClientOptions> = {
+export const CLIENT_OPTION_RULES: OptionRules<KvClientOptions> = {
   nodes: required(is.either(NODES, is.function)),
   store: critical(STORE_NAME, ["name", "storeName"]),
   timeoutMs: is.positiveNumber,
@@ -111,7 +111,7 @@ export function validateClientOptions(options: KvClientOptions): ValidatedClient
     maxRetryDelayMs = Math.max(250, firstRetryDelayMs),
     watchProgressMs = 5_000,
     watchBufferBytes = 4_194_304,
-  } = validate.options("createKvClient", options, RULES);
+  } = validate.options("createKvClient", options, CLIENT_OPTION_RULES);
   validate.argument("maxRetryDelayMs", maxRetryDelayMs, is.number({ min: firstRetryDelayMs }));
   return {
     nodes: keepingLastValid(typeof nodes === "function" ? nodes : () => nodes),
