@@ -158,7 +158,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "sessions are dropped in a snapshot",
       file: `${REPLICATION}/sessioned-state-machine.ts`,
-      original: "    this.#sessions.decode(sessions);\n",
+      original: "    this.#clusterId = this.#sessions.decode(sessions);\n",
       planted: "",
     },
     {

@@ -11,8 +11,8 @@ const mutants: MutantsOfTarget = {
       bug: "a voter that comes back without its data votes again",
       firstSeed: 62,
       file: `${REPLICATION}/driver/admission.ts`,
-      original: "if (known !== FORGOTTEN_BIRTH && known !== birth) return",
-      planted: "if (known !== FORGOTTEN_BIRTH && known !== birth && birth < 0) return",
+      original: "if (!isReplaceable) return",
+      planted: "if (!isReplaceable && storageId < 0) return",
     },
     {
       bug: "a machine that keeps its state is sent as a place without a state",
@@ -24,20 +24,19 @@ const mutants: MutantsOfTarget = {
       bug: "a leader takes proposals however far its own disk is behind",
       firstSeed: 10,
       file: `${REPLICATION}/driver/proposer.ts`,
-      original:
-        'isBehind && core.server.leader === core.server.id ? "overloaded" : core.propose(payload)',
-      planted: 'isBehind && core.server.term < 0 ? "overloaded" : core.propose(payload)',
+      original: "isBehind && core.server.leader === core.server.id",
+      planted: "isBehind && core.server.term < 0",
     },
     {
       bug: "numbers that no session gives are taken",
-      file: `${REPLICATION}/driver/proposer.ts`,
-      original: '      if (entry.kind === "session") requireSession(entry.session);\n',
+      file: `${REPLICATION}/call-arguments.ts`,
+      original: "  if (options.session !== undefined) requireSession(options.session);\n",
       planted: "",
     },
     {
       bug: "all numbers that a session passed over are walked",
       file: `${REPLICATION}/session-table.ts`,
-      original: "if (sequence - forgottenBelow <= results.size) {",
+      original: "if (sequence - discardedBelow <= results.size) {",
       planted: "if (results.size > 0) {",
     },
     {
@@ -128,7 +127,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "sessions are dropped in a snapshot",
       file: `${REPLICATION}/sessioned-state-machine.ts`,
-      original: "    this.#sessions.decode(sessions);\n",
+      original: "    this.#clusterId = this.#sessions.decode(sessions);\n",
       planted: "",
     },
     {

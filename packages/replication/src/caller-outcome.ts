@@ -2,7 +2,7 @@ import type { Outcome } from "./outcome.ts";
 import { ReplicationError } from "./replication-error.ts";
 import type { Applied } from "./sessioned-state-machine.ts";
 
-/** How a command ended, in the terms of whoever proposed it. */
+/** Converts the outcome of a log entry to the outcome of `propose`. */
 export function resultOf(outcome: Outcome<Applied>): Outcome {
   if (outcome.kind !== "committed") return outcome;
   const { index, result } = outcome;
@@ -11,14 +11,15 @@ export function resultOf(outcome: Outcome<Applied>): Outcome {
     : { kind: "rejected", reason: "session-expired" };
 }
 
-/** How the opening of a session ended. */
+/** Converts the outcome of a log entry to the outcome of `openSession`. */
 export function sessionOf(outcome: Outcome<Applied>): Outcome<number> {
   if (outcome.kind !== "committed") return outcome;
   const { index, result } = outcome;
-  if (result.kind === "session-opened")
+  if (result.kind === "session-opened") {
     return { kind: "committed", index, result: result.sessionId };
+  }
   throw new ReplicationError(
     "invariant-broken",
-    `entry ${index} opened a session and got ${result.kind}`,
+    `entry ${index} should have opened a session, but its result is "${result.kind}"`,
   );
 }

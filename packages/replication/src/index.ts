@@ -25,6 +25,7 @@
  */
 export type {
   ForwardOptions,
+  OpenSessionOptions,
   ProposeOptions,
   ReadConsistency,
   ReadOptions,

@@ -1,9 +1,9 @@
 import type { Clock } from "@quorate/runtime";
 
 /**
- * The log's own time, as a leader stamps it: goes on from the latest time in the log by the leader's
- * monotonic clock. No wall clock is asked, so one that jumps expires no session; while nobody leads,
- * log time stands still.
+ * Log time, which the leader stamps on entries. It continues from the latest time in the log and
+ * advances with the leader's monotonic clock. A jump of the wall clock therefore expires no session,
+ * and log time stands still while there is no leader.
  *
  * Source: D. Ongaro, "Consensus: Bridging Theory and Practice" (2014), §6.3, "cluster time".
  */
@@ -16,11 +16,12 @@ export class LogClock {
     this.resumeFrom(0);
   }
 
+  /** The current log time, in ms. */
   now(): number {
     return this.#offsetMs + this.#clock.now();
   }
 
-  /** This node begins to lead, and the log has shown `timeMs`. */
+  /** Call when this node becomes leader, with the latest time in the log. */
   resumeFrom(timeMs: number): void {
     this.#offsetMs = timeMs - this.#clock.now();
   }

@@ -4,8 +4,16 @@ import { ReplicationError } from "./replication-error.ts";
 import type { SessionCommand } from "./session.ts";
 
 /**
- * What a replicated log carries: a user's command, alone or in a session, or the opening of a session.
- * `timeMs` is the log's own time (`LogClock`), stamped by the leader that proposed it.
+ * The payload of a command entry in the log. `timeMs` is log time (see `LogClock`), stamped by the
+ * leader that proposed the entry.
+ *
+ * - `plain`: a user's command.
+ * - `session`: a user's command that is applied at most once.
+ * - `open-session`: opens a session. Its ID is derived from `seed`; without a seed it is the entry's
+ *   index. A `nonce` takes effect only together with a seed.
+ * - `identify`: assigns the cluster ID. Only the first such entry takes effect.
+ *
+ * Releases without cluster IDs cannot apply `identify` or a `seed`.
  */
 export type LogCommand =
   | { readonly kind: "plain"; readonly command: Uint8Array }
@@ -15,36 +23,59 @@ export type LogCommand =
       readonly session: SessionCommand;
       readonly command: Uint8Array;
     }
-  | { readonly kind: "open-session"; readonly timeMs: number };
+  | {
+      readonly kind: "open-session";
+      readonly timeMs: number;
+      readonly seed?: number | undefined;
+      readonly nonce?: number | undefined;
+    }
+  | { readonly kind: "identify"; readonly clusterId: number };
 
-const KIND = { plain: 0, session: 1, "open-session": 2 } as const;
-/** What stands before the command. */
-const HEAD_BYTES = { plain: 1, session: 1 + 4 * 8, "open-session": 1 + 8 } as const;
+const KIND = { plain: 0, session: 1, "open-session": 2, "open-seeded": 3, identify: 4 } as const;
+/** Maximum size of an encoded entry without the user's command. */
+const HEAD_BYTES = { plain: 1, session: 1 + 4 * 8, "open-session": 1 + 3 * 8, identify: 1 + 8 };
 
+/** Encodes the payload of a log entry. */
 export function encodeLogCommand(command: LogCommand): Uint8Array {
-  const length = command.kind === "open-session" ? 0 : command.command.length;
+  const length = "command" in command ? command.command.length : 0;
   const writer = new ByteWriter(HEAD_BYTES[command.kind] + length);
   writeLogCommand(writer, command);
   return writer.finish();
 }
 
-/** What `encodeLogCommand` gives, at the end of what was written. */
+/** Appends the same bytes as `encodeLogCommand` returns. */
 export function writeLogCommand(writer: ByteWriter, command: LogCommand): void {
-  writer.byte(KIND[command.kind]);
-  if (command.kind !== "plain") writer.number(command.timeMs);
-  if (command.kind === "session") {
-    const { sessionId, sequence, answeredBelow } = command.session;
-    writer.number(sessionId).number(sequence).number(answeredBelow);
+  switch (command.kind) {
+    case "plain":
+      writer.byte(KIND.plain).raw(command.command);
+      return;
+    case "session": {
+      const { sessionId, sequence, answeredBelow } = command.session;
+      writer.byte(KIND.session).number(command.timeMs);
+      writer.number(sessionId).number(sequence).number(answeredBelow).raw(command.command);
+      return;
+    }
+    case "open-session": {
+      const { timeMs, seed, nonce } = command;
+      if (seed === undefined) writer.byte(KIND["open-session"]).number(timeMs);
+      else writer.byte(KIND["open-seeded"]).number(timeMs).number(seed);
+      // Earlier releases ignore the trailing nonce, so it can be forwarded to them.
+      if (nonce !== undefined) writer.number(nonce);
+      return;
+    }
+    case "identify":
+      writer.byte(KIND.identify).number(command.clusterId);
   }
-  if (command.kind !== "open-session") writer.raw(command.command);
 }
 
 /**
- * @throws {ReplicationError} `corrupt` for what `encodeLogCommand` never makes. Logs check their
- * records, so this means a program of another version wrote it; the node must stop.
+ * Decodes the payload of a log entry.
+ *
+ * @throws {ReplicationError} `corrupt` if `encodeLogCommand` cannot have produced the bytes. Log
+ * records have checksums, so a newer release probably wrote them. The node must stop.
  */
 export function decodeLogCommand(bytes: Uint8Array): LogCommand {
-  // Most are plain, and a reader would cost more than all the rest.
+  // Plain commands are the most common, and a reader would cost more than the rest of the work.
   if (bytes[0] === KIND.plain) return { kind: "plain", command: bytes.subarray(1) };
   const reader = new ByteReader(bytes);
   const kind = reader.byte();
@@ -58,8 +89,19 @@ export function decodeLogCommand(bytes: Uint8Array): LogCommand {
       return { kind: "session", timeMs, session, command: reader.rest() };
     }
     case KIND["open-session"]:
-      return { kind: "open-session", timeMs: reader.float() };
+    case KIND["open-seeded"]:
+      return {
+        kind: "open-session",
+        timeMs: reader.float(),
+        ...(kind === KIND["open-seeded"] && { seed: reader.number() }),
+        ...(!reader.isAtEnd && { nonce: reader.number() }),
+      };
+    case KIND.identify:
+      return { kind: "identify", clusterId: reader.number() };
     default:
-      throw new ReplicationError("corrupt", `a log entry has the unknown kind ${kind}`);
+      throw new ReplicationError(
+        "corrupt",
+        `a log entry has the unknown kind ${kind}; a newer release may have written it`,
+      );
   }
 }

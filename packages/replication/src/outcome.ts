@@ -37,6 +37,8 @@ export interface UnknownOutcome {
  *   earlier attempt of the same command may have been applied.
  * - `no-quorum`: returned by `reconfigure` only. Too few of the voters that the change would leave
  *   responded, so the cluster would have become unavailable.
+ * - `wrong-cluster`: returned by `reconfigure` only. A new voter has the data of another cluster.
+ *   `explain()` names it. Start it with an empty directory.
  */
 export type RejectionReason =
   | "not-leader"
@@ -45,7 +47,8 @@ export type RejectionReason =
   | "superseded"
   | "stopped"
   | "session-expired"
-  | "no-quorum";
+  | "no-quorum"
+  | "wrong-cluster";
 
 /**
  * - `timeout`: the command was not committed within the timeout.

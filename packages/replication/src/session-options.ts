@@ -1,42 +1,42 @@
-import { ReplicationError } from "./replication-error.ts";
+import { is, type OptionRules } from "@quorate/runtime/options";
+import { validate } from "./replication-error.ts";
 
-/** Bounds on what is remembered of sessions. The same on every node, or their states differ. */
+/** Limits on the session table. They must be the same on every node, or the replicas diverge. */
 export interface SessionOptions {
   /**
-   * Milliseconds of log time without a command after which a session expires. Above 0.
+   * A session expires after this much log time without a command, in ms. Greater than 0.
    *
    * @default 3_600_000
    */
   readonly sessionTtlMs?: number;
   /**
-   * Sessions that are remembered at once; one more expires the one that was used the longest ago.
+   * Maximum number of sessions. Opening another one expires the least recently used.
    *
    * @default 10_000
    */
   readonly maxSessions?: number;
   /**
-   * Results that a session keeps for retries. One more and the oldest is forgotten: a retry of that
-   * command then gets `session-expired`. At least the commands that a client has under way at once.
+   * Maximum number of results that a session retains for retries. Beyond it the oldest is discarded,
+   * and a retry of that command is rejected as `session-expired`. Should be at least the number of
+   * commands that one client has in flight.
    *
    * @default 10_000
    */
   readonly maxResultsPerSession?: number;
 }
 
-export function validatedSessionOptions(options: SessionOptions = {}): Required<SessionOptions> {
-  const { sessionTtlMs = 3_600_000, maxSessions = 10_000, maxResultsPerSession = 10_000 } = options;
-  if (!(sessionTtlMs > 0)) {
-    throw new ReplicationError(
-      "invalid-option",
-      `sessionTtlMs must be above 0, not ${sessionTtlMs}`,
-    );
-  }
-  for (const [name, value] of Object.entries({ maxSessions, maxResultsPerSession })) {
-    if (Number.isInteger(value) && value >= 1) continue;
-    throw new ReplicationError(
-      "invalid-option",
-      `${name} must be a whole number from 1, not ${value}`,
-    );
-  }
-  return { sessionTtlMs, maxSessions, maxResultsPerSession };
+export const SESSION_OPTION_RULES: OptionRules<SessionOptions> = {
+  sessionTtlMs: {
+    expected: "a number greater than 0",
+    accepts: (value) => typeof value === "number" && value > 0,
+  },
+  maxSessions: is.integer({ min: 1 }),
+  maxResultsPerSession: is.integer({ min: 1 }),
+};
+
+const DEFAULTS = { sessionTtlMs: 3_600_000, maxSessions: 10_000, maxResultsPerSession: 10_000 };
+
+/** @throws {ReplicationError} `invalid-option`. */
+export function validatedSessionOptions(options?: SessionOptions): Required<SessionOptions> {
+  return { ...DEFAULTS, ...validate.options("sessions", options, SESSION_OPTION_RULES) };
 }

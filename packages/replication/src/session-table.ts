@@ -5,40 +5,46 @@ import type { SessionOptions } from "./session-options.ts";
 
 interface Session {
   lastUsedMs: number;
-  /** Below this, results were answered or forgotten. */
-  forgottenBelow: number;
+  /** Results of lower sequence numbers have been discarded. */
+  discardedBelow: number;
   readonly results: Map<number, Uint8Array>;
-  /** Which use of any session its last was. */
+  /** Value of the table's use counter when this session was last used. */
   lastUse: number;
+  /** The nonce that the client opened the session with. */
+  nonce: number | undefined;
 }
 
-/** What is known of a command in a session before it is applied. */
+/** The state of a session's command before it is applied. */
 export type Lookup =
   | { readonly kind: "new" }
   | { readonly kind: "applied"; readonly result: Uint8Array }
   | { readonly kind: "expired" };
 
+/** Random session IDs start here, above every log index, and remain safe integers. */
+const FIRST_RANDOM_ID = 2 ** 52;
+
 /**
- * The replicated part of sessions: deterministic, and part of every snapshot. Time is the log's own,
- * so that all nodes expire a session at the same place in the log.
+ * The replicated session state. It is deterministic and part of every snapshot. It uses log time,
+ * so all nodes expire a session at the same entry.
  *
  * Source: D. Ongaro, "Consensus: Bridging Theory and Practice" (2014), §6.3.
  */
 export class SessionTable {
   readonly #options: Required<SessionOptions>;
-  /** In the order of their last use, the longest ago first. */
+  /** Least recently used first. */
   #sessions = new Map<number, Session>();
+  readonly #idsByNonce = new Map<number, number>();
   #timeMs = 0;
   #uses = 0;
-  /** Sessions that were used, opened or expired since they were last told; undefined: nobody asks. */
+  /** Sessions used, opened or expired since the last call of `changes`, if changes are tracked. */
   readonly #changed: Set<number> | undefined;
 
-  constructor(options: Required<SessionOptions>, tellsChanges: boolean = false) {
+  constructor(options: Required<SessionOptions>, tracksChanges: boolean = false) {
     this.#options = options;
-    this.#changed = tellsChanges ? new Set() : undefined;
+    this.#changed = tracksChanges ? new Set() : undefined;
   }
 
-  /** The latest time that the log has shown. Never goes back. */
+  /** The latest log time. It never decreases. */
   get timeMs(): number {
     return this.#timeMs;
   }
@@ -47,7 +53,7 @@ export class SessionTable {
     return this.#sessions.size;
   }
 
-  /** Time passes only by what the log says; sessions that fall due expire. */
+  /** Advances log time and expires idle sessions. */
   advanceTo(timeMs: number): void {
     this.#timeMs = Math.max(this.#timeMs, timeMs);
     for (const [id, { lastUsedMs }] of this.#sessions) {
@@ -56,95 +62,132 @@ export class SessionTable {
     }
   }
 
-  open(id: number): void {
+  /** Opens a session with the given ID, expiring the least recently used one if the table is full. */
+  open(id: number, nonce?: number): void {
     if (this.#sessions.size >= this.#options.maxSessions) {
       this.#delete(this.#sessions.keys().next().value!);
     }
-    const session = { forgottenBelow: 1, results: new Map(), lastUsedMs: 0, lastUse: 0 };
-    this.#use(id, session);
+    if (nonce !== undefined) this.#idsByNonce.set(nonce, id);
+    this.#use(id, { discardedBelow: 1, results: new Map(), lastUsedMs: 0, lastUse: 0, nonce });
   }
 
-  /** Looks a command up; counts as a use of its session, and forgets what the client has answers to. */
-  look({ sessionId, sequence, answeredBelow }: SessionCommand): Lookup {
+  /**
+   * Opens a session with a random ID, or returns the live session that has the same nonce.
+   *
+   * The ID must not depend on the nonce. Otherwise a delayed duplicate of the request could bring an
+   * expired session back without its results, and a retried command would be applied twice. Adding
+   * the index keeps IDs distinct if a seeded generator repeats itself after a restart.
+   */
+  openRandom(index: number, seed: number, nonce: number | undefined): number {
+    const existing = nonce === undefined ? undefined : this.#idsByNonce.get(nonce);
+    if (existing !== undefined) return existing;
+    let offset = ((seed % FIRST_RANDOM_ID) + index) % FIRST_RANDOM_ID;
+    while (this.#sessions.has(FIRST_RANDOM_ID + offset)) offset = (offset + 1) % FIRST_RANDOM_ID;
+    this.open(FIRST_RANDOM_ID + offset, nonce);
+    return FIRST_RANDOM_ID + offset;
+  }
+
+  /** Returns the ID of the live session that was opened with `nonce`. */
+  idOf(nonce: number): number | undefined {
+    return this.#idsByNonce.get(nonce);
+  }
+
+  /** Looks up a command, marks its session as used, and discards the results the client has received. */
+  lookUp({ sessionId, sequence, answeredBelow }: SessionCommand): Lookup {
     const session = this.#sessions.get(sessionId);
     if (!session) return { kind: "expired" };
     this.#use(sessionId, session);
-    forgetBelow(session, answeredBelow);
+    discardBelow(session, answeredBelow);
     const result = session.results.get(sequence);
     if (result) return { kind: "applied", result };
-    return { kind: sequence < session.forgottenBelow ? "expired" : "new" };
+    return { kind: sequence < session.discardedBelow ? "expired" : "new" };
   }
 
-  /** The result of a command that was applied and is not forgotten. Changes nothing. */
+  /** Returns the retained result of an applied command, without changing the table. */
   resultOf({ sessionId, sequence }: SessionCommand): Uint8Array | undefined {
     return this.#sessions.get(sessionId)?.results.get(sequence);
   }
 
-  /** Keeps the result of a command that `look` called new. */
+  /** Retains the result of a command that `lookUp` reported as new. */
   remember({ sessionId, sequence }: SessionCommand, result: Uint8Array): void {
     const session = this.#sessions.get(sessionId);
-    // Forgotten before it was known, when the next command of the same batch had its answer already.
-    if (!session || sequence < session.forgottenBelow) return;
+    // A later command in the same batch may already have acknowledged this one.
+    if (!session || sequence < session.discardedBelow) return;
     session.results.set(sequence, result);
     if (session.results.size > this.#options.maxResultsPerSession) {
-      forgetBelow(session, smallest(session.results.keys()) + 1);
+      discardBelow(session, smallest(session.results.keys()) + 1);
     }
-  }
-
-  encode(): Uint8Array {
-    const sessions = [...this.#sessions];
-    const length = sessions.reduce((sum, [, session]) => sum + 8 + bytesOf(session), 16);
-    const writer = new ByteWriter(length).number(this.#timeMs).number(sessions.length);
-    for (const [id, session] of sessions) write(writer.number(id), session);
-    return writer.finish();
   }
 
   /**
-   * The sessions that changed since the last call, as `adopt` takes them; undefined for one that is no
-   * more. For a state that is kept on disk.
+   * Encodes the table for a snapshot. The cluster ID and the nonces follow the sessions, and are
+   * omitted if there are none, so the format of a cluster that has not been upgraded is unchanged.
    */
-  *changes(): Generator<readonly [id: number, Uint8Array | undefined]> {
-    for (const id of this.#changed ?? []) {
-      const session = this.#sessions.get(id);
-      const writer = session && new ByteWriter(8 + bytesOf(session)).number(session.lastUse);
-      yield [id, writer && write(writer, session).finish()];
-    }
-    this.#changed?.clear();
+  encode(clusterId?: number): Uint8Array {
+    const sessions = [...this.#sessions];
+    const nonces = this.#idsByNonce;
+    const length = sessions.reduce((sum, [, session]) => sum + 8 + bytesOf(session), 32);
+    const writer = new ByteWriter(length).number(this.#timeMs).number(sessions.length);
+    for (const [id, session] of sessions) write(writer.number(id), session);
+    if (clusterId === undefined && nonces.size === 0) return writer.finish();
+    writer.number(clusterId ?? 0).number(nonces.size);
+    for (const [id, { nonce }] of sessions) if (nonce) writer.number(id).number(nonce);
+    return writer.finish();
   }
 
-  /** Takes over what `changes` told of each session last, and the time. */
-  adopt(timeMs: number, sessions: Iterable<readonly [id: number, Uint8Array]>): void {
-    this.#timeMs = timeMs;
-    const found = [...sessions].map(([id, bytes]) => {
-      const reader = new ByteReader(bytes);
-      const lastUse = reader.number();
-      return { id, session: { ...read(reader), lastUse } };
-    });
-    // Their order decides who expires first, so it must be as it was.
-    found.sort((a, b) => a.session.lastUse - b.session.lastUse);
-    this.#sessions = new Map(found.map(({ id, session }) => [id, session]));
-    this.#uses = found.at(-1)?.session.lastUse ?? 0;
-  }
-
-  /** Takes over what another table's `encode` gave. */
-  decode(bytes: Uint8Array): void {
+  /** Replaces the table with the output of `encode`, and returns the cluster ID stored with it. */
+  decode(bytes: Uint8Array): number | undefined {
     const reader = new ByteReader(bytes);
     const timeMs = reader.float();
     const sessions = new Map<number, Session>();
     for (let left = reader.number(); left > 0; left--) {
       const id = reader.number();
-      sessions.set(id, { ...read(reader), lastUse: ++this.#uses });
+      sessions.set(id, read(reader, ++this.#uses));
       this.#changed?.add(id);
     }
+    const clusterId = reader.isAtEnd ? 0 : reader.number();
+    for (let left = reader.isAtEnd ? 0 : reader.number(); left > 0; left--) {
+      const session = sessions.get(reader.number());
+      const nonce = reader.number();
+      if (session) session.nonce = nonce;
+    }
+    this.#replace(timeMs, sessions);
+    return clusterId || undefined;
+  }
+
+  /**
+   * Yields a record for each session that changed since the last call, or `undefined` if it expired.
+   * A durable state machine stores these records.
+   */
+  *changes(): Generator<readonly [id: number, Uint8Array | undefined]> {
+    for (const id of this.#changed ?? []) {
+      const session = this.#sessions.get(id);
+      yield [id, session && encodeRecord(session)];
+    }
+    this.#changed?.clear();
+  }
+
+  /** Replaces the table with the latest record that `changes` yielded for each session. */
+  load(timeMs: number, records: Iterable<readonly [id: number, Uint8Array]>): void {
+    const sessions = [...records].map(([id, bytes]) => [id, decodeRecord(bytes)] as const);
+    // The order decides which session expires first, so it must be restored exactly.
+    sessions.sort(([, a], [, b]) => a.lastUse - b.lastUse);
+    this.#replace(timeMs, new Map(sessions));
+    this.#uses = sessions.at(-1)?.[1].lastUse ?? 0;
+  }
+
+  #replace(timeMs: number, sessions: Map<number, Session>): void {
     this.#timeMs = timeMs;
     this.#sessions = sessions;
+    this.#idsByNonce.clear();
+    for (const [id, { nonce }] of sessions) if (nonce) this.#idsByNonce.set(nonce, id);
   }
 
   #use(id: number, session: Session): void {
     session.lastUsedMs = this.#timeMs;
     const isLast = session.lastUse === this.#uses && this.#sessions.has(id);
     session.lastUse = ++this.#uses;
-    // Most commands are of the session that the one before was of: it stands last already.
+    // Consecutive commands usually share a session, which then need not move.
     if (!isLast) {
       this.#sessions.delete(id);
       this.#sessions.set(id, session);
@@ -153,46 +196,62 @@ export class SessionTable {
   }
 
   #delete(id: number): void {
+    const nonce = this.#sessions.get(id)?.nonce;
+    if (nonce !== undefined) this.#idsByNonce.delete(nonce);
     this.#sessions.delete(id);
     this.#changed?.add(id);
   }
 }
 
-function bytesOf({ results }: Session): number {
-  let bytes = 24;
+function encodeRecord(session: Session): Uint8Array {
+  const writer = write(new ByteWriter(8 + bytesOf(session)).number(session.lastUse), session);
+  if (session.nonce !== undefined) writer.number(session.nonce);
+  return writer.finish();
+}
+
+function decodeRecord(bytes: Uint8Array): Session {
+  const reader = new ByteReader(bytes);
+  const session = read(reader, reader.number());
+  if (!reader.isAtEnd) session.nonce = reader.number();
+  return session;
+}
+
+/** Upper bound on the encoded size of a session, including its nonce. */
+function bytesOf({ results, nonce }: Session): number {
+  let bytes = nonce === undefined ? 24 : 40;
   for (const result of results.values()) bytes += 16 + result.length;
   return bytes;
 }
 
 function write(writer: ByteWriter, session: Session): ByteWriter {
-  const { lastUsedMs, forgottenBelow, results } = session;
-  writer.number(lastUsedMs).number(forgottenBelow).number(results.size);
+  const { lastUsedMs, discardedBelow, results } = session;
+  writer.number(lastUsedMs).number(discardedBelow).number(results.size);
   for (const [sequence, result] of results) {
     writer.number(sequence).number(result.length).raw(result);
   }
   return writer;
 }
 
-function read(reader: ByteReader): Omit<Session, "lastUse"> {
+function read(reader: ByteReader, lastUse: number): Session {
   const lastUsedMs = reader.float();
-  const forgottenBelow = reader.number();
+  const discardedBelow = reader.number();
   const results = new Map<number, Uint8Array>();
   for (let count = reader.number(); count > 0; count--) {
     const sequence = reader.number();
     results.set(sequence, new Uint8Array(reader.raw(reader.number())));
   }
-  return { lastUsedMs, forgottenBelow, results };
+  return { discardedBelow, results, lastUsedMs, lastUse, nonce: undefined };
 }
 
-function forgetBelow(session: Session, sequence: number): void {
-  const { results, forgottenBelow } = session;
-  // Mostly it is one number or two. But a client may pass over any many: then the results are fewer.
-  if (sequence - forgottenBelow <= results.size) {
-    for (let at = forgottenBelow; at < sequence; at++) results.delete(at);
+function discardBelow(session: Session, sequence: number): void {
+  const { results, discardedBelow } = session;
+  // The gap is usually one or two numbers, but a client may skip any number of them.
+  if (sequence - discardedBelow <= results.size) {
+    for (let at = discardedBelow; at < sequence; at++) results.delete(at);
   } else {
-    for (const kept of results.keys()) if (kept < sequence) results.delete(kept);
+    for (const retained of results.keys()) if (retained < sequence) results.delete(retained);
   }
-  session.forgottenBelow = Math.max(session.forgottenBelow, sequence);
+  session.discardedBelow = Math.max(session.discardedBelow, sequence);
 }
 
 function smallest(numbers: Iterable<number>): number {

@@ -1,39 +1,39 @@
-import { ReplicationError } from "./replication-error.ts";
+import { describeValue, is } from "@quorate/runtime/options";
+import { ReplicationError, validate } from "./replication-error.ts";
 
 /**
- * Who proposes, and its how-manieth command this is: with it, a command that is proposed again is
- * applied once, and answered with the result of its first application.
+ * Identifies a command within a client's session. A command that is proposed again with the same
+ * numbers is applied only once, and the retry receives the first result.
  *
  * Source: D. Ongaro, "Consensus: Bridging Theory and Practice" (2014), §6.3.
  */
 export interface SessionCommand {
-  /** As `ReplicatedLog.openSession` gave it. */
+  /** The ID that `ReplicatedLog.openSession` returned. */
   readonly sessionId: number;
-  /** Counts the session's commands from 1. A retry carries the number of its first try. */
+  /** Numbers the session's commands, starting at 1. A retry reuses the first attempt's number. */
   readonly sequence: number;
   /**
-   * All sequence numbers below this one have been answered, and will not be asked for again: their
-   * results may be forgotten.
+   * The client has received the results of all lower sequence numbers and will not retry them, so
+   * the log may discard those results. At most `sequence`.
    */
   readonly answeredBelow: number;
 }
 
-/** @throws {ReplicationError} `invalid-option`: numbers that no session gives to its commands. */
-export function requireSession({ sessionId, sequence, answeredBelow }: SessionCommand): void {
-  requireFromOne("sessionId", sessionId);
-  requireFromOne("sequence", sequence);
-  if (Number.isSafeInteger(answeredBelow) && answeredBelow >= 0 && answeredBelow <= sequence)
-    return;
-  throw new ReplicationError(
-    "invalid-option",
-    `answeredBelow must be a whole number up to the command's own, ${sequence}, not ${answeredBelow}`,
-  );
-}
+const SESSION = is.object("an object with sessionId, sequence and answeredBelow");
+const POSITIVE_INTEGER = is.integer({ min: 1 });
 
-function requireFromOne(name: string, value: number): void {
-  if (Number.isSafeInteger(value) && value >= 1) return;
+/** @throws {ReplicationError} `invalid-option` if a field is missing or out of range. */
+export function requireSession(session: SessionCommand): void {
+  validate.argument("session", session, SESSION);
+  const { sessionId, sequence, answeredBelow } = session;
+  validate.argument("session.sessionId", sessionId, POSITIVE_INTEGER);
+  validate.argument("session.sequence", sequence, POSITIVE_INTEGER);
+  if (Number.isSafeInteger(answeredBelow) && answeredBelow >= 0 && answeredBelow <= sequence) {
+    return;
+  }
   throw new ReplicationError(
     "invalid-option",
-    `the ${name} of a session's command must be a whole number from 1, not ${value}`,
+    `session.answeredBelow must be an integer from 0 to the sequence number ${sequence}, ` +
+      `not ${describeValue(answeredBelow)}`,
   );
 }

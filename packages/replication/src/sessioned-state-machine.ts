@@ -1,126 +1,157 @@
 import { applyCommands } from "./apply-commands.ts";
+import { ChunkSource } from "./chunk-source.ts";
 import { ByteReader } from "./core/byte-reader.ts";
 import { ByteWriter } from "./core/byte-writer.ts";
-import { ChunkSource } from "./chunk-source.ts";
+import type { LogPosition } from "./core/entry.ts";
 import type { DurableState } from "./durable-state.ts";
 import { decodeLogCommand } from "./log-command.ts";
+import { restoreInto, snapshotOf } from "./machine-snapshots.ts";
 import type { SessionCommand } from "./session.ts";
 import { type SessionOptions, validatedSessionOptions } from "./session-options.ts";
 import { SessionTable } from "./session-table.ts";
 import type { Committed, StateMachine } from "./state-machine.ts";
 
-/** How one entry of the log ended. */
+/** The effect of one log entry. `skipped` means that it has no result for any caller. */
 export type Applied =
   | { readonly kind: "result"; readonly result: Uint8Array }
   | { readonly kind: "session-opened"; readonly sessionId: number }
-  | { readonly kind: "session-expired" };
+  | { readonly kind: "session-expired" }
+  | { readonly kind: "skipped" };
 
-/** A place in the log. */
-interface Position {
-  readonly index: number;
-  readonly term: number;
-}
-
-/** The names of records beside a state that outlives the process. */
+/** Names of the records that are stored with a durable state. */
 const POSITION = "log/position";
 const SESSION = "log/session/";
 
-/** A command whose result is still to come from the state machine. */
+/** A command that is waiting for its result from the state machine. */
 interface Fresh {
   readonly at: number;
   readonly session: SessionCommand | undefined;
 }
 
 const EXPIRED: Applied = { kind: "session-expired" };
+const SKIPPED: Applied = { kind: "skipped" };
 const SIZE_BYTES = 8;
 
 /**
- * A state machine behind a session table: each command of a session is applied once, however often it
- * stands in the log. Entries are `LogCommand`s.
+ * Wraps a state machine with a session table, so that each command of a session is applied once,
+ * however often it appears in the log. The entries must be encoded `LogCommand`s.
  */
 export class SessionedStateMachine<S extends StateMachine = StateMachine> {
   readonly machine: S;
   readonly #sessions: SessionTable;
-  #position: Position | undefined;
+  #position: LogPosition | undefined;
+  #clusterId: number | undefined;
 
+  /** @throws {ReplicationError} `invalid-option`. */
   constructor(machine: S, options?: SessionOptions) {
     this.machine = machine;
     const { durable } = machine;
     this.#sessions = new SessionTable(validatedSessionOptions(options), durable !== undefined);
-    const noted = durable?.get(POSITION);
-    if (durable && noted) this.#position = this.#resume(durable, noted);
+    const record = durable?.get(POSITION);
+    if (durable && record) this.#load(durable, record);
   }
 
   /**
-   * Up to where a state that outlives the process has been applied: what the log has up to there is in
-   * it, and nothing of what comes after. Undefined for other machines, and for one that holds nothing.
+   * The last entry that a durable state includes. It includes all earlier entries and no later ones.
+   * Undefined if the state machine is not durable or is empty.
    */
-  get position(): Position | undefined {
+  get position(): LogPosition | undefined {
     return this.#position;
   }
 
-  /** The latest time that the log has shown. */
+  /** The latest log time, in ms. */
   get timeMs(): number {
     return this.#sessions.timeMs;
   }
 
+  /** The number of live sessions. */
   get sessionCount(): number {
     return this.#sessions.size;
   }
 
-  /** The result of a command that was applied before, if it is still known. */
+  /** The ID in the first `identify` entry that was applied. @internal */
+  get clusterId(): number | undefined {
+    return this.#clusterId;
+  }
+
+  /** Same as `StateMachine.concurrentSnapshots` of the wrapped machine. */
+  get concurrentSnapshots(): boolean {
+    return this.machine.concurrentSnapshots === true;
+  }
+
+  /** Returns the result of a command that was already applied, if it is still retained. */
   resultOf(command: SessionCommand): Uint8Array | undefined {
     return this.#sessions.resultOf(command);
   }
 
-  /** `upTo` is the place of the last entry, or of one after it that changes nothing. */
-  apply(entries: readonly Committed[], upTo?: Position): Applied[] {
+  /** Returns the ID of the live session that was opened with `nonce`. */
+  sessionIdOf(nonce: number): number | undefined {
+    return this.#sessions.idOf(nonce);
+  }
+
+  /**
+   * Applies entries and returns the effect of each.
+   *
+   * @param upTo The position of the last entry, or of a later one that changes nothing. A durable
+   * state stores it atomically with the changes.
+   */
+  apply(entries: readonly Committed[], upTo?: LogPosition): Applied[] {
     const { durable } = this.machine;
-    const run = (): Applied[] => new Batch(this.machine, this.#sessions, entries).run();
-    if (!durable || !upTo) return run();
+    if (!durable || !upTo) return this.#apply(entries);
     return durable.batch(() => {
-      const applied = run();
-      this.#note(durable, upTo);
+      const applied = this.#apply(entries);
+      this.#save(durable, upTo);
       return applied;
     });
   }
 
-  /** As `StateMachine.snapshot`; the view is fixed by this call. */
+  /**
+   * Same as `StateMachine.snapshot`. The sessions are captured by this call. Unless
+   * `concurrentSnapshots` is true, do not call `apply` until the last chunk has been read.
+   */
   snapshot(): AsyncIterable<Uint8Array> {
-    return withSessions(this.#sessions.encode(), this.machine.snapshot());
+    return withSessions(this.#sessions.encode(this.#clusterId), snapshotOf(this.machine));
   }
 
-  /** As `StateMachine.restore`. */
-  async restore(chunks: AsyncIterable<Uint8Array>, upTo?: Position): Promise<void> {
+  /** Same as `StateMachine.restore`. `upTo` is the last entry that the snapshot includes. */
+  async restore(chunks: AsyncIterable<Uint8Array>, upTo?: LogPosition): Promise<void> {
     const source = new ChunkSource(chunks);
     const size = new ByteReader(await source.take(SIZE_BYTES)).number();
     const sessions = await source.take(size);
-    await this.machine.restore(source.rest());
-    this.#sessions.decode(sessions);
-    // Until this is noted, a crash leaves a state of which nobody knows where it ends: it is restored
-    // again, from the same file.
+    await restoreInto(this.machine, source.rest());
+    this.#clusterId = this.#sessions.decode(sessions);
+    // A crash before this write leaves a state without a position, which is then restored again
+    // from the same file.
     const { durable } = this.machine;
-    if (durable && upTo) durable.batch(() => this.#note(durable, upTo));
+    if (durable && upTo) durable.batch(() => this.#save(durable, upTo));
   }
 
-  #note(durable: DurableState, { index, term }: Position): void {
+  #apply(entries: readonly Committed[]): Applied[] {
+    const batch = new Batch(this.machine, this.#sessions, entries);
+    const applied = batch.run();
+    this.#clusterId ??= batch.clusterId;
+    return applied;
+  }
+
+  #save(durable: DurableState, { index, term }: LogPosition): void {
     for (const [id, session] of this.#sessions.changes()) {
       if (session) durable.set(SESSION + id, session);
       else durable.delete(SESSION + id);
     }
-    const writer = new ByteWriter(24).number(index).number(term).number(this.#sessions.timeMs);
+    const writer = new ByteWriter(32).number(index).number(term).number(this.#sessions.timeMs);
+    if (this.#clusterId !== undefined) writer.number(this.#clusterId);
     durable.set(POSITION, writer.finish());
     this.#position = { index, term };
   }
 
-  #resume(durable: DurableState, noted: Uint8Array): Position {
-    const reader = new ByteReader(noted);
-    const position = { index: reader.number(), term: reader.number() };
+  #load(durable: DurableState, record: Uint8Array): void {
+    const reader = new ByteReader(record);
+    this.#position = { index: reader.number(), term: reader.number() };
     const sessions = [...durable.startingWith(SESSION)].map(
       ([name, session]) => [Number(name.slice(SESSION.length)), session] as const,
     );
-    this.#sessions.adopt(reader.float(), sessions);
-    return position;
+    this.#sessions.load(reader.float(), sessions);
+    if (!reader.isAtEnd) this.#clusterId = reader.number();
   }
 }
 
@@ -133,15 +164,17 @@ async function* withSessions(
   yield* machine;
 }
 
-/** Applies a run of entries, handing the state machine as many commands at a time as it can. */
+/** Applies consecutive entries, passing as many commands as possible to each call of `apply`. */
 class Batch {
+  /** The ID in the first `identify` entry of this batch. */
+  clusterId: number | undefined;
   readonly #machine: StateMachine;
   readonly #sessions: SessionTable;
   readonly #entries: readonly Committed[];
   readonly #applied: Applied[] = [];
   #commands: Committed[] = [];
   #fresh: Fresh[] = [];
-  /** Sequence numbers of any session: one that coincides only makes a batch shorter. */
+  /** Queued sequence numbers of all sessions. A false match only causes an early flush. */
   readonly #freshSequences = new Set<number>();
 
   constructor(machine: StateMachine, sessions: SessionTable, entries: readonly Committed[]) {
@@ -151,7 +184,12 @@ class Batch {
   }
 
   run(): Applied[] {
-    for (const [at, { index, command }] of this.#entries.entries()) this.#add(at, index, command);
+    for (const [at, { index, command }] of this.#entries.entries()) {
+      // Earlier releases wrote an empty entry for a command that was not bytes. No node could apply
+      // it, so it was never acknowledged and is safe to skip.
+      if (command.length === 0) this.#applied[at] = SKIPPED;
+      else this.#add(at, index, command);
+    }
     this.#flush();
     return this.#applied;
   }
@@ -164,23 +202,29 @@ class Batch {
       case "session":
         this.#sessions.advanceTo(entry.timeMs);
         return this.#inSession(at, entry.session, { index, command: entry.command });
-      case "open-session":
-        // Opening may push out a session whose results are not kept yet.
+      case "open-session": {
+        // Opening may evict a session whose queued commands have no results yet.
         this.#flush();
         this.#sessions.advanceTo(entry.timeMs);
-        this.#sessions.open(index);
-        this.#applied[at] = { kind: "session-opened", sessionId: index };
+        let sessionId = index;
+        if (entry.seed === undefined) this.#sessions.open(index);
+        else sessionId = this.#sessions.openRandom(index, entry.seed, entry.nonce);
+        this.#applied[at] = { kind: "session-opened", sessionId };
+        return;
+      }
+      case "identify":
+        this.clusterId ??= entry.clusterId;
+        this.#applied[at] = SKIPPED;
     }
   }
 
   #inSession(at: number, session: SessionCommand, committed: Committed): void {
-    // The first try may be in this very batch: its result must be known before the retry is looked up.
+    // The first attempt may be in this batch, and the retry needs its result.
     if (this.#freshSequences.has(session.sequence)) this.#flush();
-    const found = this.#sessions.look(session);
+    const found = this.#sessions.lookUp(session);
     if (found.kind === "new") this.#queue({ at, session }, committed);
-    else
-      this.#applied[at] =
-        found.kind === "applied" ? { kind: "result", result: found.result } : EXPIRED;
+    else if (found.kind === "applied") this.#applied[at] = { kind: "result", result: found.result };
+    else this.#applied[at] = EXPIRED;
   }
 
   #queue(fresh: Fresh, committed: Committed): void {

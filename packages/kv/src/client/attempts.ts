@@ -115,6 +115,7 @@ export class Attempts {
       case "too-large":
       case "session-expired":
       case "no-quorum":
+      case "wrong-cluster":
         return false;
     }
   }

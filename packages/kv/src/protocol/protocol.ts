@@ -128,6 +128,7 @@ export const REJECTION_REASONS: readonly RejectionReason[] = inWireOrder<Rejecti
   stopped: 4,
   "session-expired": 5,
   "no-quorum": 6,
+  "wrong-cluster": 7,
 });
 
 export const UNKNOWN_REASONS: readonly UnknownReason[] = inWireOrder<UnknownReason>({

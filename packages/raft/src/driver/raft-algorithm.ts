@@ -9,7 +9,7 @@ import { createMessageCodec } from "./message-codec.ts";
 import type { RaftStatus } from "./raft-node.ts";
 import { statusOf } from "./status.ts";
 
-/** Raft, as the driver of replicated logs sees it. */
+/** Describes Raft to the replicated-log driver. */
 export function raftAlgorithm(
   nodeId: string,
   options: ValidatedRaftOptions & Pick<CoreOptions, "quiesces">,

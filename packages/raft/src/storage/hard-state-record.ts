@@ -1,21 +1,35 @@
-import { ReplicationError } from "@quorate/replication";
-import type { Births } from "@quorate/replication/driver";
+import {
+  type Births,
+  BIRTHS_RULE,
+  CLUSTER_ID_KEY,
+  parseStoredRecord,
+} from "@quorate/replication/driver";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import { openWal, type Wal, type WalDependencies } from "@quorate/wal";
 import type { HardState } from "../core/persistence.ts";
 import type { RaftLog } from "../core/raft-log.ts";
 
-/** A hard state is some hundred bytes: one segment holds years of elections. */
+/** A record has a few hundred bytes, so one segment holds years of elections. */
 const SEGMENT_BYTES = 1024 * 1024;
 
-/** What the hard-state log's last record says: whose data this is, its term, and its vote. */
+/** A record of the hard-state log: the data's owner, its term and its vote. Only the last one counts. */
 export interface HardStateRecord extends HardState {
   readonly nodeId: string;
+  /** The initial voters. */
   readonly voters: readonly string[];
-  /** Which data each voter has, as far as this node knows; see `Births`. */
+  /** The storage IDs and the cluster ID. See `Births`. */
   readonly births?: Readonly<Record<string, number>>;
 }
 
-/** The births that the hard state has; `write` makes it durable with these. */
+const RECORD_RULES: OptionRules<HardStateRecord> = {
+  nodeId: required(is.nonEmptyString),
+  voters: required(is.arrayOf(is.string)),
+  term: required(is.integer({ min: 0 })),
+  votedFor: is.string,
+  births: BIRTHS_RULE,
+};
+
+/** `Births` that are stored in the hard state. `write` persists a hard state with the given IDs. */
 export class RecordedBirths implements Births {
   readonly known: Map<string, number> = new Map();
   readonly #write: (births: Required<HardStateRecord>["births"]) => Promise<void>;
@@ -34,27 +48,18 @@ export class RecordedBirths implements Births {
   }
 }
 
-/** JSON: it is written once an election, and a person may want to read it. */
+/** Encodes the record as JSON. It is written only once per election, and operators can read it. */
 export function encodeHardState(record: HardStateRecord): Uint8Array {
   return new TextEncoder().encode(JSON.stringify({ version: 1, ...record }));
 }
 
 /** @throws {ReplicationError} `damaged`. */
 export function decodeHardState(bytes: Uint8Array): HardStateRecord {
-  try {
-    const { version, ...record } = JSON.parse(
-      new TextDecoder().decode(bytes),
-    ) as HardStateRecord & {
-      readonly version: unknown;
-    };
-    if (version === 1) return { ...record, votedFor: record.votedFor };
-  } catch (cause) {
-    throw new ReplicationError("damaged", "the hard state is not JSON", { cause });
-  }
-  throw new ReplicationError("damaged", "the hard state is of another version of this program");
+  const record = parseStoredRecord<HardStateRecord>("the hard state", bytes, RECORD_RULES);
+  return { ...record, votedFor: record.votedFor };
 }
 
-/** Opens the hard states of the node whose data is in `directory`, or begins them. */
+/** Opens or creates the hard-state log in a node's data directory. */
 export function openHardStates(directory: string, dependencies: WalDependencies): Promise<Wal> {
   return openWal(
     { directory: `${directory}/hard-state`, segmentBytes: SEGMENT_BYTES },
@@ -63,7 +68,7 @@ export function openHardStates(directory: string, dependencies: WalDependencies)
 }
 
 /**
- * The last record of a hard state's log; undefined of one that is new.
+ * Returns the last record of a hard-state log, or `undefined` if it is empty.
  *
  * @throws {ReplicationError} `damaged`.
  */
@@ -75,12 +80,14 @@ export async function lastHardState(log: Wal): Promise<HardStateRecord | undefin
 }
 
 /**
- * What the record says after `recoverRaft`, which writes to the log alone, so that there is one write to fail:
- * nothing else adds an entry before its term is in the hard state. From then on other voters may come with new
- * data, and not with what they had.
+ * Brings the record up to date after `recoverRaft`, which writes only to the log so that it is atomic.
+ * Nothing else appends an entry before its term is in the hard state. The other voters' storage IDs are
+ * dropped, because those nodes must rejoin with new data.
  */
 export function sinceRecovery(record: HardStateRecord, { last, base }: RaftLog): HardStateRecord {
   if (last.term <= record.term || last.index === base.index) return record;
-  const own = Object.entries(record.births ?? {}).filter(([node]) => node === record.nodeId);
+  const own = Object.entries(record.births ?? {}).filter(
+    ([name]) => name === record.nodeId || name === CLUSTER_ID_KEY,
+  );
   return { ...record, term: last.term, votedFor: undefined, births: Object.fromEntries(own) };
 }

@@ -16,34 +16,36 @@ import { lastHardState, openHardStates } from "./hard-state-record.ts";
 import type { RaftStorage } from "./raft-storage.ts";
 import { inOurTerms, WalStorage } from "./wal-storage.ts";
 
-/** Room for the one entry that is written, if the log's last file has none left. */
+/** Size of a new segment, if the last one has no space for the recovery's entry. */
 const SEGMENT_BYTES = 64 * 1024;
 
 /**
- * Makes one node the whole cluster, after the data of a majority was lost for good: what this node has is
- * committed from now on, and what it lacks is gone, **also commands that were acknowledged**. Choose the
- * survivor by `last`, with `dryRun`. All others join it with empty directories, by `reconfigure`; whoever comes
- * with data from before is refused.
+ * Makes one node the whole cluster after a majority has permanently lost its data. Every entry that
+ * this node has becomes committed.
+ * Everything else is lost, **including acknowledged commands**. To choose the survivor, compare `last`
+ * with `dryRun`. Add the other nodes with `reconfigure`, with empty directories.
+ * A node that returns with data from before the recovery is rejected. `status().clusterId` changes.
  *
- * The change is one durable append, so a crash leaves the old state or the new one. Done again, it has no
- * effect. Opening the data puts in order what a crash left, as a start does, also in a dry run.
+ * The change is one durable append, so a crash leaves either the old state or the new one. It is
+ * idempotent. Like a start, it discards a torn write at the end of the log, even in a dry run.
  *
- * @throws {ReplicationError} `wrong-directory`: the data is another node's, or there is none; `damaged`.
- * @throws {FileSystemError} `in-use`: another has taken the directory by `lockFolder`.
+ * @throws {ReplicationError} `wrong-directory` if the directory is empty or belongs to another node;
+ * `damaged`; `invalid-option`.
+ * @throws {FileSystemError} `in-use` if the node is running or `lockFolder` has locked the directory.
  */
 export function recoverRaft(
   options: RecoverOptions,
   dependencies: RecoverDependencies = {},
 ): Promise<Recovery> {
-  const { directory, nodeId, dryRun = false } = options;
   return withSurvivor(options, dependencies, async ({ fileSystem, random }) => {
-    const founders = await foundersIn(directory, { fileSystem, random });
+    const { directory, nodeId, dryRun = false } = options;
+    const founders = await initialVotersIn(directory, { fileSystem, random });
     const node = { directory, nodeId, voters: founders, segmentBytes: SEGMENT_BYTES };
     const storage = new WalStorage(node, fileSystem, random);
     try {
       const state = await storage.load();
       if (state.log.lastIndex === 0) {
-        throw new ReplicationError("wrong-directory", `${directory} has no entry to go on from`);
+        throw new ReplicationError("wrong-directory", `${directory} has no log entries to recover`);
       }
       return await makeOnlyVoter({ storage, state, founders, nodeId, dryRun, random });
     } finally {
@@ -52,7 +54,7 @@ export function recoverRaft(
   });
 }
 
-/** The one entry by which a survivor is the cluster, unless it is already. */
+/** Appends the entry that makes the survivor the only member, unless it is already the only voter. */
 export async function makeOnlyVoter({
   storage,
   state: { log, hardState },
@@ -79,8 +81,8 @@ export async function makeOnlyVoter({
   return { last, voters, isChanged: true };
 }
 
-/** Those that began the cluster; a storage must be told, and the operator may not know any more. */
-async function foundersIn(
+/** Reads the initial voters, which the storage requires and the operator may no longer know. */
+async function initialVotersIn(
   directory: string,
   dependencies: WalDependencies,
 ): Promise<readonly string[]> {
@@ -94,5 +96,5 @@ async function foundersIn(
   } finally {
     await hardStates?.close();
   }
-  throw new ReplicationError("damaged", `${directory} has no term and vote`);
+  throw new ReplicationError("damaged", `${directory} has no hard state (term and vote)`);
 }

@@ -5,22 +5,22 @@ import { RaftLog } from "../core/raft-log.ts";
 import type { RecoveredState } from "../core/server.ts";
 import { type HardStateRecord, sinceRecovery } from "./hard-state-record.ts";
 
-/** Whose data it is to be. */
+/** The node that is expected to own the data. */
 interface Owner {
   readonly directory: string;
   readonly nodeId: string;
   readonly voters: readonly string[];
 }
 
-/** What a disk has besides the snapshots. */
+/** The records on a node's disk, apart from snapshots. */
 export interface FoundRecords {
   readonly hardState: HardStateRecord | undefined;
-  /** Where `entries` begin. */
+  /** The index of the first of `entries`. */
   readonly firstIndex: number;
   readonly entries: readonly Entry[];
 }
 
-/** @throws {ReplicationError} `wrong-directory`. */
+/** @throws {ReplicationError} `wrong-directory` if the data belongs to another node. */
 export function requireOwn(found: HardStateRecord | undefined, { directory, nodeId }: Owner): void {
   if (!found || found.nodeId === nodeId) return;
   throw new ReplicationError(
@@ -30,8 +30,8 @@ export function requireOwn(found: HardStateRecord | undefined, { directory, node
 }
 
 /**
- * Puts together what a node finds on its disk. `hasOldLog`: a snapshot from the leader was kept, and a crash came
- * before the log was emptied for it, so that is still to be done.
+ * Rebuilds a node's state from its disk. `hasOldLog` is true if the node crashed after storing a
+ * leader's snapshot but before resetting its log. The caller must then reset the log.
  *
  * @throws {ReplicationError} `damaged`, `wrong-directory`.
  */
@@ -43,26 +43,29 @@ export async function recover(
   const { directory, nodeId, voters } = owner;
   const snapshot = snapshots.newest ?? LOG_START;
   if (!hardState && (entries.length > 0 || snapshot.index > 0)) {
-    throw new ReplicationError("damaged", `${directory} has a log, and its term and vote are gone`);
+    throw new ReplicationError(
+      "damaged",
+      `${directory} has a log, but its hard state (term and vote) is missing`,
+    );
   }
   if (firstIndex > snapshot.index + 1) {
     throw new ReplicationError(
       "damaged",
-      `the log begins at ${firstIndex}, and the snapshot ends at ${snapshot.index}`,
+      `${directory} is missing entries: the snapshot ends at ${snapshot.index} and the log starts at ${firstIndex}`,
     );
   }
   const file = await snapshots.open();
   await file?.close();
   const members = file?.file.members && decodeMembers(file.file.members);
   const [first] = entries;
-  // The entry where the log was compacted to is still there, since it tells its term.
+  // Compaction retains the base entry, because its term is needed.
   const found =
     firstIndex === snapshot.index + 1
       ? new RaftLog(snapshot, entries, members)
       : first && new RaftLog({ index: firstIndex, term: first.term }, entries.slice(1), members);
   const hasOldLog = !found?.has(snapshot);
   const log = found && !hasOldLog ? found : new RaftLog(snapshot, [], members);
-  // Who votes now, the log says, if anybody ever changed it.
+  // After a membership change, the log defines the voters and the option no longer matters.
   if (hardState && !log.configured) requireVoters(hardState, owner);
   const own = hardState
     ? sinceRecovery(hardState, log)

@@ -6,8 +6,10 @@ import {
   type Persisted,
   SnapshotStore,
   storedEntry,
+  validate,
 } from "@quorate/replication/driver";
 import { type FileSystem, type Random, systemFileSystem, systemRandom } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
 import { openWal, type Wal, WalError } from "@quorate/wal";
 import { type HardState, Write } from "../core/persistence.ts";
 import type { RecoveredState } from "../core/server.ts";
@@ -21,21 +23,24 @@ import {
 import type { RaftStorage } from "./raft-storage.ts";
 import { recover, requireOwn } from "./recovered-state.ts";
 
-/** Records of the hard state's log that are kept; only the last one counts. */
+/** The hard-state log is trimmed after this many records. Only the last one counts. */
 const HARD_STATES_KEPT = 16;
 
+/** Options for `WalStorage`. */
 export interface WalStorageOptions {
-  /** Where the node's data is; made when it does not exist. */
+  /** The node's data directory. It is created if missing. */
   readonly directory: string;
+  /** The node's name. Loading fails if the directory belongs to another node. */
   readonly nodeId: string;
+  /** The initial voters. */
   readonly voters: readonly string[];
-  /** Bytes of one file of the log, by which space is given back; 512 B to 1 GiB. @default 64 MiB */
+  /** Size of one log file, the unit in which space is freed; 512 B to 1 GiB. @default 64 MiB */
   readonly segmentBytes?: number;
 }
 
 /**
- * A node's data in one directory: `log/`, whose record of index i is the entry of index i;
- * `hard-state/`, a log whose last record counts; and `snapshots/`.
+ * Stores a Raft node's data in one directory: `log/`, in which record i is entry i; `hard-state/`, a
+ * log of which only the last record counts; and `snapshots/`.
  */
 export class WalStorage implements RaftStorage {
   readonly snapshots: SnapshotStore;
@@ -47,19 +52,25 @@ export class WalStorage implements RaftStorage {
   readonly #random: Random;
   #log!: Wal;
   #hardStates!: Wal;
-  /** The last record of that log. */
+  /** The last record of the hard-state log. */
   #hardState!: HardStateRecord;
-  /** Set while a hard state is being written: entries must not be durable before it. */
+  /** Set while a hard state is being written. Entries must not become durable before it. */
   #hardStateWritten: Promise<unknown> | undefined;
-  /** The write that was asked for last. */
+  /** The most recent write. */
   #persisted: Promise<unknown> = Promise.resolve();
 
-  /** `random` draws the seeds of the log's files. */
+  /**
+   * @param random Generates the checksum seeds of the log files.
+   * @throws {ReplicationError} `invalid-option`.
+   */
   constructor(
     options: WalStorageOptions,
     fileSystem: FileSystem = systemFileSystem,
     random: Random = systemRandom,
   ) {
+    validate.argument("directory", options?.directory, is.nonEmptyString);
+    validate.argument("nodeId", options.nodeId, is.nonEmptyString);
+    validate.argument("voters", options.voters, is.arrayOf(is.nonEmptyString));
     this.#options = options;
     this.#fileSystem = fileSystem;
     this.#random = random;
@@ -75,7 +86,7 @@ export class WalStorage implements RaftStorage {
   }
 
   persist(write: Write): Promise<Persisted> {
-    // The proof of a write is one of all before it, also of entries that this one does not wait for.
+    // A proof also covers all earlier writes, including entries that this write does not wait for.
     const done = Promise.all([this.#persisted, this.#write(write)]).then(() => write.persisted());
     this.#persisted = done;
     return done;
@@ -95,9 +106,9 @@ export class WalStorage implements RaftStorage {
   }
 
   async compact(base: LogPosition): Promise<void> {
-    // What is applied may not have been handed to the log yet: a new term is written before it.
+    // Applied entries may not have reached the log yet, because a new term is written first.
     await this.#persisted;
-    // The base's own entry stays, since it tells the base's term.
+    // The base entry is retained, because its term is needed.
     if (base.index > this.#log.firstIndex) await this.#log.dropBefore(base.index);
   }
 
@@ -154,14 +165,14 @@ export class WalStorage implements RaftStorage {
     await this.#appendHardState({ ...this.#hardState, term, votedFor });
   }
 
-  /** Each record has all that the one before has, so they are issued in the order of these calls. */
+  /** Each record builds on the previous one, so records are appended in call order. */
   async #appendHardState(record: HardStateRecord): Promise<void> {
     this.#hardState = record;
     const index = await this.#hardStates.append([encodeHardState(record)]);
     if (index % HARD_STATES_KEPT === 0) await this.#hardStates.dropBefore(index);
   }
 
-  /** Issued without waiting in between: the write-ahead log keeps the order of its calls. */
+  /** The steps are issued without waiting, because the write-ahead log preserves call order. */
   async #writeEntries({ resetTo, firstIndex, entries }: Write): Promise<void> {
     const log = this.#log;
     const steps: Promise<unknown>[] = [];
@@ -174,7 +185,7 @@ export class WalStorage implements RaftStorage {
   }
 }
 
-/** What a log says of damage, as every replicated log says it; anything else as it is. */
+/** Converts a `WalError` about corruption to a `ReplicationError`. Returns other errors unchanged. */
 export function inOurTerms(error: unknown): unknown {
   const isDamage = error instanceof WalError && error.code === "damaged";
   return isDamage ? new ReplicationError("damaged", error.message, { cause: error }) : error;

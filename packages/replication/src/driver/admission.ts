@@ -1,120 +1,159 @@
-import { integerBetween, type Random } from "@quorate/runtime";
+/**
+ * Keeps a node that has lost its data from voting, because it could break promises that it no longer
+ * remembers.
+ *
+ * Each data directory has a random storage ID (a "birth" in stored and public names). A node sends
+ * its ID to the other voters, which record it permanently. A node without data participates only
+ * after enough voters have accepted its ID:
+ *
+ * - so many voters with data that every majority it could have voted in includes one of them, or
+ * - in a new cluster, a majority that includes the node itself and in which no node has data.
+ */
+import type { Random } from "@quorate/runtime";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import { ByteReader } from "../core/byte-reader.ts";
 import { ByteWriter } from "../core/byte-writer.ts";
 import { isOfLaterEra, outlived } from "../core/era.ts";
+import { randomId } from "../core/random-id.ts";
 import { ReplicationError } from "../replication-error.ts";
 
 /**
- * Whose data this is, and which data each other voter has shown: a number that is drawn when a node's
- * data is made, and lost with it.
+ * The storage IDs that a node has recorded: its own, and those of the other voters. A storage ID is
+ * a random number that is generated with a node's data and lost with it.
  */
 export interface Births {
-  /** By the nodes' names; to be asked after the storage was loaded. */
+  /**
+   * Storage IDs by node name, available after the storage is loaded. The empty name, which no node
+   * can have, maps to the cluster ID.
+   */
   readonly known: ReadonlyMap<string, number>;
-  /** Durable when it resolves. */
+  /** Records an ID. It is durable when the promise resolves. */
   note(node: string, birth: number): Promise<void>;
   /**
-   * The others know other data of this node: this one votes no more. Durable when it resolves. For an
-   * algorithm that has a use for such a node.
+   * Durably records that this node must not vote, because other nodes know it by another storage ID.
+   * Only for an algorithm in which such a node can continue without a vote.
    */
   disown?(): Promise<void>;
 }
 
-/** What an algorithm says of nodes whose data may be lost. */
+/** Describes how an algorithm distinguishes a first start from lost data. */
 export interface FirstStart<Recovered> {
+  /** The initial voters. */
   readonly voters: readonly string[];
-  /** Whether the data is that of a node which never promised anything. */
+  /** Whether the data belongs to a node that has never promised anything. */
   readonly isBlank: (recovered: Recovered) => boolean;
-  /** The term that the data is of; 0 when it has none. */
+  /** The term in the data, or 0 if it has none. */
   readonly termOf: (recovered: Recovered) => number;
   /**
-   * Whether the others are to know the birth of this data; not if another way lets its node vote again.
+   * Whether to send the storage ID to the other voters. Return false if the algorithm has its own
+   * way to give this node a vote.
    *
-   * @default always
+   * @default always true
    */
   readonly isTold?: (recovered: Recovered) => boolean;
-  /** True: it never had any. False: it had. Undefined: the other voters are asked. */
+  /** True if the node never had data, false if it did. If undefined, the other voters decide. */
   readonly bootstrap: boolean | undefined;
 }
 
-/** Noted of a node that may come back with any data, or none. */
-export const FORGOTTEN_BIRTH = 0;
-const LARGEST_BIRTH = 2 ** 52;
-/** A question is a birth, and the term that the data was of when its node started. */
-const QUESTION_BYTES = 2 * 8;
+/** Recorded for a node that may return with any data, or none. */
+export const NO_STORAGE_ID = 0;
+/** The name under which `Births` stores the cluster ID. @internal */
+export const CLUSTER_ID_KEY = "";
+
 /**
- * What a voter answers: it knows other data of the one who asks; or not, and has data itself, or none; or the
- * cluster was recovered without that data.
+ * A voter's response to a storage ID: it knows another one; it accepts it and has no data itself, or
+ * has data; or the cluster was recovered without the sender's data.
  */
-const ANSWER = { "knows-other": 0, blank: 1, "has-data": 2, outlived: 3 } as const;
+const RESPONSES = ["knows-other", "blank", "has-data", "outlived"] as const;
+type Response = (typeof RESPONSES)[number];
 
 interface Parts {
   readonly births: Births;
   readonly transport: Transport;
   readonly protocol: string;
-  /** Those that vote now, as far as this node knows. */
+  /** The current voters, as far as this node knows. */
   readonly voters: () => readonly string[];
   readonly timeoutMs: number;
   /** Whether this node has promised anything yet. */
   readonly hasData: () => boolean;
   readonly term: () => number;
-  /** Lets the node take part without a vote, once that is durable. Otherwise it is `refused`. */
+  readonly clusterId: () => number | undefined;
+  /** Lets the node continue without a vote. If undefined, a node that lost its data stops. */
   readonly withoutVote: (() => void) | undefined;
-  /** Told why the node must not take part. */
-  readonly refused: (error: unknown) => void;
+  /** Called when the node must stop. */
+  readonly failed: (error: unknown) => void;
 }
 
-/**
- * Keeps a node from voting that has lost its data: it could break promises that it no longer knows of.
- * A node tells the others the birth of its data, and they note it for good. One without data takes
- * part only when enough of them have noted its birth and none knows another:
- *
- * - of those that have data, so many that every majority which it could have voted with before has one
- *   of them, besides itself;
- * - or, in a cluster that begins, a majority, itself among them, of which nobody has any data.
- */
+/** The facts about this node's data at startup. */
+interface OwnData {
+  readonly storageId: number;
+  readonly term: number;
+  /** Whether the node is known to have its data, or never to have had any. */
+  readonly isTrusted: boolean;
+  readonly isAnnounced: boolean;
+}
+
 export class Admission {
   readonly #parts: Parts;
-  readonly #question: Uint8Array;
-  readonly #isTold: boolean;
-  readonly #answers = new Map<string, "blank" | "has-data">();
-  readonly #asking = new Set<string>();
+  readonly #own: OwnData;
+  readonly #responses = new Map<string, Response>();
+  readonly #inFlight = new Set<string>();
   readonly #unsubscribe: Unsubscribe;
-  /** The last birth that was to be noted: what is answered must be durable. */
-  #noted: Promise<void> = Promise.resolve();
-  #isOpen: boolean;
-  #isOver = false;
+  /** The latest write of a storage ID. A response must wait until it is durable. */
+  #recorded: Promise<void> = Promise.resolve();
+  #isOpen = false;
+  /** Whether enough voters with data have accepted this node's storage ID. */
+  #isConfirmed = false;
+  #isStopped = false;
   #isDisowned = false;
 
-  /** `isOpen`: the node is known to have its data, or never to have had any. */
-  constructor(parts: Parts, question: Uint8Array, isOpen: boolean, isTold: boolean) {
+  constructor(parts: Parts, own: OwnData) {
     const { transport, protocol } = parts;
     this.#parts = parts;
-    this.#question = question;
-    this.#isTold = isTold;
-    this.#isOpen = isOpen;
-    this.#unsubscribe = transport.onRequest(protocol, (from, bytes) => this.#answer(from, bytes));
-    this.#look();
+    this.#own = own;
+    this.#unsubscribe = transport.onRequest(protocol, (from, bytes) => this.#respond(from, bytes));
+    this.#evaluate();
     this.ask();
   }
 
-  /** Whether this node may take part. */
+  /** Whether this node may participate. */
   get isOpen(): boolean {
     return this.#isOpen;
   }
 
-  /** Tells those that have not noted this node's birth yet; to be called now and then. */
+  /** Sends the storage ID to the voters that have not accepted it yet. Call it periodically. */
   ask(): void {
-    if (this.#isDisowned || !this.#isTold) return;
+    if (this.#isDisowned || !this.#own.isAnnounced) return;
     for (const other of this.#others) {
-      const answer = this.#answers.get(other);
-      // What one without data says is of use only until it has some.
-      const isDone = answer === "has-data" || (answer === "blank" && this.#isOpen);
-      if (isDone || this.#asking.has(other)) continue;
-      this.#asking.add(other);
-      void this.#tell(other).finally(() => this.#asking.delete(other));
+      const response = this.#responses.get(other);
+      // A blank voter may have received data since, which matters while this node is waiting.
+      const isDone = response === "has-data" || (response === "blank" && this.#isOpen);
+      if (isDone || this.#inFlight.has(other)) continue;
+      this.#inFlight.add(other);
+      void this.#announce(other).finally(() => this.#inFlight.delete(other));
     }
+  }
+
+  explain(): string[] {
+    if (this.#isOpen) return [];
+    const { nodeId } = this.#parts.transport;
+    const witnesses = this.#votersThat("knows-other");
+    if (witnesses.length > 0) {
+      return [
+        `${nodeId} has lost its data according to ${witnesses.join(", ")}. ` +
+          "It does not vote unless the other voters confirm that it was removed and added again",
+      ];
+    }
+    const others = this.#others.filter((other) => this.#responses.get(other) !== "has-data");
+    return [
+      `${nodeId} has no data and does not vote yet: ${others.join(", ")} must say whether it had ` +
+        "data before. If this is its first start, set `bootstrap: true`",
+    ];
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#unsubscribe();
   }
 
   get #others(): readonly string[] {
@@ -122,79 +161,98 @@ export class Admission {
     return voters().filter((voter) => voter !== transport.nodeId);
   }
 
-  explain(): string[] {
-    if (this.#isOpen) return [];
-    const { nodeId } = this.#parts.transport;
-    const others = this.#others.filter((other) => this.#answers.get(other) !== "has-data");
-    return [
-      `${nodeId} has no data and does not vote yet: whether it ever had any, ` +
-        `${others.join(", ")} must say. If this is its first start, \`bootstrap: true\` says so`,
-    ];
+  #votersThat(response: Response): readonly string[] {
+    return [...this.#responses].filter(([, given]) => given === response).map(([voter]) => voter);
   }
 
-  stop(): void {
-    this.#isOver = true;
-    this.#unsubscribe();
-  }
-
-  async #tell(other: string): Promise<void> {
-    const { transport, protocol, timeoutMs } = this.#parts;
-    let answer: number | undefined;
+  async #announce(other: string): Promise<void> {
+    const { transport, protocol, timeoutMs, clusterId, births, withoutVote, failed } = this.#parts;
+    const request = new ByteWriter(3 * 8 + 1)
+      .number(this.#own.storageId)
+      .number(this.#own.term)
+      .number(clusterId() ?? 0)
+      .byte(this.#isConfirmed ? 1 : 0)
+      .finish();
+    let response: Response | undefined;
     try {
-      [answer] = await transport.request(other, protocol, this.#question, { timeoutMs });
+      const [code = -1] = await transport.request(other, protocol, request, { timeoutMs });
+      response = RESPONSES[code];
     } catch {
-      return; // it is asked again
+      return; // `ask` retries.
     }
-    if (this.#isOver) return;
-    if (answer === ANSWER["knows-other"]) return this.#disown(other);
-    if (answer === ANSWER.outlived) return this.#parts.refused(outlived(transport.nodeId, other));
-    this.#answers.set(other, answer === ANSWER.blank ? "blank" : "has-data");
-    this.#look();
+    if (this.#isStopped || response === undefined) return;
+    if (response === "outlived") return failed(outlived(transport.nodeId, other));
+    if (response === "knows-other" && births.disown && withoutVote) return this.#disown();
+    this.#responses.set(other, response);
+    this.#evaluate();
   }
 
-  async #disown(witness: string): Promise<void> {
-    const { births, transport, withoutVote, refused } = this.#parts;
-    if (!births.disown || !withoutVote) {
-      return refused(lost(transport.nodeId, `${witness} knows it with other data`));
-    }
+  async #disown(): Promise<void> {
+    const { births, withoutVote, failed } = this.#parts;
     if (this.#isDisowned) return;
     this.#isDisowned = true;
     try {
-      await births.disown();
+      await births.disown?.();
     } catch (error) {
-      return refused(error);
+      return failed(error);
     }
-    withoutVote();
+    withoutVote?.();
     this.#isOpen = true;
   }
 
-  #look(): void {
+  #evaluate(): void {
     const size = this.#others.length + 1;
     const majority = Math.floor(size / 2) + 1;
-    const answers = [...this.#answers.values()];
-    const withData = answers.filter((answer) => answer === "has-data").length;
-    const isNewCluster = withData === 0 && answers.length >= majority - 1;
-    if (isNewCluster || withData > size - majority) this.#isOpen = true;
+    const withData = this.#votersThat("has-data").length;
+    const witnesses = this.#votersThat("knows-other");
+    this.#isConfirmed ||= withData > size - majority;
+    if (this.#isConfirmed) {
+      this.#isOpen = true;
+    } else if (witnesses.length > 0) {
+      // A witness may have missed this node's removal. The node waits while the rest can overrule it.
+      this.#isOpen = false;
+      if (witnesses.length < majority - 1) return;
+      const reason = `${witnesses.join(", ")} recorded another storage ID for it`;
+      this.#parts.failed(dataLost(this.#parts.transport.nodeId, reason));
+    } else if (this.#own.isTrusted || (withData === 0 && this.#responses.size >= majority - 1)) {
+      this.#isOpen = true;
+    }
   }
 
-  async #answer(from: string, bytes: Uint8Array): Promise<Uint8Array> {
-    const { births, hasData, term: ownTerm } = this.#parts;
+  async #respond(from: string, bytes: Uint8Array): Promise<Uint8Array> {
+    const { births, hasData, voters, transport } = this.#parts;
     const reader = new ByteReader(bytes);
-    const birth = reader.number();
-    const term = reader.isAtEnd ? 0 : reader.number(); // versions before eras do not say it
-    // Not noted: its node may come back with new data.
-    if (term > 0 && isOfLaterEra(ownTerm(), term)) return Uint8Array.of(ANSWER.outlived);
-    const known = births.known.get(from) ?? FORGOTTEN_BIRTH;
-    if (known !== FORGOTTEN_BIRTH && known !== birth) return Uint8Array.of(ANSWER["knows-other"]);
-    if (known === FORGOTTEN_BIRTH) this.#noted = births.note(from, birth);
-    await this.#noted;
-    return Uint8Array.of(ANSWER[hasData() ? "has-data" : "blank"]);
+    const storageId = reader.number();
+    // Earlier releases omit the later fields.
+    const term = reader.isAtEnd ? 0 : reader.number();
+    const clusterId = reader.isAtEnd ? 0 : reader.number();
+    const isConfirmed = !reader.isAtEnd && reader.byte() === 1;
+    if (clusterId !== 0 && clusterId !== (this.#parts.clusterId() ?? clusterId)) {
+      const message = `${from} belongs to another cluster than ${transport.nodeId}`;
+      throw new ReplicationError("wrong-directory", message);
+    }
+    // This ID is not recorded, so the node can return with an empty directory.
+    if (term > 0 && isOfLaterEra(this.#parts.term(), term)) return encode("outlived");
+    const known = births.known.get(from) ?? NO_STORAGE_ID;
+    if (known !== storageId) {
+      // The promises of a node that was removed no longer count, so it may return with new data.
+      const isReplaceable = known === NO_STORAGE_ID || isConfirmed || !voters().includes(from);
+      if (!isReplaceable) return encode("knows-other");
+      this.#recorded = births.note(from, storageId);
+    }
+    await this.#recorded;
+    return encode(hasData() ? "has-data" : "blank");
   }
 }
 
+function encode(response: Response): Uint8Array {
+  return Uint8Array.of(RESPONSES.indexOf(response));
+}
+
 /**
- * Finds out what can be told without the others. What it resolves to lets the node take part, or ask;
- * undefined where the storage remembers no births, so that nobody can say what was lost.
+ * Runs the checks that need no other node, and creates the storage ID if there is none. Resolves to a
+ * function that starts the admission, or to `undefined` if the storage cannot record IDs, in which
+ * case lost data goes undetected.
  *
  * @throws {ReplicationError} `data-lost`.
  */
@@ -208,35 +266,36 @@ export async function prepareAdmission<Recovered>(
 ): Promise<(() => Admission) | undefined> {
   const { births, transport, random, term } = parts;
   const hadData = !isBlank(recovered);
-  // One that has a birth was begun on this very disk, and promised nothing yet.
+  // A blank node with a storage ID has started on this disk before, and has promised nothing yet.
   const isEmpty = !hadData && births?.known.get(transport.nodeId) === undefined;
-  const isTheirs = isTold(recovered);
-  if (isEmpty && isTheirs && bootstrap === false) {
-    throw lost(transport.nodeId, "`bootstrap` is false");
+  const isAnnounced = isTold(recovered);
+  if (isEmpty && isAnnounced && bootstrap === false) {
+    throw dataLost(transport.nodeId, "its directory is empty and `bootstrap` is false");
   }
   if (!births) return undefined;
-  const birth = await birthOf(births, transport.nodeId, random);
+  const own: OwnData = {
+    storageId: await ensureStorageId(births, transport.nodeId, random),
+    term: termOf(recovered),
+    isTrusted: hadData || bootstrap === true || !isAnnounced,
+    isAnnounced,
+  };
   const hasData = (): boolean => hadData || term() > 0;
-  const isOpen = hadData || bootstrap === true || !isTheirs;
-  const all = { ...parts, births, hasData };
-  const question = new ByteWriter(QUESTION_BYTES).number(birth).number(termOf(recovered)).finish();
-  return () => new Admission(all, question, isOpen, isTheirs);
+  return () => new Admission({ ...parts, births, hasData }, own);
 }
 
-/** That of a node's data; drawn and made durable when it has none yet. */
-async function birthOf(births: Births, nodeId: string, random: Random): Promise<number> {
+async function ensureStorageId(births: Births, nodeId: string, random: Random): Promise<number> {
   const known = births.known.get(nodeId);
   if (known !== undefined) return known;
-  const birth = integerBetween(random, 1, LARGEST_BIRTH);
-  await births.note(nodeId, birth);
-  return birth;
+  const storageId = randomId(random);
+  await births.note(nodeId, storageId);
+  return storageId;
 }
 
-/** Why a node without its data does not take part, and what to do. */
-function lost(nodeId: string, why: string): ReplicationError {
+function dataLost(nodeId: string, reason: string): ReplicationError {
   return new ReplicationError(
     "data-lost",
-    `${nodeId} has lost its data (${why}): if it voted again, acknowledged commands could be lost. ` +
-      "Give it the disk or directory that it had; the others go on while they are a majority",
+    `${nodeId} has lost its data (${reason}). If it voted again, acknowledged commands could be lost. ` +
+      "Give it the disk or directory that it had, or remove it from the cluster and add it again. " +
+      "The other voters continue as long as they are a majority",
   );
 }

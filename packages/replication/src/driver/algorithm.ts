@@ -6,38 +6,39 @@ import type { MessageCodec } from "./consensus-core.ts";
 import type { FailureDetector } from "./failure-detector.ts";
 import type { LogStorage, StoredLog } from "./log-storage.ts";
 
+/** The collaborators of a `DrivenLog`. */
 export interface DriverDependencies<S extends StateMachine, Recovered, Write, Proof> {
-  /** Names this node. The caller starts it before the node, and stops it after. */
+  /** Provides this node's name. Start it before the node, and stop it after the node. */
   readonly transport: Transport;
   readonly machine: S;
   readonly storage: LogStorage<Recovered, Write, Proof>;
   readonly clock: Clock;
   readonly random: Random;
-  /** Of this process. Without it no node is quiescent. */
+  /** The failure detector of this process. Without one, the node never becomes quiescent. */
   readonly failureDetector?: Pick<FailureDetector, "watch"> | undefined;
 }
 
-/** What an algorithm brings. */
+/** Describes a consensus algorithm to the driver. */
 export interface Algorithm<Recovered, Core, Message, Status> {
-  /** Part of the names of protocols and diagnostics channels. */
+  /** Used in the names of transport protocols and diagnostics channels. */
   readonly name: string;
   readonly codec: MessageCodec<Message>;
-  /** For an algorithm whose messages do not say which data their sender has. */
+  /** Enables the detection of lost data, for an algorithm whose messages cannot detect it. */
   readonly firstStart?: FirstStart<Recovered>;
-  /** Those that vote, as far as a core knows, which may be others than at the first start. */
+  /** Returns the current voters, which may differ from the initial ones. */
   readonly votersOf?: (core: Core) => readonly string[];
-  /** A node that has lost its data takes part without a vote. Absent: it stops with `data-lost`. */
+  /** Lets a node that lost its data continue without a vote. If absent, it stops with `data-lost`. */
   readonly withoutVote?: (core: Core) => void;
-  /** Whether followers keep the promise that a `ReadLease` rests on. */
+  /** Whether followers honor the election delay that a `ReadLease` relies on. */
   readonly hasLeases?: boolean;
-  /** What was found of the log: it may have what a state machine that keeps its own state lacks. */
+  /** Returns the stored log, which may hold entries that a durable state machine is missing. */
   readonly logOf?: (recovered: Recovered) => StoredLog;
-  /** `random` is this member's own. */
+  /** `random` is a stream for this member only. It repeats across restarts, so do not use it for IDs. */
   createCore(recovered: Recovered, random: Random): Core;
   status(core: Core, appliedIndex: number): Status;
-  /** That of a node that was not started, or has ended. */
+  /** Returns the status of a node that is not running. */
   stoppedStatus(): Status;
-  /** In words: what keeps this node from making progress. */
+  /** Returns human-readable reasons why this node cannot make progress. */
   explain(
     core: Core,
     standing: { readonly status: Status; readonly isRestoring: boolean },

@@ -1,9 +1,10 @@
 import type { Clock } from "@quorate/runtime";
+import { checkRead } from "../call-arguments.ts";
 import type { ReadOptions, ReadResult } from "../replicated-log.ts";
 import { ReplicationError } from "../replication-error.ts";
 import type { Applier } from "./applier.ts";
 import type { LinearizableReads, PendingRead } from "./linearizable-reads.ts";
-import { DEFAULT_TIMEOUT_MS, requireTimeout } from "./node-options.ts";
+import { DEFAULT_TIMEOUT_MS } from "./node-options.ts";
 
 const FAILURES = {
   stopped: () => new ReplicationError("stopped", "the node was stopped"),
@@ -17,37 +18,42 @@ interface Parts {
   readonly maxWaitingReads: number;
 }
 
-/** Runs `query` once this node is as fresh as the caller asks; see `ReplicatedLog`. */
-export function readWhenFresh<A>(
-  query: () => A,
-  { consistency = "linearizable", signal, timeoutMs = DEFAULT_TIMEOUT_MS }: ReadOptions,
+/** Implements `ReplicatedLog.read`: runs `query` once this node is as fresh as the options require. */
+export function readWhenFresh<S, A>(
+  query: (state: S) => A,
+  state: S,
+  options: ReadOptions,
   { running, clock, maxWaitingReads }: Parts,
 ): Promise<ReadResult<A>> {
   return new Promise((resolve, reject) => {
+    checkRead(query, options);
+    const { consistency = "linearizable", signal, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
     signal?.throwIfAborted();
-    requireTimeout(timeoutMs);
     const { applier, reads } = running();
-    const answer = (): void => resolve({ index: applier.last.index, value: query() });
-    if (consistency === "stale") return answer();
+    const respond = (): void => resolve({ index: applier.last.index, value: query(state) });
+    if (consistency === "stale") return respond();
     if (reads.size >= maxWaitingReads) {
-      throw new ReplicationError("unavailable", `${reads.size} reads are waiting already`);
+      throw new ReplicationError(
+        "unavailable",
+        `${reads.size} reads are already waiting (maxWaitingReads)`,
+      );
     }
-    addRead(reads, { deadlineMs: clock.now() + timeoutMs, signal, answer, reject });
+    addRead(reads, { deadlineMs: clock.now() + timeoutMs, signal, respond, reject });
   });
 }
 
-/** Whoever waits for a read. */
+/** A caller that waits for a linearizable read. */
 interface ReadCaller {
   readonly deadlineMs: number;
   readonly signal: AbortSignal | undefined;
-  /** Runs the query; what it throws goes to `reject`. */
-  readonly answer: () => void;
+  /** Runs the query. An error that it throws is passed to `reject`. */
+  readonly respond: () => void;
   readonly reject: (reason: unknown) => void;
 }
 
-/** Adds a read that is answered, failed, or given up by its signal, whatever comes first. */
+/** Queues a read until it is served, fails or is aborted. */
 function addRead(reads: LinearizableReads, caller: ReadCaller): void {
-  const { deadlineMs, signal, answer, reject } = caller;
+  const { deadlineMs, signal, respond, reject } = caller;
   const abort = (): void => {
     reads.forget(read);
     reject(signal?.reason);
@@ -57,7 +63,7 @@ function addRead(reads: LinearizableReads, caller: ReadCaller): void {
     serve: () => {
       signal?.removeEventListener("abort", abort);
       try {
-        answer();
+        respond();
       } catch (error) {
         reject(error);
       }

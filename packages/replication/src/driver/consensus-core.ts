@@ -70,9 +70,13 @@ export interface ConsensusCore<Message, Write, Proof> {
    * and `overloaded` when too much is uncommitted already. Nothing was done then.
    *
    * `timeoutMs` is how long the caller waits. A core that queues commands may replace one that has
-   * waited this long with a no-op.
+   * waited this long with a no-op, if `mayDrop` is true.
    */
-  propose(payload: Uint8Array, timeoutMs?: number): number | "overloaded" | undefined;
+  propose(
+    payload: Uint8Array,
+    timeoutMs?: number,
+    mayDrop?: boolean,
+  ): number | "overloaded" | undefined;
   /** Asks to confirm that this node leads; false when it does not. Ends in `reads` or `abandonedReads`. */
   read(id: number): boolean;
   /**

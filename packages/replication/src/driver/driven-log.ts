@@ -1,28 +1,27 @@
-import { Listeners } from "@quorate/runtime";
-import type { Unsubscribe } from "@quorate/transport";
-import { resultOf, sessionOf } from "../caller-outcome.ts";
+import { Listeners, type Random } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
+import { formatClusterId } from "../core/random-id.ts";
 import { LogClock } from "../log-clock.ts";
-import type { LogCommand } from "../log-command.ts";
 import type { Outcome } from "../outcome.ts";
 import type {
-  ForwardOptions,
+  OpenSessionOptions,
   ProposeOptions,
   ReadOptions,
   ReadResult,
   ReplicationStatus,
-  WaitOptions,
 } from "../replicated-log.ts";
-import { ReplicationError } from "../replication-error.ts";
+import { ReplicationError, validate } from "../replication-error.ts";
 import { SessionedStateMachine } from "../sessioned-state-machine.ts";
 import type { StateMachine } from "../state-machine.ts";
-import { type Admission, FORGOTTEN_BIRTH, prepareAdmission } from "./admission.ts";
+import { type Admission, CLUSTER_ID_KEY, NO_STORAGE_ID, prepareAdmission } from "./admission.ts";
 import type { Algorithm, DriverDependencies } from "./algorithm.ts";
 import { readWhenFresh } from "./caller-read.ts";
 import { type Channels, channelsOf } from "./channels.ts";
+import { memberViewOf } from "./cluster-gate.ts";
 import type { ConsensusCore, EntriesToRead, Ready, Standing } from "./consensus-core.ts";
 import { Counters } from "./counters.ts";
 import type { DrivenNode, NodeMetrics } from "./driven-node.ts";
-import { failureOf } from "./failure.ts";
+import { failureOf, warnOfFailure } from "./failure.ts";
 import { LeaderWatch } from "./leader-watch.ts";
 import { transferLeadership } from "./leadership-transfer.ts";
 import type { ValidatedNodeOptions } from "./node-options.ts";
@@ -36,8 +35,8 @@ import type { OpenSnapshot } from "./snapshot-store.ts";
 import { Ticking } from "./ticking.ts";
 
 /**
- * A member of a cluster, whatever its algorithm: a core with its callers on one side, and the state
- * machine, the disk and the network on the other.
+ * A cluster member for any consensus algorithm. It connects the algorithm's core to the callers, the
+ * state machine, the disk and the network.
  */
 export class DrivenLog<
   S extends StateMachine,
@@ -61,9 +60,10 @@ export class DrivenLog<
   readonly #lease: ReadLease | undefined;
   readonly #counters = new Counters();
   readonly #failureListeners = new Listeners<[error: ReplicationError]>();
-  readonly #subscriptions: Unsubscribe[] = [];
+  /** Generates storage, cluster and session IDs. */
+  readonly #idRandom: Random;
   #running: Running<Message, Write, Proof, Core> | undefined;
-  /** Its state machine has what its snapshot has. */
+  /** Whether the state machine has been restored from the snapshot found at startup. */
   #isRestored = false;
   #failure: ReplicationError | undefined;
   #starting: Promise<void> | undefined;
@@ -85,10 +85,18 @@ export class DrivenLog<
     this.#lease = algorithm.hasLeases
       ? new ReadLease(dependencies.clock, options.electionTimeoutMs)
       : undefined;
+    // `fork` with a fixed label would repeat the same IDs when a wiped node restarts in this process.
+    const { random, transport } = dependencies;
+    this.#idRandom = random.fork(`ids/${transport.nodeId}/${random.next()}`);
     this.#proposer = new Proposer({
       running: () => this.#serving,
-      ...{ proposals: this.#proposals, counters: this.#counters, clock: dependencies.clock },
-      maxUncommittedBytes: options.maxUncommittedBytes,
+      options,
+      machine: this.#machine,
+      proposals: this.#proposals,
+      counters: this.#counters,
+      clock: dependencies.clock,
+      logClock: this.#logClock,
+      random: this.#idRandom,
     });
   }
 
@@ -106,7 +114,7 @@ export class DrivenLog<
     return this.#ended;
   }
 
-  /** See `RaftNode`. */
+  /** Same as `ReconfigurableNode.transferLeadership`. */
   async transferLeadership(to?: string): Promise<string> {
     return transferLeadership(to, {
       engine: this.#requireRunning().engine,
@@ -126,34 +134,19 @@ export class DrivenLog<
   }
 
   propose(command: Uint8Array, options: ProposeOptions = {}): Promise<Outcome> {
-    if (command.length > this.#options.maxCommandBytes) {
-      return Promise.resolve({ kind: "rejected", reason: "too-large" });
-    }
-    const { session } = options;
-    // Whoever asks again is answered at once: else impatient callers fill the log with what is done already.
-    const result = session && this.#machine.resultOf(session);
-    const running = result && this.#serving;
-    if (running) {
-      return Promise.resolve({ kind: "committed", index: running.applier.last.index, result });
-    }
-    const timeMs = this.#logClock.now();
-    const entry: LogCommand = session
-      ? { kind: "session", timeMs, session, command }
-      : { kind: "plain", command };
-    return this.#proposer.propose(entry, options, resultOf);
+    return this.#proposer.propose(command, options);
   }
 
-  openSession(options: WaitOptions & ForwardOptions = {}): Promise<Outcome<number>> {
-    const entry: LogCommand = { kind: "open-session", timeMs: this.#logClock.now() };
-    return this.#proposer.propose(entry, options, sessionOf);
+  openSession(options: OpenSessionOptions = {}): Promise<Outcome<number>> {
+    return this.#proposer.openSession(options);
   }
 
   read<A>(query: (state: S) => A, options: ReadOptions = {}): Promise<ReadResult<A>> {
     const { clock } = this.#dependencies;
     const { maxWaitingReads } = this.#options;
     const running = () => this.#requireRunning();
-    const answer = (): A => query(this.#machine.machine);
-    return readWhenFresh(answer, options, { running, clock, maxWaitingReads });
+    const state = this.#machine.machine;
+    return readWhenFresh(query, state, options, { running, clock, maxWaitingReads });
   }
 
   get machine(): S {
@@ -162,17 +155,21 @@ export class DrivenLog<
 
   status(): Status {
     const running = this.#ended || this.#failure ? undefined : this.#running;
-    if (running) return this.#algorithm.status(running.core, running.applier.last.index);
-    return this.#algorithm.stoppedStatus();
+    if (!running) return this.#algorithm.stoppedStatus();
+    const status = this.#algorithm.status(running.core, running.applier.last.index);
+    const { id } = running.gate;
+    // A joining node learns the ID just before the term, which determines the era.
+    if (id === undefined || status.term === 0) return status;
+    return { ...status, clusterId: formatClusterId(id, status.term) };
   }
 
   explain(): string[] {
     if (this.#failure) return [`the node has stopped: ${this.#failure.message}`];
     if (!this.#running || this.#ended) return ["the node is not running"];
-    const { core, applier, admission, snapshots } = this.#running;
+    const { core, applier, admission, snapshots, gate } = this.#running;
     if (admission?.isOpen === false) return admission.explain();
     const standing = { status: this.status(), isRestoring: applier.isRestoring };
-    return [...this.#algorithm.explain(core, standing), ...snapshots.explain()];
+    return [...gate.explain(), ...this.#algorithm.explain(core, standing), ...snapshots.explain()];
   }
 
   metrics(): NodeMetrics {
@@ -184,83 +181,105 @@ export class DrivenLog<
   }
 
   onLeader(listener: (leader: string | undefined, term: number) => void): () => void {
+    validate.argument("listener", listener, is.function);
     return this.#leaderWatch.onLeader(listener);
   }
 
   onFailure(listener: (error: ReplicationError) => void): () => void {
+    validate.argument("listener", listener, is.function);
     return this.#failureListeners.add(listener);
   }
 
-  /** See `RaftNode`. */
+  /** Same as `RaftNode.admitWithoutData`. */
   async admitWithoutData(node: string): Promise<void> {
+    validate.argument("node", node, is.nonEmptyString);
     this.#requireRunning();
-    await this.#dependencies.storage.births?.note(node, FORGOTTEN_BIRTH);
+    await this.#dependencies.storage.births?.note(node, NO_STORAGE_ID);
   }
 
-  /** For what an algorithm offers besides; undefined, and nothing done, when the node does not run. */
+  /** Passes an input to the core. Does nothing and returns `undefined` if the node is not running. */
   protected input<T>(give: (core: Core) => T): T | undefined {
     const running = this.#ended || this.#failure ? undefined : this.#running;
     return running?.engine.input(() => give(running.core));
   }
 
-  /** Called after all that `ready` asked for was begun. */
+  /** Called after each round of the core's output has been dispatched. */
   protected carriedOut(_core: Core): void {}
 
-  /** Called when the node answers nothing any more. */
+  /** Called when the node stops serving requests. */
   protected ended(): void {}
 
+  /** Called when `peer` turns out to belong to another cluster. */
+  protected foundForeign(_peer: string): void {}
+
   async #start(): Promise<void> {
-    const { storage, transport, random } = this.#dependencies;
+    const { storage } = this.#dependencies;
     this.#requireWanted();
-    /** Open until it is given to the state machine. */
-    let lacking: OpenSnapshot | undefined;
+    /** Stays open until it is passed to the state machine. */
+    let toRestore: OpenSnapshot | undefined;
     try {
       const recovered = await storage.load();
-      const { name, firstStart, withoutVote, logOf, votersOf } = this.#algorithm;
-      lacking = await prepareRestore(storage.snapshots, this.#machine, logOf?.(recovered));
-      const { group } = this.#options;
-      const member = group === undefined ? transport.nodeId : `${group}/${transport.nodeId}`;
-      const own = random.fork(`${name}/${member}`);
-      const admit =
-        firstStart &&
-        (await prepareAdmission(firstStart, recovered, {
-          ...{ births: storage.births, transport, protocol: this.#protocols.birth },
-          voters: () => (this.#running && votersOf?.(this.#running.core)) ?? firstStart.voters,
-          random: own.fork("birth"),
-          timeoutMs: this.#options.electionTimeoutMs,
-          term: () => this.#running?.core.server.term ?? 0,
-          withoutVote: withoutVote && (() => this.input(withoutVote)),
-          refused: (error) => this.#fail("storage-failed", error),
-        }));
+      const storedLog = this.#algorithm.logOf?.(recovered);
+      toRestore = await prepareRestore(storage.snapshots, this.#machine, storedLog);
+      const startAdmission = await this.#prepareAdmission(recovered);
       this.#requireWanted();
-      this.#running = this.#assemble(this.#algorithm.createCore(recovered, own), admit);
-      this.#takePart(this.#running);
-      // It votes and keeps entries meanwhile: after all nodes were down, each group waits for one state only.
-      const snapshot = lacking;
-      lacking = undefined;
+      this.#running = this.#assemble(recovered, startAdmission);
+      this.#startTicking(this.#running);
+      // The node votes and stores entries during the restore. After a full outage, a group then
+      // waits only for its leader's restore.
+      const snapshot = toRestore;
+      toRestore = undefined;
       if (snapshot) await this.#running.snapshots.restoreFirst(snapshot);
       this.#requireWanted();
       this.#isRestored = true;
     } catch (error) {
-      await lacking?.close();
+      await toRestore?.close();
       await (this.#running ? (this.#ended ??= this.#end()) : storage.close()).catch(() => {});
       throw error;
     }
   }
 
-  #takePart(running: Running<Message, Write, Proof, Core>): void {
-    this.#listen(running);
+  async #prepareAdmission(recovered: Recovered): Promise<(() => Admission) | undefined> {
+    const { firstStart, withoutVote, votersOf } = this.#algorithm;
+    if (!firstStart) return undefined;
+    const { storage, transport } = this.#dependencies;
+    const storedId = this.#storedClusterId(recovered);
+    return prepareAdmission(firstStart, recovered, {
+      births: storage.births,
+      transport,
+      protocol: this.#protocols.birth,
+      voters: () => (this.#running && votersOf?.(this.#running.core)) ?? firstStart.voters,
+      random: this.#idRandom,
+      timeoutMs: this.#options.electionTimeoutMs,
+      term: () => this.#running?.core.server.term ?? 0,
+      clusterId: () => this.#running?.gate.id ?? storedId,
+      withoutVote: withoutVote && (() => this.input(withoutVote)),
+      failed: (error) => this.#fail("storage-failed", error),
+    });
+  }
+
+  /** A blank node is not bound to the cluster that contacted it before. */
+  #storedClusterId(recovered: Recovered): number | undefined {
+    if (this.#algorithm.firstStart?.isBlank(recovered)) return undefined;
+    return this.#dependencies.storage.births?.known.get(CLUSTER_ID_KEY) ?? this.#machine.clusterId;
+  }
+
+  #startTicking(running: Running<Message, Write, Proof, Core>): void {
     this.#hurryFirstElection(running);
-    const { heartbeatMs } = this.#options;
     const { clock, failureDetector } = this.#dependencies;
-    const waiting = { ...running, proposals: this.#proposals };
-    this.#ticking = new Ticking({ ...waiting, clock, failureDetector, heartbeatMs });
+    this.#ticking = new Ticking({
+      ...running,
+      proposals: this.#proposals,
+      clock,
+      failureDetector,
+      heartbeatMs: this.#options.heartbeatMs,
+    });
   }
 
   /**
-   * Of the time in which a leader would be heard of, only the random part is waited for (as etcd's
-   * `--initial-election-tick-advance`): after all nodes were down nobody leads. Where somebody does, the others
-   * refuse. The only voter does not wait at all. Not with leases, which rest on that time.
+   * Skips the fixed part of the first election timeout, like etcd's `--initial-election-tick-advance`,
+   * because there is no leader after a full outage. If there is one, the other nodes reject the
+   * campaign. A sole voter does not wait at all. Read leases rely on the full timeout.
    */
   #hurryFirstElection({ engine, admission }: Running<Message, Write, Proof, Core>): void {
     if (this.#lease || admission?.isOpen === false) return;
@@ -270,38 +289,43 @@ export class DrivenLog<
 
   #requireWanted(): void {
     if (this.#failure) throw this.#failure;
-    if (this.#ended) throw new ReplicationError("stopped", "the node was stopped before it ran");
+    if (this.#ended) throw new ReplicationError("stopped", "the node was stopped while starting");
   }
 
   #assemble(
-    core: Core,
-    admit: (() => Admission) | undefined,
+    recovered: Recovered,
+    startAdmission: (() => Admission) | undefined,
   ): Running<Message, Write, Proof, Core> {
-    return assemble(core, {
-      ...{ options: this.#options, dependencies: this.#dependencies, protocols: this.#protocols },
-      ...{ machine: this.#machine, proposals: this.#proposals, counters: this.#counters },
-      ...{ codec: this.#algorithm.codec, lease: this.#lease, log: this, admit },
+    const { random, transport } = this.#dependencies;
+    const { group } = this.#options;
+    const member = group === undefined ? transport.nodeId : `${group}/${transport.nodeId}`;
+    const coreRandom = random.fork(`${this.#algorithm.name}/${member}`);
+    return assemble(this.#algorithm.createCore(recovered, coreRandom), {
+      options: this.#options,
+      dependencies: this.#dependencies,
+      random: this.#idRandom,
+      protocols: this.#protocols,
+      codec: this.#algorithm.codec,
+      machine: this.#machine,
+      proposals: this.#proposals,
+      counters: this.#counters,
+      lease: this.#lease,
+      clusterId: this.#storedClusterId(recovered),
+      view: () => memberViewOf(this.status()),
+      log: this,
+      startAdmission,
       ready: (ready) => this.#carryOut(ready),
       failed: (code, cause) => this.#fail(code, cause),
-      tell: (kind, index) => this.#publish("snapshot", { kind, index }),
+      foundForeign: (peer) => this.foundForeign(peer),
+      onSnapshot: (kind, index) => this.#publish("snapshot", { kind, index }),
     });
   }
 
-  #listen({ engine, admission }: Running<Message, Write, Proof, Core>): void {
-    const { transport } = this.#dependencies;
-    this.#subscriptions.push(
-      transport.onMessage(this.#protocols.message, (from, bytes) => {
-        if (admission?.isOpen === false) return;
-        const message = this.#algorithm.codec.decode(bytes);
-        if (message) engine.input((core) => core.receive(from, message));
-        else this.#counters.messagesRefused++;
-      }),
-    );
-  }
-
   #carryOut(ready: Ready<Message, Write>): void {
-    const { engine, applier, readIndexes, snapshots } = this.#running!;
+    const { engine, applier, readIndexes, snapshots, upgrade } = this.#running!;
     const { server } = engine.core;
+    // This comes first, so that the cluster ID precedes anything that a leader listener proposes.
+    upgrade.update();
     if (this.#leaderWatch.look(server.leader, server.term)) this.#leaderChanged(server);
     readIndexes.settle(ready);
     this.carriedOut(this.#running!.core);
@@ -328,11 +352,11 @@ export class DrivenLog<
     this.#counters.leaderChanges++;
     this.#publish("leader", { leader, term });
     if (leader === id) this.#logClock.resumeFrom(this.#machine.timeMs);
-    // Entries of an earlier lead may still be committed; nobody here will hear of it.
+    // The next leader may still commit these entries, so their outcomes are unknown.
     this.#proposals.settleAll("leadership-lost");
   }
 
-  /** What callers may ask. */
+  /** The running node, once it can serve requests. */
   get #serving(): Running<Message, Write, Proof, Core> | undefined {
     return this.#ended || this.#failure || !this.#isRestored ? undefined : this.#running;
   }
@@ -343,12 +367,14 @@ export class DrivenLog<
     throw new ReplicationError("stopped", "the node is not running", { cause: this.#failure });
   }
 
-  /** The node must not go on: it answers nothing more, and tells whoever started it. */
+  /** Stops the node permanently and notifies the failure listeners. */
   #fail(code: "storage-failed" | "invariant-broken", cause: unknown): void {
     if (this.#failure || this.#ended) return;
     this.#failure = failureOf(code, cause);
     this.#publish("failure", { error: this.#failure });
     this.#ended = this.#end().catch(() => {});
+    const { nodeId } = this.#dependencies.transport;
+    if (this.#failureListeners.size === 0) warnOfFailure(nodeId, this.#failure);
     this.#failureListeners.emit(this.#failure);
   }
 
@@ -360,12 +386,13 @@ export class DrivenLog<
   async #end(): Promise<void> {
     this.#ticking?.stop();
     this.#ticking = undefined;
-    for (const unsubscribe of this.#subscriptions) unsubscribe();
+    this.#running?.gate.stop();
+    this.#running?.upgrade.stop();
     this.#leaderWatch.look(undefined, 0);
     this.#proposals.settleAll("stopped");
     this.ended();
     const running = this.#running;
-    // A start that is under way gives up, and closes what it has opened.
+    // A start in progress aborts, and closes the files it has opened.
     if (!running) return this.#starting?.catch(() => {});
     running.admission?.stop();
     running.applier.stop();

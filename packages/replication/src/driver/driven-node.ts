@@ -2,54 +2,61 @@ import type { ReplicatedLog, ReplicationStatus } from "../replicated-log.ts";
 import type { ReplicationError } from "../replication-error.ts";
 import type { StateMachine } from "../state-machine.ts";
 
-/** One member of a cluster that replicates a log. `Status` is what its algorithm says of itself. */
+/** A member of a cluster that replicates a log. `Status` is the algorithm's status type. */
 export interface DrivenNode<
   S extends StateMachine = StateMachine,
   Status extends ReplicationStatus = ReplicationStatus,
 >
   extends ReplicatedLog<S>, AsyncDisposable {
   /**
-   * Reads its disk and joins its cluster. While it restores its state from a snapshot, it votes and keeps
-   * entries, and answers nobody. Resolves when that is over, which does not wait for a leader or for what came
-   * after the snapshot.
+   * Loads the node's data and joins the cluster. Resolves once the state machine has been restored from
+   * the latest snapshot, without waiting for a leader or for later entries. During the restore the node
+   * votes and stores entries, but serves no requests.
    *
-   * @throws {ReplicationError} `damaged`, `wrong-directory`, `data-lost`; `stopped` when `stop` comes
-   * before it is over.
+   * @throws {ReplicationError} `damaged`, `wrong-directory` or `data-lost`; `stopped` if `stop` is called
+   * first.
    */
   start(): Promise<void>;
   /**
-   * Leaves the cluster and closes its files. A leader may tell another voter to take its place at once. What
-   * is under way ends as `unknown` with `stopped`. Resolves when nothing is written any more. A second call
-   * has no effect; there is no second start.
+   * Stops the node and closes its files. It remains a member of the cluster. A leader asks another voter
+   * to take over immediately. Proposals in flight finish as `unknown` with the reason `stopped`. Resolves
+   * when no more writes can happen. Further calls have no effect, and the node cannot be started again.
    */
   stop(): Promise<void>;
-  /** Told once if the node had to stop by itself: a write failed, an invariant broke, its data is lost. */
+  /**
+   * Subscribes to the error that stops this node, for example a failed write, a broken invariant or lost
+   * data. The listener is called at most once. Without a listener, the node emits a process warning.
+   */
   onFailure(listener: (error: ReplicationError) => void): () => void;
   /**
-   * Takes a snapshot now, so that a restart replays none of the entries applied so far. Resolves
-   * when the snapshot is on disk.
+   * Takes a snapshot now, so that a restart replays none of the entries applied so far. Resolves when
+   * the snapshot is on disk. Writes nothing if no entry was applied since the last snapshot.
    *
-   * @throws {ReplicationError} `stopped`, or `storage-failed` if the snapshot cannot be written.
+   * @throws {ReplicationError} `stopped`, `storage-failed` or `state-machine-failed`.
    */
   takeSnapshot(): Promise<void>;
   status(): Status;
-  /** Counters since the start, and gauges. */
+  /** Returns this node's counters and gauges. */
   metrics(): NodeMetrics;
 }
 
+/** Counters since the node started, and the two `waiting` gauges. */
 export interface NodeMetrics {
+  /** Proposals that this node appended to the log as leader. */
   readonly proposals: number;
+  /** Entries that this node has seen committed. */
   readonly committed: number;
+  /** Read index requests. Concurrent linearizable reads share one. */
   readonly reads: number;
   readonly leaderChanges: number;
   readonly snapshotsTaken: number;
   readonly snapshotsSent: number;
-  /** Those of them that went on where an earlier transfer had ended. */
+  /** Sent snapshots that resumed an interrupted transfer. */
   readonly snapshotsResumed: number;
   readonly snapshotsReceived: number;
-  /** Messages that the transport's queue had no room for; the core sends them again when it must. */
+  /** Messages that the transport could not queue. The core resends them if necessary. */
   readonly messagesDropped: number;
-  /** Messages that no version of this program sends. */
+  /** Received messages that could not be decoded. */
   readonly messagesRefused: number;
   readonly waitingProposals: number;
   readonly waitingReads: number;

@@ -3,14 +3,33 @@ import { type Transport, TransportError, type Unsubscribe } from "@quorate/trans
 import { ByteReader } from "../core/byte-reader.ts";
 import { ByteWriter } from "../core/byte-writer.ts";
 import { decodeLogCommand, encodeLogCommand, type LogCommand } from "../log-command.ts";
-import type { Outcome, RejectedOutcome, UnknownOutcome } from "../outcome.ts";
-import type { ReplicatedLog, WaitOptions } from "../replicated-log.ts";
+import type { Outcome, RejectedOutcome, RejectionReason, UnknownReason } from "../outcome.ts";
+import type { ReplicatedLog } from "../replicated-log.ts";
+import { ReplicationError } from "../replication-error.ts";
 import { rejected } from "./proposals.ts";
 
-/** With these, the other node may have proposed it. */
-const UNKNOWN = new Set(["timeout", "connection-lost", "stopped", "remote-error"]);
+/** After these transport errors, the leader may have proposed the command. */
+const AMBIGUOUS_ERRORS = new Set(["timeout", "connection-lost", "stopped", "remote-error"]);
+const REJECTION_REASONS: readonly RejectionReason[] = [
+  "not-leader",
+  "overloaded",
+  "too-large",
+  "superseded",
+  "stopped",
+  "session-expired",
+];
+const UNKNOWN_REASONS: readonly UnknownReason[] = [
+  "timeout",
+  "aborted",
+  "leadership-lost",
+  "snapshot",
+  "stopped",
+  "connection-lost",
+];
+/** The outcome when a response cannot be decoded. It proves nothing about the command. */
+const NO_RESPONSE: Outcome<never> = { kind: "unknown", reason: "connection-lost" };
 
-/** What is asked of the leader: a command with its session, or a session. Its clock stamps it. */
+/** The outcome of a forwarded command or of a forwarded `openSession`. */
 type Forwarded = Outcome<Uint8Array | number>;
 
 interface Parts {
@@ -18,45 +37,52 @@ interface Parts {
   readonly protocol: string;
   readonly clock: Clock;
   readonly heartbeatMs: number;
-  /** This node's own log, which answers for others as far as it leads. */
+  /** This node's log, which serves the requests of other nodes while it is the leader. */
   readonly log: Pick<ReplicatedLog, "propose" | "openSession">;
+  /** Whether a peer is known to belong to this cluster. */
+  readonly trusts: (peer: string) => boolean;
+  /** Whether this node is transferring its leadership. */
+  readonly isTransferring: () => boolean;
 }
 
-/** Hands proposals on to the leader, and takes those of the other nodes. */
+/** Forwards proposals to the leader, and serves the proposals that other nodes forward. */
 export class Forwarding {
   readonly #parts: Parts;
   readonly #unsubscribe: Unsubscribe;
 
   constructor(parts: Parts) {
     this.#parts = parts;
-    this.#unsubscribe = parts.transport.onRequest(parts.protocol, (_from, bytes) =>
-      this.#answer(bytes),
+    this.#unsubscribe = parts.transport.onRequest(parts.protocol, async (from, bytes) =>
+      encodeOutcome(this.#retryableDuringTransfer(await this.#serve(from, bytes))),
     );
   }
 
   /**
-   * Proposes by `own`, and where another node leads, there. What was surely not done because nobody leads
-   * yet is tried again until the time is over.
+   * Proposes locally, and forwards the command if another node is the leader. While no leader accepts
+   * it, which proves that it is not in the log, retries every heartbeat until the timeout.
    */
   async propose<R extends Uint8Array | number>(
     command: LogCommand,
-    { signal, timeoutMs }: WaitOptions & { readonly timeoutMs: number },
-    own: (timeoutMs: number) => Promise<Outcome<R>>,
+    timeoutMs: number,
+    signal: AbortSignal | undefined,
+    proposeLocally: (timeoutMs: number) => Promise<Outcome<R>>,
   ): Promise<Outcome<R>> {
     const { clock, transport, heartbeatMs } = this.#parts;
     const deadlineMs = clock.now() + timeoutMs;
     for (;;) {
-      let outcome = await own(Math.max(1, deadlineMs - clock.now()));
+      const local = await proposeLocally(Math.max(1, deadlineMs - clock.now()));
+      let outcome = this.#retryableDuringTransfer(local);
       const leftMs = deadlineMs - clock.now();
-      if (!isNotLed(outcome) || leftMs <= 0) return outcome;
+      if (!isNotLeader(outcome) || leftMs <= 0) return outcome;
       const { leader } = outcome;
       if (leader !== undefined && leader !== transport.nodeId) {
-        outcome = (await this.#ask(leader, command, leftMs, signal)) as Outcome<R>;
-        if (!isNotLed(outcome)) return outcome;
+        // `decodeOutcome` has checked that the result's type matches the command.
+        outcome = (await this.#forward(leader, command, leftMs, signal)) as Outcome<R>;
+        if (!isNotLeader(outcome)) return outcome;
       }
       if (clock.now() + heartbeatMs >= deadlineMs) return outcome;
       await pause(clock, heartbeatMs, [signal]);
-      if (signal?.aborted) return outcome; // nothing was done
+      if (signal?.aborted) return outcome;
     }
   }
 
@@ -64,7 +90,13 @@ export class Forwarding {
     this.#unsubscribe();
   }
 
-  async #ask(
+  /** A leader takes no proposals during a transfer. `not-leader` makes every release retry. */
+  #retryableDuringTransfer<R>(outcome: Outcome<R>): Outcome<R> {
+    const isOverloaded = outcome.kind === "rejected" && outcome.reason === "overloaded";
+    return isOverloaded && this.#parts.isTransferring() ? rejected("not-leader") : outcome;
+  }
+
+  async #forward(
     leader: string,
     command: LogCommand,
     timeoutMs: number,
@@ -75,33 +107,43 @@ export class Forwarding {
     const request = new ByteWriter(8 + entry.length).number(timeoutMs).raw(entry).finish();
     const options = signal ? { timeoutMs, signal } : { timeoutMs };
     try {
-      return decodeOutcome(await transport.request(leader, protocol, request, options));
+      const response = await transport.request(leader, protocol, request, options);
+      return decodeOutcome(response, command.kind === "open-session");
     } catch (error) {
       if (signal?.aborted) return { kind: "unknown", reason: "aborted" };
       if (!(error instanceof TransportError)) throw error;
-      if (!UNKNOWN.has(error.code)) return rejected("not-leader");
-      const reason = error.code === "timeout" ? "timeout" : "connection-lost";
-      return { kind: "unknown", reason };
+      if (!AMBIGUOUS_ERRORS.has(error.code)) return rejected("not-leader");
+      return error.code === "timeout" ? { kind: "unknown", reason: "timeout" } : NO_RESPONSE;
     }
   }
 
-  async #answer(bytes: Uint8Array): Promise<Uint8Array> {
-    const { log } = this.#parts;
+  /** The log validates the decoded arguments, and stamps the entry with its own time. */
+  async #serve(from: string, bytes: Uint8Array): Promise<Forwarded> {
+    const { log, trusts } = this.#parts;
+    if (!trusts(from)) return rejected("not-leader");
     const reader = new ByteReader(bytes);
-    const options = { timeoutMs: reader.float() };
-    const asked = decodeLogCommand(reader.rest());
-    if (asked.kind === "open-session") return encodeOutcome(await log.openSession(options));
-    const { command } = asked;
-    const inSession = asked.kind === "session" ? { ...options, session: asked.session } : options;
-    return encodeOutcome(await log.propose(command, inSession));
+    const timeoutMs = reader.float();
+    const request = decodeLogCommand(reader.rest());
+    switch (request.kind) {
+      case "plain":
+        return log.propose(request.command, { timeoutMs });
+      case "session":
+        return log.propose(request.command, { timeoutMs, session: request.session });
+      case "open-session": {
+        const { nonce } = request;
+        return log.openSession(nonce === undefined ? { timeoutMs } : { timeoutMs, nonce });
+      }
+      case "identify":
+        throw new ReplicationError("invalid-option", "a cluster ID cannot be forwarded");
+    }
   }
 }
 
-function isNotLed(outcome: Outcome<unknown>): outcome is RejectedOutcome {
+function isNotLeader(outcome: Outcome<unknown>): outcome is RejectedOutcome {
   return outcome.kind === "rejected" && outcome.reason === "not-leader";
 }
 
-/** What is not the result, as JSON, then the result. */
+/** Encodes the outcome as JSON. A result that is bytes follows the JSON. */
 function encodeOutcome(outcome: Forwarded): Uint8Array {
   if (outcome.kind !== "committed" || typeof outcome.result === "number") {
     return new ByteWriter(64).text(JSON.stringify(outcome)).finish();
@@ -110,12 +152,28 @@ function encodeOutcome(outcome: Forwarded): Uint8Array {
   return new ByteWriter(64 + result.length).text(JSON.stringify(head)).raw(result).finish();
 }
 
-function decodeOutcome(bytes: Uint8Array): Forwarded {
+function decodeOutcome(bytes: Uint8Array, isSessionId: boolean): Forwarded {
   const reader = new ByteReader(bytes);
-  const head = JSON.parse(reader.text()) as
-    | RejectedOutcome
-    | UnknownOutcome
-    | { readonly kind: "committed"; readonly index: number; readonly result?: number };
-  if (head.kind !== "committed") return head;
-  return { ...head, result: head.result ?? reader.rest() };
+  let head: Record<string, unknown>;
+  try {
+    head = { ...(JSON.parse(reader.text()) as object) };
+  } catch {
+    return NO_RESPONSE;
+  }
+  const { kind, index, result, leader } = head;
+  if (kind === "committed" && isPositiveInteger(index)) {
+    if (isSessionId && isPositiveInteger(result)) return { kind, index, result };
+    if (!isSessionId && result === undefined) return { kind, index, result: reader.rest() };
+  } else if (kind === "rejected") {
+    const reason = REJECTION_REASONS.find((known) => known === head["reason"]);
+    if (reason) return rejected(reason, typeof leader === "string" ? leader : undefined);
+  } else if (kind === "unknown") {
+    const reason = UNKNOWN_REASONS.find((known) => known === head["reason"]);
+    if (reason) return { kind, reason };
+  }
+  return NO_RESPONSE;
+}
+
+function isPositiveInteger(value: unknown): value is number {
+  return Number.isSafeInteger(value) && (value as number) >= 1;
 }

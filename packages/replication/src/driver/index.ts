@@ -29,7 +29,7 @@ export { eraOf, isOfLaterEra, nextEra, outlived } from "../core/era.ts";
 export { Handover, type Heir, type Successor } from "../core/handover.ts";
 export { baseBehind, type CatchUpBytes, type FlowLimits, Progress } from "../core/progress.ts";
 export { ReadRounds } from "../core/read-rounds.ts";
-export type { Births, FirstStart } from "./admission.ts";
+export { type Births, CLUSTER_ID_KEY, type FirstStart } from "./admission.ts";
 export type { Algorithm, DriverDependencies } from "./algorithm.ts";
 export type {
   ConfirmedRead,
@@ -87,5 +87,6 @@ export {
 export { FailureDetector } from "./failure-detector.ts";
 export { SnapshotStore } from "./snapshot-store.ts";
 export { startTicking } from "./start-ticking.ts";
+export { BIRTHS_RULE, parseStoredRecord } from "./stored-record.ts";
 export { trySend } from "./try-send.ts";
 export { invariant, validate } from "../replication-error.ts";

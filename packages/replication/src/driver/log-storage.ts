@@ -3,16 +3,16 @@ import type { Births } from "./admission.ts";
 import type { NodeOptions } from "./node-options.ts";
 import type { SnapshotStore } from "./snapshot-store.ts";
 
-/** The entries that a node has, after `base`. */
+/** The entries that a node has stored after `base`. */
 export interface StoredLog {
   readonly base: LogPosition;
   readonly lastIndex: number;
-  /** The entries `from` to `to`, both included; all that there are of them. */
+  /** Returns the available entries from `from` to `to`, inclusive. */
   slice(from: number, to: number): readonly Entry[];
 }
 
 /**
- * The option's value or default, where applied entries may leave the memory since they can be read again.
+ * Returns the effective `maxLogBytesInMemory`. It is unlimited if the storage cannot read entries back.
  *
  * @internal
  */
@@ -23,31 +23,37 @@ export function bytesInMemory(
   return storage.read ? maxLogBytesInMemory : Number.POSITIVE_INFINITY;
 }
 
-/** Where a node keeps what must survive a crash: `Recovered` is what it finds, `Proof` that of a write. */
+/**
+ * A node's durable storage. `Recovered` is the state that `load` finds, and `Proof` confirms that a
+ * `Write` is durable.
+ */
 export interface LogStorage<Recovered, Write, Proof> {
   readonly snapshots: SnapshotStore;
-  /** Without it, a node that has lost its data is not noticed, unless its algorithm does. */
+  /**
+   * Stores the storage IDs and the cluster ID. Without it, the driver cannot detect lost data, and the
+   * node learns its cluster ID again after each restart.
+   */
   readonly births?: Births;
-  /** Reads what is there; to be called once, before anything else. */
+  /** Reads the stored state. Must be called once, before any other method. */
   load(): Promise<Recovered>;
   /**
-   * Makes a write durable and resolves to the proof of it. Calls take effect in their order, also when
-   * they do not wait for each other.
+   * Makes a write durable and resolves to its proof. Writes take effect in call order, even when they
+   * overlap.
    *
-   * A rejection is final: the node stops and never writes here again.
+   * A rejection is final: the node stops and never writes again.
    */
   persist(write: Write): Promise<Proof>;
   /**
-   * About how many bytes a write takes on disk. By it, a leader whose disk is slower than its followers'
-   * takes no proposals while more than `maxUncommittedBytes` wait for it.
+   * Estimates the size of a write on disk. A leader whose disk is slower than its followers' rejects
+   * proposals while more than `maxUncommittedBytes` are waiting to be written.
    */
   bytesOf?(write: Write): number;
   /**
-   * Durable entries, both ends included; none when they were compacted meanwhile. Without it, the whole
-   * log since the last snapshot stays in memory.
+   * Reads the durable entries from `first` to `last`, inclusive, or none if they have been compacted.
+   * Without this method, the whole log since the last snapshot stays in memory.
    */
   read?(first: number, last: number): Promise<readonly Entry[]>;
-  /** What stands before `base` will not be asked for again. */
+  /** Allows the entries before `base` to be deleted. */
   compact(base: LogPosition): Promise<void>;
   close(): Promise<void>;
 }

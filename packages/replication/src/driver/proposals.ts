@@ -2,42 +2,44 @@ import type { Outcome, RejectedOutcome, RejectionReason, UnknownReason } from ".
 import type { SessionCommand } from "../session.ts";
 import type { Applied } from "../sessioned-state-machine.ts";
 
+/** Identifies a request that can be retried safely: a session's command, or the nonce of an open. */
+export type RetryKey = SessionCommand | number;
+
 interface Proposal {
   readonly term: number;
-  /** Whose command it is, and which, if that can be asked for again. */
-  readonly session?: SessionCommand | undefined;
+  readonly key?: RetryKey | undefined;
   readonly deadlineMs: number;
   readonly settle: (outcome: ProposalOutcome) => void;
 }
 
-/** How a proposal ended: what the log says, before it is put in the caller's terms. */
+/** The outcome of a log entry, before it is converted to the caller's result type. */
 export type ProposalOutcome = Outcome<Applied>;
 
-/** Those who wait for an entry of this node's to be applied, by its index. */
+/** Tracks the callers that wait for entries this node proposed, by log index. */
 export class Proposals {
   readonly #waiting = new Map<number, Proposal>();
-  /** Commands that stand in the log, are not applied yet, and whose callers gave up: by name, and by index. */
-  readonly #unheard = new Map<string, number>();
-  readonly #unheardAt = new Map<number, string>();
+  /** Entries that are not applied yet and whose callers stopped waiting, by key and by index. */
+  readonly #abandoned = new Map<string, number>();
+  readonly #abandonedAt = new Map<number, string>();
+  #appliedIndex = 0;
 
   get size(): number {
     return this.#waiting.size;
   }
 
   /**
-   * Where a command stands that its caller gave up, and asks for again: it need not stand there twice. Else those
-   * who ask again sooner than a slow leader answers would fill the log, and nobody would be answered.
+   * Returns the index of an abandoned attempt of the same request, so that the retry can wait for
+   * that entry. Otherwise clients that retry faster than a slow leader commits would fill the log
+   * with duplicates, and none would get a result.
    */
-  placeOf(session: SessionCommand): number | undefined {
-    const name = nameOf(session);
-    const index = this.#unheard.get(name);
-    if (index === undefined) return undefined;
-    this.#unheard.delete(name);
-    this.#unheardAt.delete(index);
+  reclaim(key: RetryKey): number | undefined {
+    if (this.#abandoned.size === 0) return undefined;
+    const index = this.#abandoned.get(nameOf(key));
+    if (index !== undefined) this.#forget(index);
     return index;
   }
 
-  /** `signal` gives up waiting. */
+  /** Registers a caller for the entry at `index`. `signal` ends the wait. */
   add(index: number, proposal: Proposal, signal?: AbortSignal): void {
     if (!signal) return void this.#waiting.set(index, proposal);
     const { term, settle } = proposal;
@@ -50,74 +52,81 @@ export class Proposals {
     this.#waiting.set(index, { ...proposal, settle: settleOnce });
   }
 
-  /** The entry at `index` is applied. One of another term took the place of what was proposed. */
+  /** Reports that the command at `index` was applied. A different term means it is another command. */
   applied(index: number, term: number, applied: Applied): void {
-    if (this.#unheardAt.size > 0) this.#forget(index);
-    const proposal = this.#take(index);
+    if (this.#abandonedAt.size > 0) this.#forget(index);
+    const proposal = this.#waiting.get(index);
     if (!proposal) return;
+    this.#waiting.delete(index);
     if (proposal.term === term) proposal.settle({ kind: "committed", index, result: applied });
-    else proposal.settle({ kind: "rejected", reason: "superseded" });
+    else proposal.settle(rejected("superseded"));
   }
 
-  /** A snapshot passed over these places: nobody can say any more what stands there. */
+  /** Reports that all entries up to `index` were applied, including those that are not commands. */
+  appliedUpTo(index: number): void {
+    this.#appliedIndex = index;
+  }
+
+  /** Reports that a snapshot replaced the entries up to `upTo`, so their outcomes are unknown. */
   passedBySnapshot(upTo: number): void {
-    for (const index of [...this.#unheardAt.keys()]) if (index <= upTo) this.#forget(index);
+    for (const index of [...this.#abandonedAt.keys()]) if (index <= upTo) this.#forget(index);
     this.#settleWhere((index) => index <= upTo, "snapshot");
   }
 
+  /** Settles the proposals that have timed out, or whose entry was replaced with a no-op. */
   expire(nowMs: number): void {
-    this.#settleWhere((_, { deadlineMs }) => deadlineMs <= nowMs, "timeout");
+    for (const [index, proposal] of this.#waiting) {
+      const isReplaced = index <= this.#appliedIndex;
+      if (!isReplaced && proposal.deadlineMs > nowMs) continue;
+      this.#waiting.delete(index);
+      if (isReplaced) proposal.settle(rejected("superseded"));
+      else this.#abandon(index, proposal, "timeout");
+    }
   }
 
   settleAll(reason: "leadership-lost" | "stopped"): void {
     this.#settleWhere(() => true, reason);
-    this.#unheard.clear();
-    this.#unheardAt.clear();
+    this.#abandoned.clear();
+    this.#abandonedAt.clear();
   }
 
-  /** The caller of what was proposed at `index` in `term` waits no longer. */
   #abort(index: number, term: number): void {
     const proposal = this.#waiting.get(index);
     if (proposal?.term !== term) return;
     this.#waiting.delete(index);
-    this.#giveUp(index, proposal, "aborted");
+    this.#abandon(index, proposal, "aborted");
   }
 
-  #giveUp(index: number, { session, settle }: Proposal, reason: UnknownReason): void {
-    // For other reasons its place may be another's by now.
-    if (session && (reason === "timeout" || reason === "aborted")) {
-      this.#unheard.set(nameOf(session), index);
-      this.#unheardAt.set(index, nameOf(session));
+  /** The caller stopped waiting while this node is still the leader, so the entry stays valid. */
+  #abandon(index: number, { key, settle }: Proposal, reason: "timeout" | "aborted"): void {
+    if (key !== undefined) {
+      this.#abandoned.set(nameOf(key), index);
+      this.#abandonedAt.set(index, nameOf(key));
     }
     settle({ kind: "unknown", reason });
   }
 
   #forget(index: number): void {
-    const name = this.#unheardAt.get(index);
+    const name = this.#abandonedAt.get(index);
     if (name === undefined) return;
-    this.#unheardAt.delete(index);
-    if (this.#unheard.get(name) === index) this.#unheard.delete(name);
+    this.#abandonedAt.delete(index);
+    if (this.#abandoned.get(name) === index) this.#abandoned.delete(name);
   }
 
-  #take(index: number): Proposal | undefined {
-    const proposal = this.#waiting.get(index);
-    if (proposal) this.#waiting.delete(index);
-    return proposal;
-  }
-
-  #settleWhere(ends: (index: number, proposal: Proposal) => boolean, reason: UnknownReason): void {
-    for (const [index, proposal] of this.#waiting) {
-      if (!ends(index, proposal)) continue;
+  #settleWhere(matches: (index: number) => boolean, reason: UnknownReason): void {
+    for (const [index, { settle }] of this.#waiting) {
+      if (!matches(index)) continue;
       this.#waiting.delete(index);
-      this.#giveUp(index, proposal, reason);
+      settle({ kind: "unknown", reason });
     }
   }
 }
 
-function nameOf({ sessionId, sequence }: SessionCommand): string {
-  return `${sessionId}/${sequence}`;
+function nameOf(key: RetryKey): string {
+  return typeof key === "number" ? String(key) : `${key.sessionId}/${key.sequence}`;
 }
 
+/** Creates a `rejected` outcome. */
 export function rejected(reason: RejectionReason, leader?: string): RejectedOutcome {
   return leader === undefined ? { kind: "rejected", reason } : { kind: "rejected", reason, leader };
 }

@@ -1,38 +1,48 @@
-import type { Clock } from "@quorate/runtime";
+import { type Clock, pause, type Random } from "@quorate/runtime";
+import { checkOpenSession, checkPropose } from "../call-arguments.ts";
+import { resultOf, sessionOf } from "../caller-outcome.ts";
 import { ByteWriter } from "../core/byte-writer.ts";
+import { randomId } from "../core/random-id.ts";
+import type { LogClock } from "../log-clock.ts";
 import { encodeLogCommand, type LogCommand, writeLogCommand } from "../log-command.ts";
 import type { Outcome } from "../outcome.ts";
-import type { ForwardOptions, WaitOptions } from "../replicated-log.ts";
-import { requireSession } from "../session.ts";
+import type { OpenSessionOptions, ProposeOptions, WaitOptions } from "../replicated-log.ts";
+import type { SessionedStateMachine } from "../sessioned-state-machine.ts";
+import type { Applier } from "./applier.ts";
+import type { ClusterUpgrade } from "./cluster-upgrade.ts";
+import type { CoreInput } from "./consensus-core.ts";
 import type { Counters } from "./counters.ts";
-import type { ReadsAndSnapshots } from "./consensus-core.ts";
 import type { Forwarding } from "./forwarding.ts";
-import { DEFAULT_TIMEOUT_MS, requireTimeout } from "./node-options.ts";
-import { type ProposalOutcome, type Proposals, rejected } from "./proposals.ts";
+import { DEFAULT_TIMEOUT_MS, type ValidatedNodeOptions } from "./node-options.ts";
+import { type ProposalOutcome, type Proposals, rejected, type RetryKey } from "./proposals.ts";
 
-/** Larger commands are encoded in memory of their own, so that little is kept. */
+/** Size of the reused encoding buffer. Commands above half of it get their own buffer. */
 const SCRATCH_BYTES = 4 * 1_024;
 
-/** What there is of a node while it runs. */
+/** The parts of a running node that proposals need. */
 interface Running {
-  readonly engine: {
-    readonly core: ReadsAndSnapshots;
+  readonly engine: CoreInput & {
     readonly pendingBytes: number;
     toBeWritten(bytes: number): void;
-    input<T>(give: (core: ReadsAndSnapshots) => T): T | undefined;
   };
+  readonly applier: Applier;
   readonly forwarding: Forwarding;
+  readonly upgrade: ClusterUpgrade;
 }
 
 interface Parts {
+  /** Returns `undefined` while the node does not serve requests. */
   readonly running: () => Running | undefined;
+  readonly options: ValidatedNodeOptions;
+  readonly machine: SessionedStateMachine;
   readonly proposals: Proposals;
   readonly counters: Counters;
   readonly clock: Clock;
-  readonly maxUncommittedBytes: number;
+  readonly logClock: LogClock;
+  readonly random: Random;
 }
 
-/** Gives callers' commands to the core, or to the node that leads. */
+/** Implements `propose` and `openSession`: passes entries to the core, or forwards them to the leader. */
 export class Proposer {
   readonly #parts: Parts;
   readonly #scratch = new ByteWriter(SCRATCH_BYTES);
@@ -41,45 +51,96 @@ export class Proposer {
     this.#parts = parts;
   }
 
-  propose<R extends Uint8Array | number>(
-    entry: LogCommand,
-    options: WaitOptions & ForwardOptions,
-    inCallersTerms: (outcome: ProposalOutcome) => Outcome<R>,
-  ): Promise<Outcome<R>> {
-    const { forward = false, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
-    const forwarding = forward ? this.#parts.running()?.forwarding : undefined;
-    if (!forwarding) return this.#proposeHere(entry, options, inCallersTerms);
-    return forwarding.propose(entry, { ...options, timeoutMs }, (leftMs) =>
-      this.#proposeHere(entry, { ...options, timeoutMs: leftMs }, inCallersTerms),
+  propose(command: Uint8Array, options: ProposeOptions): Promise<Outcome> {
+    // An async function would cost an additional promise per proposal.
+    try {
+      checkPropose(command, options);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+    const { running, machine, logClock } = this.#parts;
+    if (command.length > this.#parts.options.maxCommandBytes) {
+      return Promise.resolve(rejected("too-large"));
+    }
+    const { session, signal, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+    // A retry of an applied command gets its result immediately, without another log entry.
+    const result = session && machine.resultOf(session);
+    const applier = result && running()?.applier;
+    if (applier) return Promise.resolve({ kind: "committed", index: applier.last.index, result });
+    const entry: LogCommand = session
+      ? { kind: "session", timeMs: logClock.now(), session, command }
+      : { kind: "plain", command };
+    const forwarding = options.forward && running()?.forwarding;
+    if (!forwarding) return this.#append(entry, session, options, resultOf);
+    return forwarding.propose(entry, timeoutMs, signal, (leftMs) => {
+      // This node may have become the leader, and resumed log time, since the last attempt.
+      const stamped = entry.kind === "session" ? { ...entry, timeMs: logClock.now() } : entry;
+      return this.#append(stamped, session, { ...options, timeoutMs: leftMs }, resultOf);
+    });
+  }
+
+  async openSession(options: OpenSessionOptions): Promise<Outcome<number>> {
+    checkOpenSession(options);
+    const { nonce, signal, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+    const forwarding = options.forward && this.#parts.running()?.forwarding;
+    if (!forwarding) return this.#openLocally(options, timeoutMs);
+    return forwarding.propose({ kind: "open-session", timeMs: 0, nonce }, timeoutMs, signal, (ms) =>
+      this.#openLocally(options, ms),
     );
   }
 
-  #proposeHere<R>(
+  async #openLocally(options: OpenSessionOptions, timeoutMs: number): Promise<Outcome<number>> {
+    const { running, machine, clock, logClock, random } = this.#parts;
+    const { nonce, signal } = options;
+    signal?.throwIfAborted();
+    const deadlineMs = clock.now() + timeoutMs;
+    const upgrading = running()?.upgrade.pending;
+    if (upgrading) {
+      await pause(clock, timeoutMs, [signal, upgrading]);
+      if (signal?.aborted) return { kind: "unknown", reason: "aborted" };
+      if (!upgrading.aborted) return { kind: "unknown", reason: "timeout" };
+    }
+    const node = running();
+    if (!node) return rejected("stopped");
+    // Only the leader uses its table: a follower may still list a session that has expired.
+    const { id, leader } = node.engine.core.server;
+    const sessionId = nonce !== undefined && leader === id ? machine.sessionIdOf(nonce) : undefined;
+    if (sessionId) return { kind: "committed", index: node.applier.last.index, result: sessionId };
+    const timeMs = logClock.now();
+    const entry: LogCommand = node.upgrade.allowsNewEntries
+      ? { kind: "open-session", timeMs, seed: randomId(random), nonce }
+      : { kind: "open-session", timeMs };
+    const leftMs = Math.max(0, deadlineMs - clock.now());
+    return this.#append(entry, nonce, { ...options, timeoutMs: leftMs }, sessionOf);
+  }
+
+  #append<R>(
     entry: LogCommand,
+    key: RetryKey | undefined,
     { signal, timeoutMs = DEFAULT_TIMEOUT_MS }: WaitOptions,
-    inCallersTerms: (outcome: ProposalOutcome) => Outcome<R>,
+    convert: (outcome: ProposalOutcome) => Outcome<R>,
   ): Promise<Outcome<R>> {
     return new Promise((resolve) => {
       signal?.throwIfAborted();
-      if (entry.kind === "session") requireSession(entry.session);
-      requireTimeout(timeoutMs);
-      const settle = (outcome: ProposalOutcome): void => resolve(inCallersTerms(outcome));
-      const { running, maxUncommittedBytes, counters, clock, proposals } = this.#parts;
+      const settle = (outcome: ProposalOutcome): void => resolve(convert(outcome));
+      const { running, options, counters, clock, proposals } = this.#parts;
       const engine = running()?.engine;
       if (!engine) return settle(rejected("stopped"));
-      const payload = this.#encode(entry);
-      // What is committed already may wait for this node's own disk still.
-      const { pendingBytes } = engine;
-      const isBehind = pendingBytes > 0 && pendingBytes + payload.length > maxUncommittedBytes;
-      const session = entry.kind === "session" ? entry.session : undefined;
       const { leader, term } = engine.core.server;
-      const proposal = { term, deadlineMs: clock.now() + timeoutMs, session, settle };
-      const place = session && proposals.placeOf(session);
-      if (place !== undefined) return proposals.add(place, proposal, signal);
+      const proposal = { term, deadlineMs: clock.now() + timeoutMs, key, settle };
+      const earlierIndex = key === undefined ? undefined : proposals.reclaim(key);
+      if (earlierIndex !== undefined) return proposals.add(earlierIndex, proposal, signal);
+      const payload = this.#encode(entry);
+      // Entries that the followers have committed may still be waiting for this node's own disk.
+      const { pendingBytes } = engine;
+      const isBehind =
+        pendingBytes > 0 && pendingBytes + payload.length > options.maxUncommittedBytes;
+      // A retry may reclaim an entry that has a key, so the core must not drop it after the timeout.
+      const mayDrop = key === undefined;
       const index = engine.input((core) =>
         isBehind && core.server.leader === core.server.id
           ? "overloaded"
-          : core.propose(payload, timeoutMs),
+          : core.propose(payload, timeoutMs, mayDrop),
       );
       if (index === undefined) return settle(rejected("not-leader", leader));
       if (index === "overloaded") return settle(rejected("overloaded"));
@@ -89,9 +150,9 @@ export class Proposer {
     });
   }
 
-  /** Valid until the next call: a core copies it into its log's entry. */
+  /** The result is valid until the next call. The core copies it into the log entry. */
   #encode(entry: LogCommand): Uint8Array {
-    if (entry.kind !== "open-session" && entry.command.length > SCRATCH_BYTES / 2) {
+    if ("command" in entry && entry.command.length > SCRATCH_BYTES / 2) {
       return encodeLogCommand(entry);
     }
     this.#scratch.cutTo(0);

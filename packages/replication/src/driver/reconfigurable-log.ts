@@ -189,6 +189,8 @@ export class ReconfigurableLog<
   /** Pending changes, by ID. */
   readonly #changes = new Map<number, Settle>();
   #lastId = 0;
+  /** The change that the core accepted last. */
+  #current: { readonly id: number; readonly change: Change } | undefined;
 
   constructor(
     options: ValidatedNodeOptions,
@@ -222,6 +224,7 @@ export class ReconfigurableLog<
     const { result, leader } = started;
     if (result === "overloaded") return rejected("overloaded");
     if (result === undefined) return rejected("not-leader", leader);
+    this.#current = { id, change };
     return this.#awaitOutcome(id, timeoutMs, signal);
   }
 
@@ -249,6 +252,17 @@ export class ReconfigurableLog<
         this.#settle(id, { kind: "unknown", reason: "leadership-lost" });
       else this.#settle(id, { kind: "committed", index, result: this.status().voters });
     }
+  }
+
+  /** A new voter enters the configuration only after catching up, which a foreign node never does. */
+  protected override foundForeign(peer: string): void {
+    if (!this.#current || !this.#changes.has(this.#current.id)) return;
+    const { id, change } = this.#current;
+    const { voters, followers } = this.status();
+    const isNewVoter = !voters.includes(peer) && namesAfter(change, voters).includes(peer);
+    if (!isNewVoter || followers?.[peer]?.matchIndex !== 0) return;
+    this.input((core) => core.withdrawChange(id));
+    this.#settle(id, rejected("wrong-cluster"));
   }
 
   protected override ended(): void {

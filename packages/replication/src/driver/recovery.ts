@@ -6,50 +6,63 @@ import {
   systemRandom,
 } from "@quorate/runtime";
 import { lockFolder } from "@quorate/runtime/folder-lock";
+import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import { LOG_START, type LogPosition } from "../core/entry.ts";
-import { ReplicationError } from "../replication-error.ts";
+import { ReplicationError, validate } from "../replication-error.ts";
 import { SnapshotStore } from "./snapshot-store.ts";
 
-/** Which survivor of a lost majority is to be the cluster from now on. */
+/** Selects the surviving node that becomes the whole cluster. */
 export interface RecoverOptions {
-  /** The node's data, as in its own options. The node must not run. */
+  /** The node's data directory. The node must be stopped. */
   readonly directory: string;
+  /** The node's name. */
   readonly nodeId: string;
-  /** Tells what there is, and leaves the cluster as it was. @default false */
+  /** Only inspects the data, without changing the membership. @default false */
   readonly dryRun?: boolean;
 }
 
-/** What a recovery needs from outside; each has a default. */
+/** Dependencies of a recovery. */
 export interface RecoverDependencies {
-  /** @default systemFileSystem; only there can be known whether the directory is in use */
+  /** A running node is detected only with the default. @default systemFileSystem */
   readonly fileSystem?: FileSystem;
   /** @default systemRandom */
   readonly random?: Random;
 }
 
+/** The result of a recovery. */
 export interface Recovery {
   /**
-   * Where the log of this survivor ended. Of several survivors the one with the highest `term` has most, and
-   * of those with the same term the one with the highest `index`.
+   * The last entry of this survivor's log. The best survivor is the one with the highest `term`, and
+   * among those the one with the highest `index`.
    */
   readonly last: LogPosition;
-  /** Those that voted before, as far as this node knew. */
+  /** The voters before the recovery, as far as this node knew. */
   readonly voters: readonly string[];
-  /** False of a dry run, and where the node was the only voter already. */
+  /** False for a dry run, and if the node was already the only voter. */
   readonly isChanged: boolean;
 }
 
-/** What an algorithm is given to recover its log with. */
+const OPTION_RULES: OptionRules<RecoverOptions> = {
+  directory: required(is.nonEmptyString),
+  nodeId: required(is.nonEmptyString),
+  dryRun: critical(is.boolean, ["dry", "check", "preview"]),
+};
+const DEPENDENCY_RULES: OptionRules<RecoverDependencies> = {
+  fileSystem: critical(is.object("a FileSystem", ["open", "list"]), ["fs", "disk"]),
+  random: is.object("a Random", ["next"]),
+};
+
+/** The input of an algorithm's recovery. */
 export interface Survivor extends Required<RecoverDependencies> {
-  /** What the newest snapshot covers. */
+  /** The last entry that the newest snapshot includes. */
   readonly snapshot: LogPosition;
 }
 
 /**
- * Runs `recover` on the directory of a node that does not run, as far as that can be known.
+ * Verifies the newest snapshot of a stopped node, and runs `recover` with its directory locked.
  *
- * @throws {ReplicationError} `wrong-directory`: there is no data; `damaged`: the snapshot is.
- * @throws {FileSystemError} `in-use`.
+ * @throws {ReplicationError} `invalid-option`; `wrong-directory` if there is no data; `damaged`.
+ * @throws {FileSystemError} `in-use` if the node is running.
  * @internal
  */
 export function withSurvivor(
@@ -57,35 +70,46 @@ export function withSurvivor(
   dependencies: RecoverDependencies,
   recover: (found: Survivor) => Promise<Recovery>,
 ): Promise<Recovery> {
-  const { directory } = options;
   return withStoppedNode(options, dependencies, async ({ fileSystem, random }) => {
+    const { directory } = options;
     const snapshot = await checkSnapshot(new SnapshotStore(`${directory}/snapshots`, fileSystem));
     return recover({ fileSystem, random, snapshot });
   });
 }
 
 /**
- * The same for a directory whose snapshots are elsewhere.
+ * Same as `withSurvivor`, but leaves the snapshots to the caller.
  *
- * @throws {ReplicationError} `wrong-directory`.
- * @throws {FileSystemError} `in-use`.
  * @internal
  */
 export async function withStoppedNode<R>(
-  { directory }: RecoverOptions,
-  { fileSystem = systemFileSystem, random = systemRandom }: RecoverDependencies,
+  options: RecoverOptions,
+  dependencies: RecoverDependencies,
   recover: (dependencies: Required<RecoverDependencies>) => Promise<R>,
 ): Promise<R> {
-  // Opening a log would make one.
+  const { directory } = validate.options("a recovery", options, OPTION_RULES);
+  const given = validate.options("a recovery", dependencies, DEPENDENCY_RULES);
+  const { fileSystem = systemFileSystem, random = systemRandom } = given;
+  // Opening a missing log would create it.
   if (!(await hasFiles(fileSystem, `${directory}/log`))) {
-    throw new ReplicationError("wrong-directory", `${directory} has no data of a node`);
+    throw new ReplicationError("wrong-directory", `${directory} does not contain a node's data`);
   }
   const lock = fileSystem === systemFileSystem ? await lockFolder(directory) : undefined;
   try {
+    if (lock) await requireClosedLog(`${directory}/log`);
     return await recover({ fileSystem, random });
   } finally {
     await lock?.[Symbol.asyncDispose]();
   }
+}
+
+/**
+ * A running node holds the lock of its write-ahead log. `openWal` is not enough to detect that: it
+ * takes a log over from the same process, and the snapshot directory is cleaned up before it runs.
+ */
+async function requireClosedLog(directory: string): Promise<void> {
+  const lock = await lockFolder(directory, "wal");
+  await lock[Symbol.asyncDispose]();
 }
 
 async function hasFiles(fileSystem: FileSystem, directory: string): Promise<boolean> {
@@ -98,7 +122,8 @@ async function hasFiles(fileSystem: FileSystem, directory: string): Promise<bool
 }
 
 /**
- * A node reads it at its start, which would be late to find that another survivor is needed. Returns what it covers.
+ * Verifies the newest snapshot and returns its position. At the node's next start it would be too late
+ * to choose another survivor.
  *
  * @throws {ReplicationError} `damaged`.
  * @internal

@@ -1,7 +1,10 @@
+import type { Random } from "@quorate/runtime";
 import type { SessionedStateMachine } from "../sessioned-state-machine.ts";
 import type { Admission } from "./admission.ts";
 import type { DriverDependencies } from "./algorithm.ts";
 import { Applier } from "./applier.ts";
+import { ClusterGate, guardedTransport, type MemberView } from "./cluster-gate.ts";
+import { ClusterUpgrade } from "./cluster-upgrade.ts";
 import type { ConsensusCore, MessageCodec, Ready } from "./consensus-core.ts";
 import type { Counters } from "./counters.ts";
 import { Engine } from "./engine.ts";
@@ -13,9 +16,8 @@ import type { Protocols } from "./protocols.ts";
 import { ReadIndexService } from "./read-index-service.ts";
 import type { ReadLease } from "./read-lease.ts";
 import { SnapshotKeeper, type SnapshotTold } from "./snapshot-keeper.ts";
-import { trySend } from "./try-send.ts";
 
-/** What there is of a node from the moment on when its disk was read. */
+/** The parts of a node that exist once its storage has been loaded. */
 export interface Running<Message, Write, Proof, Core extends ConsensusCore<Message, Write, Proof>> {
   readonly core: Core;
   readonly engine: Engine<Message, Write, Proof, Core>;
@@ -25,47 +27,63 @@ export interface Running<Message, Write, Proof, Core extends ConsensusCore<Messa
   readonly forwarding: Forwarding;
   readonly snapshots: SnapshotKeeper;
   readonly admission: Admission | undefined;
+  readonly gate: ClusterGate;
+  readonly upgrade: ClusterUpgrade;
 }
 
-interface Surroundings<Message, Write, Proof> {
+interface NodeContext<Message, Write, Proof> {
   readonly options: ValidatedNodeOptions;
   readonly dependencies: Pick<
     DriverDependencies<never, unknown, Write, Proof>,
     "storage" | "transport" | "clock"
   >;
+  /** Generates IDs. */
+  readonly random: Random;
   readonly protocols: Protocols;
   readonly codec: MessageCodec<Message>;
   readonly machine: SessionedStateMachine;
   readonly proposals: Proposals;
   readonly counters: Counters;
   readonly lease: ReadLease | undefined;
-  /** Takes what other nodes forward. */
+  /** The cluster ID that was stored with this node's data. */
+  readonly clusterId: number | undefined;
+  readonly view: () => MemberView;
+  /** Serves the proposals that other nodes forward. */
   readonly log: ConstructorParameters<typeof Forwarding>[0]["log"];
-  readonly admit: (() => Admission) | undefined;
-  /** What the core wants done. */
+  readonly startAdmission: (() => Admission) | undefined;
+  /** Carries out the core's output, except for its messages and its write. */
   readonly ready: (ready: Ready<Message, Write>) => void;
   readonly failed: (code: "storage-failed" | "invariant-broken", cause: unknown) => void;
-  readonly tell: SnapshotTold;
+  readonly foundForeign: (peer: string) => void;
+  readonly onSnapshot: SnapshotTold;
 }
 
-/** Puts the parts of a node around its core. */
+/** Creates the parts of a node around its core, and subscribes them to the transport. */
 export function assemble<Message, Write, Proof, Core extends ConsensusCore<Message, Write, Proof>>(
   core: Core,
-  surroundings: Surroundings<Message, Write, Proof>,
+  context: NodeContext<Message, Write, Proof>,
 ): Running<Message, Write, Proof, Core> {
-  const { options, protocols, codec, machine, proposals, counters, failed } = surroundings;
-  const { storage, transport, clock } = surroundings.dependencies;
+  const { options, protocols, codec, machine, proposals, counters, failed, view } = context;
+  const { storage, transport, clock } = context.dependencies;
   const { electionTimeoutMs, heartbeatMs } = options;
-  // What a machine holds by itself may be ahead of the snapshot; the log's entries up to there pass by.
+  const isAdmitted = (): boolean => admission?.isOpen ?? true;
+  const trusts = (peer: string): boolean => gate.trusts(peer);
+  const guarded = guardedTransport(transport, trusts);
+
+  // A durable state machine may be ahead of the snapshot. Entries that it includes are skipped.
   const { snapshot } = core.server;
   const { position = snapshot } = machine;
-  const held = position.index > snapshot.index ? position : snapshot;
-  core.appliedBefore?.(held.index);
-  const applier: Applier = new Applier(machine, held, clock, {
-    applied: (index, term, applied) => proposals.applied(index, term, applied),
+  const applied = position.index > snapshot.index ? position : snapshot;
+  core.appliedBefore?.(applied.index);
+  const applier: Applier = new Applier(machine, applied, clock, {
+    applied: (index, term, effect) => proposals.applied(index, term, effect),
     restored: ({ index }) => proposals.passedBySnapshot(index),
     restoring: (isRestoring) => engine.input(() => core.restoring(isRestoring)),
     caughtUp: () => {
+      if (gate.id === undefined && machine.clusterId !== undefined) {
+        gate.adopt(machine.clusterId, upgrade.confirmed);
+      }
+      proposals.appliedUpTo(applier.last.index);
       reads.applied(applier.last.index);
       snapshots.takeIfDue();
     },
@@ -74,36 +92,91 @@ export function assemble<Message, Write, Proof, Core extends ConsensusCore<Messa
   const engine = new Engine<Message, Write, Proof, Core>({
     core,
     send: (to, message) => {
-      const isSent = trySend(transport, to, protocols.message, codec.encode(message));
-      if (!isSent) counters.messagesDropped++;
+      if (!gate.send(to, codec.encode(message))) counters.messagesDropped++;
     },
     persist: (write) => storage.persist(write),
     bytesOf: storage.bytesOf && ((write) => storage.bytesOf!(write)),
-    ready: surroundings.ready,
+    ready: context.ready,
     failed,
   });
+
+  const gate: ClusterGate = new ClusterGate(
+    {
+      transport,
+      protocols,
+      clock,
+      electionTimeoutMs,
+      births: storage.births,
+      view,
+      isAdmitted,
+      deliver: (from, bytes) => {
+        if (!isAdmitted()) return;
+        const message = codec.decode(bytes);
+        if (message) engine.input(() => core.receive(from, message));
+        else counters.messagesRefused++;
+      },
+      greeted: (from) => upgrade.confirm(from),
+      foundForeign: context.foundForeign,
+      malformed: () => counters.messagesRefused++,
+      failed: (cause) => failed("storage-failed", cause),
+    },
+    context.clusterId,
+  );
+  const upgrade: ClusterUpgrade = new ClusterUpgrade({
+    engine,
+    gate,
+    view,
+    clock,
+    random: context.random,
+    heartbeatMs,
+    electionTimeoutMs,
+  });
+
   const readIndexes = new ReadIndexService(
     engine,
-    transport,
+    guarded,
     protocols.readIndex,
     counters,
     electionTimeoutMs,
-    surroundings.lease,
+    context.lease,
   );
-  const reads = new LinearizableReads(held.index, (listener) => readIndexes.ask(listener));
+  const reads = new LinearizableReads(applied.index, (listener) => readIndexes.ask(listener));
   const snapshots: SnapshotKeeper = new SnapshotKeeper(
     options,
     {
-      ...{ storage, machine, engine, applier, counters, transport, clock },
-      takesPart: () => admission?.isOpen ?? true,
+      storage,
+      machine,
+      engine,
+      applier,
+      counters,
+      transport: guarded,
+      clock,
+      takesPart: isAdmitted,
       protocol: protocols.snapshot,
-      tell: surroundings.tell,
+      tell: context.onSnapshot,
     },
     (cause) => failed("storage-failed", cause),
   );
-  const admission = surroundings.admit?.();
+  const admission = context.startAdmission?.();
   const forwarding = new Forwarding({
-    ...{ transport, clock, heartbeatMs, protocol: protocols.forward, log: surroundings.log },
+    transport,
+    protocol: protocols.forward,
+    clock,
+    heartbeatMs,
+    log: context.log,
+    trusts,
+    isTransferring: () => core.isTransferring === true,
   });
-  return { core, engine, applier, reads, readIndexes, forwarding, snapshots, admission };
+  return {
+    core,
+    engine,
+    applier,
+    reads,
+    readIndexes,
+    forwarding,
+    snapshots,
+    admission,
+    gate,
+    upgrade,
+  };
 }

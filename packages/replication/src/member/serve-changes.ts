@@ -106,6 +106,10 @@ async function reconfigure(
     // A joining node may itself be the voter that has not responded yet.
     return { kind: "remove" in change ? "no-quorum" : "retry", reason };
   }
+  if (outcome.reason === "wrong-cluster") {
+    const reason = "the node has the data of another cluster; start it with an empty directory";
+    return { kind: "invalid", reason };
+  }
   if (outcome.reason === "overloaded") {
     return { kind: "retry", reason: "another membership change is in progress" };
   }

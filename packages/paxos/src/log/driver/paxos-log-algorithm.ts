@@ -8,7 +8,7 @@ import type { ValidatedPaxosLogOptions } from "./options.ts";
 import type { PaxosLogStatus } from "./paxos-log-node.ts";
 import { statusOf } from "./status.ts";
 
-/** Multi-Paxos, as the driver of replicated logs sees it. */
+/** Describes Multi-Paxos to the replicated-log driver. */
 export function paxosLogAlgorithm(
   nodeId: string,
   options: ValidatedPaxosLogOptions,
@@ -21,7 +21,7 @@ export function paxosLogAlgorithm(
       bootstrap: options.saysBootstrap,
       isBlank: ({ promised, log }) => promised.round === 0 && log.lastIndex === 0,
       termOf: ({ promised }) => promised.round,
-      // Others vote only once they were added, with the birth that they have then.
+      // Any other node votes only once it is added, and the configuration pins its storage ID.
       isTold: ({ identity }) => identity.votes,
     },
     withoutVote: (core) => core.votesNoMore(),

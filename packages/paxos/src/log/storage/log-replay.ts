@@ -6,16 +6,16 @@ import { SlotLog } from "../core/slot-log.ts";
 import { decodeRunHead, RUN_BYTE, type RunHead } from "./run-record.ts";
 import { decodeState, STATE_BYTE, type StoredState } from "./state-record.ts";
 
-/** Where a run of entries stands in the write-ahead log: its head, followed by an entry for each slot. */
+/** The location of a run in the write-ahead log. Its header is record `at`, followed by one entry per slot. */
 export interface Run {
   readonly at: number;
   readonly firstSlot: number;
   readonly lastSlot: number;
 }
 
-/** What the records of a write-ahead log amount to. */
+/** The state that results from replaying a write-ahead log. */
 export interface Replayed {
-  /** Undefined of an empty log. */
+  /** Undefined if the log is empty. */
   readonly state: StoredState | undefined;
   readonly promised: Ballot;
   readonly decided: number;
@@ -24,8 +24,8 @@ export interface Replayed {
 }
 
 /**
- * The records of the slots `first` to `last`: of what was accepted in a slot several times, the last. 0 where there is
- * none any more.
+ * Returns the record index of the most recently accepted entry of each slot from `first` to `last`, or
+ * 0 for a slot that has none.
  */
 export function placesOf(runs: readonly Run[], first: number, last: number): number[] {
   const places = Array.from({ length: last - first + 1 }, () => 0);
@@ -38,7 +38,7 @@ export function placesOf(runs: readonly Run[], first: number, last: number): num
 }
 
 /**
- * Opens a node's log, or begins one, and reads it.
+ * Opens or creates a node's log, and replays it.
  *
  * @throws {ReplicationError} `damaged`.
  */
@@ -60,7 +60,7 @@ export async function openLog(
   }
 }
 
-/** Reads a node's records in their order: what was accepted later takes the place of the earlier. */
+/** Replays records in order. A later entry for a slot replaces an earlier one. */
 class LogReplay {
   readonly #runs: { at: number; firstSlot: number; lastSlot: number }[] = [];
   #log: SlotLog;
@@ -85,27 +85,32 @@ class LogReplay {
       const { first } = this.#run;
       this.#nextSlot = first;
       this.#runs.push({ at: index, firstSlot: first, lastSlot: first - 1 });
-      return this.#knows(this.#run.ballot, this.#run.decided);
+      return this.#raise(this.#run.ballot, this.#run.decided);
     }
     const entry = entryOf(record);
     if (!entry || !this.#run) {
-      throw new ReplicationError("damaged", `record ${index} of the log is of no known kind`);
+      throw new ReplicationError("damaged", `record ${index} of the log has an unknown kind`);
     }
     this.#log.put(this.#nextSlot, this.#run.ballot, entry);
     this.#runs.at(-1)!.lastSlot = this.#nextSlot++;
   }
 
-  /** @throws {ReplicationError} `damaged`: entries that were known to be decided are not there. */
+  /** @throws {ReplicationError} `damaged` if a decided entry is missing. */
   finish(): Replayed {
     for (let slot = this.#log.base.index + 1; slot <= this.#decided; slot++) {
       if (this.#log.entryAt(slot)) continue;
-      throw new ReplicationError("damaged", `slot ${slot} is decided, and its entry is not there`);
+      throw new ReplicationError("damaged", `slot ${slot} is decided, but its entry is missing`);
     }
-    const [state, log, runs] = [this.#state, this.#log, this.#runs];
-    return { state, promised: this.#promised, decided: this.#decided, log, runs };
+    return {
+      state: this.#state,
+      promised: this.#promised,
+      decided: this.#decided,
+      log: this.#log,
+      runs: this.#runs,
+    };
   }
 
-  /** A recovery says what is decided of all that was accepted: the rest is gone. */
+  /** The state record of a recovery discards the accepted entries after its `decided` slot. */
   #addState(state: StoredState): void {
     const { promised, decided } = state;
     if (isOfLaterEra(promised.round, this.#promised.round)) {
@@ -114,11 +119,11 @@ class LogReplay {
     }
     this.#run = undefined;
     this.#state = state;
-    this.#knows(promised, decided);
+    this.#raise(promised, decided);
   }
 
-  /** Accepting raises the promise, so the ballots of runs count as well. */
-  #knows(promised: Ballot, decided: number): void {
+  /** Accepting a ballot also promises it, so the ballots of runs count too. */
+  #raise(promised: Ballot, decided: number): void {
     this.#promised = higherBallot(this.#promised, promised);
     this.#decided = Math.max(this.#decided, decided);
   }

@@ -8,8 +8,10 @@ import {
   type Persisted,
   SnapshotStore,
   storedEntry,
+  validate,
 } from "@quorate/replication/driver";
 import { type FileSystem, type Random, systemFileSystem, systemRandom } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
 import { type Wal, WalError } from "@quorate/wal";
 import { born, type Identity, reborn } from "../../core/identity.ts";
 import type { Write } from "../../core/persistence.ts";
@@ -19,33 +21,35 @@ import type { PaxosLogStorage, RecoveredNode } from "./paxos-log-storage.ts";
 import { encodeRunHead } from "./run-record.ts";
 import { encodeState, type StoredState } from "./state-record.ts";
 
+/** Options for `LogWalStorage`. */
 export interface LogWalStorageOptions {
-  /** Where the node's data is; made when it does not exist. */
+  /** The node's data directory. It is created if missing. */
   readonly directory: string;
+  /** The node's name. Loading fails if the directory belongs to another node. */
   readonly nodeId: string;
-  /** Those that vote in the first slots. */
+  /** The initial voters. */
   readonly voters: readonly string[];
-  /** α: slots after which a configuration is used. */
+  /** The number of slots after which a new configuration takes effect (Lamport's α). */
   readonly window: number;
   /**
-   * Whether an empty directory is that of a node which has never run. If not, it has lost its data: it
-   * votes no more until it is added anew.
+   * Whether an empty directory means that the node has never run. If false, the node has lost its data
+   * and does not vote until it is added again.
    */
   readonly bootstrap: boolean;
-  /** Bytes of one file of the log, by which space is given back; 512 B to 1 GiB. @default 64 MiB */
+  /** Size of one log file, the unit in which space is freed; 512 B to 1 GiB. @default 64 MiB */
   readonly segmentBytes?: number;
 }
 
 /**
- * A node's data in one directory: `snapshots/`, and one write-ahead log, `log/`, with the promises and
- * the accepted entries in the order in which they were made.
+ * Stores a Paxos node's data in one directory: `snapshots/`, and the write-ahead log `log/`, which
+ * holds promises and accepted entries in the order they were made.
  */
 export class LogWalStorage implements PaxosLogStorage {
   readonly snapshots: SnapshotStore;
   readonly #births = new Map<string, number>();
   readonly births: Births = {
     known: this.#births,
-    note: (node, birth) => this.#noteBirth(node, birth),
+    note: (node, birth) => this.#recordBirth(node, birth),
     disown: () => this.#disown(),
   };
   readonly #options: LogWalStorageOptions;
@@ -55,12 +59,20 @@ export class LogWalStorage implements PaxosLogStorage {
   #state!: StoredState;
   #runs: Run[] = [];
 
-  /** `random` draws the seeds of the log's files, and births. */
+  /**
+   * @param random Generates the storage ID and the checksum seeds of the log files.
+   * @throws {ReplicationError} `invalid-option`.
+   */
   constructor(
     options: LogWalStorageOptions,
     fileSystem: FileSystem = systemFileSystem,
     random: Random = systemRandom,
   ) {
+    validate.argument("directory", options?.directory, is.nonEmptyString);
+    validate.argument("nodeId", options.nodeId, is.nonEmptyString);
+    validate.argument("voters", options.voters, is.arrayOf(is.nonEmptyString));
+    validate.argument("window", options.window, is.integer({ min: 1 }));
+    validate.argument("bootstrap", options.bootstrap, is.boolean);
     this.#options = options;
     this.#fileSystem = fileSystem;
     this.#random = random;
@@ -80,7 +92,7 @@ export class LogWalStorage implements PaxosLogStorage {
     const { state, log, decided, promised } = found;
     if (state) this.#checkOwner(state);
     else if (snapshot.index > 0) {
-      throw new ReplicationError("damaged", `${directory} has a snapshot and no log`);
+      throw new ReplicationError("damaged", `${directory} has a snapshot, but its log is missing`);
     }
     const identity = this.#identity(state);
     const { configurations = [], survivor } = state ?? {};
@@ -90,7 +102,7 @@ export class LogWalStorage implements PaxosLogStorage {
     const stored = { promised, decided, configurations, survivor };
     this.#state = { identity, voters, window, ...stored, births };
     this.#runs = [...found.runs];
-    // Before its first ballot and its first vote: another life, whose ballots are no other's.
+    // The new incarnation must be durable before its first ballot or vote, so that ballots stay unique.
     await this.#wal.append([encodeState(this.#state)]);
     return { identity, ...stored, snapshot, log };
   }
@@ -115,7 +127,7 @@ export class LogWalStorage implements PaxosLogStorage {
     if (places.includes(0)) return [];
     const entries: Entry[] = [];
     try {
-      while (entries.length < places.length) await this.#readOn(places, entries);
+      while (entries.length < places.length) await this.#readAdjacent(places, entries);
     } catch (error) {
       if (error instanceof WalError && error.code === "out-of-range") return [];
       throw error;
@@ -123,7 +135,7 @@ export class LogWalStorage implements PaxosLogStorage {
     return entries;
   }
 
-  /** What stands before the first run with a slot after `base` goes; the state is written anew. */
+  /** Rewrites the state record, and drops all records before the first run with a slot after `base`. */
   async compact(base: LogPosition): Promise<void> {
     const kept = this.#runs.findIndex(({ lastSlot }) => lastSlot > base.index);
     const firstKept = kept === -1 ? this.#wal.lastIndex + 1 : this.#runs[kept]!.at;
@@ -138,8 +150,8 @@ export class LogWalStorage implements PaxosLogStorage {
     await this.#wal?.close();
   }
 
-  /** Adds the next entries, as long as nothing but the head of a run stands between them. */
-  async #readOn(places: readonly number[], entries: Entry[]): Promise<void> {
+  /** Reads the next entries for as long as at most a run header separates them. */
+  async #readAdjacent(places: readonly number[], entries: Entry[]): Promise<void> {
     for await (const { index, record } of this.#wal.read(places[entries.length]!)) {
       if (index !== places[entries.length]) continue;
       entries.push(storedEntry(index, record));
@@ -162,7 +174,7 @@ export class LogWalStorage implements PaxosLogStorage {
     for (const { record } of entries) records.push(record);
   }
 
-  async #noteBirth(node: string, birth: number): Promise<void> {
+  async #recordBirth(node: string, birth: number): Promise<void> {
     this.#births.set(node, birth);
     this.#state = { ...this.#state, births: Object.fromEntries(this.#births) };
     await this.#wal.append([encodeState(this.#state)]);
@@ -190,13 +202,13 @@ export class LogWalStorage implements PaxosLogStorage {
     if (voters.toSorted().join() !== this.#options.voters.toSorted().join()) {
       throw new ReplicationError(
         "wrong-directory",
-        `${directory} began with the voters ${voters.join(", ")}, not ${this.#options.voters.join(", ")}`,
+        `${directory} was created with the voters ${voters.join(", ")}, not ${this.#options.voters.join(", ")}`,
       );
     }
     if (window === this.#options.window) return;
     throw new ReplicationError(
       "wrong-directory",
-      `${directory} has a window of ${window} slots, not of ${this.#options.window}`,
+      `${directory} was created with a window of ${window} slots, not ${this.#options.window}`,
     );
   }
 }

@@ -11,27 +11,29 @@ import { Configurations, firstVoters } from "../core/configurations.ts";
 import { openLog, type Replayed } from "./log-replay.ts";
 import { encodeState, type StoredState } from "./state-record.ts";
 
-/** Room for the one record that is written, if the log's last file has none left. */
+/** Size of a new segment, if the last one has no space for the recovery's record. */
 const SEGMENT_BYTES = 64 * 1024;
 
 /**
- * Makes one node the whole cluster, after the data of a majority was lost for good: what this node has is
- * decided from now on, up to the first slot that it lacks, and the rest is gone, **also commands that were
- * acknowledged**. Choose the survivor by `last`, with `dryRun`. All others join it with empty directories and
- * `bootstrap: false`, by `reconfigure`; whoever comes with data from before is refused.
+ * Makes one node the whole cluster after a majority has permanently lost its data. The entries that
+ * this node has, up to its first empty slot, become decided.
+ * Everything else is lost, **including acknowledged commands**. To choose the survivor, compare `last`
+ * with `dryRun`. Add the other nodes with `reconfigure`, with empty directories and `bootstrap: false`.
+ * A node that returns with data from before the recovery is rejected. `status().clusterId` changes.
  *
- * The change is one durable append, so a crash leaves the old state or the new one. Done again, it has no
- * effect. Opening the data puts in order what a crash left, as a start does, also in a dry run.
+ * The change is one durable append, so a crash leaves either the old state or the new one. It is
+ * idempotent. Like a start, it discards a torn write at the end of the log, even in a dry run.
  *
- * @throws {ReplicationError} `wrong-directory`: the data is another node's, or there is none; `damaged`.
- * @throws {FileSystemError} `in-use`: another has taken the directory by `lockFolder`.
+ * @throws {ReplicationError} `wrong-directory` if the directory is empty or belongs to another node;
+ * `damaged`; `invalid-option`.
+ * @throws {FileSystemError} `in-use` if the node is running or `lockFolder` has locked the directory.
  */
 export function recoverPaxosLog(
   options: RecoverOptions,
   dependencies: RecoverDependencies = {},
 ): Promise<Recovery> {
-  const { directory, nodeId, dryRun = false } = options;
   return withSurvivor(options, dependencies, async ({ fileSystem, random, snapshot }) => {
+    const { directory, nodeId, dryRun = false } = options;
     const place = { directory: `${directory}/log`, segmentBytes: SEGMENT_BYTES };
     const { wal, found } = await openLog(place, { fileSystem, random }, snapshot);
     try {
@@ -63,10 +65,10 @@ function stateOf(nodeId: string, directory: string, { state, log }: Replayed): S
     );
   }
   if (state && log.lastIndex > 0) return state;
-  throw new ReplicationError("wrong-directory", `${directory} has no entry to go on from`);
+  throw new ReplicationError("wrong-directory", `${directory} has no log entries to recover`);
 }
 
-/** The last slot before the first that is empty. */
+/** Returns the last slot before the first empty one. */
 function endOf({ log, decided }: Replayed): LogPosition {
   let index = decided;
   while (log.entryAt(index + 1)) index++;

@@ -4,18 +4,18 @@ import type { Ballot } from "../../core/ballot.ts";
 import { readBallot, writeBallot } from "../../core/codec/ballot-codec.ts";
 import { malformed } from "../../paxos-error.ts";
 
-/** What stands before a run of entries: all were accepted in one ballot, from one slot on. */
+/** The header of a run: entries that were accepted in one ballot, in consecutive slots from `first`. */
 export interface RunHead {
   readonly ballot: Ballot;
   readonly first: number;
-  /** Up to here this node knew what is decided. */
+  /** The highest slot that this node knew to be decided. */
   readonly decided: number;
 }
 
-/** No kind of entry begins with this byte. */
+/** First byte of a run header. No entry starts with it. */
 export const RUN_BYTE = 17;
 
-/** The entries follow as records of their own: they are written as they are. */
+/** The entries follow as separate records, so they are written without being copied. */
 export function encodeRunHead({ ballot, first, decided }: RunHead): Uint8Array {
   const writer = new ByteWriter().byte(RUN_BYTE).number(first).number(decided);
   writeBallot(writer, ballot);
@@ -31,6 +31,6 @@ export function decodeRunHead(bytes: Uint8Array): RunHead {
     reader.end();
     return head;
   } catch (cause) {
-    throw new ReplicationError("damaged", "a run of entries has no head", { cause });
+    throw new ReplicationError("damaged", "the header of a run of entries is corrupt", { cause });
   }
 }

@@ -1,25 +1,47 @@
-import { ReplicationError } from "@quorate/replication";
+import { BIRTHS_RULE, parseStoredRecord } from "@quorate/replication/driver";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Identity } from "../../core/identity.ts";
 import type { Voter } from "../core/configuration.ts";
 import type { StateRecord } from "../core/log-record.ts";
 
-/** What the last state record says: whose data this is, in which life, and what it has promised. */
+/** A state record: the data's owner, its incarnation and its promise. Only the last one counts. */
 export interface StoredState extends Omit<StateRecord, "kind"> {
   readonly identity: Identity;
-  /** Those that vote in the first slots. */
+  /** The initial voters. */
   readonly voters: readonly string[];
-  /** α. */
+  /** The number of slots after which a new configuration takes effect (Lamport's α). */
   readonly window: number;
   /** See `RecoveredLog`. */
   readonly survivor?: Voter | undefined;
-  /** Which data each voter has, as far as this node knows; see `Births`. */
+  /** The storage IDs and the cluster ID. See `Births`. */
   readonly births?: Readonly<Record<string, number>>;
 }
 
-/** No kind of entry begins with this byte. */
+/** First byte of a state record. No entry starts with it. */
 export const STATE_BYTE = 16;
 
-/** JSON: it is written once an election, and a person may want to read it. */
+const COUNT = required(is.integer({ min: 0 }));
+const NAME = required(is.string);
+const VOTER = is.options<Voter>({ node: NAME, birth: is.integer({ min: 0 }) });
+const CONFIGURATION = is.options({
+  index: COUNT,
+  voters: required(is.arrayOf(VOTER)),
+  learners: is.arrayOf(is.string),
+});
+const STATE_RULES: OptionRules<StoredState> = {
+  identity: required(
+    is.options({ node: NAME, birth: COUNT, incarnation: COUNT, votes: required(is.boolean) }),
+  ),
+  voters: required(is.arrayOf(is.string)),
+  window: COUNT,
+  promised: required(is.options({ round: COUNT, node: NAME, incarnation: COUNT })),
+  decided: COUNT,
+  configurations: required(is.arrayOf(CONFIGURATION)),
+  survivor: VOTER,
+  births: BIRTHS_RULE,
+};
+
+/** Encodes the state as JSON. It is written only once per election, and operators can read it. */
 export function encodeState(state: StoredState): Uint8Array {
   const json = new TextEncoder().encode(JSON.stringify({ version: 1, ...state }));
   const bytes = new Uint8Array(1 + json.length);
@@ -30,18 +52,11 @@ export function encodeState(state: StoredState): Uint8Array {
 
 /** @throws {ReplicationError} `damaged`. */
 export function decodeState(bytes: Uint8Array): StoredState {
-  try {
-    const text = new TextDecoder().decode(bytes.subarray(1));
-    const { version, ...state } = JSON.parse(text) as StoredState & { readonly version: unknown };
-    if (version === 1) {
-      const configurations = state.configurations.map(({ index, voters }) => ({
-        index,
-        voters: voters.map(({ node, birth }) => ({ node, birth })),
-      }));
-      return { ...state, configurations };
-    }
-  } catch (cause) {
-    throw new ReplicationError("damaged", "a state record is not JSON", { cause });
-  }
-  throw new ReplicationError("damaged", "the state is of another version of this program");
+  const state = parseStoredRecord<StoredState>("a state record", bytes.subarray(1), STATE_RULES);
+  // JSON omits a `birth` that is undefined.
+  const configurations = state.configurations.map(({ voters, ...rest }) => ({
+    ...rest,
+    voters: voters.map(({ node, birth }) => ({ node, birth })),
+  }));
+  return { ...state, configurations };
 }

@@ -1,0 +1,303 @@
+/**
+ * Keeps different clusters apart. Once a node knows its cluster ID, it puts the ID on every consensus
+ * message and drops messages with another ID or none. A node of another cluster can therefore
+ * neither vote, nor receive entries, nor overwrite any.
+ *
+ * A node learns the ID by applying the `identify` entry (see `ClusterUpgrade`), or earlier from a
+ * member that has applied it. A dropped message is answered with a greeting, which tells the sender
+ * this node's ID, so that it either catches up or can report the mismatch.
+ */
+import { Buffer } from "node:buffer";
+import type { Clock } from "@quorate/runtime";
+import type { Transport, Unsubscribe } from "@quorate/transport";
+import { ByteReader } from "../core/byte-reader.ts";
+import { ByteWriter } from "../core/byte-writer.ts";
+import { formatClusterId } from "../core/random-id.ts";
+import type { ReplicationStatus } from "../replicated-log.ts";
+import { ReplicationError } from "../replication-error.ts";
+import { type Births, CLUSTER_ID_KEY, NO_STORAGE_ID } from "./admission.ts";
+import type { MemberStatus } from "./member-status.ts";
+import type { Protocols } from "./protocols.ts";
+import { trySend } from "./try-send.ts";
+
+/** Every message on the cluster protocol starts with its kind and the sender's cluster ID. */
+const KIND = { message: 0, greeting: 1 } as const;
+const HEAD_BYTES = 1 + 8;
+/** A greeting continues with the sender's storage ID and these flags. */
+const FLAG = { wantsReply: 1, isMember: 2 } as const;
+const GREETING_BYTES = HEAD_BYTES + 8 + 1;
+const NO_CLUSTER_ID = 0;
+/** Maximum number of peers whose state is tracked. The oldest is evicted. */
+const MAX_PEERS = 256;
+/** A mismatch is reported for this many election timeouts after the peer's last message. */
+const MISMATCH_TIMEOUTS = 10;
+const NEVER_ABORTED: AbortSignal = new AbortController().signal;
+
+/** A peer whose last message showed that it belongs to another cluster. */
+interface Mismatch {
+  readonly clusterId: number;
+  readonly untilMs: number;
+}
+
+/** The parts of a node's status that decide which peers it trusts. */
+export interface MemberView {
+  readonly leader: string | undefined;
+  readonly lastIndex: number;
+  readonly voters: readonly string[];
+  /** Voters, learners, and any other nodes that this node replicates to as leader. */
+  readonly members: readonly string[];
+}
+
+/** Extracts the view from a status. Only some algorithms report learners and followers. */
+export function memberViewOf(status: ReplicationStatus & Partial<MemberStatus>): MemberView {
+  const { leader, lastIndex, voters, learners = [], followers = {} } = status;
+  const members = [...new Set([...voters, ...learners, ...Object.keys(followers)])];
+  return { leader, lastIndex, voters, members };
+}
+
+interface Parts {
+  readonly transport: Transport;
+  readonly protocols: Protocols;
+  readonly clock: Clock;
+  readonly electionTimeoutMs: number;
+  /** Stores the cluster ID. Without it, the ID is learned again after each restart. */
+  readonly births: Births | undefined;
+  readonly view: () => MemberView;
+  /** False while `Admission` keeps this node from participating. */
+  readonly isAdmitted: () => boolean;
+  readonly deliver: (from: string, message: Uint8Array) => void;
+  /** Called for each greeting. Only releases that support cluster IDs send them. */
+  readonly greeted: (from: string) => void;
+  /** Called when a peer turns out to belong to another cluster. */
+  readonly foundForeign: (peer: string) => void;
+  readonly malformed: () => void;
+  /** Called when the node must stop. */
+  readonly failed: (error: unknown) => void;
+}
+
+export class ClusterGate {
+  readonly #parts: Parts;
+  readonly #subscriptions: readonly Unsubscribe[];
+  /** The result of checking each peer's most recent message. */
+  readonly #peers = new Map<string, "accepted" | Mismatch>();
+  /** Peers whose messages without an ID are still accepted. */
+  #switching = new Set<string>();
+  #id: number | undefined;
+  #lastFrame: { readonly message: Uint8Array; readonly frame: Uint8Array } | undefined;
+
+  /** @param id The cluster ID that was stored with this node's data. */
+  constructor(parts: Parts, id: number | undefined) {
+    const { transport, protocols } = parts;
+    this.#parts = parts;
+    this.#id = id;
+    this.#subscriptions = [
+      transport.onMessage(protocols.message, (from, bytes) => this.#receivePlain(from, bytes)),
+      transport.onMessage(protocols.cluster, (from, bytes) => this.#receiveFrame(from, bytes)),
+    ];
+  }
+
+  get id(): number | undefined {
+    return this.#id;
+  }
+
+  /**
+   * Sets and stores the cluster ID, unless this node already has one.
+   *
+   * @param switching Peers that are known to be members but may not have the ID yet. Their responses
+   * in flight are accepted until their first message with the ID arrives.
+   */
+  adopt(id: number, switching: Iterable<string> = []): void {
+    if (this.#id !== undefined) return;
+    this.#id = id;
+    this.#switching = new Set(switching);
+    this.#parts.births?.note(CLUSTER_ID_KEY, id).catch(this.#parts.failed);
+  }
+
+  /** Sends a consensus message. Returns false if the transport dropped it. */
+  send(to: string, message: Uint8Array): boolean {
+    const { transport, protocols } = this.#parts;
+    if (this.#id === undefined) return trySend(transport, to, protocols.message, message);
+    return trySend(transport, to, protocols.cluster, this.#frame(this.#id, message));
+  }
+
+  /** Tells a peer this node's cluster ID, or that it has none. */
+  greet(to: string, wantsReply: boolean): void {
+    const { transport, protocols, births, view } = this.#parts;
+    const isMember = view().members.includes(to);
+    const greeting = new ByteWriter(GREETING_BYTES)
+      .byte(KIND.greeting)
+      .number(this.#id ?? NO_CLUSTER_ID)
+      .number(births?.known.get(transport.nodeId) ?? NO_STORAGE_ID)
+      .byte((wantsReply ? FLAG.wantsReply : 0) | (isMember ? FLAG.isMember : 0));
+    trySend(transport, to, protocols.cluster, greeting.finish());
+  }
+
+  /** Whether the last consensus message from `peer` was accepted. */
+  hasAccepted(peer: string): boolean {
+    return this.#peers.get(peer) === "accepted";
+  }
+
+  /**
+   * Whether to serve a request or stream from `peer`. These carry no cluster ID, so the decision
+   * rests on the peer's consensus messages.
+   */
+  trusts(peer: string): boolean {
+    const state = this.#peers.get(peer);
+    return state === "accepted" || (state === undefined && this.#id === undefined);
+  }
+
+  /** Describes the peers that were recently found to belong to another cluster. */
+  explain(): string[] {
+    const { nodeId } = this.#parts.transport;
+    return this.#mismatches().map(([peer, { clusterId }]) =>
+      this.#id === undefined
+        ? `${peer} belongs to the cluster ${formatClusterId(clusterId)}, and the data of ${nodeId} ` +
+          `does not. To join that cluster, start ${nodeId} with an empty directory`
+        : `${peer} belongs to another cluster (${formatClusterId(clusterId)}) than ${nodeId} ` +
+          `(${formatClusterId(this.#id)}), so they ignore each other. ` +
+          "A node can join a cluster only with an empty directory",
+    );
+  }
+
+  stop(): void {
+    for (const unsubscribe of this.#subscriptions) unsubscribe();
+  }
+
+  /** Followers at the same index are sent the same bytes, which are copied only once. */
+  #frame(id: number, message: Uint8Array): Uint8Array {
+    if (this.#lastFrame?.message === message) return this.#lastFrame.frame;
+    const frame = Buffer.allocUnsafe(HEAD_BYTES + message.length);
+    frame[0] = KIND.message;
+    frame.writeDoubleLE(id, 1);
+    frame.set(message, HEAD_BYTES);
+    this.#lastFrame = { message, frame };
+    return frame;
+  }
+
+  #receivePlain(from: string, message: Uint8Array): void {
+    if (this.#id === undefined || this.#switching.has(from)) return this.#accept(from, message);
+    this.#peers.delete(from);
+    this.greet(from, false);
+  }
+
+  #receiveFrame(from: string, bytes: Uint8Array): void {
+    if (bytes.length < HEAD_BYTES) return this.#parts.malformed();
+    const reader = new ByteReader(bytes);
+    const kind = reader.byte();
+    const id = reader.float();
+    if (!Number.isSafeInteger(id) || id < 0) return this.#parts.malformed();
+    if (kind === KIND.message && id !== NO_CLUSTER_ID) {
+      this.#receiveMessage(from, id, reader.rest());
+    } else if (kind === KIND.greeting && bytes.length >= GREETING_BYTES) {
+      this.#receiveGreeting(from, id, reader.float(), reader.byte());
+    } else {
+      this.#parts.malformed();
+    }
+  }
+
+  #receiveMessage(from: string, id: number, message: Uint8Array): void {
+    if (this.#id === undefined) {
+      if (!this.#parts.isAdmitted()) return;
+      const { leader, lastIndex } = this.#parts.view();
+      if (leader !== from && lastIndex > 0) return this.greet(from, true);
+      this.adopt(id);
+    }
+    if (id !== this.#id) {
+      this.greet(from, false);
+      return this.#reject(from, id);
+    }
+    if (this.#switching.size > 0) this.#switching.delete(from);
+    this.#accept(from, message);
+  }
+
+  #receiveGreeting(from: string, id: number, storageId: number, flags: number): void {
+    if (id !== NO_CLUSTER_ID && this.#id === undefined && this.#parts.isAdmitted()) {
+      const isMember = (flags & FLAG.isMember) !== 0;
+      if (isMember && this.#isOwnVoter(from, storageId)) this.adopt(id);
+      else if (this.#parts.view().lastIndex > 0) this.#reject(from, id);
+    } else if (id !== NO_CLUSTER_ID && this.#id !== undefined && id !== this.#id) {
+      this.#reject(from, id);
+    } else {
+      this.#parts.greeted(from);
+    }
+    if (flags & FLAG.wantsReply) this.greet(from, false);
+  }
+
+  /** Whether `peer` is a voter that this node knows, and not another node with the same name. */
+  #isOwnVoter(peer: string, storageId: number): boolean {
+    const { births, view } = this.#parts;
+    const known = births?.known.get(peer) ?? NO_STORAGE_ID;
+    return view().voters.includes(peer) && (known === NO_STORAGE_ID || known === storageId);
+  }
+
+  #accept(from: string, message: Uint8Array): void {
+    if (!this.hasAccepted(from)) this.#track(from, "accepted");
+    this.#parts.deliver(from, message);
+  }
+
+  #reject(peer: string, clusterId: number): void {
+    const { clock, electionTimeoutMs, transport, view, foundForeign, failed } = this.#parts;
+    this.#switching.delete(peer);
+    this.#track(peer, { clusterId, untilMs: clock.now() + MISMATCH_TIMEOUTS * electionTimeoutMs });
+    foundForeign(peer);
+    if (this.#id === undefined) return;
+    // One stray node must not stop a healthy one, so only a majority of the voters can.
+    const { voters } = view();
+    const witnesses = this.#mismatches()
+      .filter(([name, other]) => other.clusterId === clusterId && voters.includes(name))
+      .map(([name]) => name);
+    if (witnesses.length <= voters.length / 2) return;
+    const message =
+      `the data of ${transport.nodeId} belongs to another cluster (${formatClusterId(this.#id)}) ` +
+      `than ${witnesses.join(", ")} (${formatClusterId(clusterId)}). ` +
+      "Start it with the right directory, or with an empty one and add it to the cluster";
+    failed(new ReplicationError("wrong-directory", message));
+  }
+
+  #track(peer: string, state: "accepted" | Mismatch): void {
+    this.#peers.delete(peer);
+    this.#peers.set(peer, state);
+    if (this.#peers.size > MAX_PEERS) this.#peers.delete(this.#peers.keys().next().value!);
+  }
+
+  #mismatches(): (readonly [peer: string, Mismatch])[] {
+    const nowMs = this.#parts.clock.now();
+    return [...this.#peers].flatMap(([peer, state]) =>
+      state !== "accepted" && state.untilMs > nowMs ? [[peer, state] as const] : [],
+    );
+  }
+}
+
+/** Wraps a transport so that its request and stream handlers reject peers that are not trusted. */
+export function guardedTransport(
+  transport: Transport,
+  trusts: (peer: string) => boolean,
+): Transport {
+  const requireTrust = (peer: string): void => {
+    if (trusts(peer)) return;
+    const message = `${peer} is not known to be in the same cluster as ${transport.nodeId}`;
+    throw new ReplicationError("unavailable", message);
+  };
+  return {
+    nodeId: transport.nodeId,
+    maxMessageBytes: transport.maxMessageBytes,
+    send: (...args) => transport.send(...args),
+    request: (...args) => transport.request(...args),
+    openStream: (...args) => transport.openStream(...args),
+    onMessage: (...args) => transport.onMessage(...args),
+    onPeer: (listener) => transport.onPeer(listener),
+    start: () => transport.start(),
+    stop: () => transport.stop(),
+    // A handler that declares a third parameter makes the transport create a signal per request.
+    onRequest: (protocol, handler) =>
+      transport.onRequest(protocol, async (from, request) => {
+        requireTrust(from);
+        return handler(from, request, NEVER_ABORTED);
+      }),
+    onStream: (protocol, handler) =>
+      transport.onStream(protocol, async (from, stream) => {
+        requireTrust(from);
+        return handler(from, stream);
+      }),
+  };
+}

@@ -1,0 +1,42 @@
+import { type OptionRules, type Rule, Validator } from "@quorate/runtime/options";
+import { ReplicationError } from "../replication-error.ts";
+
+/** Rule for the stored form of `Births`. @internal */
+export const BIRTHS_RULE: Rule = {
+  expected: "an object whose values are non-negative integers",
+  accepts: (value) =>
+    typeof value === "object" &&
+    value !== null &&
+    Object.values(value).every((id) => Number.isSafeInteger(id) && id >= 0),
+};
+
+/**
+ * Parses a JSON record of version 1 and validates its fields. Top-level fields without a rule are
+ * preserved.
+ *
+ * @param name Describes the record in messages.
+ * @throws {ReplicationError} `damaged`.
+ * @internal
+ */
+export function parseStoredRecord<T extends object>(
+  name: string,
+  bytes: Uint8Array,
+  rules: OptionRules<T>,
+): T {
+  let parsed: Record<string, unknown>;
+  try {
+    parsed = { ...(JSON.parse(new TextDecoder().decode(bytes)) as object) };
+  } catch (cause) {
+    throw new ReplicationError("damaged", `${name} is not JSON`, { cause });
+  }
+  const { version, ...record } = parsed;
+  if (version !== 1) {
+    const message = `${name} has the unsupported version ${JSON.stringify(version)}; a newer release may have written it`;
+    throw new ReplicationError("damaged", message);
+  }
+  const validator = new Validator(
+    (problem) => new ReplicationError("damaged", `${name} is corrupt: ${problem}`),
+  );
+  const known = Object.fromEntries(Object.keys(rules).map((key) => [key, record[key]]));
+  return { ...record, ...validator.options<T>(name, known as T, rules) };
+}
