@@ -1,10 +1,10 @@
-/** What the benches talk to, in a process of its own: every kind of server under one roof. */
+/** The child process of the benchmark. It runs one server of each kind. */
 import { type AddressInfo, createServer, type Server } from "node:net";
 import { WebSocketServer } from "ws";
 import { Dealer, Pull } from "zeromq";
 import { createTcpTransport } from "../src/tcp/index.ts";
 
-/** Where each server listens, sent to the parent process. */
+/** The port of each server, sent to the parent process. */
 export interface BenchPorts {
   readonly transport: number;
   readonly echo: number;
@@ -38,7 +38,7 @@ function echoPort(): Promise<number> {
   return listening(createServer({ noDelay: true }, (socket) => socket.pipe(socket)));
 }
 
-/** Answers with one byte once it has as many as the first eight bytes say. */
+/** Reads a total length from the first eight bytes, and replies when that much has arrived. */
 function sinkPort(): Promise<number> {
   return listening(
     createServer((socket) => {
@@ -52,7 +52,7 @@ function sinkPort(): Promise<number> {
   );
 }
 
-/** Echoes binary frames that begin with 1, counts the others; a text frame asks for their number. */
+/** Echoes binary frames that start with 1 and counts the others. A text frame queries the count. */
 async function wsPort(): Promise<number> {
   const server = new WebSocketServer({ host: "127.0.0.1", port: 0, perMessageDeflate: false });
   server.on("connection", (socket) => {
@@ -76,7 +76,7 @@ async function zmqEchoPort(): Promise<number> {
   return portOf(socket.lastEndpoint);
 }
 
-/** Tells the parent process when an empty message, the last one, has arrived. */
+/** Notifies the parent process when the empty message that marks the end arrives. */
 async function zmqSinkPort(): Promise<number> {
   const socket = new Pull({ receiveHighWaterMark: 100_000 });
   await socket.bind("tcp://127.0.0.1:*");

@@ -5,8 +5,8 @@ import { type Clients, openClients } from "./clients.ts";
 const PAYLOAD = new Uint8Array(256);
 const EMPTY: Uint8Array = new Uint8Array(0);
 
-/** Messages that are sent before the event loop turns once, as a busy program would. */
-const MESSAGES_A_TURN = 1_000;
+/** Messages sent per event loop iteration, to imitate a busy program. */
+const MESSAGES_PER_TURN = 1_000;
 
 export default defineBench(async (options) => {
   const clients = await openClients();
@@ -66,9 +66,9 @@ async function oneWayOurs({ transport }: Clients, count: number): Promise<Sample
   for (let sent = 0; sent < count;) {
     const isQueued = transport.send("child", "message", PAYLOAD);
     if (isQueued) sent++;
-    if (!isQueued || sent % MESSAGES_A_TURN === 0) await turn();
+    if (!isQueued || sent % MESSAGES_PER_TURN === 0) await turn();
   }
-  // Answered in turn, so after all messages have been delivered.
+  // Frames arrive in order, so the response shows that all messages were delivered.
   await transport.request("child", "messages", EMPTY, { timeoutMs: 60_000 });
   return perSecond(count, startedAt, 1e6);
 }
@@ -77,7 +77,7 @@ async function oneWayWs({ ws }: Clients, count: number): Promise<Sample> {
   const startedAt = performance.now();
   for (let sent = 1; sent <= count; sent++) {
     ws.send(PAYLOAD);
-    if (sent % MESSAGES_A_TURN === 0) await turn();
+    if (sent % MESSAGES_PER_TURN === 0) await turn();
   }
   ws.send("how many?");
   await once(ws, "message");
@@ -104,7 +104,7 @@ async function latency(count: number, roundTrip: () => Promise<unknown>): Promis
   return { value: p50Ms, p50Ms, p99Ms: percentile(samplesMs, 99) };
 }
 
-/** Echoes come back in order, so whoever waits longest is served next. */
+/** Echoes return in order, so each one resolves the oldest pending call. */
 function bareEcho({ echo }: Clients): () => Promise<void> {
   const waiting: (() => void)[] = [];
   let bytes = 0;
@@ -142,9 +142,9 @@ async function inFlight(count: number, request: () => Promise<unknown>): Promise
   let left = count;
   const caller = async (): Promise<void> => {
     while (left-- > 0) {
-      const askedAt = performance.now();
+      const sentAt = performance.now();
       await request();
-      samplesMs.push(performance.now() - askedAt);
+      samplesMs.push(performance.now() - sentAt);
     }
   };
   await Promise.all(Array.from({ length: 1_000 }, caller));
@@ -158,7 +158,7 @@ async function streamOurs({ transport }: Clients, bytes: number): Promise<Sample
   const startedAt = performance.now();
   for (let sent = 0; sent < bytes; sent += chunk.length) await stream.write(chunk);
   await stream.end();
-  for await (const _ of stream) break; // its one answer: all was read
+  for await (const _ of stream) break; // The only reply means that everything was read.
   return perSecond(bytes, startedAt, 1e6);
 }
 

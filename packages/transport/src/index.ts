@@ -1,14 +1,15 @@
 /**
- * Talk between named nodes: messages, requests, byte streams. The interface, and a network in
- * memory; `@quorate/transport/tcp` has the one for real networks, `@quorate/transport/compliance`
- * the suite that every implementation passes.
+ * Messages, requests and byte streams between named nodes. This entry point has the `Transport`
+ * interface and an in-memory network for tests. `@quorate/transport/tcp` has the TCP transport, and
+ * `@quorate/transport/compliance` has the test suite for other implementations.
  *
  * @example
  * ```ts
  * import { createMemoryNetwork } from "@quorate/transport";
  *
  * const network = createMemoryNetwork();
- * const [alice, bob] = [network.transport("alice"), network.transport("bob")];
+ * const alice = network.transport("alice");
+ * const bob = network.transport("bob");
  * bob.onRequest("greet", (from) => new TextEncoder().encode(`hello, ${from}`));
  * await Promise.all([alice.start(), bob.start()]);
  * console.log(new TextDecoder().decode(await alice.request("bob", "greet", new Uint8Array())));

@@ -1,29 +1,29 @@
 import { brandError, QuorateError } from "@quorate/runtime/errors";
 
 /**
- * Why a call failed. A closed list; the first group surely did nothing on the other side.
+ * Why a call failed. With these codes, the other side definitely did not act:
  *
- * - `invalid-option`: an option or argument is out of its range; the message names it.
- * - `not-started`: `start` was not called, or has not resolved.
- * - `unknown-peer`: no address is known for that node.
- * - `unreachable`: no connection to that node, and none came about in time.
- * - `too-large`: the message is above `maxMessageBytes`.
- * - `overloaded`: the queue to that peer, or its share of requests, is full. Try again later.
- * - `no-handler`: the other node has nobody who takes that protocol.
- * - `already-handled`: this protocol has a listener already.
+ * - `invalid-option`: an option or argument has the wrong type or range. The message names it.
+ * - `not-started`: `start` was not called or has not resolved.
+ * - `unknown-peer`: the node has no known address and is not connected.
+ * - `unreachable`: no connection to the node was established in time, or TLS verification failed.
+ * - `too-large`: the message exceeds `maxMessageBytes`.
+ * - `overloaded`: the queue to the peer is full, or its request or stream limit is reached. Retry
+ *   later.
+ * - `no-handler`: the other node has no handler for the protocol.
+ * - `already-handled`: the protocol already has a listener or handler.
  * - `address-in-use`: another program listens on the address.
- * - `refused`: the other side is of another cluster, protocol version, or has another name; the
- *   message says which.
+ * - `refused`: the other side has a different cluster ID, protocol version or node ID, or a
+ *   certificate does not name its node. The message says which.
  *
- * After these, whether the other side acted is unknown.
+ * With these codes, the other side may have acted:
  *
- * - `timeout`: no answer within `timeoutMs`.
- * - `connection-lost`: the connection broke before the answer came.
- * - `stopped`: this transport was stopped meanwhile.
- *
- * - `remote-error`: the other side's handler ran and threw.
- * - `stream-reset`: the stream was given up by either side or lost with its connection.
- * - `protocol-violation`: the other side sent what no peer of this version sends.
+ * - `timeout`: no response arrived within `timeoutMs`.
+ * - `connection-lost`: the connection broke before the response arrived.
+ * - `stopped`: this transport was stopped.
+ * - `remote-error`: the other side's handler ran and threw, or its response could not be sent.
+ * - `stream-reset`: either side reset the stream, or its connection was lost.
+ * - `protocol-violation`: the other side sent invalid data, and its connection was closed.
  */
 export type TransportErrorCode =
   | "invalid-option"
@@ -43,7 +43,7 @@ export type TransportErrorCode =
   | "stream-reset"
   | "protocol-violation";
 
-/** The only error that a transport throws of its own. */
+/** The error class of all transports. `code` tells whether the other side may have acted. */
 export class TransportError extends QuorateError<TransportErrorCode> {
   static {
     brandError(this, "TransportError");

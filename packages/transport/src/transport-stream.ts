@@ -1,20 +1,25 @@
 /**
- * A stream of bytes both ways, in order and without loss. Chunk borders mean nothing. Both sides
- * have a bounded window: whoever reads slowly makes the other side's `write` wait. A loop over it that
- * is left early leaves the stream as it is: another one reads on.
+ * A reliable, ordered, two-way stream of bytes. Chunk boundaries are not preserved.
+ *
+ * Each side buffers at most one window of unread bytes, so a slow reader makes the other side's
+ * `write` wait. Leaving a `for await` loop early does not close the stream: a later loop continues
+ * with the next chunk.
  */
 export interface TransportStream extends AsyncIterable<Uint8Array> {
   /**
-   * Queues a chunk. Resolves when all of it has left for the other side's window, so that there is
-   * room for the next one; that does not say that the other side read it. Await one write before the
-   * next: only so does the writer wait for the reader.
+   * Writes a chunk. Resolves when all of it has been sent within the other side's window, which does
+   * not mean that it has been read. For backpressure, await each write before the next.
    *
-   * @throws {TransportError} `stream-reset` when either side reset it, this side ended it or the
-   * connection was lost; `overloaded` when 1,024 writes wait already: nothing of it was sent.
+   * @throws {TransportError} `stream-reset` if either side reset the stream, this side ended it, or
+   * the connection was lost. `overloaded` if 1,024 writes are already waiting, and `invalid-option`
+   * if the chunk is not a `Uint8Array`; in these two cases nothing of the chunk is sent.
    */
   write(chunk: Uint8Array): Promise<void>;
-  /** No more writes from this side; the other side's iteration ends after the last chunk. */
+  /** Ends this side's writes. The other side's iteration finishes after the last chunk. */
   end(): Promise<void>;
-  /** Gives the stream up both ways; what was not read is lost. The other side gets `stream-reset`. */
+  /**
+   * Aborts the stream in both directions and discards unread data. Reads and writes on both sides
+   * then reject with `stream-reset` and this reason.
+   */
   reset(reason: string): void;
 }

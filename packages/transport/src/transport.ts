@@ -4,47 +4,52 @@ import type { TransportStream } from "./transport-stream.ts";
 /** The name of a node, unique in its cluster: 1 to 255 bytes of UTF-8. */
 export type NodeId = string;
 
-/** Ends a subscription. A second call has no effect. */
+/** Cancels a subscription. Calling it again has no effect. */
 export type Unsubscribe = () => void;
 
 /**
- * Talk between named nodes. A *protocol* is a name (1 to 255 bytes of UTF-8) under which the parts
- * of a program share one transport: a message reaches only the listener of its protocol.
+ * Messages, requests and byte streams between named nodes. A node may also send to itself.
  *
- * **Order**: messages, and separately requests, from one node to another arrive in the order in
- * which they were sent, as far as they arrive. **Loss**: a message arrives once or not at all; after
- * a connection broke, nobody knows which. A node may send to itself.
+ * A *protocol* is a name of 1 to 255 bytes of UTF-8. Protocols let the parts of a program share one
+ * transport: a message reaches only the listener of its protocol.
  *
- * **Ownership**: bytes handed to a transport must not change any more; bytes received are the
- * receiver's to keep, but not to change, and keeping a small part may keep a larger buffer alive.
+ * **Order.** Messages from one node to another arrive in the order in which they were sent. The same
+ * holds separately for requests.
+ *
+ * **Loss.** A message arrives at most once. After a connection breaks, the sender does not know which
+ * of its recent messages arrived.
+ *
+ * **Ownership.** Do not modify bytes after passing them to a transport. Received bytes may be retained
+ * but not modified. They can be a view of a larger buffer, which they then keep alive.
  */
 export interface Transport {
-  /** This node's own name. */
+  /** This node's ID. */
   readonly nodeId: NodeId;
   /**
-   * The largest message, request or answer that this node sends or takes, in bytes. A peer may take
-   * less; what is above either bound is `too-large`.
+   * Maximum size of a message, request or response that this node sends or accepts. If a peer has a
+   * lower limit, that limit applies to the peer.
    */
   readonly maxMessageBytes: number;
 
   /**
-   * Sends a message that nobody answers. Returns at once: false when it was dropped because the
-   * queue to that peer is full or there is no connection to it at present, true when it was queued
-   * (it may still be lost on the way). Never calls a listener from within.
+   * Sends a one-way message. Never blocks, and never calls a listener synchronously.
    *
-   * @throws {TransportError} `too-large`, `unknown-peer`, `not-started`, `stopped`, and
-   * `invalid-option` for a protocol's name that is too long, or one of too many.
+   * @returns true if the message was queued; it may still be lost. False if it was dropped, because
+   * the queue to the peer is full or there is no connection.
+   * @throws {TransportError} `too-large`, `unknown-peer`, `not-started` or `stopped`.
+   * `invalid-option` if the message is not a `Uint8Array`, the protocol name is invalid, or too many
+   * protocols are in use.
    */
   send(to: NodeId, protocol: string, message: Uint8Array): boolean;
 
   /**
-   * Sends a request and resolves to the answer.
+   * Sends a request and resolves to the response. All errors are rejections.
    *
-   * @throws {TransportError} (as a rejection) `unreachable`, `refused`, `no-handler`, `overloaded`,
-   * `too-large`, `unknown-peer`, `not-started`, `invalid-option`: the handler did not run. `timeout`,
-   * `connection-lost`, `stopped`: unknown whether it ran. `remote-error`: it ran and threw; the
-   * message is what it threw.
-   * @throws the signal's reason when it aborts first; unknown whether the handler ran.
+   * @throws {TransportError} With `unreachable`, `refused`, `no-handler`, `overloaded`, `too-large`,
+   * `unknown-peer`, `not-started` or `invalid-option`, the handler did not run. With `timeout`,
+   * `connection-lost` or `stopped`, it may have run. With `remote-error` it ran, and the message is
+   * that of its error.
+   * @throws The signal's reason if the signal aborts first. The handler may have run.
    */
   request(
     to: NodeId,
@@ -54,10 +59,11 @@ export interface Transport {
   ): Promise<Uint8Array>;
 
   /**
-   * Opens a stream of bytes both ways. Resolves when the other side has accepted it.
+   * Opens a two-way byte stream. Resolves when the other side has accepted it. If the signal aborts
+   * after that, the stream is reset.
    *
-   * @throws {TransportError} as `request` does.
-   * @throws the signal's reason when it aborts before the stream is open; later it resets the stream.
+   * @throws {TransportError} Same as `request`.
+   * @throws The signal's reason if the signal aborts before the stream is open.
    */
   openStream(
     to: NodeId,
@@ -66,47 +72,60 @@ export interface Transport {
   ): Promise<TransportStream>;
 
   /**
-   * Listens to the messages of a protocol. One listener each: a second is a programming error.
-   * What a listener throws is reported as an uncaught exception: it must not throw.
+   * Registers the listener for a protocol's messages. A protocol can have only one. The listener must
+   * not throw: its error is reported as an uncaught exception.
    *
    * @throws {TransportError} `already-handled`.
    */
   onMessage(protocol: string, listener: MessageListener): Unsubscribe;
-  /** Answers the requests of a protocol; one handler each, as `onMessage`. */
+  /**
+   * Registers the handler for a protocol's requests. A protocol can have only one.
+   *
+   * @throws {TransportError} `already-handled`.
+   */
   onRequest(protocol: string, handler: RequestHandler): Unsubscribe;
-  /** Takes the streams of a protocol; one handler each, as `onMessage`. */
+  /**
+   * Registers the handler for a protocol's streams. A protocol can have only one.
+   *
+   * @throws {TransportError} `already-handled`.
+   */
   onStream(protocol: string, handler: StreamHandler): Unsubscribe;
-  /** Told when a peer can be reached and when it no longer can. Says nothing of before it was called. */
+  /** Subscribes to peers connecting and disconnecting. Earlier events are not replayed. */
   onPeer(listener: PeerListener): Unsubscribe;
 
-  /** Begins to listen and to connect. Resolves when peers can connect to this node. */
+  /** Starts listening and connecting. Resolves when peers can connect to this node. */
   start(): Promise<void>;
   /**
-   * Closes everything: outstanding requests reject with `stopped`, streams are reset. Resolves when
-   * no listener will be called any more. A second call has no effect; there is no second start.
+   * Stops the transport permanently. Pending requests reject with `stopped`, and streams are reset.
+   * No listener is called after it resolves. Calling it again has no further effect.
+   *
+   * The TCP and memory transports first deliver the messages that `send` accepted for other nodes,
+   * for up to `flushTimeoutMs`.
    */
   stop(): Promise<void>;
 }
 
+/** Options for `Transport.request`. */
 export interface RequestOptions {
-  /** Gives up waiting; the other side's handler sees its own signal abort, as far as it is told. */
+  /** Cancels the request. The handler's own signal aborts when the cancellation reaches it. */
   readonly signal?: AbortSignal;
   /**
-   * Milliseconds, above 0, until it rejects with `timeout`.
+   * Time after which the request rejects with `timeout`. Must be greater than 0.
    *
    * @default 10_000
    */
   readonly timeoutMs?: number;
 }
 
+/** Called with each message of a protocol. */
 export type MessageListener = (from: NodeId, message: Uint8Array) => void;
 
 /**
- * Answers one request. A rejection reaches the caller as `remote-error` with its message (and not
- * its stack). `signal` aborts when the caller gave up or its connection was lost.
+ * Handles one request and returns the response. If it throws, or returns anything but a `Uint8Array`,
+ * the caller gets `remote-error`. The error's message is sent to the caller; its stack is not.
  *
- * A signal costs more than the rest of a request: a handler that declares exactly one or two
- * parameters may be given one that never aborts.
+ * `signal` aborts when the caller cancels or times out, or the connection is lost. Creating a signal is
+ * slow, so a handler that declares one or two parameters may get a signal that never aborts.
  */
 export type RequestHandler = (
   from: NodeId,
@@ -114,5 +133,5 @@ export type RequestHandler = (
   signal: AbortSignal,
 ) => Promise<Uint8Array> | Uint8Array;
 
-/** Takes one stream. It is reset when the handler rejects, and left alone when it resolves. */
+/** Handles one incoming stream. The stream is reset if the handler throws, and stays open otherwise. */
 export type StreamHandler = (from: NodeId, stream: TransportStream) => Promise<void> | void;

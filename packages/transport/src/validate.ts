@@ -1,4 +1,4 @@
-import { is, type Rule, Validator } from "@quorate/runtime/options";
+import { is, type Rule, secret, Validator } from "@quorate/runtime/options";
 import { TransportError } from "./transport-error.ts";
 
 /** Validates the options and arguments of this package. Throws `invalid-option`. */
@@ -23,6 +23,9 @@ export const NAME: Rule = {
     // A UTF-16 code unit takes at most 3 bytes, so short names need not be encoded.
     (value.length * 3 <= MAX_NAME_BYTES || encoder.encode(value).length <= MAX_NAME_BYTES),
 };
+
+/** A message or a stream chunk. A wrong value may contain secrets, so errors name only its type. */
+export const PAYLOAD: Rule = secret(is.bytes);
 
 /** The timeout of one call. `Infinity` disables it. */
 export const CALL_TIMEOUT: Rule = {

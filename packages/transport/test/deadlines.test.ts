@@ -19,7 +19,7 @@ class Recorded extends Deadline {
 }
 
 describe("Deadlines", () => {
-  it("expires each once, never early and at most 8 ms late, save those that were removed", async () => {
+  it("expires each remaining deadline once, never early and at most 8 ms late", async () => {
     const plans = fc.array(
       fc.record({ afterMs: fc.nat(100), delayMs: fc.nat(300), removedAfterMs: fc.nat(500) }),
       { maxLength: 30 },
@@ -52,7 +52,7 @@ describe("Deadlines", () => {
     );
   });
 
-  it("removing one that expired or was never added does nothing", async () => {
+  it("ignores the removal of a deadline that expired or was never added", async () => {
     const clock = new VirtualClock();
     const deadlines = new Deadlines(clock);
     let expirations = 0;
@@ -65,7 +65,7 @@ describe("Deadlines", () => {
     expect(expirations).toBe(1);
   });
 
-  it("after stop nothing expires", async () => {
+  it("expires nothing after stop", async () => {
     const clock = new VirtualClock();
     const deadlines = new Deadlines(clock);
     let expirations = 0;

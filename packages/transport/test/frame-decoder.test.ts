@@ -37,7 +37,7 @@ function decoded(chunks: readonly Uint8Array[], maxPayloadBytes = 1_024): Frame[
   return found;
 }
 
-/** `bytes` in pieces that end at `borders`. */
+/** Splits `bytes` into chunks at the given offsets. */
 function cut(bytes: Uint8Array, borders: readonly number[]): Uint8Array[] {
   const sorted = [...borders.map((border) => border % (bytes.length + 1)), bytes.length];
   let from = 0;
@@ -47,7 +47,7 @@ function cut(bytes: Uint8Array, borders: readonly number[]): Uint8Array[] {
 }
 
 describe("FrameDecoder", () => {
-  it("finds the same frames wherever the bytes are cut into chunks", () => {
+  it("decodes the same frames wherever the chunk boundaries are", () => {
     fc.assert(
       fc.property(frames, fc.array(fc.nat(2_000), { maxLength: 40 }), (sent, borders) => {
         const bytes = Buffer.concat(sent.map(encoded));
@@ -57,7 +57,7 @@ describe("FrameDecoder", () => {
     );
   });
 
-  it("finds the same frames byte by byte", () => {
+  it("decodes the same frames from single bytes", () => {
     fc.assert(
       fc.property(frames, (sent) => {
         const bytes = Buffer.concat(sent.map(encoded));
@@ -66,7 +66,7 @@ describe("FrameDecoder", () => {
     );
   });
 
-  it("cut at any byte, gives out the whole frames before the cut and nothing of the next", () => {
+  it("emits only the complete frames of input that is truncated at any byte", () => {
     const sent = [3, 0, 40].map((length, at) => ({
       kind: FRAME.MESSAGE,
       number: at,
@@ -81,7 +81,7 @@ describe("FrameDecoder", () => {
     }
   });
 
-  it("refuses a length above the limit before it allocates, also when the header comes in parts", () => {
+  it("rejects a length above the limit before allocating, even if the header is split", () => {
     const header = encoded({
       kind: FRAME.MESSAGE,
       number: 0,

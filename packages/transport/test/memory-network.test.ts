@@ -5,7 +5,7 @@ import { createMemoryNetwork, type MemoryNetwork, type Transport } from "../src/
 
 const EMPTY: Uint8Array = new Uint8Array(0);
 
-/** Two started nodes, on a clock that stands still. */
+/** Starts two nodes and records the peer events that alice sees. */
 async function pairOn(
   network: MemoryNetwork,
 ): Promise<{ alice: Transport; bob: Transport; states: string[] }> {
@@ -17,7 +17,7 @@ async function pairOn(
 }
 
 describe("MemoryNetwork", () => {
-  it("delivers nothing until the clock moves on, then after the latency and in order", async () => {
+  it("delivers in order after the latency, and only when the clock advances", async () => {
     const clock = new VirtualClock();
     const random = seededRandom("latency");
     const network = createMemoryNetwork({ latencyMs: { min: 10, max: 30 } }, { clock, random });
@@ -34,7 +34,7 @@ describe("MemoryNetwork", () => {
     expect(arrivals.at(-1)?.atMs).toBeLessThanOrEqual(30);
   });
 
-  it("draws the same latencies from the same seed", async () => {
+  it("generates the same latencies from the same seed", async () => {
     const arrivalOf = async (seed: string): Promise<number> => {
       const clock = new VirtualClock();
       const options = { latencyMs: { min: 0, max: 1_000 } };
@@ -50,7 +50,7 @@ describe("MemoryNetwork", () => {
     expect(await arrivalOf("seven")).not.toBe(await arrivalOf("eight"));
   });
 
-  it("a partition loses what was under way, and is seen by both; healing is, too", async () => {
+  it("loses frames in flight on a partition, and reports the partition and its end", async () => {
     const clock = new VirtualClock();
     const network = createMemoryNetwork({}, { clock });
     const { alice, bob, states } = await pairOn(network);
@@ -58,9 +58,9 @@ describe("MemoryNetwork", () => {
     bob.onMessage("m", () => received++);
     bob.onRequest("r", (_, message) => message);
     expect(alice.send("bob", "m", EMPTY)).toBe(true);
-    const underWay = alice.request("bob", "r", EMPTY);
+    const inFlight = alice.request("bob", "r", EMPTY);
     network.partition("bob", "alice");
-    await expect(underWay).rejects.toMatchObject({ code: "connection-lost" });
+    await expect(inFlight).rejects.toMatchObject({ code: "connection-lost" });
     expect(alice.send("bob", "m", EMPTY)).toBe(false);
     await expect(alice.request("bob", "r", EMPTY)).rejects.toMatchObject({
       code: "unreachable",
@@ -73,12 +73,12 @@ describe("MemoryNetwork", () => {
     expect(received).toBe(1);
   });
 
-  it("a partition of two leaves the third connected; healing others does not end it", async () => {
+  it("partitions and heals only the given pair of nodes", async () => {
     const clock = new VirtualClock();
     const network = createMemoryNetwork({}, { clock });
     const { alice, bob } = await pairOn(network);
     const carol = network.transport("carol");
-    network.partition("alice", "carol"); // also before a node is there
+    network.partition("alice", "carol"); // Applies even though carol has not started.
     await carol.start();
     network.heal("alice", "bob");
     expect(alice.send("carol", "m", EMPTY)).toBe(false);
@@ -87,15 +87,15 @@ describe("MemoryNetwork", () => {
     expect(alice.send("carol", "m", EMPTY)).toBe(true);
   });
 
-  it("#28: a second node of one name is refused by name", () => {
+  it("rejects a second node with the same ID", () => {
     const network = createMemoryNetwork();
     network.transport("alice");
     expect(() => network.transport("alice")).toThrow(
-      expect.objectContaining({ code: "refused", message: "there is a node named alice already" }),
+      expect.objectContaining({ code: "refused", message: "a node named alice already exists" }),
     );
   });
 
-  it("a node that was not started is unreachable", async () => {
+  it("reports a node that has not started as unreachable", async () => {
     const network = createMemoryNetwork({}, { clock: new VirtualClock() });
     const { alice } = await pairOn(network);
     network.transport("carol");
@@ -105,7 +105,7 @@ describe("MemoryNetwork", () => {
     });
   });
 
-  it("deadlines keep to its clock", async () => {
+  it("measures timeouts on its own clock", async () => {
     const clock = new VirtualClock();
     const network = createMemoryNetwork({}, { clock });
     const { alice, bob } = await pairOn(network);
@@ -117,11 +117,11 @@ describe("MemoryNetwork", () => {
     await clock.advance(8);
     expect(outcome).toMatchObject({
       code: "timeout",
-      message: "no answer from bob within 10000 ms",
+      message: "no response from bob within 10000 ms",
     });
   });
 
-  it("a latency out of its range is named", () => {
+  it("rejects an invalid latency range", () => {
     expect(() => createMemoryNetwork({ latencyMs: { min: 5, max: 1 } })).toThrow(
       expect.objectContaining({ code: "invalid-option" }),
     );

@@ -11,7 +11,7 @@ import {
 } from "../src/tcp/greeting.ts";
 import type { TcpAddress } from "../src/tcp/index.ts";
 
-/** A bare socket to a node, destroyed when the test is over. */
+/** Opens a plain socket to a node. It is destroyed after the test. */
 export async function rawSocket({ host, port }: TcpAddress): Promise<Socket> {
   const socket = connect({ host, port, noDelay: true });
   onTestFinished(() => void socket.destroy());
@@ -26,7 +26,7 @@ export async function closed(socket: Socket): Promise<void> {
   if (!socket.closed) await once(socket, "close");
 }
 
-/** The greeting of a node named `from` to one named `to`. */
+/** Encodes a greeting from `from` to `to`. */
 export function greeting(from: string, to: string, fields: Partial<Greeting> = {}): Uint8Array {
   return encodeGreeting({
     version: 1,
@@ -41,7 +41,7 @@ export function greeting(from: string, to: string, fields: Partial<Greeting> = {
   });
 }
 
-/** What the node answers to a greeting. */
+/** Reads the node's response to a greeting. */
 export function answer(socket: Socket): Promise<Greeting | Refusal> {
   const decoder = new GreetingDecoder();
   return new Promise((resolve, reject) => {
@@ -51,11 +51,11 @@ export function answer(socket: Socket): Promise<Greeting | Refusal> {
       socket.off("data", read).pause();
       resolve(complete.greeting);
     };
-    socket.on("data", read).once("close", () => reject(new Error("closed without an answer")));
+    socket.on("data", read).once("close", () => reject(new Error("closed without a response")));
   });
 }
 
-/** A socket on which the greetings have been exchanged; paused. */
+/** Opens a socket, completes the handshake and leaves the socket paused. */
 export async function greeted(address: TcpAddress, from: string, to: string): Promise<Socket> {
   const socket = await rawSocket(address);
   socket.write(greeting(from, to));

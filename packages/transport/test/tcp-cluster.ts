@@ -2,7 +2,7 @@ import type { TransportClusterFactory } from "../src/compliance/index.ts";
 import { nextPeerEvent } from "../src/compliance/events.ts";
 import { createTcpTransport, type TcpTransport, type TlsOptions } from "../src/tcp/index.ts";
 
-/** Nodes that all listen and all dial each other, so that each pair dials at once. */
+/** A cluster in which all nodes listen, and both nodes of each pair dial concurrently. */
 export function tcpCluster(
   tls: ReadonlyMap<string, TlsOptions> = new Map(),
 ): TransportClusterFactory {

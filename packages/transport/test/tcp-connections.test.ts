@@ -11,22 +11,22 @@ const EMPTY: Uint8Array = new Uint8Array(0);
 
 /** A port that was free a moment ago. */
 async function unusedPort(): Promise<number> {
-  const node = tcpNode("whoever");
+  const node = tcpNode("placeholder");
   await node.start();
   const { port } = node.address;
   await node.stop();
   return port;
 }
 
-it("a node answers itself without waiting for a timer", async () => {
+it("a node responds to itself without waiting for a timer", async () => {
   const alice = tcpNode("alice", {}, { clock: new VirtualClock() });
   await alice.start();
   alice.onRequest("r", (from) => bytes(from));
   expect(text(await alice.request("alice", "r", EMPTY))).toBe("alice");
 });
 
-describe("the connection of a pair", () => {
-  it("is one, and is up once on both sides, when both dial at once", async () => {
+describe("the connection between two nodes", () => {
+  it("is established once, with one up event per side, when both nodes dial concurrently", async () => {
     for (let round = 0; round < 50; round++) {
       const [alice, bob] = [tcpNode("alice"), tcpNode("bob")];
       await Promise.all([alice.start(), bob.start()]);
@@ -38,15 +38,15 @@ describe("the connection of a pair", () => {
       bob.onRequest("r", (from) => bytes(`bob to ${from}`));
       alice.addPeer("bob", bob.address);
       bob.addPeer("alice", alice.address);
-      const answers = [alice.request("bob", "r", EMPTY), bob.request("alice", "r", EMPTY)];
+      const responses = [alice.request("bob", "r", EMPTY), bob.request("alice", "r", EMPTY)];
       await Promise.all(ups);
-      expect((await Promise.all(answers)).map(text)).toEqual(["bob to alice", "alice to bob"]);
+      expect((await Promise.all(responses)).map(text)).toEqual(["bob to alice", "alice to bob"]);
       expect(states.toSorted()).toEqual(["alice: up", "bob: up"]);
       await Promise.all([alice.stop(), bob.stop()]);
     }
   });
 
-  it("is the one that was greeted on last: a later one replaces it, an earlier one is redundant", async () => {
+  it("is replaced by one with a newer greeting, and an older greeting is rejected as redundant", async () => {
     const alice = tcpNode("alice");
     await alice.start();
     const dial = async (sequence: number): Promise<Socket> => {
@@ -57,7 +57,7 @@ describe("the connection of a pair", () => {
     const second = await dial(2);
     expect(await answer(second)).toMatchObject({ from: "alice" });
     expect(await answer(await dial(1))).toMatchObject({
-      refused: "alice has a later connection with bob",
+      refused: "alice has a newer connection with bob",
       redundant: true,
     });
     expect(second.destroyed).toBe(false);
@@ -65,7 +65,7 @@ describe("the connection of a pair", () => {
     await closed(second);
   });
 
-  it("carries a stream whose window is far above the queue's bound", async () => {
+  it("carries a stream whose window is far above the queue limit", async () => {
     const KIB = 1_024;
     const limits = {
       maxMessageBytes: 64 * KIB,
@@ -93,7 +93,7 @@ describe("the connection of a pair", () => {
     expect(await read).toBe(32 * KIB * KIB);
   });
 
-  it("carries what a server says to a client that it has no address of", async () => {
+  it("carries a server's requests to a client whose address it does not know", async () => {
     const server = tcpNode("server");
     await server.start();
     const client = tcpNode("client", { peers: { server: server.address } });
@@ -111,7 +111,7 @@ describe("the connection of a pair", () => {
     expect(server.metrics().peers).toEqual({});
   });
 
-  it("comes back after the peer restarted on the same port", async () => {
+  it("is reestablished after the peer restarts on the same port", async () => {
     const alice = tcpNode("alice");
     const first = tcpNode("bob");
     await Promise.all([alice.start(), first.start()]);
@@ -130,7 +130,7 @@ describe("the connection of a pair", () => {
     expect(text(await alice.request("bob", "r", EMPTY))).toBe("the second");
   });
 
-  it("is retried until the peer is there; what was asked meanwhile waits for one attempt", async () => {
+  it("is retried until the peer listens, and calls wait for one attempt", async () => {
     const clock = new VirtualClock();
     const port = await unusedPort();
     const backoff = { reconnectBackoffMs: { min: 1_000, max: 8_000 } };
@@ -145,7 +145,7 @@ describe("the connection of a pair", () => {
     expect(alice.send("bob", "m", EMPTY)).toBe(false); // between two attempts
     expect(alice.metrics().messagesDropped).toBe(2);
     expect(alice.explain()).toEqual([
-      expect.stringMatching(/^bob will be dialled again in \d+ ms: bob at .* cannot be reached/),
+      expect.stringMatching(/^bob will be dialed again in \d+ ms: bob at .* cannot be reached/),
     ]);
     const bob = tcpNode("bob", { listen: { port } });
     bob.onRequest("r", () => bytes("at last"));
@@ -156,7 +156,7 @@ describe("the connection of a pair", () => {
     expect(alice.explain()).toEqual([]);
   });
 
-  it("a request that waits for it longer than connectTimeoutMs is unreachable", async () => {
+  it("is awaited by a request for at most connectTimeoutMs", async () => {
     const clock = new VirtualClock();
     const peers = { bob: { host: "127.0.0.1", port: await unusedPort() } };
     const reconnectBackoffMs = { min: 60_000, max: 60_000 };
@@ -171,11 +171,14 @@ describe("the connection of a pair", () => {
     caller.abort(new Error("changed my mind"));
     await expect(aborted).rejects.toThrow("changed my mind");
     const [outcome] = await Promise.all([Promise.allSettled([request]), clock.advance(208)]);
-    const reason = { code: "unreachable", message: "no connection to bob within 200 ms" };
+    const reason = {
+      code: "unreachable",
+      message: expect.stringMatching(/^no connection to bob within 200 ms: .*connection refused/),
+    };
     expect(outcome).toMatchObject([{ status: "rejected", reason }]);
   });
 
-  it("what waits for it is bounded", async () => {
+  it("has a bounded queue while it is being opened", async () => {
     const clock = new VirtualClock();
     const limits = { maxMessageBytes: 1_024, maxQueuedBytesPerPeer: 10_240 };
     const peers = { bob: { host: "127.0.0.1", port: await unusedPort() } };
@@ -189,7 +192,7 @@ describe("the connection of a pair", () => {
     });
   });
 
-  it("messages sent while it is being dialled arrive in order, before later ones", async () => {
+  it("delivers messages that were sent while dialing in order, before later ones", async () => {
     const bob = tcpNode("bob");
     await bob.start();
     const received: number[] = [];
@@ -209,7 +212,7 @@ describe("the connection of a pair", () => {
     expect(received).toEqual(Array.from({ length: 200 }, (_, at) => at));
   });
 
-  it("is closed by removePeer, and not dialled again; the peer is then unknown", async () => {
+  it("is closed by removePeer, after which the peer is unknown", async () => {
     const [alice, bob] = [tcpNode("alice"), tcpNode("bob")];
     await Promise.all([alice.start(), bob.start()]);
     const up = nextPeerEvent(alice, "bob", "up");
@@ -224,7 +227,7 @@ describe("the connection of a pair", () => {
     expect(() => alice.send("bob", "m", EMPTY)).toThrow(/has no address for bob/);
   });
 
-  it("ends by cutOff, whoever dials, until rejoin; what was under way may have arrived", async () => {
+  it("is closed by cutOff, and neither side can reopen it until rejoin", async () => {
     const bob = tcpNode("bob");
     await bob.start();
     const alice = tcpNode("alice", { listen: { port: 0 }, peers: { bob: bob.address } });
@@ -232,16 +235,16 @@ describe("the connection of a pair", () => {
     await alice.start();
     await up;
     bob.onRequest("slow", () => new Promise(() => {}));
-    const underWay = alice.request("bob", "slow", EMPTY);
+    const inFlight = alice.request("bob", "slow", EMPTY);
     const down = nextPeerEvent(bob, "alice", "down");
     alice.cutOff();
-    await expect(underWay).rejects.toMatchObject({ code: "connection-lost" });
+    await expect(inFlight).rejects.toMatchObject({ code: "connection-lost" });
     await down;
     expect(alice.send("bob", "m", EMPTY)).toBe(false);
     expect(alice.explain()).toEqual([
       expect.stringContaining("alice is cut off from all other nodes"),
     ]);
-    // Bob is turned away, too, and so is a newcomer that alice is told of.
+    // Alice neither accepts a connection from bob nor dials a new peer.
     const refused = nextDiagnostic("unreachable", "bob");
     bob.addPeer("alice", alice.address);
     await refused;
@@ -254,7 +257,7 @@ describe("the connection of a pair", () => {
     expect(text(await alice.request("bob", "r", EMPTY))).toBe("bob to alice");
   });
 
-  it("keeps to the smaller maxMessageBytes of the two", async () => {
+  it("uses the smaller maxMessageBytes of the two nodes", async () => {
     const bob = tcpNode("bob", { maxMessageBytes: 1_024 });
     await bob.start();
     const alice = tcpNode("alice", { peers: { bob: bob.address } });
@@ -270,7 +273,7 @@ describe("the connection of a pair", () => {
 });
 
 describe("start and stop over TCP", () => {
-  it("a port that is taken: address-in-use", async () => {
+  it("start rejects with address-in-use if the port is taken", async () => {
     const alice = tcpNode("alice");
     expect(() => alice.address).toThrow(expect.objectContaining({ code: "not-started" }));
     await alice.start();
@@ -278,7 +281,7 @@ describe("start and stop over TCP", () => {
     await expect(bob.start()).rejects.toMatchObject({ code: "address-in-use" });
   });
 
-  it("stop while dialling turns away what waits", async () => {
+  it("stop while dialing rejects the waiting requests", async () => {
     const peers = { bob: { host: "127.0.0.1", port: await unusedPort() } };
     const alice = tcpNode("alice", { peers });
     await alice.start();
@@ -297,7 +300,7 @@ describe("start and stop over TCP", () => {
     await expect(again.start()).resolves.toBeUndefined();
   });
 
-  it("stop frees the port at once", async () => {
+  it("the port is free as soon as stop resolves", async () => {
     const alice = tcpNode("alice");
     await alice.start();
     const { port } = alice.address;
@@ -311,7 +314,7 @@ describe("start and stop over TCP", () => {
     expect(again.address.port).toBe(port);
   });
 
-  it("options out of their range are named", () => {
+  it("errors name the option that is out of range", () => {
     const wrong = [
       [{ maxMessageBytes: 1 }, /maxMessageBytes must be an integer from 1024/],
       [{ maxQueuedBytesPerPeer: 5 }, /maxQueuedBytesPerPeer/],
@@ -331,14 +334,14 @@ describe("start and stop over TCP", () => {
     }
   });
 
-  it("metrics count what happened", async () => {
+  it("metrics count messages, requests and bytes", async () => {
     const bob = tcpNode("bob");
     await bob.start();
     const alice = tcpNode("alice", { peers: { bob: bob.address } });
     await alice.start();
     bob.onRequest("r", (_, message) => message);
     await alice.request("bob", "r", new Uint8Array(100));
-    alice.send("bob", "nobody's", EMPTY);
+    alice.send("bob", "unhandled", EMPTY);
     while (bob.metrics().messagesUnhandled === 0) await turn();
     expect(alice.metrics()).toMatchObject({ messagesSent: 1, requestsSent: 1, requestsFailed: 0 });
     expect(bob.metrics()).toMatchObject({ requestsServed: 1, messagesReceived: 0 });

@@ -16,7 +16,7 @@ describe("a handshake", () => {
     ["a greeting that is not JSON", "quorate\n\u0002\0\0\0{]"],
     ["a greeting without its fields", 'quorate\n\u000d\0\0\0{"version":1}'],
     ["null", "quorate\n\u0004\0\0\0null"],
-  ])("that begins with %s is a protocol violation, and the connection closed", async (_, sent) => {
+  ])("that starts with %s is a protocol violation and closes the connection", async (_, sent) => {
     const alice = tcpNode("alice");
     await alice.start();
     const violation = nextDiagnostic("violation", "alice");
@@ -26,7 +26,7 @@ describe("a handshake", () => {
     expect((await violation).reason).toMatch(/is not a Quorate node/);
   });
 
-  it("cut at any byte leaves nothing behind", async () => {
+  it("that is truncated at any byte leaves no peer behind", async () => {
     const alice = tcpNode("alice");
     await alice.start();
     const whole = greeting("mallory", "alice");
@@ -38,7 +38,7 @@ describe("a handshake", () => {
     expect(alice.metrics().peers).toEqual({});
   });
 
-  it("that does not come within handshakeTimeoutMs ends the connection", async () => {
+  it("that does not complete within handshakeTimeoutMs closes the connection", async () => {
     const clock = new VirtualClock();
     const alice = tcpNode("alice", { handshakeTimeoutMs: 500 }, { clock });
     await alice.start();
@@ -53,7 +53,7 @@ describe("a handshake", () => {
     await closed(socket);
   });
 
-  it("above maxHandshakes is closed at once; those before it are served", async () => {
+  it("above maxHandshakes is closed immediately, and earlier ones still complete", async () => {
     const alice = tcpNode("alice", { maxHandshakes: 2 });
     await alice.start();
     const first = await rawSocket(alice.address);
@@ -63,7 +63,7 @@ describe("a handshake", () => {
     expect(await answer(first)).toMatchObject({ from: "alice", to: "bob" });
   });
 
-  it("in the bytes of which frames follow at once loses none of them", async () => {
+  it("does not lose frames that arrive in the same chunk as the greeting", async () => {
     const [alice, bob] = [tcpNode("alice"), tcpNode("bob", { listen: { port: 0 } })];
     await Promise.all([alice.start(), bob.start()]);
     // Alice sends from within "up", so that her frames follow her greeting directly.
@@ -74,13 +74,13 @@ describe("a handshake", () => {
   });
 });
 
-describe("#28: who is not who it should be is refused by name", () => {
-  it("of another cluster", async () => {
+describe("the handshake rejects, with a reason", () => {
+  it("another cluster", async () => {
     const alice = tcpNode("alice", { clusterId: "blue" });
     await alice.start();
     const bob = tcpNode("bob", { clusterId: "green", peers: { alice: alice.address } });
     const seen = nextDiagnostic("refused", "alice");
-    const told = nextDiagnostic("refused", "bob");
+    const reported = nextDiagnostic("refused", "bob");
     await bob.start();
     const reason = "alice belongs to cluster blue, but bob belongs to cluster green";
     await expect(bob.request("alice", "r", EMPTY)).rejects.toMatchObject({
@@ -88,11 +88,11 @@ describe("#28: who is not who it should be is refused by name", () => {
       message: reason,
     });
     expect(await seen).toEqual({ nodeId: "alice", peer: "bob", reason });
-    expect(await told).toEqual({ nodeId: "bob", peer: "alice", reason });
+    expect(await reported).toEqual({ nodeId: "bob", peer: "alice", reason });
     expect(bob.explain().join()).toContain(reason);
   });
 
-  it("of another protocol version", async () => {
+  it("another protocol version", async () => {
     const alice = tcpNode("alice");
     await alice.start();
     const socket = await rawSocket(alice.address);
@@ -104,7 +104,7 @@ describe("#28: who is not who it should be is refused by name", () => {
     await closed(socket);
   });
 
-  it("answering under another name than the one dialled", async () => {
+  it("a node ID other than the one dialed", async () => {
     const carol = tcpNode("carol");
     await carol.start();
     const alice = tcpNode("alice", { peers: { bob: carol.address } });
@@ -115,7 +115,7 @@ describe("#28: who is not who it should be is refused by name", () => {
     });
   });
 
-  it("with this node's own name", async () => {
+  it("this node's own ID", async () => {
     const [one, other] = [tcpNode("alice"), tcpNode("alice")];
     await Promise.all([one.start(), other.start()]);
     const refused = nextDiagnostic("refused", "alice");
@@ -126,7 +126,7 @@ describe("#28: who is not who it should be is refused by name", () => {
     expect((await refused).reason).toBe(reason);
   });
 
-  it("with the name of a node that is connected and alive; it gets in once that one is gone", async () => {
+  it("the ID of a live, connected node, until that node stops", async () => {
     const bob = tcpNode("bob", { handshakeTimeoutMs: 100 });
     await bob.start();
     const peers = { bob: bob.address };
@@ -140,7 +140,9 @@ describe("#28: who is not who it should be is refused by name", () => {
     await other.start();
     expect(await refused).toMatchObject({
       peer: "alice",
-      reason: expect.stringMatching(/^bob is connected with another node named alice, at 127\.0/),
+      reason: expect.stringMatching(
+        /^bob is already connected to another node named alice, at 127\.0/,
+      ),
     });
     expect(await bob.request("alice", "which", EMPTY)).toEqual(Uint8Array.of(1));
     const down = nextPeerEvent(bob, "alice", "down");
@@ -151,7 +153,7 @@ describe("#28: who is not who it should be is refused by name", () => {
     expect(await bob.request("alice", "which", EMPTY)).toEqual(Uint8Array.of(2));
   });
 
-  it("but a node that came back before its old connection was seen to break is let in", async () => {
+  it("but a restarted node is accepted even if its old connection still appears open", async () => {
     const clock = new VirtualClock();
     const bob = tcpNode("bob", { handshakeTimeoutMs: 100 }, { clock });
     await bob.start();
@@ -163,7 +165,7 @@ describe("#28: who is not who it should be is refused by name", () => {
     bob.onPeer(({ state }) => states.push(state));
     const again = nextPeerEvent(bob, "alice", "up");
     await alice.start();
-    // Bob's question to the old connection stays without an answer until his time is over.
+    // Bob's ping on the old connection gets no reply, so the probe times out.
     while (!states.includes("down")) {
       await clock.advance(1);
       await turn();

@@ -10,32 +10,32 @@ import { tcpNode } from "./tcp-node.ts";
 const NAME_M = frame(FRAME.NAME, 0, 0, bytes("m"));
 const KIB = 1_024;
 
-describe("a peer that greeted properly", () => {
+describe("a peer that completed the handshake", () => {
   it.each<[string, Buffer[]]>([
     ["a frame above maxMessageBytes", [frame(FRAME.MESSAGE, 0, 0, new Uint8Array(KIB + 1))]],
     ["a frame of an unknown kind", [frame(99 as FrameKind, 0, 0)]],
     ["random bytes", [Buffer.from("f3a81c9be0d4572218ff03aa1b2c3d4e5f60718293a4b5c6", "hex")]],
-    ["a message of a protocol that it never named", [frame(FRAME.MESSAGE, 0, 0)]],
-    ["a protocol's number out of turn", [frame(FRAME.NAME, 5, 0, bytes("m"))]],
+    ["a message with an unassigned protocol number", [frame(FRAME.MESSAGE, 0, 0)]],
+    ["a protocol number out of sequence", [frame(FRAME.NAME, 5, 0, bytes("m"))]],
     ["a protocol without a name", [frame(FRAME.NAME, 0, 0)]],
-    ["a protocol's name that is not UTF-8", [frame(FRAME.NAME, 0, 0, Uint8Array.of(0xff))]],
+    ["a protocol name that is not UTF-8", [frame(FRAME.NAME, 0, 0, Uint8Array.of(0xff))]],
     [
-      "a request's id that is in use",
+      "a request ID that is in use",
       [NAME_M, frame(FRAME.REQUEST, 0, 1), frame(FRAME.REQUEST, 0, 1)],
     ],
-    ["a stream's id of the other side", [NAME_M, frame(FRAME.OPEN, 0, 2)]],
-    ["a stream's id that is in use", [NAME_M, frame(FRAME.OPEN, 0, 1), frame(FRAME.OPEN, 0, 1)]],
-    ["a credit that is no number", [NAME_M, frame(FRAME.OPEN, 0, 1), frame(FRAME.CREDIT, 0, 1)]],
-    ["a failure without a meaning", [frame(FRAME.FAILURE, 77, 1)]],
+    ["a stream ID with the wrong parity", [NAME_M, frame(FRAME.OPEN, 0, 2)]],
+    ["a stream ID that is in use", [NAME_M, frame(FRAME.OPEN, 0, 1), frame(FRAME.OPEN, 0, 1)]],
+    ["an empty credit frame", [NAME_M, frame(FRAME.OPEN, 0, 1), frame(FRAME.CREDIT, 0, 1)]],
+    ["an unknown failure code", [frame(FRAME.FAILURE, 77, 1)]],
     [
-      "more on a stream than its window",
+      "more stream data than the window allows",
       [
         NAME_M,
         frame(FRAME.OPEN, 0, 1),
         ...Array.from({ length: 3 }, () => frame(FRAME.DATA, 0, 1, new Uint8Array(KIB))),
       ],
     ],
-  ])("and sends %s: protocol-violation, closed, and others are served", async (_, frames) => {
+  ])("and sends %s is disconnected, while other peers are still served", async (_, frames) => {
     const alice = tcpNode("alice", { maxMessageBytes: KIB, streamWindowBytes: 2 * KIB });
     alice.onRequest("m", () => new Promise(() => {}));
     alice.onStream("m", () => {});
@@ -48,7 +48,7 @@ describe("a peer that greeted properly", () => {
     await greeted(alice.address, "bob", "alice");
   });
 
-  it("whose connection is cut at any byte of a frame: the message came wholly or not at all", async () => {
+  it("delivers each message completely or not at all, wherever its connection is cut", async () => {
     const alice = tcpNode("alice");
     const received: string[] = [];
     alice.onMessage("m", (from, message) => void received.push(`${from}: ${text(message)}`));
@@ -66,7 +66,7 @@ describe("a peer that greeted properly", () => {
     }
   });
 
-  it("that never reads costs a bounded queue, then its connection", async () => {
+  it("and never reads fills a bounded queue, and is then disconnected", async () => {
     const clock = new VirtualClock();
     const limits = { maxMessageBytes: 64 * KIB, maxQueuedBytesPerPeer: KIB * KIB };
     const alice = tcpNode("alice", { ...limits, keepAliveMs: 1_000 }, { clock });
@@ -75,10 +75,10 @@ describe("a peer that greeted properly", () => {
     await greeted(alice.address, "bob", "alice");
     await up;
     const message = new Uint8Array(10 * KIB);
-    let refused = 0;
-    while (refused < 10) {
+    let dropped = 0;
+    while (dropped < 10) {
       if (!alice.send("bob", "m", message)) {
-        refused++;
+        dropped++;
         await turn();
       }
       expect(alice.metrics().peers["bob"]?.queuedBytes).toBeLessThanOrEqual(KIB * KIB + 12);
@@ -91,7 +91,7 @@ describe("a peer that greeted properly", () => {
   });
 
   it(
-    "that asks and never reads the answers costs a bounded queue, then its connection",
+    "and sends requests without reading the responses is disconnected at a bounded queue size",
     { tags: "long" },
     async () => {
       const limits = { maxMessageBytes: 64 * KIB, maxQueuedBytesPerPeer: 256 * KIB };
@@ -111,23 +111,23 @@ describe("a peer that greeted properly", () => {
     },
   );
 
-  it("that falls silent is asked, and given up after as much silence again", async () => {
+  it("and goes silent is pinged after one interval and disconnected after another", async () => {
     const clock = new VirtualClock();
     const alice = tcpNode("alice", { keepAliveMs: 1_000 }, { clock });
     const up = nextPeerEvent(alice, "bob", "up");
     await alice.start();
     const bob = await greeted(alice.address, "bob", "alice");
     await up;
-    const asked = new Promise<Buffer>((resolve) => bob.once("data", resolve));
+    const pinged = new Promise<Buffer>((resolve) => bob.once("data", resolve));
     bob.resume();
     await clock.advance(1_000);
-    expect((await asked)[4]).toBe(FRAME.PING);
+    expect((await pinged)[4]).toBe(FRAME.PING);
     const down = nextDiagnostic("down", "alice");
     await clock.advance(1_000);
     expect((await down).reason).toMatch(/silent for 2000 ms/);
   });
 
-  it("that answers when asked stays", async () => {
+  it("and replies to pings stays connected", async () => {
     const clock = new VirtualClock();
     const alice = tcpNode("alice", { keepAliveMs: 1_000 }, { clock });
     const bob = tcpNode("bob");
@@ -140,7 +140,7 @@ describe("a peer that greeted properly", () => {
     for (let second = 0; second < 10; second++) {
       const before = alice.metrics().peers["bob"]?.bytesReceived;
       await clock.advance(1_000);
-      if (second % 2 === 1) continue; // what came since the question was heard
+      if (second % 2 === 1) continue; // The last pong counts as activity, so no ping is sent.
       while (alice.metrics().peers["bob"]?.bytesReceived === before) await turn();
     }
     expect(states).toEqual(["up"]);

@@ -11,7 +11,7 @@ describe("with TLS", () => {
     vi.unstubAllEnvs();
   });
 
-  it("a node whose certificate names another is refused by name, by whom it dials", async () => {
+  it("a listener rejects a dialer whose certificate names another node", async () => {
     const alice = tcpNode("alice", { tls: await authority.issue("alice") });
     await alice.start();
     const tls = await authority.issue("mallory");
@@ -24,7 +24,7 @@ describe("with TLS", () => {
     });
   });
 
-  it("a node whose certificate names another is refused by name, by who dials it", async () => {
+  it("a dialer rejects a listener whose certificate names another node", async () => {
     const alice = tcpNode("alice", { tls: await authority.issue("mallory") });
     await alice.start();
     const tls = await authority.issue("bob");
@@ -37,7 +37,7 @@ describe("with TLS", () => {
     });
   });
 
-  it("a certificate of another authority does not get in", async () => {
+  it("a certificate from another CA is rejected", async () => {
     const alice = tcpNode("alice", { tls: await authority.issue("alice") });
     await alice.start();
     const refused = nextDiagnostic("refused", "alice");
@@ -49,26 +49,26 @@ describe("with TLS", () => {
     expect((await refused).reason).toMatch(/^TLS failed/);
   });
 
-  it("NODE_TLS_REJECT_UNAUTHORIZED=0 lets nobody pose as a node, dialled or dialling", async () => {
+  it("NODE_TLS_REJECT_UNAUTHORIZED=0 does not disable verification in either direction", async () => {
     vi.stubEnv("NODE_TLS_REJECT_UNAUTHORIZED", "0");
     const { ca, cert, key } = await authority.issue("bob");
     const forged = await (await createAuthority()).issue("alice");
     const impostor = { ca, cert: forged.cert, key: forged.key };
-    const dialled = tcpNode("alice", { tls: impostor });
-    dialled.onRequest("r", () => EMPTY);
-    await dialled.start();
-    const bob = tcpNode("bob", { tls: { ca, cert, key }, peers: { alice: dialled.address } });
+    const listener = tcpNode("alice", { tls: impostor });
+    listener.onRequest("r", () => EMPTY);
+    await listener.start();
+    const bob = tcpNode("bob", { tls: { ca, cert, key }, peers: { alice: listener.address } });
     bob.onRequest("r", () => EMPTY);
     await bob.start();
     await expect(bob.request("alice", "r", EMPTY)).rejects.toMatchObject({ code: "unreachable" });
-    const dialling = tcpNode("alice", { tls: impostor, peers: { bob: bob.address } });
-    await dialling.start();
-    await expect(dialling.request("bob", "r", EMPTY)).rejects.toMatchObject({
+    const dialer = tcpNode("alice", { tls: impostor, peers: { bob: bob.address } });
+    await dialer.start();
+    await expect(dialer.request("bob", "r", EMPTY)).rejects.toMatchObject({
       code: "unreachable",
     });
   });
 
-  it("a node without TLS does not get in, nor is it dialled into", async () => {
+  it("a node without TLS cannot connect or be connected to", async () => {
     const alice = tcpNode("alice", { tls: await authority.issue("alice") });
     const bob = tcpNode("bob");
     await Promise.all([alice.start(), bob.start()]);

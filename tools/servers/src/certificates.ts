@@ -10,8 +10,11 @@ export interface TestCertificate {
 
 /** A throwaway certificate authority for one test. */
 export interface TestAuthority {
-  /** Issues a certificate for a DNS name or an IP address. */
-  issue(name: string): Promise<TestCertificate>;
+  /** Issues a certificate for a DNS name or an IP address. By default it is valid for a year. */
+  issue(
+    name: string,
+    validity?: { readonly from: Date; readonly to: Date },
+  ): Promise<TestCertificate>;
 }
 
 export async function createAuthority(): Promise<TestAuthority> {
@@ -24,10 +27,11 @@ export async function createAuthority(): Promise<TestAuthority> {
     ],
   });
   return {
-    async issue(name) {
+    async issue(name, validity) {
       const node = await generate([{ name: "commonName", value: name }], {
         keyType: "ec",
         algorithm: "sha256",
+        ...(validity && { notBeforeDate: validity.from, notAfterDate: validity.to }),
         ca: { key: ca.private, cert: ca.cert },
         extensions: [{ name: "subjectAltName", altNames: [subject(name)] }],
       });

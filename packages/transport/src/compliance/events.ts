@@ -1,14 +1,14 @@
 import type { PeerEvent } from "../peer-event.ts";
 import type { NodeId, Transport } from "../transport.ts";
 
-/** A promise and its way to resolve it: for a case to wait for exactly what should happen. */
+/** Returns a promise and its `resolve` function, so that a test can wait for one event. */
 export function deferred<T = void>(): { promise: Promise<T>; resolve: (value: T) => void } {
   let resolve: ((value: T) => void) | undefined;
   const promise = new Promise<T>((settle) => (resolve = settle));
   return { promise, resolve: (value) => resolve?.(value) };
 }
 
-/** Resolves when `transport` next sees that peer in that state. */
+/** Resolves when `transport` next reports the given state for the peer. */
 export function nextPeerEvent(
   transport: Transport,
   peer: NodeId,
@@ -23,12 +23,12 @@ export function nextPeerEvent(
   });
 }
 
-/** One turn of the event loop, in which sockets are served. */
+/** Waits for one iteration of the event loop, in which socket I/O is processed. */
 export function turn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-/** Sends all, in order, waiting while the queue is full. */
+/** Sends the messages in order, and waits whenever the queue is full. */
 export async function sendAll(
   transport: Transport,
   to: NodeId,
@@ -40,7 +40,7 @@ export async function sendAll(
   }
 }
 
-/** Keeps uncaught exceptions from the test runner, and returns the first one of `run`. */
+/** Calls `run` and returns the next uncaught exception, which is hidden from the test runner. */
 export async function nextUncaught(run: () => void): Promise<unknown> {
   const listeners = process.listeners("uncaughtException");
   process.removeAllListeners("uncaughtException");

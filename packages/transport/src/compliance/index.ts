@@ -1,5 +1,5 @@
 /**
- * The suite that every implementation of `Transport` passes, for vitest.
+ * The vitest suite that every implementation of `Transport` must pass.
  *
  * @example
  * ```ts
@@ -19,7 +19,9 @@
  *
  * @packageDocumentation
  */
+import { is } from "@quorate/runtime/options";
 import { describe } from "vitest";
+import { validate } from "../validate.ts";
 import { lifecycleCases } from "./lifecycle-cases.ts";
 import { messageCases } from "./message-cases.ts";
 import { requestCases } from "./request-cases.ts";
@@ -32,8 +34,10 @@ export {
   type TransportClusterFactory,
 } from "./transport-cluster.ts";
 
-/** Declares the suite; `factory` makes a cluster for each case. */
+/** Declares the compliance tests. `factory` is called before each test to create a cluster. */
 export function transportCompliance(name: string, factory: TransportClusterFactory): void {
+  validate.argument("name", name, is.string);
+  validate.argument("factory", factory, is.function);
   describe(`${name} complies with Transport`, () => {
     messageCases(factory);
     requestCases(factory);

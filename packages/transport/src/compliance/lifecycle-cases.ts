@@ -10,7 +10,7 @@ export function lifecycleCases(factory: TransportClusterFactory): void {
   describe("peers", () => {
     const fixture = eachWithFixture(factory);
 
-    it("are up when a node comes and down when it stops; a node is no peer of itself", async () => {
+    it("are reported up when they start and down when they stop; a node does not report itself", async () => {
       const { alice, cluster, create } = fixture();
       const events: PeerEvent[] = [];
       alice.onPeer((event) => events.push(event));
@@ -23,7 +23,7 @@ export function lifecycleCases(factory: TransportClusterFactory): void {
       expect(events.at(-1)).toEqual({ peer: "carol", state: "down" });
     });
 
-    it("go down and up again when the connection breaks; then they can be reached", async () => {
+    it("are reported down and then up when the connection breaks, and are reachable again", async () => {
       const { alice, bob, cluster } = fixture();
       alice.onRequest("r", () => bytes("here"));
       bob.onRequest("r", () => bytes("here"));
@@ -47,25 +47,25 @@ export function lifecycleCases(factory: TransportClusterFactory): void {
       expect(text(await bob.request("alice", "r", EMPTY))).toBe("here");
     });
 
-    it("are no longer told of after unsubscribing; a listener that throws harms no other", async () => {
+    it("are not reported after unsubscribing, and a listener that throws does not affect the others", async () => {
       const { alice, bob } = fixture();
-      let told = 0;
-      alice.onPeer(() => told++)();
+      let calls = 0;
+      alice.onPeer(() => calls++)();
       alice.onPeer(() => {
-        throw new Error("a listener's own fault");
+        throw new Error("listener failed");
       });
       const down = nextPeerEvent(alice, "bob", "down");
       const uncaught = await nextUncaught(() => void bob.stop());
-      expect(uncaught).toEqual(new Error("a listener's own fault"));
+      expect(uncaught).toEqual(new Error("listener failed"));
       await down;
-      expect(told).toBe(0);
+      expect(calls).toBe(0);
     });
   });
 
   describe("start and stop", () => {
     const fixture = eachWithFixture(factory);
 
-    it("before start: not-started", async () => {
+    it("calls before start fail with not-started", async () => {
       const carol = fixture().create("carol");
       const notStarted = expect.objectContaining({ code: "not-started" });
       expect(() => carol.send("alice", "m", EMPTY)).toThrow(notStarted);
@@ -73,7 +73,7 @@ export function lifecycleCases(factory: TransportClusterFactory): void {
       await expect(carol.openStream("alice", "s")).rejects.toEqual(notStarted);
     });
 
-    it("stop rejects outstanding requests with stopped and resets streams", async () => {
+    it("stop rejects pending requests with stopped and resets streams", async () => {
       const { alice, bob } = fixture();
       const [running, aborted] = [deferred(), deferred()];
       bob.onRequest("slow", (_from, _message, signal) => {
@@ -94,7 +94,7 @@ export function lifecycleCases(factory: TransportClusterFactory): void {
       await aborted.promise;
     });
 
-    it("after stop nothing is called, and every call is stopped", async () => {
+    it("after stop, no listener is called and every call fails with stopped", async () => {
       const { alice, bob } = fixture();
       let calls = 0;
       const count = (): Uint8Array => {
@@ -122,14 +122,14 @@ export function lifecycleCases(factory: TransportClusterFactory): void {
       await expect(bob.start()).rejects.toEqual(stopped);
     });
 
-    it("stop may be called twice, and without a start", async () => {
+    it("stop can be called twice, and without start", async () => {
       const { alice, create } = fixture();
       await Promise.all([alice.stop(), alice.stop()]);
       await expect(alice.stop()).resolves.toBeUndefined();
       await expect(create("carol").stop()).resolves.toBeUndefined();
     });
 
-    it("a listener may stop the transport: it is the last one called", async () => {
+    it("a listener can stop the transport, and no listener is called afterwards", async () => {
       const { alice, bob } = fixture();
       const stopped = deferred();
       let calls = 0;
@@ -142,7 +142,7 @@ export function lifecycleCases(factory: TransportClusterFactory): void {
       expect(calls).toBe(1);
     });
 
-    it("a node of the same name may come back, and is reached again", async () => {
+    it("a node that restarts with the same ID is reachable again", async () => {
       const { alice, bob, cluster, create } = fixture();
       await bob.stop();
       const again = create("bob");

@@ -11,7 +11,7 @@ export function messageCases(factory: TransportClusterFactory): void {
   describe("messages", () => {
     const fixture = eachWithFixture(factory);
 
-    it("arrive once each, in the order in which they were sent, whatever their sizes", async () => {
+    it("of any size arrive exactly once and in order", async () => {
       const { alice, bob } = fixture();
       const sizes = [0, 1, 255, 8_191, 8_192, 65_535, 65_536, COMPLIANCE_LIMITS.maxMessageBytes];
       const sent = Array.from({ length: 2_000 }, (_, at) =>
@@ -26,18 +26,18 @@ export function messageCases(factory: TransportClusterFactory): void {
       });
       await sendAll(alice, "bob", "order", sent);
       await all.promise;
-      // Compared at the end: what was received is the receiver's to keep.
+      // Compared at the end, to check that received bytes are not overwritten later.
       expect(received.map((message) => Buffer.from(message).toString("base64"))).toEqual(
         sent.map((message) => Buffer.from(message).toString("base64")),
       );
     });
 
-    it("are never delivered from within send, not even to the node itself", async () => {
+    it("are never delivered synchronously, even to the sender itself", async () => {
       const { alice } = fixture();
       const arrived = deferred<string>();
       let returned = false;
       alice.onMessage("self", (from, message) => {
-        arrived.resolve(`${from}: ${text(message)}, ${returned ? "later" : "at once"}`);
+        arrived.resolve(`${from}: ${text(message)}, ${returned ? "later" : "synchronously"}`);
       });
       expect(alice.send("alice", "self", bytes("hello"))).toBe(true);
       returned = true;
@@ -54,13 +54,13 @@ export function messageCases(factory: TransportClusterFactory): void {
         last.resolve();
       });
       alice.send("bob", "one", bytes("1"));
-      alice.send("bob", "nobody's", bytes("2"));
+      alice.send("bob", "unhandled", bytes("2"));
       alice.send("bob", "two", bytes("3"));
       await last.promise;
       expect(received).toEqual(["one 1", "two 3"]);
     });
 
-    it("are dropped, and said to be, when the queue is full; those queued arrive in order", async () => {
+    it("are dropped with a false result when the queue is full, and the queued ones arrive in order", async () => {
       const { alice, bob } = fixture();
       const received: number[] = [];
       const last = deferred();
@@ -78,7 +78,7 @@ export function messageCases(factory: TransportClusterFactory): void {
       expect(received).toEqual(queued);
     });
 
-    it("across broken connections: some may be lost, none comes twice or out of order", async () => {
+    it("may be lost when connections break, but are never duplicated or reordered", async () => {
       const { alice, bob, cluster } = fixture();
       const received: number[] = [];
       bob.onMessage("count", (_, message) => {
@@ -105,7 +105,7 @@ export function messageCases(factory: TransportClusterFactory): void {
       expect(received).toEqual([...new Set(received)].toSorted((a, b) => a - b));
     });
 
-    it("above maxMessageBytes throw too-large", () => {
+    it("throw too-large above maxMessageBytes", () => {
       const { alice } = fixture();
       expect(alice.maxMessageBytes).toBe(COMPLIANCE_LIMITS.maxMessageBytes);
       const message = new Uint8Array(COMPLIANCE_LIMITS.maxMessageBytes + 1);
@@ -114,14 +114,14 @@ export function messageCases(factory: TransportClusterFactory): void {
       );
     });
 
-    it("to a node that nobody knows throw unknown-peer", () => {
+    it("throw unknown-peer for an unknown node", () => {
       const { alice } = fixture();
-      expect(() => alice.send("nobody", "m", bytes(""))).toThrow(
+      expect(() => alice.send("unknown", "m", bytes(""))).toThrow(
         expect.objectContaining({ code: "unknown-peer" }),
       );
     });
 
-    it("have one listener a protocol, until it unsubscribes", () => {
+    it("have one listener per protocol, until it unsubscribes", () => {
       const { alice } = fixture();
       const alreadyHandled = expect.objectContaining({ code: "already-handled" });
       const unsubscribe = alice.onMessage("m", () => {});
@@ -129,22 +129,22 @@ export function messageCases(factory: TransportClusterFactory): void {
       unsubscribe();
       unsubscribe();
       alice.onMessage("m", () => {});
-      unsubscribe(); // not its own any more
+      unsubscribe(); // Must not remove the new listener.
       expect(() => alice.onMessage("m", () => {})).toThrow(alreadyHandled);
     });
 
-    it("whose listener throws: an uncaught exception, and the next one still arrives", async () => {
+    it("continue to arrive after a listener throws, and its error is an uncaught exception", async () => {
       const { alice, bob } = fixture();
       const arrived = deferred<string>();
       bob.onMessage("m", (_, message) => {
-        if (text(message) === "bad") throw new Error("a listener's own fault");
+        if (text(message) === "bad") throw new Error("listener failed");
         arrived.resolve(text(message));
       });
       const uncaught = await nextUncaught(() => {
         alice.send("bob", "m", bytes("bad"));
         alice.send("bob", "m", bytes("good"));
       });
-      expect(uncaught).toEqual(new Error("a listener's own fault"));
+      expect(uncaught).toEqual(new Error("listener failed"));
       expect(await arrived.promise).toBe("good");
     });
   });

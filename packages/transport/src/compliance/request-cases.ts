@@ -15,7 +15,7 @@ export function requestCases(factory: TransportClusterFactory): void {
   describe("requests", () => {
     const fixture = eachWithFixture(factory);
 
-    it("resolve to the answer, whether the handler gives it at once or later", async () => {
+    it("resolve to the response of a synchronous or asynchronous handler", async () => {
       const { alice, bob } = fixture();
       bob.onRequest("now", (from, message) => bytes(`${from} said ${text(message)}`));
       bob.onRequest("later", (_, message) => Promise.resolve(message));
@@ -25,25 +25,39 @@ export function requestCases(factory: TransportClusterFactory): void {
       expect(Buffer.from(large).equals(await alice.request("bob", "later", large))).toBe(true);
     });
 
-    it("go both ways, and to the node itself, over the same connection", async () => {
+    it("work in both directions, and from a node to itself", async () => {
       const { alice, bob } = fixture();
       alice.onRequest("who", () => bytes("alice"));
       expect(text(await bob.request("alice", "who", EMPTY))).toBe("alice");
       expect(text(await alice.request("alice", "who", EMPTY))).toBe("alice");
     });
 
-    it("of which 1,000 are under way each get their own answer", async () => {
+    it("each get their own response with 1,000 in flight", async () => {
       const { alice, bob } = fixture();
       const held: (() => void)[] = [];
       bob.onRequest("echo", (_, message) => {
-        const answer = deferred<Uint8Array>();
-        held.push(() => answer.resolve(message));
+        const response = deferred<Uint8Array>();
+        held.push(() => response.resolve(message));
         if (held.length === 1_000) for (const release of held.toReversed()) release();
-        return answer.promise;
+        return response.promise;
       });
       const numbers = Array.from({ length: 1_000 }, (_, at) => String(at));
-      const answers = await Promise.all(numbers.map((n) => alice.request("bob", "echo", bytes(n))));
-      expect(answers.map(text)).toEqual(numbers);
+      const responses = await Promise.all(
+        numbers.map((n) => alice.request("bob", "echo", bytes(n))),
+      );
+      expect(responses.map(text)).toEqual(numbers);
+    });
+
+    it("never deliver a string as the wrong bytes: they reject it or encode it as UTF-8", async () => {
+      const { alice, bob } = fixture();
+      const received: string[] = [];
+      bob.onRequest("r", (_, message) => {
+        received.push(text(message));
+        return EMPTY;
+      });
+      const send = async (): Promise<Uint8Array> => alice.request("bob", "r", "text" as never);
+      const [outcome] = await Promise.allSettled([send()]);
+      expect(received).toEqual(outcome.status === "rejected" ? [] : ["text"]);
     });
 
     it("arrive in the order in which they were sent", async () => {
@@ -58,13 +72,13 @@ export function requestCases(factory: TransportClusterFactory): void {
       expect(received).toEqual(numbers);
     });
 
-    it("nobody handles: no-handler", async () => {
+    it("reject with no-handler if the protocol has no handler", async () => {
       const { alice } = fixture();
-      const request = alice.request("bob", "nobody's", EMPTY);
+      const request = alice.request("bob", "unhandled", EMPTY);
       await expect(request).rejects.toMatchObject({ code: "no-handler" });
     });
 
-    it("whose handler throws or rejects: remote-error with its message", async () => {
+    it("reject with remote-error and the handler's message if it throws or rejects", async () => {
       const { alice, bob } = fixture();
       bob.onRequest("throws", () => {
         throw new Error("no such order");
@@ -80,22 +94,22 @@ export function requestCases(factory: TransportClusterFactory): void {
       });
     });
 
-    it("to a node that nobody knows: unknown-peer; too large a one: too-large", async () => {
+    it("reject with unknown-peer for an unknown node, and with too-large above maxMessageBytes", async () => {
       const { alice } = fixture();
-      const unknown = alice.request("nobody", "r", EMPTY);
+      const unknown = alice.request("unknown", "r", EMPTY);
       await expect(unknown).rejects.toMatchObject({ code: "unknown-peer" });
       const large = alice.request("bob", "r", new Uint8Array(maxMessageBytes + 1));
       await expect(large).rejects.toMatchObject({ code: "too-large" });
     });
 
-    it("whose answer is too large: remote-error", async () => {
+    it("reject with remote-error if the response is too large", async () => {
       const { alice, bob } = fixture();
       bob.onRequest("r", () => new Uint8Array(maxMessageBytes + 1));
       const request = alice.request("bob", "r", EMPTY);
       await expect(request).rejects.toMatchObject({ code: "remote-error" });
     });
 
-    it("above maxRequestsInFlightPerPeer: overloaded, and the others go on", async () => {
+    it("reject with overloaded above maxRequestsInFlightPerPeer, without affecting earlier ones", async () => {
       const { alice, bob } = fixture();
       const release = deferred<Uint8Array>();
       bob.onRequest("held", () => release.promise);
@@ -108,7 +122,7 @@ export function requestCases(factory: TransportClusterFactory): void {
       expect((await Promise.all(held)).map(text)).toEqual(held.map(() => "done"));
     });
 
-    it("without an answer in time: timeout, and the handler's signal aborts", async () => {
+    it("reject with timeout if no response arrives in time, and abort the handler's signal", async () => {
       const { alice, bob } = fixture();
       const aborted = deferred();
       bob.onRequest("slow", (_from, _message, signal) => {
@@ -120,7 +134,7 @@ export function requestCases(factory: TransportClusterFactory): void {
       await aborted.promise;
     });
 
-    it("with a timeoutMs that is not above 0: invalid-option", async () => {
+    it("reject with invalid-option if timeoutMs is not greater than 0", async () => {
       const { alice } = fixture();
       for (const timeoutMs of [0, -1, Number.NaN]) {
         const request = alice.request("bob", "r", EMPTY, { timeoutMs });
@@ -128,7 +142,7 @@ export function requestCases(factory: TransportClusterFactory): void {
       }
     });
 
-    it("with a signal that has aborted are not sent", async () => {
+    it("are not sent if their signal has already aborted", async () => {
       const { alice, bob } = fixture();
       let served = 0;
       bob.onRequest("r", () => {
@@ -141,7 +155,7 @@ export function requestCases(factory: TransportClusterFactory): void {
       expect(served).toBe(1);
     });
 
-    it("whose signal aborts: the signal's reason, and the handler's signal aborts", async () => {
+    it("reject with their signal's reason when it aborts, and abort the handler's signal", async () => {
       const { alice, bob } = fixture();
       const [running, aborted] = [deferred(), deferred()];
       bob.onRequest("slow", (_from, _message, signal) => {
@@ -157,7 +171,7 @@ export function requestCases(factory: TransportClusterFactory): void {
       await aborted.promise;
     });
 
-    it("under way when the connection breaks: connection-lost, and the handler's signal aborts", async () => {
+    it("reject with connection-lost when the connection breaks, and abort the handler's signal", async () => {
       const { alice, bob, cluster } = fixture();
       const [running, aborted] = [deferred(), deferred()];
       bob.onRequest("slow", (_from, _message, signal) => {
@@ -172,7 +186,7 @@ export function requestCases(factory: TransportClusterFactory): void {
       await aborted.promise;
     });
 
-    it("to a node that has stopped: unreachable or unknown-peer", async () => {
+    it("reject with unreachable or unknown-peer if the node has stopped", async () => {
       const { alice, bob } = fixture();
       const down = nextPeerEvent(alice, "bob", "down");
       await bob.stop();

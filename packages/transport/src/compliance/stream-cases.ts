@@ -18,7 +18,7 @@ async function readAll(stream: TransportStream): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-/** Both ends of a stream from alice to bob. */
+/** Opens a stream from alice to bob and returns both ends. */
 async function opened({
   alice,
   bob,
@@ -32,7 +32,7 @@ export function streamCases(factory: TransportClusterFactory): void {
   describe("streams", () => {
     const fixture = eachWithFixture(factory);
 
-    it("carry 10 MB, far above maxMessageBytes, whole and in order, and back at the same time", async () => {
+    it("carry 10 MB, far above maxMessageBytes, intact and in order in both directions concurrently", async () => {
       const { alice, bob } = fixture();
       bob.onStream("echo", async (from, stream) => {
         expect(from).toBe("alice");
@@ -55,7 +55,7 @@ export function streamCases(factory: TransportClusterFactory): void {
       expect(createHash("sha256").update(received).digest("hex")).toBe(hash.digest("hex"));
     });
 
-    it("end one way and still carry the other", async () => {
+    it("still carry data in one direction after the other has ended", async () => {
       const [near, far] = await opened(fixture());
       await near.write(bytes("question"));
       await near.end();
@@ -86,7 +86,7 @@ export function streamCases(factory: TransportClusterFactory): void {
       await writing;
     });
 
-    it("that wait do not hold up messages and requests", async () => {
+    it("do not delay requests while they are blocked", async () => {
       const { alice, bob } = fixture();
       const [near] = await opened(fixture());
       const writing = near.write(new Uint8Array(10 * streamWindowBytes));
@@ -96,7 +96,7 @@ export function streamCases(factory: TransportClusterFactory): void {
       await expect(writing).rejects.toMatchObject({ code: "stream-reset" });
     });
 
-    it("that the opener resets fail on the other side with its reason", async () => {
+    it("fail on the accepting side, with the reason, when the opener resets them", async () => {
       const [near, far] = await opened(fixture());
       const reading = readAll(far);
       near.reset("changed my mind");
@@ -106,14 +106,14 @@ export function streamCases(factory: TransportClusterFactory): void {
       await expect(near.write(bytes("x"))).rejects.toMatchObject(failure);
     });
 
-    it("that the acceptor resets fail on the opener's side", async () => {
+    it("fail on the opening side when the acceptor resets them", async () => {
       const [near, far] = await opened(fixture());
       const reading = readAll(near);
       far.reset("not for me");
       await expect(reading).rejects.toMatchObject({ code: "stream-reset", message: "not for me" });
     });
 
-    it("whose handler rejects are reset with its message", async () => {
+    it("are reset with the error's message when their handler rejects", async () => {
       const { alice, bob } = fixture();
       bob.onStream("bad", () => Promise.reject(new Error("cannot")));
       const stream = await alice.openStream("bob", "bad");
@@ -123,15 +123,15 @@ export function streamCases(factory: TransportClusterFactory): void {
       });
     });
 
-    it("nobody takes: no-handler; to a node that nobody knows: unknown-peer", async () => {
+    it("reject with no-handler without a handler, and with unknown-peer for an unknown node", async () => {
       const { alice } = fixture();
-      const untaken = alice.openStream("bob", "nobody's");
-      await expect(untaken).rejects.toMatchObject({ code: "no-handler" });
-      const unknown = alice.openStream("nobody", "s");
+      const unhandled = alice.openStream("bob", "unhandled");
+      await expect(unhandled).rejects.toMatchObject({ code: "no-handler" });
+      const unknown = alice.openStream("unknown", "s");
       await expect(unknown).rejects.toMatchObject({ code: "unknown-peer" });
     });
 
-    it("above maxStreamsPerPeer: overloaded, until one is over", async () => {
+    it("reject with overloaded above maxStreamsPerPeer, until one is closed", async () => {
       const { alice, bob } = fixture();
       bob.onStream("s", () => {});
       const open = (): Promise<TransportStream> => alice.openStream("bob", "s");
@@ -142,7 +142,7 @@ export function streamCases(factory: TransportClusterFactory): void {
       await expect(open()).resolves.toBeDefined();
     });
 
-    it("whose signal aborts are reset with its reason, once open; else not opened", async () => {
+    it("are reset with their signal's reason when it aborts, and are not opened after that", async () => {
       const { alice, bob } = fixture();
       const accepted = deferred<TransportStream>();
       bob.onStream("s", (_, stream) => accepted.resolve(stream));
@@ -166,7 +166,7 @@ export function streamCases(factory: TransportClusterFactory): void {
       expect(await reading).toEqual([reset, reset]);
     });
 
-    it("can be read on after a loop over them was left early", async () => {
+    it("remain readable after a loop exits early", async () => {
       const [near, far] = await opened(fixture());
       await near.write(bytes("header"));
       for await (const chunk of far) {

@@ -2,7 +2,7 @@ import { afterEach, beforeEach } from "vitest";
 import type { LimitOptions } from "../session/limit-options.ts";
 import type { NodeId, Transport } from "../transport.ts";
 
-/** The bounds that the suite runs against: small, so that it reaches them. */
+/** The limits that the suite uses. They are small so that the tests can reach them. */
 export const COMPLIANCE_LIMITS: Required<LimitOptions> = {
   maxMessageBytes: 256 * 1_024,
   maxQueuedBytesPerPeer: 1_024 * 1_024,
@@ -11,28 +11,29 @@ export const COMPLIANCE_LIMITS: Required<LimitOptions> = {
   streamWindowBytes: 64 * 1_024,
 };
 
-/** Nodes of one implementation that can talk to each other. */
+/** Creates and connects the nodes of the implementation under test. */
 export interface TransportCluster {
-  /** A node that was not started, with the limits that the factory got. */
+  /** Creates a transport with the limits that were passed to the factory. Does not start it. */
   create(nodeId: NodeId): Transport;
-  /** Starts it. Resolves when it and every node that was added before see each other as up. */
+  /** Starts a transport. Resolves when it and all earlier nodes have reported each other as up. */
   add(transport: Transport): Promise<void>;
-  /** Breaks the connection of two nodes once, as a network does; it comes back by itself. */
+  /** Breaks the connection between two nodes once. The nodes must then reconnect automatically. */
   disconnect(a: NodeId, b: NodeId): void;
 }
 
+/** Creates an empty cluster whose transports use the given limits. */
 export type TransportClusterFactory = (limits: Required<LimitOptions>) => TransportCluster;
 
-/** What a case works with: `alice` and `bob`, who see each other. */
+/** The cluster of one test, with the connected nodes `alice` and `bob`. */
 export interface Fixture {
   readonly cluster: TransportCluster;
   readonly alice: Transport;
   readonly bob: Transport;
-  /** A node that was not started; stopped after the case, as all are. */
+  /** Creates a transport without starting it. It is stopped after the test. */
   readonly create: (nodeId: NodeId) => Transport;
 }
 
-/** Makes a cluster before each case, and stops all of its nodes after it. */
+/** Creates a cluster before each test, and stops all of its nodes afterwards. */
 export function eachWithFixture(factory: TransportClusterFactory): () => Fixture {
   let fixture: Fixture;
   let created: Transport[] = [];

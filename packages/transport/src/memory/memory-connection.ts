@@ -1,27 +1,34 @@
 import { Session } from "../session/session.ts";
 import type { SessionContext } from "../session/session-context.ts";
 import type { TransportError } from "../transport-error.ts";
+import type { NodeId } from "../transport.ts";
 import { type LinkClock, MemoryLink } from "./memory-link.ts";
 
-/** Two sessions back to back. Also how a node of any transport talks to itself. */
+/** Two sessions joined by in-memory links. The TCP transport uses one for a node's messages to itself. */
 export class MemoryConnection {
-  readonly dialler: Session;
+  readonly dialer: Session;
   readonly acceptor: Session;
-  readonly #links: readonly MemoryLink[];
+  readonly #fromDialer: MemoryLink;
+  readonly #fromAcceptor: MemoryLink;
 
   constructor(from: SessionContext, to: SessionContext, clock: LinkClock, delayMs: () => number) {
-    const there = new MemoryLink(clock, delayMs);
-    const back = new MemoryLink(clock, delayMs);
-    this.dialler = new Session(to.nodeId, there, from, to.limits, true);
-    this.acceptor = new Session(from.nodeId, back, to, from.limits, false);
-    there.connect(this.dialler, this.acceptor);
-    back.connect(this.acceptor, this.dialler);
-    this.#links = [there, back];
+    this.#fromDialer = new MemoryLink(clock, delayMs);
+    this.#fromAcceptor = new MemoryLink(clock, delayMs);
+    this.dialer = new Session(to.nodeId, this.#fromDialer, from, to.limits, true);
+    this.acceptor = new Session(from.nodeId, this.#fromAcceptor, to, from.limits, false);
+    this.#fromDialer.connect(this.dialer, this.acceptor);
+    this.#fromAcceptor.connect(this.acceptor, this.dialer);
   }
 
-  /** What is under way is lost; `errorOf` says how a side learns of it. */
+  /** Immediately delivers the frames for `to` that are due within `timeoutMs`. */
+  flush(to: NodeId, timeoutMs: number): void {
+    (this.dialer.peer === to ? this.#fromDialer : this.#fromAcceptor).flush(timeoutMs);
+  }
+
+  /** Drops the frames in flight, and closes each session with the error that `errorOf` returns. */
   close(errorOf: (side: Session) => TransportError): void {
-    for (const link of this.#links) link.cut();
-    for (const side of [this.dialler, this.acceptor]) side.close(errorOf(side));
+    this.#fromDialer.cut();
+    this.#fromAcceptor.cut();
+    for (const side of [this.dialer, this.acceptor]) side.close(errorOf(side));
   }
 }

@@ -10,13 +10,13 @@ interface Frame {
   readonly arrivesAtMs: number;
 }
 
-/** What a frame counts beside its payload, so that the queue of empty ones is bounded too. */
+/** Added to the size of each frame, so that the number of empty frames is bounded too. */
 const FRAME_OVERHEAD_BYTES = 12;
 
-/** What delivers frames. */
+/** The part of a clock that schedules deliveries. */
 export type LinkClock = Pick<Clock, "now" | "setTimer">;
 
-/** One direction of a connection in memory: frames arrive in order, each after its delay. */
+/** One direction of an in-memory connection. Frames arrive in order, each after its delay. */
 export class MemoryLink implements Link {
   readonly #clock: LinkClock;
   readonly #delayMs: () => number;
@@ -50,7 +50,12 @@ export class MemoryLink implements Link {
     if (this.#queue.length === 1) this.#arm(arrivesAtMs);
   }
 
-  /** What is under way is lost. */
+  /** Immediately delivers the frames that are due within `timeoutMs`. */
+  flush(timeoutMs: number): void {
+    this.#deliverUntil(this.#clock.now() + timeoutMs);
+  }
+
+  /** Drops the frames in flight and all later ones. */
   cut(): void {
     this.#timer?.cancel();
     this.#queue.length = 0;
@@ -60,19 +65,20 @@ export class MemoryLink implements Link {
 
   #arm(arrivesAtMs: number): void {
     const delayMs = Math.max(0, arrivesAtMs - this.#clock.now());
-    this.#timer = this.#clock.setTimer(delayMs, () => this.#deliver());
+    this.#timer = this.#clock.setTimer(delayMs, () => {
+      this.#deliverUntil(this.#clock.now());
+      this.#sender?.drained();
+    });
   }
 
-  #deliver(): void {
-    const nowMs = this.#clock.now();
-    const later = this.#queue.findIndex((frame) => frame.arrivesAtMs > nowMs);
+  #deliverUntil(untilMs: number): void {
+    const later = this.#queue.findIndex((frame) => frame.arrivesAtMs > untilMs);
     for (const frame of this.#queue.splice(0, later < 0 ? this.#queue.length : later)) {
       this.#queuedBytes -= frame.payload.length + FRAME_OVERHEAD_BYTES;
       this.#receiver?.receive(frame.kind, frame.number, frame.id, frame.payload);
     }
-    // Whatever was pushed while the queue was empty has armed a timer already; else the rest waits.
+    // A listener may have pushed a frame and armed a timer. One timer serves all remaining frames.
     this.#timer?.cancel();
     if (this.#queue[0]) this.#arm(this.#queue[0].arrivesAtMs);
-    this.#sender?.drained();
   }
 }

@@ -3,48 +3,59 @@ import type { Route } from "../session/route.ts";
 import type { Session } from "../session/session.ts";
 import { TransportError } from "../transport-error.ts";
 import type { NodeId, Transport } from "../transport.ts";
+import { DEPENDENCY_RULES, NAME, validate } from "../validate.ts";
 import { MemoryConnection } from "./memory-connection.ts";
 import { type MemorySwitch, MemoryTransport } from "./memory-transport.ts";
-import { type CheckedMemoryOptions, type MemoryNetworkOptions, validated } from "./options.ts";
+import {
+  type CheckedMemoryOptions,
+  checkedMemoryOptions,
+  type MemoryNetworkOptions,
+} from "./options.ts";
 
-/** What a network in memory needs from outside; each has a default. */
+/** Replaceable dependencies of a memory network. */
 export interface MemoryNetworkDependencies {
   /**
-   * Delivers frames and keeps deadlines: with a virtual clock nothing arrives until it moves on.
+   * Clock for deliveries and timeouts. With a virtual clock, nothing arrives until it advances.
    *
    * @default systemClock
    */
   readonly clock?: Clock;
-  /** Draws latencies. @default systemRandom */
+  /** Source of the random latencies. @default systemRandom */
   readonly random?: Random;
 }
 
 /**
- * Nodes of one process that talk as over a real network: asynchronously, in order, with lost
- * connections. Every started node is connected with every other one; nothing is lost unless a
- * method of this interface loses it.
+ * A network of nodes in one process, for tests. Delivery is asynchronous and ordered, as over TCP.
+ * All started nodes are connected to each other. Frames are lost only through `partition`,
+ * `disconnect`, or a node that stops.
  */
 export interface MemoryNetwork {
   /**
-   * The transport of a new node. After it was stopped, its name may be taken again.
+   * Creates the transport of a new node. Its ID can be reused after it has stopped.
    *
-   * @throws {TransportError} `refused` when a node of that name is there already.
+   * @throws {TransportError} `refused` if a node with this ID already exists.
    */
-  transport(nodeId: NodeId): Transport;
-  /** Cuts the two off from each other until `heal`; what was under way is lost. */
+  transport(nodeId: NodeId): Transport & { [Symbol.asyncDispose](): Promise<void> };
+  /** Separates two nodes until `heal` is called. Frames in flight between them are lost. */
   partition(a: NodeId, b: NodeId): void;
-  /** Ends the partition of these two, or, without names, all. */
+  /** Ends the partition between two nodes. Without both IDs, ends all partitions. */
   heal(a?: NodeId, b?: NodeId): void;
-  /** Breaks the connection of the two once: both see `down`, then `up`; what was under way is lost. */
+  /** Breaks a connection once. Frames in flight are lost, and both nodes see `down`, then `up`. */
   disconnect(a: NodeId, b: NodeId): void;
 }
 
+/**
+ * Creates an empty in-memory network.
+ *
+ * @throws {TransportError} `invalid-option`.
+ */
 export function createMemoryNetwork(
   options: MemoryNetworkOptions = {},
   dependencies: MemoryNetworkDependencies = {},
 ): MemoryNetwork {
-  const { clock = systemClock, random = systemRandom } = dependencies;
-  return new Switch(validated(options), clock, random);
+  const checked = checkedMemoryOptions(options);
+  const given = validate.options("createMemoryNetwork", dependencies, DEPENDENCY_RULES);
+  return new Switch(checked, given.clock ?? systemClock, given.random ?? systemRandom);
 }
 
 class Switch implements MemoryNetwork, MemorySwitch {
@@ -62,9 +73,9 @@ class Switch implements MemoryNetwork, MemorySwitch {
     this.#random = random;
   }
 
-  transport(nodeId: NodeId): Transport {
+  transport(nodeId: NodeId): MemoryTransport {
     if (this.#names.has(nodeId)) {
-      throw new TransportError("refused", `there is a node named ${nodeId} already`);
+      throw new TransportError("refused", `a node named ${nodeId} already exists`);
     }
     const node = new MemoryTransport(nodeId, this.#options, this.#clock, this);
     this.#names.add(nodeId);
@@ -72,12 +83,14 @@ class Switch implements MemoryNetwork, MemorySwitch {
   }
 
   partition(a: NodeId, b: NodeId): void {
+    checkNodes(a, b);
     this.#partitions.add(pair(a, b));
     const error = new TransportError("connection-lost", `${a} and ${b} were partitioned`);
     this.#cut(a, b, () => error);
   }
 
   heal(a?: NodeId, b?: NodeId): void {
+    if (a !== undefined && b !== undefined) checkNodes(a, b);
     const healed = a !== undefined && b !== undefined ? [pair(a, b)] : [...this.#partitions];
     for (const each of healed) {
       if (!this.#partitions.delete(each)) continue;
@@ -87,6 +100,7 @@ class Switch implements MemoryNetwork, MemorySwitch {
   }
 
   disconnect(a: NodeId, b: NodeId): void {
+    checkNodes(a, b);
     const error = new TransportError("connection-lost", `${a} and ${b} were disconnected`);
     if (this.#cut(a, b, () => error)) this.#connect(a, b);
   }
@@ -98,7 +112,8 @@ class Switch implements MemoryNetwork, MemorySwitch {
 
   leave(node: MemoryTransport, error: TransportError): void {
     this.#names.delete(node.nodeId);
-    if (this.#nodes.get(node.nodeId) !== node) return; // was never started
+    if (this.#nodes.get(node.nodeId) !== node) return; // The node was never started.
+    this.#flush(node.nodeId);
     const lost = new TransportError("connection-lost", `${node.nodeId} was stopped`);
     for (const other of this.#nodes.keys()) {
       this.#cut(node.nodeId, other, ({ peer }) => (peer === node.nodeId ? lost : error));
@@ -111,20 +126,22 @@ class Switch implements MemoryNetwork, MemorySwitch {
     if (connection) {
       return connection.acceptor.peer === to && from.nodeId !== to
         ? connection.acceptor
-        : connection.dialler;
+        : connection.dialer;
     }
     if (!this.#names.has(to) && !this.#nodes.has(to)) {
       throw new TransportError("unknown-peer", `no node is named ${to}`);
     }
-    const why = this.#partitions.has(pair(from.nodeId, to)) ? "partitioned" : "not started";
-    return unreachable(`${to} is ${why}`);
+    const reason = this.#partitions.has(pair(from.nodeId, to)) ? "partitioned" : "not started";
+    return unreachable(`${to} is ${reason}`);
   }
 
   #connect(a: NodeId, b: NodeId): void {
-    const [dialler, acceptor] = [this.#nodes.get(a), this.#nodes.get(b)];
+    const dialer = this.#nodes.get(a);
+    const acceptor = this.#nodes.get(b);
     const name = pair(a, b);
-    if (!dialler || !acceptor || this.#connections.has(name) || this.#partitions.has(name)) return;
-    const [from, to] = [dialler.sessionContext, acceptor.sessionContext];
+    if (!dialer || !acceptor || this.#connections.has(name) || this.#partitions.has(name)) return;
+    const from = dialer.sessionContext;
+    const to = acceptor.sessionContext;
     const { min, max } = this.#options.latencyMs;
     const random = this.#random.fork(name);
     const delayMs = (): number => min + (max - min) * random.next();
@@ -134,7 +151,16 @@ class Switch implements MemoryNetwork, MemorySwitch {
     to.handlers.emitPeer(a, "up");
   }
 
-  /** False when the two are not connected. */
+  /** Delivers the frames that a stopping node has already sent. */
+  #flush(from: NodeId): void {
+    const { flushTimeoutMs } = this.#options;
+    if (flushTimeoutMs === 0) return;
+    for (const to of this.#nodes.keys()) {
+      if (to !== from) this.#connections.get(pair(from, to))?.flush(to, flushTimeoutMs);
+    }
+  }
+
+  /** Closes the connection between two nodes. Returns false if there was none. */
   #cut(a: NodeId, b: NodeId, errorOf: (side: Session) => TransportError): boolean {
     const connection = this.#connections.get(pair(a, b));
     if (!connection) return false;
@@ -147,13 +173,18 @@ class Switch implements MemoryNetwork, MemorySwitch {
   }
 }
 
+function checkNodes(a: NodeId, b: NodeId): void {
+  validate.argument("the first node ID", a, NAME);
+  validate.argument("the second node ID", b, NAME);
+}
+
 function pair(a: NodeId, b: NodeId): string {
   return JSON.stringify(a < b ? [a, b] : [b, a]);
 }
 
-function unreachable(why: string): Route {
+function unreachable(message: string): Route {
   const fail = (): never => {
-    throw new TransportError("unreachable", why);
+    throw new TransportError("unreachable", message);
   };
   return { send: () => false, request: fail, openStream: fail };
 }

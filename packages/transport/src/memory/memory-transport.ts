@@ -6,7 +6,7 @@ import type { TransportError } from "../transport-error.ts";
 import type { NodeId } from "../transport.ts";
 import type { CheckedMemoryOptions } from "./options.ts";
 
-/** What a transport in memory asks of its network. */
+/** The operations that a memory transport needs from its network. */
 export interface MemorySwitch {
   join(node: MemoryTransport): void;
   leave(node: MemoryTransport, error: TransportError): void;

@@ -1,30 +1,50 @@
+import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { checkedLimits, LIMIT_RULES, type LimitOptions } from "../session/limit-options.ts";
 import type { SessionLimits } from "../session/session-context.ts";
-import { TransportError } from "../transport-error.ts";
-import { checkedLimits, type LimitOptions } from "../session/limit-options.ts";
+import { DEFAULT_FLUSH_TIMEOUT_MS } from "../session/session-transport.ts";
+import { MAX_TIMEOUT_MS, validate } from "../validate.ts";
 
-/** How a network in memory behaves. The limits are those of each of its transports. */
+/** Options for `createMemoryNetwork`. The limits apply to each of its transports. */
 export interface MemoryNetworkOptions extends LimitOptions {
   /**
-   * Milliseconds that a frame is under way, from 0: evenly drawn, order kept.
+   * Delay of each frame, chosen uniformly from this range. Frames still arrive in order.
    *
    * @default { min: 0, max: 0 }
    */
   readonly latencyMs?: { readonly min: number; readonly max: number };
+  /**
+   * When a transport stops, its frames that would arrive within this time are delivered. They are
+   * delivered immediately, so `stop()` never waits for the clock. 0 drops them, as a crash would.
+   *
+   * @default 1_000
+   */
+  readonly flushTimeoutMs?: number;
 }
 
+/** The options with their defaults applied. */
 export interface CheckedMemoryOptions {
   readonly limits: SessionLimits;
   readonly latencyMs: { readonly min: number; readonly max: number };
+  readonly flushTimeoutMs: number;
 }
 
-export function validated(options: MemoryNetworkOptions): CheckedMemoryOptions {
-  const { latencyMs = { min: 0, max: 0 } } = options;
-  const { min, max } = latencyMs;
-  if (!(min >= 0 && max >= min && Number.isFinite(max))) {
-    throw new TransportError(
-      "invalid-option",
-      `latencyMs must be 0 ≤ min ≤ max, not ${min}, ${max}`,
-    );
-  }
-  return { limits: checkedLimits(options), latencyMs };
+const RULES: OptionRules<MemoryNetworkOptions> = {
+  ...LIMIT_RULES,
+  latencyMs: is.options<{ min: number; max: number }>({
+    min: required(is.number({ min: 0 })),
+    max: required(is.number({ min: 0 })),
+  }),
+  flushTimeoutMs: is.integer({ min: 0, max: MAX_TIMEOUT_MS }),
+};
+
+/** Validates the options and applies the defaults. @throws {TransportError} `invalid-option`. */
+export function checkedMemoryOptions(given: MemoryNetworkOptions): CheckedMemoryOptions {
+  const options = validate.options("createMemoryNetwork", given, RULES);
+  const { min, max } = options.latencyMs ?? { min: 0, max: 0 };
+  validate.argument("latencyMs.max", max, is.number({ min }));
+  return {
+    limits: checkedLimits(options),
+    latencyMs: { min, max },
+    flushTimeoutMs: options.flushTimeoutMs ?? DEFAULT_FLUSH_TIMEOUT_MS,
+  };
 }

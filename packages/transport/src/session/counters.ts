@@ -1,10 +1,10 @@
-/** What a transport did since its start. */
+/** Counts of events since a transport started. */
 export interface Counters {
   messagesSent: number;
   messagesReceived: number;
-  /** Turned away by a full queue, or lost because no connection came about. */
+  /** Messages dropped because the queue was full or no connection was established. */
   messagesDropped: number;
-  /** Arrived for a protocol without a listener. */
+  /** Messages received for a protocol that had no listener. */
   messagesUnhandled: number;
   requestsSent: number;
   requestsServed: number;

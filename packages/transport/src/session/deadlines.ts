@@ -1,9 +1,9 @@
 import type { Clock, Timer } from "@quorate/runtime";
 
-/** Deadlines are kept to the next multiple of this: late by up to so much, never early. */
+/** Deadlines are rounded up to a multiple of this, so they may expire late but never early. */
 const RESOLUTION_MS = 8;
 
-/** Something that expires unless it is removed first. Belongs to one `Deadlines` at a time. */
+/** An item that expires unless it is removed first. It can be in only one `Deadlines` at a time. */
 export abstract class Deadline {
   /** @internal */
   bucket: Bucket | undefined;
@@ -21,8 +21,8 @@ interface Bucket {
 }
 
 /**
- * Many deadlines behind one timer: a request costs two pointers, not a timer. A hashed timing wheel
- * without a fixed size; buckets are doubly linked lists, so that adding and removing are O(1).
+ * Tracks many deadlines with one timer, so that a request needs no timer of its own. This is a hashed
+ * timing wheel without a fixed size. Buckets are doubly linked lists, so adding and removing are O(1).
  *
  * Source: G. Varghese and T. Lauck, "Hashed and hierarchical timing wheels", SOSP 1987, scheme 6.
  */
@@ -61,7 +61,7 @@ export class Deadlines {
     deadline.bucket = deadline.before = deadline.after = undefined;
   }
 
-  /** Nothing expires any more. */
+  /** Cancels all deadlines. */
   stop(): void {
     this.#timer?.cancel();
     this.#buckets.clear();

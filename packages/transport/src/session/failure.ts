@@ -1,11 +1,12 @@
+import { describeValue } from "@quorate/runtime/options";
 import { TransportError, type TransportErrorCode } from "../transport-error.ts";
 
-/** What may go wrong on the other side; a code's place here is its number in a frame. */
+/** The error codes that a peer can report. A code's index is its number on the wire. */
 const FAILURE_CODES = ["no-handler", "overloaded", "remote-error", "stream-reset"] as const;
 
 export type FailureCode = (typeof FAILURE_CODES)[number];
 
-/** Longer reasons are cut: they are for people. */
+/** Longer reasons are truncated. */
 const MAX_REASON_BYTES = 1_024;
 
 const encoder = new TextEncoder();
@@ -15,11 +16,11 @@ export function failureNumber(code: FailureCode): number {
   return FAILURE_CODES.indexOf(code);
 }
 
-/** @throws {TransportError} `protocol-violation` on a number without a meaning. */
+/** @throws {TransportError} `protocol-violation` if the number is unknown. */
 export function failureCode(number: number): TransportErrorCode {
   const code = FAILURE_CODES[number];
   if (code) return code;
-  throw new TransportError("protocol-violation", `no failure has the number ${number}`);
+  throw new TransportError("protocol-violation", `unknown failure code ${number}`);
 }
 
 export function encodeReason(reason: string): Uint8Array {
@@ -30,6 +31,12 @@ export function decodeReason(payload: Uint8Array): string {
   return decoder.decode(payload.subarray(0, MAX_REASON_BYTES));
 }
 
+/** The message of any thrown value. Never throws, even for an object without a prototype. */
 export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  try {
+    const message: unknown = error instanceof Error ? error.message : error;
+    return String(message);
+  } catch {
+    return describeValue(error);
+  }
 }

@@ -1,40 +1,43 @@
 /**
- * What two sessions say to each other. `number` is a protocol's number (see `NAME`) or, in `FAILURE`
- * and `RESET`, the place of the code in `FAILURE_CODES`; `id` is a request's or a stream's.
+ * The kinds of frame that two sessions exchange. A frame also has a `number`, an `id` and a payload.
+ * `number` is a protocol number (see `NAME`), or an error code in `FAILURE` and `RESET`. `id`
+ * identifies a request or a stream.
  */
 export const FRAME = {
-  /** Payload: the name of the protocol that `number` stands for, in this direction, from now on. */
+  /** Assigns `number` to the protocol name in the payload, for this direction of the connection. */
   NAME: 1,
   MESSAGE: 2,
   REQUEST: 3,
   RESPONSE: 4,
-  /** The request was not answered; payload: why, for people. */
+  /** The request failed. The payload is a human-readable reason. */
   FAILURE: 5,
-  /** Whoever sent the request no longer waits for it. */
+  /** The caller has stopped waiting for the response. */
   CANCEL: 6,
   OPEN: 7,
   ACCEPT: 8,
   DATA: 9,
-  /** Payload: how many more bytes of `DATA` may be sent, as 32 bits, little endian. */
+  /** Allows more bytes of `DATA`. The payload is their count as a little-endian 32-bit integer. */
   CREDIT: 10,
   END: 11,
-  /** The stream is given up both ways; payload: why, for people. */
+  /** Aborts the stream in both directions. The payload is a human-readable reason. */
   RESET: 12,
   PING: 13,
   PONG: 14,
 } as const;
 
+/** One of the values of `FRAME`. */
 export type FrameKind = (typeof FRAME)[keyof typeof FRAME];
 
 /** @internal */
 export const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 /**
- * Where a session's frames go: to the other side's session, in order and whole, until the
- * connection is lost. Never calls back from within `push`.
+ * Carries one session's frames to the other side's `Session.receive`, intact and in order, until the
+ * connection is lost.
  */
 export interface Link {
+  /** Queues a frame. Must not deliver it or call back into the session synchronously. */
   push(kind: FrameKind, number: number, id: number, payload: Uint8Array): void;
-  /** What was pushed and has not left this process yet. */
+  /** Bytes that were pushed and have not left this process yet. Used for backpressure. */
   readonly queuedBytes: number;
 }

@@ -1,3 +1,4 @@
+import { is } from "@quorate/runtime/options";
 import type { PeerEvent, PeerListener } from "../peer-event.ts";
 import { TransportError } from "../transport-error.ts";
 import type {
@@ -7,8 +8,9 @@ import type {
   StreamHandler,
   Unsubscribe,
 } from "../transport.ts";
+import { NAME, validate } from "../validate.ts";
 
-/** Who takes what arrives, by protocol. Empty, and closed to newcomers' calls, after `clear`. */
+/** A transport's listeners and handlers, by protocol. */
 export class HandlerTable {
   readonly messages: Map<string, MessageListener> = new Map();
   readonly requests: Map<string, RequestHandler> = new Map();
@@ -16,7 +18,8 @@ export class HandlerTable {
   readonly #peers = new Set<{ readonly listener: PeerListener }>();
 
   onPeer(listener: PeerListener): Unsubscribe {
-    const entry = { listener }; // the same function may listen twice
+    validate.argument("listener", listener, is.function);
+    const entry = { listener }; // Wrapped, because one function may subscribe twice.
     this.#peers.add(entry);
     return () => void this.#peers.delete(entry);
   }
@@ -33,10 +36,12 @@ export class HandlerTable {
   }
 }
 
-/** @throws {TransportError} `already-handled`. */
+/** Registers a handler. @throws {TransportError} `already-handled` or `invalid-option`. */
 export function addHandler<H>(table: Map<string, H>, protocol: string, handler: H): Unsubscribe {
+  validate.argument("protocol", protocol, NAME);
+  validate.argument("handler", handler, is.function);
   if (table.has(protocol)) {
-    throw new TransportError("already-handled", `the protocol ${protocol} has a listener already`);
+    throw new TransportError("already-handled", `protocol ${protocol} already has a handler`);
   }
   table.set(protocol, handler);
   return () => {
@@ -44,7 +49,7 @@ export function addHandler<H>(table: Map<string, H>, protocol: string, handler: 
   };
 }
 
-/** Runs a user's function; what it throws becomes an uncaught exception, and not ours. */
+/** Calls a user's function. Its error becomes an uncaught exception and does not unwind the caller. */
 function guarded(call: () => void): void {
   try {
     call();

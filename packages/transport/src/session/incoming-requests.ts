@@ -1,3 +1,4 @@
+import { is } from "@quorate/runtime/options";
 import { TransportError } from "../transport-error.ts";
 import type { NodeId, RequestHandler } from "../transport.ts";
 import { encodeReason, type FailureCode, failureNumber, messageOf } from "./failure.ts";
@@ -5,40 +6,41 @@ import { FRAME, type Link } from "./frame.ts";
 import type { SessionContext } from "./session-context.ts";
 
 /**
- * For handlers that declare no `signal`: making one takes some 3 µs (Node 20), a third of what a
- * request costs altogether.
+ * Passed to handlers that declare no `signal` parameter. Creating a signal takes about 3 µs on
+ * Node.js 20, a third of the total cost of a request.
  */
 const NEVER_ABORTED: AbortSignal = new AbortController().signal;
 
-/** The requests of the other side that are being answered on one connection. */
+/** The peer's requests that are being handled on one connection. */
 export class IncomingRequests {
   readonly #peer: NodeId;
   readonly #link: Link;
   readonly #context: SessionContext;
-  readonly #maxAnswerBytes: number;
+  readonly #maxResponseBytes: number;
   readonly #running = new Map<number, AbortController | undefined>();
   #closed = false;
 
-  constructor(peer: NodeId, link: Link, context: SessionContext, maxAnswerBytes: number) {
+  constructor(peer: NodeId, link: Link, context: SessionContext, maxResponseBytes: number) {
     this.#peer = peer;
     this.#link = link;
     this.#context = context;
-    this.#maxAnswerBytes = maxAnswerBytes;
+    this.#maxResponseBytes = maxResponseBytes;
   }
 
-  /** @throws {TransportError} `protocol-violation` when a request of that id still runs. */
+  /** @throws {TransportError} `protocol-violation` if a request with this ID is still running. */
   serve(protocol: string, id: number, message: Uint8Array): void {
     if (this.#running.has(id)) {
-      throw new TransportError("protocol-violation", `request ${id} came twice`);
+      throw new TransportError("protocol-violation", `request ID ${id} is already in use`);
     }
     const { handlers, limits, nodeId } = this.#context;
     const handler = handlers.requests.get(protocol);
     if (!handler) {
-      this.#fail(id, "no-handler", `${nodeId} has no handler for requests of ${protocol}`);
+      this.#fail(id, "no-handler", `${nodeId} has no request handler for protocol ${protocol}`);
     } else if (this.#running.size >= limits.maxRequestsInFlightPerPeer) {
-      this.#fail(id, "overloaded", `${nodeId} runs ${this.#running.size} requests of this peer`);
+      const reason = `${nodeId} is already handling ${this.#running.size} requests from this node`;
+      this.#fail(id, "overloaded", `${reason} (maxRequestsInFlightPerPeer)`);
     } else if (this.#link.queuedBytes > limits.maxQueuedBytesPerPeer) {
-      this.#fail(id, "overloaded", `the queue of ${nodeId} to this peer is full`);
+      this.#fail(id, "overloaded", `the queue from ${nodeId} to this node is full`);
     } else {
       this.#run(handler, id, message);
     }
@@ -47,7 +49,7 @@ export class IncomingRequests {
   cancel(id: number): void {
     const controller = this.#running.get(id);
     this.#running.delete(id);
-    controller?.abort(new TransportError("connection-lost", `${this.#peer} no longer waits`));
+    controller?.abort(new TransportError("connection-lost", `${this.#peer} cancelled the request`));
   }
 
   close(error: TransportError): void {
@@ -61,43 +63,49 @@ export class IncomingRequests {
     this.#context.counters.requestsServed++;
     const wantsSignal = handler.length !== 1 && handler.length !== 2;
     const controller = wantsSignal ? new AbortController() : undefined;
-    let answer: Promise<Uint8Array> | Uint8Array;
+    let response: Promise<Uint8Array> | Uint8Array;
     try {
-      answer = handler(this.#peer, message, controller ? controller.signal : NEVER_ABORTED);
+      response = handler(this.#peer, message, controller ? controller.signal : NEVER_ABORTED);
     } catch (error) {
       this.#fail(id, "remote-error", messageOf(error));
       return;
     }
-    if (answer instanceof Uint8Array) {
-      this.#answer(id, answer);
+    if (response instanceof Uint8Array) {
+      this.#respond(id, response);
       return;
     }
-    if (this.#closed) return; // the handler stopped the transport
-    this.#running.set(id, controller);
-    Promise.resolve(answer).then(
-      (bytes) => this.#finish(id, controller) && this.#answer(id, bytes),
+    // The handler may have closed the connection. Its promise must still not reject unhandled.
+    if (!this.#closed) this.#running.set(id, controller);
+    Promise.resolve(response).then(
+      (bytes) => this.#finish(id, controller) && this.#respond(id, bytes),
       (error) => this.#finish(id, controller) && this.#fail(id, "remote-error", messageOf(error)),
     );
   }
 
-  /** False when nobody waits for the answer any more. */
+  /** Removes a running request. Returns false if it was cancelled in the meantime. */
   #finish(id: number, controller: AbortController | undefined): boolean {
-    // A request that was cancelled may have had its id used again.
+    // The ID of a cancelled request may have been reused.
     return this.#running.get(id) === controller && this.#running.delete(id);
   }
 
-  #answer(id: number, answer: Uint8Array): void {
+  #respond(id: number, response: Uint8Array): void {
     if (this.#closed) return;
     const { nodeId, limits } = this.#context;
-    if (!(answer instanceof Uint8Array)) {
-      this.#fail(id, "remote-error", `the handler of ${nodeId} did not answer with bytes`);
-    } else if (answer.length > this.#maxAnswerBytes) {
-      const size = `${answer.length} bytes, above ${this.#maxAnswerBytes}`;
-      this.#fail(id, "remote-error", `the answer of ${nodeId} is too large: ${size}`);
-    } else if (this.#link.queuedBytes + answer.length > limits.maxQueuedBytesPerPeer) {
-      this.#fail(id, "remote-error", `the answer of ${nodeId} found its queue full`);
+    if (!(response instanceof Uint8Array) && !is.bytes.accepts(response)) {
+      // The value may be secret, so only its type is sent to the peer.
+      const type = Object.prototype.toString.call(response).slice("[object ".length, -1);
+      this.#fail(
+        id,
+        "remote-error",
+        `the handler on ${nodeId} must return a Uint8Array, not ${type}`,
+      );
+    } else if (response.length > this.#maxResponseBytes) {
+      const size = `${response.length} bytes, but maxMessageBytes is ${this.#maxResponseBytes}`;
+      this.#fail(id, "remote-error", `the response from ${nodeId} is too large: ${size}`);
+    } else if (this.#link.queuedBytes + response.length > limits.maxQueuedBytesPerPeer) {
+      this.#fail(id, "remote-error", `${nodeId} dropped the response because its queue is full`);
     } else {
-      this.#link.push(FRAME.RESPONSE, 0, id, answer);
+      this.#link.push(FRAME.RESPONSE, 0, id, response);
     }
   }
 

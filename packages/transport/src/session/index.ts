@@ -1,7 +1,7 @@
 /**
- * What a transport of one's own is built from: sessions turn messages, requests and streams into
- * frames and back, a `Link` carries them. `SessionTransport` is all of a transport but how a peer is
- * reached; the network in memory, TCP, and `@quorate/simulation`'s faulty network are made of it.
+ * Building blocks for a custom transport. A `Session` converts messages, requests and streams to and
+ * from frames, and a `Link` carries the frames. `SessionTransport` implements all of `Transport` except
+ * how peers are reached. The memory, TCP and simulated transports are built from these parts.
  *
  * @example
  * ```ts

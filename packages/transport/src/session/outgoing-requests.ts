@@ -9,12 +9,12 @@ export const DEFAULT_TIMEOUT_MS = 10_000;
 
 const MAX_ID = 0xffff_ffff;
 
-/** The requests of this side that wait for their answer on one connection. */
+/** This node's requests that are waiting for a response on one connection. */
 export class OutgoingRequests {
   readonly #peer: NodeId;
   readonly #link: Link;
   readonly #context: SessionContext;
-  readonly #waiting = new Map<number, OutgoingRequest>();
+  readonly #pending = new Map<number, OutgoingRequest>();
   #lastId = 0;
 
   constructor(peer: NodeId, link: Link, context: SessionContext) {
@@ -24,7 +24,7 @@ export class OutgoingRequests {
   }
 
   get size(): number {
-    return this.#waiting.size;
+    return this.#pending.size;
   }
 
   send(protocol: number, message: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
@@ -32,38 +32,38 @@ export class OutgoingRequests {
     return new Promise((resolve, reject) => {
       const id = this.#freeId();
       const request = new OutgoingRequest(this, id, timeoutMs, resolve, reject, signal);
-      this.#waiting.set(id, request);
+      this.#pending.set(id, request);
       this.#context.deadlines.add(request, timeoutMs);
       this.#context.counters.requestsSent++;
       this.#link.push(FRAME.REQUEST, protocol, id, message);
     });
   }
 
-  /** An answer to a request that was given up is ignored. */
-  answered(id: number, answer: Uint8Array): void {
+  /** Resolves a request. A response to a cancelled request is ignored. */
+  responded(id: number, response: Uint8Array): void {
     const request = this.#take(id);
-    if (request) request.resolve(answer);
+    if (request) request.resolve(response);
   }
 
-  /** @throws {TransportError} `protocol-violation` on a failure without a meaning. */
+  /** @throws {TransportError} `protocol-violation` if the failure code is unknown. */
   failed(id: number, codeNumber: number, reason: Uint8Array): void {
     const code = failureCode(codeNumber);
     this.#fail(id, new TransportError(code, decodeReason(reason)));
   }
 
-  /** The caller no longer waits: tells the other side. */
-  giveUp(id: number, reason: unknown): void {
+  /** Rejects a request and notifies the peer. */
+  cancel(id: number, reason: unknown): void {
     this.#fail(id, reason);
     this.#link.push(FRAME.CANCEL, 0, id, NO_BYTES);
   }
 
   expire(id: number, timeoutMs: number): void {
-    const message = `no answer from ${this.#peer} within ${timeoutMs} ms`;
-    this.giveUp(id, new TransportError("timeout", message));
+    const message = `no response from ${this.#peer} within ${timeoutMs} ms`;
+    this.cancel(id, new TransportError("timeout", message));
   }
 
   close(error: TransportError): void {
-    for (const id of this.#waiting.keys()) this.#fail(id, error);
+    for (const id of this.#pending.keys()) this.#fail(id, error);
   }
 
   #fail(id: number, reason: unknown): void {
@@ -74,9 +74,9 @@ export class OutgoingRequests {
   }
 
   #take(id: number): OutgoingRequest | undefined {
-    const request = this.#waiting.get(id);
+    const request = this.#pending.get(id);
     if (!request) return undefined;
-    this.#waiting.delete(id);
+    this.#pending.delete(id);
     this.#context.deadlines.remove(request);
     request.stopListening();
     return request;
@@ -84,13 +84,13 @@ export class OutgoingRequests {
 
   #freeId(): number {
     do this.#lastId = this.#lastId === MAX_ID ? 1 : this.#lastId + 1;
-    while (this.#waiting.has(this.#lastId));
+    while (this.#pending.has(this.#lastId));
     return this.#lastId;
   }
 }
 
 class OutgoingRequest extends Deadline {
-  readonly resolve: (answer: Uint8Array) => void;
+  readonly resolve: (response: Uint8Array) => void;
   readonly reject: (reason: unknown) => void;
   readonly #requests: OutgoingRequests;
   readonly #id: number;
@@ -102,7 +102,7 @@ class OutgoingRequest extends Deadline {
     requests: OutgoingRequests,
     id: number,
     timeoutMs: number,
-    resolve: (answer: Uint8Array) => void,
+    resolve: (response: Uint8Array) => void,
     reject: (reason: unknown) => void,
     signal: AbortSignal | undefined,
   ) {
@@ -114,7 +114,7 @@ class OutgoingRequest extends Deadline {
     this.reject = reject;
     if (!signal) return;
     this.#signal = signal;
-    this.#abort = () => requests.giveUp(id, signal.reason);
+    this.#abort = () => requests.cancel(id, signal.reason);
     signal.addEventListener("abort", this.#abort, { once: true });
   }
 

@@ -2,8 +2,8 @@ import type { TransportStream } from "../transport-stream.ts";
 import type { RequestOptions } from "../transport.ts";
 
 /**
- * A way to one node. Errors, order and loss are those that `Transport` documents; what `Transport`
- * gives as a rejection may also be thrown at once.
+ * Sends to one node, with the ordering, loss and errors that `Transport` documents. `request` and
+ * `openStream` may throw synchronously; `SessionTransport` converts that to a rejection.
  */
 export interface Route {
   send(protocol: string, message: Uint8Array): boolean;

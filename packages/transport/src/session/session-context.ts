@@ -3,7 +3,7 @@ import type { Counters } from "./counters.ts";
 import type { Deadlines } from "./deadlines.ts";
 import type { HandlerTable } from "./handler-table.ts";
 
-/** The bounds of one connection; each is checked by both sides. */
+/** The limits of one connection, with defaults applied. See `LimitOptions`. */
 export interface SessionLimits {
   readonly maxMessageBytes: number;
   readonly maxQueuedBytesPerPeer: number;
@@ -12,7 +12,7 @@ export interface SessionLimits {
   readonly streamWindowBytes: number;
 }
 
-/** What the sessions of one transport share. */
+/** The state that all sessions of one transport share. */
 export interface SessionContext {
   readonly nodeId: string;
   readonly clock: Clock;
@@ -22,5 +22,5 @@ export interface SessionContext {
   readonly counters: Counters;
 }
 
-/** The bounds that the other side told in its handshake, and we keep to. */
+/** The peer's limits that a sender must respect. The two sides exchange them in their handshake. */
 export type RemoteLimits = Pick<SessionLimits, "maxMessageBytes" | "streamWindowBytes">;

@@ -1,4 +1,5 @@
 import type { Clock } from "@quorate/runtime";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import type { PeerListener } from "../peer-event.ts";
 import { TransportError } from "../transport-error.ts";
 import type { TransportStream } from "../transport-stream.ts";
@@ -11,14 +12,26 @@ import type {
   Transport,
   Unsubscribe,
 } from "../transport.ts";
+import { CALL_TIMEOUT, NAME, PAYLOAD, validate } from "../validate.ts";
 import { newCounters } from "./counters.ts";
 import { Deadlines } from "./deadlines.ts";
 import { addHandler, HandlerTable } from "./handler-table.ts";
-import { encodeName } from "./protocol-names.ts";
 import type { Route } from "./route.ts";
 import type { SessionContext, SessionLimits } from "./session-context.ts";
 
-/** What every transport has in common that talks by sessions: all but how a peer is reached. */
+/** Default time that a stopping transport spends on delivering queued messages. */
+export const DEFAULT_FLUSH_TIMEOUT_MS = 1_000;
+
+const REQUEST_RULES: OptionRules<RequestOptions> = {
+  signal: is.abortSignal,
+  timeoutMs: CALL_TIMEOUT,
+};
+const STREAM_RULES: OptionRules<Pick<RequestOptions, "signal">> = { signal: is.abortSignal };
+
+/**
+ * Base class for transports that are built from sessions. It validates arguments, holds the handlers
+ * and implements the lifecycle. A subclass implements `route`, `open` and `close`.
+ */
 export abstract class SessionTransport implements Transport {
   readonly nodeId: NodeId;
   readonly maxMessageBytes: number;
@@ -28,7 +41,7 @@ export abstract class SessionTransport implements Transport {
   #stopped: Promise<void> | undefined;
 
   constructor(nodeId: NodeId, limits: SessionLimits, clock: Clock) {
-    encodeName("nodeId", nodeId);
+    validate.argument("nodeId", nodeId, NAME);
     this.nodeId = nodeId;
     this.maxMessageBytes = limits.maxMessageBytes;
     this.context = {
@@ -41,14 +54,20 @@ export abstract class SessionTransport implements Transport {
     };
   }
 
-  /** @throws {TransportError} `unknown-peer`, or `unreachable` where nothing may wait. */
+  /**
+   * Returns the route to a node, usually the session of its connection. `to` may be this node.
+   *
+   * @throws {TransportError} `unknown-peer`.
+   */
   protected abstract route(to: NodeId): Route;
+  /** Starts listening and connecting. Called at most once. */
   protected abstract open(): Promise<void>;
-  /** Closes every session with `error`, and whatever made new ones. */
+  /** Closes every session with `error` and stops connecting. Called once, even without `open`. */
   protected abstract close(error: TransportError): Promise<void>;
 
   send(to: NodeId, protocol: string, message: Uint8Array): boolean {
-    this.#check(message.length);
+    this.#checkCall(to, protocol);
+    this.#checkMessage(message);
     return this.route(to).send(protocol, message);
   }
 
@@ -59,8 +78,9 @@ export abstract class SessionTransport implements Transport {
     options: RequestOptions = {},
   ): Promise<Uint8Array> {
     try {
-      this.#check(message.length);
-      checkTimeout(options.timeoutMs);
+      this.#checkCall(to, protocol);
+      this.#checkMessage(message);
+      if (!areUsualOptions(options)) validate.options("request", options, REQUEST_RULES);
       options.signal?.throwIfAborted();
       return this.route(to).request(protocol, message, options);
     } catch (error) {
@@ -71,10 +91,11 @@ export abstract class SessionTransport implements Transport {
   openStream(
     to: NodeId,
     protocol: string,
-    { signal }: { readonly signal?: AbortSignal } = {},
+    options?: { readonly signal?: AbortSignal },
   ): Promise<TransportStream> {
     try {
-      this.#check(0);
+      this.#checkCall(to, protocol);
+      const { signal } = validate.options("openStream", options, STREAM_RULES);
       signal?.throwIfAborted();
       return this.route(to).openStream(protocol, signal);
     } catch (error) {
@@ -122,19 +143,28 @@ export abstract class SessionTransport implements Transport {
   async #stop(): Promise<void> {
     this.#state = "stopped";
     this.context.handlers.clear();
-    await this.#started?.catch(() => {}); // else it would open what was just closed
+    // A pending start must finish first, or it would open connections after they were closed.
+    await this.#started?.catch(() => {});
     await this.close(this.#stoppedError());
     this.context.deadlines.stop();
   }
 
-  #check(messageBytes: number): void {
+  #checkCall(to: NodeId, protocol: string): void {
+    if (typeof to !== "string") validate.argument("to", to, is.string);
+    if (!NAME.accepts(protocol)) validate.argument("protocol", protocol, NAME);
     if (this.#state === "new") {
-      throw new TransportError("not-started", `the transport of ${this.nodeId} was not started`);
+      throw new TransportError(
+        "not-started",
+        `the transport of ${this.nodeId} is not started; await start() first`,
+      );
     }
     if (this.#state === "stopped") throw this.#stoppedError();
-    const { maxMessageBytes } = this.context.limits;
-    if (messageBytes <= maxMessageBytes) return;
-    const size = `${messageBytes} bytes, above maxMessageBytes, ${maxMessageBytes}`;
+  }
+
+  #checkMessage(message: Uint8Array): void {
+    if (!(message instanceof Uint8Array)) validate.argument("message", message, PAYLOAD);
+    if (message.length <= this.maxMessageBytes) return;
+    const size = `${message.length} bytes, but maxMessageBytes is ${this.maxMessageBytes}`;
     throw new TransportError("too-large", `the message has ${size}`);
   }
 
@@ -143,7 +173,11 @@ export abstract class SessionTransport implements Transport {
   }
 }
 
-function checkTimeout(timeoutMs: number | undefined): void {
-  if (timeoutMs === undefined || timeoutMs > 0) return;
-  throw new TransportError("invalid-option", `timeoutMs must be above 0, not ${timeoutMs}`);
+/** Recognizes the usual valid options without allocating. All others go through the validator. */
+function areUsualOptions(options: RequestOptions): boolean {
+  if (options?.constructor !== Object) return false;
+  for (const key in options) if (key !== "timeoutMs" && key !== "signal") return false;
+  const { timeoutMs, signal } = options;
+  if (signal !== undefined && !(signal instanceof AbortSignal)) return false;
+  return timeoutMs === undefined || CALL_TIMEOUT.accepts(timeoutMs);
 }

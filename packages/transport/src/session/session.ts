@@ -11,8 +11,8 @@ import type { RemoteLimits, SessionContext } from "./session-context.ts";
 import { StreamTable } from "./stream-table.ts";
 
 /**
- * One side of one connection between two nodes: turns calls into frames and frames into calls. Knows
- * nothing of sockets: a `Link` takes its frames, and whoever reads the other end calls `receive`.
+ * One side of a connection between two nodes. It converts calls to frames and frames to calls, and
+ * does no I/O: outgoing frames go to a `Link`, and the transport passes incoming ones to `receive`.
  */
 export class Session implements Route {
   readonly peer: NodeId;
@@ -26,12 +26,16 @@ export class Session implements Route {
   readonly #streams: StreamTable;
   #closedBy: TransportError | undefined;
 
+  /**
+   * @param remote The peer's limits.
+   * @param dialed Must be true on exactly one side, so that the sides choose different stream IDs.
+   */
   constructor(
     peer: NodeId,
     link: Link,
     context: SessionContext,
     remote: RemoteLimits,
-    dialled: boolean,
+    dialed: boolean,
   ) {
     this.peer = peer;
     this.#link = link;
@@ -40,7 +44,7 @@ export class Session implements Route {
     this.#outgoingNames = new OutgoingNames(link);
     this.#outgoing = new OutgoingRequests(peer, link, context);
     this.#incoming = new IncomingRequests(peer, link, context, this.#maxMessageBytes);
-    this.#streams = new StreamTable(peer, link, context, remote, dialled);
+    this.#streams = new StreamTable(peer, link, context, remote, dialed);
   }
 
   get requestsInFlight(): number {
@@ -68,10 +72,10 @@ export class Session implements Route {
     this.#checkOpen();
     const { maxRequestsInFlightPerPeer } = this.#context.limits;
     if (this.#outgoing.size >= maxRequestsInFlightPerPeer) {
-      throw overloaded(`${this.#outgoing.size} requests to ${this.peer} wait for their answers`);
+      throw overloaded(`${this.#outgoing.size} requests to ${this.peer} are already in flight`);
     }
     if (this.#isFullWith(message)) {
-      throw overloaded(`${this.#link.queuedBytes} bytes wait in the queue to ${this.peer}`);
+      throw overloaded(`the queue to ${this.peer} is full: ${this.#link.queuedBytes} bytes`);
     }
     return this.#outgoing.send(this.#outgoingNames.numberOf(protocol), message, options);
   }
@@ -82,9 +86,9 @@ export class Session implements Route {
   }
 
   /**
-   * Takes the next frame of the other side. Calls listeners at once.
+   * Processes the peer's next frame. Listeners and handlers are called synchronously.
    *
-   * @throws {TransportError} `protocol-violation`: the connection must be closed.
+   * @throws {TransportError} `protocol-violation`. The caller must then close the connection.
    */
   receive(kind: number, number: number, id: number, payload: Uint8Array): void {
     if (this.#closedBy) return;
@@ -96,7 +100,7 @@ export class Session implements Route {
         this.#incoming.serve(this.#incomingNames.nameOf(number), id, payload);
         break;
       case FRAME.RESPONSE:
-        this.#outgoing.answered(id, payload);
+        this.#outgoing.responded(id, payload);
         break;
       case FRAME.FAILURE:
         this.#outgoing.failed(id, number, payload);
@@ -115,24 +119,24 @@ export class Session implements Route {
         this.#streams.receive(kind, number, id, payload);
         break;
       case FRAME.NAME:
-        this.#incomingNames.introduce(number, payload);
+        this.#incomingNames.register(number, payload);
         break;
       case FRAME.PING:
         this.#link.push(FRAME.PONG, 0, id, NO_BYTES);
         break;
       case FRAME.PONG:
-        break; // that it came is what counts
+        break; // Any received frame shows that the peer is alive.
       default:
-        throw new TransportError("protocol-violation", `no frame is of kind ${kind}`);
+        throw new TransportError("protocol-violation", `unknown frame kind ${kind}`);
     }
   }
 
-  /** The link's queue has room again. */
+  /** Resumes waiting stream writes. Call it when the link's `queuedBytes` has decreased. */
   drained(): void {
     this.#streams.pump();
   }
 
-  /** The connection is lost, or given up: all that waits fails with `error`. */
+  /** Rejects pending requests with `error`, aborts running handlers and resets all streams. */
   close(error: TransportError): void {
     if (this.#closedBy) return;
     this.#closedBy = error;
@@ -158,7 +162,7 @@ export class Session implements Route {
 
   #checkSize(message: Uint8Array): void {
     if (message.length <= this.#maxMessageBytes) return;
-    const size = `${message.length} bytes, above the ${this.#maxMessageBytes} of ${this.peer}`;
+    const size = `${message.length} bytes, but ${this.peer} accepts at most ${this.#maxMessageBytes}`;
     throw new TransportError("too-large", `the message has ${size}`);
   }
 

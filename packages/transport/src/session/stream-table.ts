@@ -18,7 +18,7 @@ interface Opening {
   readonly reject: (reason: unknown) => void;
 }
 
-/** The streams of one connection. Ids of the side that dialled are odd, of the other side even. */
+/** The streams of one connection. The side that dialed uses odd stream IDs, the other side even ones. */
 export class StreamTable implements StreamOwner {
   readonly link: Link;
   readonly maxQueuedBytes: number;
@@ -36,7 +36,7 @@ export class StreamTable implements StreamOwner {
     link: Link,
     context: SessionContext,
     remote: RemoteLimits,
-    dialled: boolean,
+    dialed: boolean,
   ) {
     this.#peer = peer;
     this.link = link;
@@ -44,8 +44,8 @@ export class StreamTable implements StreamOwner {
     this.maxDataBytes = Math.min(MAX_DATA_BYTES, remote.maxMessageBytes);
     this.#context = context;
     this.#remote = remote;
-    this.#parity = dialled ? 1 : 0;
-    this.#nextId = dialled ? 1 : 2;
+    this.#parity = dialed ? 1 : 0;
+    this.#nextId = dialed ? 1 : 2;
   }
 
   get size(): number {
@@ -55,7 +55,7 @@ export class StreamTable implements StreamOwner {
   open(protocol: number, signal: AbortSignal | undefined): Promise<TransportStream> {
     const { counters, limits } = this.#context;
     if (this.#streams.size >= limits.maxStreamsPerPeer) {
-      const message = `${this.#streams.size} streams with ${this.#peer} are open already`;
+      const message = `${this.#streams.size} streams with ${this.#peer} are already open (maxStreamsPerPeer)`;
       return Promise.reject(new TransportError("overloaded", message));
     }
     const id = this.#freeId();
@@ -69,14 +69,18 @@ export class StreamTable implements StreamOwner {
   /** @throws {TransportError} `protocol-violation`. */
   receiveOpen(id: number, protocol: string): void {
     if (id % 2 === this.#parity || this.#streams.has(id)) {
-      throw new TransportError("protocol-violation", `stream ${id} cannot be opened`);
+      throw new TransportError("protocol-violation", `stream ID ${id} is invalid or in use`);
     }
     const { handlers, limits, nodeId, counters } = this.#context;
     const handler = handlers.streams.get(protocol);
     if (!handler) {
-      this.#refuse(id, "no-handler", `${nodeId} has no handler for streams of ${protocol}`);
+      this.#reject(id, "no-handler", `${nodeId} has no stream handler for protocol ${protocol}`);
     } else if (this.#streams.size >= limits.maxStreamsPerPeer) {
-      this.#refuse(id, "overloaded", `${nodeId} has ${this.#streams.size} streams with this peer`);
+      this.#reject(
+        id,
+        "overloaded",
+        `${nodeId} already has ${this.#streams.size} streams with this node`,
+      );
     } else {
       const stream = this.#create(id);
       counters.streamsAccepted++;
@@ -86,7 +90,7 @@ export class StreamTable implements StreamOwner {
   }
 
   /**
-   * Frames of a stream that this side reset may still be under way: they are ignored.
+   * Frames for an unknown stream are ignored, since they may have been in flight when it was reset.
    *
    * @throws {TransportError} `protocol-violation`.
    */
@@ -114,7 +118,7 @@ export class StreamTable implements StreamOwner {
     }
   }
 
-  /** The connection's queue has room again. */
+  /** Resumes the writes that were waiting for the connection's queue. */
   pump(): void {
     for (const stream of this.#streams.values()) stream.pump();
   }
@@ -127,7 +131,7 @@ export class StreamTable implements StreamOwner {
     this.#opening.clear();
   }
 
-  forget(id: number): void {
+  remove(id: number): void {
     this.#streams.delete(id);
   }
 
@@ -138,7 +142,7 @@ export class StreamTable implements StreamOwner {
     return stream;
   }
 
-  #refuse(id: number, code: FailureCode, reason: string): void {
+  #reject(id: number, code: FailureCode, reason: string): void {
     this.link.push(FRAME.RESET, failureNumber(code), id, encodeReason(reason));
   }
 
@@ -150,7 +154,7 @@ export class StreamTable implements StreamOwner {
     }
   }
 
-  /** Before the stream is open the caller learns of it by a rejection, later by the stream. */
+  /** Rejects `open` if it is still pending, and fails the stream. */
   #fail(id: number, stream: WindowedStream, error: TransportError): void {
     this.#opening.get(id)?.reject(error);
     this.#opening.delete(id);
@@ -164,7 +168,7 @@ export class StreamTable implements StreamOwner {
       stream.reset(messageOf(signal.reason));
     };
     signal.addEventListener("abort", abort, { once: true });
-    stream.onOver = () => signal.removeEventListener("abort", abort);
+    stream.onClosed = () => signal.removeEventListener("abort", abort);
   }
 
   #freeId(): number {
@@ -176,7 +180,10 @@ export class StreamTable implements StreamOwner {
 
 function decodeCredit(payload: Uint8Array): number {
   if (payload.length !== 4) {
-    throw new TransportError("protocol-violation", `a credit of ${payload.length} bytes, not 4`);
+    throw new TransportError(
+      "protocol-violation",
+      `a credit frame has ${payload.length} bytes, not 4`,
+    );
   }
   return new DataView(payload.buffer, payload.byteOffset, 4).getUint32(0, true);
 }

@@ -1,16 +1,17 @@
 import { TransportError } from "../transport-error.ts";
 import type { TransportStream } from "../transport-stream.ts";
-import { encodeReason, failureNumber } from "./failure.ts";
+import { PAYLOAD, validate } from "../validate.ts";
+import { encodeReason, failureNumber, messageOf } from "./failure.ts";
 import { FRAME, type Link, NO_BYTES } from "./frame.ts";
 
-/** Longer chunks are cut, so that messages do not wait behind them. */
+/** Longer chunks are split into several frames, so that they do not delay messages. */
 export const MAX_DATA_BYTES: number = 64 * 1_024;
 
-/** Calls of `write` and `end` that may wait at once; one more throws `overloaded`. */
+/** Maximum number of pending `write` calls. Further calls reject with `overloaded`. */
 const MAX_WAITING_WRITES = 1_024;
 
 interface Write {
-  /** What of the chunk is not sent yet; undefined: the end. */
+  /** The unsent part of the chunk. Undefined for a call of `end`. */
   rest: Uint8Array | undefined;
   readonly resolve: () => void;
   readonly reject: (reason: unknown) => void;
@@ -25,13 +26,13 @@ export interface StreamOwner {
   readonly link: Link;
   readonly maxQueuedBytes: number;
   readonly maxDataBytes: number;
-  /** No frame of this stream is expected any more. */
-  forget(id: number): void;
+  /** Called when no more frames of the stream are expected. */
+  remove(id: number): void;
 }
 
 /**
- * One side of a stream. It sends no more than the credit that the other side granted, and grants
- * more as its own reader goes on: so at most one window is buffered on either side.
+ * One side of a stream, with credit-based flow control. It sends only as many bytes as the peer has
+ * granted, and grants more as its own reader consumes data. Each side buffers at most one window.
  */
 export class WindowedStream implements TransportStream {
   readonly #id: number;
@@ -48,8 +49,8 @@ export class WindowedStream implements TransportStream {
   #receivedEnd = false;
   #failure: TransportError | undefined;
 
-  /** Called once when no frame is sent or expected any more. */
-  onOver: () => void = () => {};
+  /** Called when no more frames will be sent or received. */
+  onClosed: () => void = () => {};
 
   constructor(id: number, owner: StreamOwner, windowBytes: number, credit: number) {
     this.#id = id;
@@ -59,8 +60,13 @@ export class WindowedStream implements TransportStream {
   }
 
   write(chunk: Uint8Array): Promise<void> {
+    try {
+      validate.argument("chunk", chunk, PAYLOAD);
+    } catch (error) {
+      return Promise.reject(error);
+    }
     if (this.#ending) {
-      return Promise.reject(new TransportError("stream-reset", "this side has ended the stream"));
+      return Promise.reject(new TransportError("stream-reset", "cannot write after end()"));
     }
     return this.#enqueue(chunk);
   }
@@ -74,19 +80,21 @@ export class WindowedStream implements TransportStream {
 
   reset(reason: string): void {
     if (this.#failure || (this.#sentEnd && this.#receivedEnd && this.#unread === 0)) return;
+    // This runs in cleanup code and must not throw, so a reason of any type is accepted.
+    const message = messageOf(reason ?? "the stream was reset");
     const { link } = this.#owner;
     if (!(this.#sentEnd && this.#receivedEnd)) {
-      link.push(FRAME.RESET, failureNumber("stream-reset"), this.#id, encodeReason(reason));
+      link.push(FRAME.RESET, failureNumber("stream-reset"), this.#id, encodeReason(message));
     }
-    this.fail(new TransportError("stream-reset", reason));
+    this.fail(new TransportError("stream-reset", message));
   }
 
   [Symbol.asyncIterator](): AsyncIterator<Uint8Array> {
-    // No `return`: whoever leaves a loop early may go on reading later, or call `reset`.
+    // There is no `return` method, so the stream stays readable after a loop exits early.
     return { next: () => this.#read() };
   }
 
-  /** Both directions are over: what waits rejects. Nothing is sent. */
+  /** Rejects all pending and future reads and writes. Sends nothing to the peer. */
   fail(error: TransportError): void {
     if (this.#failure) return;
     this.#failure = error;
@@ -94,16 +102,16 @@ export class WindowedStream implements TransportStream {
     this.#unread = 0;
     for (const write of this.#writes.splice(0)) write.reject(error);
     for (const read of this.#reads.splice(0)) read.reject(error);
-    this.#over();
+    this.#close();
   }
 
-  /** @throws {TransportError} `protocol-violation` when the other side had no credit for it. */
+  /** @throws {TransportError} `protocol-violation` if the peer exceeded its credit. */
   receive(chunk: Uint8Array): void {
     if (
       this.#receivedEnd ||
       this.#unread + this.#readSinceCredit + chunk.length > this.#windowBytes
     ) {
-      throw new TransportError("protocol-violation", `stream ${this.#id} got more than its window`);
+      throw new TransportError("protocol-violation", `stream ${this.#id} exceeded its window`);
     }
     if (chunk.length === 0) return;
     const read = this.#reads.shift();
@@ -119,7 +127,7 @@ export class WindowedStream implements TransportStream {
   receiveEnd(): void {
     this.#receivedEnd = true;
     for (const read of this.#reads.splice(0)) read.resolve({ done: true, value: undefined });
-    this.#forgetIfOver();
+    this.#closeIfEnded();
   }
 
   receiveCredit(bytes: number): void {
@@ -127,7 +135,7 @@ export class WindowedStream implements TransportStream {
     this.pump();
   }
 
-  /** Sends as far as the credit and the connection's queue reach. */
+  /** Sends pending writes until the credit is used up or the connection's queue is full. */
   pump(): void {
     const { link, maxQueuedBytes, maxDataBytes } = this.#owner;
     for (let write = this.#writes[0]; write; write = this.#writes[0]) {
@@ -146,8 +154,9 @@ export class WindowedStream implements TransportStream {
 
   #enqueue(rest: Uint8Array | undefined): Promise<void> {
     if (this.#failure) return Promise.reject(this.#failure);
-    if (this.#writes.length >= MAX_WAITING_WRITES) {
-      const message = `${MAX_WAITING_WRITES} writes of this stream wait already`;
+    // `end` is exempt, because it is called only once and could not be retried.
+    if (rest && this.#writes.length >= MAX_WAITING_WRITES) {
+      const message = `${MAX_WAITING_WRITES} writes are already pending on this stream; await each write`;
       return Promise.reject(new TransportError("overloaded", message));
     }
     return new Promise((resolve, reject) => {
@@ -159,16 +168,16 @@ export class WindowedStream implements TransportStream {
   #sendEnd(): void {
     this.#sentEnd = true;
     this.#owner.link.push(FRAME.END, 0, this.#id, NO_BYTES);
-    this.#forgetIfOver();
+    this.#closeIfEnded();
   }
 
-  #forgetIfOver(): void {
-    if (this.#sentEnd && this.#receivedEnd) this.#over();
+  #closeIfEnded(): void {
+    if (this.#sentEnd && this.#receivedEnd) this.#close();
   }
 
-  #over(): void {
-    this.#owner.forget(this.#id);
-    this.onOver();
+  #close(): void {
+    this.#owner.remove(this.#id);
+    this.onClosed();
   }
 
   #read(): Promise<IteratorResult<Uint8Array>> {
@@ -183,7 +192,7 @@ export class WindowedStream implements TransportStream {
     return new Promise((resolve, reject) => this.#reads.push({ resolve, reject }));
   }
 
-  /** Grants credit by halves of the window: a frame for each chunk read would cost more. */
+  /** Grants credit after half a window was read, which needs fewer frames than one per chunk. */
   #consumed(bytes: number): void {
     this.#readSinceCredit += bytes;
     if (this.#receivedEnd || this.#readSinceCredit * 2 < this.#windowBytes) return;

@@ -8,10 +8,10 @@ import { FrameDecoder } from "./frame-decoder.ts";
 import type { Greeting } from "./greeting.ts";
 import { Outbox } from "./outbox.ts";
 
-/** A socket after its handshake, and the session that talks over it. */
+/** A socket that has completed its handshake, with its session and keep-alive timer. */
 export class Connection {
   readonly session: Session;
-  /** What the other side said of itself. */
+  /** The peer's greeting. */
   readonly remote: Greeting;
   readonly #socket: Socket;
   readonly #context: SessionContext;
@@ -20,10 +20,11 @@ export class Connection {
   readonly #decoder: FrameDecoder;
   readonly #onClosed: (error: TransportError) => void;
   #bytesReceived = 0;
-  #bytesAtLastLook = 0;
-  #asked = false;
+  #bytesAtLastCheck = 0;
+  #pinged = false;
   #timer: Timer | undefined;
   #probe: Timer | undefined;
+  #endedBy: TransportError | undefined;
   #isClosed = false;
 
   constructor(
@@ -31,7 +32,7 @@ export class Connection {
     remote: Greeting,
     context: SessionContext,
     keepAliveMs: number,
-    dialled: boolean,
+    dialed: boolean,
     onClosed: (error: TransportError) => void,
   ) {
     this.remote = remote;
@@ -40,16 +41,16 @@ export class Connection {
     this.#keepAliveMs = keepAliveMs;
     this.#onClosed = onClosed;
     this.#outbox = new Outbox(socket, () => this.session.drained());
-    this.session = new Session(remote.from, this.#outbox, context, remote, dialled);
+    this.session = new Session(remote.from, this.#outbox, context, remote, dialed);
     const receive = this.session.receive.bind(this.session);
     this.#decoder = new FrameDecoder(context.limits.maxMessageBytes, receive);
     socket.on("data", (chunk: Buffer) => this.#receive(chunk));
     socket.on("error", (cause) => this.close(this.#lost(cause.message, cause)));
-    socket.on("close", () => this.close(this.#lost("the other side closed it")));
-    this.#watch();
+    socket.on("close", () => this.close(this.#lost("the peer closed it")));
+    this.#scheduleKeepAlive();
   }
 
-  /** Where the other side is, for people. */
+  /** The peer's address, for messages. */
   get remoteAddress(): string {
     return `${this.#socket.remoteAddress}:${this.#socket.remotePort}`;
   }
@@ -66,32 +67,51 @@ export class Connection {
     return this.#outbox.queuedBytes;
   }
 
-  /** Begins to read; `rest` is what arrived together with the handshake. */
+  /** Starts reading. `rest` holds the bytes that arrived together with the greeting. */
   start(rest: Uint8Array): void {
     if (rest.length > 0) this.#receive(rest);
     this.#socket.resume();
   }
 
-  /** Calls back with whether the other side gave a sign of life within that time. */
-  probe(timeoutMs: number, answer: (alive: boolean) => void): void {
+  /** Pings the peer, and reports after `timeoutMs` whether anything was received. */
+  probe(timeoutMs: number, onResult: (alive: boolean) => void): void {
     const before = this.#bytesReceived;
     this.#outbox.push(FRAME.PING, 0, 0, NO_BYTES);
     this.#probe?.cancel();
     this.#probe = this.#context.clock.setTimer(timeoutMs, () => {
-      answer(this.#bytesReceived > before);
+      onResult(this.#bytesReceived > before);
     });
   }
 
+  /**
+   * Closes gracefully: sends the queued frames and a FIN, and waits until the peer closes its side,
+   * which it does after reading everything. Incoming frames are read and discarded in the meantime,
+   * because closing a socket with unread data sends a reset that discards undelivered data.
+   */
+  end(error: TransportError): void {
+    if (!this.#outbox.hasSentData) this.close(error);
+    if (this.#isClosed || this.#endedBy) return;
+    this.#endedBy = error;
+    this.#stopSending();
+    this.#socket.end();
+    this.session.close(error);
+  }
+
+  /** Closes immediately. Frames that the kernel has not accepted yet are lost. */
   close(error: TransportError): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.#stopSending();
+    this.#socket.destroy();
+    this.session.close(error);
+    this.#onClosed(this.#endedBy ?? error);
+  }
+
+  #stopSending(): void {
     this.#timer?.cancel();
     this.#probe?.cancel();
     this.#outbox.flush();
     this.#outbox.close();
-    this.#socket.destroy();
-    this.session.close(error);
-    this.#onClosed(error);
   }
 
   #receive(chunk: Uint8Array): void {
@@ -106,46 +126,46 @@ export class Connection {
     }
   }
 
-  /** What cannot be dropped (failures, credits) is bounded too: it only ever answers a frame. */
+  /** Bounds the replies that cannot be dropped, such as failures, which a peer's frames trigger. */
   #checkQueue(): void {
     const { queuedBytes } = this.#outbox;
     if (queuedBytes <= 2 * this.#context.limits.maxQueuedBytesPerPeer) return;
-    this.close(this.#lost(`it sends but does not read: ${queuedBytes} bytes wait for it`));
+    this.close(this.#lost(`the peer sends but does not read, and ${queuedBytes} bytes are queued`));
   }
 
-  #watch(): void {
-    this.#timer = this.#context.clock.setTimer(this.#keepAliveMs, () => this.#look());
+  #scheduleKeepAlive(): void {
+    this.#timer = this.#context.clock.setTimer(this.#keepAliveMs, () => this.#checkKeepAlive());
   }
 
-  #look(): void {
-    if (this.#bytesReceived === this.#bytesAtLastLook) {
-      if (this.#asked) {
-        // If it was this process that slept, the answer lies in the kernel: read it first.
-        setImmediate(() => this.#giveUpIfSilent());
+  #checkKeepAlive(): void {
+    if (this.#bytesReceived === this.#bytesAtLastCheck) {
+      if (this.#pinged) {
+        // If this process was stalled, the reply may be waiting in the kernel. Read it first.
+        setImmediate(() => this.#closeIfSilent());
         return;
       }
-      this.#asked = true;
+      this.#pinged = true;
       this.#outbox.push(FRAME.PING, 0, 0, NO_BYTES);
     } else {
-      this.#asked = false;
-      this.#bytesAtLastLook = this.#bytesReceived;
+      this.#pinged = false;
+      this.#bytesAtLastCheck = this.#bytesReceived;
     }
-    this.#watch();
+    this.#scheduleKeepAlive();
   }
 
-  #giveUpIfSilent(): void {
-    if (this.#isClosed) return;
-    if (this.#bytesReceived === this.#bytesAtLastLook) {
-      this.close(this.#lost(`it was silent for ${2 * this.#keepAliveMs} ms`));
+  #closeIfSilent(): void {
+    if (this.#isClosed || this.#endedBy) return;
+    if (this.#bytesReceived === this.#bytesAtLastCheck) {
+      this.close(this.#lost(`the peer was silent for ${2 * this.#keepAliveMs} ms`));
     } else {
-      this.#asked = false;
-      this.#watch();
+      this.#pinged = false;
+      this.#scheduleKeepAlive();
     }
   }
 
-  #lost(why: string, cause?: Error): TransportError {
+  #lost(reason: string, cause?: Error): TransportError {
     const { from, to } = this.remote;
-    const message = `the connection of ${to} with ${from} was lost: ${why}`;
+    const message = `the connection from ${to} to ${from} was lost: ${reason}`;
     return new TransportError("connection-lost", message, { cause });
   }
 }

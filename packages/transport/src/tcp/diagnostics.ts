@@ -1,22 +1,23 @@
 import { type Channel, channel } from "node:diagnostics_channel";
 import type { NodeId } from "../transport.ts";
 
-/** What each event on the channels below carries, beside what the channel documents. */
+/** An event on one of the `quorate:transport:*` diagnostics channels. */
 export interface TransportDiagnostic {
+  /** The node that published the event. */
   readonly nodeId: NodeId;
-  /** Undefined where the other side did not get so far as to say its name. */
+  /** The other node. Undefined if the connection failed before the other side sent its ID. */
   readonly peer: NodeId | undefined;
-  /** For people; empty for `up`. */
+  /** Human-readable cause. Empty on the `up` channel. */
   readonly reason: string;
 }
 
-/** `quorate:transport:up`: a connection was established. */
+/** A connection was established. */
 export const upChannel: Channel = channel("quorate:transport:up");
-/** `quorate:transport:down`: a connection was lost. */
+/** A connection was lost. */
 export const downChannel: Channel = channel("quorate:transport:down");
-/** `quorate:transport:refused`: this node refused another, or was refused by it. */
+/** This node rejected a connection, or another node rejected this one. */
 export const refusedChannel: Channel = channel("quorate:transport:refused");
-/** `quorate:transport:unreachable`: an attempt to connect failed. */
+/** A connection attempt failed. */
 export const unreachableChannel: Channel = channel("quorate:transport:unreachable");
-/** `quorate:transport:violation`: the other side sent what no peer of this version sends. */
+/** The other side sent invalid data. */
 export const violationChannel: Channel = channel("quorate:transport:violation");

@@ -4,8 +4,8 @@ import { HEADER_BYTES } from "./frame-header.ts";
 export type FrameListener = (kind: number, number: number, id: number, payload: Uint8Array) => void;
 
 /**
- * Cuts a stream of bytes into frames. A payload that lies within one chunk is a view of it; only one
- * that spans chunks is copied, once.
+ * Splits a byte stream into frames. A payload within one chunk is emitted as a view of that chunk. A
+ * payload that spans chunks is copied once.
  */
 export class FrameDecoder {
   readonly #maxPayloadBytes: number;
@@ -21,9 +21,9 @@ export class FrameDecoder {
   }
 
   /**
-   * Takes the next bytes, and gives out each frame that they complete. They must not change later.
+   * Adds a chunk and emits each frame that it completes. The chunk must not be modified afterwards.
    *
-   * @throws {TransportError} `protocol-violation`; the decoder is of no use any more.
+   * @throws {TransportError} `protocol-violation`. The decoder cannot be used after that.
    */
   push(chunk: Uint8Array): void {
     let at = this.#headerBytes > 0 ? this.#resume(chunk) : 0;
@@ -31,7 +31,7 @@ export class FrameDecoder {
       const start = at + HEADER_BYTES;
       const length = this.#payloadLength(chunk, at);
       if (chunk.length - start < length) break;
-      // Not `subarray`: of a Buffer it makes a Buffer, whose `slice` does not copy.
+      // `subarray` would return a Buffer, whose `slice` does not copy as a Uint8Array's does.
       const payload = new Uint8Array(chunk.buffer, chunk.byteOffset + start, length);
       this.#emit(chunk, at, payload);
       at = start + length;
@@ -39,7 +39,7 @@ export class FrameDecoder {
     if (at < chunk.length) this.#collect(chunk, at);
   }
 
-  /** Completes the frame that earlier chunks began; returns where the next one starts. */
+  /** Continues the frame that earlier chunks started. Returns the offset of the next frame. */
   #resume(chunk: Uint8Array): number {
     const at = this.#collect(chunk, 0);
     if (!this.#payload || this.#payloadBytes < this.#payload.length) return at;
@@ -50,7 +50,7 @@ export class FrameDecoder {
     return at;
   }
 
-  /** Takes what belongs to the frame that is being collected; returns what lies behind it. */
+  /** Copies the bytes that belong to the incomplete frame. Returns the offset after them. */
   #collect(chunk: Uint8Array, from: number): number {
     let at = from;
     if (!this.#payload) {
@@ -72,7 +72,7 @@ export class FrameDecoder {
   #payloadLength(bytes: Uint8Array, at: number): number {
     const length = uint32(bytes, at);
     if (length <= this.#maxPayloadBytes) return length;
-    const message = `a frame of ${length} bytes, above ${this.#maxPayloadBytes}`;
+    const message = `received a frame of ${length} bytes, but maxMessageBytes is ${this.#maxPayloadBytes}`;
     throw new TransportError("protocol-violation", message);
   }
 

@@ -53,7 +53,7 @@ export class IdentifyQueries {
           resolve(remote.from);
         },
         onFailed: (error) => (error.code === "refused" ? refuse(error.message) : fail(error)),
-        onRedundant: () => refuse("it does not support the query"),
+        onRedundant: () => refuse("the node does not support this query"),
       });
       const timer = this.#clock.setTimer(Math.min(timeoutMs, MAX_TIMEOUT_MS), () => {
         fail(new TransportError("unreachable", `${target} did not respond within ${timeoutMs} ms`));

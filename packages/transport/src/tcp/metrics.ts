@@ -2,18 +2,20 @@ import type { Counters } from "../session/counters.ts";
 import type { NodeId } from "../transport.ts";
 import type { TcpPeer } from "./tcp-peer.ts";
 
-/** What is going on with one peer at the moment. */
+/** The current state of one peer. */
 export interface TcpPeerMetrics {
+  /** `waiting` is the backoff between two connection attempts. */
   readonly state: TcpPeer["state"];
-  /** Of the present connection. */
+  /** Bytes sent on the current connection. */
   readonly bytesSent: number;
+  /** Bytes received on the current connection. */
   readonly bytesReceived: number;
   readonly queuedBytes: number;
   readonly requestsInFlight: number;
   readonly openStreams: number;
 }
 
-/** Counts since the start, and the present state of each peer. A snapshot. */
+/** A snapshot of the counters since the start, and of each peer's state. */
 export interface TcpTransportMetrics extends Readonly<Counters> {
   readonly peers: Readonly<Record<NodeId, TcpPeerMetrics>>;
 }

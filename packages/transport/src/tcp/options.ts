@@ -1,6 +1,7 @@
 import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import { checkedLimits, LIMIT_RULES, type LimitOptions } from "../session/limit-options.ts";
 import type { SessionLimits } from "../session/session-context.ts";
+import { DEFAULT_FLUSH_TIMEOUT_MS } from "../session/session-transport.ts";
 import { TransportError } from "../transport-error.ts";
 import type { NodeId } from "../transport.ts";
 import { MAX_TIMEOUT_MS, NAME, validate } from "../validate.ts";
@@ -144,7 +145,7 @@ export function checkedTcpOptions(given: TcpTransportOptions): CheckedTcpOptions
     maxHandshakes: options.maxHandshakes ?? 128,
     reconnectBackoffMs: { min, max },
     keepAliveMs: options.keepAliveMs ?? 5_000,
-    flushTimeoutMs: options.flushTimeoutMs ?? 1_000,
+    flushTimeoutMs: options.flushTimeoutMs ?? DEFAULT_FLUSH_TIMEOUT_MS,
     tls: options.tls,
   };
 }

@@ -1,42 +1,52 @@
 import type { Socket } from "node:net";
-import type { FrameKind, Link } from "../session/frame.ts";
+import { FRAME, type FrameKind, type Link } from "../session/frame.ts";
 import { HEADER_BYTES, writeHeader } from "./frame-header.ts";
 
-/** Frames are gathered in pieces of memory of this size; one that is full leaves at once. */
+/** Size of the buffer in which frames are batched. A full buffer is written immediately. */
 const SLAB_BYTES = 64 * 1_024;
 
-/** From here on a payload is written as it is: copying costs more than one more part of a writev. */
+/** A payload of at least this size is not copied, because another `writev` entry is cheaper. */
 const BY_REFERENCE_BYTES = 8 * 1_024;
 
+/** Bit set of the frame kinds whose loss the sender would not notice. */
+const UNACKNOWLEDGED_KINDS =
+  (1 << FRAME.MESSAGE) | (1 << FRAME.RESPONSE) | (1 << FRAME.DATA) | (1 << FRAME.END);
+
 /**
- * Gathers the frames of one turn of the event loop and writes them at once, when the turn's I/O
- * callbacks have run (`setImmediate`): a system call costs more than a frame.
+ * Batches the frames of one event loop iteration and writes them together from `setImmediate`, after
+ * the I/O callbacks have run. A system call costs more than encoding a frame.
  */
 export class Outbox implements Link {
   readonly #socket: Socket;
-  readonly #onRoom: () => void;
+  readonly #onDrain: () => void;
   #slab = Buffer.allocUnsafeSlow(SLAB_BYTES);
   #view = new DataView(this.#slab.buffer);
   #written = 0;
   #filled = 0;
   #bytesSent = 0;
+  #kindsSent = 0;
   #scheduled = false;
   #closed = false;
 
-  /** `onRoom` is called after a turn's frames have left, if they have. */
-  constructor(socket: Socket, onRoom: () => void) {
+  /** `onDrain` is called when the socket has accepted all queued frames. */
+  constructor(socket: Socket, onDrain: () => void) {
     this.#socket = socket;
-    this.#onRoom = onRoom;
-    socket.on("drain", onRoom);
+    this.#onDrain = onDrain;
+    socket.on("drain", onDrain);
   }
 
   get queuedBytes(): number {
     return this.#filled - this.#written + this.#socket.writableLength;
   }
 
-  /** What was pushed since the beginning. */
+  /** Total size of all frames pushed so far. */
   get bytesSent(): number {
     return this.#bytesSent;
+  }
+
+  /** Whether a message, response or stream data was ever pushed, and so may still be in transit. */
+  get hasSentData(): boolean {
+    return (this.#kindsSent & UNACKNOWLEDGED_KINDS) !== 0;
   }
 
   push(kind: FrameKind, number: number, id: number, payload: Uint8Array): void {
@@ -46,6 +56,7 @@ export class Outbox implements Link {
     if (this.#filled + needed > SLAB_BYTES) this.#renew();
     const at = this.#filled;
     this.#filled += needed;
+    this.#kindsSent |= 1 << kind;
     this.#bytesSent += HEADER_BYTES + payload.length;
     writeHeader(this.#view, at, payload.length, kind, number, id);
     if (!copied) this.#writeThrough(payload);
@@ -60,11 +71,11 @@ export class Outbox implements Link {
     const part = this.#slab.subarray(this.#written, this.#filled);
     this.#written = this.#filled;
     this.#socket.write(part);
-    // Where the kernel took all of it, the memory can be used again at once.
+    // If the kernel accepted everything, the buffer can be reused.
     if (this.#socket.writableLength === 0) this.#written = this.#filled = 0;
   }
 
-  /** What was not flushed is lost; later frames are, too. */
+  /** Drops the frames that were not flushed, and all later ones. */
   close(): void {
     this.#closed = true;
   }
@@ -72,7 +83,7 @@ export class Outbox implements Link {
   readonly #flushLater = (): void => {
     this.#scheduled = false;
     this.flush();
-    if (!this.#closed && !this.#socket.writableNeedDrain) this.#onRoom();
+    if (!this.#closed && !this.#socket.writableNeedDrain) this.#onDrain();
   };
 
   #renew(): void {

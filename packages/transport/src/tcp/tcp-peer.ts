@@ -7,6 +7,7 @@ import { TransportError } from "../transport-error.ts";
 import type { TransportStream } from "../transport-stream.ts";
 import type { NodeId, RequestOptions } from "../transport.ts";
 import type { TcpAddress } from "./address.ts";
+import { ConnectQueue } from "./connect-queue.ts";
 import { Connection } from "./connection.ts";
 import {
   downChannel,
@@ -19,7 +20,6 @@ import { DialAttempt } from "./dial-attempt.ts";
 import type { Greeting } from "./greeting.ts";
 import type { Identity } from "./handshake.ts";
 import type { Incoming } from "./incoming.ts";
-import { WaitingRoom } from "./waiting-room.ts";
 
 type State =
   | { readonly kind: "idle" }
@@ -30,8 +30,8 @@ type State =
 const IDLE: State = { kind: "idle" };
 
 /**
- * One other node, and the one connection with it, whoever dialled. At most one newcomer is held
- * unanswered, while it is not yet known whether the connection that would go before it lives.
+ * Maintains the single connection to one peer, which either side may have opened. At most one incoming
+ * connection is held without a response, until the fate of a connection with priority is known.
  */
 export class TcpPeer implements Route {
   readonly id: NodeId;
@@ -39,12 +39,13 @@ export class TcpPeer implements Route {
   readonly #context: SessionContext;
   readonly #clock: Clock;
   readonly #backoff: Backoff;
-  readonly #waiting: WaitingRoom;
+  readonly #queue: ConnectQueue;
   readonly #onGone: () => void;
   #address: TcpAddress | undefined;
   #state: State = IDLE;
   #held: Incoming | undefined;
   #lastError: TransportError | undefined;
+  #flush: { readonly error: TransportError; readonly resolve: () => void } | undefined;
   #removed = false;
 
   /** `onGone` is called when there is neither a connection nor an address to dial. */
@@ -61,7 +62,7 @@ export class TcpPeer implements Route {
     this.#context = context;
     this.#clock = context.clock;
     this.#backoff = new Backoff({ minBackoffMs, maxBackoffMs, jitter: 0.5 }, random.fork(id));
-    this.#waiting = new WaitingRoom(id, context);
+    this.#queue = new ConnectQueue(id, context, () => this.#lastError);
     this.#onGone = onGone;
   }
 
@@ -74,20 +75,20 @@ export class TcpPeer implements Route {
   }
 
   get waitingBytes(): number {
-    return this.#waiting.bytes;
+    return this.#queue.bytes;
   }
 
-  /** Why it cannot be reached, in words; undefined when it can. */
+  /** Describes why the peer is unreachable. Undefined while it is connected. */
   explain(): string | undefined {
     if (this.#state.kind === "connected") return undefined;
-    const why = this.#lastError ? `: ${this.#lastError.message}` : "";
-    if (this.#state.kind === "dialling") return `${this.id} is being dialled${why}`;
-    if (this.#state.kind === "idle") return `${this.id} is not being dialled${why}`;
+    const cause = this.#lastError ? `: ${this.#lastError.message}` : "";
+    if (this.#state.kind === "dialling") return `${this.id} is being dialed${cause}`;
+    if (this.#state.kind === "idle") return `${this.id} is not being dialed${cause}`;
     const inMs = Math.max(0, Math.round(this.#state.untilMs - this.#clock.now()));
-    return `${this.id} will be dialled again in ${inMs} ms${why}`;
+    return `${this.id} will be dialed again in ${inMs} ms${cause}`;
   }
 
-  /** Dials from now on; a connection that is there stays. */
+  /** Sets the address to dial. An existing connection stays open. */
   setAddress(address: TcpAddress): void {
     this.#address = address;
     if (this.#state.kind === "waiting") this.#state.timer.cancel();
@@ -97,8 +98,8 @@ export class TcpPeer implements Route {
   send(protocol: string, message: Uint8Array): boolean {
     if (this.#state.kind === "connected")
       return this.#state.connection.session.send(protocol, message);
-    if (this.#state.kind === "dialling") return this.#waiting.send(protocol, message);
-    // The last attempt failed: by the next one, what is said now may be out of date.
+    if (this.#state.kind === "dialling") return this.#queue.send(protocol, message);
+    // The last attempt failed. The message is dropped, since it may be stale by the next attempt.
     this.#context.counters.messagesDropped++;
     return false;
   }
@@ -109,7 +110,7 @@ export class TcpPeer implements Route {
     }
     const { timeoutMs = DEFAULT_TIMEOUT_MS, signal } = options;
     const waitMs = Math.min(timeoutMs, this.#identity.options.connectTimeoutMs);
-    return this.#waiting.call(message.length, waitMs, signal, (session, waitedMs) => {
+    return this.#queue.call(message.length, waitMs, signal, (session, waitedMs) => {
       const leftMs = Math.max(1, timeoutMs - waitedMs);
       return session.request(protocol, message, { ...options, timeoutMs: leftMs });
     });
@@ -120,14 +121,14 @@ export class TcpPeer implements Route {
       return this.#state.connection.session.openStream(protocol, signal);
     }
     const { connectTimeoutMs } = this.#identity.options;
-    return this.#waiting.call(0, connectTimeoutMs, signal, (session) =>
+    return this.#queue.call(0, connectTimeoutMs, signal, (session) =>
       session.openStream(protocol, signal),
     );
   }
 
   /**
-   * Another process dialled under this name. Of two connections of one pair the one that the smaller
-   * name dialled wins; the package's DESIGN.md has all cases.
+   * Handles an incoming connection with this peer's ID. If both nodes dial concurrently, the connection
+   * that the smaller ID opened wins. The package's DESIGN.md lists all cases.
    */
   offer(incoming: Incoming): void {
     const { remote } = incoming;
@@ -135,36 +136,53 @@ export class TcpPeer implements Route {
       const current = this.#state.connection.remote;
       if (remote.incarnation !== current.incarnation) this.#holdDuringProbe(incoming);
       else if (remote.sequence > current.sequence) this.#replaceBy(incoming);
-      else incoming.refuse(`${remote.to} has a later connection with ${remote.from}`, true);
+      else incoming.refuse(`${remote.to} has a newer connection with ${remote.from}`, true);
       return;
     }
-    const goesFirst = this.#identity.options.nodeId < this.id;
-    if (this.#state.kind === "dialling" && this.#state.attempt.greeted && goesFirst) {
-      this.#hold(incoming); // until it is known what became of ours
+    const hasPriority = this.#identity.options.nodeId < this.id;
+    if (this.#state.kind === "dialling" && this.#state.attempt.greeted && hasPriority) {
+      this.#hold(incoming); // Held until this node's own attempt succeeds or fails.
     } else {
       this.#accept(incoming);
     }
   }
 
-  /** For good: what waits for a connection fails with `waiting`, what used one with `connected`. */
-  remove(waiting: TransportError, connected: TransportError): void {
-    this.#removed = true;
-    this.#end(waiting, connected);
+  /**
+   * Rejects all calls with `error`, delivers the queued messages, and then removes the peer. Messages
+   * that wait for a connection attempt are dropped if it fails. `remove` cuts the flush short.
+   */
+  flush(error: TransportError): Promise<void> {
+    this.#queue.rejectCalls(error);
+    return new Promise((resolve) => {
+      this.#flush = { error, resolve };
+      if (this.#state.kind === "connected") this.#state.connection.end(error);
+      else if (this.#queue.bytes === 0) this.remove(error, error);
+    });
   }
 
-  /** As `remove`, until it is given an address again. */
+  /**
+   * Disconnects permanently. Calls that wait for a connection fail with `waiting`, and calls that were
+   * sent fail with `connected`.
+   */
+  remove(waiting: TransportError, connected: TransportError): void {
+    this.#removed = true;
+    this.#close(waiting, connected);
+    this.#flush?.resolve();
+  }
+
+  /** Same as `remove`, but `setAddress` makes the peer usable again. */
   disconnect(waiting: TransportError, connected: TransportError): void {
-    this.#end(waiting, connected);
+    this.#close(waiting, connected);
     this.#lastError = waiting;
   }
 
-  #end(waiting: TransportError, connected: TransportError): void {
+  #close(waiting: TransportError, connected: TransportError): void {
     this.#address = undefined;
     if (this.#state.kind === "dialling") this.#state.attempt.abandon();
     if (this.#state.kind === "waiting") this.#state.timer.cancel();
     this.#held?.socket.destroy();
     this.#held = undefined;
-    this.#waiting.turnAllAway(waiting);
+    this.#queue.rejectAll(waiting);
     if (this.#state.kind === "connected") this.#state.connection.close(connected);
     this.#state = IDLE;
   }
@@ -177,7 +195,7 @@ export class TcpPeer implements Route {
         this.#establish(socket, remote, rest, true);
       },
       onFailed: (error) => this.#attemptFailed(error),
-      onRedundant: () => this.#retryLater(), // the other connection is about to be greeted on
+      onRedundant: () => this.#retryLater(), // The peer's own connection is about to arrive.
     });
     this.#state = { kind: "dialling", attempt };
   }
@@ -188,13 +206,18 @@ export class TcpPeer implements Route {
     this.#publish(channel, error.message);
     this.#state = IDLE;
     if (this.#acceptHeld()) return;
-    this.#waiting.turnAllAway(error);
+    this.#queue.rejectAll(error);
     this.#retryLater();
   }
 
   #retryLater(): void {
     this.#state = IDLE;
-    if (this.#removed || this.#acceptHeld()) return;
+    if (this.#removed) return;
+    if (this.#flush && this.#queue.bytes === 0) {
+      this.remove(this.#flush.error, this.#flush.error);
+      return;
+    }
+    if (this.#acceptHeld()) return;
     if (!this.#address) {
       this.#onGone();
       return;
@@ -211,22 +234,23 @@ export class TcpPeer implements Route {
     this.#establish(incoming.socket, incoming.remote, incoming.rest, false);
   }
 
-  #establish(socket: Socket, remote: Greeting, rest: Uint8Array, dialled: boolean): void {
+  #establish(socket: Socket, remote: Greeting, rest: Uint8Array, dialed: boolean): void {
     const { keepAliveMs } = this.#identity.options;
     const lost = (error: TransportError): void => this.#connectionLost(connection, error);
-    const connection = new Connection(socket, remote, this.#context, keepAliveMs, dialled, lost);
+    const connection = new Connection(socket, remote, this.#context, keepAliveMs, dialed, lost);
     this.#state = { kind: "connected", connection, sinceMs: this.#clock.now() };
     this.#lastError = undefined;
-    this.#waiting.admitAll(connection.session);
+    this.#queue.dispatchAll(connection.session);
     this.#publish(upChannel, "");
     this.#context.handlers.emitPeer(this.id, "up");
     connection.start(rest);
+    if (this.#flush) connection.end(this.#flush.error);
   }
 
   #connectionLost(connection: Connection, error: TransportError): void {
     if (this.#state.kind !== "connected" || this.#state.connection !== connection) return;
     const lastedMs = this.#clock.now() - this.#state.sinceMs;
-    // One that broke at once tells of trouble that an immediate attempt would meet again.
+    // After a short-lived connection the backoff continues, since the cause is likely to persist.
     if (lastedMs >= this.#identity.options.reconnectBackoffMs.max) this.#backoff.reset();
     this.#lastError = error;
     if (error.code === "protocol-violation") this.#publish(violationChannel, error.message);
@@ -238,9 +262,9 @@ export class TcpPeer implements Route {
 
   #replaceBy(incoming: Incoming): void {
     const { from, to } = incoming.remote;
-    const message = `the connection of ${to} with ${from} was replaced by a later one`;
+    const message = `the connection from ${to} to ${from} was replaced by a newer one`;
     if (this.#state.kind === "connected") {
-      this.#held = incoming; // taken by `#retryLater` when the old one is gone
+      this.#held = incoming; // `#retryLater` accepts it once the old connection is closed.
       this.#state.connection.close(new TransportError("connection-lost", message));
     }
   }
@@ -250,7 +274,7 @@ export class TcpPeer implements Route {
     this.#held = incoming;
   }
 
-  /** Is this the node itself, come back before its old connection was seen to break, or a namesake? */
+  /** Pings the current connection to distinguish a restarted peer from another node with its ID. */
   #holdDuringProbe(incoming: Incoming): void {
     if (this.#state.kind !== "connected") return;
     const { connection } = this.#state;
@@ -263,7 +287,7 @@ export class TcpPeer implements Route {
       }
       this.#held = undefined;
       const { from, to } = incoming.remote;
-      const reason = `${to} is connected with another node named ${from}, at ${connection.remoteAddress}`;
+      const reason = `${to} is already connected to another node named ${from}, at ${connection.remoteAddress}`;
       incoming.refuse(reason, false);
       this.#publish(refusedChannel, reason);
     });

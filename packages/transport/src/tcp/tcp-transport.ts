@@ -193,7 +193,8 @@ class SocketTransport extends SessionTransport implements TcpTransport {
     validate.argument("tls", tls, TLS_RULE);
     const invalid = (problem: string): TransportError =>
       new TransportError("invalid-option", `cannot reload TLS on ${this.nodeId}: ${problem}`);
-    if (!this.#identity.credentials) throw invalid("it was created without the tls option");
+    if (!this.#identity.credentials)
+      throw invalid("the transport was created without the tls option");
     const credentials = new Credentials(tls);
     const outOfDate = credentials.validityProblem();
     if (outOfDate !== undefined) throw invalid(outOfDate);
@@ -235,7 +236,7 @@ class SocketTransport extends SessionTransport implements TcpTransport {
   protected override route(to: NodeId): Route {
     const peer = this.#peers.get(to);
     if (peer) return peer;
-    if (to === this.nodeId) return this.#self.dialler;
+    if (to === this.nodeId) return this.#self.dialer;
     const message = `${this.nodeId} has no address for ${to}; list it in peers or call addPeer`;
     throw new TransportError("unknown-peer", message);
   }
@@ -261,15 +262,29 @@ class SocketTransport extends SessionTransport implements TcpTransport {
     this.#queries.failAll(error);
     this.#self.close(() => error);
     const peers = [...this.#peers.values()];
+    const removeAll = (): void => {
+      for (const peer of peers) peer.remove(error, error);
+    };
+    const { flushTimeoutMs } = this.#options;
+    if (flushTimeoutMs > 0) {
+      // The flush waits for real sockets, so an injected clock that stands still must not block it.
+      const deadline = systemClock.setTimer(flushTimeoutMs, removeAll);
+      await Promise.all(peers.map((peer) => peer.flush(error)));
+      deadline.cancel();
+    } else {
+      removeAll();
+    }
     this.#peers.clear();
-    for (const peer of peers) peer.remove(error, error);
     await this.#acceptor?.close();
   }
 
   #handleIncoming(incoming: Incoming): void {
-    if (!this.#isOpen || this.#isCutOff) incoming.socket.destroy();
-    else if (incoming.remote.identify === true) incoming.identify();
-    else this.#peer(incoming.remote.from).offer(incoming);
+    const { from, identify } = incoming.remote;
+    // While stopping, a connection is still useful if messages are waiting for it.
+    const isWanted = this.#isOpen || (this.#peers.get(from)?.waitingBytes ?? 0) > 0;
+    if (!isWanted || this.#isCutOff) incoming.socket.destroy();
+    else if (identify === true) incoming.identify();
+    else this.#peer(from).offer(incoming);
   }
 
   #cutOffError(code: "unreachable" | "connection-lost"): TransportError {
