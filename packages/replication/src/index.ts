@@ -1,24 +1,25 @@
 /**
- * What Raft and Paxos have in common: the state machine they replicate, the log they offer, outcomes
- * that say what is known, and sessions that make a retry safe.
+ * The parts that Raft and Paxos share: the state machine and log interfaces, the outcomes of a
+ * proposal, and sessions that make retries safe.
  *
  * @example
  * ```ts
- * import { encodeLogCommand, SessionedStateMachine } from "@quorate/replication";
+ * import { LocalLog } from "@quorate/replication";
  *
- * const seen: string[] = [];
- * const machine = new SessionedStateMachine({
- *   apply: (entries) => entries.map(({ command }) => (seen.push(String(command)), command)),
- *   snapshot: async function* () {},
- *   restore: async () => {},
+ * let count = 0;
+ * const log = new LocalLog({
+ *   apply: (entries) => entries.map(() => Buffer.from(String(++count))),
+ *   async *snapshot() {
+ *     yield Buffer.from(String(count));
+ *   },
+ *   async restore(chunks) {
+ *     const parts: Uint8Array[] = [];
+ *     for await (const chunk of chunks) parts.push(chunk);
+ *     count = Number(Buffer.concat(parts).toString());
+ *   },
  * });
- * const session = { sessionId: 1, sequence: 1, answeredBelow: 1 };
- * const command = new Uint8Array([42]);
- * const entry = encodeLogCommand({ kind: "session", timeMs: 0, session, command });
- * machine.apply([{ index: 1, command: encodeLogCommand({ kind: "open-session", timeMs: 0 }) }]);
- * machine.apply([{ index: 2, command: entry }]);
- * machine.apply([{ index: 3, command: entry }]); // the same command again: a retry
- * console.log(seen); // [ "42" ]
+ * const outcome = await log.propose(Buffer.from("increment"));
+ * console.log(outcome.kind, count); // committed 1
  * ```
  *
  * @packageDocumentation

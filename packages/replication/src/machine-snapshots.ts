@@ -1,4 +1,4 @@
-import { FileSystemError } from "@quorate/runtime";
+import { emitWarning, FileSystemError } from "@quorate/runtime";
 import { describeValue, is } from "@quorate/runtime/options";
 import { ByteWriter } from "./core/byte-writer.ts";
 import { describeThrown, ReplicationError } from "./replication-error.ts";
@@ -77,10 +77,10 @@ export async function restoreInto(
   let unreadBytes = 0;
   for await (const chunk of remaining()) unreadBytes += chunk.length;
   if (unreadBytes === 0) return;
-  process.emitWarning(
+  emitWarning(
+    "QUORATE_SNAPSHOT_UNREAD",
     `the state machine's restore() left ${unreadBytes} bytes of the snapshot unread, so its ` +
       "state may be incomplete; read all chunks, whose boundaries can differ from those written",
-    { type: "QuorateWarning", code: "QUORATE_SNAPSHOT_UNREAD" },
   );
 }
 

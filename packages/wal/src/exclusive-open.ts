@@ -3,7 +3,7 @@
  * records.
  */
 import { realpath } from "node:fs/promises";
-import { FileSystemError } from "@quorate/runtime";
+import { emitWarning, FileSystemError } from "@quorate/runtime";
 import { type FolderLock, lockFolder } from "@quorate/runtime/folder-lock";
 import type { SegmentedWal } from "./segmented-wal.ts";
 
@@ -52,10 +52,10 @@ async function acquireLock(path: string): Promise<FolderLock | undefined> {
   } catch (error) {
     if (error instanceof FileSystemError && error.code === "in-use") throw error;
     const { message } = error as Error;
-    process.emitWarning(`the log in ${path} is not locked against other processes: ${message}`, {
-      type: "QuorateWarning",
-      code: "QUORATE_WAL_NOT_LOCKED",
-    });
+    emitWarning(
+      "QUORATE_WAL_NOT_LOCKED",
+      `the log in ${path} is not locked against other processes: ${message}`,
+    );
     return undefined;
   }
 }

@@ -1,3 +1,4 @@
+import { emitWarning } from "@quorate/runtime";
 import {
   describeThrown,
   ReplicationError,
@@ -23,9 +24,8 @@ export function failureOf(
 
 /** Emits a process warning for a node that failed while it had no `onFailure` listener. */
 export function warnOfFailure(nodeId: string, error: ReplicationError): void {
-  process.emitWarning(`node ${nodeId} has stopped (${error.code}): ${error.message}`, {
-    type: "QuorateWarning",
-    code: "QUORATE_NODE_FAILED",
-    detail: "Subscribe with onFailure() to handle this.",
-  });
+  emitWarning(
+    "QUORATE_NODE_FAILED",
+    `node ${nodeId} has stopped (${error.code}) and has no onFailure listener: ${error.message}`,
+  );
 }

@@ -1,6 +1,6 @@
 /**
- * What drives a consensus algorithm's pure core: the disk, the network, the state machine, snapshots,
- * reads, proposals and their callers. Raft and Paxos bring a core, a storage and a message codec.
+ * The driver that connects a consensus algorithm's pure core to the disk, the network, the state
+ * machine and its callers. An algorithm provides a core, a storage and a message codec.
  *
  * @packageDocumentation
  */

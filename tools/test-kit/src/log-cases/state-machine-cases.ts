@@ -95,6 +95,32 @@ export function stateMachineCases(create: CreateCluster): void {
     await cluster.stop();
   });
 
+  it("a snapshot that throws stops the node as state-machine-failed", async () => {
+    const { cluster, node, failures } = await started(create);
+    node.machine.snapshot = () => {
+      throw new Error("circular structure");
+    };
+    const failure = { code: "state-machine-failed", cause: { message: "circular structure" } };
+    await expect(node.log.takeSnapshot()).rejects.toMatchObject(failure);
+    expect(failures).toMatchObject([failure]);
+    await cluster.stop();
+  });
+
+  it("a restore that throws fails the start, and corrected code then finds all data", async () => {
+    const machines: Ledger[] = [];
+    const { cluster, node } = await started(create, () => machines.pop() ?? new Ledger());
+    await node.log.takeSnapshot();
+    await node.stop();
+    const restore = (): Promise<void> => Promise.reject(new Error("unknown format"));
+    machines.push(Object.assign(new Ledger(), { restore }));
+    await expect(cluster.boot(node.name, node.disk)).rejects.toMatchObject({
+      code: "state-machine-failed",
+      message: "the state machine's restore() could not load the snapshot: unknown format",
+    });
+    expect((await cluster.boot(node.name, node.disk)).machine.lines).toHaveLength(1);
+    await cluster.stop();
+  });
+
   it("an apply that throws stops the node with the entry's index, even after a pause", async () => {
     const { cluster, node, failures } = await started(create);
     const index = node.log.status().lastIndex + 1;
