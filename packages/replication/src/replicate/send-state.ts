@@ -12,7 +12,7 @@ export interface StateToSend {
 }
 
 /** Bytes of state in one log entry. `log.maxCommandBytes` must leave room for this. */
-export const PART_BYTES = 256 * 1024;
+export const PART_BYTES: number = 256 * 1024;
 
 /**
  * Replaces the state of all replicas. It suspends batches, calls `choose` once the local state can

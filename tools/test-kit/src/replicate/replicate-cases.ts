@@ -69,7 +69,7 @@ function createLab(consensus: Consensus, defaults: Options = {}) {
     warn,
     start,
     done: <T>(promise: Promise<T>): Promise<T> => clock.until(promise),
-    async startAll(options?: Options): Promise<[Node, Node, Node]> {
+    startAll: async (options?: Options): Promise<[Node, Node, Node]> => {
       const started: [Node, Node, Node] = [
         await start(A, options),
         await start(B, options),
@@ -79,7 +79,7 @@ function createLab(consensus: Consensus, defaults: Options = {}) {
       return started;
     },
     /** Stops a node as a crash would: without the snapshot that `stop` takes. */
-    async kill(address: string): Promise<void> {
+    kill: async (address: string): Promise<void> => {
       const disk = disks.get(address)!;
       disk.onOperation = ({ path }) => {
         throw new FileSystemError("io-error", path, "the process is dead");
@@ -94,7 +94,7 @@ function createLab(consensus: Consensus, defaults: Options = {}) {
       disk.kill();
       disk.onOperation = () => {};
     },
-    isolate(address: string): void {
+    isolate: (address: string): void => {
       for (const other of PEERS) if (other !== address) network.partition(address, other);
     },
     heal: (): void => network.heal(),

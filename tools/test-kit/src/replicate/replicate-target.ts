@@ -81,7 +81,7 @@ class ReplicateRun implements SwarmRun<Instance> {
         peers: this.#context.swarm.names.map(addressOf),
         log: { snapshotAfterBytes: this.#snapshotAfterBytes, catchUpEntries: 10 },
         timeoutMs: 4_000,
-        state: { ids: [], stamp: 0, noise: name, migrations: version - 1 } as State,
+        state: { ids: [], stamp: 0, noise: name, migrations: version - 1 },
         actions: actionsOn(name),
         version,
         migrate: (state: State) => ({ ...state, migrations: state.migrations + 1 }),
@@ -131,7 +131,7 @@ class ReplicateRun implements SwarmRun<Instance> {
 
   /** Whether all replicas have been ready and equal for longer than a checkpoint takes. */
   isSettled(core: readonly SimulatedNode<Instance>[]): boolean {
-    const states = core.map(({ instance }) =>
+    const states = this.#inReach(core).map(({ instance }) =>
       instance?.version === this.#version && instance.node.status().isReady
         ? instance.node.readLocal((state) => JSON.stringify(state))
         : undefined,
@@ -142,7 +142,8 @@ class ReplicateRun implements SwarmRun<Instance> {
     return nowMs - (this.#agreedSinceMs ?? nowMs) >= 5_000;
   }
 
-  checkEnd([first]: readonly SimulatedNode<Instance>[]): void {
+  checkEnd(core: readonly SimulatedNode<Instance>[]): void {
+    const [first] = this.#inReach(core);
     const { ids, migrations } = first!.instance!.node.readLocal((state) => state);
     if (new Set(ids).size !== ids.length) throw new Error("a call was applied twice");
     const rejected = ids.find((id) => this.#rejected.has(id));
@@ -152,6 +153,12 @@ class ReplicateRun implements SwarmRun<Instance> {
     }
     if (migrations !== this.#version - 1) throw new Error(`${migrations} migrations have run`);
     this.#context.cover("migrations", migrations);
+  }
+
+  /** A leader outside the core may keep its majority while a core node cannot reach it. */
+  #inReach(core: readonly SimulatedNode<Instance>[]): readonly SimulatedNode<Instance>[] {
+    const leader = this.leader();
+    return core.filter((node) => !this.#context.isBeyondReach(node, leader));
   }
 
   async #call({ node }: Instance, { clock, random }: NodeEnvironment): Promise<void> {
