@@ -23,7 +23,7 @@ function goal({ ours }: { readonly ours: number }): Goal {
 
 const OUTSTANDING = 1_000;
 
-/** A log of one node that commits at once: what is measured is client, codec, server and store. */
+/** A single-node log that commits immediately, to measure only client, codec, server and store. */
 function instantLog(): ReplicatedLog<KvStateMachine> {
   const machine = new SessionedStateMachine(new KvStateMachine());
   let index = 0;

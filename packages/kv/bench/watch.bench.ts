@@ -5,7 +5,7 @@ import { batches, filled, VALUE_BYTES } from "./workload.ts";
 
 const STREAMS = 100;
 const WATCHES_A_STREAM = 100;
-/** Some 50 ms of writes, after which everybody takes what is new. */
+/** About 50 ms of writes, after which every watch takes its new events. */
 const TAKEN_AFTER = 10_000;
 
 const MESSAGE_BYTES = 4_194_304;
@@ -15,7 +15,7 @@ const bench: Bench = defineBench(async (options) => {
   const value = Buffer.alloc(VALUE_BYTES, "v");
   const puts = batches(keys.map((key) => encodeCommand(put(key, value))));
 
-  /** Puts a second, with the taking of messages, of a store with these watches. */
+  /** Measures puts per second with these watches, including taking their messages. */
   function withWatches(requestOf: (watch: number) => WatchRequest | undefined): Sample {
     const machine = filled(keys);
     const hub = new WatchHub(machine);

@@ -3,17 +3,17 @@ import { Archive, type BackupSource, folderObjects } from "../src/archive/index.
 import { ALL_KEYS, type KvClient, KvError, KvStateMachine } from "../src/index.ts";
 import type { WatchOracle } from "./watch-oracle.ts";
 
-type BackupCoverage = "backups" | "backups begun anew" | "revisions restored";
+type BackupCoverage = "backups" | "backups restarted" | "revisions restored";
 
 interface BackupUserWorld {
   readonly oracle: WatchOracle;
   readonly cover: (name: BackupCoverage, by?: number) => void;
 }
 
-/** How many moments are restored in the end. */
-const RESTORED = 12;
+/** Number of revisions that the final check restores. */
+const RESTORED_REVISIONS = 12;
 
-/** Follows the store with an archive on its own disk; in the end that must have each moment as it was. */
+/** Backs up the store continuously to its own disk. Every restored revision must be exact. */
 export class BackupUser {
   readonly #kv: KvClient;
   readonly #archive: Archive;
@@ -34,7 +34,7 @@ export class BackupUser {
     this.#world = world;
   }
 
-  /** A backup has all that was known before it was asked for. */
+  /** Checks that each export contains everything that was committed before it was requested. */
   get #source(): BackupSource {
     return {
       exportFrom: async (revision) => {
@@ -52,11 +52,13 @@ export class BackupUser {
 
   async run(): Promise<void> {
     await this.#archive.follow(this.#source, {
-      ...{ signal: this.#ending.signal, everyMs: this.#everyMs, consolidateEveryMs: 3_000 },
+      signal: this.#ending.signal,
+      everyMs: this.#everyMs,
+      consolidateEveryMs: 3_000,
       onPart: ({ part, fullSince }) => {
         if (part) this.#world.cover("backups");
-        if (fullSince === "forgotten") this.#world.cover("backups begun anew");
-        if (fullSince === "another-store") throw new Error("the store is taken for another one");
+        if (fullSince === "forgotten") this.#world.cover("backups restarted");
+        if (fullSince === "another-store") throw new Error("the archive sees a different store");
       },
       onFailure: (error) => {
         if (!(error instanceof KvError && error.code === "unavailable")) throw error;
@@ -64,15 +66,15 @@ export class BackupUser {
     });
   }
 
-  /** Once the store is well again. */
+  /** Verifies the archive. Call it after the faults have ended. */
   async check(): Promise<void> {
     await this.#archive.create(this.#source);
     const [fault] = await this.#archive.verify();
     if (fault) throw new Error(`${fault.part.name}: ${fault.error.message}`);
     const parts = await this.#archive.parts();
-    for (let count = 0; count < RESTORED; count++) {
+    for (let count = 0; count < RESTORED_REVISIONS; count++) {
       const { fromRevision, revision: last } = pick(this.#random, parts);
-      // Of a full one it is not known how far back it reaches.
+      // A full part does not record how far back its history reaches.
       const first = fromRevision === 0 ? last : fromRevision;
       const revision = integerBetween(this.#random, first, last);
       const machine = new KvStateMachine();

@@ -1,7 +1,7 @@
 import type { ReplicatedLog } from "@quorate/replication";
 import type { KvStateMachine } from "../src/index.ts";
 
-/** What all nodes have been asked so far. */
+/** The commands proposed so far, on any node. */
 export class Proposed {
   readonly #commands = new Set<string>();
 
@@ -15,14 +15,14 @@ export class Proposed {
 }
 
 /**
- * A log that tells when a client tries a command again, when its session is not known any more, and before a
- * read is answered.
+ * Wraps a log to count retried writes and expired sessions, and to call `beforeQuery` before each
+ * read runs.
  */
 export function counted(
   log: ReplicatedLog<KvStateMachine>,
   proposed: Proposed,
   cover: (name: "retried writes" | "sessions expired") => void,
-  answers: () => void,
+  beforeQuery: () => void,
 ): ReplicatedLog<KvStateMachine> {
   return {
     machine: log.machine,
@@ -38,7 +38,7 @@ export function counted(
     openSession: (options) => log.openSession(options),
     read: (query, options) =>
       log.read((machine) => {
-        answers();
+        beforeQuery();
         return query(machine);
       }, options),
     status: () => log.status(),

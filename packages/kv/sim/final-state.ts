@@ -19,12 +19,12 @@ import { type Inserted, ONCE_PREFIX } from "./kv-user.ts";
 
 type KvHistory = History<KeyValueInput, KeyValueOutput>;
 
-/** Steps of the search: some seconds, which no history with so few unknown writes a key needs. */
+/** Limits the linearizability search to a few seconds, far more than these histories need. */
 const MAX_STEPS = 20_000_000;
 
 /**
- * Reads all that is there, and adds a get of each shared key to the history. Returns the keys that
- * were to be written once, each as often as it was written.
+ * Reads the final state, and adds a get of each shared key to the history. Returns the write-once
+ * keys, each repeated as many times as it was written.
  */
 export async function readFinalState(kv: KvClient, history: KvHistory): Promise<string[]> {
   const shared = new Set(
@@ -42,10 +42,10 @@ export async function readFinalState(kv: KvClient, history: KvHistory): Promise<
 }
 
 /**
- * Returns how many inserts of unknown outcome were done.
+ * Checks the history and the inserts. Returns how many inserts with an unknown outcome were
+ * applied.
  *
- * @throws where no order of the operations explains what users were told, or an effect is lost or
- *   came twice.
+ * @throws If the history is not linearizable, or if an insert was lost or applied twice.
  */
 export function checkFinalState(
   history: KvHistory,
@@ -54,7 +54,7 @@ export function checkFinalState(
 ): number {
   const { done: acknowledged, failed: rejected, unknown } = inserted;
   const { ok, unknownDone, ...wrong } = checkEffects({ acknowledged, rejected, unknown, found });
-  if (!ok) throw new Error(`inserts went wrong: ${JSON.stringify(wrong)}`);
+  if (!ok) throw new Error(`inserts were lost or duplicated: ${JSON.stringify(wrong)}`);
   const shared = history.operations.filter(({ input }) => input.key.startsWith(SHARED_PREFIX));
   const result = checkLinearizability(shared, keyValueModel(), { maxSteps: MAX_STEPS });
   if (result.kind === "linearizable") return unknownDone;
@@ -66,7 +66,7 @@ export function checkFinalState(
   throw new Error(`not linearizable: ${why}`);
 }
 
-/** As often as it takes: how long the store may take to serve again is for the target to bound. */
+/** Retries until the read succeeds. The simulation's liveness check provides the deadline. */
 export async function readPatiently(kv: KvClient, keys: KeyRange): Promise<RangeResult> {
   for (;;) {
     try {

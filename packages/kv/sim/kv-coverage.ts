@@ -1,4 +1,4 @@
-/** What runs of the store must have exercised. */
+/** The situations that a campaign must exercise. */
 export const KV_COVERAGE = [
   "elections",
   "failovers during a write",
@@ -13,7 +13,7 @@ export const KV_COVERAGE = [
   "compare-and-sets that changed",
   "compare-and-sets that failed",
   "keys retired",
-  "unknown inserts that were done",
+  "unknown inserts that were applied",
   "checked histories",
   "revisions watched",
   "watches compacted",
@@ -22,17 +22,21 @@ export const KV_COVERAGE = [
   "client watches resumed",
   "client watches compacted",
   "client watches unavailable",
+  "cache changes",
+  "cache reloads",
+  "cache syncs",
+  "caches stale",
   "leases granted",
   "leases kept",
   "leases lost",
   "leases gone",
   "list transactions",
   "backups",
-  "backups begun anew",
+  "backups restarted",
   "revisions restored",
 ] as const;
 
-/** What stores themselves exercise. */
+/** The coverage that the state machines report. */
 export type StoreCoverage = "revisions watched" | "watches compacted";
 
 export type KvCoverage = (typeof KV_COVERAGE)[number];

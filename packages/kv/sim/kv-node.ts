@@ -11,10 +11,10 @@ import type { LeaseOracle } from "./lease-oracle.ts";
 import { type StoreOracle, WatchedStore } from "./store-oracle.ts";
 import type { WatchOracle } from "./watch-oracle.ts";
 
-/** Small, so that it is full now and then. */
+/** Small, so that it sometimes fills up. */
 const PAXOS_WINDOW = 16;
 
-/** Longer than it takes to elect another leader. */
+/** Longer than an election. */
 const LONGEST_RESTORE_MS = 2_000;
 
 /** What runs on each replica. */
@@ -24,7 +24,7 @@ export interface KvNode {
   stop(): Promise<void>;
 }
 
-/** What all replicas of a run are told. */
+/** The configuration shared by all replicas of a run. */
 export interface KvNodeOptions {
   readonly consensus: "raft" | "paxos";
   readonly voters: readonly string[];
@@ -33,7 +33,7 @@ export interface KvNodeOptions {
   readonly watchMessageBytes: number;
 }
 
-/** Starts a replica: the store on a replicated log, and the server in front of it. */
+/** Starts a replica: a state machine, its replicated log, and the server. */
 export async function bootKvNode(
   environment: NodeEnvironment,
   options: KvNodeOptions,
@@ -52,20 +52,20 @@ export async function bootKvNode(
   const restores = random.fork("restores");
   let isStarted = false;
   let isRestoring = false;
-  const slowly = async (): Promise<void> => {
+  const delayRestore = async (): Promise<void> => {
     isRestoring = true;
     const tookMs = restores.next() < 0.5 ? 0 : integerBetween(restores, 1, LONGEST_RESTORE_MS);
     await pause(clock, tookMs, []);
     isRestoring = false;
   };
-  const answers = (): void => {
-    if (isRestoring && !isStarted) seen.fail(new Error(`${name} answers before it has its state`));
+  const beforeQuery = (): void => {
+    if (isRestoring && !isStarted) seen.fail(new Error(`${name} served a read before its restore`));
   };
-  const machine = new WatchedStore(name, oracle, seen, seen.cover, slowly);
+  const machine = new WatchedStore(name, oracle, seen, seen.cover, delayRestore);
   const log = createLog(environment, options, machine);
   const { watchMessageBytes } = options;
-  const asked = counted(log, seen.proposed, seen.cover, answers);
-  serveKv(asked, transport, { watchMessageBytes }, { clock });
+  const countedLog = counted(log, seen.proposed, seen.cover, beforeQuery);
+  serveKv(countedLog, transport, { watchMessageBytes }, { clock });
   await log.start();
   isStarted = true;
   return { log, machine, stop: () => log.stop() };
@@ -80,7 +80,8 @@ function createLog(
   const own = { directory: `/${name}`, nodeId: name, voters, segmentBytes: 16_384 };
   const timing = { electionTimeoutMs: 1_000, heartbeatMs: 100, catchUpEntries: 20 };
   const settings = { ...options, ...timing, directory: own.directory };
-  const [disk, parts] = [random.fork("wal"), { transport, machine, clock, random }];
+  const disk = random.fork("wal");
+  const parts = { transport, machine, clock, random };
   if (consensus === "raft") {
     const storage = new WalStorage(own, fileSystem, disk);
     return createRaftNode({ ...settings, bootstrap: true }, { ...parts, storage });

@@ -1,7 +1,7 @@
 import { ReplicationError } from "@quorate/replication";
 import { integerBetween, pick } from "@quorate/runtime";
 import {
-  isOfTheDisk,
+  isDiskError,
   type NodeEnvironment,
   type SimulatedNode,
   type SwarmContext,
@@ -21,14 +21,14 @@ import { Workloads } from "./workloads.ts";
 import { UserLinks } from "./user-links.ts";
 
 const USERS = 4;
-/** With those of lists and leases. */
+/** Includes the list and lease users. */
 const WRITERS = USERS + 3;
 const SHARED_KEYS = 3;
-/** Writes of unknown outcome after which a key is retired; those under way then may join. */
+/** A key is retired after this many writes with an unknown outcome, plus any still in flight. */
 const MAX_UNKNOWN = 2;
 const ATTEMPT_TIMEOUT_MS = 500;
 
-/** One run of the store: what its users saw must be explained by one order, on all replicas. */
+/** One simulation run. The history must be linearizable, and all replicas must agree. */
 export class KvRun implements SwarmRun<KvNode> {
   readonly #context: SwarmContext<KvNode>;
   readonly #oracle = new StoreOracle();
@@ -55,10 +55,10 @@ export class KvRun implements SwarmRun<KvNode> {
     const { random, world, swarm } = context;
     this.#snapshotAfterBytes = integerBetween(random.fork("snapshots"), 1, 8) * 1_000;
     this.#consensus = pick(random.fork("consensus"), ["raft", "paxos"]);
-    // Fewer sessions than users: each opening expires another one's. Or none outlives a long pause.
-    const dice = random.fork("sessions").next();
+    // Some runs have fewer sessions than writers, or a TTL shorter than a long pause.
+    const roll = random.fork("sessions").next();
     this.#sessions =
-      dice < 0.2 ? { maxSessions: WRITERS - 1 } : dice < 0.4 ? { sessionTtlMs: 1_500 } : {};
+      roll < 0.2 ? { maxSessions: WRITERS - 1 } : roll < 0.4 ? { sessionTtlMs: 1_500 } : {};
     const names = Array.from({ length: USERS }, (_, at) => `u${at + 1}`);
     const thinkMs = pick(random.fork("think"), [50, 200, 1_000]);
     this.#users = names.map((name) =>
@@ -93,7 +93,7 @@ export class KvRun implements SwarmRun<KvNode> {
     if (this.#booted.has(name)) this.#cover("restarts");
     this.#booted.add(name);
     node.log.onFailure((error) => this.#failed(name, node, error));
-    node.log.onLeader((leader, term) => leader === name && this.#leads(name, term));
+    node.log.onLeader((leader, term) => leader === name && this.#recordLeader(name, term));
     return node;
   }
 
@@ -106,8 +106,8 @@ export class KvRun implements SwarmRun<KvNode> {
       }),
     ).catch((error: unknown) => world.fail(error));
     this.#workloads.start();
-    const dice = random.fork("trouble").next();
-    if (dice < 0.6) void this.#links.trouble(dice < 0.3 ? 1_000 : 4_000);
+    const roll = random.fork("trouble").next();
+    if (roll < 0.6) void this.#links.trouble(roll < 0.3 ? 1_000 : 4_000);
   }
 
   check(): void {
@@ -119,7 +119,7 @@ export class KvRun implements SwarmRun<KvNode> {
     }
   }
 
-  /** All that users did is known, and every node of the core has a write that came after the healing. */
+  /** Whether all users have finished and every core node has applied a write made after healing. */
   isSettled(core: readonly SimulatedNode<KvNode>[]): boolean {
     if (!this.#isEnding) {
       this.#isEnding = true;
@@ -138,7 +138,7 @@ export class KvRun implements SwarmRun<KvNode> {
 
   checkEnd(): void {
     this.#cover(
-      "unknown inserts that were done",
+      "unknown inserts that were applied",
       checkFinalState(this.#history, this.#inserted, this.#end!.found),
     );
     this.#cover("checked histories");
@@ -154,13 +154,13 @@ export class KvRun implements SwarmRun<KvNode> {
     return [`${state}, applied ${appliedIndex} (${machine.hash()})`, ...log.explain()].join("; ");
   }
 
-  /** Where the program can tell damage from a torn write. */
+  /** Only in these files can corruption be distinguished from a torn write. */
   mayRot(_node: string, path: string): boolean {
     return path.includes("/snapshots/snapshot-") && !path.endsWith(".part");
   }
 
   onStartFailed({ name }: SimulatedNode, error: unknown): "retry" | "leave" {
-    if (isOfTheDisk(error)) return "retry";
+    if (isDiskError(error)) return "retry";
     const isDamage = error instanceof ReplicationError && error.code === "damaged";
     if (isDamage && this.#context.world.faultAtlas.damaged.has(name)) return "leave";
     throw new Error(`${name} could not start`, { cause: error });
@@ -192,13 +192,13 @@ export class KvRun implements SwarmRun<KvNode> {
     const kv = createKvClient(
       {
         nodes: this.#context.swarm.names,
-        // Impatient ones leave more behind of which nobody knows.
+        // A short timeout produces more unknown outcomes.
         timeoutMs: random.next() < 0.5 ? 1_000 : 2_500,
         attemptTimeoutMs: ATTEMPT_TIMEOUT_MS,
       },
       { transport, clock, random: random.fork("client") },
     );
-    // Whoever only reads stays with a leader that is cut off: what it is told there may be old.
+    // A read-only user stays with a partitioned leader, which exposes stale reads.
     const readShare = random.next() < 0.4 ? 1 : 0.3;
     return new KvUser(name, kv, { clock, random, thinkMs, readShare, world: this.#userWorld() });
   }
@@ -227,13 +227,13 @@ export class KvRun implements SwarmRun<KvNode> {
     if (this.#electionSafety.latestTerm > term) this.#cover("failovers during a write");
   }
 
-  #leads(name: string, term: number): void {
+  #recordLeader(name: string, term: number): void {
     this.#cover("elections");
     this.#electionSafety.leads(name, term);
   }
 
   #failed(name: string, node: KvNode, error: ReplicationError): void {
-    const isExpected = error.code === "storage-failed" && isOfTheDisk(error);
+    const isExpected = error.code === "storage-failed" && isDiskError(error);
     if (!isExpected) return this.#context.world.fail(error);
     this.#context.replace(name, (instance) => instance === node);
   }

@@ -4,16 +4,16 @@ import type { KeyRing } from "@quorate/test-kit/key-ring";
 import { learn, type OperationResult, perform } from "@quorate/test-kit/kv-operations";
 import * as kvPackage from "../src/index.ts";
 
-/** Every key below it is written once, and must be there, in its first version, in the end. */
+/** Each key under this prefix is written once, so it must have version 1 at the end. */
 export const ONCE_PREFIX = "once/";
 
-/** What users do things with, all of them together. */
+/** State shared by all users. */
 export interface UserWorld {
   readonly keys: KeyRing;
   readonly history: History<KeyValueInput, KeyValueOutput>;
-  /** Names of the keys that were written once, by what their user was told. */
+  /** The write-once keys, by the outcome that their user received. */
   readonly inserted: Inserted;
-  /** An operation was answered; `term` is the latest that anybody had led when it began. */
+  /** Called when an operation succeeds. `term` is the latest leader's term when it started. */
   readonly answered: (
     input: KeyValueInput,
     output: KeyValueOutput | undefined,
@@ -21,13 +21,13 @@ export interface UserWorld {
   ) => void;
   readonly unanswered: (input: KeyValueInput) => void;
   readonly retired: () => void;
-  /** The latest term that anybody has led. */
+  /** The latest term that has had a leader. */
   readonly term: () => number;
 }
 
 export type Inserted = Readonly<Record<OperationResult["kind"], Set<string>>>;
 
-/** A user on a machine of its own that does one operation after the other, and notes each. */
+/** A user on its own machine that runs operations sequentially and records them in the history. */
 export class KvUser {
   readonly #name: string;
   readonly #kv: kvPackage.KvClient;
@@ -36,7 +36,7 @@ export class KvUser {
   readonly #world: UserWorld;
   readonly #thinkMs: number;
   readonly #readShare: number;
-  /** What this user last knew of a key, for its compare-and-sets. */
+  /** The last value that this user saw for each key, used in compare-and-set. */
   readonly #seen = new Map<string, string | null>();
   #written = 0;
   #incarnation = 0;
@@ -56,7 +56,7 @@ export class KvUser {
       readonly random: Random;
       readonly world: UserWorld;
       readonly thinkMs: number;
-      /** What share of its operations are reads, 0 to 1. */
+      /** The fraction of operations that are reads, from 0 to 1. */
       readonly readShare: number;
     },
   ) {
@@ -73,10 +73,10 @@ export class KvUser {
     return this.#kv;
   }
 
-  /** Does one operation after the other; resolves after the one during which `stop` was called. */
+  /** Runs operations until `stop` is called, and finishes the one in flight. */
   async run(): Promise<void> {
     while (!this.#stopped) {
-      await this.#do(this.#draw());
+      await this.#perform(this.#generate());
       const thinkMs = 2 * this.#thinkMs * this.#random.next();
       await new Promise<void>((resolve) => this.#clock.setTimer(thinkMs, resolve));
     }
@@ -86,35 +86,35 @@ export class KvUser {
     this.#stopped = true;
   }
 
-  async #do(input: KeyValueInput): Promise<void> {
+  async #perform(input: KeyValueInput): Promise<void> {
     const { history, inserted, keys } = this.#world;
     const handle = history.invoke(`${this.#name}#${this.#incarnation}`, input);
     const term = this.#world.term();
-    const told = await perform(kvPackage, this.#kv, input);
-    if (told.kind === "done") {
-      history.complete(handle, told.output);
-      this.#world.answered(input, told.output, term);
-    } else if (told.kind === "failed" || input.op === "get") {
-      history.fail(handle); // a read that failed changed nothing, and told nothing
+    const result = await perform(kvPackage, this.#kv, input);
+    if (result.kind === "done") {
+      history.complete(handle, result.output);
+      this.#world.answered(input, result.output, term);
+    } else if (result.kind === "failed" || input.op === "get") {
+      history.fail(handle); // A failed read has no effect and no output.
     } else {
-      // It may still take effect, beside what this user does next.
+      // The write may still take effect, concurrently with this user's next operations.
       this.#incarnation++;
       this.#world.unanswered(input);
       if (keys.noteUnknown(input.key)) this.#world.retired();
     }
-    if (input.key.startsWith(ONCE_PREFIX)) inserted[told.kind].add(input.key);
-    else learn(this.#seen, input, told);
+    if (input.key.startsWith(ONCE_PREFIX)) inserted[result.kind].add(input.key);
+    else learn(this.#seen, input, result);
   }
 
-  #draw(): KeyValueInput {
+  #generate(): KeyValueInput {
     const { names } = this.#world.keys;
     const key = pick(this.#random, names);
     if (this.#random.next() < this.#readShare) return { op: "get", key };
-    const dice = this.#random.next();
-    if (dice < 0.2) return this.#once();
+    const roll = this.#random.next();
+    if (roll < 0.2) return this.#once();
     const update = `${this.#name}.${this.#written++}`;
-    if (dice < 0.5) return { op: "put", key, value: update };
-    if (dice < 0.65) return { op: "delete", key };
+    if (roll < 0.5) return { op: "put", key, value: update };
+    if (roll < 0.65) return { op: "delete", key };
     const expected = this.#seen.get(key) ?? null;
     return { op: "compareAndSet", key, value: { expected, update } };
   }

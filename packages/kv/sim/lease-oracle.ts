@@ -2,12 +2,12 @@ import type { Clock } from "@quorate/runtime";
 import type { KvLease } from "../src/index.ts";
 
 /**
- * The clock of a node may run 1.2 times as fast as the world's, and one of a client too slowly: of the time
- * that a lease was promised, so much must be given.
+ * The fraction of its TTL that a lease must last. It is below 1 because a node's clock may run 1.2
+ * times as fast as real time, and a client's may run slowly.
  */
 const PROMISED_SHARE = 0.8;
 
-/** Holds stores to what holders of leases were promised. */
+/** Checks that the store does not revoke leases early. */
 export class LeaseOracle {
   readonly #held = new Map<number, { readonly lease: KvLease; readonly clock: Clock }>();
   readonly #revoked = new Set<number>();
@@ -21,7 +21,7 @@ export class LeaseOracle {
     this.#held.set(lease.id, { lease, clock });
   }
 
-  /** Some replica has revoked a lease. @throws where its holder was promised more time. */
+  /** Records a revocation. @throws If the holder was entitled to more time. */
   revoked(id: number): void {
     if (this.#revoked.has(id)) return;
     this.#revoked.add(id);
@@ -32,6 +32,6 @@ export class LeaseOracle {
     const sentAtMs = lease.validUntilMs - lease.ttlSeconds * 1_000;
     const givenMs = clock.now() - sentAtMs;
     if (hasEnded || givenMs >= PROMISED_SHARE * lease.ttlSeconds * 1_000) return;
-    throw new Error(`lease ${id} of ${lease.ttlSeconds} s is gone ${givenMs} ms after its renewal`);
+    throw new Error(`lease ${id} of ${lease.ttlSeconds} s ended ${givenMs} ms after its renewal`);
   }
 }

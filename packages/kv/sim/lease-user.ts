@@ -7,7 +7,7 @@ interface LeaseUserWorld {
   readonly cover: (name: "leases granted" | "leases lost" | "leases kept") => void;
 }
 
-/** Holds leases with a key each: some are renewed until they are revoked, others left to run out. */
+/** Holds leases with one key each. It renews and revokes some, and lets the others expire. */
 export class LeaseUser {
   readonly #kv: KvClient;
   readonly #clock: Clock;
@@ -27,7 +27,7 @@ export class LeaseUser {
   }
 
   async run(): Promise<void> {
-    const holders = Array.from({ length: 3 }, () => this.#holdOnes());
+    const holders = Array.from({ length: 3 }, () => this.#holdLeases());
     await Promise.all(holders);
     await this.#kv.stop();
   }
@@ -36,10 +36,10 @@ export class LeaseUser {
     this.#isStopped = true;
   }
 
-  async #holdOnes(): Promise<void> {
+  async #holdLeases(): Promise<void> {
     while (!this.#isStopped) {
       const keepAlive = this.#random.next() < 0.5;
-      const lease = await this.#granted(keepAlive);
+      const lease = await this.#grant(keepAlive);
       if (!lease) continue;
       this.#world.oracle.holds(lease, this.#clock);
       this.#world.cover("leases granted");
@@ -50,11 +50,11 @@ export class LeaseUser {
       else if (keepAlive) {
         this.#world.cover("leases kept");
         await lease.revoke();
-      } else await this.#once(lease);
+      } else await this.#renewOnce(lease);
     }
   }
 
-  async #granted(keepAlive: boolean): Promise<KvLease | undefined> {
+  async #grant(keepAlive: boolean): Promise<KvLease | undefined> {
     try {
       return await this.#kv.grantLease({
         ttlSeconds: integerBetween(this.#random, 2, 6),
@@ -65,7 +65,7 @@ export class LeaseUser {
     }
   }
 
-  async #once(lease: KvLease): Promise<void> {
+  async #renewOnce(lease: KvLease): Promise<void> {
     try {
       await lease.keepAliveOnce();
     } catch (error) {
@@ -78,7 +78,7 @@ export class LeaseUser {
   }
 }
 
-/** @throws what no fault explains. */
+/** Rethrows an error unless it has one of `codes`. */
 function expected(error: unknown, codes: readonly string[]): undefined {
   if (error instanceof KvError && codes.includes(error.code)) return undefined;
   throw error;

@@ -16,12 +16,12 @@ export const LIST_PREFIX = "list/";
 const KEYS = ["list/0", "list/1", "list/2"];
 
 interface ListUserWorld {
-  /** Milliseconds of the world, for all users alike. */
+  /** The simulation's time in ms, which is the same for all users. */
   readonly now: () => number;
   readonly history: ListTransaction[];
 }
 
-/** Reads and appends to lists in transactions: what it appends to is compared with what it saw. */
+/** Appends to lists in transactions, each conditional on the revisions that it read before. */
 export class ListUser {
   readonly #name: string;
   readonly #kv: KvClient;
@@ -58,7 +58,7 @@ export class ListUser {
 
   async #transact(): Promise<void> {
     const name = `${this.#name}.${this.#made++}`;
-    const lists = await this.#look();
+    const lists = await this.#readLists();
     if (!lists) return;
     const appended = KEYS.filter(() => this.#random.next() < 0.4);
     const read = KEYS.filter((key) => !appended.includes(key) && this.#random.next() < 0.6);
@@ -81,13 +81,13 @@ export class ListUser {
     }
     const { succeeded } = outcome.result;
     const reads = readsOf(outcome.result, succeeded ? read : KEYS);
-    // The compare held, so that this is what there was.
+    // The compares succeeded, so these lists were unchanged.
     if (succeeded) for (const key of compared) reads[key] = seen(key);
     const doneAt = this.#world.now();
     this.#world.history.push({ name, reads, appends: succeeded ? appends : {}, beganAt, doneAt });
   }
 
-  async #look(): Promise<ReadonlyMap<string, KeyValue> | undefined> {
+  async #readLists(): Promise<ReadonlyMap<string, KeyValue> | undefined> {
     try {
       const consistency = this.#random.next() < 0.5 ? "stale" : "linearizable";
       const { kvs } = await this.#kv.range(withPrefix(LIST_PREFIX), { consistency });

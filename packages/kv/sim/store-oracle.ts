@@ -4,15 +4,15 @@ import type { StoreCoverage } from "./kv-coverage.ts";
 import type { LeaseOracle } from "./lease-oracle.ts";
 import type { WatchOracle } from "./watch-oracle.ts";
 
-/** Few, so that snapshots carry compacted histories, and nodes that were away are told so. */
+/** Small, so that snapshots have compacted histories and returning nodes miss revisions. */
 const KEPT_REVISIONS = 20;
 
-/** What the store's state is after each entry of the log, as far as any node has shown it. */
+/** Records the state after each log entry, and checks that all nodes agree on it. */
 export class StoreOracle {
   readonly #hashes = new Map<number, { readonly hash: string; readonly node: string }>();
   readonly #events = new Map<number, string>();
 
-  /** On `node`, the state after the entry at `index` has this hash. @throws where another's differs. */
+  /** Records a node's state hash after an entry. @throws If another node had a different hash. */
   show(node: string, index: number, hash: string): void {
     const known = this.#hashes.get(index);
     if (!known) this.#hashes.set(index, { hash, node });
@@ -22,27 +22,27 @@ export class StoreOracle {
     }
   }
 
-  /** On `node`, a watch was told these events of a revision. @throws where another was told others. */
+  /** Records the events of a revision. @throws If another node delivered different events. */
   showEvents(node: string, revision: number, events: string): void {
     const known = this.#events.get(revision);
     if (known === undefined) this.#events.set(revision, events);
     else if (known !== events) {
-      throw new Error(`revision ${revision} is told as ${events} on ${node}, elsewhere ${known}`);
+      throw new Error(`revision ${revision} has events ${events} on ${node}, elsewhere ${known}`);
     }
   }
 }
 
 /**
- * A store that shows its state after each entry to the oracle, and what a watch of all keys is told: every
- * revision, once and in order, or that it is compacted.
+ * A store that reports its state to the oracle after each entry. It also watches all its keys, and
+ * checks that the watch delivers every revision once and in order, or reports a compaction.
  */
 export class WatchedStore extends KvStateMachine {
   readonly #node: string;
   readonly #oracle: StoreOracle;
   readonly #cover: (name: StoreCoverage) => void;
-  readonly #slowly: () => Promise<void>;
+  readonly #delayRestore: () => Promise<void>;
   readonly #stream: WatchStream;
-  /** The revision that the watch is told next. */
+  /** The revision that the watch must deliver next. */
   #next = 2;
 
   constructor(
@@ -50,21 +50,21 @@ export class WatchedStore extends KvStateMachine {
     oracle: StoreOracle,
     { watches, leases }: { readonly watches: WatchOracle; readonly leases: LeaseOracle },
     cover: (name: StoreCoverage) => void,
-    /** How long a restore takes. */
-    slowly: () => Promise<void>,
+    /** Delays a restore. */
+    delayRestore: () => Promise<void>,
   ) {
     super({ keepRevisions: KEPT_REVISIONS });
     this.listen({
       committed: (revision, entries) => watches.wrote(revision, entries),
       revoked: (id) => {
-        this.#checkNoneHas(id);
+        this.#checkKeysDeleted(id);
         leases.revoked(id);
       },
     });
     this.#node = node;
     this.#oracle = oracle;
     this.#cover = cover;
-    this.#slowly = slowly;
+    this.#delayRestore = delayRestore;
     this.#stream = new WatchHub(this).openStream();
     this.#stream.watch({ ...ALL_KEYS, startRevision: this.#next });
   }
@@ -73,21 +73,20 @@ export class WatchedStore extends KvStateMachine {
     return entries.flatMap((entry) => {
       const results = super.apply([entry]);
       this.#oracle.show(this.#node, entry.index, this.hash());
-      // Now and then, so that it takes several revisions at once, and some from history.
+      // Only sometimes, so that a batch has several revisions, and some come from history.
       if (entry.index % 7 === 0) this.#takeEvents();
       return results;
     });
   }
 
   override async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    await this.#slowly();
+    await this.#delayRestore();
     await super.restore(chunks);
   }
 
-  #checkNoneHas(lease: number): void {
+  #checkKeysDeleted(lease: number): void {
     const left = this.reads.range("\0", "\0").find((entry) => entry.lease === lease);
-    if (left)
-      throw new Error(`${left.key} is there on ${this.#node}, and its lease ${lease} is not`);
+    if (left) throw new Error(`${left.key} outlived its lease ${lease} on ${this.#node}`);
   }
 
   #takeEvents(): void {
@@ -102,7 +101,7 @@ export class WatchedStore extends KvStateMachine {
       for (const revision of new Set(next.batch.events.map(({ kv }) => kv.modRevision))) {
         const events = next.batch.events.filter(({ kv }) => kv.modRevision === revision);
         if (revision !== this.#next) {
-          throw new Error(`${this.#node}'s watch was told ${revision}, due is ${this.#next}`);
+          throw new Error(`${this.#node}'s watch delivered ${revision} instead of ${this.#next}`);
         }
         this.#next = revision + 1;
         this.#oracle.showEvents(this.#node, revision, JSON.stringify(events));

@@ -1,7 +1,7 @@
 import { pick, type Random } from "@quorate/runtime";
 import type { Simulation } from "@quorate/simulation";
 
-/** Cuts users off from nodes for a while, now and then, both ways or one: answers are what gets lost. */
+/** Partitions users from nodes at random, in one or both directions, so that replies get lost. */
 export class UserLinks {
   readonly #world: Simulation;
   readonly #users: readonly string[];
@@ -44,7 +44,7 @@ export class UserLinks {
     }
   }
 
-  /** No more of it: what is cut off now is healed when its time is over. */
+  /** Starts no further partitions. Existing ones heal on schedule. */
   stop(): void {
     this.#stopped = true;
   }

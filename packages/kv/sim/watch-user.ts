@@ -23,7 +23,7 @@ interface WatchUserWorld {
   readonly cover: (name: WatchCoverage, by?: number) => void;
 }
 
-/** Watches for as long as the run lasts, in one watch after the other, and has all that it is told checked. */
+/** Runs one watch after another for the whole run, and checks every batch against the oracle. */
 export class WatchUser {
   readonly #name: string;
   readonly #kv: KvClient;
@@ -33,9 +33,9 @@ export class WatchUser {
   readonly #range: KeyRange;
   readonly #filter: { readonly noPuts?: boolean; readonly noDeletes?: boolean };
   readonly #meanPauseMs: number;
-  /** Everything up to here was told, or is compacted. */
+  /** Every event up to this revision was received or compacted. */
   #covered = 0;
-  /** Events of the revision after it that came in fragments. */
+  /** The events of the next revision that have arrived in fragments. */
   #fragment: WatchBatch["events"] = [];
   #until: number | undefined;
 
@@ -56,7 +56,7 @@ export class WatchUser {
     this.#meanPauseMs = pick(random, [0, 100, 1_500]);
   }
 
-  /** Until all up to the revision that `catchUp` names was told. */
+  /** Resolves when every event up to the revision passed to `catchUp` has been received. */
   async run(): Promise<void> {
     while (this.#until === undefined || this.#covered < this.#until) {
       const startRevision = this.#covered === 0 ? 0 : this.#covered + 1;
@@ -83,7 +83,7 @@ export class WatchUser {
     for await (const batch of watch) {
       this.#take(batch);
       if (this.#until !== undefined && this.#covered >= this.#until) return;
-      // Only where a revision ends: whoever leaves in the midst of one is told it again.
+      // Leave only between revisions, because the next watch would repeat a partial one.
       if (!batch.isFragment && left-- <= 0) return;
       if (this.#until === undefined) await this.#pause();
     }
@@ -109,7 +109,7 @@ export class WatchUser {
     if (error.code === "compacted") {
       const { compactRevision } = error;
       if (compactRevision === undefined || compactRevision <= this.#covered + 1) {
-        throw new Error(`${this.#name} needs ${this.#covered + 1}, and is told it is compacted`, {
+        throw new Error(`${this.#name} was wrongly refused ${this.#covered + 1} as compacted`, {
           cause: error,
         });
       }

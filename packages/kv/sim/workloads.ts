@@ -3,12 +3,14 @@ import type { NodeEnvironment, SimulatedNode, SwarmContext } from "@quorate/simu
 import { checkLists, type ListTransaction } from "@quorate/test-kit/list-append";
 import {
   createKvClient,
+  type ExtendedKvClient,
   type KvClient,
   type KvClientOptions,
   utf8,
   withPrefix,
 } from "../src/index.ts";
 import { BackupUser } from "./backup-user.ts";
+import { CacheUser } from "./cache-user.ts";
 import { readPatiently } from "./final-state.ts";
 import type { KvCoverage } from "./kv-coverage.ts";
 import type { KvNode } from "./kv-node.ts";
@@ -20,13 +22,13 @@ import { WatchUser } from "./watch-user.ts";
 
 const ATTEMPT_TIMEOUT_MS = 500;
 
-/** Watches, leases, backups and lists of appends, beside those who put and get, each on a machine of its own. */
+/** The watch, cache, lease, backup and list users. Each runs on its own machine. */
 export class Workloads {
   readonly watchOracle: WatchOracle = new WatchOracle();
   readonly leaseOracle: LeaseOracle;
   readonly #context: SwarmContext<KvNode>;
   readonly #history: ListTransaction[] = [];
-  readonly #watchers: readonly SimulatedNode<WatchUser>[];
+  readonly #watchers: readonly SimulatedNode<WatchUser | CacheUser>[];
   readonly #others: readonly SimulatedNode<LeaseUser | ListUser | BackupUser>[];
   readonly #archivist: SimulatedNode<BackupUser> | undefined;
   #watching: Promise<unknown> = Promise.resolve();
@@ -37,9 +39,10 @@ export class Workloads {
     this.leaseOracle = new LeaseOracle((name) => this.#cover(name));
     const { world } = context;
     const now = (): number => world.clock.now();
-    const [history, leaseOracle, watchOracle] = [this.#history, this.leaseOracle, this.watchOracle];
+    const history = this.#history;
+    const { leaseOracle, watchOracle } = this;
     const cover = (name: KvCoverage, by?: number): void => this.#cover(name, by);
-    this.#watchers = ["w1", "w2"].map((name) =>
+    const watchers = ["w1", "w2"].map((name) =>
       world.node(name, async (environment) => {
         const kv = await this.#client(environment, {
           watchProgressMs: 1_000,
@@ -48,6 +51,11 @@ export class Workloads {
         return new WatchUser(name, kv, environment, { oracle: watchOracle, cover });
       }),
     );
+    const cacheUser = world.node("c1", async (environment) => {
+      const kv = await this.#client(environment, {});
+      return new CacheUser(kv, environment, { oracle: watchOracle, cover });
+    });
+    this.#watchers = [...watchers, cacheUser];
     const listUsers = ["t1", "t2"].map((name) =>
       world.node(name, async (environment) => {
         const kv = await this.#client(environment, {});
@@ -58,7 +66,7 @@ export class Workloads {
       const kv = await this.#client(environment, {});
       return new LeaseUser(kv, environment, { oracle: leaseOracle, cover });
     });
-    // Not in all runs: whoever reads the whole store again and again makes others wait.
+    // Only in some runs, because repeatedly reading the whole store delays the other users.
     if (context.random.fork("backups").next() < 0.3) {
       this.#archivist = world.node("b1", async (environment) => {
         const kv = await this.#client(environment, {});
@@ -74,7 +82,7 @@ export class Workloads {
 
   start(): void {
     const run = async (
-      node: SimulatedNode<WatchUser | LeaseUser | ListUser | BackupUser>,
+      node: SimulatedNode<WatchUser | CacheUser | LeaseUser | ListUser | BackupUser>,
     ): Promise<void> => {
       const user = await node.start();
       await user.run();
@@ -84,15 +92,16 @@ export class Workloads {
     this.#working = Promise.all(this.#others.map(run)).catch(fail);
   }
 
-  /** No more of it; resolves when all who write have ended. */
+  /** Stops the writers, and resolves when they have finished. */
   async end(): Promise<void> {
     for (const { instance } of this.#others) instance!.stop();
     await this.#working;
   }
 
   /**
-   * What must be true once the store is well: lists are what transactions made of them, leases that nobody
-   * renews run out with their keys, watches are told everything, and backups have each moment as it was.
+   * The checks after healing: the lists match their transactions, abandoned leases expire with
+   * their
+   * keys, watches and caches catch up, and backups restore exact revisions.
    */
   async check(kv: KvClient): Promise<void> {
     const { kvs } = await readPatiently(kv, withPrefix(LIST_PREFIX));
@@ -110,7 +119,7 @@ export class Workloads {
   async #client(
     { clock, random, transport }: NodeEnvironment,
     options: Partial<KvClientOptions>,
-  ): Promise<KvClient> {
+  ): Promise<ExtendedKvClient> {
     await transport.start();
     const nodes = this.#context.swarm.names;
     const timing = { timeoutMs: 2_500, attemptTimeoutMs: ATTEMPT_TIMEOUT_MS };

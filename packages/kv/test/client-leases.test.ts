@@ -21,7 +21,7 @@ async function isThere(key: string): Promise<boolean> {
 }
 
 describe("leases through the client", () => {
-  it("a lease is renewed by itself, and revoked with its keys", async () => {
+  it("a lease is renewed automatically, and revoking it deletes its keys", async () => {
     const lease = await granted(3);
     await cluster.settled(
       client.transaction({
@@ -39,7 +39,7 @@ describe("leases through the client", () => {
     expect(await cluster.settled(client.leases())).toEqual([]);
   });
 
-  it("without keep-alive it is lost when its time is over, counted from when the request was sent", async () => {
+  it("without keep-alive, a lease is lost one TTL after the grant was sent", async () => {
     const sentAtMs = cluster.clock.now();
     const lease = await granted(5, false);
     expect(lease.validUntilMs).toBe(sentAtMs + 5_000);
@@ -51,7 +51,7 @@ describe("leases through the client", () => {
     await expect(lease.keepAliveOnce()).rejects.toMatchObject({ code: "lease-expired" });
   });
 
-  it("keepAliveOnce renews it from when it was sent", async () => {
+  it("keepAliveOnce restarts the TTL from when the request was sent", async () => {
     const lease = await granted(5, false);
     await cluster.clock.advance(3_000);
     const sentAtMs = cluster.clock.now();
@@ -62,7 +62,7 @@ describe("leases through the client", () => {
     expect(standing!.remainingMs).toBeGreaterThanOrEqual(lease.validUntilMs - cluster.clock.now());
   });
 
-  it("one that somebody else revokes is lost as `lease-not-found`, by its next renewal", async () => {
+  it("a lease that another client revokes is lost as `lease-not-found` at its next renewal", async () => {
     const lease = await granted(6);
     expect(await cluster.settled(client.revokeLease(lease.id))).toMatchObject({
       kind: "committed",
@@ -72,7 +72,7 @@ describe("leases through the client", () => {
     expect(await cluster.settled(client.timeToLive(lease.id))).toBeUndefined();
   });
 
-  it("outlives its leader, and has its full time at the next one", { tags: "long" }, async () => {
+  it("a lease survives a leader change with its full TTL", { tags: "long" }, async () => {
     const lease = await granted(4);
     for (let failover = 0; failover < 2; failover++) {
       const victim = cluster.leader!;
@@ -104,7 +104,7 @@ describe("leases through the client", () => {
     expect(requests).toBeLessThan(45);
   });
 
-  it("a client that is cut off loses it by its own clock, before the store does", async () => {
+  it("a partitioned client loses its lease before the store revokes it", async () => {
     const lease = await granted(4);
     await cluster.settled(
       client.transaction({
@@ -127,14 +127,14 @@ describe("leases through the client", () => {
     await cluster.until(() => machine.lease(lease.id) === undefined);
   });
 
-  it("stop loses what the client held, and asks no more", async () => {
+  it("stop loses the client's leases and sends no more renewals", async () => {
     const lease = await granted(4);
     await cluster.settled(client.stop());
     expect(lease.lost.reason).toMatchObject({ code: "stopped" });
     await expect(client.grantLease({ ttlSeconds: 4 })).rejects.toMatchObject({ code: "stopped" });
   });
 
-  it("a grant is refused as the store says, and an aborted one with the signal's reason", async () => {
+  it("a failed grant throws the store's code, and an aborted one the signal's reason", async () => {
     const lease = await cluster.settled(client.grantLease({ ttlSeconds: 9, id: 7 }));
     expect(lease).toMatchObject({ id: 7, ttlSeconds: 9 });
     await expect(
@@ -146,7 +146,7 @@ describe("leases through the client", () => {
     ).rejects.toBe(reason);
   });
 
-  it("compact forgets what was before a revision", async () => {
+  it("compact discards the history before a revision", async () => {
     for (let write = 0; write < 3; write++) await cluster.settled(client.put("k", `${write}`));
     expect(await cluster.settled(client.compact(3))).toMatchObject({ kind: "committed" });
     await expect(

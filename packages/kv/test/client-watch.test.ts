@@ -17,7 +17,7 @@ async function write(key: string, value: string): Promise<void> {
   expect(await cluster.settled(client.put(key, value))).toMatchObject({ kind: "committed" });
 }
 
-/** Takes batches until `count` events are together, as "key=value@revision". */
+/** Reads batches until there are `count` events, formatted as "key=value@revision". */
 async function taken(watch: KvWatch, count: number): Promise<string[]> {
   const events: string[] = [];
   while (events.length < count) {
@@ -32,7 +32,7 @@ async function taken(watch: KvWatch, count: number): Promise<string[]> {
 }
 
 describe("watches through the client", () => {
-  it("tells what happens from the revision after the current one, puts and deletes", async () => {
+  it("delivers puts and deletes, starting after the current revision", async () => {
     await write("a/1", "before");
     const watch = client.watch(withPrefix("a/"), { prevKv: true });
     expect(await cluster.settled(watch.started)).toBe(3);
@@ -47,7 +47,7 @@ describe("watches through the client", () => {
     expect(await watch.next()).toEqual({ done: true, value: undefined });
   });
 
-  it("tells the past from `startRevision` on, by the filters that it is given", async () => {
+  it("delivers history from `startRevision`, and applies the filters", async () => {
     for (const value of ["1", "2", "3"]) await write("k", value);
     await cluster.settled(client.delete("k"));
     const past = client.watch("k", { startRevision: 3, noDeletes: true });
@@ -57,12 +57,12 @@ describe("watches through the client", () => {
   });
 
   it(
-    "resumable: nodes die one after the other under load, and nothing is missed or comes twice",
+    "resumable: no event is missed or duplicated when nodes crash under load",
     { tags: "long" },
     async () => {
       const watches = Array.from({ length: 20 }, () => client.watch(withPrefix("k")));
       await cluster.settled(Promise.all(watches.map(({ started }) => started)));
-      const told = watches.map(async (watch) => {
+      const received = watches.map(async (watch) => {
         const revisions: number[] = [];
         for await (const { events } of watch) {
           revisions.push(...events.map(({ kv }) => kv.modRevision));
@@ -82,13 +82,13 @@ describe("watches through the client", () => {
       }
       await cluster.settled(Promise.all(writers));
       const expected = Array.from({ length: 600 }, (_, at) => at + 2);
-      for (const revisions of await cluster.settled(Promise.all(told))) {
+      for (const revisions of await cluster.settled(Promise.all(received))) {
         expect(revisions).toEqual(expected);
       }
     },
   );
 
-  it("a node that is cut off is left for another, which tells the rest", async () => {
+  it("moves from a partitioned node to another, which delivers the remaining events", async () => {
     const watch = client.watch("k");
     await cluster.settled(watch.started);
     await write("k", "1");
@@ -103,7 +103,7 @@ describe("watches through the client", () => {
     expect(cluster.members.get(serving)!.machine.revision).toBe(2);
   });
 
-  it("a replica that lags does not tell again what was told", async () => {
+  it("a lagging replica does not deliver events from before the start revision", async () => {
     for (let each = 0; each < 10; each++) await write("k", `${each}`);
     await cluster.crash("a");
     for (let each = 0; each < 10; each++) await write("k", `${each}`);
@@ -112,10 +112,10 @@ describe("watches through the client", () => {
     expect((await taken(watch, 7)).at(0)).toBe("k=3@15");
   });
 
-  it("is told `compacted`, with the revision, where what it needs is gone", async () => {
+  it("fails as `compacted`, with the revision, if its events were compacted", async () => {
     for (let each = 0; each < 10; each++) await write("k", `${each}`);
     await cluster.settled(client.compact(8));
-    await cluster.clock.advance(100); // until every node has heard of it
+    await cluster.clock.advance(100); // Lets every node apply the compaction.
     const watch = client.watch("k", { startRevision: 3 });
     await expect(cluster.settled(watch.next())).rejects.toMatchObject({
       code: "compacted",
@@ -126,7 +126,7 @@ describe("watches through the client", () => {
     expect(await taken(again, 4)).toHaveLength(4);
   });
 
-  it("is told `compacted` when the store comes back without what it was told, and goes on from there", async () => {
+  it("fails as `compacted` if the store comes back empty, and a new watch works", async () => {
     const watch = client.watch("k");
     await cluster.settled(watch.started);
     for (let each = 0; each < 10; each++) await write("k", `${each}`);
@@ -141,7 +141,7 @@ describe("watches through the client", () => {
   });
 
   it(
-    "a slow reader is told all from history later, or `compacted`: never less in silence",
+    "a slow reader gets every event from history, or fails as `compacted`",
     { tags: "long" },
     async () => {
       const value = "x".repeat(500_000);
@@ -151,10 +151,10 @@ describe("watches through the client", () => {
       for (let each = 0; each < 24; each++) await write("k", value);
       const { value: first } = await cluster.settled(slow.next());
       expect(first.events.length).toBeGreaterThan(0);
-      let told = first.events.length;
-      while (told < 24) told += (await cluster.settled(slow.next())).value.events.length;
-      expect(told).toBe(24);
-      // What waits for the reader is bounded, and the rest is gone with the history.
+      let received = first.events.length;
+      while (received < 24) received += (await cluster.settled(slow.next())).value.events.length;
+      expect(received).toBe(24);
+      // The reader's buffer is bounded, and the remaining events are compacted.
       await write("k", "small");
       await cluster.settled(client.compact(26));
       await cluster.clock.advance(100);
@@ -168,7 +168,7 @@ describe("watches through the client", () => {
     },
   );
 
-  it("a watch that nothing happens to is not `compacted` at another node: it was told how far it is", async () => {
+  it("an idle watch survives compaction and failover, because progress marks advance it", async () => {
     const watch = client.watch("quiet");
     await cluster.settled(watch.started);
     for (let each = 0; each < 10; each++) await write("k", `${each}`);
@@ -180,7 +180,7 @@ describe("watches through the client", () => {
     expect(await taken(watch, 1)).toEqual(["quiet=now@12"]);
   });
 
-  it("progress: marks say that everything up to a revision was told", async () => {
+  it("a progress mark means that every event up to its revision was delivered", async () => {
     const watch = client.watch("quiet", { progress: true });
     await cluster.settled(watch.started);
     await write("k", "1");
@@ -194,7 +194,7 @@ describe("watches through the client", () => {
   });
 
   it(
-    "a revision too large for a message comes in marked fragments, once, also across nodes",
+    "a large revision arrives once, in marked fragments, even across a failover",
     { tags: "long" },
     async () => {
       for (let at = 0; at < 9; at++) await write(`k${at}`, "x".repeat(400_000));
@@ -217,7 +217,7 @@ describe("watches through the client", () => {
     },
   );
 
-  it("`unavailable` when no node can tell it for as long as it may take, and not before", async () => {
+  it("fails as `unavailable` after timeoutMs without a node, and not before", async () => {
     const watch = client.watch("k", { timeoutMs: 3_000 });
     const patient = client.watch("k", { timeoutMs: Infinity });
     await cluster.settled(Promise.all([watch.started, patient.started]));
@@ -253,7 +253,7 @@ describe("watches through the client", () => {
     await cluster.until(() => [...cluster.members.values()].every((each) => !each.watches.streams));
   });
 
-  it("refuses what is no watch", () => {
+  it("rejects an empty key and invalid options", () => {
     expect(() => client.watch("")).toThrow(expect.objectContaining({ code: "empty-key" }) as Error);
     for (const options of [{ startRevision: -1 }, { timeoutMs: 0 }]) {
       const invalid = expect.objectContaining({ code: "invalid-option" }) as Error;
@@ -261,15 +261,23 @@ describe("watches through the client", () => {
     }
   });
 
-  it("thousands of watches on one stream are all told", { tags: "long" }, async () => {
-    const watches = Array.from({ length: 3_000 }, (_, at) => client.watch(at % 2 ? "k" : `k${at}`));
-    await cluster.settled(Promise.all(watches.map(({ started }) => started)));
-    await cluster.settled(
-      client.transaction({ compares: [], success: [put("k", "1"), put("k8", "1")], failure: [] }),
-    );
-    const told = watches.filter((_, at) => at % 2 || at === 8).map((watch) => taken(watch, 1));
-    expect(await cluster.settled(Promise.all(told))).toHaveLength(1_501);
-    const streams = [...cluster.members.values()].map((each) => each.watches.streams);
-    expect(streams.toSorted((a, b) => a - b)).toEqual([0, 0, 1]);
-  });
+  it(
+    "thousands of watches share one stream and all receive their events",
+    { tags: "long" },
+    async () => {
+      const watches = Array.from({ length: 3_000 }, (_, at) =>
+        client.watch(at % 2 ? "k" : `k${at}`),
+      );
+      await cluster.settled(Promise.all(watches.map(({ started }) => started)));
+      await cluster.settled(
+        client.transaction({ compares: [], success: [put("k", "1"), put("k8", "1")], failure: [] }),
+      );
+      const received = watches
+        .filter((_, at) => at % 2 || at === 8)
+        .map((watch) => taken(watch, 1));
+      expect(await cluster.settled(Promise.all(received))).toHaveLength(1_501);
+      const streams = [...cluster.members.values()].map((each) => each.watches.streams);
+      expect(streams.toSorted((a, b) => a - b)).toEqual([0, 0, 1]);
+    },
+  );
 });

@@ -79,7 +79,7 @@ describe("KvClient", () => {
       expect(await cluster.settled(client.get("k"))).toMatchObject({ version: 2 });
     });
 
-    it("is unknown once the deadline passes with it, and what was promised is not undone", async () => {
+    it("is unknown if the fault lasts until the deadline, and acknowledged writes remain", async () => {
       await begin();
       await cluster.settled(client.put("k", "0"));
       cluster.mishaps.push(...Array<Mishap>(1_000).fill(mishap));
@@ -91,7 +91,7 @@ describe("KvClient", () => {
     });
   });
 
-  it("follows a new leader by the hint of the old one, at once", async () => {
+  it("follows the old leader's hint to the new leader without a delay", async () => {
     await begin();
     await cluster.settled(client.put("k", "0"));
     cluster.leader = "c";
@@ -102,7 +102,7 @@ describe("KvClient", () => {
     expect(cluster.clock.now() - before).toBeLessThanOrEqual(1);
   });
 
-  it("asks those that serve the store at the moment, where nodes come and go", async () => {
+  it("uses the current node list when the membership changes", async () => {
     let nodes = ["a"];
     cluster = new TestCluster();
     client = await cluster.start({ nodes: () => nodes });
@@ -115,7 +115,7 @@ describe("KvClient", () => {
     expect(cluster.asked).toEqual(["b", "c"]);
   });
 
-  it("finds the leader without a hint, after an election during many writes, each applied once", async () => {
+  it("finds a new leader without a hint during many writes, and applies each write once", async () => {
     await begin();
     const keys = Array.from({ length: 200 }, (_, at) => `key/${at}`);
     await cluster.settled(Promise.all(keys.map((key) => client.put(key, "0"))));
@@ -130,7 +130,7 @@ describe("KvClient", () => {
     expect(kvs.map((kv) => kv.version)).toEqual(keys.map(() => 2));
   });
 
-  it("does not run in a circle between two nodes that hold each other for the leader", async () => {
+  it("does not loop between two nodes that name each other as leader", async () => {
     await begin();
     await cluster.settled(client.put("k", "0"));
     cluster.leader = undefined;
@@ -145,7 +145,7 @@ describe("KvClient", () => {
     expect(await cluster.settled(client.put("k", "0"))).toMatchObject({ kind: "committed" });
   });
 
-  it("is rejected as unavailable, and not unknown, when no attempt can have been taken", async () => {
+  it("is rejected as unavailable, not unknown, if no attempt can have been accepted", async () => {
     await begin({ timeoutMs: 500 });
     await cluster.settled(client.put("k", "0"));
     cluster.leader = undefined;
@@ -159,7 +159,7 @@ describe("KvClient", () => {
     });
   });
 
-  it("opens another session when its own is expired at the first try: nothing shows of it", async () => {
+  it("silently opens a new session if the first attempt finds its session expired", async () => {
     cluster = new TestCluster({ sessionTtlMs: 1_000 });
     client = await cluster.start();
     await cluster.settled(client.put("k", "0"));
@@ -177,7 +177,7 @@ describe("KvClient", () => {
     expect(await cluster.settled(client.get("k"))).toMatchObject({ version: 2 });
   });
 
-  it("is unknown when the session is expired at a retry: the first try may have been applied", async () => {
+  it("is unknown if a retry finds its session expired, because the first attempt may be applied", async () => {
     cluster = new TestCluster({ maxSessions: 1 });
     client = await cluster.start();
     await cluster.settled(client.put("k", "0"));
@@ -194,7 +194,7 @@ describe("KvClient", () => {
     expect(await cluster.settled(client.get("k"))).toMatchObject({ version: 3 });
   });
 
-  it("opens one session for many first writes, and again after it could not be opened", async () => {
+  it("opens one session for many first writes, and retries after opening failed", async () => {
     await begin({ timeoutMs: 400 });
     cluster.leader = undefined;
     const early = Promise.all([client.put("a", "0"), client.put("b", "0", { timeoutMs: 100 })]);
@@ -206,14 +206,14 @@ describe("KvClient", () => {
     expect(cluster.proposals.map(({ sequence }) => sequence)).toEqual([1, 2, 3]);
   });
 
-  it("answeredBelow never covers a write that may be retried, with many under way", async () => {
+  it("answeredBelow never covers a write that may be retried, with many in flight", async () => {
     await begin();
     await cluster.settled(client.put("first", "0"));
     const answered = new Set([1]);
     cluster.mishaps.push("not applied, then silence", "applied, then silence");
     const write = (at: number): Promise<unknown> =>
       client.put(`k${at}`, "0").then(() => answered.add(at + 2));
-    // In a turn of their own: a message is answered as a whole.
+    // Sent in a separate turn, because a message is answered as a whole.
     const writes = [write(0), write(1)];
     await cluster.clock.advance(1);
     for (let at = 2; at < 20; at++) writes.push(write(at));
@@ -230,7 +230,7 @@ describe("KvClient", () => {
     expect(cluster.proposals.at(-1)).toMatchObject({ sequence: 23, answeredBelow: 23 });
   });
 
-  it("turns away what is above maxInflight, at once, and has room again afterwards", async () => {
+  it("rejects calls above maxInflight immediately, and accepts calls again afterwards", async () => {
     await begin({ maxInflight: 2 });
     await cluster.settled(client.put("k", "0"));
     const two = Promise.all([client.put("a", "0"), client.get("k")]);
@@ -240,7 +240,7 @@ describe("KvClient", () => {
     expect(await cluster.settled(client.put("b", "0"))).toMatchObject({ kind: "committed" });
   });
 
-  it("waits and retries while the cluster is overloaded; says so when that does not pass", async () => {
+  it("retries while the cluster is overloaded, and reports overloaded at the deadline", async () => {
     await begin({ timeoutMs: 500 });
     cluster.mishaps.push("overloaded", "overloaded");
     expect(await cluster.settled(client.put("k", "0"))).toMatchObject({ kind: "committed" });
@@ -252,7 +252,7 @@ describe("KvClient", () => {
     });
   });
 
-  it("a command that can never be carried out is rejected with the code of why", async () => {
+  it("rejects an invalid command with the store's error code", async () => {
     await begin();
     const twice = { compares: [], success: [put("a", "1"), put("a", "2")], failure: [] };
     const huge = new Uint8Array(MAX_REQUEST_BYTES);
@@ -269,7 +269,7 @@ describe("KvClient", () => {
     expect(cluster.machine.machine.revision).toBe(1);
   });
 
-  it("a signal ends a write: rejected before any node can have taken it, unknown after", async () => {
+  it("an aborted write is rejected before a node can have accepted it, and unknown after", async () => {
     await begin();
     await cluster.settled(client.put("k", "0"));
     const signal = AbortSignal.abort(new Error("too late"));
@@ -295,7 +295,7 @@ describe("KvClient", () => {
     expect(await put2).toEqual({ kind: "rejected", reason: "aborted" });
   });
 
-  it("stop ends retries; what is under way ends with its attempt", async () => {
+  it("stop prevents retries, and lets attempts in flight finish", async () => {
     await begin();
     await cluster.settled(client.put("k", "0"));
     cluster.mishaps.push("applied, then silence");
@@ -313,7 +313,7 @@ describe("KvClient", () => {
     await client.stop();
   });
 
-  it("reads several ranges at one revision, by compares, and refuses to write with them", async () => {
+  it("read returns several ranges at one revision, evaluates compares, and rejects writes", async () => {
     await begin();
     await cluster.settled(client.put("a", "1"));
     const reads = [range("a"), range("b")];
@@ -328,7 +328,7 @@ describe("KvClient", () => {
     });
   });
 
-  it("a linearizable read goes to the leader; a stale one to any node, without a leader too", async () => {
+  it("a linearizable read needs the leader; a stale read works on any node without one", async () => {
     await begin();
     await cluster.settled(client.put("k", "0"));
     cluster.leader = "b";
@@ -342,7 +342,7 @@ describe("KvClient", () => {
     await expect(cluster.settled(fresh)).rejects.toMatchObject({ code: "unavailable" });
   });
 
-  it("takes garbage for a lost answer: unknown for a write, unavailable for a read", async () => {
+  it("treats a corrupt reply as lost: unknown for a write, unavailable for a read", async () => {
     await begin();
     const garbler = cluster.network.transport("garbler");
     const session = encodeReplies([{ kind: "session", sessionId: 1 }], 0);

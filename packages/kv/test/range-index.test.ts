@@ -6,7 +6,7 @@ const key = fc.nat(200).map((number) => number.toString(36).padStart(2, "0"));
 const range = fc.record({ key, rangeEnd: fc.oneof(key, fc.constant("\0")) });
 
 describe("RangeIndex", () => {
-  it("finds exactly the ranges that a key is in, as a search through all of them does", () => {
+  it("finds the same ranges for a key as a linear search", () => {
     const steps = fc.array(
       fc.record({
         add: fc.array(range, { maxLength: 40 }),

@@ -13,14 +13,14 @@ import { decodeRequests, MAX_BATCH_BYTES } from "../src/protocol/request-codec.t
 import { protocolOf } from "../src/protocol/store-protocol.ts";
 import { TestCluster } from "./test-cluster.ts";
 
-/** A node that answers reads from a store, and shows the messages that it was asked. */
+/** A node that serves reads from a store and records the messages that it receives. */
 class ShownNode {
   readonly clock = new VirtualClock();
   readonly messages: (readonly Request[])[] = [];
   readonly machine = new KvStateMachine();
   readonly #maxMessageBytes: number;
   readonly #started: Transport[] = [];
-  /** Of answers to a message of several; undefined answers none. */
+  /** Alters the replies to a message. Returning undefined sends no reply. */
   shorten: (answers: readonly Reply[]) => readonly Reply[] | undefined = (answers) => answers;
 
   constructor(maxMessageBytes: number = 16_777_216) {
@@ -61,7 +61,7 @@ class ShownNode {
 
 const KEYS = Array.from({ length: 10 }, (_, at) => `k${at}`);
 
-describe("calls of one turn", () => {
+describe("calls from one turn of the event loop", () => {
   let node: ShownNode;
   let client: KvClient;
 
@@ -78,12 +78,12 @@ describe("calls of one turn", () => {
     return (await all).map((kv) => Buffer.from(kv?.value ?? []).toString());
   }
 
-  it("travel in one message, and each has its own answer", async () => {
+  it("share one message and get their own replies", async () => {
     expect(await got(KEYS)).toEqual(KEYS.map((key) => key.repeat(3)));
     expect(node.messages.map(({ length }) => length)).toEqual([KEYS.length]);
   });
 
-  it("travel apart where one may take longer than the other: kind, consistency, time", async () => {
+  it("use separate messages if their kind, consistency or timeout differs", async () => {
     const calls = [
       client.get("k0"),
       client.get("k1", { consistency: "stale" }),
@@ -96,7 +96,7 @@ describe("calls of one turn", () => {
     expect(node.messages.slice(0, 4).map(({ length }) => length)).toEqual([2, 1, 1, 1]);
   });
 
-  it("are bounded in number and bytes a message", async () => {
+  it("are limited in number and bytes per message", async () => {
     const keys = Array.from({ length: MAX_REQUESTS + 1 }, (_, at) => `many/${at}`);
     await got(keys);
     expect(node.messages.map(({ length }) => length)).toEqual([MAX_REQUESTS, 1]);
@@ -105,14 +105,14 @@ describe("calls of one turn", () => {
     expect(node.messages.map(({ length }) => length)).toEqual([1, 1, 1]);
   });
 
-  it("are asked for again, at once, where the answer had no room for theirs", async () => {
+  it("are resent immediately if their replies did not fit", async () => {
     const large = "v".repeat(MAX_REPLY_BYTES / 2);
     node.write(...KEYS.map((key) => [key, large] as const));
     expect(await got(KEYS)).toEqual(KEYS.map(() => large));
     expect(node.messages.map(({ length }) => length)).toEqual([10, 8, 6, 4, 2]);
   });
 
-  it("go alone to a node that takes no message as large as theirs together", async () => {
+  it("are resent separately if their batch is too large for the node", async () => {
     await node.stop();
     node = new ShownNode(2_048);
     client = await node.start();
@@ -122,7 +122,7 @@ describe("calls of one turn", () => {
     expect(node.messages.map(({ length }) => length)).toEqual(KEYS.map(() => 1));
   });
 
-  it("share an answer that stands for all, and an answer that makes no sense is that of none", async () => {
+  it("all get a single reply, and are retried after a wrong number of replies", async () => {
     node.shorten = (answers) => {
       node.shorten = (same) => same;
       return answers.slice(1);
@@ -138,7 +138,7 @@ describe("calls of one turn", () => {
     expect(await two).toEqual([malformed, malformed]);
   });
 
-  it("a signal gives up its own, and none of the others", async () => {
+  it("are aborted individually by their signals", async () => {
     node.shorten = () => undefined;
     const gone = new AbortController();
     const [given, other] = [client.get("k0", { signal: gone.signal }), client.get("k1")];
@@ -156,7 +156,7 @@ describe("a node", () => {
   let cluster: TestCluster;
   afterEach(() => cluster.stop());
 
-  it("asks its log once for the reads of a turn, and makes no answer that it has no room for", async () => {
+  it("makes one log read for the reads of a turn, and skips queries whose replies cannot fit", async () => {
     cluster = new TestCluster();
     const client = await cluster.start();
     const value = Buffer.alloc(MAX_REPLY_BYTES / 2, "v");

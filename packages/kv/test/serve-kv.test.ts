@@ -125,7 +125,7 @@ const answer: fc.Arbitrary<Reply> = fc.oneof(
 );
 
 describe("the protocol between client and node", () => {
-  it("gives back every request and answer", () => {
+  it("round-trips every request and reply", () => {
     fc.assert(
       fc.property(requests, fc.array(answer), store, (some, replies, identity) => {
         expect(decodeRequests(encodeRequests(some))).toEqual(some);
@@ -137,7 +137,7 @@ describe("the protocol between client and node", () => {
     );
   });
 
-  it("gives back all that is said on a stream of watches, however its bytes are cut", async () => {
+  it("round-trips every watch message, however the stream is chunked", async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(call), fc.array(news), fc.nat(40), async (calls, told, cut) => {
         const chunk: Uint8Array[] = [];
@@ -159,7 +159,7 @@ describe("the protocol between client and node", () => {
     );
   });
 
-  it("a node leaves a client that says garbage on its stream of watches, and no other", async () => {
+  it("a node resets a watch stream with invalid data, and keeps serving", async () => {
     cluster = new TestCluster();
     const client = await cluster.start();
     const stream = await cluster.settled(cluster.clientTransport.openStream("a", PROTOCOL));
@@ -172,7 +172,7 @@ describe("the protocol between client and node", () => {
   let cluster: TestCluster;
   afterEach(() => cluster?.stop());
 
-  it("a node answers garbage with a refusal, and goes on", async () => {
+  it("a node replies to an invalid request with an error, and keeps serving", async () => {
     cluster = new TestCluster();
     const client = await cluster.start();
     const ask = async (message: Uint8Array): Promise<Reply> =>

@@ -6,15 +6,12 @@ describe("on simulated machines with faults", () => {
   it.each([
     [23, "liveness"],
     [26, "safety"],
-  ] as const)(
-    "seed %i (%s): of a snapshot that has rotted the store is given nothing",
-    async (seed, mode) => {
-      const { failure } = await target.run(seed, { mode });
-      expect(failure).toBeUndefined();
-    },
-  );
+  ] as const)("seed %i (%s): a corrupt snapshot never reaches the store", async (seed, mode) => {
+    const { failure } = await target.run(seed, { mode });
+    expect(failure).toBeUndefined();
+  });
 
-  it("users' histories are linearizable, no insert is lost or comes twice, replicas agree", async () => {
+  it("histories are linearizable, no insert is lost or duplicated, and replicas agree", async () => {
     const exercised = new Set<string>();
     for (let seed = 13; seed <= 20; seed++) {
       const mode = seed % 2 === 0 ? "safety" : "liveness";

@@ -24,7 +24,7 @@ import {
 
 const NODES = ["a", "b", "c"];
 
-/** What a test lets happen to a proposal that has reached the leader. */
+/** A fault that a test injects into a proposal that has reached the leader. */
 export type Mishap =
   | "applied, then unknown"
   | "applied, then silence"
@@ -35,23 +35,23 @@ export type Mishap =
   | "overloaded";
 
 /**
- * Three nodes that serve one store, on a network in memory and a clock that the test holds: a log
- * whose entries are committed at once, with the sessions of @quorate/replication. The test says who
- * leads and what goes wrong.
+ * Three nodes that serve one store, with an in-memory network and a virtual clock. The log commits
+ * immediately and uses the sessions of @quorate/replication. The test chooses the leader and the
+ * faults.
  */
 export class TestCluster {
   readonly clock: VirtualClock = new VirtualClock();
   readonly network: MemoryNetwork = createMemoryNetwork({}, { clock: this.clock });
   readonly machine: SessionedStateMachine<KvStateMachine>;
-  /** Undefined while nobody leads. */
+  /** Undefined while there is no leader. */
   leader: string | undefined = "a";
-  /** Whom a node holds for the leader, where that is not the one that leads. */
+  /** Wrong leader hints, by the node that gives them. */
   hints: Readonly<Record<string, string>> = {};
-  /** What befalls the next proposals, in their order. */
+  /** The faults for the next proposals, in order. */
   readonly mishaps: Mishap[] = [];
   /** The nodes that were asked to propose or read, in order. */
   readonly asked: string[] = [];
-  /** As they reached the leader. */
+  /** The proposals that reached the leader, in order. */
   readonly proposals: { readonly sequence: number; readonly answeredBelow: number }[] = [];
   readonly #transports: Transport[] = [];
   #clientTransport: Transport | undefined;
@@ -74,7 +74,7 @@ export class TestCluster {
     return createKvClient({ nodes: NODES, ...options }, { transport, clock: this.clock, random });
   }
 
-  /** As a node of this cluster sees it, for whoever serves it elsewhere. */
+  /** Returns a node's log, so that a test can serve it on another transport. */
   log(node: string): ReplicatedLog<KvStateMachine> {
     return new TestLog(node, this);
   }

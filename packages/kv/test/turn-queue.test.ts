@@ -9,7 +9,7 @@ const step = fc.oneof(
 );
 
 describe("TurnQueue", () => {
-  it("has each once, and gives all that did not leave: as a set does", () => {
+  it("behaves like a Set: no duplicates, and removed items are skipped", () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
         const turns = Array.from({ length: 8 }, (_, at) => new Turn(at));
@@ -31,7 +31,7 @@ describe("TurnQueue", () => {
     );
   });
 
-  it("takes turns in the order in which they came, however many pass and leave", () => {
+  it("keeps FIFO order through many takes and removals", () => {
     const queue = new TurnQueue<number>();
     const turns = Array.from({ length: 20_000 }, (_, at) => new Turn(at));
     for (const turn of turns) queue.add(turn);

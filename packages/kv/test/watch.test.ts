@@ -12,7 +12,7 @@ import {
 import { arbitraryCommand } from "./arbitrary-command.ts";
 import { put, run } from "./machine.ts";
 import { NaiveStore } from "./naive-store.ts";
-import { arbitraryRequest, type Request, ToldWatch } from "./told-watch.ts";
+import { arbitraryRequest, type Request, CheckedWatch } from "./checked-watch.ts";
 
 type Step =
   | { readonly kind: "command"; readonly command: Command<string> }
@@ -36,7 +36,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
 );
 
-/** All that a stream has to tell now. */
+/** Takes all pending messages from a stream. */
 function drained(stream: WatchStream): WatchMessage[] {
   const messages: WatchMessage[] = [];
   for (let next = stream.next(); next !== undefined; next = stream.next()) {
@@ -63,7 +63,7 @@ function started(...requests: WatchRequest[]): { machine: KvStateMachine; stream
 
 describe("watches", () => {
   it(
-    "ordered, unique, atomic, reliable: as a search through all versions, however slowly they are taken",
+    "ordered, unique, atomic, reliable: matches a naive store at any reading speed",
     { tags: "long" },
     async () => {
       let events = 0;
@@ -76,7 +76,7 @@ describe("watches", () => {
             const machine = new KvStateMachine();
             const naive = new NaiveStore();
             const stream = new WatchHub(machine).openStream({ maxMessageBytes });
-            const watches = new Map<number, ToldWatch>();
+            const watches = new Map<number, CheckedWatch>();
             const take = (): boolean => {
               const message = stream.next();
               if (message === undefined) return false;
@@ -87,7 +87,7 @@ describe("watches", () => {
               if (each.kind === "command") {
                 if (run(machine, each.command).kind !== "refused") naive.command(each.command);
               } else if (each.kind === "watch") {
-                const watch = new ToldWatch(each.request, machine.revision);
+                const watch = new CheckedWatch(each.request, machine.revision);
                 watches.set(stream.watch(each.request), watch);
               } else if (each.kind === "take") {
                 for (let left = each.count; left > 0 && take(); left--);
@@ -112,7 +112,7 @@ describe("watches", () => {
     },
   );
 
-  it("begins after the current revision, or at the one that is asked for, also ahead", () => {
+  it("starts after the current revision or at the requested one, even in the future", () => {
     const machine = new KvStateMachine();
     for (let write = 0; write < 3; write++) run(machine, put("a")); // revisions 2 to 4
     const stream = new WatchHub(machine).openStream();
@@ -129,7 +129,7 @@ describe("watches", () => {
     ]);
   });
 
-  it("one that begins at the compacted revision misses nothing of it, deletions neither", () => {
+  it("a watch that starts at the compacted revision gets all its events, including deletes", () => {
     const machine = new KvStateMachine();
     run(machine, put("a"));
     run(machine, { kind: "delete", key: "a" }); // revision 3
@@ -140,7 +140,7 @@ describe("watches", () => {
     expect(keysOf(drained(stream))).toEqual(["a@3 b@4"]);
   });
 
-  it("is told `compacted`, with the revision, when what it needs next is gone; others go on", () => {
+  it("ends as `compacted` if its next events are compacted, while other watches continue", () => {
     const { machine, stream } = started();
     for (let write = 0; write < 4; write++) run(machine, put("a")); // revisions 2 to 5
     run(machine, { kind: "compact", revision: 4 });
@@ -155,7 +155,7 @@ describe("watches", () => {
   });
 
   it(
-    "a slow one has a bounded queue: it reads history, and is told all the same",
+    "a slow watch needs bounded memory and gets every event from history",
     { tags: "long" },
     () => {
       const { machine, stream } = started(withPrefix("a"), { key: "a/7" });
@@ -172,7 +172,7 @@ describe("watches", () => {
     },
   );
 
-  it("watches of one range share what they are told, and its encoding", () => {
+  it("watches of one range share their batches and encodings", () => {
     const { machine, stream } = started(withPrefix("a"), withPrefix("a"));
     run(machine, put("a/1"));
     const [one, other] = drained(stream);
@@ -182,7 +182,7 @@ describe("watches", () => {
     expect(other.batch.encode()).toBe(one.batch.encode());
   });
 
-  it("progress: says how far it is once it was told everything, though nothing of its keys happened", () => {
+  it("reports progress once it has caught up, even if its keys did not change", () => {
     const { machine, stream } = started({ key: "a" });
     run(machine, put("b"));
     run(machine, put("a"));
@@ -196,7 +196,7 @@ describe("watches", () => {
     expect(drained(stream)).toMatchObject([{ kind: "progress", revision: 4 }]);
   });
 
-  it("a revision that is too large for a message comes in fragments that are marked", () => {
+  it("splits a large revision into marked fragments", () => {
     const machine = new KvStateMachine();
     const stream = new WatchHub(machine).openStream({ maxMessageBytes: 100 });
     stream.watch(withPrefix("a"));
@@ -214,7 +214,7 @@ describe("watches", () => {
     ]);
   });
 
-  it("a cancelled one is told nothing more, not even what was on its way", () => {
+  it("a cancelled watch gets no more messages, including pending ones", () => {
     const { machine, stream } = started({ key: "a" }, { key: "a" });
     run(machine, put("a"));
     expect(stream.cancel(1)).toBe(true);
@@ -225,7 +225,7 @@ describe("watches", () => {
     expect(drained(stream)).toEqual([]);
   });
 
-  it("says that there is something to take once, and again only after all was taken", () => {
+  it("calls onReadable once, and again only after all messages were taken", () => {
     const machine = new KvStateMachine();
     let readable = 0;
     const stream = new WatchHub(machine).openStream({ onReadable: () => readable++ });
@@ -243,7 +243,7 @@ describe("watches", () => {
     expect(readable).toBe(3);
   });
 
-  it("refuses an empty key and a start that is no revision", () => {
+  it("rejects an empty key and an invalid start revision", () => {
     const { stream } = started();
     for (const [each, code] of [
       [{ key: "" }, "empty-key"],

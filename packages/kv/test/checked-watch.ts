@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { decodeWatchEvents, type KeyValue, type WatchMessage } from "../src/index.ts";
 import type { NaiveStore, Version } from "./naive-store.ts";
 
-/** What a watch asks for, every default filled in. */
+/** A watch request with all defaults filled in. */
 export interface Request {
   readonly key: string;
   readonly rangeEnd: string;
@@ -22,13 +22,13 @@ export const arbitraryRequest: fc.Arbitrary<Request> = fc.record({
   noPuts: fc.option(fc.constant(true), { nil: false, freq: 2 }),
   noDeletes: fc.option(fc.constant(true), { nil: false, freq: 2 }),
 });
-/** What a watch was told, checked as it comes. */
-export class ToldWatch {
+/** Collects a watch's messages and checks each one. */
+export class CheckedWatch {
   readonly request: Request;
   readonly from: number;
   readonly events: { kind: string; kv: Version; prevKv: Version | undefined }[] = [];
   compactedAt: number | undefined;
-  #mayGoOn = false;
+  #mayContinue = false;
 
   constructor(from: Request, revision: number) {
     this.request = from;
@@ -53,9 +53,9 @@ export class ToldWatch {
       prevKv: prevKv && inText(prevKv),
     }));
     const last = this.events.at(-1)?.kv.modRevision;
-    // A revision is begun anew, or gone on with where that was said.
-    if (events[0]!.kv.modRevision === last) assert.equal(this.#mayGoOn, true);
-    this.#mayGoOn = message.isFragment;
+    // A revision may continue in this message only if the previous one was a fragment.
+    if (events[0]!.kv.modRevision === last) assert.equal(this.#mayContinue, true);
+    this.#mayContinue = message.isFragment;
     assert.ok(message.revision >= events.at(-1)!.kv.modRevision);
     this.events.push(...events);
   }
@@ -75,15 +75,18 @@ export class ToldWatch {
 
   finish(naive: NaiveStore): void {
     const expected = this.expected(naive);
-    const told = this.events.map(({ kind, kv }) => ({ kind, kv }));
-    if (this.compactedAt === undefined) assert.deepEqual(told, expected);
+    const received = this.events.map(({ kind, kv }) => ({ kind, kv }));
+    if (this.compactedAt === undefined) assert.deepEqual(received, expected);
     else {
-      assert.deepEqual(told, expected.slice(0, told.length));
-      // Reliable: it was not ended for what it had been told.
+      assert.deepEqual(received, expected.slice(0, received.length));
+      // Reliable: the watch ended only because of events that it had not received.
       const next = (this.events.at(-1)?.kv.modRevision ?? this.from - 1) + 1;
       assert.ok(next < this.compactedAt);
       // Atomic: whole revisions up to the end.
-      assert.notEqual(expected[told.length]?.kv.modRevision, told.at(-1)?.kv.modRevision ?? -1);
+      assert.notEqual(
+        expected[received.length]?.kv.modRevision,
+        received.at(-1)?.kv.modRevision ?? -1,
+      );
     }
     for (const { kv, prevKv } of this.events) this.#checkBefore(kv, prevKv, naive);
   }
