@@ -1,6 +1,14 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
-import { ALL_KEYS, type KvClient, type KvWatch, put, utf8, withPrefix } from "../src/index.ts";
+import {
+  ALL_KEYS,
+  encodeCommand,
+  type KvClient,
+  type KvWatch,
+  put,
+  utf8,
+  withPrefix,
+} from "../src/index.ts";
 import { RaftCluster } from "./raft-cluster.ts";
 
 let cluster: RaftCluster;
@@ -138,6 +146,22 @@ describe("watches through the client", () => {
     await expect(cluster.settled(watch.next())).rejects.toMatchObject(compacted);
     const again = client.watch("k", { startRevision: 1 });
     expect(await taken(again, 1)).toEqual(["k=in the new store@2"]);
+  });
+
+  it("notices a wiped cluster whose revision has already passed the old one", async () => {
+    const watch = client.watch("k", { timeoutMs: Infinity });
+    await cluster.settled(watch.started);
+    await write("k", "old");
+    await taken(watch, 1);
+    for (const name of ["a", "b", "c"]) await cluster.crash(name);
+    for (const name of ["a", "b", "c"]) await cluster.boot(name, new MemoryFileSystem());
+    cluster.cutOffClient();
+    await cluster.until(() => cluster.leader !== undefined);
+    const { node } = cluster.members.get(cluster.leader!)!;
+    const writes = ["1", "2", "3"].map((value) => node.propose(encodeCommand(put("k", value))));
+    await cluster.settled(Promise.all(writes));
+    cluster.heal();
+    await expect(cluster.settled(watch.next())).rejects.toMatchObject({ isStoreReplaced: true });
   });
 
   it(

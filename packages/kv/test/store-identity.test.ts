@@ -71,7 +71,7 @@ describe("identities that a client generates", () => {
       const openSession = vi.spyOn(store.log, "openSession");
       const another = await store.client();
       ids.add((await store.settled(another.grantLease({ ttlSeconds: 5 }))).id);
-      ids.add(Reflect.get(openSession.mock.calls[0]![0]!, "nonce"));
+      ids.add(openSession.mock.calls[0]![0]?.nonce);
     }
     expect(ids.size).toBe(4);
   });
@@ -81,7 +81,7 @@ describe("identities that a client generates", () => {
     openSession.mockResolvedValue({ kind: "unknown", reason: "timeout" });
     await store.settled(client.put("k", "v"));
     await store.settled(client.put("k", "v"));
-    const nonces = openSession.mock.calls.map(([options]) => Reflect.get(options!, "nonce"));
+    const nonces = openSession.mock.calls.map(([options]) => options?.nonce);
     expect(nonces.length).toBeGreaterThan(2);
     expect([...new Set(nonces)]).toEqual([expect.any(Number)]);
   });

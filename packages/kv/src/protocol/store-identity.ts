@@ -19,13 +19,7 @@ export interface StoreIdentity {
  * reliable only after a commit or a linearizable read.
  */
 export function identityOf(log: ReplicatedLog<KvStateMachine>): StoreIdentity | undefined {
-  const {
-    role,
-    term,
-    clusterId = "",
-  } = log.status() as ReturnType<typeof log.status> & {
-    clusterId?: string;
-  };
+  const { role, term, clusterId = "" } = log.status();
   if (role === "stopped") return undefined;
   return { clusterId, era: eraOf(term), revision: log.machine.revision };
 }
