@@ -8,8 +8,8 @@ import { type LocalKv, startLocalKv } from "../src/local/index.ts";
 import { VALUE_BYTES } from "./workload.ts";
 
 const value = Buffer.alloc(VALUE_BYTES, "v");
-/** Keys of one transaction. */
-const TOGETHER = 100;
+/** Keys per transaction. */
+const KEYS_PER_TRANSACTION = 100;
 
 async function inFolder(run: (objects: ObjectStore) => Promise<Sample>): Promise<Sample> {
   const directory = await mkdtemp(join(tmpdir(), "bench-backup-"));
@@ -24,8 +24,8 @@ async function filled(count: number): Promise<LocalKv> {
   const store = await startLocalKv();
   const kv = await store.client();
   const keys = randomKeys(count);
-  for (let at = 0; at < count; at += TOGETHER) {
-    const success = keys.slice(at, at + TOGETHER).map((key) => put(key, value));
+  for (let at = 0; at < count; at += KEYS_PER_TRANSACTION) {
+    const success = keys.slice(at, at + KEYS_PER_TRANSACTION).map((key) => put(key, value));
     await kv.transaction({ compares: [], success, failure: [] });
   }
   return store;
@@ -37,7 +37,7 @@ async function inMegabytes(run: () => Promise<number>): Promise<Sample> {
   return { value: bytes / 1_000 / (performance.now() - startedAt) };
 }
 
-/** A full backup through a client, durable in a folder. */
+/** Measures a full backup through a client to a directory, including the sync. */
 async function create(count: number): Promise<Sample> {
   await using store = await filled(count);
   const kv = await store.client();
@@ -46,7 +46,7 @@ async function create(count: number): Promise<Sample> {
   );
 }
 
-/** The same bytes, by the file system alone. */
+/** Baseline: writes the same number of bytes directly to a file. */
 async function write(count: number): Promise<Sample> {
   const chunk = new Uint8Array(131_072).fill(7);
   const chunks = Math.ceil((count * (VALUE_BYTES + 30)) / chunk.length);
@@ -76,7 +76,7 @@ async function restore(count: number): Promise<Sample> {
   });
 }
 
-/** Puts while every one of them is archived, or nothing is. */
+/** Measures puts with or without a continuous backup. */
 async function followed(count: number, isFollowed: boolean): Promise<Sample> {
   await using store = await startLocalKv({ keepRevisions: 100_000 });
   const [kv, source] = [await store.client(), await store.client()];
@@ -87,8 +87,11 @@ async function followed(count: number, isFollowed: boolean): Promise<Sample> {
       ? new Archive({ objects }).follow(source, { signal: ending.signal, everyMs: 100 })
       : undefined;
     const startedAt = performance.now();
-    for (let at = 0; at < count; at += TOGETHER) {
-      const some = Array.from({ length: TOGETHER }, (_, next) => keys[(at + next) % keys.length]!);
+    for (let at = 0; at < count; at += KEYS_PER_TRANSACTION) {
+      const some = Array.from(
+        { length: KEYS_PER_TRANSACTION },
+        (_, next) => keys[(at + next) % keys.length]!,
+      );
       await Promise.all(some.map((key) => kv.put(key, value)));
     }
     const sample = { value: (count * 1_000) / (performance.now() - startedAt) };

@@ -8,13 +8,13 @@ import { ALL_KEYS, encodeCommand, KvStateMachine, put, range } from "../src/inde
 import { LmdbEngine } from "../src/lmdb/index.ts";
 import { batches, perSecond, VALUE_BYTES } from "./workload.ts";
 
-/** By `--case "open a store of 10 M"` alone: filling it takes many minutes. */
+/** Used only with `--case "open a store of 10 M"`, because filling it takes many minutes. */
 const MANY = 10_000_000;
 const RANGE_KEYS = 1_000;
 const FILL_BATCH = 20_000;
 
 const bench: Bench = defineBench(async (options) => {
-  // Filling takes its time, also where none of these cases is asked for.
+  // Skip the slow setup if none of these cases is selected.
   if (options.case && !/LMDB|10 M/.test(options.case)) return [];
   const directory = mkdtempSync(join(tmpdir(), "bench-kv-lmdb-"));
   const isMany = options.case?.includes("10 M") ?? false;

@@ -24,7 +24,7 @@ async function imported(...parts: readonly Uint8Array[]): Promise<KvStateMachine
   return machine;
 }
 
-/** A store with a lease, and keys that were written, written over and deleted. */
+/** A store with a lease, and with keys that were created, overwritten and deleted. */
 function filled(): KvStateMachine {
   const machine = new KvStateMachine();
   run(machine, { kind: "grant-lease", lease: 7, ttlSeconds: 60 });
@@ -35,52 +35,47 @@ function filled(): KvStateMachine {
 }
 
 describe("backups", () => {
-  it(
-    "a full part and those after it make the same store: history, leases, hash",
-    { tags: "long" },
-    async () => {
-      await fc.assert(
-        fc.asyncProperty(
-          fc.array(arbitraryCommand, { minLength: 10, maxLength: 60 }),
-          fc.array(fc.nat(60), { maxLength: 3 }),
-          async (commands, cuts) => {
-            const machine = new KvStateMachine();
-            const parts: Buffer[] = [];
-            let next = 0;
-            let isFull = false;
-            for (const [at, command] of commands.entries()) {
-              // What the chain has is kept by who imports it, whatever the store forgets meanwhile.
-              if (isFull && command.kind === "compact") continue;
-              run(machine, command);
-              if (!cuts.includes(at)) continue;
-              const part = machine.exportFrom(next);
-              parts.push(await collect(part));
-              next = part.revision + 1;
-              isFull = true;
-            }
-            parts.push(await collect(machine.exportFrom(next)));
-            const copy = await imported(...parts);
-            expect(copy.leases()).toEqual(machine.leases());
-            for (const { id } of machine.leases())
-              expect(copy.lease(id)).toEqual(machine.lease(id));
-            expect(copy.revision).toBe(machine.revision);
-            // Unless a sweep went on between two parts, they are equal in every respect.
-            if (machine.compactRevision === 0 || cuts.length === 0) {
-              expect(copy.hash()).toBe(machine.hash());
-            }
-            const { key, rangeEnd } = ALL_KEYS;
-            for (let at = machine.compactRevision || 1; at <= machine.revision; at++) {
-              const all = { kind: "range", key, rangeEnd, revision: at } as const;
-              expect(query(copy, all)).toEqual(query(machine, all));
-            }
-          },
-        ),
-        { numRuns: 150 },
-      );
-    },
-  );
+  it("a chain of parts restores the same history, leases and hash", { tags: "long" }, async () => {
+    await fc.assert(
+      fc.asyncProperty(
+        fc.array(arbitraryCommand, { minLength: 10, maxLength: 60 }),
+        fc.array(fc.nat(60), { maxLength: 3 }),
+        async (commands, cuts) => {
+          const machine = new KvStateMachine();
+          const parts: Buffer[] = [];
+          let next = 0;
+          let isFull = false;
+          for (const [at, command] of commands.entries()) {
+            // The imported chain keeps its history, even if the source compacts it later.
+            if (isFull && command.kind === "compact") continue;
+            run(machine, command);
+            if (!cuts.includes(at)) continue;
+            const part = machine.exportFrom(next);
+            parts.push(await collect(part));
+            next = part.revision + 1;
+            isFull = true;
+          }
+          parts.push(await collect(machine.exportFrom(next)));
+          const copy = await imported(...parts);
+          expect(copy.leases()).toEqual(machine.leases());
+          for (const { id } of machine.leases()) expect(copy.lease(id)).toEqual(machine.lease(id));
+          expect(copy.revision).toBe(machine.revision);
+          // The stores are identical unless a sweep progressed between two parts.
+          if (machine.compactRevision === 0 || cuts.length === 0) {
+            expect(copy.hash()).toBe(machine.hash());
+          }
+          const { key, rangeEnd } = ALL_KEYS;
+          for (let at = machine.compactRevision || 1; at <= machine.revision; at++) {
+            const all = { kind: "range", key, rangeEnd, revision: at } as const;
+            expect(query(copy, all)).toEqual(query(machine, all));
+          }
+        },
+      ),
+      { numRuns: 150 },
+    );
+  });
 
-  it("a part shows the store at the call, while writes go on", async () => {
+  it("a part captures the store at the call, while writes continue", async () => {
     const machine = filled();
     const { revision } = machine;
     const hash = machine.hash();
@@ -92,7 +87,7 @@ describe("backups", () => {
     expect((await imported(bytes)).hash()).toBe(hash);
   });
 
-  it("goes on after a compaction: what a chain has of the past stays in it", async () => {
+  it("a chain continues after a compaction and keeps its history", async () => {
     const machine = filled();
     const first = machine.exportFrom(0);
     const full = await collect(first);
@@ -104,7 +99,7 @@ describe("backups", () => {
     expect(copy.leases()).toEqual([]);
     expect(query(copy, { kind: "range", key: "leased" })).toMatchObject({ count: 0 });
     expect(query(copy, { kind: "range", key: "key/3", revision: 5 })).toMatchObject({ count: 1 });
-    // Nothing happened: a part all the same, and the next one goes on after it.
+    // Without changes the part is empty, and the next one continues after it.
     const none = machine.exportFrom(machine.revision + 1);
     const again = await imported(full, next, await collect(none));
     expect(again.hash()).toBe(copy.hash());
@@ -127,7 +122,7 @@ describe("backups", () => {
     rmSync(directory, { recursive: true });
   });
 
-  it("watches go on over an import, as over a snapshot", async () => {
+  it("watches continue across an import, as across a snapshot", async () => {
     const machine = new KvStateMachine();
     const stream = new WatchHub(machine).openStream();
     stream.watch({ ...ALL_KEYS, startRevision: 2 });
@@ -150,7 +145,7 @@ describe("backups", () => {
     );
   });
 
-  it("`not-empty`: a store that was written to takes none", async () => {
+  it("`not-empty`: a store that was written to rejects an import", async () => {
     const machine = filled();
     const code = "not-empty";
     await expect(machine.importFrom([filled().exportFrom(0)])).rejects.toMatchObject({ code });
@@ -159,7 +154,7 @@ describe("backups", () => {
     await expect(leased.importFrom([filled().exportFrom(0)])).rejects.toMatchObject({ code });
   });
 
-  it("`wrong-part`: none is missing, comes twice, or in another order; the first is a full one", async () => {
+  it("`wrong-part`: parts must be complete, unique and in order, starting with a full one", async () => {
     const machine = filled();
     const parts: Buffer[] = [];
     for (let next = 0; parts.length < 3; run(machine, put("k", `${next}`))) {
@@ -200,7 +195,7 @@ describe("backups", () => {
           expect(await codes([...before, part.subarray(0, at)])).toBe("truncated");
           const flipped = Buffer.from(part);
           flipped[at]! ^= 1;
-          // A length that claims more than there is looks like an end that is missing.
+          // A corrupt length that exceeds the data looks like truncation.
           expect(await codes([...before, flipped])).toMatch(/corrupt|truncated/);
           flipped[at]! ^= 0x81;
           expect(await codes([...before, flipped])).toMatch(/corrupt|truncated/);

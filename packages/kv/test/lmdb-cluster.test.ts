@@ -110,9 +110,9 @@ describe("nodes whose stores are on disk", () => {
 
   async function until(holds: () => boolean): Promise<void> {
     for (let step = 0; !holds(); step++) {
-      if (step > 2_000) throw new Error(`waited in vain for ${String(holds)}`);
+      if (step > 2_000) throw new Error(`timed out waiting for ${String(holds)}`);
       await clock.advance(5);
-      // The disks' own work is real.
+      // LMDB does real I/O, so yield to the event loop.
       await new Promise((resolve) => setImmediate(resolve));
     }
   }
@@ -124,7 +124,7 @@ describe("nodes whose stores are on disk", () => {
     }
   }
 
-  it("a node that starts again neither restores nor replays what its store holds", async () => {
+  it("a restarted node neither restores nor replays the state on its disk", async () => {
     await putMany(60, "a");
     const before = members.get("a")!;
     await until(() => before.node.metrics().snapshotsTaken > 0);
@@ -141,7 +141,7 @@ describe("nodes whose stores are on disk", () => {
     expect(after.machine.applied).toBeLessThan(15);
   });
 
-  it("a follower whose entries are compacted is sent the leader's store, made when it is needed", async () => {
+  it("a follower behind the compacted log receives a snapshot that is created on demand", async () => {
     await putMany(5, "a");
     const { appliedIndex } = members.get("c")!.node.status();
     await stop("c");

@@ -11,7 +11,7 @@ import { put, query, run } from "./machine.ts";
 
 const all = { kind: "range", key: "\0", rangeEnd: "\0" } as const;
 
-/** Everything that a store answers: all of it at all revisions, and its leases. */
+/** Everything observable in a store: all keys at all revisions, and the leases. */
 function answersOf(machine: KvStateMachine): unknown {
   const revisions = Array.from({ length: machine.revision + 1 }, (_, at) => at);
   return {
@@ -55,35 +55,31 @@ describe("LmdbEngine", () => {
     await engine.close();
   }
 
-  it(
-    "answers as the engine in memory does, before and after it was closed and opened again",
-    { tags: "long" },
-    async () => {
-      const commands = fc.array(arbitraryCommand, { maxLength: 40, size: "medium" });
-      let runs = 0;
-      await fc.assert(
-        fc.asyncProperty(commands, commands, async (before, after) => {
-          const path = `${runs++}`;
-          const memory = new KvStateMachine();
-          let engine = openAt(path);
-          let disk = new KvStateMachine({}, { engine });
-          for (const command of before) expect(run(disk, command)).toEqual(run(memory, command));
-          expect(answersOf(disk)).toEqual(answersOf(memory));
-          await close(engine);
-          engine = openAt(path);
-          disk = new KvStateMachine({}, { engine });
-          expect(answersOf(disk)).toEqual(answersOf(memory));
-          for (const command of after) expect(run(disk, command)).toEqual(run(memory, command));
-          expect(answersOf(disk)).toEqual(answersOf(memory));
-          await close(engine);
-        }),
-        { numRuns: 60 },
-      );
-    },
-  );
+  it("behaves like the memory engine, before and after reopening", { tags: "long" }, async () => {
+    const commands = fc.array(arbitraryCommand, { maxLength: 40, size: "medium" });
+    let runs = 0;
+    await fc.assert(
+      fc.asyncProperty(commands, commands, async (before, after) => {
+        const path = `${runs++}`;
+        const memory = new KvStateMachine();
+        let engine = openAt(path);
+        let disk = new KvStateMachine({}, { engine });
+        for (const command of before) expect(run(disk, command)).toEqual(run(memory, command));
+        expect(answersOf(disk)).toEqual(answersOf(memory));
+        await close(engine);
+        engine = openAt(path);
+        disk = new KvStateMachine({}, { engine });
+        expect(answersOf(disk)).toEqual(answersOf(memory));
+        for (const command of after) expect(run(disk, command)).toEqual(run(memory, command));
+        expect(answersOf(disk)).toEqual(answersOf(memory));
+        await close(engine);
+      }),
+      { numRuns: 60 },
+    );
+  });
 
   it(
-    "a snapshot of either engine restores into either, also over a state that was there",
+    "a snapshot of either engine restores into either, also over existing state",
     { tags: "long" },
     async () => {
       const commands = fc.array(arbitraryCommand, { maxLength: 30, size: "medium" });
@@ -104,7 +100,7 @@ describe("LmdbEngine", () => {
     },
   );
 
-  it("a snapshot shows one moment, while writes, compactions and deletes go on", async () => {
+  it("a snapshot is consistent while writes, compactions and deletes continue", async () => {
     const disk = new KvStateMachine({}, { engine: openAt("one") });
     const writes = Array.from({ length: 3_000 }, (_, at) => put(`${at % 500}`, "x".repeat(200)));
     disk.apply(writes.map((write, at) => ({ index: at + 1, command: encodeCommand(write) })));
@@ -126,7 +122,7 @@ describe("LmdbEngine", () => {
     expect(disk.hash()).not.toBe(memory.hash());
   });
 
-  it("keeps its state in a folder of any name, also of one that is there", async () => {
+  it("stores its state in a directory of any name, new or existing", async () => {
     mkdirSync(join(directory, "10.0.0.2"));
     for (const name of ["10.0.0.1", "10.0.0.2", "new.d/store.mdb", "plain"]) {
       const engine = openAt(name);
@@ -138,13 +134,17 @@ describe("LmdbEngine", () => {
     }
   });
 
-  it("opens what earlier versions stored in a file, since its name has a dot", async () => {
+  it("opens the single file that earlier versions created for a name with a dot", async () => {
     const engine = openAt("folder");
     run(new KvStateMachine({}, { engine }), put("a", "kept"));
     await close(engine);
     renameSync(join(directory, "folder", "data.mdb"), join(directory, "10.0.0.1"));
     const again = new KvStateMachine({}, { engine: openAt("10.0.0.1") });
     expect(query(again, all)).toMatchObject({ kvs: [{ value: "kept" }] });
+  });
+
+  it("rejects a missing path instead of opening a temporary database", () => {
+    expect(() => LmdbEngine.open(undefined as never)).toThrow(/path must be a non-empty string/);
   });
 
   it("watches read their history from the disk", () => {
@@ -158,7 +158,7 @@ describe("LmdbEngine", () => {
     );
   });
 
-  it("takes keys of any bytes up to its limit, in the order of the bytes, at every revision", () => {
+  it("accepts binary keys up to its limit, and orders them bytewise at every revision", () => {
     const disk = new KvStateMachine({}, { engine: openAt("one") });
     const memory = new KvStateMachine();
     const edge = fc.array(fc.constantFrom(0, 1, 0xfe, 0xff), { minLength: 1, maxLength: 4 });
@@ -184,12 +184,9 @@ describe("LmdbEngine", () => {
     });
   });
 
-  it(
-    "killed in the midst of its work, it has whole batches, and no part of one",
-    { tags: "long" },
-    async () => {
-      // Each batch puts a counter three times, in three commands, and says so when it is applied.
-      const program = `
+  it("contains only complete batches after a kill", { tags: "long" }, async () => {
+    // Each batch puts a counter in three separate commands, and is reported once it is applied.
+    const program = `
       import { KvStateMachine, encodeCommand } from ${JSON.stringify(join(import.meta.dirname, "../src/index.ts"))};
       import { LmdbEngine } from ${JSON.stringify(join(import.meta.dirname, "../src/lmdb/index.ts"))};
       const machine = new KvStateMachine({}, { engine: LmdbEngine.open(process.argv[1]) });
@@ -209,31 +206,30 @@ describe("LmdbEngine", () => {
         apply(entries);
       }
     `;
-      for (const until of [1, 2, 20]) {
-        const path = join(directory, `${until}`);
-        const node = [
-          "--conditions=@quorate/source",
-          "--import",
-          "@oxc-node/core/register",
-          "--input-type=module",
-        ];
-        const kill = (): Buffer =>
-          execFileSync(process.execPath, [...node, "-e", program, path, `${until}`], {
-            stdio: "pipe",
-          });
-        expect(kill).toThrow(expect.objectContaining({ signal: "SIGKILL" }));
-        const engine = openAt(`${until}`);
-        const machine = new KvStateMachine({}, { engine });
-        expect(machine.revision).toBe(1 + 3 * (until - 1));
-        const last = { value: `${until - 1}`, version: until - 1 };
-        expect(query(machine, all)).toMatchObject({ kvs: until === 1 ? [] : [last, last, last] });
-        const replayed = new KvStateMachine();
-        for (let batch = 1; batch < until; batch++) {
-          for (const key of ["a", "b", "c"]) run(replayed, put(key, `${batch}`));
-        }
-        expect(machine.hash()).toBe(replayed.hash());
-        await close(engine);
+    for (const until of [1, 2, 20]) {
+      const path = join(directory, `${until}`);
+      const node = [
+        "--conditions=@quorate/source",
+        "--import",
+        "@oxc-node/core/register",
+        "--input-type=module",
+      ];
+      const kill = (): Buffer =>
+        execFileSync(process.execPath, [...node, "-e", program, path, `${until}`], {
+          stdio: "pipe",
+        });
+      expect(kill).toThrow(expect.objectContaining({ signal: "SIGKILL" }));
+      const engine = openAt(`${until}`);
+      const machine = new KvStateMachine({}, { engine });
+      expect(machine.revision).toBe(1 + 3 * (until - 1));
+      const last = { value: `${until - 1}`, version: until - 1 };
+      expect(query(machine, all)).toMatchObject({ kvs: until === 1 ? [] : [last, last, last] });
+      const replayed = new KvStateMachine();
+      for (let batch = 1; batch < until; batch++) {
+        for (const key of ["a", "b", "c"]) run(replayed, put(key, `${batch}`));
       }
-    },
-  );
+      expect(machine.hash()).toBe(replayed.hash());
+      await close(engine);
+    }
+  });
 });

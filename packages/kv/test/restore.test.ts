@@ -26,7 +26,7 @@ async function* chunks({ bytes }: Part): AsyncGenerator<Uint8Array> {
   yield* bytes;
 }
 
-/** What a store held, and the leases that keys went with, after each of its revisions that a backup has. */
+/** A store's contents and attached leases after each revision that the backup covers. */
 interface History {
   readonly parts: readonly Part[];
   readonly states: ReadonlyMap<number, { readonly keys: unknown; readonly leases: unknown }>;
@@ -56,7 +56,7 @@ const arbitraryHistory = fc
       next = part.revision + 1;
     };
     for (const [at, command] of commands.entries()) {
-      // What is forgotten before it is in a part is in none.
+      // Revisions that are compacted before they are exported are in no part.
       if (next > 0 && command.kind === "compact") continue;
       run(machine, command);
       states.set(machine.revision, stateOf(machine));
@@ -78,23 +78,19 @@ async function restored(
 }
 
 describe("restoring a store", () => {
-  it(
-    "at every revision of a random history, makes the store that there was",
-    { tags: "long" },
-    async () => {
-      await fc.assert(
-        fc.asyncProperty(arbitraryHistory, async (making) => {
-          const { parts, states } = await making;
-          for (const [revision, state] of states) {
-            const copy = new KvStateMachine();
-            await copy.importFrom(parts.map(chunks), { revision });
-            expect(stateOf(copy)).toEqual(state);
-          }
-        }),
-        { numRuns: 150 },
-      );
-    },
-  );
+  it("reproduces every revision of a random history", { tags: "long" }, async () => {
+    await fc.assert(
+      fc.asyncProperty(arbitraryHistory, async (making) => {
+        const { parts, states } = await making;
+        for (const [revision, state] of states) {
+          const copy = new KvStateMachine();
+          await copy.importFrom(parts.map(chunks), { revision });
+          expect(stateOf(copy)).toEqual(state);
+        }
+      }),
+      { numRuns: 150 },
+    );
+  });
 
   it("through the log: keys with their revisions and leases, at the next revision", async () => {
     await fc.assert(
@@ -122,7 +118,7 @@ describe("restoring a store", () => {
       const piece = { kind: "load", revision: 9, leases, kvs: [kv] } as const;
       expect(run(onDisk, piece)).toEqual({ kind: "load", revision: 9 });
       run(inMemory, piece);
-      // A lease that ends meanwhile takes its keys with it, and those that come later.
+      // A lease that ends during the restore deletes its keys, including those loaded later.
       if (at === 6)
         for (const each of [onDisk, inMemory]) run(each, { kind: "revoke-lease", lease: 1 });
       await engine.close();
@@ -136,7 +132,7 @@ describe("restoring a store", () => {
     rmSync(directory, { recursive: true });
   });
 
-  it("`not-empty`: into a store that was written to, or that somebody writes to meanwhile", async () => {
+  it("`not-empty`: if the store was written to before or during the restore", async () => {
     const machine = new KvStateMachine();
     for (let at = 0; at < 40; at++)
       run(machine, { kind: "put", key: `k/${at}`, value: "x".repeat(300_000) });
@@ -159,7 +155,7 @@ describe("restoring a store", () => {
     expect(utf8((await other.get("k/39"))!.value)).toBe("2");
   });
 
-  it("takes back the largest value that a store takes", async () => {
+  it("restores a value of the maximum size", async () => {
     const machine = new KvStateMachine();
     const value = new Uint8Array(MAX_REQUEST_BYTES - 16);
     expect(run(machine, { kind: "put", key: "k", value })).toMatchObject({ kind: "put" });
@@ -168,7 +164,7 @@ describe("restoring a store", () => {
     expect(local.machine.size).toBe(1);
   });
 
-  it("ends watches that would miss it as `compacted`, and tells what comes after it", async () => {
+  it("ends watches that would miss the restore as `compacted`, and delivers later changes", async () => {
     const machine = new KvStateMachine();
     for (let at = 0; at < 5; at++) run(machine, { kind: "put", key: "k", value: `${at}` });
     await using local = await startLocalKv();

@@ -1,116 +1,141 @@
 import { type Clock, pause, systemClock } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
 import { type BackupPart, exportBackup } from "../backup/export-backup.ts";
 import { importBackup } from "../backup/import-backup.ts";
 import { MemoryEngine } from "../engine/memory-engine.ts";
-import { KvError } from "../kv-error.ts";
+import { KvError, validate } from "../kv-error.ts";
+import {
+  ARCHIVE_RULES,
+  BACKUP_SOURCE,
+  BACKUP_TARGET,
+  CREATE_RULES,
+  FOLLOW_RULES,
+  PRUNE_RULES,
+  validateMoment,
+} from "./archive-rules.ts";
 import { type ArchivedPart, Chains, nameOf, partOf } from "./archived-part.ts";
 import type { ObjectStore, StoredObject } from "./object-store.ts";
 import { prunable, type Retention } from "./retention.ts";
 import { type Fault, faultsOf, missingBefore } from "./verify-parts.ts";
 
-/** Whose backups an archive has: a `KvClient`, or a `KvStateMachine` of the same process. */
+/** The store to back up: a `KvClient`, or a `KvStateMachine` in the same process. */
 export interface BackupSource {
   exportFrom(revision: number): BackupPart | Promise<BackupPart>;
 }
 
-/** Where a backup is restored: a `KvClient`, or a `KvStateMachine` whose node was never started. */
+/** The store to restore into: a `KvClient`, or a `KvStateMachine` whose node was never started. */
 export interface BackupTarget<O extends { readonly revision?: number }, R> {
   importFrom(parts: readonly AsyncIterable<Uint8Array>[], options?: O): Promise<R>;
 }
 
 /**
- * - `incremental`: what was written since the part before it.
- * - `differential`: what was written since the last full part, so that a restore takes two.
- * - `full`: everything.
+ * - `incremental`: the changes since the previous part.
+ * - `differential`: the changes since the last full part, so that a restore needs two parts.
+ * - `full`: the whole store.
  */
 export type BackupKind = "full" | "incremental" | "differential";
 
 export interface CreateOptions {
   /** @default "incremental" */
   readonly kind?: BackupKind;
-  /** Told how many bytes were written so far, of about how many; 0 where nobody knows. */
+  /** Called with the bytes written so far and the estimated total, which is 0 if unknown. */
   readonly onProgress?: (bytes: number, about: number) => void;
 }
 
-/** What came of a backup. */
+/** The result of `Archive.create`. */
 export interface CreatedBackup {
-  /** Undefined when nothing was written since the last one. */
+  /** The new part, or undefined if the store has not changed since the last backup. */
   readonly part: ArchivedPart | undefined;
   /**
-   * Why it is a full one though another was asked for: there was none yet; the store has forgotten what came after the
-   * last one; or it is another store, or one that was restored since.
+   * The reason why a full backup was made although another kind was requested:
+   *
+   * - `first`: there was no backup to build on.
+   * - `forgotten`: the store has compacted the revisions after the last backup.
+   * - `another-store`: the last backup is of a different store, or of this one before a restore.
    */
   readonly fullSince: "first" | "forgotten" | "another-store" | undefined;
 }
 
-/** Which state is to be restored; without any of these the newest. */
+/** Selects the state to restore. The default is the newest. */
 export interface Moment {
-  /** That the store had then. */
+  /** Restores the store as of this revision. */
   readonly revision?: number | undefined;
-  /** Milliseconds since 1970: as of the last part that was made by then. */
+  /** Restores the last part created by this time, in ms since 1970. */
   readonly timeMs?: number | undefined;
 }
 
 export interface FollowOptions {
-  /** Ends it. */
+  /** Stops the continuous backup. */
   readonly signal: AbortSignal;
-  /** Milliseconds between two parts: so much may be lost with the store. @default 1_000 */
+  /**
+   * Interval between parts, in ms. Writes of this period can be lost with the store.
+   *
+   * @default 1_000
+   */
   readonly everyMs?: number;
-  /** Milliseconds after which the parts since the last full one are made into another. @default 3_600_000 */
+  /**
+   * Interval at which the parts since the last full one are consolidated, in ms.
+   *
+   * @default 3_600_000
+   */
   readonly consolidateEveryMs?: number;
   readonly onPart?: (created: CreatedBackup) => void;
-  /** Told of each failure; what was written since the last part comes with the next. */
+  /** Called for each failure. The next successful part includes the changes that were missed. */
   readonly onFailure?: (error: unknown) => void;
 }
 
 export interface ArchiveOptions {
-  /** Where the parts are; also those of other stores, if each has a name. */
+  /** The storage for the parts. Several stores can share it if each has a name. */
   readonly objects: ObjectStore;
-  /** As `serveKv` has it. @default no name */
+  /**
+   * The store's name, as in `serveKv`: up to 64 letters, digits, dots, underscores and hyphens.
+   *
+   * @default no name
+   */
   readonly store?: string | undefined;
 }
 
-/** The backups of one store. */
+/** Creates, restores, verifies and prunes the backups of one store. */
 export class Archive {
   readonly #objects: ObjectStore;
   readonly #store: string | undefined;
   readonly #clock: Clock;
 
-  constructor(
-    { objects, store }: ArchiveOptions,
-    { clock = systemClock }: { readonly clock?: Clock } = {},
-  ) {
+  constructor(options: ArchiveOptions, { clock = systemClock }: { readonly clock?: Clock } = {}) {
+    const { objects, store } = validate.options("Archive", options, ARCHIVE_RULES);
+    validate.argument("clock", clock, is.object("a Clock", ["wallTime"]));
     this.#objects = objects;
-    this.#store = store;
+    this.#store = store === "" ? undefined : store;
     this.#clock = clock;
   }
 
-  /** In the order in which they were made. Objects of other names are left alone. */
+  /** Lists this store's parts in creation order. Other objects are ignored. */
   async parts(): Promise<readonly ArchivedPart[]> {
     const parts = partsIn(await this.#objects.list());
     return parts.filter(({ store }) => store === this.#store);
   }
 
   /**
-   * Adds a part, while the store is written to.
+   * Adds a part. The store can accept writes during the backup.
    *
-   * @throws {KvError} `unavailable`, and what the object store throws: nothing was added.
+   * @throws {KvError} `unavailable`, or any error of the object store. No part was added.
    */
-  async create(
-    source: BackupSource,
-    { kind = "incremental", onProgress }: CreateOptions = {},
-  ): Promise<CreatedBackup> {
+  async create(source: BackupSource, options?: CreateOptions): Promise<CreatedBackup> {
+    validate.argument("source", source, BACKUP_SOURCE);
+    const { kind = "incremental", onProgress } = validate.options("create", options, CREATE_RULES);
     const end = endOfArchive(await this.parts(), kind);
     const created = await this.#createAfter(end, source, onProgress);
     return kind === "full" ? { ...created, fullSince: undefined } : created;
   }
 
-  /** Adds what is written, again and again: then every moment can be restored. Resolves when `signal` aborts. */
-  async follow(
-    source: BackupSource,
-    { signal, everyMs = 1_000, consolidateEveryMs = 3_600_000, ...listener }: FollowOptions,
-  ): Promise<void> {
-    const { onPart, onFailure } = listener;
+  /**
+   * Adds incremental parts continuously, so that every revision can be restored. Resolves after
+   * `signal` aborts.
+   */
+  async follow(source: BackupSource, options: FollowOptions): Promise<void> {
+    validate.argument("source", source, BACKUP_SOURCE);
+    const checked = validate.options("follow", options, FOLLOW_RULES);
+    const { signal, everyMs = 1_000, consolidateEveryMs = 3_600_000, onPart, onFailure } = checked;
     let end: End | undefined;
     let consolidating: Promise<void> | undefined;
     while (!signal.aborted) {
@@ -122,7 +147,7 @@ export class Archive {
         const isDue = this.#clock.wallTime() - end.fullAtMs >= consolidateEveryMs;
         if (isDue && end.last?.after !== undefined && !consolidating) {
           end = { ...end, fullAtMs: this.#clock.wallTime() };
-          // Meanwhile what is written goes on being added.
+          // Incremental backups continue during the consolidation.
           consolidating = this.consolidate()
             .then(
               (full) => {
@@ -142,9 +167,10 @@ export class Archive {
   }
 
   /**
-   * Makes a full part of those that there are, without the store: a restore of the newest state then takes one object.
+   * Merges the existing parts into a new full part, without contacting the store. Restoring the
+   * newest state then needs only one object.
    *
-   * @returns undefined when nothing came after the last full part.
+   * @returns The new part, or undefined if the newest part is already a full one.
    */
   async consolidate(): Promise<ArchivedPart | undefined> {
     const parts = await this.parts();
@@ -158,16 +184,20 @@ export class Archive {
   }
 
   /**
-   * Restores the store as it was.
+   * Restores an earlier state into `target`. Options other than `revision` and `timeMs` are passed
+   * to `target.importFrom`.
    *
-   * @returns what `target.importFrom` resolves with.
-   * @throws {KvError} `not-found`: it has no backup of then. `wrong-part`: one that this takes is missing. And what
-   *   `target.importFrom` throws.
+   * @returns The result of `target.importFrom`.
+   * @throws {KvError} `not-found` if no backup covers the moment, `wrong-part` if a required part
+   *   is missing, or any error of `target.importFrom`.
    */
   async restore<O extends { readonly revision?: number }, R>(
     target: BackupTarget<O, R>,
-    { revision, timeMs, ...options }: Moment & Omit<O, "revision">,
+    moment: Moment & Omit<O, "revision">,
   ): Promise<R> {
+    validate.argument("target", target, BACKUP_TARGET);
+    validateMoment(moment);
+    const { revision, timeMs, ...options } = moment;
     const parts = await this.parts();
     const last = lastOf(parts, { revision, timeMs });
     const chains = new Chains(parts);
@@ -178,18 +208,19 @@ export class Archive {
     return target.importFrom(chunks, { ...options, revision: revision ?? last.revision } as O);
   }
 
-  /** Reads all parts. Resolves with what is wrong: damaged, missing, or not what its name says. */
-  async verify({ onProgress }: Pick<CreateOptions, "onProgress"> = {}): Promise<readonly Fault[]> {
+  /** Reads all parts, and returns those that are corrupt, missing, duplicated or misnamed. */
+  async verify(options?: Pick<CreateOptions, "onProgress">): Promise<readonly Fault[]> {
+    const { onProgress } = validate.options("verify", options, { onProgress: is.function });
     return faultsOf(await this.parts(), this.#objects, onProgress);
   }
 
-  /** Removes parts that `keep` does not ask for. Resolves with them. */
-  async prune({
-    dryRun = false,
-    ...keep
-  }: Retention & { readonly dryRun?: boolean }): Promise<readonly ArchivedPart[]> {
+  /** Removes the parts that the retention policy does not need, and returns them. */
+  async prune(
+    options: Retention & { readonly dryRun?: boolean },
+  ): Promise<readonly ArchivedPart[]> {
+    const { dryRun = false, ...keep } = validate.options("prune", options, PRUNE_RULES);
     const removed = prunable(await this.parts(), keep, this.#clock.wallTime());
-    // Those first that no other needs: so none is left without what it goes on from, wherever it ends.
+    // Newest first, so that an interruption never leaves a part without its predecessor.
     for (const { name } of dryRun ? [] : removed.toReversed()) await this.#objects.remove(name);
     return removed;
   }
@@ -199,7 +230,7 @@ export class Archive {
     source: BackupSource,
     onProgress?: CreateOptions["onProgress"],
   ): Promise<CreatedBackup> {
-    // A clock that was set back must not change their order.
+    // Keep the parts in order even if the clock was set back.
     const madeAtMs = Math.max(this.#clock.wallTime(), newestMs + 1);
     const add = (part: BackupPart): Promise<ArchivedPart> => this.#add(part, madeAtMs, onProgress);
     const next = last ? await partAfter(last, source) : "first";
@@ -207,7 +238,7 @@ export class Archive {
       return { part: await add(await source.exportFrom(0)), fullSince: next };
     }
     if (next.revision >= next.fromRevision) return { part: await add(next), fullSince: undefined };
-    await giveUp(next);
+    await discard(next);
     return { part: undefined, fullSince: undefined };
   }
 
@@ -230,13 +261,13 @@ export class Archive {
   }
 }
 
-/** What the next part has to follow. */
+/** The end of the archive, from which the next part continues. */
 interface End {
-  /** The one that it goes on from; undefined: it is a full one. */
+  /** The part to continue from, or undefined if the next part must be a full one. */
   readonly last: ArchivedPart | undefined;
-  /** When the newest part was made. */
+  /** The creation time of the newest part. */
   readonly newestMs: number;
-  /** When the newest full one was made, or was last to be made of others. */
+  /** The time of the newest full part, or of the last attempt to consolidate. */
   readonly fullAtMs: number;
 }
 
@@ -256,7 +287,7 @@ function endWith(part: ArchivedPart, { fullAtMs }: End): End {
   return { last: part, newestMs: madeAtMs, fullAtMs: after === undefined ? madeAtMs : fullAtMs };
 }
 
-/** The names of the stores that have backups there; "" is one without a name. */
+/** Returns the names of the stores that have backups in `objects`. An unnamed store is "". */
 export async function storesIn(objects: Pick<ObjectStore, "list">): Promise<readonly string[]> {
   const names = partsIn(await objects.list()).map(({ store = "" }) => store);
   return [...new Set(names)].toSorted((a, b) => (a < b ? -1 : 1));
@@ -267,7 +298,7 @@ function partsIn(objects: readonly StoredObject[]): readonly ArchivedPart[] {
   return parts.toSorted((a, b) => a.madeAtMs - b.madeAtMs);
 }
 
-/** What was written after a part; or why the store cannot tell. */
+/** Exports the changes after a part, or returns the reason why the store cannot. */
 async function partAfter(
   { revision, mark }: ArchivedPart,
   source: BackupSource,
@@ -275,7 +306,7 @@ async function partAfter(
   try {
     const part = await source.exportFrom(revision + 1);
     if (part.after === mark) return part;
-    await giveUp(part);
+    await discard(part);
     return part.after === undefined ? "forgotten" : "another-store";
   } catch (error) {
     if (!(error instanceof KvError)) throw error;
@@ -285,8 +316,8 @@ async function partAfter(
   }
 }
 
-/** A part that is not wanted: a node holds it ready until it is read or left. */
-async function giveUp(part: BackupPart): Promise<void> {
+/** Releases an unneeded part. The node holds its resources until it is read or closed. */
+async function discard(part: BackupPart): Promise<void> {
   const chunks = part[Symbol.asyncIterator]();
   await chunks.next();
   await chunks.return?.();
@@ -300,8 +331,8 @@ function lastOf(parts: readonly ArchivedPart[], { revision, timeMs }: Moment): A
   };
   const found =
     parts.findLast((part) => has(part) && (revision === undefined || part.after !== undefined)) ??
-    // Its own past may reach so far back; the first one's does furthest.
+    // The history within a full part may reach back far enough. The oldest reaches furthest.
     parts.find(has);
   if (found) return found;
-  throw new KvError("not-found", "there is no backup of this moment");
+  throw new KvError("not-found", "no backup covers the requested moment");
 }

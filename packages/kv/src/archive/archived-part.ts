@@ -1,23 +1,26 @@
 import type { BackupPart } from "../backup/export-backup.ts";
 import type { StoredObject } from "./object-store.ts";
 
-/** A part of a backup as an archive has it. */
+/** A backup part stored in an archive. */
 export interface ArchivedPart extends StoredObject {
-  /** The name of the store, where an archive has several. */
+  /** The name of the store, if it has one. */
   readonly store: string | undefined;
-  /** When it was asked for: it has all that was acknowledged before. Milliseconds since 1970. */
+  /**
+   * The time at which the backup started, in ms since 1970. It contains every write acknowledged
+   * before then.
+   */
   readonly madeAtMs: number;
-  /** The first revision that it has; 0: it is a full one, and needs no other. */
+  /** The first revision in the part, or 0 for a full part, which needs no other. */
   readonly fromRevision: number;
-  /** The last one. */
+  /** The last revision in the part. */
   readonly revision: number;
-  /** As of `BackupPart`. */
+  /** Same as `BackupPart.mark`. */
   readonly mark: string;
-  /** The mark of the part that it goes on from; undefined of a full one. */
+  /** The mark of the preceding part, or undefined for a full part. */
   readonly after: string | undefined;
 }
 
-/** Of an object: all that a list must know, so that no object has to be read for it. */
+/** An object's name encodes all of the part's metadata, so that listing needs no reads. */
 const NAME =
   /^(?:([A-Za-z0-9._-]{1,64})_)?(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d\.\d{3})Z_(\d+)-(\d+)_([0-9a-f]{16}|full)_([0-9a-f]{16})\.kv$/;
 
@@ -30,28 +33,33 @@ export function nameOf(
   return `${store === undefined ? "" : `${store}_`}${time}_${fromRevision}-${revision}_${after}_${mark}.kv`;
 }
 
-/** Undefined for an object that is none. */
+/** Parses an object's name. Returns undefined if the object is not a backup part. */
 export function partOf({ name, bytes }: StoredObject): ArchivedPart | undefined {
   const found = NAME.exec(name);
   if (!found) return undefined;
   const [, store, year, month, day, hours, minutes, seconds, from, last, after, mark] = found;
   const time = `${year}-${month}-${day}T${hours}:${minutes}:${seconds}Z`;
   return {
-    ...{ store, name, bytes, madeAtMs: Date.parse(time) },
-    ...{ fromRevision: Number(from), revision: Number(last), mark: mark! },
+    store,
+    name,
+    bytes,
+    madeAtMs: Date.parse(time),
+    fromRevision: Number(from),
+    revision: Number(last),
+    mark: mark!,
     after: after === "full" ? undefined : after,
   };
 }
 
-/** What one more object costs a restore, beside its bytes. */
+/** The fixed cost of restoring one more object, expressed in bytes. */
 const OBJECT_BYTES = 65_536;
 
-/** Which parts can be restored, and which others that takes. */
+/** Determines which parts can be restored, and the cheapest chain of parts that leads to each. */
 export class Chains {
-  /** The cheapest that ends at a revision of a store. */
+  /** For each `endOf` position, the cheapest part that ends there. */
   readonly #ends = new Map<string, ArchivedPart>();
-  /** Of each part that can be restored: the one before it, and what all of them cost. */
-  readonly #ways = new Map<
+  /** For each restorable part, its predecessor and the total cost of its chain. */
+  readonly #links = new Map<
     ArchivedPart,
     { readonly before?: ArchivedPart; readonly cost: number }
   >();
@@ -61,38 +69,38 @@ export class Chains {
       const { after } = part;
       const before = this.#ends.get(beginOf(part));
       if (after !== undefined && !before) continue;
-      const cost = part.bytes + OBJECT_BYTES + (before ? this.#ways.get(before)!.cost : 0);
-      this.#ways.set(part, before ? { before, cost } : { cost });
+      const cost = part.bytes + OBJECT_BYTES + (before ? this.#links.get(before)!.cost : 0);
+      this.#links.set(part, before ? { before, cost } : { cost });
       const known = this.#ends.get(endOf(part));
-      if (!known || cost < this.#ways.get(known)!.cost) this.#ends.set(endOf(part), part);
+      if (!known || cost < this.#links.get(known)!.cost) this.#ends.set(endOf(part), part);
     }
   }
 
   has(part: ArchivedPart): boolean {
-    return this.#ways.has(part);
+    return this.#links.has(part);
   }
 
-  /** From a full part to this one; empty when one is missing. */
+  /** Returns the chain from a full part to `part`, or an empty array if a link is missing. */
   to(part: ArchivedPart): readonly ArchivedPart[] {
     const chain: ArchivedPart[] = [];
-    for (let at = this.has(part) ? part : undefined; at; at = this.#ways.get(at)?.before) {
+    for (let at = this.has(part) ? part : undefined; at; at = this.#links.get(at)?.before) {
       chain.push(at);
     }
     return chain.toReversed();
   }
 
-  /** As `to`, with any last part that ends where this one does. */
+  /** Same as `to`, but may end with a cheaper part that reaches the same position. */
   toEndOf(part: ArchivedPart): readonly ArchivedPart[] {
     return this.to(this.#ends.get(endOf(part)) ?? part);
   }
 }
 
-/** Where a part ends, in the history of its store. */
+/** The position in the store's history at which a part ends. */
 export function endOf({ revision, mark }: ArchivedPart): string {
   return `${revision} ${mark}`;
 }
 
-/** The end that it goes on from. */
+/** The position at which a part's predecessor must end. */
 export function beginOf({ fromRevision, after }: ArchivedPart): string {
   return `${fromRevision - 1} ${after}`;
 }

@@ -4,21 +4,28 @@ import {
   makeDurableDirectory,
   systemFileSystem,
 } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
 import { join } from "node:path";
-import { KvError } from "../kv-error.ts";
+import { KvError, validate } from "../kv-error.ts";
 import type { ObjectStore, StoredObject } from "./object-store.ts";
 
-/** Of a file that is being written. */
+/** The suffix of a file that is still being written. */
 const UNFINISHED = ".unfinished";
 const READ_BYTES = 262_144;
-/** Files that are looked at together. */
-const TOGETHER = 32;
+/** The number of files whose size `list` reads concurrently. */
+const LIST_CONCURRENCY = 32;
 
-/** Objects as files of a folder, which is made when the first is put. */
+/**
+ * Stores objects as files in a directory, which the first `put` creates.
+ *
+ * @throws {KvError} `invalid-option`.
+ */
 export function folderObjects(
   directory: string,
   { fileSystem = systemFileSystem }: { readonly fileSystem?: FileSystem } = {},
 ): ObjectStore {
+  validate.argument("directory", directory, is.nonEmptyString);
+  validate.argument("fileSystem", fileSystem, is.object("a FileSystem", ["open", "list"]));
   const sizeOf = async (name: string): Promise<StoredObject> => {
     const file = await fileSystem.open(join(directory, name));
     try {
@@ -29,19 +36,22 @@ export function folderObjects(
   };
   return {
     async list() {
-      const all = await orNone(fileSystem.list(directory));
+      const all = await unlessNotFound(fileSystem.list(directory));
       const names = (all ?? []).filter((name) => !name.endsWith(UNFINISHED)).toSorted();
       const objects: StoredObject[] = [];
-      for (let at = 0; at < names.length; at += TOGETHER) {
-        const some = names.slice(at, at + TOGETHER).map((name) => orNone(sizeOf(name)));
+      for (let at = 0; at < names.length; at += LIST_CONCURRENCY) {
+        const some = names
+          .slice(at, at + LIST_CONCURRENCY)
+          .map((name) => unlessNotFound(sizeOf(name)));
         objects.push(...(await Promise.all(some)).filter((each) => each !== undefined));
       }
       return objects;
     },
     async put(name, chunks) {
       await makeDurableDirectory(fileSystem, directory);
-      const [path, unfinished] = [join(directory, name), join(directory, `${name}${UNFINISHED}`)];
-      await orNone(fileSystem.remove(unfinished));
+      const path = join(directory, name);
+      const unfinished = path + UNFINISHED;
+      await unlessNotFound(fileSystem.remove(unfinished));
       const file = await fileSystem.open(unfinished, { create: "new" });
       try {
         let at = 0;
@@ -52,7 +62,7 @@ export function folderObjects(
         await file.sync();
       } catch (error) {
         await file.close();
-        await orNone(fileSystem.remove(unfinished));
+        await unlessNotFound(fileSystem.remove(unfinished));
         throw error;
       }
       await file.close();
@@ -60,8 +70,8 @@ export function folderObjects(
       await fileSystem.syncDirectory(directory);
     },
     async *get(name) {
-      const file = await orNone(fileSystem.open(join(directory, name)));
-      if (!file) throw new KvError("not-found", `there is no ${name} in ${directory}`);
+      const file = await unlessNotFound(fileSystem.open(join(directory, name)));
+      if (!file) throw new KvError("not-found", `object ${name} not found in ${directory}`);
       try {
         for (let at = 0; ;) {
           const chunk = new Uint8Array(READ_BYTES);
@@ -75,14 +85,14 @@ export function folderObjects(
       }
     },
     async remove(name) {
-      await orNone(fileSystem.remove(join(directory, name)));
-      await orNone(fileSystem.syncDirectory(directory));
+      await unlessNotFound(fileSystem.remove(join(directory, name)));
+      await unlessNotFound(fileSystem.syncDirectory(directory));
     },
   };
 }
 
-/** Undefined where there is no such file. */
-async function orNone<T>(done: Promise<T>): Promise<T | undefined> {
+/** Resolves to undefined if the file does not exist. */
+async function unlessNotFound<T>(done: Promise<T>): Promise<T | undefined> {
   try {
     return await done;
   } catch (error) {

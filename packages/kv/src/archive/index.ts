@@ -1,5 +1,5 @@
 /**
- * Backups of a store in a folder or a bucket: whole ones, what was written since, and every moment in between.
+ * Full, incremental and continuous backups of a store, in a directory or an S3 bucket.
  *
  * @example
  * ```ts

@@ -1,17 +1,17 @@
-/** An object of an `ObjectStore`. */
+/** An entry in the listing of an `ObjectStore`. */
 export interface StoredObject {
   readonly name: string;
   readonly bytes: number;
 }
 
-/** Where an archive keeps its objects: a folder, a bucket, or what you write yourself. */
+/** The storage of an archive: a directory, a bucket, or your own implementation. */
 export interface ObjectStore {
-  /** All objects, in the order of their names. */
+  /** Lists all objects, sorted by name. */
   list(): Promise<readonly StoredObject[]>;
-  /** Resolves when the object is durable. Others see all of it or nothing; one of that name is replaced. */
+  /** Stores an object atomically, replacing any with the same name. Resolves when it is durable. */
   put(name: string, chunks: AsyncIterable<Uint8Array>): Promise<void>;
-  /** What `put` was given, in chunks of any size. @throws {KvError} `not-found`, while it is read. */
+  /** Reads an object in chunks of any size. @throws {KvError} `not-found`, during iteration. */
   get(name: string): AsyncIterable<Uint8Array>;
-  /** Resolves also when there is none of that name. */
+  /** Removes an object. Also resolves if it does not exist. */
   remove(name: string): Promise<void>;
 }

@@ -2,15 +2,15 @@ import { type ArchivedPart, Chains } from "./archived-part.ts";
 
 const DAY_MS = 86_400_000;
 
-/** Which moments can be restored after a clean-up. The newest always can. */
+/** The moments that stay restorable after pruning. The newest always does. */
 export interface Retention {
-  /** Days back from now of which every part is kept. */
+  /** Retains every part of this many past days. */
   readonly days: number;
-  /** Days back from now of which the last part of each day (UTC) is kept. @default 0 */
+  /** Retains the last part of each day (UTC) for this many past days. @default 0 */
   readonly daily?: number;
 }
 
-/** Those that no moment to be kept needs, in the order in which they were made. */
+/** Returns the parts that no retained moment needs, in creation order. */
 export function prunable(
   parts: readonly ArchivedPart[],
   { days, daily = 0 }: Retention,
@@ -20,7 +20,7 @@ export function prunable(
   const isSince = (count: number) => (part: ArchivedPart) =>
     part.madeAtMs >= nowMs - count * DAY_MS;
   const wanted = parts.filter(isSince(days));
-  // The state at the beginning of these days was made before.
+  // The state at the start of the retention period comes from an earlier part.
   const before = parts.findLast((part) => chains.has(part) && !isSince(days)(part));
   if (before) wanted.push(before);
   const ofDay = new Map(parts.filter(isSince(daily)).map((part) => [dayOf(part), part]));

@@ -4,22 +4,22 @@ import https from "node:https";
 import { Readable } from "node:stream";
 import { Backoff, type Clock, pause, type Random } from "@quorate/runtime";
 import { KvError } from "../kv-error.ts";
-import { isError, refusal, textOf } from "./s3-answer.ts";
+import { isError, responseError, textOf } from "./s3-response.ts";
 import { percentEncoded, queryString, type S3Credentials, signedHeaders } from "./s3-signature.ts";
 
-/** Of one request, or without a byte between them while an object is read. */
+/** Maximum attempts per request, or consecutive attempts without progress during a download. */
 const MAX_ATTEMPTS = 10;
-/** All attempts together last about half a minute, besides the time they take. */
+/** The delays between all attempts add up to about half a minute. */
 const RETRY_BACKOFF = { minBackoffMs: 100, maxBackoffMs: 20_000, jitter: 0.5 };
-/** Written at once: each piece that gets away shows that the connection lives. */
+/** The size of one socket write. Each completed write resets the idle timeout. */
 const WRITE_BYTES = 65_536;
 
-/** Bytes to send, with their sums: the server compares both with what arrives. */
+/** A request body with its checksums, both of which the server verifies. */
 export interface Payload {
   readonly bytes: Uint8Array;
-  /** In hexadecimal digits. */
+  /** Hex-encoded. */
   readonly sha256: string;
-  /** In base64: buckets with Object Lock ask for it. */
+  /** Base64-encoded. Required by buckets with Object Lock. */
   readonly md5: string;
 }
 
@@ -40,7 +40,7 @@ export interface BucketOptions {
   readonly timeoutMs: number;
 }
 
-/** Sends requests to one bucket, again and again where another attempt may succeed. */
+/** Sends signed requests to one bucket, and retries transient failures. */
 export class S3Bucket {
   readonly #options: BucketOptions;
   readonly #clock: Clock;
@@ -52,17 +52,17 @@ export class S3Bucket {
     this.#random = random;
   }
 
-  /** The answer to a request that succeeded, its body yet to be read. @throws {KvError} as `refusal`. */
+  /** Returns a successful response with its body unread. @throws {KvError} See `responseError`. */
   open(request: S3Request): Promise<IncomingMessage> {
-    return this.#tried(request, (answer) => Promise.resolve(answer));
+    return this.#withRetries(request, (response) => Promise.resolve(response));
   }
 
-  /** As `open`, with the whole body; a failure that only the body tells of is one, too. */
-  ask(request: S3Request): Promise<{ headers: IncomingHttpHeaders; text: string }> {
-    return this.#tried(request, async (answer) => {
-      const text = await textOf(answer);
-      if (isError(text)) throw refusal(this.#nameOf(request), answer, text);
-      return { headers: answer.headers, text };
+  /** Same as `open`, but reads the body, and also treats an error in the body as a failure. */
+  fetchText(request: S3Request): Promise<{ headers: IncomingHttpHeaders; text: string }> {
+    return this.#withRetries(request, async (response) => {
+      const text = await textOf(response);
+      if (isError(text)) throw responseError(this.#nameOf(request), response, text);
+      return { headers: response.headers, text };
     });
   }
 
@@ -70,13 +70,16 @@ export class S3Bucket {
     return new Attempts(this.#nameOf(request), this.#clock, this.#random);
   }
 
-  async #tried<T>(request: S3Request, read: (answer: IncomingMessage) => Promise<T>): Promise<T> {
+  async #withRetries<T>(
+    request: S3Request,
+    read: (response: IncomingMessage) => Promise<T>,
+  ): Promise<T> {
     for (const attempts = this.attempts(request); ;) {
       const credentials = await this.#options.credentials();
       try {
-        const answer = await this.#send(request, credentials);
-        if (answer.statusCode! < 300) return await read(answer);
-        throw refusal(this.#nameOf(request), answer, await textOf(answer));
+        const response = await this.#send(request, credentials);
+        if (response.statusCode! < 300) return await read(response);
+        throw responseError(this.#nameOf(request), response, await textOf(response));
       } catch (error) {
         await attempts.failed(error);
       }
@@ -85,7 +88,7 @@ export class S3Bucket {
 
   #send(request: S3Request, credentials: S3Credentials): Promise<IncomingMessage> {
     const { bucket, endpoint, region, timeoutMs } = this.#options;
-    const { method, key, query = {}, body = NOTHING } = request;
+    const { method, key, query = {}, body = EMPTY_PAYLOAD } = request;
     const path = [
       endpoint.pathname.replace(/\/$/, ""),
       bucket,
@@ -94,7 +97,9 @@ export class S3Bucket {
     const url = new URL(`${path.join("/")}?${queryString(query)}`, endpoint);
     const headers = signedHeaders(
       {
-        ...{ method, url, sha256: body.sha256 },
+        method,
+        url,
+        sha256: body.sha256,
         headers: { ...request.headers, ...(body.bytes.length > 0 && { "content-md5": body.md5 }) },
       },
       credentials,
@@ -109,7 +114,7 @@ export class S3Bucket {
   }
 }
 
-/** The attempts at one thing, with a wait between them that grows. */
+/** Counts the attempts of one request, and waits between them with exponential backoff. */
 export class Attempts {
   readonly #what: string;
   readonly #clock: Clock;
@@ -122,35 +127,39 @@ export class Attempts {
     this.#backoff = new Backoff(RETRY_BACKOFF, random);
   }
 
-  /** Waits until it is time for the next. @throws {KvError} when there is to be none. */
+  /**
+   * Records a failure and waits for the next attempt.
+   *
+   * @throws {KvError} if the error is permanent or no attempts are left.
+   */
   async failed(error: unknown): Promise<void> {
-    const told = error instanceof KvError ? error : unanswered(this.#what, error as Error);
-    if (told.code !== "unavailable" || ++this.#failed === MAX_ATTEMPTS) throw told;
+    const failure = error instanceof KvError ? error : networkError(this.#what, error as Error);
+    if (failure.code !== "unavailable" || ++this.#failed === MAX_ATTEMPTS) throw failure;
     await pause(this.#clock, this.#backoff.next(), []);
   }
 
-  /** Something came of the last one: they are counted anew. */
+  /** Resets the count after an attempt made progress. */
   progressed(): void {
     this.#failed = 0;
     this.#backoff.reset();
   }
 }
 
-/** With the sums of `bytes`. */
+/** Computes the checksums of `bytes`. */
 export function payloadOf(bytes: Uint8Array): Payload {
   const sha256 = createHash("sha256").update(bytes).digest("hex");
   return { bytes, sha256, md5: createHash("md5").update(bytes).digest("base64") };
 }
 
-const NOTHING = payloadOf(new Uint8Array());
+const EMPTY_PAYLOAD = payloadOf(new Uint8Array());
 
-function unanswered(what: string, cause: Error & { readonly code?: string }): KvError {
+function networkError(what: string, cause: Error & { readonly code?: string }): KvError {
   return new KvError("unavailable", `${what}: ${cause.message || cause.code}`, { cause });
 }
 
 /**
- * One request and the head of its answer. When nothing moves on its connection for `timeoutMs`, it
- * fails; so does the body of the answer.
+ * Sends one request and resolves when the response headers arrive. If the connection is idle for
+ * `timeoutMs`, the request or the response body fails.
  */
 function exchange(
   url: URL,
@@ -162,13 +171,15 @@ function exchange(
   return new Promise((resolve, reject) => {
     const length = body.length > 0 && { "content-length": `${body.length}` };
     const outgoing = (url.protocol === "https:" ? https : http).request(url, {
-      ...{ method, headers: { ...headers, ...length }, timeout: timeoutMs },
+      method,
+      headers: { ...headers, ...length },
+      timeout: timeoutMs,
     });
-    let answer: IncomingMessage | undefined;
-    outgoing.on("response", (head) => resolve((answer = head)));
+    let response: IncomingMessage | undefined;
+    outgoing.on("response", (head) => resolve((response = head)));
     outgoing.on("error", reject);
     outgoing.on("timeout", () => {
-      (answer ?? outgoing).destroy(new Error(`nothing was heard in ${timeoutMs} ms`));
+      (response ?? outgoing).destroy(new Error(`the connection was idle for ${timeoutMs} ms`));
     });
     Readable.from(piecesOf(body)).pipe(outgoing);
   });

@@ -1,48 +1,83 @@
 import type { IncomingMessage } from "node:http";
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
-import { checkedMs } from "../client/client-options.ts";
-import { KvError } from "../kv-error.ts";
+import {
+  critical,
+  is,
+  type OptionRules,
+  required,
+  type Rule,
+  secret,
+} from "@quorate/runtime/options";
+import { KvError, validate } from "../kv-error.ts";
 import type { ObjectStore, StoredObject } from "./object-store.ts";
-import { element, notS3 } from "./s3-answer.ts";
+import { element, notS3 } from "./s3-response.ts";
 import { S3Bucket } from "./s3-bucket.ts";
 import { percentEncoded, type S3Credentials } from "./s3-signature.ts";
 import { upload } from "./s3-upload.ts";
 
-/** In bytes of UTF-8, the prefix included. */
+/** Maximum size of an object key in UTF-8, including the prefix. */
 const MAX_KEY_BYTES = 1_024;
 
 export interface S3Options {
-  /** It must exist. */
+  /** The name of an existing bucket. */
   readonly bucket: string;
-  /** What the names of all objects begin with in the bucket, and nowhere else. @default "" */
+  /** Prepended to every object name in the bucket, and omitted from listings. @default "" */
   readonly prefix?: string;
-  /** The server: `https://s3.eu-central-1.amazonaws.com`, or any other that speaks S3. */
+  /** The server's URL: `https://s3.eu-central-1.amazonaws.com`, or any S3-compatible server. */
   readonly endpoint: string;
-  /** What the server calls the region of the bucket. */
+  /** The bucket's region, as the server names it. */
   readonly region: string;
-  /** A function is asked for each request, so that they may change; what it throws, the call throws. */
+  /**
+   * The credentials, or a function that is called for each request so that they can be rotated. If
+   * the function throws, the call rejects with that error.
+   */
   readonly credentials: S3Credentials | (() => Promise<S3Credentials>);
   /**
-   * Milliseconds, above 0, after which a request is given up for another if nothing was heard of it.
+   * A request is aborted and retried if its connection is idle for this long, in ms.
    *
    * @default 60_000
    */
   readonly timeoutMs?: number;
 }
 
+const RULES: OptionRules<S3Options> = {
+  // Secret, because an `s3://` URL with a password may be passed by mistake.
+  bucket: required(
+    secret({
+      expected: "a bucket name of letters, digits, dots, underscores and hyphens",
+      accepts: (name: unknown) => typeof name === "string" && /^[\w.-]+$/.test(name),
+    }),
+  ),
+  prefix: critical(is.string, ["keyPrefix", "path"]),
+  endpoint: required(
+    secret({
+      expected:
+        "a URL such as https://s3.eu-central-1.amazonaws.com, without credentials or a query",
+      accepts: isEndpoint,
+    }),
+  ),
+  region: required(is.nonEmptyString),
+  credentials: required(secret(is.either(is.object(), is.function))),
+  timeoutMs: is.positiveNumber,
+};
+const CREDENTIAL: Rule = secret({
+  expected: "a string of printable ASCII without spaces",
+  accepts: (value: unknown) => typeof value === "string" && /^[!-~]+$/.test(value),
+});
+
 export interface S3Dependencies {
-  /** Its `wallTime` is signed. @default systemClock */
+  /** Its `wallTime` is the timestamp of each signature. @default systemClock */
   readonly clock?: Clock;
   /** @default systemRandom */
   readonly random?: Random;
 }
 
 /**
- * Objects in a bucket of S3, or of a server that speaks S3. What may pass, such as a server that is too busy
- * or a lost connection, is tried again, for about half a minute.
+ * Stores objects in a bucket of Amazon S3 or a compatible server. Transient failures, such as
+ * throttling or a lost connection, are retried for about half a minute.
  *
- * All calls fail with a `KvError`: `unavailable` when it did not pass, `refused` with what to do, and
- * `invalid-option` for a name that S3 does not take.
+ * The methods fail with a `KvError`: `unavailable` after the last retry, `refused` with advice for
+ * a permanent error, and `invalid-option` for a name that S3 does not allow.
  *
  * @throws {KvError} `invalid-option`.
  */
@@ -50,15 +85,16 @@ export function s3Objects(
   options: S3Options,
   { clock = systemClock, random = systemRandom }: S3Dependencies = {},
 ): ObjectStore {
-  const { bucket: name, prefix = "", region, credentials, timeoutMs = 60_000 } = options;
-  if (!/^[\w.-]+$/.test(name)) throw new KvError("invalid-option", "bucket must be its name");
-  if (region === "") throw new KvError("invalid-option", "region must not be empty");
+  const checked = validate.options("s3Objects", options, RULES);
+  const { prefix = "", region, credentials, timeoutMs = 60_000 } = checked;
   const bucket = new S3Bucket(
     {
-      ...{ bucket: name, region, endpoint: endpointOf(options.endpoint) },
+      bucket: checked.bucket,
+      region,
+      endpoint: new URL(checked.endpoint),
       credentials: async () =>
-        checked(typeof credentials === "function" ? await credentials() : credentials),
-      timeoutMs: checkedMs("timeoutMs", timeoutMs),
+        validCredentials(typeof credentials === "function" ? await credentials() : credentials),
+      timeoutMs,
     },
     clock,
     random,
@@ -69,7 +105,7 @@ export function s3Objects(
     get: (object) => read(bucket, prefix, object),
     remove: async (object) => {
       const request = { method: "DELETE", key: keyOf(prefix, object) } as const;
-      await bucket.ask(request).catch((error: unknown) => {
+      await bucket.fetchText(request).catch((error: unknown) => {
         if (!(error instanceof KvError && error.code === "not-found")) throw error;
       });
     },
@@ -82,42 +118,46 @@ async function list(bucket: S3Bucket, prefix: string): Promise<readonly StoredOb
   let token: string | undefined;
   do {
     const from = token !== undefined && { "continuation-token": token };
-    const { text } = await bucket.ask({ method: "GET", key: "", query: { ...query, ...from } });
+    const { text } = await bucket.fetchText({
+      method: "GET",
+      key: "",
+      query: { ...query, ...from },
+    });
     const isTruncated = element(text, "IsTruncated");
-    if (isTruncated === undefined) throw notS3("gave no list of objects");
+    if (isTruncated === undefined) throw notS3("did not return an object listing");
     const isEncoded = element(text, "EncodingType") === "url";
     for (const [contents] of text.matchAll(/<Contents>.*?<\/Contents>/gs)) {
       const key = element(contents, "Key")!;
-      // Where it is encoded, a space is a plus.
+      // URL-encoded listings represent a space as a plus sign.
       const object = isEncoded ? decodeURIComponent(key.replaceAll("+", " ")) : key;
-      // One of the prefix itself is what other programs make to show a folder.
+      // Other tools create an object named like the prefix as a directory marker.
       if (object === prefix) continue;
       objects.push({ name: object.slice(prefix.length), bytes: Number(element(contents, "Size")) });
     }
     const next = isTruncated === "true" ? element(text, "NextContinuationToken") : undefined;
     if (isTruncated === "true" && (next === undefined || next === token)) {
-      throw notS3("gave a list of objects that does not go on");
+      throw notS3("returned a truncated listing without a new continuation token");
     }
     token = next;
   } while (token !== undefined);
   return objects.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** Where the connection breaks, another goes on, as long as the object is the same. */
+/** Downloads an object, and resumes after a broken connection if the object is unchanged. */
 async function* read(bucket: S3Bucket, prefix: string, name: string): AsyncGenerator<Uint8Array> {
   const request = { method: "GET", key: keyOf(prefix, name) } as const;
   const attempts = bucket.attempts(request);
-  let answer = await bucket.open(request);
-  const { etag, "content-length": length } = answer.headers;
+  let response = await bucket.open(request);
+  const { etag, "content-length": length } = response.headers;
   if (etag === undefined || length === undefined) {
-    answer.destroy();
-    throw notS3("gave an object without its length or ETag");
+    response.destroy();
+    throw notS3("returned an object without a length or an ETag");
   }
   const bytes = Number(length);
   for (let at = 0; ;) {
-    let failure: unknown = new Error("the answer ended before the object");
+    let failure: unknown = new Error("the response ended before the end of the object");
     try {
-      for await (const chunk of answer as AsyncIterable<Buffer>) {
+      for await (const chunk of response as AsyncIterable<Buffer>) {
         at += chunk.length;
         attempts.progressed();
         yield chunk;
@@ -128,16 +168,16 @@ async function* read(bucket: S3Bucket, prefix: string, name: string): AsyncGener
     if (at === bytes) return;
     await attempts.failed(failure);
     const headers = { range: `bytes=${at}-`, "if-match": etag };
-    answer = await bucket.open({ ...request, headers });
-    checkGoesOn(answer, etag, at);
+    response = await bucket.open({ ...request, headers });
+    requireResumed(response, etag, at);
   }
 }
 
-function checkGoesOn(answer: IncomingMessage, etag: string, at: number): void {
-  const range = answer.headers["content-range"];
-  if (answer.headers.etag === etag && range?.startsWith(`bytes ${at}-`)) return;
-  answer.destroy();
-  const why = "the object was replaced while it was read, or the server cannot go on in the middle";
+function requireResumed(response: IncomingMessage, etag: string, at: number): void {
+  const range = response.headers["content-range"];
+  if (response.headers.etag === etag && range?.startsWith(`bytes ${at}-`)) return;
+  response.destroy();
+  const why = "the object was replaced during the download, or the server cannot resume it";
   throw new KvError("refused", `${why}. Read it again`);
 }
 
@@ -146,9 +186,9 @@ function keyOf(prefix: string, name: string): string {
   const rule = (what: string): KvError =>
     new KvError("invalid-option", `an object's name must ${what}, not ${JSON.stringify(key)}`);
   if (name === "") throw rule("not be empty");
-  if (Buffer.byteLength(key) > MAX_KEY_BYTES) throw rule(`have up to ${MAX_KEY_BYTES} bytes`);
+  if (Buffer.byteLength(key) > MAX_KEY_BYTES) throw rule(`have at most ${MAX_KEY_BYTES} bytes`);
   if (key.split("/").some((part) => part === "." || part === ".."))
-    throw rule("have no part . or ..");
+    throw rule("have no path segment . or ..");
   try {
     percentEncoded(key);
   } catch {
@@ -157,22 +197,21 @@ function keyOf(prefix: string, name: string): string {
   return key;
 }
 
-function endpointOf(endpoint: string): URL {
-  const url = URL.canParse(endpoint) ? new URL(endpoint) : undefined;
-  // It may have a password: it is not repeated.
-  if (url && /^https?:$/.test(url.protocol) && !url.username && !url.search && !url.hash)
-    return url;
-  const rule = "endpoint must be an address such as https://s3.eu-central-1.amazonaws.com";
-  throw new KvError("invalid-option", rule);
+function isEndpoint(endpoint: unknown): boolean {
+  if (typeof endpoint !== "string" && !(endpoint instanceof URL)) return false;
+  if (!URL.canParse(String(endpoint))) return false;
+  const { protocol, username, password, search, hash } = new URL(endpoint);
+  return /^https?:$/.test(protocol) && username + password + search + hash === "";
 }
 
-/** They go into headers. Those that are missing, or end with a line feed, are told before a server sees them. */
-function checked(credentials: S3Credentials): S3Credentials {
+/** Validates credentials before they go into headers, for example against a trailing newline. */
+function validCredentials(credentials: S3Credentials): S3Credentials {
+  validate.argument("credentials", credentials, secret(is.object()));
   const { accessKeyId, secretAccessKey, sessionToken } = credentials;
-  const all = { accessKeyId, secretAccessKey, ...(sessionToken !== undefined && { sessionToken }) };
-  for (const [name, value] of Object.entries(all)) {
-    if (typeof value === "string" && /^[!-~]+$/.test(value)) continue;
-    throw new KvError("invalid-option", `credentials.${name} must be text without spaces`);
+  validate.argument("credentials.accessKeyId", accessKeyId, CREDENTIAL);
+  validate.argument("credentials.secretAccessKey", secretAccessKey, CREDENTIAL);
+  if (sessionToken !== undefined) {
+    validate.argument("credentials.sessionToken", sessionToken, CREDENTIAL);
   }
   return credentials;
 }

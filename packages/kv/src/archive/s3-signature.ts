@@ -1,31 +1,34 @@
 import { createHash, createHmac } from "node:crypto";
 
-/** What a server knows its user by. */
+/** The credentials that sign requests. */
 export interface S3Credentials {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
-  /** Of credentials that are valid for a while only. */
+  /** Required for temporary credentials. */
   readonly sessionToken?: string;
 }
 
-/** A request as it goes out, but for its signature. */
+/** A request before it is signed. */
 export interface UnsignedRequest {
   readonly method: string;
-  /** Path and query as `percentEncoded` and `queryString` write them: they are signed as they stand. */
+  /**
+   * The path and the query are signed verbatim. Encode them with `percentEncoded` and
+   * `queryString`.
+   */
   readonly url: URL;
-  /** By names in small letters; all of them are signed. */
+  /** Header names must be lowercase. All headers are signed. */
   readonly headers: Readonly<Record<string, string>>;
-  /** Of the body, in hexadecimal digits. */
+  /** The hex-encoded SHA-256 of the body. */
   readonly sha256: string;
 }
 
 /**
- * The headers of a request with those that sign it: AWS Signature Version 4 for S3, the whole payload in
- * one signature.
+ * Returns a request's headers together with its AWS Signature Version 4, with the payload signed as
+ * a single chunk.
  *
  * Source: "Signature Calculations for the Authorization Header", Amazon S3 API Reference.
  *
- * @param atMs Milliseconds since 1970: servers take what is at most 15 minutes off.
+ * @param atMs The time in ms since 1970. Servers allow a clock skew of 15 minutes.
  */
 export function signedHeaders(
   { method, url, headers, sha256 }: UnsignedRequest,
@@ -43,9 +46,13 @@ export function signedHeaders(
   const lines = Object.entries({ ...all, host: url.host }).sort(byName);
   const names = lines.map(([name]) => name).join(";");
   const canonical = [
-    ...[method, url.pathname, url.search.slice(1)],
+    method,
+    url.pathname,
+    url.search.slice(1),
     ...lines.map(([name, value]) => `${name}:${value.trim()}`),
-    ...["", names, sha256],
+    "",
+    names,
+    sha256,
   ].join("\n");
   const scope = [time.slice(0, 8), region, "s3", "aws4_request"];
   const text = ["AWS4-HMAC-SHA256", time, scope.join("/"), sha256Of(canonical)].join("\n");
@@ -56,7 +63,7 @@ export function signedHeaders(
   return { ...all, authorization };
 }
 
-/** The query in the only form that a signature is valid for. */
+/** Returns the canonical query string that the signature requires. */
 export function queryString(query: Readonly<Record<string, string>>): string {
   return Object.entries(query)
     .map(([name, value]): [string, string] => [percentEncoded(name), percentEncoded(value)])
@@ -65,7 +72,7 @@ export function queryString(query: Readonly<Record<string, string>>): string {
     .join("&");
 }
 
-/** All but letters, digits and `-._~`. @throws {URIError} for half a surrogate pair. */
+/** Encodes all but letters, digits and `-._~`. @throws {URIError} for a lone surrogate. */
 export function percentEncoded(text: string): string {
   return encodeURIComponent(text).replaceAll(
     /[!'()*]/g,

@@ -1,38 +1,42 @@
 import { createHash, randomUUID } from "node:crypto";
 import { KvError } from "../kv-error.ts";
-import { element, notS3 } from "./s3-answer.ts";
+import { element, notS3 } from "./s3-response.ts";
 import { type Payload, payloadOf, type S3Bucket } from "./s3-bucket.ts";
 
-/** Of all parts but the last. S3 takes them from 5 MiB. */
+/** Minimum size of every part but the last. S3 requires 5 MiB. */
 export const MIN_PART_BYTES = 8_388_608;
-/** Once a part of an object is more than `MIN_PART_BYTES`: 10,000 parts, the most, hold 5 TB. */
+/**
+ * After this many parts, each part is this fraction of the bytes so far. S3's maximum of 10,000
+ * parts then holds 5 TB.
+ */
 const PARTS_BEFORE_GROWTH = 1_400;
-/** Of parts that are under way at once; a larger one goes by itself. */
+/** Maximum total size of the parts in flight. A larger part is sent alone. */
 const MAX_SENDING_BYTES = 4 * MIN_PART_BYTES;
 
 const TYPE = { "content-type": "application/octet-stream" };
-/** Tells whether the object that is there comes from this upload. */
+/** Marks an object with a random ID, to recognize whether this upload created it. */
 const UPLOAD_HEADER = "x-amz-meta-upload";
 
 /**
- * Stores all that `chunks` give, in one request if it is less than `MIN_PART_BYTES`, else by a multipart
- * upload. The object is there whole when it resolves.
+ * Stores `chunks` as an object: in one request if it is smaller than `MIN_PART_BYTES`, and
+ * otherwise as a multipart upload. The object is complete when this resolves.
  *
- * @throws {KvError} as `S3Bucket.ask`, and what `chunks` throws; then the upload is aborted.
+ * @throws {KvError} as `S3Bucket.fetchText` does, or any error of `chunks`. The upload is then
+ *   aborted.
  */
 export async function upload(
   bucket: S3Bucket,
   key: string,
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<void> {
-  let parts: PartsUpload | undefined;
+  let parts: MultipartUpload | undefined;
   try {
     for await (const part of inParts(chunks)) {
       if (!parts && part.bytes.length < MIN_PART_BYTES) {
-        etagOf(await bucket.ask({ method: "PUT", key, headers: TYPE, body: part }));
+        etagOf(await bucket.fetchText({ method: "PUT", key, headers: TYPE, body: part }));
         return;
       }
-      parts ??= await PartsUpload.begin(bucket, key);
+      parts ??= await MultipartUpload.start(bucket, key);
       await parts.add(part);
     }
     await parts!.complete();
@@ -42,12 +46,12 @@ export async function upload(
   }
 }
 
-/** How large the next part of an object is to be, `bytes` of which are in parts. */
+/** Returns the size of the next part, given the bytes in all earlier parts. */
 export function nextPartBytes(bytes: number): number {
   return Math.max(MIN_PART_BYTES, Math.ceil(bytes / PARTS_BEFORE_GROWTH));
 }
 
-/** At least one part, which may be empty; each but the last is full. */
+/** Yields at least one part, which may be empty. Every part but the last is full. */
 async function* inParts(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Payload> {
   let given = 0;
   let part = new Part(nextPartBytes(given));
@@ -63,7 +67,7 @@ async function* inParts(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Paylo
   if (part.length > 0 || given === 0) yield part.payload();
 }
 
-/** Copies chunks, and adds up their sums as they come: those of a whole part would take a while. */
+/** Buffers one part. It is hashed incrementally, to avoid blocking on a whole part at once. */
 class Part {
   length = 0;
   readonly #bytes: Buffer;
@@ -78,7 +82,7 @@ class Part {
     return this.length === this.#bytes.length;
   }
 
-  /** Returns how many bytes of `chunk` fitted in. */
+  /** Appends as much of `chunk` as fits, and returns that number of bytes. */
   add(chunk: Uint8Array): number {
     const taken = chunk.subarray(0, this.#bytes.length - this.length);
     this.#bytes.set(taken, this.length);
@@ -94,8 +98,8 @@ class Part {
   }
 }
 
-/** A multipart upload. Nobody sees anything of the object before `complete`. */
-class PartsUpload {
+/** A multipart upload. The object is not visible before `complete`. */
+class MultipartUpload {
   readonly #bucket: S3Bucket;
   readonly #key: string;
   readonly #query: { readonly uploadId: string };
@@ -112,16 +116,21 @@ class PartsUpload {
     this.#mark = mark;
   }
 
-  static async begin(bucket: S3Bucket, key: string): Promise<PartsUpload> {
+  static async start(bucket: S3Bucket, key: string): Promise<MultipartUpload> {
     const mark = randomUUID();
     const headers = { ...TYPE, [UPLOAD_HEADER]: mark };
-    const { text } = await bucket.ask({ method: "POST", key, query: { uploads: "" }, headers });
+    const { text } = await bucket.fetchText({
+      method: "POST",
+      key,
+      query: { uploads: "" },
+      headers,
+    });
     const uploadId = element(text, "UploadId");
-    if (uploadId === undefined) throw notS3("began an upload without a name");
-    return new PartsUpload(bucket, key, uploadId, mark);
+    if (uploadId === undefined) throw notS3("started an upload without an UploadId");
+    return new MultipartUpload(bucket, key, uploadId, mark);
   }
 
-  /** Resolves when there is room for another part. @throws What an earlier one failed with. */
+  /** Starts to send a part once there is capacity. Throws if an earlier part failed. */
   async add(part: Payload): Promise<void> {
     const { length } = part.bytes;
     while (this.#sending.size > 0 && this.#sendingBytes + length > MAX_SENDING_BYTES) {
@@ -148,32 +157,35 @@ class PartsUpload {
     const xml = `<CompleteMultipartUpload xmlns="http://s3.amazonaws.com/doc/2006-03-01/">${parts.join("")}</CompleteMultipartUpload>`;
     const request = { method: "POST", key: this.#key, query: this.#query } as const;
     try {
-      const { text } = await this.#bucket.ask({ ...request, body: payloadOf(Buffer.from(xml)) });
-      if (element(text, "ETag") === undefined) throw notS3("completed an upload without a word");
+      const { text } = await this.#bucket.fetchText({
+        ...request,
+        body: payloadOf(Buffer.from(xml)),
+      });
+      if (element(text, "ETag") === undefined) throw notS3("completed an upload without an ETag");
     } catch (error) {
-      // An attempt whose answer was lost may have completed it: then the next finds no such upload.
+      // If an attempt succeeded but its response was lost, the retry finds no such upload.
       const isUnknown = error instanceof KvError && error.code === "not-found";
-      if (!isUnknown || !(await this.#isThere())) throw error;
+      if (!isUnknown || !(await this.#isStored())) throw error;
     }
   }
 
-  /** Frees what the parts take. When that fails, too, it is left to the bucket's own rules. */
+  /** Deletes the uploaded parts. If that fails, they are left to the bucket's lifecycle rules. */
   async abort(): Promise<void> {
-    // A part that arrives after it would stay.
+    // A part that arrived after the abort would not be deleted.
     await Promise.all(this.#sending);
     const request = { method: "DELETE", key: this.#key, query: this.#query } as const;
-    await this.#bucket.ask(request).catch(() => {});
+    await this.#bucket.fetchText(request).catch(() => {});
   }
 
   async #send(at: number, body: Payload): Promise<void> {
     const query = { ...this.#query, partNumber: `${at + 1}` };
     this.#etags[at] = etagOf(
-      await this.#bucket.ask({ method: "PUT", key: this.#key, query, body }),
+      await this.#bucket.fetchText({ method: "PUT", key: this.#key, query, body }),
     );
   }
 
-  async #isThere(): Promise<boolean> {
-    const { headers } = await this.#bucket.ask({ method: "HEAD", key: this.#key });
+  async #isStored(): Promise<boolean> {
+    const { headers } = await this.#bucket.fetchText({ method: "HEAD", key: this.#key });
     return headers[UPLOAD_HEADER] === this.#mark;
   }
 
@@ -182,8 +194,8 @@ class PartsUpload {
   }
 }
 
-/** What a server that stored something calls it. */
-function etagOf({ headers }: Awaited<ReturnType<S3Bucket["ask"]>>): string {
-  if (headers.etag === undefined) throw notS3("stored something without an ETag");
+/** Returns the ETag with which the server acknowledged an upload. */
+function etagOf({ headers }: Awaited<ReturnType<S3Bucket["fetchText"]>>): string {
+  if (headers.etag === undefined) throw notS3("acknowledged an upload without an ETag");
   return headers.etag;
 }

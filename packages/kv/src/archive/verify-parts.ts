@@ -5,7 +5,7 @@ import { KvError } from "../kv-error.ts";
 import { type ArchivedPart, beginOf, endOf } from "./archived-part.ts";
 import type { ObjectStore } from "./object-store.ts";
 
-/** What is wrong with a part. */
+/** A problem that `Archive.verify` found in a part. */
 export interface Fault {
   readonly part: ArchivedPart;
   /** `corrupt`, `truncated`, `unsupported-version`, `not-found`, or `wrong-part`. */
@@ -27,14 +27,14 @@ export async function faultsOf(
       if (!ends.has(beginOf(part))) faults.push({ part, error: missingBefore(part, parts) });
       const same = `${beginOf(part)} ${endOf(part)}`;
       const other = seen.get(same);
-      if (other) faults.push({ part, error: wrong(`it is there twice: also as ${other.name}`) });
+      if (other) faults.push({ part, error: wrongPart(`the part duplicates ${other.name}`) });
       seen.set(same, part);
     }
     try {
       await checkPart(part, objects.get(part.name));
     } catch (error) {
-      const isDamaged = error instanceof FileSystemError && error.code === "damaged";
-      const fault = isDamaged ? new KvError("corrupt", error.message, { cause: error }) : error;
+      const isCorrupt = error instanceof FileSystemError && error.code === "damaged";
+      const fault = isCorrupt ? new KvError("corrupt", error.message, { cause: error }) : error;
       if (!(fault instanceof KvError) || fault.code === "unavailable") throw error;
       faults.push({ part, error: fault });
     }
@@ -47,26 +47,28 @@ export async function faultsOf(
 async function checkPart(part: ArchivedPart, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   const reader = new PartReader(chunks);
   try {
-    const { fromRevision, revision } = await reader.begin();
+    const { fromRevision, revision } = await reader.open();
     for await (const { payload } of reader.versions()) {
       while (payload.remaining > 0) reader.count(readEntry(payload));
     }
     const isNamed = fromRevision === part.fromRevision && revision === part.revision;
     if (isNamed && reader.mark === part.mark) return;
-    throw wrong(`it is another part: it has revisions ${fromRevision} to ${revision}`);
+    throw wrongPart(
+      `the part does not match its name: it has revisions ${fromRevision} to ${revision}`,
+    );
   } finally {
     await reader.close();
   }
 }
 
-/** Why a part cannot be restored, in words. */
+/** Creates the error for a part whose predecessor is missing. */
 export function missingBefore(part: ArchivedPart, parts: readonly ArchivedPart[]): KvError {
   const last = part.fromRevision - 1;
   const ended = parts.filter(({ revision }) => revision < last).map(({ revision }) => revision);
   const first = Math.max(-1, ...ended) + 1;
-  return wrong(`what came before it is missing: revisions ${first} to ${last}`);
+  return wrongPart(`an earlier part is missing: revisions ${first} to ${last}`);
 }
 
-function wrong(why: string): KvError {
+function wrongPart(why: string): KvError {
   return new KvError("wrong-part", why);
 }

@@ -1,11 +1,11 @@
 /**
- * A part of a backup is a row of blocks as a snapshot is (see `snapshot-format.ts`), with a header and a
- * trailer of its own:
+ * A backup part is a sequence of blocks like a snapshot (see `snapshot-format.ts`), with its own
+ * header and trailer:
  *
- * - header: magic, version, the first revision that it has (0: all of the store), the last, and the
- *   store's standing then (compacted, swept, full);
- * - leases, base and changes as in a snapshot; leases are all that there were at its last revision;
- * - trailer: how many versions, and their hash. Without it the part is truncated.
+ * - Header: the magic, the version, the first revision (0 for a full part), the last revision, and
+ *   the store's compacted revision, swept revision and full flag at that point.
+ * - Leases, base and changes, as in a snapshot. The leases are all those at the last revision.
+ * - Trailer: the number of key versions and their hash. A part without it is truncated.
  */
 export const BACKUP_MAGIC = "QRKB";
 export const BACKUP_VERSION = 1;

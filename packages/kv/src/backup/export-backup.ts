@@ -1,8 +1,9 @@
+import { is } from "@quorate/runtime/options";
 import { ByteWriter } from "../codec/byte-writer.ts";
 import { writeKeyValue } from "../codec/encode-result.ts";
 import type { StoreView } from "../engine/store-engine.ts";
 import type { Entry } from "../history/entry.ts";
-import { KvError } from "../kv-error.ts";
+import { KvError, validate } from "../kv-error.ts";
 import type { Lease } from "../lease/lease-table.ts";
 import { BLOCK, MAX_BLOCK_BYTES } from "../store/snapshot-format.ts";
 import { StateHash } from "../store/state-hash.ts";
@@ -10,19 +11,20 @@ import type { Standing, Store } from "../store/store.ts";
 import { block, many } from "../store/write-blocks.ts";
 import { BACKUP_MAGIC, BACKUP_VERSION } from "./backup-format.ts";
 
-/** A part of a backup: to be read once, and then to its end, in chunks of some 128 KiB. */
+/** One part of a backup, in chunks of about 128 KiB. Iterate it once, to its end. */
 export interface BackupPart extends AsyncIterable<Uint8Array> {
-  /** The first revision that it has; 0 is all that the store has. */
+  /** The first revision in the part, or 0 if it contains the whole store. */
   readonly fromRevision: number;
-  /** The last one. The next part begins after it. */
+  /** The last revision in the part. The next part starts after it. */
   readonly revision: number;
-  /** About how many bytes a full part has; 0 of others, since nobody has counted. */
+  /** The estimated size of a full part. Other parts report 0, because their size is unknown. */
   readonly aboutBytes: number;
-  /** A hash of what the last one wrote. */
+  /** A hash of the writes of the last revision. */
   readonly mark: string;
   /**
-   * The mark of the revision before the first: another one than the part before this has tells of another store, or of one
-   * that was restored since. Undefined where the store has forgotten it, and of a full part.
+   * The mark of the revision before `fromRevision`. If it differs from the previous part's `mark`,
+   * this is another store or the store was restored. Undefined for a full part, or if that revision
+   * was compacted.
    */
   readonly after: string | undefined;
 }
@@ -33,15 +35,19 @@ interface Moment {
   readonly standing: Standing;
 }
 
-/** @throws {KvError} `compacted`, `future-revision`. */
+/** @throws {KvError} `invalid-option`, `compacted`, `future-revision`. */
 export function exportBackup(store: Store, fromRevision: number): BackupPart {
+  validate.argument("revision", fromRevision, is.integer({ min: 0 }));
   const { revision, compactRevision } = store;
   if (fromRevision > 0 && fromRevision < compactRevision) {
-    const why = `revisions before ${compactRevision} are compacted: begin anew, at 0`;
+    const why = `revisions before ${compactRevision} are compacted: make a full backup from revision 0`;
     throw new KvError("compacted", why, { compactRevision });
   }
   if (fromRevision > revision + 1) {
-    throw new KvError("future-revision", `revision ${fromRevision} is above ${revision} + 1`);
+    throw new KvError(
+      "future-revision",
+      `cannot export from revision ${fromRevision}: the store is at revision ${revision}`,
+    );
   }
   const moment = {
     view: store.engine.view(),

@@ -5,18 +5,19 @@ import { COMMAND_ERROR_CODES, type CommandErrorCode } from "../kv-error.ts";
 import type { BackupPart } from "./export-backup.ts";
 
 /**
- * A part of a backup on its way to a client: one stream each. The client says what it wants, the node how it
- * ends; the part follows in frames, the last of which is empty.
+ * A client's request for a backup part. Each export uses its own stream: the client sends this
+ * request, the node sends an `ExportAnswer`, and the part follows in frames, the last of which is
+ * empty.
  */
 export interface ExportRequest {
   readonly fromRevision: number;
   readonly timeoutMs: number;
 }
 
-/** What a node says of a part before it sends it, or why it does not. */
+/** The node's response: the metadata of the part that follows, or the reason why none does. */
 export type ExportAnswer =
   | ({ readonly kind: "part" } & Omit<BackupPart, typeof Symbol.asyncIterator>)
-  /** It cannot read now: another node may. */
+  /** This node cannot serve a linearizable read now. Another node may. */
   | { readonly kind: "unreadable" }
   | {
       readonly kind: "refused";
@@ -73,12 +74,11 @@ function readAnswer(reader: ByteReader): ExportAnswer {
   const kind = reader.oneOf(ANSWER_KINDS);
   switch (kind) {
     case "part": {
-      const [fromRevision, revision, aboutBytes] = [
-        reader.varint(),
-        reader.varint(),
-        reader.varint(),
-      ];
-      const [mark, after] = [reader.byteString(), reader.byteString()];
+      const fromRevision = reader.varint();
+      const revision = reader.varint();
+      const aboutBytes = reader.varint();
+      const mark = reader.byteString();
+      const after = reader.byteString();
       const part = { fromRevision, revision, aboutBytes, mark };
       return { kind, ...part, after: after === "" ? undefined : after };
     }

@@ -1,43 +1,49 @@
+import { is, type Rule } from "@quorate/runtime/options";
 import { readEntry } from "../codec/decode-result.ts";
 import type { StoreEngine } from "../engine/store-engine.ts";
 import type { Entry } from "../history/entry.ts";
-import { KvError } from "../kv-error.ts";
+import { KvError, validate } from "../kv-error.ts";
 import type { Lease } from "../lease/lease-table.ts";
 import { Store } from "../store/store.ts";
 import { PartReader } from "./part-reader.ts";
 
 export interface ImportOptions {
   /**
-   * The last one that the store is to have; what the parts have of later ones is left out. It must be one that they
-   * have.
+   * The revision to restore. The parts must cover it; later revisions are skipped.
    *
-   * @default the last that they have
+   * @default the last revision in the parts
    */
   readonly revision?: number;
   /**
-   * Whether the store is to have what the parts tell of earlier revisions; without it, it takes less memory.
+   * Whether to restore the history before that revision too. False needs less memory.
    *
    * @default true
    */
   readonly keepsPast?: boolean;
 }
 
-/** What a lease is granted that no part tells of, since it began and ended between two of them. */
+/** The TTL of a lease that no part lists, because it was granted and ended between two parts. */
 const SHORT_LEASE_SECONDS = 60;
+const PARTS: Rule = is.arrayOf(is.object("an async iterable of byte chunks"));
 
 /**
- * The store that parts of a backup make, the first of them a full one, in an empty engine.
+ * Builds a store in an empty engine from backup parts, the first of which must be a full one.
  *
- * @throws {KvError} `truncated`, `corrupt`, `unsupported-version`, `wrong-part`, `compacted`, `future-revision`.
+ * @throws {KvError} `invalid-option`, `truncated`, `corrupt`, `unsupported-version`, `wrong-part`,
+ *   `compacted`, `future-revision`.
  */
 export async function importBackup(
   engine: StoreEngine,
   parts: readonly AsyncIterable<Uint8Array>[],
   options: ImportOptions = {},
 ): Promise<Store> {
+  const { revision = 0, keepsPast = true } = options;
+  validate.argument("parts", parts, PARTS);
+  validate.argument("revision", revision, is.integer({ min: 0 }));
+  validate.argument("keepsPast", keepsPast, is.boolean);
   const readers = parts.map((part) => new PartReader(part));
   try {
-    return await imported(engine, readers, options);
+    return await buildStore(engine, readers, options);
   } catch (error) {
     if (error instanceof KvError && error.code === "malformed") {
       throw new KvError("corrupt", `the backup is damaged: ${error.message}`);
@@ -48,27 +54,27 @@ export async function importBackup(
   }
 }
 
-async function imported(
+async function buildStore(
   engine: StoreEngine,
   readers: readonly PartReader[],
   { revision: wanted, keepsPast = true }: ImportOptions,
 ): Promise<Store> {
   const [first] = readers;
-  if (!first) throw new KvError("wrong-part", "a backup has at least its full part");
-  const { compactRevision, sweptRevision } = await first.begin();
+  if (!first) throw new KvError("wrong-part", "a restore needs at least a full part");
+  const { compactRevision, sweptRevision } = await first.open();
   const used = [...readers];
-  // The last ones that are needed are opened now, since their leases come before all keys.
-  let { revision: after, fromRevision } = await used.at(-1)!.begin();
+  // Open the last required parts now, because their leases must be granted before any key.
+  let { revision: after, fromRevision } = await used.at(-1)!.open();
   const revision = wanted ?? after;
   requireWithin(revision, Math.max(1, compactRevision), after);
   while (fromRevision > revision && used.length > 1 && revision < after) {
     await used.pop()!.close();
-    ({ revision: after, fromRevision } = await used.at(-1)!.begin());
+    ({ revision: after, fromRevision } = await used.at(-1)!.open());
   }
   const last = used.at(-1)!;
   const isCut = revision < after;
   const before = isCut ? used.at(-2) : undefined;
-  await before?.begin();
+  await before?.open();
   const standing = {
     revision,
     compactRevision,
@@ -76,35 +82,35 @@ async function imported(
     isFull: !isCut && last.header.isFull,
   };
   const store = new Store(engine, standing);
-  // Before the keys, which are attached to them as they come.
-  const leases = isCut ? leasesWithin(last, before) : { sure: last.leases, perhaps: [] };
-  for (const lease of [...leases.sure, ...leases.perhaps]) store.grant(lease);
+  // Grant the leases first, so that keys can be attached to them as they are loaded.
+  const leases = isCut ? leasesWithin(last, before) : { certain: last.leases, possible: [] };
+  for (const lease of [...leases.certain, ...leases.possible]) store.grant(lease);
   let next = 0;
   for (const reader of used) {
-    await reader.begin();
+    await reader.open();
     requireNext(reader, next);
     next = reader.header.revision + 1;
     for await (const { kind, payload } of reader.versions()) {
       engine.batch(() => {
-        while (payload.remaining > 0) take(store, reader, kind, readEntry(payload), isCut);
+        while (payload.remaining > 0) loadEntry(store, reader, kind, readEntry(payload), isCut);
       });
     }
     await reader.close();
     if (!keepsPast) store.forgetBefore(Math.min(revision, next - 1));
   }
   const isIdle = ({ id }: Lease): boolean => store.leases.keysOf(id).length === 0;
-  for (const lease of leases.perhaps.filter(isIdle)) store.revoke(lease);
+  for (const lease of leases.possible.filter(isIdle)) store.revoke(lease);
   store.loaded();
   return store;
 }
 
-function requireNext({ header }: PartReader, due: number): void {
-  if (header.fromRevision === due) return;
-  const why = `a part begins at revision ${header.fromRevision}, due is ${due}`;
+function requireNext({ header }: PartReader, expected: number): void {
+  if (header.fromRevision === expected) return;
+  const why = `a part starts at revision ${header.fromRevision}; expected ${expected}`;
   throw new KvError("wrong-part", why);
 }
 
-function take(
+function loadEntry(
   store: Store,
   reader: PartReader,
   kind: "base" | "changes",
@@ -121,19 +127,19 @@ function take(
 }
 
 /**
- * The leases of a moment within a part: those before it and after it. One that only either has was there if keys went
- * with it.
+ * Returns the leases for a revision in the middle of a part. A lease that exists both before and
+ * after the part is certain. One that exists on only one side is kept if keys are attached to it.
  */
 function leasesWithin(
   part: PartReader,
   before: PartReader | undefined,
-): { readonly sure: readonly Lease[]; readonly perhaps: readonly Lease[] } {
+): { readonly certain: readonly Lease[]; readonly possible: readonly Lease[] } {
   const after = new Set(part.leases.map(({ id }) => id));
   const earlier = before?.leases ?? [];
   const known = new Set(earlier.map(({ id }) => id));
   return {
-    sure: earlier.filter(({ id }) => after.has(id)),
-    perhaps: [
+    certain: earlier.filter(({ id }) => after.has(id)),
+    possible: [
       ...earlier.filter(({ id }) => !after.has(id)),
       ...part.leases.filter(({ id }) => !known.has(id)),
     ],

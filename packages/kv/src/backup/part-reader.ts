@@ -17,16 +17,16 @@ interface Versions {
   readonly payload: ByteReader;
 }
 
-/** Reads one part of a backup: first its header and leases, then, when it is its turn, the rest. */
+/** Reads one backup part in two steps: `open` reads the header and leases, `versions` the rest. */
 export class PartReader {
   readonly leases: Lease[] = [];
   readonly #blocks: AsyncGenerator<Uint8Array>;
   readonly #hash = new StateHash();
   #header: PartHeader | undefined;
   #versions = 0;
-  /** Of what its last revision wrote. */
+  /** The hash of the writes of the last revision. */
   readonly #last = new StateHash();
-  /** The first block that is not of leases. */
+  /** The first block after the leases. */
   #next: { readonly kind: number; readonly payload: ByteReader } | undefined;
 
   constructor(chunks: AsyncIterable<Uint8Array>) {
@@ -37,11 +37,11 @@ export class PartReader {
     return this.#header!;
   }
 
-  /** A second call has no effect. */
-  async begin(): Promise<PartHeader> {
+  /** Reads the header and the leases. Further calls return the same header. */
+  async open(): Promise<PartHeader> {
     if (this.#header) return this.#header;
     const { kind, payload } = await this.#block();
-    if (kind !== BLOCK.header) throw corrupt("it does not begin with a header");
+    if (kind !== BLOCK.header) throw corrupt("the first block is not a header");
     this.#header = readHeader(payload);
     this.#next = await this.#block();
     while (this.#next.kind === BLOCK.leases) {
@@ -54,22 +54,25 @@ export class PartReader {
     return this.#header;
   }
 
-  /** The blocks of versions; whoever takes them must `count` each. Checks the trailer in the end. */
+  /**
+   * Yields the blocks of key versions, then verifies the trailer. The caller must `count` each
+   * version.
+   */
   async *versions(): AsyncGenerator<Versions> {
     let { kind, payload } = this.#next!;
     for (let before = 0; kind !== BLOCK.trailer; { kind, payload } = await this.#block()) {
       const mayBeBase = this.header.fromRevision === 0 && before !== BLOCK.changes;
       const isBase = kind === BLOCK.base && mayBeBase;
-      if (!isBase && kind !== BLOCK.changes) throw corrupt(`a block of kind ${kind} out of place`);
+      if (!isBase && kind !== BLOCK.changes) throw corrupt(`unexpected block of kind ${kind}`);
       before = kind;
       yield { kind: isBase ? "base" : "changes", payload };
     }
     const versions = payload.varint();
     if (versions !== this.#versions || payload.byteString() !== this.#hash.digest([versions])) {
-      throw corrupt("its versions are not those that were written");
+      throw corrupt("the contents do not match the checksum in the trailer");
     }
     payload.end();
-    if (!(await this.#blocks.next()).done) throw corrupt("there is more after its end");
+    if (!(await this.#blocks.next()).done) throw corrupt("data follows the trailer");
   }
 
   count(entry: Entry): void {
@@ -78,7 +81,7 @@ export class PartReader {
     if (entry.modRevision === this.header.revision) this.#last.add(entry);
   }
 
-  /** As of `BackupPart`, once all versions are counted. */
+  /** Same as `BackupPart.mark`. Valid after all versions are counted. */
   get mark(): string {
     return this.#last.digest([this.header.revision]);
   }
@@ -89,20 +92,26 @@ export class PartReader {
 
   async #block(): Promise<{ readonly kind: number; readonly payload: ByteReader }> {
     const { done, value } = await this.#blocks.next();
-    if (done) throw new KvError("truncated", "the backup ends before its final mark");
+    if (done) throw new KvError("truncated", "the backup ends before its trailer");
     const payload = new ByteReader(value);
     return { kind: payload.byte(), payload };
   }
 }
 
 function readHeader(payload: ByteReader): PartHeader {
-  if (payload.byteString() !== BACKUP_MAGIC) throw corrupt("it is of something else");
+  if (payload.byteString() !== BACKUP_MAGIC)
+    throw corrupt("the header does not identify a kv backup");
   const version = payload.byte();
   if (version !== BACKUP_VERSION) {
-    throw new KvError("unsupported-version", `backup version ${version}`);
+    throw new KvError(
+      "unsupported-version",
+      `unsupported backup version ${version}; expected ${BACKUP_VERSION}`,
+    );
   }
-  const [fromRevision, revision] = [payload.varint(), payload.varint()];
-  const [compactRevision, sweptRevision] = [payload.varint(), payload.varint()];
+  const fromRevision = payload.varint();
+  const revision = payload.varint();
+  const compactRevision = payload.varint();
+  const sweptRevision = payload.varint();
   const isFull = payload.oneOf([false, true]);
   payload.end();
   return { fromRevision, revision, compactRevision, sweptRevision, isFull };

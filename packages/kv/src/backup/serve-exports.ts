@@ -11,7 +11,7 @@ import {
 } from "./export-codec.ts";
 import type { BackupPart } from "./export-backup.ts";
 
-/** Sends parts of a backup to clients, from whichever node they ask. */
+/** Serves backup parts to clients. Any node can serve them. */
 export function serveExports(
   log: ReplicatedLog<KvStateMachine>,
   transport: Transport,
@@ -25,7 +25,7 @@ export function serveExports(
   });
 }
 
-/** The part holds all that was acknowledged before it was asked for. */
+/** Exports through a linearizable read, so that the part includes every acknowledged write. */
 async function partOf(
   log: ReplicatedLog<KvStateMachine>,
   { fromRevision, timeoutMs }: ExportRequest,
@@ -54,11 +54,11 @@ async function send(
     await stream.write(Buffer.concat(frame));
   };
   if ("kind" in part) return write(encodeExportAnswer(part));
-  let isAnswered = false;
-  // The loop gives the store's memory back however it ends, so it is entered before anything can fail.
+  let hasResponded = false;
+  // Leaving the loop releases the part's view of the store, so enter it before anything can fail.
   for await (const chunk of part) {
-    if (!isAnswered) await write(encodeExportAnswer({ kind: "part", ...part }));
-    isAnswered = true;
+    if (!hasResponded) await write(encodeExportAnswer({ kind: "part", ...part }));
+    hasResponded = true;
     await write(chunk);
   }
   await write(new Uint8Array(0));

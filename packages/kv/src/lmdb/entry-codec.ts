@@ -5,20 +5,20 @@ import type { Entry } from "../history/entry.ts";
 
 const writer = new ByteWriter(2 ** 30, "request-too-large");
 
-/** What the present has of a key: its entry, and the change that made it. */
-export interface Held {
+/** The current state of a key: its entry, and the key of the change that wrote it. */
+export interface LiveEntry {
   readonly entry: Entry;
   readonly change: ByteString;
 }
 
-export function encodeHeld({ entry, change }: Held): Uint8Array {
+export function encodeLiveEntry({ entry, change }: LiveEntry): Uint8Array {
   return writer.message(() => {
     writer.byteString(change);
     writeRest(entry);
   });
 }
 
-export function decodeHeld(key: ByteString, bytes: Uint8Array): Held {
+export function decodeLiveEntry(key: ByteString, bytes: Uint8Array): LiveEntry {
   const reader = new ByteReader(bytes);
   const change = reader.byteString();
   return { change, entry: readRest(reader, key) };

@@ -1,5 +1,5 @@
 /**
- * A store on disk, for more keys than fit into memory: LMDB, by the npm package `lmdb`.
+ * An on-disk engine for stores that are larger than memory. Requires the npm package `lmdb`.
  *
  * @example
  * ```ts

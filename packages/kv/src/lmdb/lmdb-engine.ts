@@ -1,11 +1,18 @@
 import { statSync } from "node:fs";
+import { is } from "@quorate/runtime/options";
 import { open, type RootDatabase, TransactionFlags } from "lmdb";
 import { type ByteString, FROM_KEY } from "../byte-string.ts";
 import type { Records } from "../engine/records.ts";
 import type { StoreEngine, StoreView, Swept } from "../engine/store-engine.ts";
 import { type Entry, isTombstone } from "../history/entry.ts";
-import { KvError } from "../kv-error.ts";
-import { decodeEntry, decodeHeld, encodeEntry, encodeHeld, type Held } from "./entry-codec.ts";
+import { KvError, validate } from "../kv-error.ts";
+import {
+  decodeEntry,
+  decodeLiveEntry,
+  encodeEntry,
+  encodeLiveEntry,
+  type LiveEntry,
+} from "./entry-codec.ts";
 import { LmdbTable } from "./lmdb-table.ts";
 import {
   changeKey,
@@ -18,21 +25,22 @@ import {
   revisionOf,
 } from "./table-key.ts";
 
-/** Which of two sets of tables is the state's: a restore fills the other one. */
+/** Selects which of two sets of tables holds the state. A restore fills the other set. */
 const GENERATION = Buffer.from("generation");
 const HEAD = "head";
 
-/** A write of the transaction under way, to be taken back. */
+/** The data needed to roll back one write of the current transaction. */
 interface Undo {
   readonly key: ByteString;
   readonly change: ByteString;
-  readonly before: Held | undefined;
+  readonly before: LiveEntry | undefined;
   readonly isTombstone: boolean;
 }
 
 /**
- * Keeps all versions in an LMDB file, which may be larger than memory: keys as they are now, changes in
- * their order, and of each key which changes are its past.
+ * Stores all key versions in an LMDB file, which may be larger than memory. The `live` table has
+ * the current entries, `changes` has all versions in revision order, and `past` indexes each key's
+ * superseded changes.
  */
 export class LmdbEngine implements StoreEngine {
   readonly maxKeyBytes: number = MAX_KEY_BYTES;
@@ -46,7 +54,7 @@ export class LmdbEngine implements StoreEngine {
   readonly #uncommitted: Undo[] = [];
   /** Changes before this revision were swept. */
   #head: number;
-  /** The next place within the revision that is written. */
+  /** The next position within the revision that is being written. */
   #sub = 0;
   #revision = 0;
 
@@ -66,28 +74,31 @@ export class LmdbEngine implements StoreEngine {
   }
 
   /**
-   * Opens what is in `path`, a folder that is made if it is not there. Where earlier versions made a
-   * file of that name (and one with `-lock` after it), that file is opened.
+   * Opens the store in the directory `path`, which is created if missing. If `path` is a file, as
+   * created by earlier versions together with a `-lock` file, that file is opened.
    *
-   * @throws {KvError} `corrupt`, with the cause.
+   * @throws {KvError} `invalid-option`, or `corrupt` with the cause.
    */
   static open(path: string): LmdbEngine {
+    // Without a path, lmdb would silently open a temporary database.
+    validate.argument("path", path, is.nonEmptyString);
     try {
       const root = open<Buffer, Buffer>({
         path,
-        // The library's own default takes every name with a dot in it for a file's.
+        // By default, lmdb treats any name that contains a dot as a file.
         noSubdir: statSync(path, { throwIfNoEntry: false })?.isFile() ?? false,
         maxDbs: 16,
         encoding: "binary",
         keyEncoding: "binary",
-        // What was committed may be undone by a crash of the system, but never a part of it: the
-        // replicated log has it still. One wait for the disk less a batch.
+        // A system crash may undo the last commit, but never part of one, and the replicated log
+        // still has it. This saves one disk sync per batch.
         overlappingSync: false,
         noMetaSync: true,
       });
       return new LmdbEngine(root, Number(root.get(GENERATION) ?? 0));
     } catch (error) {
-      throw new KvError("corrupt", `${path} cannot be opened`, { cause: error });
+      const reason = error instanceof Error ? `: ${error.message}` : "";
+      throw new KvError("corrupt", `${path} cannot be opened${reason}`, { cause: error });
     }
   }
 
@@ -96,14 +107,14 @@ export class LmdbEngine implements StoreEngine {
   }
 
   get(key: ByteString): Entry | undefined {
-    return this.#held(key)?.entry;
+    return this.#liveEntry(key)?.entry;
   }
 
   range(key: ByteString, rangeEnd: ByteString, max: number = Infinity): Entry[] {
     if (rangeEnd === "") return this.#one(key);
     const found: Entry[] = [];
     for (const [at, bytes] of this.#live.range(key, endOf(rangeEnd))) {
-      found.push(decodeHeld(at, bytes).entry);
+      found.push(decodeLiveEntry(at, bytes).entry);
       if (found.length >= max) break;
     }
     return found;
@@ -114,13 +125,13 @@ export class LmdbEngine implements StoreEngine {
     const found: Entry[] = [];
     for (const [at, bytes] of this.#live.rangeDown(key, endOf(rangeEnd))) {
       if (found.length >= max) break;
-      found.push(decodeHeld(at, bytes).entry);
+      found.push(decodeLiveEntry(at, bytes).entry);
     }
     return found;
   }
 
   count(key: ByteString, rangeEnd: ByteString): number {
-    if (rangeEnd === "") return this.#held(key) ? 1 : 0;
+    if (rangeEnd === "") return this.#liveEntry(key) ? 1 : 0;
     const end = endOf(rangeEnd);
     if (end !== undefined && end <= key) return 0;
     return this.#live.count(key, end);
@@ -161,15 +172,15 @@ export class LmdbEngine implements StoreEngine {
     if (entry.modRevision !== this.#revision) this.#sub = 0;
     this.#revision = entry.modRevision;
     const change = changeKey(entry.modRevision, this.#sub++);
-    const before = this.#held(entry.key);
+    const before = this.#liveEntry(entry.key);
     const undo = { key: entry.key, change, before, isTombstone: isTombstone(entry) };
     this.#uncommitted.push(undo);
     this.#changes.put(change, encodeEntry(entry));
-    if (before) this.#past.put(pastKey(entry.key, before.change), NOTHING);
+    if (before) this.#past.put(pastKey(entry.key, before.change), NO_BYTES);
     if (undo.isTombstone) {
-      this.#past.put(pastKey(entry.key, change), NOTHING);
+      this.#past.put(pastKey(entry.key, change), NO_BYTES);
       this.#live.delete(entry.key);
-    } else this.#live.put(entry.key, encodeHeld({ entry, change }));
+    } else this.#live.put(entry.key, encodeLiveEntry({ entry, change }));
   }
 
   commit(): void {
@@ -183,7 +194,7 @@ export class LmdbEngine implements StoreEngine {
       if (undo.isTombstone) this.#past.delete(pastKey(key, change));
       if (before) {
         this.#past.delete(pastKey(key, before.change));
-        this.#live.put(key, encodeHeld(before));
+        this.#live.put(key, encodeLiveEntry(before));
       } else this.#live.delete(key);
     }
     this.commit();
@@ -204,7 +215,7 @@ export class LmdbEngine implements StoreEngine {
       taken.push([change, decodeEntry(bytes)]);
     }
     const removed: Entry[] = [];
-    for (const [change, entry] of taken) this.#forgetBefore(entry, change, removed);
+    for (const [change, entry] of taken) this.#pruneBefore(entry, change, removed);
     this.#moveHead(upTo);
     return { removed, upTo };
   }
@@ -212,7 +223,7 @@ export class LmdbEngine implements StoreEngine {
   load(entry: Entry): void {
     const change = this.#freeChange(entry.modRevision);
     this.#changes.put(change, encodeEntry(entry));
-    this.#live.put(entry.key, encodeHeld({ entry, change }));
+    this.#live.put(entry.key, encodeLiveEntry({ entry, change }));
     if (entry.modRevision >= this.#head) this.#moveHead(entry.modRevision + 1);
   }
 
@@ -235,7 +246,7 @@ export class LmdbEngine implements StoreEngine {
   }
 
   flush(): Promise<void> {
-    // Of the library, but not in its types: writes what is not on disk, on a thread of its own.
+    // `sync` is missing from lmdb's types. It flushes to disk on a worker thread.
     const root = this.#root as unknown as { sync(done: (error: Error | null) => void): void };
     return new Promise((resolve, reject) =>
       root.sync((error) => (error ? reject(error) : resolve())),
@@ -244,7 +255,7 @@ export class LmdbEngine implements StoreEngine {
 
   fresh(): LmdbEngine {
     const engine = new LmdbEngine(this.#root, 1 - this.#generation);
-    // Of a restore that did not come to its end.
+    // Discard the leftovers of an interrupted restore.
     for (const table of engine.#tables()) table.clear();
     engine.#head = 0;
     return engine;
@@ -266,9 +277,9 @@ export class LmdbEngine implements StoreEngine {
     return [this.#live, this.#changes, this.#past, this.#records];
   }
 
-  #held(key: ByteString): Held | undefined {
+  #liveEntry(key: ByteString): LiveEntry | undefined {
     const bytes = this.#live.get(key);
-    return bytes && decodeHeld(key, bytes);
+    return bytes && decodeLiveEntry(key, bytes);
   }
 
   #one(key: ByteString): Entry[] {
@@ -276,7 +287,10 @@ export class LmdbEngine implements StoreEngine {
     return entry ? [entry] : [];
   }
 
-  /** The next of a revision that may have some already, in no order: of a backup that comes piece by piece. */
+  /**
+   * Returns an unused change key in `revision`. A backup that is loaded in pieces may add to the
+   * same revision several times, in any order.
+   */
   #freeChange(revision: number): ByteString {
     const next = changeKey(revision, this.#sub++);
     if (!this.#changes.get(next)) return next;
@@ -291,7 +305,7 @@ export class LmdbEngine implements StoreEngine {
     this.#records.put(HEAD, Buffer.from(String(revision)));
   }
 
-  #forgetBefore(entry: Entry, change: ByteString, removed: Entry[]): void {
+  #pruneBefore(entry: Entry, change: ByteString, removed: Entry[]): void {
     const start = pastOf(entry.key);
     const gone = [...this.#past.range(start, start + change)].map(([past]) => partsOf(past).change);
     if (isTombstone(entry)) gone.push(change);
@@ -303,20 +317,20 @@ export class LmdbEngine implements StoreEngine {
   }
 }
 
-const NOTHING = new Uint8Array(0);
+const NO_BYTES = new Uint8Array(0);
 
 function endOf(rangeEnd: ByteString): ByteString | undefined {
   return rangeEnd === FROM_KEY ? undefined : rangeEnd;
 }
 
-/** Where the past of a range ends. */
+/** Returns the end of a key range in the `past` table. */
 function pastEndOf(key: ByteString, rangeEnd: ByteString): ByteString | undefined {
   if (rangeEnd === "") return `${escaped(key)}\0\u0001`;
   return rangeEnd === FROM_KEY ? undefined : pastOf(rangeEnd);
 }
 
 function recordsOf(table: LmdbTable): Records {
-  // A name of its own for each, apart from what the engine itself notes.
+  // The prefix separates the callers' records from the engine's own.
   return {
     get: (name) => table.get(`r/${name}`),
     set: (name, value) => table.put(`r/${name}`, value),

@@ -33,7 +33,10 @@ export class LmdbTable {
     this.#table.dropSync();
   }
 
-  /** From `start` on, before `end`. The table must not change meanwhile, but for a fixed view. */
+  /**
+   * Iterates from `start` up to, but excluding, `end`. The table must not change during the
+   * iteration unless `transaction` fixes the view.
+   */
   *range(
     start: ByteString,
     end: ByteString | undefined,
@@ -45,7 +48,7 @@ export class LmdbTable {
     for (const { key, value } of this.#table.getRange(options)) yield [textOf(key), value];
   }
 
-  /** From the last that is before `end` down to `start`. */
+  /** Iterates the same range as `range`, in descending order. */
   *rangeDown(
     start: ByteString,
     end: ByteString | undefined,

@@ -1,19 +1,19 @@
 import type { ByteString } from "../byte-string.ts";
 
 /**
- * Keys of the tables on disk, as byte strings: LMDB compares them byte by byte, and takes 1,978.
+ * The keys of the on-disk tables. LMDB compares keys bytewise and allows up to 1,978 bytes.
  *
- * - of changes: the revision (6 bytes) and the place within it (4 bytes), the highest byte first;
- * - of the past: the key, in an encoding of which none is the beginning of another, and the change's.
+ * - `changes`: the revision (6 bytes) and the position within it (4 bytes), big-endian.
+ * - `past`: the user's key in a prefix-free encoding, followed by the change key.
  */
 const REVISION_BYTES = 6;
 const SUB_BYTES = 4;
 const CHANGE_KEY_BYTES = REVISION_BYTES + SUB_BYTES;
 
-/** With all its zero bytes doubled, two bytes at its end, and a change's key, it is within LMDB's limit. */
+/** Fits LMDB's limit even if every byte is escaped, plus the terminator and a change key. */
 export const MAX_KEY_BYTES = 980;
 
-/** Ends a key: below every byte that can follow a beginning that two keys share. */
+/** Terminates an escaped key. It sorts before every continuation of that key. */
 const END = "\0\0";
 const ZEROS = /\0/g;
 const ESCAPED_ZEROS = /\0\u00ff/g;
@@ -26,7 +26,7 @@ export function revisionOf(change: ByteString): number {
   return number(change.slice(0, REVISION_BYTES));
 }
 
-/** Within its revision. */
+/** Returns a change's position within its revision. */
 export function placeOf(change: ByteString): number {
   return number(change.slice(REVISION_BYTES));
 }
@@ -35,12 +35,12 @@ export function pastKey(key: ByteString, change: ByteString): ByteString {
   return escaped(key) + END + change;
 }
 
-/** Where the past of `key` begins. */
+/** Returns the prefix of all entries of `key` in the `past` table. */
 export function pastOf(key: ByteString): ByteString {
   return escaped(key) + END;
 }
 
-/** The key, and the key of the change. */
+/** Splits a key of the `past` table into the user's key and the change key. */
 export function partsOf(past: ByteString): {
   readonly key: ByteString;
   readonly change: ByteString;

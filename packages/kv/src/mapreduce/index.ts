@@ -1,5 +1,5 @@
 /**
- * Replicated stores as input of `@quorate/mapreduce`.
+ * Key-value stores as the input of `@quorate/mapreduce`.
  *
  * @packageDocumentation
  */

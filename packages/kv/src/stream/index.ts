@@ -1,5 +1,5 @@
 /**
- * A replicated store as source and sink of `@quorate/stream`.
+ * A key-value store as a source and a sink of `@quorate/stream`.
  *
  * @packageDocumentation
  */

@@ -1,50 +1,68 @@
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Sink } from "@quorate/stream";
 import type { BytesLike } from "../byte-string.ts";
 import type { KvClient } from "../client/kv-client.ts";
+import { validate } from "../kv-error.ts";
 import type { Delete, Put } from "../operation.ts";
 import { withPrefix } from "../prefix.ts";
 import { put, remove, value } from "../transaction-parts.ts";
 
 export interface KvSinkOptions<T> {
   readonly store: Pick<KvClient, "transaction">;
-  /** What all keys of the sink begin with, and no others: it may delete them all. */
+  /**
+   * The prefix of the sink's keys. No other key may have it, because the sink may delete them all.
+   */
   readonly prefix: string;
-  /** Under which key, without the prefix, a record stands; of one key, the last record counts. */
+  /** Returns a record's key, without the prefix. The last record of each key wins. */
   readonly keyOf: (record: T) => string;
   /** @default JSON */
   readonly encode?: (record: T) => BytesLike;
-  /** Those of the run. Without one to go on from, what stands in the store is of a run that was lost, and goes. */
+  /**
+   * The run's checkpoint store. If it has no checkpoint to resume from, existing keys under the
+   * prefix are left over from a lost run, and are deleted.
+   */
   readonly checkpoints: { latest(): Promise<unknown> };
   /**
-   * Keys that are too old once these records are there, without the prefix: from the first up to the second.
+   * Returns the key ranges to delete when these records are written, without the prefix. `from` is
+   * inclusive and `to` exclusive.
    *
    * @default none
    */
   readonly outdated?: (records: readonly T[]) => readonly (readonly [from: string, to: string])[];
 }
 
-/** The records of one checkpoint, as they are kept with it until they are in the store. */
+/** The records of one checkpoint, which are stored with it until they are committed. */
 interface KvTransaction<T> {
   readonly checkpointId: number;
-  /** Of a sink with several subtasks. */
+  /** The subtask that wrote the records. */
   readonly subtask?: number;
   readonly rows: readonly T[];
 }
 
-/** Below the prefix: the checkpoint that the keys are of. */
+/** The key, under the prefix, that holds the ID of the last checkpoint written. */
 const CHECKPOINT = "checkpoint";
-/** Below the most that a transaction of the store may have. */
+/** Puts per transaction, below the store's limit on operations. */
 const MAX_PUTS = 100;
-/** As many as a safe integer has, so that the order of the bytes is that of the numbers. */
+/** Pads any safe integer, so that byte order equals numeric order. */
 const ID_DIGITS = 16;
+const RULES: OptionRules<KvSinkOptions<never>> = {
+  store: required(is.object("a KvClient", ["transaction"])),
+  prefix: required(is.string),
+  keyOf: required(is.function),
+  encode: is.function,
+  checkpoints: required(is.object("a checkpoint store", ["latest"])),
+  outdated: is.function,
+};
 
 /**
- * Records into a store, all of a checkpoint when that is kept: what is there never goes back, and is not
- * counted twice. The store knows which checkpoint it is of, and refuses an older one: so it does not
- * matter how often a commit is tried, nor when a late try of a killed process arrives.
+ * Writes the records of each checkpoint to a store once the checkpoint is durable. The contents
+ * never regress, and no record counts twice. The store records the last checkpoint written and
+ * ignores older ones, so retries and late requests from a killed process are harmless.
+ *
+ * @throws {KvError} `invalid-option`.
  */
 export function kvSink<T>(options: KvSinkOptions<T>): Sink<T> {
-  const { store, prefix, keyOf, checkpoints } = options;
+  const { store, prefix, keyOf, checkpoints } = validate.options("kvSink", options, RULES);
   return {
     recover: async (_, transactions) => {
       if ((await checkpoints.latest()) === undefined) await deleteAll(store, prefix);
@@ -72,10 +90,10 @@ async function deleteAll(store: KvSinkOptions<never>["store"], prefix: string): 
   const success = [remove(withPrefix(prefix))];
   const outcome = await store.transaction({ compares: [], success, failure: [] });
   if (outcome.kind === "committed") return;
-  throw new Error(`what a lost run wrote is still there: ${outcome.reason}`);
+  throw new Error(`could not delete the output of a lost run: ${outcome.reason}`);
 }
 
-/** More records than fit are written in parts; the last one says that all are there. */
+/** Writes a checkpoint in several transactions if needed. The last one marks it as complete. */
 async function commit<T>(
   options: KvSinkOptions<T>,
   { checkpointId, subtask = 0, rows }: KvTransaction<T>,
@@ -89,7 +107,7 @@ async function commit<T>(
       failure: writes,
     });
     if (outcome.kind === "committed") return;
-    throw new Error(`checkpoint ${checkpointId} was not written: ${outcome.reason}`);
+    throw new Error(`checkpoint ${checkpointId} was not confirmed by the store: ${outcome.reason}`);
   };
   const old = outdated(rows);
   const puts = rows.flatMap((row) => {

@@ -1,25 +1,40 @@
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Batch, Source } from "@quorate/stream";
 import type { KvClient } from "../client/kv-client.ts";
 import { scan } from "../client/scan.ts";
-import { KvError } from "../kv-error.ts";
+import { KvError, validate } from "../kv-error.ts";
 import type { KeyValue } from "../operation-result.ts";
 import { withPrefix } from "../prefix.ts";
 
-/** What to read, and of which stores. */
+/** Selects the stores and the keys to read. */
 export interface KvSourceOptions<T> {
-  /** By their names, which stay the same: each is a split with a position of its own. */
+  /** The clients by name. Each is a split with its own position, so the names must not change. */
   readonly stores: Readonly<Record<string, WatchedKv>>;
-  /** Of keys that are written once, and neither changed nor removed. */
+  /** The prefix of the keys to read. They must be written once, and never changed or deleted. */
   readonly prefix: string;
-  /** Undefined: no record. */
+  /** Converts a key and its value into a record. Return undefined to skip the key. */
   readonly decode: (kv: KeyValue) => T | undefined;
 }
 
+const RULES: OptionRules<KvSourceOptions<unknown>> = {
+  stores: required(is.object("an object of clients by name")),
+  prefix: required(is.string),
+  decode: required(is.function),
+};
+
 /**
- * What is written to stores, and was already. The position of a store is the revision up to which it was read.
- * Replayable for ever, whatever the stores have compacted, because keys are written once: see `changesAfter`.
+ * Reads the existing keys under a prefix, and then follows new ones. A store's position is the
+ * revision up to which it was read. Because keys are written once, any position can be replayed
+ * even after compaction; see `changesAfter`.
+ *
+ * @throws {KvError} `invalid-option`.
  */
-export function kvSource<T>({ stores, prefix, decode }: KvSourceOptions<T>): Source<T> {
+export function kvSource<T>(options: KvSourceOptions<T>): Source<T> {
+  const { stores, prefix, decode } = validate.options("kvSource", options, RULES);
+  for (const [name, kv] of Object.entries(stores)) {
+    validate.argument(`stores.${name}`, kv, is.object("a KvClient", ["range", "watch"]));
+  }
+
   async function* split(
     name: string,
     kv: WatchedKv,
@@ -42,28 +57,26 @@ export function kvSource<T>({ stores, prefix, decode }: KvSourceOptions<T>): Sou
   };
 }
 
-/** What is needed of a store. */
+/** The client methods that the source uses. */
 type WatchedKv = Pick<KvClient, "range" | "watch">;
 
-/** Keys that were written, in the order of their revisions. */
+/** Written keys, in revision order. */
 interface Changes {
   readonly kvs: readonly KeyValue[];
-  /** All up to this one have been given. */
+  /** All keys up to and including this revision have been delivered. */
   readonly revision: number;
 }
 
-/** Of what was there already: so many at once. */
-const MAX_AT_ONCE = 1_024;
-/** A store that has no leader for so long fails the read; whoever reads begins again. */
+/** Target size of a batch of existing keys. A batch is extended to the end of its last revision. */
+const BATCH_KEYS = 1_024;
+/** The read fails if the store has no leader for this long. The reader must then start again. */
 const TIMEOUT_MS = 60_000;
 
 /**
- * What was written under a prefix after a revision, without end; 0: all there is, and then what comes.
- * Each key must be written once and never changed or removed. Then the same keys follow one revision
- * in the same order at each call, even where the store has forgotten its past: what it holds at one
- * later revision has all of them, with the revisions at which they were written.
- *
- * Ends when the signal aborts.
+ * Yields the keys written under a prefix after revision `after` (0 for all), until the signal
+ * aborts. Each key must be written once and never changed or deleted. Every call then yields the
+ * same keys in the same order, even after compaction, because any later revision still contains all
+ * of them with their original revisions.
  *
  * @throws {KvError} `unavailable`.
  */
@@ -74,21 +87,21 @@ async function* changesAfter(
   signal: AbortSignal,
 ): AsyncGenerator<Changes> {
   let position = after;
-  let isPastKept = position > 0;
+  let hasHistory = position > 0;
   while (!signal.aborted) {
     try {
-      const changes = isPastKept
+      const changes = hasHistory
         ? watched(kv, prefix, position, signal)
         : backlog(kv, prefix, position, signal);
       for await (const change of changes) {
         position = change.revision;
         yield change;
       }
-      isPastKept = true;
+      hasHistory = true;
     } catch (error) {
       if (signal.aborted) return;
       if (!(error instanceof KvError) || error.code !== "compacted") throw error;
-      isPastKept = false;
+      hasHistory = false;
     }
   }
 }
@@ -103,13 +116,13 @@ async function* watched(
   let kvs: KeyValue[] = [];
   for await (const { events, revision, isFragment } of kv.watch(withPrefix(prefix), options)) {
     for (const event of events) kvs.push(event.kv);
-    if (isFragment) continue; // of a revision that goes on: its position would leave out the rest
+    if (isFragment) continue; // A position within a revision would skip its other keys.
     yield { kvs, revision };
     kvs = [];
   }
 }
 
-/** What the store holds now of what was written after a revision: in memory, to be put in order. */
+/** Scans for the keys written after a revision. They are held in memory to be sorted. */
 async function* backlog(
   kv: WatchedKv,
   prefix: string,
@@ -123,9 +136,14 @@ async function* backlog(
     if (found.modRevision > after) newer.push(found);
   }
   newer.sort((one, other) => one.modRevision - other.modRevision);
-  for (let at = 0; at < newer.length; at += MAX_AT_ONCE) {
-    const kvs = newer.slice(at, at + MAX_AT_ONCE);
-    yield { kvs, revision: kvs.at(-1)!.modRevision };
+  let kvs: KeyValue[] = [];
+  for (const [at, found] of newer.entries()) {
+    kvs.push(found);
+    const next = newer[at + 1];
+    // A position within a revision would skip that revision's other keys after a restart.
+    if (next && (kvs.length < BATCH_KEYS || next.modRevision === found.modRevision)) continue;
+    yield { kvs, revision: found.modRevision };
+    kvs = [];
   }
   yield { kvs: [], revision };
 }
@@ -135,8 +153,8 @@ type Outcome<T> =
   | { readonly error: unknown };
 
 /**
- * What several sources give, as it comes; each is asked for the next when its last was taken, so none
- * is more than one ahead. Ends when all have, and throws what any of them throws.
+ * Merges several sources in arrival order, reading each at most one item ahead. Ends when all have
+ * ended, and throws if any of them throws.
  */
 async function* merged<T>(sources: readonly AsyncIterable<T>[]): AsyncGenerator<T> {
   const ready: Outcome<T>[] = [];
@@ -145,15 +163,15 @@ async function* merged<T>(sources: readonly AsyncIterable<T>[]): AsyncGenerator<
     ready.push(outcome);
     wake();
   };
-  // Not by Promise.race: each race would leave something behind on the source that says nothing.
-  const ask = (from: AsyncIterator<T>): void => {
+  // `Promise.race` would leak a reaction on every idle source for each item.
+  const requestNext = (from: AsyncIterator<T>): void => {
     from.next().then(
       (result) => arrived({ from, result }),
       (error: unknown) => arrived({ error }),
     );
   };
   const open = new Set(sources.map((source) => source[Symbol.asyncIterator]()));
-  for (const iterator of open) ask(iterator);
+  for (const iterator of open) requestNext(iterator);
   try {
     while (open.size > 0) {
       const outcome = ready.shift();
@@ -168,10 +186,10 @@ async function* merged<T>(sources: readonly AsyncIterable<T>[]): AsyncGenerator<
         continue;
       }
       yield result.value;
-      ask(from);
+      requestNext(from);
     }
   } finally {
-    // One that waits ends by its own signal: nobody waits for that.
+    // A source that is waiting ends through its own signal, so this is not awaited.
     for (const iterator of open) void iterator.return?.().catch(() => {});
   }
 }

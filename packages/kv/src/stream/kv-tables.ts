@@ -1,59 +1,69 @@
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Sink } from "@quorate/stream";
 import type { KvClient } from "../client/kv-client.ts";
 import { scan, type ScanOptions } from "../client/scan.ts";
+import { validate } from "../kv-error.ts";
 import { withPrefix } from "../prefix.ts";
 import { utf8 } from "../byte-string.ts";
 import { kvSink, type KvSinkOptions } from "./kv-sink.ts";
 
-/** What something has come to, in place of what it was before. */
+/** The new value of a table row, which replaces the previous one. */
 export interface TableRow<Table extends string = string> {
   readonly table: Table;
-  /** Of a window: when it starts. Absent in tables without windows. */
+  /** The start of the window. Omit it in tables without windows. */
   readonly startMs?: number;
-  /** Of what, if there is a row for each: a customer, a district. */
+  /** The row's key within the table or window, such as a customer or a district. */
   readonly of?: string;
-  /** As JSON. */
+  /** Stored as JSON. */
   readonly value: unknown;
 }
 
-/** A row as it is read. */
+/** A row as `KvTables.rows` returns it. */
 export interface ReadRow<T> {
   /** 0 in tables without windows. */
   readonly startMs: number;
-  /** Empty when there is one row a window. */
+  /** Empty if the table has one row per window. */
   readonly of: string;
   readonly value: T;
 }
 
-/** Which tables there are, and where. */
+/** Options for `KvTables`. */
 export interface KvTablesOptions<Table extends string> {
-  /** What all keys of the tables begin with, and no others. */
+  /** The prefix of the tables' keys. No other key may have it. */
   readonly prefix: string;
-  /** Those with a row for each window. */
+  /** The tables that have rows per window. */
   readonly windows: readonly Table[];
-  /** Windows that began longer before the newest one are deleted. */
+  /** Windows that start more than this long before the newest one are deleted, in ms. */
   readonly keptMs: number;
 }
 
-/** Wide enough for any time, so that the order of the keys is that of the times. */
+/** Pads any timestamp, so that key order equals time order. */
 const TIME_DIGITS = 15;
+const RULES: OptionRules<KvTablesOptions<string>> = {
+  prefix: required(is.string),
+  windows: required(is.arrayOf(is.string)),
+  keptMs: required(is.number({ min: 0, max: Infinity })),
+};
 
-/** What a pipeline counts, in a store, for whoever wants to read it: totals, and windows for some time. */
+/** Stores a pipeline's totals and recent windows in a store, where any process can read them. */
 export class KvTables<Table extends string = string> {
   readonly #options: KvTablesOptions<Table>;
 
   constructor(options: KvTablesOptions<Table>) {
-    this.#options = options;
+    this.#options = validate.options("KvTables", options, RULES);
   }
 
-  /** @param checkpoints those of the run */
+  /** Creates the sink that writes the tables. `checkpoints` is the run's checkpoint store. */
   sink(
     store: KvSinkOptions<never>["store"],
     checkpoints: KvSinkOptions<never>["checkpoints"],
   ): Sink<TableRow<Table>> {
     const { prefix, windows, keptMs } = this.#options;
     return kvSink<TableRow<Table>>({
-      ...{ store, prefix, checkpoints, keyOf },
+      store,
+      prefix,
+      checkpoints,
+      keyOf,
       encode: ({ value }) => JSON.stringify(value),
       outdated: (rows) => {
         const newestMs = Math.max(...rows.map(({ startMs }) => startMs ?? -Infinity));
@@ -64,9 +74,9 @@ export class KvTables<Table extends string = string> {
   }
 
   /**
-   * The rows of a table, windows from the oldest on.
+   * Returns the rows of a table, oldest window first. Windows that start before `fromMs` are
+   * skipped.
    *
-   * @param fromMs of a table with windows: the first that is wanted
    * @throws {KvError} `unavailable`.
    */
   async rows<T>(
@@ -88,7 +98,11 @@ export class KvTables<Table extends string = string> {
     return found;
   }
 
-  /** When the newest window of a table starts, and the revision at which that was seen. @throws {KvError} `unavailable`. */
+  /**
+   * Returns the start of a table's newest window, and the revision at which it was read.
+   *
+   * @throws {KvError} `unavailable`.
+   */
   async newest(
     kv: Pick<KvClient, "range">,
     table: Table,
@@ -100,7 +114,11 @@ export class KvTables<Table extends string = string> {
     return { startMs: Number(time ?? 0), revision };
   }
 
-  /** The checkpoint that the tables are of; 0 before there is one. @throws {KvError} `unavailable`. */
+  /**
+   * Returns the ID of the last checkpoint written, or 0 if there is none.
+   *
+   * @throws {KvError} `unavailable`.
+   */
   async checkpoint(kv: Pick<KvClient, "range">, revision?: number): Promise<number> {
     const key = withPrefix(`${this.#options.prefix}checkpoint`);
     const { kvs } = await kv.range(key, revision === undefined ? {} : { revision });

@@ -54,7 +54,7 @@ async function filled(): Promise<{ parts: readonly ArchivedPart[]; states: unkno
 }
 
 describe("an archive", () => {
-  it("has full, incremental and differential backups, and restores the newest, or that of any time", async () => {
+  it("creates full, incremental and differential backups, and restores any point in time", async () => {
     const { parts, states } = await filled();
     expect(parts.map(({ fromRevision, revision }) => [fromRevision, revision])).toEqual([
       [0, 3],
@@ -82,18 +82,37 @@ describe("an archive", () => {
     await expect(restored({ revision: 12 })).rejects.toMatchObject({ code: "not-found" });
   });
 
+  it("rejects options that would silently lose backups or restore the wrong state", async () => {
+    const { parts } = await filled();
+    const objects = folderObjects(directory);
+    expect(() => new Archive({ objects, store: "my orders" })).toThrow(/store must be/);
+    for (const call of [
+      () => archive.prune({} as never),
+      () => archive.prune({ days: NaN }),
+      () => archive.prune({ days: 0, dryrun: true } as never),
+      () => archive.create(store, { kind: "Full" as never }),
+      () => archive.follow(store, {} as never),
+      () => restored({ revison: 2 } as never),
+      () => restored({ timeMs: "2026-01-01" as never }),
+      () => restored(2),
+    ]) {
+      await expect(call()).rejects.toMatchObject({ code: "invalid-option" });
+    }
+    expect(await archive.parts()).toEqual(parts);
+  });
+
   it("adds nothing when nothing was written", async () => {
     await filled();
     expect(await archive.create(store)).toEqual({ part: undefined, fullSince: undefined });
     expect(await archive.parts()).toHaveLength(5);
   });
 
-  it("says why it makes a full backup: what came between is forgotten, or it is another store", async () => {
+  it("reports why it made a full backup: compaction, or a different store", async () => {
     expect(await archive.create(store)).toMatchObject({ fullSince: "first" });
     for (let at = 0; at < 9; at++) run(store, put("k", `${at}`));
     run(store, { kind: "compact", revision: 9 });
     expect(await archive.create(store)).toMatchObject({ fullSince: "forgotten" });
-    // A store that begins anew, and is at a lower, the same, and then a higher revision.
+    // A new store that is at a lower, then the same, then a higher revision.
     for (const writes of [5, 4, 3]) {
       const other = new KvStateMachine();
       for (let at = 0; at < writes; at++) run(other, put("other", `${writes}`));
@@ -102,7 +121,7 @@ describe("an archive", () => {
     }
   });
 
-  it("makes a full part of those that there are, and restores from that", async () => {
+  it("consolidates parts into a full one, and restores from it", async () => {
     const { states } = await filled();
     expect(await archive.consolidate()).toBeUndefined();
     run(store, { kind: "grant-lease", lease: 7, ttlSeconds: 60 });
@@ -121,7 +140,7 @@ describe("an archive", () => {
     expect(states).toHaveLength(5);
   });
 
-  it("follows a store, tells of failures, and misses nothing in spite of them", async () => {
+  it("follows a store, reports failures, and misses no write despite them", async () => {
     const ending = new AbortController();
     const made: unknown[] = [];
     const failures: unknown[] = [];
@@ -156,7 +175,7 @@ describe("an archive", () => {
       expect(await restored({ revision })).toEqual(states[revision - 2]);
     }
     const parts = await archive.parts();
-    // Each goes on from the newest, also when a full one was made of the others meanwhile.
+    // Each part continues from the newest one, even during a consolidation.
     const begins = parts.filter(({ after }) => after).map(({ fromRevision }) => fromRevision);
     expect(new Set(begins).size).toBe(begins.length);
     const fulls = parts.filter(({ after }) => after === undefined);
@@ -164,7 +183,7 @@ describe("an archive", () => {
     expect(await archive.verify()).toEqual([]);
   });
 
-  it("names what is missing, comes twice, was renamed or damaged", async () => {
+  it("verify reports missing, duplicated, renamed and corrupt parts", async () => {
     const { parts } = await filled();
     const [, second = "", third = ""] = parts.map(({ name }) => join(directory, name));
     const faults = async (): Promise<readonly (readonly [string, string])[]> =>
@@ -179,7 +198,7 @@ describe("an archive", () => {
       expect(await faults()).toEqual([[parts[2]!.name, expect.any(String)]]);
     }
     writeFileSync(third, readFileSync(second));
-    const another = "it is another part: it has revisions 4 to 5";
+    const another = "the part does not match its name: it has revisions 4 to 5";
     expect(await faults()).toEqual([[parts[2]!.name, another]]);
     writeFileSync(third, bytes);
 
@@ -187,17 +206,17 @@ describe("an archive", () => {
       .replace("000.042", "000.043")
       .replace(/^19700101T00/, "19700101T01");
     writeFileSync(join(directory, later), bytes);
-    expect(await faults()).toEqual([[later, `it is there twice: also as ${parts[2]!.name}`]]);
+    expect(await faults()).toEqual([[later, `the part duplicates ${parts[2]!.name}`]]);
     rmSync(join(directory, later));
 
     renameSync(second, join(directory, "moved away"));
-    const missing = "what came before it is missing: revisions 4 to 5";
+    const missing = "an earlier part is missing: revisions 4 to 5";
     expect(await faults()).toEqual([[parts[2]!.name, missing]]);
     const lost = restored({ revision: 7, timeMs: parts[2]!.madeAtMs });
     await expect(lost).rejects.toMatchObject({ code: "wrong-part", message: missing });
   });
 
-  it("prunes what no moment needs that is to be kept, and never the newest", async () => {
+  it("prunes only parts that no retained moment needs, and never the newest", async () => {
     const states = new Map<number, unknown>();
     for (let hour = 0; hour < 10 * 24; hour += 6) {
       run(store, put("k", `${hour}`));

@@ -18,7 +18,7 @@ async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
 describe("a folder", () => {
   itIsAnObjectStore(() => folderObjects(join(directory, `${opened++}`, "made")));
 
-  it("leaves nothing of an object that could not be written to its end", async () => {
+  it("leaves no file behind after a failed put", async () => {
     const folder = join(directory, "broken");
     const objects = folderObjects(folder);
     await objects.put("a", once(Buffer.from("old")));
@@ -31,7 +31,7 @@ describe("a folder", () => {
     expect(readFileSync(join(folder, "a"), "utf8")).toBe("old");
   });
 
-  it("is encrypted by a file system that does it", async () => {
+  it("is encrypted when given an encrypting file system", async () => {
     const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2_048 });
     const fileSystem = new EncryptedFileSystem({
       keys: rsaKeys({ k: privateKey }, { current: "k" }),

@@ -19,20 +19,17 @@ const ODD_NAMES = [
 ];
 
 /**
- * What every `ObjectStore` does.
+ * The compliance suite for `ObjectStore`.
  *
- * @param open Gives an empty store, another at each call.
+ * @param open Returns a new, empty store at each call.
  */
 export function itIsAnObjectStore(open: () => ObjectStore): void {
-  it.each([0, 1, 100_000, 20 * 1_048_576])(
-    "gives back the %i bytes it was given",
-    async (bytes) => {
-      const store = open();
-      await store.put("it", patterned(bytes));
-      expect(await sumOf(store.get("it"))).toEqual(await sumOf(patterned(bytes)));
-      expect(await store.list()).toEqual([{ name: "it", bytes }]);
-    },
-  );
+  it.each([0, 1, 100_000, 20 * 1_048_576])("round-trips an object of %i bytes", async (bytes) => {
+    const store = open();
+    await store.put("it", patterned(bytes));
+    expect(await sumOf(store.get("it"))).toEqual(await sumOf(patterned(bytes)));
+    expect(await store.list()).toEqual([{ name: "it", bytes }]);
+  });
 
   it("lists all objects, in the order of their names", async () => {
     const store = open();
@@ -42,7 +39,7 @@ export function itIsAnObjectStore(open: () => ObjectStore): void {
     expect(names).toEqual(["10", "9", "B", "a", "a-1", "a.1", "b"]);
   });
 
-  it("takes names of any characters, and keeps them apart", async () => {
+  it("accepts and distinguishes names with any characters", async () => {
     const store = open();
     for (const name of ODD_NAMES) await store.put(name, text(`of ${name}`));
     expect((await store.list()).map(({ name }) => name)).toEqual(ODD_NAMES.toSorted());
@@ -59,7 +56,7 @@ export function itIsAnObjectStore(open: () => ObjectStore): void {
     expect(await store.list()).toEqual([{ name: "it", bytes: 6 }]);
   });
 
-  it("removes an object, and does not mind when there is none", async () => {
+  it("removes an object, and ignores a missing one", async () => {
     const store = open();
     await store.put("it", text("it"));
     await store.put("other", text("other"));
@@ -68,12 +65,12 @@ export function itIsAnObjectStore(open: () => ObjectStore): void {
     expect((await store.list()).map(({ name }) => name)).toEqual(["other"]);
   });
 
-  it("fails with not-found while an object is read that is not there", async () => {
+  it("reading a missing object fails with not-found", async () => {
     const chunks = open().get("it");
     await expect(sumOf(chunks)).rejects.toMatchObject({ name: "KvError", code: "not-found" });
   });
 
-  // 9 MiB: where large objects go in parts, the first is there already.
+  // At 9 MiB, a multipart upload has already sent its first part.
   it.each([10, 9 * 1_048_576])(
     "shows nothing of a put that fails after %i bytes",
     async (bytes) => {
@@ -87,7 +84,7 @@ export function itIsAnObjectStore(open: () => ObjectStore): void {
     },
   );
 
-  it("shows the old object until all of the new one is there", async () => {
+  it("shows the old object until the new one is complete", async () => {
     const store = open();
     await store.put("it", text("old"));
     const seen: string[] = [];
@@ -107,7 +104,7 @@ export async function* text(content: string): AsyncGenerator<Uint8Array> {
   yield Buffer.from(content);
 }
 
-/** Bytes that differ from place to place, in chunks of odd lengths that use one buffer. */
+/** Yields position-dependent bytes, in chunks of odd lengths that reuse one buffer. */
 export async function* patterned(bytes: number): AsyncGenerator<Uint8Array> {
   const buffer = new Uint8Array(1_000_003);
   for (let at = 0; at < bytes; at += buffer.length) {
@@ -116,7 +113,7 @@ export async function* patterned(bytes: number): AsyncGenerator<Uint8Array> {
   }
 }
 
-/** To compare contents by, where they are too long to look at. */
+/** Returns the length and the hash, to compare large contents. */
 export async function sumOf(chunks: AsyncIterable<Uint8Array>): Promise<[number, string]> {
   const hash = createHash("sha256");
   let bytes = 0;

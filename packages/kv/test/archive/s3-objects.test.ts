@@ -16,7 +16,7 @@ describe.skipIf(missing !== "")(`on a real S3 server${missing}`, { tags: "long" 
     options = { bucket: "backups", endpoint, region: "us-east-1", credentials: OWNER };
     const credentials = () => Promise.resolve(OWNER);
     const given = { ...options, credentials, endpoint: new URL(endpoint), timeoutMs: 60_000 };
-    await new S3Bucket(given, systemClock, systemRandom).ask({ method: "PUT", key: "" });
+    await new S3Bucket(given, systemClock, systemRandom).fetchText({ method: "PUT", key: "" });
   });
   afterAll(() => server.stop());
 
@@ -36,7 +36,7 @@ describe.skipIf(missing !== "")(`on a real S3 server${missing}`, { tags: "long" 
 
   const tomorrow = { ...systemClock, wallTime: () => systemClock.wallTime() + 86_400_000 };
   it.each([
-    ["a key without the right", { credentials: READER }, {}, /403 AccessDenied.*Give the key/],
+    ["a key without permission", { credentials: READER }, {}, /403 AccessDenied.*Grant the key/],
     [
       "a wrong secret",
       { credentials: { ...OWNER, secretAccessKey: "wrong" } },
@@ -44,7 +44,7 @@ describe.skipIf(missing !== "")(`on a real S3 server${missing}`, { tags: "long" 
       /403 SignatureDoesNotMatch.*Check `secretAccessKey`/,
     ],
     ["a clock that is wrong", {}, { clock: tomorrow }, /403 RequestTimeTooSkewed.*Set the clock/],
-  ])("refuses %s, and says what to do", async (_what, given, dependencies, message) => {
+  ])("rejects %s, with advice", async (_what, given, dependencies, message) => {
     const put = s3Objects({ ...options, ...given }, dependencies).put("it", text("it"));
     await expect(put).rejects.toMatchObject({ code: "refused" });
     await expect(put).rejects.toThrow(message);

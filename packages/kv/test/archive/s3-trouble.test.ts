@@ -20,14 +20,14 @@ describe("a request", () => {
     ["400 RequestTimeout", fails(400, "RequestTimeout")],
     ["400 BadDigest: damaged on the way", fails(400, "BadDigest")],
     ["a connection that breaks", (response) => void response.destroy()],
-  ])("is tried again after %s", async (_trouble, answer) => {
+  ])("is retried after %s", async (_trouble, answer) => {
     await server.objects([answer, answer, stored]).put("it", text("content"));
     expect(server.seen.map(({ line, body }) => [line, body])).toEqual(
       Array.from({ length: 3 }, () => ["PUT /backups/p/it", "content"]),
     );
   });
 
-  it("is tried ten times at most, then fails with the server's own words", async () => {
+  it("is attempted at most ten times, then fails with the server's message", async () => {
     const objects = server.objects([fails(503, "SlowDown", "Please reduce &lt;it&gt;.")]);
     await expect(objects.list()).rejects.toMatchObject({
       code: "unavailable",
@@ -37,10 +37,10 @@ describe("a request", () => {
   });
 
   it.each([
-    [403, "AccessDenied", "", "Give the key the rights"],
+    [403, "AccessDenied", "", "Grant the key permission"],
     [403, "RequestTimeTooSkewed", "", "Set the clock of this machine"],
     [403, "SignatureDoesNotMatch", "", "Check `secretAccessKey`"],
-    [404, "NoSuchBucket", "", "Make the bucket first"],
+    [404, "NoSuchBucket", "", "Create the bucket first"],
     [
       400,
       "AuthorizationHeaderMalformed",
@@ -48,7 +48,7 @@ describe("a request", () => {
       "of the bucket (eu-west-1)",
     ],
     [501, "NotImplemented", "", "Its words"],
-  ])("ends at once after %i %s", async (status, code, more, advice) => {
+  ])("fails immediately after %i %s", async (status, code, more, advice) => {
     const put = server.objects([fails(status, code, "Its words.", more)]).put("it", text(""));
     await expect(put).rejects.toMatchObject({ code: "refused" });
     await expect(put).rejects.toThrow(`PUT backups/p/it: ${status} ${code}: Its words`);
@@ -56,13 +56,13 @@ describe("a request", () => {
     expect(server.seen).toHaveLength(1);
   });
 
-  it("is given up when the server says nothing for `timeoutMs`", async () => {
+  it("is aborted when the connection is idle for `timeoutMs`", async () => {
     const objects = server.objects([() => {}], { timeoutMs: 20 });
-    await expect(objects.list()).rejects.toThrow("nothing was heard in 20 ms");
+    await expect(objects.list()).rejects.toThrow("the connection was idle for 20 ms");
     await expect(objects.list()).rejects.toMatchObject({ code: "unavailable" });
   });
 
-  it("asks for credentials each time, and tells nobody else", async () => {
+  it("fetches the credentials for each request, and does not leak them", async () => {
     let asked = 0;
     const credentials = () => Promise.resolve({ ...KEY, sessionToken: `its-token-${asked++}` });
     const answer: Answer = (response, { headers }) => {
@@ -81,7 +81,7 @@ describe("a request", () => {
   });
 });
 
-describe("an object in parts", () => {
+describe("a multipart upload", () => {
   const etag = says(200, "", { etag: '"part"' });
   const completed = says(
     200,
@@ -91,7 +91,7 @@ describe("an object in parts", () => {
   const ABORT = "DELETE /backups/p/it?uploadId=a%2Fb%2Bc";
   const noSuchUpload = fails(404, "NoSuchUpload");
 
-  /** Answers as S3 does, but for completions: to them as `completions` say, one after the other. */
+  /** Mimics S3's multipart upload, and responds to completions with `completions` in order. */
   function inParts(completions: Answer[], part: Answer = etag, isThere = true): Answer {
     const left = [...completions];
     return (response, request) => {
@@ -108,7 +108,7 @@ describe("an object in parts", () => {
   }
   const put = (answer: Answer) => server.objects([answer]).put("it", patterned(MIN_PART_BYTES + 1));
 
-  it("is there when the server completes it, which it may fail to do with a 200", async () => {
+  it("succeeds once the server completes it, even after an error with status 200", async () => {
     await put(inParts([fails(200, "InternalError"), completed]));
     expect(server.lines.slice(-2)).toEqual([COMPLETION, COMPLETION]);
     expect(server.seen.at(-1)!.body).toContain(
@@ -120,7 +120,7 @@ describe("an object in parts", () => {
     expect(server.lines.at(-1)).toBe(ABORT);
   });
 
-  it("is there also when the answer to its completion was lost", async () => {
+  it("succeeds even if the response to its completion was lost", async () => {
     const lost: Answer = (response) => void response.destroy();
     await put(inParts([lost, noSuchUpload]));
     expect(server.lines.at(-1)).toBe("HEAD /backups/p/it");
@@ -128,7 +128,7 @@ describe("an object in parts", () => {
     await expect(ofAnother).rejects.toThrow("404 NoSuchUpload");
   });
 
-  it("is aborted when a part is refused", async () => {
+  it("is aborted when a part is rejected", async () => {
     await expect(put(inParts([completed], fails(403, "AccessDenied")))).rejects.toMatchObject({
       code: "refused",
     });
@@ -136,7 +136,7 @@ describe("an object in parts", () => {
     expect(server.lines).not.toContain(COMPLETION);
   });
 
-  it("has four parts under way at most", { tags: "long" }, async () => {
+  it("has at most four parts in flight", { tags: "long" }, async () => {
     const held: (() => void)[] = [];
     let most = 0;
     const hold: Answer = (response, request) => {
@@ -144,7 +144,7 @@ describe("an object in parts", () => {
         most,
         held.push(() => etag(response, request)),
       );
-      // The others come only when there is room for them.
+      // The remaining parts are sent only when there is capacity.
       if (held.length === 4) for (const answer of held.splice(0)) answer();
     };
     await server.objects([inParts([completed], hold)]).put("it", patterned(8 * MIN_PART_BYTES));
@@ -164,10 +164,10 @@ describe("an object in parts", () => {
   });
 });
 
-describe("an object that is read", () => {
+describe("a download", () => {
   const CONTENT = "0123456789";
 
-  it("goes on where the connection broke, if it is the same", async () => {
+  it("resumes after a broken connection if the object is unchanged", async () => {
     const answers = [
       breaks(CONTENT, '"a"', 0, 4),
       fails(503, "SlowDown"),
@@ -180,16 +180,16 @@ describe("an object that is read", () => {
   });
 
   it.each<[string, Answer]>([
-    ["says so", fails(412, "PreconditionFailed")],
-    ["gives another", breaks(CONTENT, '"b"', 4, 6)],
-    ["begins anew", breaks(CONTENT, '"a"', 0, 10)],
-  ])("is refused when it was replaced meanwhile, and the server %s", async (_what, answer) => {
+    ["reports it", fails(412, "PreconditionFailed")],
+    ["sends the new one", breaks(CONTENT, '"b"', 4, 6)],
+    ["restarts from the beginning", breaks(CONTENT, '"a"', 0, 10)],
+  ])("fails if the object was replaced and the server %s", async (_what, answer) => {
     const reading = textOf(server.objects([breaks(CONTENT, '"a"', 0, 4), answer]), "it");
     await expect(reading).rejects.toMatchObject({ code: "refused" });
-    await expect(reading).rejects.toThrow(/replaced while it was read.*[Rr]ead it again/);
+    await expect(reading).rejects.toThrow(/replaced during the download.*[Rr]ead it again/);
   });
 
-  it("is whole also for a reader that pauses until the connection is given up", async () => {
+  it("is complete even if the reader pauses past the idle timeout", async () => {
     const content = "0123456789abcdef".repeat(1_048_576);
     let givenUp: Promise<unknown> | undefined;
     const all: Answer = (response, { headers }) => {
@@ -206,7 +206,7 @@ describe("an object that is read", () => {
     expect(server.seen.length).toBeGreaterThan(1);
   });
 
-  it("never ends early: what stays shorter than promised fails", async () => {
+  it("fails if the body stays shorter than its declared length", async () => {
     const answers = [breaks(CONTENT, '"a"', 0, 4), breaks(CONTENT, '"a"', 4, 0)];
     await expect(textOf(server.objects(answers), "it")).rejects.toMatchObject({
       code: "unavailable",
@@ -225,7 +225,7 @@ describe("a list", () => {
     );
   };
 
-  it("goes on from page to page, and decodes names as S3 encodes them", async () => {
+  it("follows continuation tokens, and decodes names as S3 encodes them", async () => {
     const next = "<NextContinuationToken>a&amp;b+/=</NextContinuationToken>";
     const objects = server.objects([page(["p/", "p/b+c%2Bd%25"], next), page(["p%2F%C3%A4"])]);
     expect(await objects.list()).toEqual([
@@ -247,12 +247,20 @@ describe("a list", () => {
   });
 });
 
-it("options and names that cannot be right are refused before a server sees them", async () => {
+it("invalid options and names are rejected before any request, without revealing secrets", async () => {
   const options = { bucket: "b", region: "r", endpoint: "http://127.0.0.1:1", credentials: KEY };
   for (const wrong of [
-    ...[{ bucket: "a/b" }, { bucket: "" }, { region: "" }, { timeoutMs: 0 }],
-    ...[{ endpoint: "127.0.0.1:9000" }, { endpoint: "http://me:its-secret@127.0.0.1" }],
+    { bucket: "a/b" },
+    { bucket: "" },
+    { bucket: undefined as never },
+    { region: "" },
+    { timeoutMs: 0 },
+    { endpoint: "127.0.0.1:9000" },
+    { endpoint: "http://me:its-secret@127.0.0.1" },
+    { endpoint: "http://:its-secret@127.0.0.1" },
+    { credentials: "me:its-secret" as never },
   ]) {
+    expect(() => s3Objects({ ...options, ...wrong })).not.toThrow("its-secret");
     expect(() => s3Objects({ ...options, ...wrong })).toThrow(
       expect.objectContaining({ code: "invalid-option" }),
     );
@@ -263,6 +271,7 @@ it("options and names that cannot be right are refused before a server sees them
   }
   const credentials = { ...KEY, secretAccessKey: "its-secret\n" };
   const put = server.objects([stored], { credentials }).put("it", text(""));
-  await expect(put).rejects.toThrow("credentials.secretAccessKey must be text without spaces");
+  await expect(put).rejects.toThrow("credentials.secretAccessKey must be a string of printable");
+  await expect(put).rejects.not.toThrow("its-secret");
   expect(server.seen).toEqual([]);
 });

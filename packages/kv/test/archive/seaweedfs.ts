@@ -10,17 +10,19 @@ const cache =
   join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "quorate");
 const weed = join(cache, "seaweedfs-4.18", "weed");
 
-/** A part of a suite's title: why it is left out; empty when nothing is missing. */
+/**
+ * A suffix for a suite's title that explains why it is skipped. Empty if SeaweedFS is installed.
+ */
 export const missing: string = existsSync(weed)
   ? ""
-  : " (left out: SeaweedFS is not there; run packages/kv/test/peers/fetch)";
+  : " (skipped: SeaweedFS is not installed; run packages/kv/test/peers/fetch)";
 
-/** May do everything, such as make buckets. */
+/** Has all permissions, including creating buckets. */
 export const OWNER: S3Credentials = {
   accessKeyId: "owner",
   secretAccessKey: "the-owner's/+secret",
 };
-/** May only read. */
+/** Has read-only access. */
 export const READER: S3Credentials = { accessKeyId: "reader", secretAccessKey: "a-reader's" };
 
 /** SeaweedFS with its S3 gateway, on 127.0.0.1. It checks signatures. */
@@ -36,7 +38,7 @@ export async function startSeaweedfs(): Promise<StartedServer> {
       ...[weed, "-logdir", folder, "server", "-dir", folder, "-ip=127.0.0.1", "-ip.bind=127.0.0.1"],
       ...["-filer", "-s3", `-s3.port=${port}`, "-s3.port.iceberg=0", "-s3.config=s3.json"],
       ...["-filer.localSocket=filer.sock", "-s3.localSocket=s3.sock"],
-      // Its default, 30 GB each, is more than a test machine may have.
+      // The default of 30 GB per volume may exceed a test machine's disk.
       ...["-master.volumeSizeLimitMB=64", "-volume.max=20"],
     ];
     for (const part of ["master", "volume", "filer", "s3"]) {

@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { seededRandom, systemClock } from "@quorate/runtime";
 import { type ObjectStore, s3Objects, type S3Options } from "../../src/archive/index.ts";
 
-/** What a server does about one request, whose body was read. */
+/** Handles one request after its body was read. */
 export type Answer = (response: ServerResponse, request: SeenRequest) => void;
 
 export interface SeenRequest {
@@ -16,7 +16,7 @@ export interface SeenRequest {
 
 export const KEY = { accessKeyId: "its-id", secretAccessKey: "its-secret" };
 
-/** A server on 127.0.0.1 that answers as it is told, as S3 does when it is in trouble. */
+/** A server on 127.0.0.1 with scripted responses, which mimics S3's failures. */
 export class TroubledS3 {
   readonly seen: SeenRequest[] = [];
   readonly #server: Server;
@@ -32,7 +32,10 @@ export class TroubledS3 {
     return it;
   }
 
-  /** Objects in it. They do not wait between attempts. `answers`: one a request, the last for all others. */
+  /**
+   * Returns an object store on this server, with no delay between retries. Each request uses the
+   * next of `answers`, and the last one repeats.
+   */
   objects(answers: Answer[], options: Partial<S3Options> = {}): ObjectStore {
     this.#answers = answers;
     this.seen.length = 0;
@@ -65,7 +68,7 @@ export class TroubledS3 {
   }
 }
 
-/** An answer with this body, such as an error in XML. */
+/** Responds with this body, such as an XML error. */
 export function says(status: number, body = "", headers: Record<string, string> = {}): Answer {
   return (response) => void response.writeHead(status, headers).end(body);
 }
@@ -77,12 +80,13 @@ export function fails(status: number, code: string, message = "Its words.", more
 
 export const stored: Answer = says(200, "", { etag: '"stored"' });
 
-/** Promises all of `content` from `from` on, and breaks the connection after `bytes`. */
+/** Declares the length of `content` from offset `from`, and breaks the connection after `bytes`. */
 export function breaks(content: string, etag: string, from: number, bytes: number): Answer {
   return (response) => {
     const total = content.length;
     response.writeHead(from > 0 ? 206 : 200, {
-      ...{ etag, "content-length": total - from },
+      etag,
+      "content-length": total - from,
       ...(from > 0 && { "content-range": `bytes ${from}-${total - 1}/${total}` }),
     });
     response.write(content.slice(from, from + bytes), () => response.destroy());

@@ -44,11 +44,14 @@ afterEach(async () => {
   for (const end of ending.splice(0)) await end();
 });
 
-/** Each word of the values, with how often it is there. */
+/** Counts the words in the values. */
 async function count(splits?: Awaited<ReturnType<typeof kvSplits>>): Promise<object> {
   const input = splits ? { ...kvInput(), splits: async () => splits } : kvInput(options);
   const job = defineJob<string, number, string>({
-    ...{ name: "words", input, key: utf8, value: json() },
+    name: "words",
+    input,
+    key: utf8,
+    value: json(),
     output: textFiles(),
     map: (record, pairs) => {
       for (const word of record.text().split(" ")) pairs.emit(word, 1);
@@ -77,7 +80,7 @@ it("a job reads each value under the prefix once, of all stores, and nothing els
   expect(await count()).toEqual({ to: "2", be: "2", or: "1", not: "1" });
 });
 
-it("what is written after the job was planned is not in it", async () => {
+it("a job does not see writes made after it was planned", async () => {
   const west = clients.get("west")!;
   await west.put("text/1", "before");
   const splits = await kvSplits(options);
@@ -86,8 +89,6 @@ it("what is written after the job was planned is not in it", async () => {
   expect(await count(splits)).toEqual({ before: "1" });
 });
 
-it("an input that nobody told what to read says so", async () => {
-  await expect(kvInput().splits({ splitBytes: 1 })).rejects.toThrow(
-    "which store to read is not known",
-  );
+it("an input without options or splits throws", async () => {
+  await expect(kvInput().splits({ splitBytes: 1 })).rejects.toThrow("kvInput has no store to read");
 });

@@ -27,7 +27,9 @@ describe("a store as a sink", () => {
 
   const sink = () =>
     kvSink<Count>({
-      ...{ store: kv, prefix: PREFIX, checkpoints: { latest: async () => latest } },
+      store: kv,
+      prefix: PREFIX,
+      checkpoints: { latest: async () => latest },
       keyOf: ({ of }) => of,
       encode: ({ count }) => String(count),
     });
@@ -44,7 +46,7 @@ describe("a store as a sink", () => {
     return Object.fromEntries(entries);
   }
 
-  it("has what was committed last, in whatever order and however often commits come", async () => {
+  it("holds the latest checkpoint despite reordered and repeated commits", async () => {
     const commits = fc.array(fc.nat(3), { minLength: 1, maxLength: 12 });
     await fc.assert(
       fc.asyncProperty(commits, async (order) => {
@@ -76,7 +78,7 @@ describe("a store as a sink", () => {
     expect(await found()).toEqual({ a: "1", b: "2" });
   });
 
-  it("forgets what a run wrote that was lost, and nothing else", async () => {
+  it("deletes the output of a lost run, and nothing else", async () => {
     await kv.put("other", "stays");
     const own = writer();
     await own.write([{ of: "a", count: 1 }]);

@@ -1,13 +1,13 @@
 import type { Batch } from "@quorate/stream";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import type { KvClient } from "../../src/index.ts";
+import { type KvClient, put } from "../../src/index.ts";
 import { type LocalKv, startLocalKv } from "../../src/local/index.ts";
 import { kvSource } from "../../src/stream/index.ts";
 
 const PREFIX = "orders/";
 
-/** Of records that were read: the last part of their key. */
+/** Decodes a record as its key without the prefix. */
 const decode = ({ key }: { readonly key: Uint8Array }): string =>
   Buffer.from(key).toString().slice(PREFIX.length);
 
@@ -51,7 +51,7 @@ describe("a store as a source", () => {
     return { records, batches };
   }
 
-  it("gives what is there, and then what comes, in the order in which it was written", async () => {
+  it("yields existing keys and then new ones, in write order", async () => {
     await write("c", "a", "b");
     await kv.put("reviews/c", "of another kind");
     const reading = read(undefined, 5);
@@ -60,7 +60,7 @@ describe("a store as a source", () => {
   });
 
   it(
-    "from one position the same records follow, whatever the store has compacted meanwhile",
+    "a position always yields the same records, regardless of compaction",
     { tags: "long" },
     async () => {
       const keys = fc.uniqueArray(fc.integer({ min: 0, max: 999 }).map(String), {
@@ -90,7 +90,7 @@ describe("a store as a source", () => {
     },
   );
 
-  it("compacted under a slow reader: goes on from what the store holds, nothing twice or left out", async () => {
+  it("a slow reader resumes after compaction without duplicates or gaps", async () => {
     const slow = await store.client({ watchBufferBytes: 1 });
     const source = kvSource({ stores: { shard: slow }, prefix: PREFIX, decode });
     const positions = new Map<string, unknown>();
@@ -110,6 +110,16 @@ describe("a store as a source", () => {
     await asked;
     while (records.length < 31) await next();
     expect(records).toEqual(["first", ...keys]);
+  });
+
+  it("a batch of existing keys never ends within a revision", async () => {
+    for (let batch = 0; batch < 12; batch++) {
+      const success = Array.from({ length: 100 }, (_, at) => put(`${PREFIX}${batch}/${at}`, ""));
+      await kv.transaction({ compares: [], success, failure: [] });
+    }
+    const first = await read(undefined, 1);
+    const rest = await read(first.batches.at(-1)!.position as number, 1);
+    expect([first.records.length, rest.records.length]).toEqual([1_100, 100]);
   });
 
   it("announces each shard before any record, and gives it to one subtask", async () => {
@@ -133,7 +143,7 @@ describe("a store as a source", () => {
     expect(await announced(1)).toContain("two");
   });
 
-  it("ends when it is told to, also while it waits", async () => {
+  it("ends when its signal aborts, even while waiting", async () => {
     const reading = read(undefined, Infinity);
     await write("a");
     ending.abort();

@@ -25,7 +25,7 @@ export function flexibleQuorums(nodes: readonly string[], sizes: QuorumSizes): Q
   if (!(phase1 + phase2 > nodes.length)) {
     throw new PaxosError(
       "invalid-option",
-      `phase1 + phase2 must exceed the ${nodes.length} nodes, not be ${phase1} + ${phase2}`,
+      `phase1 + phase2 must exceed the node count (${nodes.length}), not ${phase1} + ${phase2}`,
     );
   }
   return {

@@ -1,0 +1,63 @@
+import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { validate } from "../kv-error.ts";
+import type { ArchiveOptions, CreateOptions, FollowOptions, Moment } from "./archive.ts";
+import type { Retention } from "./retention.ts";
+
+/* Validation rules for the options and arguments of `Archive`. */
+
+const NON_NEGATIVE: Rule = is.number({ min: 0, max: Infinity });
+
+export const BACKUP_SOURCE: Rule = is.object("a KvClient or a KvStateMachine", ["exportFrom"]);
+export const BACKUP_TARGET: Rule = is.object("a KvClient or a KvStateMachine", ["importFrom"]);
+
+export const ARCHIVE_RULES: OptionRules<ArchiveOptions> = {
+  objects: required(is.object("an ObjectStore such as folderObjects(directory)", ["list"])),
+  // Parts with any other name could be written, but would never be listed again.
+  store: critical(
+    {
+      expected: "up to 64 letters, digits, dots, underscores or hyphens",
+      accepts: (name: unknown) => typeof name === "string" && /^[\w.-]{0,64}$/.test(name),
+    },
+    ["name", "storeName"],
+  ),
+};
+
+export const CREATE_RULES: OptionRules<CreateOptions> = {
+  kind: is.oneOf("full", "incremental", "differential"),
+  onProgress: is.function,
+};
+
+export const FOLLOW_RULES: OptionRules<FollowOptions> = {
+  signal: required(is.abortSignal),
+  everyMs: critical(is.number({ min: 0 }), ["intervalMs", "interval"]),
+  consolidateEveryMs: NON_NEGATIVE,
+  onPart: is.function,
+  onFailure: critical(is.function, ["onError"]),
+};
+
+export const PRUNE_RULES: OptionRules<Retention & { readonly dryRun?: boolean }> = {
+  days: required(NON_NEGATIVE),
+  daily: critical(NON_NEGATIVE),
+  dryRun: critical(is.boolean, ["dry"]),
+};
+
+const MOMENT_RULES: OptionRules<Moment> = {
+  revision: critical(is.integer({ min: 0 }), ["rev"]),
+  timeMs: critical(is.number({ max: Infinity }), ["at", "atMs", "date", "timestamp"]),
+};
+
+/** Keys that look like an attempt to select the moment. */
+const MOMENT_KEY = /^(rev|time(?!out)|at(Ms)?$|date$)/i;
+
+/**
+ * Validates the options of `restore`. A misspelled key throws, because the newest state would be
+ * restored silently. Unrelated keys belong to the target, which validates them itself.
+ */
+export function validateMoment(moment: Moment): void {
+  validate.argument("moment", moment, {
+    expected: "{ revision }, { timeMs }, or {} for the newest state",
+    accepts: is.options({}).accepts,
+  });
+  const selectors = Object.entries(moment).filter(([key]) => MOMENT_KEY.test(key));
+  validate.options<Moment>("restore", Object.fromEntries(selectors), MOMENT_RULES);
+}
