@@ -1,4 +1,3 @@
-import { deserialize } from "node:v8";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { runAction, runQuery } from "../src/replicate/run-action.ts";
@@ -71,8 +70,7 @@ function decode(frames) {
 }
 
 /** Unlike `toEqual`, this also compares the order of keys and which references are shared. */
-const fingerprint = (value) =>
-  JSON.stringify([...encodeState([value])].map((frame) => deserialize(frame)));
+const fingerprint = (value) => Buffer.concat([...encodeState(value)]).toString("hex");
 const digestOf = (action, state = initial()) => runAction(state, action, false).digest;
 
 describe("an action on tracked state", () => {
@@ -207,7 +205,9 @@ test("a query returns what it computed, and its changes are discarded", () => {
 describe("copying and serializing", () => {
   test("preserve every supported type", () => {
     const value = fc.anything({ withBigInt: true, withDate: true, withNullPrototype: false });
-    const property = fc.property(value, fc.uint8Array(), (anything, bytes) => {
+    const units = fc.constantFrom("a", "é", "中", "\ud83d", "\ude00", "\ufeff", "\0");
+    const text = fc.string({ unit: units, maxLength: 50 });
+    const property = fc.property(fc.tuple(value, text), fc.uint8Array(), (anything, bytes) => {
       const state = [anything, new Map([[1n, bytes]]), new Set([NaN, null]), Buffer.from(bytes)];
       expect(decode(encodeState(new ValueCopier().copy(state, "state")))).toEqual(state);
     });

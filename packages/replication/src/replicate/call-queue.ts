@@ -109,11 +109,9 @@ export class CallQueue {
     const { clock, readiness } = this.#parts;
     const error = readiness.unavailable("the action was not applied");
     const dueMs = readiness.isHopeless ? Infinity : clock.now();
-    const remaining = this.#waiting.filter(({ deadlineMs }) => deadlineMs > dueMs);
-    for (const pending of this.#waiting.slice(0, this.#waiting.length - remaining.length)) {
-      this.#settle(pending, pending.reject, error);
-    }
-    this.#waiting = remaining;
+    const firstNotDue = this.#waiting.findIndex(({ deadlineMs }) => deadlineMs > dueMs);
+    const due = this.#waiting.splice(0, firstNotDue === -1 ? Infinity : firstNotDue);
+    for (const pending of due) this.#settle(pending, pending.reject, error);
   }
 
   async #sendBatch(): Promise<void> {

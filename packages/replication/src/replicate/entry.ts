@@ -1,5 +1,5 @@
-import { deserialize, serialize } from "node:v8";
 import { ReplicationError } from "../replication-error.ts";
+import { decodeValue, encodeState } from "./state/state-codec.ts";
 
 /** The name of an action and its arguments. */
 export type Call = readonly [action: string, args: unknown[]];
@@ -54,14 +54,13 @@ const FORMAT = 0xa1;
 const KINDS: readonly unknown[] = ["batch", "checkpoint", "begin", "part", "install", "abort"];
 
 export function encodeEntry(entry: Entry): Uint8Array {
-  return Buffer.concat([Uint8Array.of(FORMAT), serialize(entry)]);
+  return Buffer.concat([Uint8Array.of(FORMAT), ...encodeState(entry)]);
 }
 
 /** @throws {ReplicationError} `corrupt`. */
 export function decodeEntry(bytes: Uint8Array): Entry {
   if (bytes[0] === FORMAT) {
-    // Deserialized byte arrays are views of the input, and an action may change its arguments.
-    const entry = deserialize(Buffer.from(bytes.subarray(1))) as Entry;
+    const entry = decodeValue(bytes.subarray(1)) as Entry;
     if (KINDS.includes(entry.kind)) return entry;
   }
   throw new ReplicationError(

@@ -8,7 +8,6 @@
  *
  * User code never affects the bookkeeping in `Progress`, which is therefore the same on all replicas.
  */
-import { deserialize, serialize } from "node:v8";
 import { ChunkSource } from "../chunk-source.ts";
 import { ReplicationError } from "../replication-error.ts";
 import type { Committed, StateMachine } from "../state-machine.ts";
@@ -16,7 +15,7 @@ import type { Program } from "./definition.ts";
 import type { Divergence } from "./divergence.ts";
 import { type Batch, type Checkpoint, decodeEntry, type TransferEntry } from "./entry.ts";
 import { type CallResult, createContext, runAction } from "./run-action.ts";
-import { encodeState, StateDecoder } from "./state/state-codec.ts";
+import { decodeValue, encodeState, StateDecoder } from "./state/state-codec.ts";
 import { UNCHANGED } from "./state/transaction.ts";
 
 /** A transfer in progress. Batches are skipped until it is installed or aborted. */
@@ -145,7 +144,7 @@ export class Replica implements StateMachine {
   /** Reads the live state, so it relies on the log to pause `apply` in the meantime. */
   async *snapshot(): AsyncIterable<Uint8Array> {
     yield SNAPSHOT_MAGIC;
-    yield lengthPrefixed(serialize([this.#progress, this.#verification]));
+    yield lengthPrefixed(Buffer.concat([...encodeState([this.#progress, this.#verification])]));
     for (const frame of encodeState(this.#state)) yield lengthPrefixed(frame);
     yield lengthPrefixed(NO_RESULT);
   }
@@ -158,7 +157,7 @@ export class Replica implements StateMachine {
     }
     const next = async (): Promise<Uint8Array> =>
       source.take(Buffer.from(await source.take(4)).readUInt32LE());
-    const [progress, verification] = deserialize(await next()) as [Progress, Verification];
+    const [progress, verification] = decodeValue(await next()) as [Progress, Verification];
     const decoder = new StateDecoder();
     for (let frame = await next(); frame.length > 0; frame = await next()) decoder.add(frame);
     for await (const rest of source.rest()) {

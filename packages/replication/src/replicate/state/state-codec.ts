@@ -1,67 +1,74 @@
 /**
  * Serializes the state as a sequence of frames, without recursion and without holding the whole
- * encoding in memory. Containers are numbered and written in breadth-first order, so shared and
+ * encoding in memory. Objects are numbered and written in breadth-first order, so shared and
  * circular references survive. DESIGN.md describes the format.
  */
-import { deserialize, serialize } from "node:v8";
+import { ByteReader } from "../../core/byte-reader.ts";
+import { ByteWriter } from "../../core/byte-writer.ts";
 import { ReplicationError } from "../../replication-error.ts";
-import { copyLeaf, isObject, kindOf, setProperty } from "./value-kind.ts";
+import { isObject, kindOf, setProperty } from "./value-kind.ts";
 
+/** Stored in logs and snapshots. The first four are indices into `CONSTANTS`. */
 const TAG = {
-  scalar: 0,
-  reference: 1,
-  end: 2,
-  object: 3,
-  array: 4,
-  map: 5,
-  set: 6,
-  date: 7,
-  bytes: 8,
+  number: 4,
+  utf8: 5,
+  utf16: 6,
+  bigint: 7,
+  reference: 8,
+  end: 9,
+  object: 10,
+  array: 11,
+  map: 12,
+  set: 13,
+  date: 14,
+  bytes: 15,
+  buffer: 16,
 };
-/** A frame is complete after this many values, or about this many bytes of strings and arrays. */
-const FRAME_VALUES = 8_192;
-const FRAME_BYTES = 256 * 1024;
+const CONSTANTS: readonly unknown[] = [undefined, null, false, true];
+/** Decoding UTF-8 would replace an unpaired surrogate, and drop a leading byte-order mark. */
+const NEEDS_UTF16 = /[\ud800-\udfff\ufeff]/;
+/** A frame ends after the first value that takes it past this size. */
+const FRAME_BYTES = 192 * 1024;
 
 /** The state must not change until the iteration has finished. */
 export function* encodeState(state: object): Generator<Uint8Array> {
-  const objects: object[] = [];
   const ids = new Map<object, number>();
-  let tags: number[] = [];
-  let values: unknown[] = [];
-  let bytes = 0;
-
-  const write = (value: unknown): void => {
-    if (typeof value === "string" || ArrayBuffer.isView(value)) bytes += (value as string).length;
-    if (!isObject(value)) {
-      tags.push(TAG.scalar);
-      values.push(value);
-    } else if (ids.has(value)) {
-      tags.push(TAG.reference);
-      values.push(ids.get(value));
-    } else {
-      ids.set(value, objects.push(value) - 1);
-      const tag = TAG[kindOf(value)!];
-      tags.push(tag);
-      if (tag >= TAG.date) values.push(value);
-    }
-  };
-  const takeFrame = (): Uint8Array => {
-    const frame = serialize([Uint8Array.from(tags), values]);
-    tags = [];
-    values = [];
-    bytes = 0;
-    return frame;
-  };
-
-  write(state);
-  for (const object of objects) {
+  let writer = new ByteWriter();
+  writeValue(writer, state, ids);
+  for (const object of ids.keys()) {
     for (const value of contentsOf(object)) {
-      write(value);
-      if (tags.length >= FRAME_VALUES || bytes >= FRAME_BYTES) yield takeFrame();
+      writeValue(writer, value, ids);
+      if (writer.length < FRAME_BYTES) continue;
+      yield writer.finish();
+      writer = new ByteWriter();
     }
-    if (tags.push(TAG.end) >= FRAME_VALUES) yield takeFrame();
+    writer.byte(TAG.end);
   }
-  yield takeFrame();
+  yield writer.finish();
+}
+
+/** Decodes concatenated frames. @throws {ReplicationError} `corrupt`. */
+export function decodeValue(bytes: Uint8Array): object {
+  const decoder = new StateDecoder();
+  decoder.add(bytes);
+  return decoder.finish();
+}
+
+function writeValue(writer: ByteWriter, value: unknown, ids: Map<object, number>): void {
+  if (typeof value === "number") writer.byte(TAG.number).number(value);
+  else if (typeof value === "bigint") writer.byte(TAG.bigint).text(String(value));
+  else if (typeof value === "string") {
+    if (NEEDS_UTF16.test(value)) writer.byte(TAG.utf16).bytes(Buffer.from(value, "utf16le"));
+    else writer.byte(TAG.utf8).text(value);
+  } else if (!isObject(value)) writer.byte(CONSTANTS.indexOf(value));
+  else if (ids.has(value)) writer.byte(TAG.reference).number(ids.get(value)!);
+  else {
+    ids.set(value, ids.size);
+    const kind = kindOf(value)!;
+    writer.byte(Buffer.isBuffer(value) ? TAG.buffer : TAG[kind]);
+    if (kind === "date") writer.number((value as Date).getTime());
+    else if (kind === "bytes") writer.bytes(value as Uint8Array);
+  }
 }
 
 /** The elements of an array or Set, or the alternating keys and values of an object or Map. */
@@ -82,23 +89,24 @@ function* alternating(map: Map<unknown, unknown>): Generator {
   }
 }
 
-/** Rebuilds a state from the frames of `encodeState`. */
+/** Rebuilds a state from the frames of `encodeState`. The result shares no memory with them. */
 export class StateDecoder {
   readonly #objects: object[] = [];
-  /** The number of the container that is being filled. */
+  /** The number of the object that is being filled. */
   #filling = 0;
   #key: unknown;
   #hasKey = false;
 
+  /** @throws {ReplicationError} `corrupt`. */
   add(frame: Uint8Array): void {
-    const [tags, values] = deserialize(frame) as [Uint8Array, unknown[]];
-    let next = 0;
-    for (const tag of tags) {
+    const reader = new ByteReader(frame);
+    while (!reader.isAtEnd) {
+      const tag = reader.byte();
       if (tag === TAG.end) this.#filling++;
-      else if (tag === TAG.scalar) this.#put(values[next++]);
-      else if (tag === TAG.reference) this.#put(this.#objects[values[next++] as number]);
+      else if (tag === TAG.reference) this.#put(this.#objects[reader.number()]);
+      else if (tag < TAG.object) this.#put(readScalar(tag, reader));
       else {
-        const object = tag >= TAG.date ? copyLeaf(values[next++] as Date) : emptyContainer(tag);
+        const object = readObject(tag, reader);
         if (this.#objects.push(object) > 1) this.#put(object);
       }
     }
@@ -112,7 +120,8 @@ export class StateDecoder {
   }
 
   #put(value: unknown): void {
-    const container = this.#objects[this.#filling]!;
+    const container = this.#objects[this.#filling];
+    if (!container) throw new ReplicationError("corrupt", "a serialized value has no container");
     if (Array.isArray(container)) container.push(value);
     else if (container instanceof Set) container.add(value);
     else {
@@ -124,8 +133,42 @@ export class StateDecoder {
   }
 }
 
-function emptyContainer(tag: number): object {
-  if (tag === TAG.object) return {};
-  if (tag === TAG.array) return [];
-  return tag === TAG.map ? new Map() : new Set();
+function readScalar(tag: number, reader: ByteReader): unknown {
+  switch (tag) {
+    case TAG.number: {
+      const number = reader.float();
+      // V8 stores a small integer inline, but only if it was computed as one.
+      return Object.is(number | 0, number) ? number | 0 : number;
+    }
+    case TAG.utf8:
+      return reader.text();
+    case TAG.utf16:
+      return Buffer.from(reader.bytes()).toString("utf16le");
+    case TAG.bigint:
+      return BigInt(reader.text());
+    default:
+      return CONSTANTS[tag];
+  }
+}
+
+/** Returns a Date, a byte array, or an empty container. */
+function readObject(tag: number, reader: ByteReader): object {
+  switch (tag) {
+    case TAG.object:
+      return {};
+    case TAG.array:
+      return [];
+    case TAG.map:
+      return new Map();
+    case TAG.set:
+      return new Set();
+    case TAG.date:
+      return new Date(reader.float());
+    case TAG.bytes:
+      return new Uint8Array(reader.bytes());
+    case TAG.buffer:
+      return Buffer.from(reader.bytes());
+    default:
+      throw new ReplicationError("corrupt", `a serialized value has the unknown tag ${tag}`);
+  }
 }
