@@ -144,9 +144,3 @@ function keepingLastValid(nodes: () => readonly NodeId[]): () => readonly NodeId
     return last;
   };
 }
-
-/** Returns `ms`. @throws {KvError} `invalid-option` unless it is finite and greater than 0. */
-export function checkedMs(name: string, ms: number): number {
-  validate.argument(name, ms, is.positiveNumber);
-  return ms;
-}
