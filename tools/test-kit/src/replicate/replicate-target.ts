@@ -73,6 +73,7 @@ class ReplicateRun implements SwarmRun<Instance> {
   async boot(environment: NodeEnvironment): Promise<Instance> {
     const { name, clock, random, fileSystem, transport } = environment;
     const version = this.#version;
+    const initial: State = { ids: [], stamp: 0, noise: name, migrations: version - 1 };
     const node = await replicateWith(
       this.#consensus,
       {
@@ -81,7 +82,7 @@ class ReplicateRun implements SwarmRun<Instance> {
         peers: this.#context.swarm.names.map(addressOf),
         log: { snapshotAfterBytes: this.#snapshotAfterBytes, catchUpEntries: 10 },
         timeoutMs: 4_000,
-        state: { ids: [], stamp: 0, noise: name, migrations: version - 1 },
+        state: initial,
         actions: actionsOn(name),
         version,
         migrate: (state: State) => ({ ...state, migrations: state.migrations + 1 }),
