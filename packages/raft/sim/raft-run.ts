@@ -7,27 +7,38 @@ import {
   type WatchedLedger,
   withBoundedLog,
 } from "@quorate/test-kit/ledger";
-import { createRaftNode, type RaftNode, WalStorage } from "../src/index.ts";
+import { createRaftNode, type RaftNode, WalStorage, type Write } from "../src/index.ts";
 import { counted } from "./counted-storage.ts";
 
 export type RaftLedger = LedgerNode<RaftNode<WatchedLedger>>;
 
-/** Raft nodes, each with a log of its own, and clients that keep a ledger. */
+/** Lets a subclass configure and observe the nodes. */
+interface Hooks {
+  /** Overrides the `voters` option with which a node starts. */
+  readonly votersOf?: (name: string) => readonly string[] | undefined;
+  readonly onWrite?: (name: string, write: Write) => void;
+}
+
+/** Runs Raft nodes, each with its own write-ahead log, and clients that append to a ledger. */
 export class RaftRun extends LedgerRun<RaftLedger["log"]> {
-  constructor(context: SwarmContext<RaftLedger>) {
-    const voters = context.swarm.names;
+  constructor(context: SwarmContext<RaftLedger>, hooks: Hooks = {}) {
     const readLeases = context.random.fork("leases").next() < 0.5;
     const maxLogBytesInMemory = pick(context.random.fork("log in memory"), [0, 2_000, 1_000_000]);
     super(context, (environment, settings, machine, { bootstrap }) => {
       const { name, clock, random, transport, fileSystem } = environment;
       const { directory } = settings;
+      const voters = hooks.votersOf?.(name) ?? context.swarm.names;
       const files = new WalStorage(
         { directory, nodeId: name, voters, segmentBytes: 16_384 },
         fileSystem,
         random.fork("wal"),
       );
       const bounded = withBoundedLog(files, MAX_LOG_BYTES);
-      const storage = counted(bounded, (what) => context.cover(what));
+      const persist = (write: Write): ReturnType<typeof bounded.persist> => {
+        hooks.onWrite?.(name, write);
+        return bounded.persist(write);
+      };
+      const storage = counted({ ...bounded, persist }, (counter) => context.cover(counter));
       return createRaftNode(
         {
           ...settings,

@@ -26,7 +26,7 @@ describe("cluster membership changes (§6)", () => {
       { voters: ["n1", "n4", "n5"], outgoing: ["n1", "n2", "n3"] },
       { voters: ["n1", "n4", "n5"] },
     ]);
-    expect(cluster.changesEnded).toEqual([{ id: 1, index: 4 }]);
+    expect(cluster.changesEnded).toEqual([{ id: 1, index: 5 }]);
     for (const id of ["n1", "n4", "n5"]) expect(votersOf(cluster, id)).toEqual(["n1", "n4", "n5"]);
     cluster.delivers = isolated("n2", "n3");
     cluster.propose("n1", "b");

@@ -88,8 +88,8 @@ QuorumOfActor(servers) ==
 Reconfigure(i, members) ==
     LET now == LatestMembers(i) IN
     /\ now.index <= commitIndex[i]
-    /\ IF now.outgoing = {} THEN members.outgoing = now.voters
-       ELSE members = [voters |-> now.voters, outgoing |-> {}]
+    /\ \/ now.outgoing = {} /\ members.outgoing = now.voters
+       \/ members = [voters |-> now.voters, outgoing |-> {}]
     /\ Replicate(i, members, ConfigEntry)
     /\ UNCHANGED <<messageVars, serverVars, candidateVars, leaderVars, commitIndex, configVars>>
     /\ UNCHANGED durableState

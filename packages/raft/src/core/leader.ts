@@ -40,8 +40,11 @@ export class Leader implements Role {
   #snapshotsToSend: string[] = [];
   readonly #diskReads = new DiskReads();
   readonly #confirmedReads: ConfirmedRead[] = [];
-  /** Where the log ended when the quorum was last checked: who has less is behind. */
-  #lastIndexAtCheck: number;
+  /**
+   * A new voter has caught up when it has this entry: the last one at the latest quorum check or at
+   * the start of the change.
+   */
+  #catchUpIndex: number;
   readonly #handover = new Handover();
   /** The last one that was told to campaign. */
   #told: Successor | undefined;
@@ -50,13 +53,13 @@ export class Leader implements Role {
     this.#server = server;
     this.#reconfiguration = new Reconfiguration(server, {
       append: (members) => this.#configure(members),
-      hasCaughtUp: (node) => (this.#followers.get(node)?.matchIndex ?? 0) >= this.#lastIndexAtCheck,
+      hasCaughtUp: (node) => (this.#followers.get(node)?.matchIndex ?? 0) >= this.#catchUpIndex,
       startRound: () => (this.knowsCommitIndex ? this.#startRound() : undefined),
       isConfirmed: (round, configuration) => this.#confirmedRound(configuration) >= round,
     });
     this.#quiescence = new Quiescence(server, this.#followers);
     this.#firstOwnIndex = server.log.lastIndex + 1;
-    this.#lastIndexAtCheck = this.#firstOwnIndex;
+    this.#catchUpIndex = this.#firstOwnIndex;
     this.append("noop");
     this.#meetFollowers();
   }
@@ -118,10 +121,10 @@ export class Leader implements Role {
   /** False when another change is under way. Ends in `takeChangesEnded`. */
   reconfigure(id: number, target: Members, force: boolean): boolean {
     if (!this.#reconfiguration.start(id, target, force)) return false;
-    // A learner or a recently removed node may have been wiped, so it must confirm its log again.
-    for (const node of target.voters) {
-      if (!this.#server.voters.has(node)) this.#followers.get(node)?.forgetMatch();
-    }
+    // A new voter may have been wiped since its last acknowledgement, which may even still be in
+    // flight. Only the acknowledgement of a new entry shows that it has the log now.
+    const hasNewVoters = target.voters.some((node) => !this.#server.voters.has(node));
+    if (hasNewVoters) this.#catchUpIndex = this.append("noop");
     this.#meetFollowers();
     return true;
   }
@@ -249,7 +252,7 @@ export class Leader implements Role {
         if (progress.accepted(message.matchIndex)) this.#commit();
         return;
       case "append-rejected":
-        return this.#rejected(progress, message);
+        return this.#rejected(from, progress, message);
       case "heartbeat-reply":
         progress.readRound = Math.max(progress.readRound, message.readRound);
         return;
@@ -406,9 +409,11 @@ export class Leader implements Role {
     }
   }
 
-  #rejected(progress: Progress, { previousIndex, hint }: AppendRejected): void {
-    // The follower rejects an entry that it has acknowledged: it was wiped, or the reply is late.
-    if (previousIndex <= progress.matchIndex) return progress.forgetMatch();
+  #rejected(from: string, progress: Progress, { previousIndex, hint }: AppendRejected): void {
+    // A non-voter that rejects an entry it has acknowledged may have been wiped. For a voter, which
+    // must keep its data, that can only be a late reply.
+    const mayBeWiped = previousIndex <= progress.matchIndex && !this.#server.voters.has(from);
+    if (mayBeWiped) return progress.forgetMatch();
     const possible = this.#server.log.lastPossibleMatch(hint);
     progress.rejected(previousIndex, possible.index);
   }
@@ -446,7 +451,7 @@ export class Leader implements Role {
   /** Check-quorum (dissertation, §6.2): heard from a quorum lately, and can write to its own disk. */
   #stillLeads(): boolean {
     const { id, voters, diskHangs, log } = this.#server;
-    this.#lastIndexAtCheck = log.lastIndex;
+    this.#catchUpIndex = log.lastIndex;
     this.#dropRemovedFollowers();
     const active = new Set([id]);
     for (const [follower, progress] of this.#followers) {
