@@ -1,6 +1,6 @@
 import type { RaftStorage } from "../src/index.ts";
 
-/** A storage that tells when the log was cut because another leader's entries took its place. */
+/** Wraps a storage to count log truncations and resets. */
 export function counted(
   storage: RaftStorage,
   cover: (name: "truncations" | "log resets") => void,

@@ -1,12 +1,12 @@
 import { ElectionSafety } from "@quorate/test-kit/leaders";
 import type { CoreCluster } from "../test/core-cluster.ts";
 
-/** Figure 3 of the paper, and §6.4 of the dissertation for reads, checked after every step of a run. */
+/** Checks figure 3 of the paper, and §6.4 of the dissertation for reads, after every step. */
 export class Figure3 {
   readonly #cluster: CoreCluster;
   readonly #elections = new ElectionSafety();
   readonly #chosen = new Map<number, string>();
-  /** By a read's number: what was committed anywhere when it was asked for. */
+  /** By read ID, the highest index committed on any node when the read started. */
   readonly #readFloors = new Map<number, number>();
   #committed = 0;
   #reads = 0;
@@ -23,12 +23,12 @@ export class Figure3 {
     return this.#chosen.size;
   }
 
-  /** Reads that were confirmed. */
+  /** Number of confirmed reads. */
   get reads(): number {
     return this.#reads;
   }
 
-  /** A read is asked for; returns its number. */
+  /** Records the start of a read and returns its ID. */
   beginRead(): number {
     const number = this.#readFloors.size + 1;
     this.#readFloors.set(number, this.#committed);
@@ -52,7 +52,7 @@ export class Figure3 {
     for (const [index, entry] of applied) {
       const found = `${entry.term}:${entry.record.join()}`;
       const chosen = this.#chosen.get(index) ?? found;
-      if (chosen !== found) throw new Error(`${id} applied another entry at ${index}`);
+      if (chosen !== found) throw new Error(`${id} applied a different entry at ${index}`);
       this.#chosen.set(index, found);
       this.#committed = Math.max(this.#committed, index);
     }
@@ -61,12 +61,12 @@ export class Figure3 {
 
   #leaderCompleteness(id: string): void {
     const { role, server } = this.#cluster.core(id);
-    // An older leader that nobody has told yet may lack what its successor committed.
+    // A leader that does not know yet that it was deposed may miss its successor's commits.
     if (role !== "leader" || server.term < this.#elections.latestTerm) return;
     for (const [index, entry] of this.#chosen) {
       if (index <= server.log.base.index) continue;
       if (server.log.termAt(index) === Number(entry.split(":")[0])) continue;
-      throw new Error(`leader ${id} of term ${server.term} lacks entry ${index}`);
+      throw new Error(`leader ${id} of term ${server.term} is missing entry ${index}`);
     }
   }
 
@@ -75,7 +75,7 @@ export class Figure3 {
       const floor = this.#readFloors.get(read.id)!;
       if (read.index < floor) {
         throw new Error(
-          `${id} may serve a read at ${read.index}, and ${floor} was committed before`,
+          `${id} may serve a read at ${read.index}, but ${floor} was already committed`,
         );
       }
       this.#reads++;

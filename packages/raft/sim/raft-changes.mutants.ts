@@ -7,7 +7,7 @@ const mutants: MutantsOfTarget = {
   maxSeeds: 100,
   mutants: [
     {
-      bug: "a snapshot does not say who votes",
+      bug: "a snapshot is taken without the membership",
       file: "packages/replication/src/driver/snapshot-keeper.ts",
       original: "const members = this.#engine.core.membersAt?.(position.index);",
       planted: "const members = this.#engine.core.membersAt?.(-1);",

@@ -8,7 +8,7 @@ const mutants: MutantsOfTarget = {
   maxSeeds: 2_000,
   mutants: [
     {
-      bug: "entries that are not on disk yet are forgotten",
+      bug: "entries are evicted from memory before they are on disk",
       firstSeed: 237,
       file: `${CORE}/raft-core.ts`,
       original: "Math.min(server.commitIndex, server.persistence.durableIndex)",
@@ -41,7 +41,7 @@ const mutants: MutantsOfTarget = {
       planted: "hardState: undefined && votedFor ? { term, votedFor } : undefined,",
     },
     {
-      bug: "the longer log is taken for the newer one",
+      bug: "a longer log counts as more up-to-date",
       file: `${CORE}/up-to-date.ts`,
       original:
         "return log.term === other.term ? log.index >= other.index : log.term > other.term;",
@@ -60,7 +60,7 @@ const mutants: MutantsOfTarget = {
       planted: "return;",
     },
     {
-      bug: "entries are appended without a look at the one before",
+      bug: "entries are appended without checking the previous entry",
       file: `${CORE}/follower.ts`,
       original: "if (!log.has(previous)) {",
       planted: "if (previous.index > log.lastIndex) {",
@@ -72,7 +72,7 @@ const mutants: MutantsOfTarget = {
       planted: "this.#server.commitIndex",
     },
     {
-      bug: "answers are sent one write too early",
+      bug: "replies are sent one write too early",
       file: `${SHARED}/durability.ts`,
       original: "findIndex(({ sequence }) => sequence > this.#proof.sequence)",
       planted: "findIndex(({ sequence }) => sequence > this.#proof.sequence + 1)",
@@ -103,7 +103,7 @@ const mutants: MutantsOfTarget = {
       planted: "",
     },
     {
-      bug: "a leader that hears of nobody goes on to lead",
+      bug: "a leader without a quorum does not step down",
       file: `${CORE}/leader.ts`,
       original: "return voters.isQuorum(active) && !diskHangs;",
       planted: "return true;",
@@ -118,7 +118,7 @@ const mutants: MutantsOfTarget = {
       bug: "a lost append is never sent again",
       file: `${SHARED}/progress.ts`,
       original:
-        'return stands && this.state === "replicate" && this.matchIndex < this.nextIndex - 1;',
+        'return isStalled && this.state === "replicate" && this.matchIndex < this.nextIndex - 1;',
       planted: "return false;",
     },
     {
@@ -128,11 +128,11 @@ const mutants: MutantsOfTarget = {
       planted: "",
     },
     {
-      bug: "a group falls silent while a follower that answers lacks entries",
+      bug: "a group quiesces while a responsive follower is behind",
       firstSeed: 48,
       file: `${CORE}/quiescence.ts`,
       original:
-        "return this.#answering.every(([, { matchIndex }]) => matchIndex === log.lastIndex);",
+        "return this.#responsive.every(([, { matchIndex }]) => matchIndex === log.lastIndex);",
       planted: "return true;",
     },
   ],

@@ -4,7 +4,7 @@ import { CORE_COVERAGE, coreTarget } from "@quorate/test-kit/core-run";
 import { CoreCluster, type Envelope } from "../test/core-cluster.ts";
 import { Figure3 } from "./figure-3.ts";
 
-/** Raft's core alone; the target `raft` has all the rest. */
+/** Simulates only the core. The target `raft` simulates whole nodes. */
 const target: SimulationTarget = coreTarget<Envelope>({
   name: "raft-core",
   coverage: [...CORE_COVERAGE, "truncations", "snapshots received", "quiescent leaders"],

@@ -24,7 +24,9 @@ import {
   type RaftStorage,
 } from "../src/index.ts";
 
-/** One of several groups of a process: others write to the same log, and it is cleaned all the time. */
+/**
+ * Simulates one group of a host. Another group writes to the same log, which is cleaned constantly.
+ */
 const target: SimulationTarget = swarmTarget<LedgerNode<RaftNode<WatchedLedger>>>({
   name: "raft-host",
   coverage: [...LEDGER_COVERAGE, "lost data", "quiescent nodes"],
@@ -50,9 +52,12 @@ const target: SimulationTarget = swarmTarget<LedgerNode<RaftNode<WatchedLedger>>
       };
       return createRaftNode(
         {
-          ...{ ...settings, voters, maxLogBytesInMemory },
-          // So short that clients think for longer, now and then.
-          ...{ electionTimeoutMs: 300, heartbeatMs: 50 },
+          ...settings,
+          voters,
+          maxLogBytesInMemory,
+          // Short enough that the group is sometimes idle between client requests.
+          electionTimeoutMs: 300,
+          heartbeatMs: 50,
           ...(bootstrap !== undefined && { bootstrap }),
         },
         { transport, machine, storage, clock, random, failureDetector },
@@ -63,7 +68,7 @@ const target: SimulationTarget = swarmTarget<LedgerNode<RaftNode<WatchedLedger>>
 
 export default target;
 
-/** `closed` is called when its node has ended. */
+/** `closed` is called when the node has stopped. */
 async function sharedStorage(
   { name, random, fileSystem }: NodeEnvironment,
   { directory }: LedgerSettings,
@@ -85,7 +90,7 @@ async function sharedStorage(
     persist: (write) => {
       const written = bounded.persist(write);
       const firstIndex = nextIndex++;
-      // When it fails, the ledger's own write does, too.
+      // If this write fails, the ledger's own write fails too.
       log.append("other", { resetTo: undefined, firstIndex, entries }).catch(() => {});
       log.dropBefore("other", firstIndex);
       return written;

@@ -35,14 +35,14 @@ const mutants: MutantsOfTarget = {
       firstSeed: 540,
     },
     {
-      bug: "a snapshot does not say who votes",
+      bug: "a follower ignores the membership in a snapshot",
       firstSeed: 127,
       file: `${CORE}/follower.ts`,
       original: "server.log.resetTo(last, members);",
       planted: "server.log.resetTo(last, members?.outgoing && members);",
     },
     {
-      bug: "whoever is voted out never campaigns, also when nobody else can win",
+      bug: "a voter that is being removed never campaigns, even if no other node can win",
       firstSeed: 20,
       file: `${CORE}/follower.ts`,
       original: "(isVoter || this.#isBeingRemoved)",

@@ -4,7 +4,10 @@ import { CORE_COVERAGE, coreTarget } from "@quorate/test-kit/core-run";
 import { CoreCluster, type Envelope } from "../test/core-cluster.ts";
 import { Figure3 } from "./figure-3.ts";
 
-/** Raft's core alone, with voters that come and go, and leaders that hand over. In the end everybody votes. */
+/**
+ * Simulates only the core, with membership changes and leadership transfers. At the end, all nodes
+ * must be voters.
+ */
 const target: SimulationTarget = coreTarget<Envelope>({
   name: "raft-members",
   coverage: [

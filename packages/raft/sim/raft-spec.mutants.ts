@@ -3,14 +3,14 @@ import { specification } from "../test/peers/peers.ts";
 import raftCore from "./raft-core.mutants.ts";
 import raftMembers from "./raft-members.mutants.ts";
 
-/** Of the core's bugs, those in what the specification speaks of. */
+/** The core's planted bugs in behavior that the specification covers. */
 const BUGS = [
   "quorum minus one",
   "figure 8: replicas of an entry of an earlier term are counted",
   "a vote is not persisted",
-  "the longer log is taken for the newer one",
-  "entries are appended without a look at the one before",
-  "answers are sent one write too early",
+  "a longer log counts as more up-to-date",
+  "entries are appended without checking the previous entry",
+  "replies are sent one write too early",
   "a voter gives a second vote in a term",
   "during a change a majority of the new voters commits alone",
   "during a change a majority of the new voters elects alone",

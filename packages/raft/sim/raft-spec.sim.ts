@@ -12,7 +12,7 @@ import { stepsOf } from "./spec/spec-steps.ts";
 import { toTla } from "./spec/tla-value.ts";
 import { TracedCluster } from "./spec/traced-cluster.ts";
 
-/** Clusters of a seed: TLC takes longer to start than to check one of them. */
+/** Clusters per seed. TLC takes longer to start than to check one cluster. */
 const CLUSTERS = 8;
 const SCHEDULED_STEPS = 300;
 
@@ -25,7 +25,7 @@ const COVERAGE = [
   "Restart",
 ] as const;
 
-/** Whether the published TLA+ specification of Raft allows what the core does. */
+/** Checks that the published TLA+ specification of Raft allows everything that the core does. */
 const target: SimulationTarget = {
   name: "raft-spec",
   coverage: COVERAGE,
@@ -40,9 +40,13 @@ const target: SimulationTarget = {
       const cluster = clusterOf(random, `${seed}/${at}`);
       broken = exercise(cluster, random.fork(`schedule ${at}`), trace);
       transitions += cluster.transitions.length;
-      traces.push({ nodes: cluster.voters, founders: cluster.founders, steps: stepsOf(cluster) });
+      traces.push({
+        nodes: cluster.voters,
+        initialVoters: cluster.initialVoters,
+        steps: stepsOf(cluster),
+      });
     }
-    // What the specification says of it tells more than the core's own alarm.
+    // The specification's report is more informative than the core's own error.
     const failure = (await departure(traces)) ?? broken;
     const steps = traces.flatMap((each) => each.steps);
     const count = (name: string): number => steps.filter((step) => step.do === name).length;
@@ -65,7 +69,7 @@ function clusterOf(random: Random, seed: string): TracedCluster {
     size,
     {
       maxInflightMessages: integerBetween(random, 1, 4),
-      maxAppendBytes: pick(random, [1, 40]), // one entry a message, or some
+      maxAppendBytes: pick(random, [1, 40]), // One entry per message, or several.
     },
     seed,
     random.next() < 0.5 ? size : integerBetween(random, 1, size),
@@ -74,7 +78,7 @@ function clusterOf(random: Random, seed: string): TracedCluster {
   return cluster;
 }
 
-/** Returns what the core itself finds wrong. */
+/** Runs a random schedule, and returns the failure if the core throws. */
 function exercise(cluster: TracedCluster, random: Random, trace: Trace): TargetFailure | undefined {
   const nothing = { check: () => {}, beginRead: () => 0 };
   const changes = memberChanges(cluster, random.fork("members"));
@@ -88,7 +92,7 @@ function exercise(cluster: TracedCluster, random: Random, trace: Trace): TargetF
   }
 }
 
-/** Voters come and go, and leaders hand over; in some clusters never. */
+/** Steps that change the voters or transfer leadership. Some clusters get none. */
 function memberChanges(cluster: TracedCluster, random: Random): ExtraStep[] {
   const atLeader = (act: (leader: string) => void) => () => {
     for (const leader of cluster.leaders.slice(0, 1)) act(leader);

@@ -1,7 +1,6 @@
 /**
- * Raft consensus: a pure core, and a driver over transport, write-ahead log and state machine.
- *
- * @packageDocumentation
+ * Raft consensus: a pure core, and a driver that connects it to a transport, a write-ahead log and
+ * a state machine.
  */
 export { replicate, replicateInMemory } from "./replicate.ts";
 export { ReplicationError } from "@quorate/replication";

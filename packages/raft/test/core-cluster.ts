@@ -21,14 +21,14 @@ export { isolated } from "@quorate/sim/stepped-cores";
 
 export type Envelope = Packet<Message>;
 
-/** What a disk has: the writes that were completed, and those under way. */
+/** A simulated disk with its completed and pending writes. */
 class CoreDisk {
   hardState: RecoveredState["hardState"] = { term: 0, votedFor: undefined };
   snapshot: LogPosition = LOG_START;
   log = new RaftLog();
-  /** Who votes where the newest snapshot ends. */
+  /** The members at the end of the newest snapshot. */
   members: Members | undefined;
-  /** That of the snapshots that leaders sent, by their last index. */
+  /** The members in each received snapshot, by its last index. */
   readonly received = new Map<number, Members | undefined>();
   pending: Write[] = [];
 
@@ -43,7 +43,7 @@ class CoreDisk {
     for (const entry of write.entries) this.log.append(entry);
   }
 
-  /** What a node finds when it starts again; the log is a copy, as read from a disk. */
+  /** The state that a node recovers at a restart. The log is a copy, as if read from disk. */
   recovered(): RecoveredState {
     const { base } = this.log;
     const log = new RaftLog(base, this.log.slice(base.index + 1), this.members);
@@ -64,7 +64,7 @@ export const CORE_DEFAULTS: Omit<CoreOptions, "id" | "voters"> = {
   maxUncommittedBytes: 1_000_000,
 };
 
-/** Cores with the disks that they start from. */
+/** A cluster of cores, each with a simulated disk. */
 export class CoreCluster extends SteppedCores<Message, Persisted, Write, RaftCore, CoreDisk> {
   readonly applied = new Map<string, Map<number, Entry>>();
   readonly reads = new Map<string, { readonly id: number; readonly index: number }[]>();
@@ -77,12 +77,12 @@ export class CoreCluster extends SteppedCores<Message, Persisted, Write, RaftCor
   readonly changesEnded: ChangeEnd[] = [];
   readonly #options: Partial<CoreOptions>;
   readonly #seed: string;
-  /** All nodes; the first `initial` of them vote when the cluster begins. */
+  /** All nodes. The first `initial` of them are the initial voters. */
   readonly voters: readonly string[];
   readonly #initial: readonly string[];
   #changes = 0;
   readonly #boots = new Map<string, number>();
-  /** By quiescent nodes: the starts of others that they know of. */
+  /** For each quiescent node, the start counts of its peers as it last saw them. */
   readonly #knownBoots = new Map<string, Map<string, number>>();
 
   constructor(size: number, options: Partial<CoreOptions> = {}, seed = "test", initial = size) {
@@ -94,7 +94,7 @@ export class CoreCluster extends SteppedCores<Message, Persisted, Write, RaftCor
     for (const id of this.voters) this.boot(id, new CoreDisk());
   }
 
-  /** Starts a node from what is on its disk; what was not written is lost. */
+  /** Starts a node from its disk. Pending writes are lost. */
   boot(id: string, disk: CoreDisk = this.disk(id)): void {
     disk.pending = [];
     const options = { ...CORE_DEFAULTS, ...this.#options, id, voters: this.#initial };
@@ -113,7 +113,7 @@ export class CoreCluster extends SteppedCores<Message, Persisted, Write, RaftCor
     this.boot(id, new CoreDisk());
   }
 
-  /** Gives a node a disk, before it starts again. */
+  /** Restarts a node from a disk with the given contents. */
   install(
     id: string,
     contents: {
@@ -150,7 +150,7 @@ export class CoreCluster extends SteppedCores<Message, Persisted, Write, RaftCor
     for (const to of ready.snapshotsToSend) this.snapshotsToSend.push({ from: id, to, term });
   }
 
-  /** As a driver would: whoever is quiescent hears when another cannot be reached, or was started anew. */
+  /** Wakes a quiescent node when a peer is unreachable or has restarted, as a driver would. */
   override tick(id: string, ms: number): void {
     const peers = this.core(id).quiescentWith;
     const known = peers && (this.#knownBoots.get(id) ?? new Map<string, number>());
@@ -165,7 +165,7 @@ export class CoreCluster extends SteppedCores<Message, Persisted, Write, RaftCor
     if (known) this.#knownBoots.set(id, known);
   }
 
-  /** A snapshot of what a node has applied is on its disk; the log before it goes. */
+  /** Takes a snapshot of a node's applied entries and compacts its log. */
   compact(id: string, keepEntries: number): void {
     this.completeWrites(id);
     const core = this.core(id);
@@ -179,7 +179,7 @@ export class CoreCluster extends SteppedCores<Message, Persisted, Write, RaftCor
     if (base.index > disk.log.base.index) disk.log.compactTo(base.index);
   }
 
-  /** Sends the snapshots that leaders want sent; they arrive whole, or not at all. */
+  /** Performs the requested snapshot transfers. Each arrives completely or not at all. */
   transferSnapshots(arrives: boolean): void {
     for (const { from, to, term } of this.snapshotsToSend.splice(0)) {
       const { snapshot } = this.core(from).server;
@@ -199,13 +199,13 @@ export class CoreCluster extends SteppedCores<Message, Persisted, Write, RaftCor
     return this.act(id, (core) => core.reconfigure(++this.#changes, change, force));
   }
 
-  /** From now on only what this lets through arrives. Whoever is quiescent learns that it was cut off, as `tick` says. */
+  /** Sets the filter for message delivery, and wakes quiescent nodes as `tick` would. */
   connect(delivers: (way: { readonly from: string; readonly to: string }) => boolean): void {
     this.delivers = delivers;
     for (const id of this.voters) this.act(id, (core) => core.wake());
   }
 
-  /** Lets `id` campaign and win: the others have not heard of a leader for long enough. */
+  /** Makes `id` campaign and win, after advancing the election timers of the others. */
   elect(id: string): void {
     for (const other of this.voters) {
       if (other !== id) this.act(other, (core) => core.tick(CORE_DEFAULTS.electionTimeoutMs - 1));
@@ -228,18 +228,18 @@ export class CoreCluster extends SteppedCores<Message, Persisted, Write, RaftCor
     return this.voters.filter((id) => this.core(id).role === "leader");
   }
 
-  /** What a node has in its log, as "term:text" from its first entry on. */
+  /** A node's log, with each entry as "term:text". */
   logOf(id: string): string[] {
     return this.core(id).server.log.slice(1).map(show);
   }
 
-  /** What a node has applied, in order; the entries without a command are left out. */
+  /** The commands that a node has applied, in order. */
   appliedBy(id: string): string[] {
     const entries = [...this.applied.get(id)!.values()];
     return entries.filter(({ kind }) => kind === "command").map(textOf);
   }
 
-  /** All messages of a kind that were sent so far. */
+  /** All messages of one type that were sent so far. */
   sentOf<T extends Message["type"]>(
     type: T,
   ): (Envelope & { message: Extract<Message, { type: T }> })[] {

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { CoreCluster, isolated } from "./core-cluster.ts";
 
 describe("leader election (§5.2)", () => {
-  it("a follower that hears of no leader campaigns, wins with a quorum, and tells the others", () => {
+  it("a follower without a leader campaigns, wins with a quorum, and notifies the others", () => {
     const cluster = new CoreCluster(3);
     cluster.run(300);
     expect(cluster.leaders).toHaveLength(1);
@@ -13,7 +13,7 @@ describe("leader election (§5.2)", () => {
     }
   });
 
-  it("a cluster of one leads itself, once its vote is durable", () => {
+  it("a sole voter becomes leader once its vote is durable", () => {
     const cluster = new CoreCluster(1);
     cluster.disksAreFast = false;
     for (let ms = 0; ms < 300; ms += 10) cluster.tick("n1", 10);
@@ -42,7 +42,7 @@ describe("leader election (§5.2)", () => {
     expect(cluster.sentOf("vote-granted")).toMatchObject([{ from: "n2", to: "n1" }]);
   });
 
-  it("a candidate asks for votes only after its own is durable", () => {
+  it("a candidate requests votes only after its own vote is durable", () => {
     const cluster = new CoreCluster(3);
     cluster.disksAreFast = false;
     cluster.elect("n1");
@@ -68,7 +68,8 @@ describe("leader election (§5.2)", () => {
     const last = { index: 0, term: 0 };
     cluster.delivers = () => false;
     cluster.elect("n1");
-    // n1 wins its pre-vote by n2, campaigns in term 1, and falls back when a leader of term 1 shows.
+    // n1 wins its pre-vote with n2, campaigns in term 1, and steps down when a leader of term 1
+    // appears.
     cluster.act("n1", (core) =>
       core.receive("n2", { type: "pre-vote-reply", term: 1, granted: true }),
     );
@@ -81,7 +82,7 @@ describe("leader election (§5.2)", () => {
     expect(cluster.sentOf("vote-granted")).toEqual([]);
   });
 
-  it("§5.2: one vote a term; the same candidate is granted it again", () => {
+  it("§5.2: a node grants one vote per term, and repeats it for the same candidate", () => {
     const cluster = new CoreCluster(3);
     const request = { type: "vote-request", term: 1, last: { index: 0, term: 0 } } as const;
     cluster.act("n3", (core) => core.receive("n1", request));
@@ -112,7 +113,7 @@ describe("leader election (§5.2)", () => {
     expect(cluster.sentOf("pre-vote-reply")).toMatchObject([{ message: { granted } }]);
   });
 
-  it("§9.6: a node that was cut off comes back with the same term and disturbs nobody", () => {
+  it("§9.6: a node returns from a partition with the same term and does not disrupt the cluster", () => {
     const cluster = new CoreCluster(3);
     cluster.elect("n1");
     const { term } = cluster.core("n1").server;
@@ -125,7 +126,7 @@ describe("leader election (§5.2)", () => {
     expect(cluster.core("n1").server.term).toBe(term);
   });
 
-  it("§4.2.3: whoever hears from a leader ignores a vote request of a higher term", () => {
+  it("§4.2.3: a node with a live leader ignores a vote request of a higher term", () => {
     const cluster = new CoreCluster(3);
     cluster.elect("n1");
     const { term } = cluster.core("n1").server;
@@ -136,7 +137,7 @@ describe("leader election (§5.2)", () => {
     }
   });
 
-  it("a one-way partition (a leader that hears nobody) ends in another leader", () => {
+  it("a leader that can send but not receive is replaced", () => {
     const cluster = new CoreCluster(3);
     cluster.elect("n1");
     cluster.delivers = ({ to }) => to !== "n1";
@@ -145,7 +146,7 @@ describe("leader election (§5.2)", () => {
     expect(cluster.leaders).toHaveLength(1);
   });
 
-  it("a bridge (two halves that see each other only through one) keeps one leader", () => {
+  it("two halves that are connected only through one node keep one leader", () => {
     const cluster = new CoreCluster(5);
     cluster.elect("n3");
     const left = ["n1", "n2"];
@@ -158,7 +159,7 @@ describe("leader election (§5.2)", () => {
     expect(cluster.core("n3").server.term).toBe(term);
   });
 
-  it("§6.2: a leader that no quorum answers steps down", () => {
+  it("§6.2: a leader steps down when no quorum responds", () => {
     const cluster = new CoreCluster(5);
     cluster.elect("n1");
     cluster.delivers = isolated("n1", "n2");
@@ -166,7 +167,7 @@ describe("leader election (§5.2)", () => {
     expect(cluster.core("n1").role).not.toBe("leader");
   });
 
-  it("a leader whose disk hangs stops leading", () => {
+  it("a leader whose disk hangs steps down", () => {
     const cluster = new CoreCluster(3);
     cluster.elect("n1");
     cluster.disksAreFast = false;
@@ -191,7 +192,7 @@ describe("leader election (§5.2)", () => {
     expect(cluster.core("n1").role).toBe("follower");
   });
 
-  it("a node that restores its state does not campaign, nor when it is asked to; then it does soon", () => {
+  it("a node does not campaign during a restore, even on request, but does soon afterwards", () => {
     const cluster = new CoreCluster(3);
     cluster.act("n1", (core) => core.restoring(true));
     cluster.act("n1", (core) => core.receive("n2", { type: "timeout-now", term: 1 }));
@@ -219,15 +220,15 @@ describe("leader election (§5.2)", () => {
     expect(cluster.sentOf("vote-granted")).toMatchObject([{ to: "n9", message: { term: 9 } }]);
   });
 
-  it("figure 3, Election Safety: a second leader in one term is an invariant broken, at once", () => {
+  it("figure 3, Election Safety: a second leader in a term immediately throws", () => {
     const cluster = new CoreCluster(3);
     cluster.elect("n1");
     const { term } = cluster.core("n1").server;
     const heartbeat = { type: "heartbeat", term, commitIndex: 0, readRound: 0 } as const;
-    expect(() => cluster.core("n1").receive("n2", heartbeat)).toThrow("lead in one term");
+    expect(() => cluster.core("n1").receive("n2", heartbeat)).toThrow("leaders of the same term");
   });
 
-  it("a vote in a term that is durable already is a write of its own", () => {
+  it("a vote in an already durable term gets its own write", () => {
     const cluster = new CoreCluster(3);
     cluster.act("n2", (core) => core.receive("n3", { type: "vote-denied", term: 5 }));
     expect(cluster.disk("n2").hardState).toMatchObject({ term: 5, votedFor: undefined });
@@ -237,7 +238,7 @@ describe("leader election (§5.2)", () => {
     expect(cluster.sentOf("vote-granted")).toHaveLength(1);
   });
 
-  it("§9.6: whoever hears from a leader denies a pre-vote", () => {
+  it("§9.6: a node with a live leader denies a pre-vote", () => {
     const cluster = new CoreCluster(3);
     cluster.elect("n1");
     const { term } = cluster.core("n1").server;
@@ -248,7 +249,7 @@ describe("leader election (§5.2)", () => {
     expect(cluster.sentOf("pre-vote-reply").at(-1)).toMatchObject({ message: { granted: false } });
   });
 
-  it("§9.6: a consent to an earlier pre-vote counts for nothing in a later one", () => {
+  it("§9.6: a pre-vote granted for an earlier campaign does not count", () => {
     const cluster = new CoreCluster(3);
     cluster.delivers = () => false;
     cluster.act("n1", (core) => core.receive("n3", { type: "vote-denied", term: 5 }));

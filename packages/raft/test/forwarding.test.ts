@@ -18,7 +18,7 @@ async function led(): Promise<{
 }
 
 describe("a proposal with `forward`", () => {
-  it("is committed from any node, and answered with the state machine's result", async () => {
+  it("is committed from any node, and returns the state machine's result", async () => {
     const { cluster, follower, leader } = await led();
     for (const [at, { log }] of [follower, leader, follower].entries()) {
       const outcome = await cluster.settled(log.propose(bytes(`${at}`), { forward: true }));
@@ -29,7 +29,7 @@ describe("a proposal with `forward`", () => {
     await cluster.stop();
   });
 
-  it("is safe to try again in a session, which any node opens", async () => {
+  it("is safe to retry in a session, which any node can open", async () => {
     const { cluster, follower } = await led();
     const opened = await cluster.settled(follower.log.openSession({ forward: true }));
     if (opened.kind !== "committed") throw new Error(opened.reason);
@@ -43,7 +43,7 @@ describe("a proposal with `forward`", () => {
     await cluster.stop();
   });
 
-  it("waits for a leader, as long as its time lets it", async () => {
+  it("waits for a leader until its timeout", async () => {
     const cluster = await new VirtualRaftCluster(3, () => new Ledger()).start();
     const [any] = cluster.members;
     const outcome = any!.log.propose(bytes("early"), { forward: true });
@@ -55,7 +55,7 @@ describe("a proposal with `forward`", () => {
     await cluster.stop();
   });
 
-  it("ends when its caller gives up before there is a leader: nothing was done", async () => {
+  it("is rejected if the caller aborts before there is a leader", async () => {
     const { cluster, follower } = await led();
     for (const { name } of cluster.members) cluster.isolate(name);
     await cluster.pass(5_000);
@@ -68,7 +68,7 @@ describe("a proposal with `forward`", () => {
     await cluster.stop();
   });
 
-  it("that the leader has, and cannot commit in time, is unknown", async () => {
+  it("is unknown if the leader received it but cannot commit it in time", async () => {
     const { cluster, follower, leader } = await led();
     const third = cluster.members.find((member) => member !== follower && member !== leader)!;
     cluster.isolate(third.name);

@@ -9,7 +9,7 @@ import { bytes } from "./core-cluster.ts";
 const VOTERS = ["n1", "n2", "n3"];
 const GROUPS = ["red", "blue", undefined];
 
-/** Each node has a member of each group, all over its one transport. */
+/** Each node runs a member of every group over its single transport. */
 describe("several groups over one transport", () => {
   const clock = new VirtualClock();
   let transports: Transport[];
@@ -35,7 +35,10 @@ describe("several groups over one transport", () => {
     const options = { voters: VOTERS, directory, ...timing };
     const storage = new WalStorage({ directory, nodeId, voters: VOTERS }, new MemoryFileSystem());
     return createRaftNode(group === undefined ? options : { ...options, group }, {
-      ...{ transport, machine: new Ledger(), storage, clock },
+      transport,
+      machine: new Ledger(),
+      storage,
+      clock,
       random: seededRandom(`groups ${nodeId}`),
     });
   }
@@ -46,13 +49,13 @@ describe("several groups over one transport", () => {
       if (found !== undefined) return found;
       await clock.advance(10);
     }
-    throw new Error(`waited in vain for ${String(look)}`);
+    throw new Error(`timed out waiting for ${String(look)}`);
   }
 
   const leaderOf = (group: string | undefined): RaftNode<Ledger> | undefined =>
     groups.get(group)!.find((node) => node.status().role === "leader");
 
-  it("each have a leader and a log of their own: what one commits, the others never see", async () => {
+  it("each have their own leader and log, and never see each other's commands", async () => {
     for (const group of GROUPS) {
       const leader = await until(() => leaderOf(group));
       let kind: string | undefined;
@@ -69,7 +72,7 @@ describe("several groups over one transport", () => {
     }
   });
 
-  it("elect independently: one whose members have stopped does not hold up the others", async () => {
+  it("elect independently, so a stopped group does not block the others", async () => {
     const [first, second] = groups.get("red")!;
     await Promise.all([first!.stop(), second!.stop()]);
     const leader = await until(() => leaderOf("blue"));
@@ -79,7 +82,7 @@ describe("several groups over one transport", () => {
     expect(leaderOf("red")).toBeUndefined();
   });
 
-  it.each(["", "a/b", "ü", "x".repeat(65)])("refuses %j as the name of a group", (group) => {
+  it.each(["", "a/b", "ü", "x".repeat(65)])("rejects the group name %j", (group) => {
     const [transport] = transports;
     expect(() => member(transport!, group)).toThrow(
       expect.objectContaining({ code: "invalid-option" }),

@@ -47,7 +47,7 @@ describe("a voter without its data", () => {
     await lost.stop();
     await commit(cluster, "b");
     const others = cluster.members.filter((member) => member !== lost);
-    // A leader counts on what it had from the lost one: another one does not.
+    // The current leader still counts the lost node's acknowledgements. A new leader does not.
     await (await cluster.leader()).stop();
     for (const { name, disk, log } of others) {
       if (log.status().role === "stopped") await cluster.boot(name, disk);
@@ -65,12 +65,12 @@ describe("a voter without its data", () => {
     await cluster.stop();
   });
 
-  it("is refused at its start where `bootstrap` is false", async () => {
+  it("fails to start if `bootstrap` is false", async () => {
     const cluster = newCluster(1, { bootstrap: false });
     await expect(cluster.boot("n1")).rejects.toMatchObject({ code: "data-lost" });
   });
 
-  it("is refused although `bootstrap` is true, when another voter knows better", async () => {
+  it("stops despite `bootstrap: true` if another voter knows its earlier data", async () => {
     const cluster = await newCluster(3, { bootstrap: true }).start();
     await commit(cluster, "a");
     const [one] = cluster.members;
@@ -81,7 +81,7 @@ describe("a voter without its data", () => {
     await cluster.stop();
   });
 
-  it("whose term and vote alone are gone is damaged", async () => {
+  it("is reported as damaged if only its term and vote are missing", async () => {
     const cluster = await newCluster(1).start();
     await commit(cluster, "a");
     const [only] = cluster.members;
@@ -93,20 +93,20 @@ describe("a voter without its data", () => {
   });
 });
 
-describe("a first start that nobody asked for by name", () => {
-  it("is answered also where it comes from a version that says its data's birth alone", async () => {
+describe("a first start without `bootstrap`", () => {
+  it("gets a response even from an earlier version that sends only its storage ID", async () => {
     const cluster = await newCluster().start();
     await commit(cluster, "a");
     const old = cluster.network.transport("n4");
     await old.start();
     const birth = new Uint8Array(new Float64Array([7]).buffer);
     const answer = old.request("n1", "quorate/raft/birth", birth, { timeoutMs: 100 });
-    expect(await cluster.settled(answer)).toEqual(Uint8Array.of(2)); // it has data, and knows no other
+    expect(await cluster.settled(answer)).toEqual(Uint8Array.of(2)); // The voter has data and knows no other storage ID.
     await old.stop();
     await cluster.stop();
   });
 
-  it("begins a cluster with a majority of its voters", async () => {
+  it("bootstraps a cluster with a majority of its voters", async () => {
     const cluster = newCluster(3);
     await cluster.boot("n1");
     await cluster.pass(1_000);
@@ -131,7 +131,7 @@ describe("a first start that nobody asked for by name", () => {
     await cluster.stop();
   });
 
-  it("asks those again that had no data themselves", async () => {
+  it("asks again the voters that had no data themselves", async () => {
     const cluster = newCluster(5);
     for (const name of ["n1", "n2", "n3"]) await cluster.boot(name);
     await commit(cluster, "a");
@@ -147,7 +147,7 @@ describe("a first start that nobody asked for by name", () => {
     await cluster.stop();
   });
 
-  it("waits where only a voter that is away could say whether it had data", async () => {
+  it("waits if only an absent voter could know whether it had data", async () => {
     const cluster = newCluster(3);
     const first = await cluster.boot("n1");
     await cluster.boot("n2");
@@ -165,7 +165,7 @@ describe("a first start that nobody asked for by name", () => {
 });
 
 describe("a node that is stopped while it starts", () => {
-  it("has stopped: it neither votes nor writes, and its start says so", async () => {
+  it("neither votes nor writes, and its start fails", async () => {
     const cluster = newCluster(3);
     const disk = new MemoryFileSystem();
     await cluster.boot("n1");

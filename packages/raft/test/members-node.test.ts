@@ -21,7 +21,7 @@ memberCases(started);
 membershipSafetyCases(started);
 
 describe("members of a Raft cluster", () => {
-  it("the disk of a node is gone: another takes its place in one change, and outlives snapshots and restarts", async () => {
+  it("a node that lost its disk is replaced in one change, which survives snapshots and restarts", async () => {
     const cluster = await started(SNAPSHOTS);
     await propose(cluster, "a");
     const first = await cluster.leader();
@@ -47,7 +47,7 @@ describe("members of a Raft cluster", () => {
     await cluster.stop();
   });
 
-  it("a node that is to vote is named until it has caught up", async () => {
+  it("explain() names a joining node until it has caught up", async () => {
     const cluster = await started();
     const first = await cluster.leader();
     await propose(cluster, "a");

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { CoreCluster, isolated } from "./core-cluster.ts";
 
-/** Five nodes, of which the first three vote; `n1` leads. */
+/** Five nodes, of which the first three are voters and `n1` is the leader. */
 function led(options = {}): CoreCluster {
   const cluster = new CoreCluster(5, options, "members", 3);
   cluster.elect("n1");
@@ -15,7 +15,7 @@ function votersOf(cluster: CoreCluster, id: string): readonly string[] {
 }
 
 describe("cluster membership changes (§6)", () => {
-  it("any change is one step: three voters become three others, through the joint configuration", () => {
+  it("one request replaces several voters, through the joint configuration", () => {
     const cluster = led();
     cluster.reconfigure("n1", { voters: ["n1", "n4", "n5"] });
     cluster.run(400);
@@ -49,7 +49,7 @@ describe("cluster membership changes (§6)", () => {
   it("agreement requires separate majorities from both the old and new configurations", () => {
     const cluster = led();
     cluster.reconfigure("n1", { voters: ["n1", "n4", "n5"] });
-    // The newcomers are fed, and gone when both sets are to decide.
+    // The new voters catch up, and become unreachable during the joint configuration.
     for (let ms = 0; !cluster.core("n1").server.voters.isJoint && ms < 400; ms++) cluster.run(1, 1);
     cluster.delivers = isolated("n4", "n5");
     const index = cluster.propose("n1", "old majority alone");
@@ -60,7 +60,7 @@ describe("cluster membership changes (§6)", () => {
     expect(cluster.core("n1").server.commitIndex).toBeGreaterThanOrEqual(index as number);
   });
 
-  it("a leader that is removed leads until it has committed that, and has another go on at once", () => {
+  it("a removed leader commits its removal and then transfers leadership immediately", () => {
     const cluster = led();
     cluster.reconfigure("n1", { remove: "n1" });
     cluster.run(150);
@@ -72,7 +72,7 @@ describe("cluster membership changes (§6)", () => {
     expect(cluster.leaders).toEqual([leader]);
   });
 
-  it("one change at a time; one that is given up before it began makes way", () => {
+  it("changes run one at a time, and a withdrawn change unblocks the next", () => {
     const cluster = led();
     cluster.delivers = isolated("n4");
     expect(cluster.reconfigure("n1", { add: "n4" })).toBe("begun");
@@ -84,7 +84,7 @@ describe("cluster membership changes (§6)", () => {
     expect(votersOf(cluster, "n1")).toEqual(["n1", "n2", "n3", "n5"]);
   });
 
-  it("a configuration that another leader's entries replace is not used any more", () => {
+  it("a configuration is undone when another leader overwrites its entry", () => {
     const cluster = led();
     cluster.run(200);
     cluster.delivers = isolated("n1");
@@ -102,7 +102,7 @@ describe("cluster membership changes (§6)", () => {
     expect(votersOf(cluster, "n1")).toEqual(["n1", "n2", "n3"]);
   });
 
-  it("a new leader that finds a joint configuration in its log ends the change", () => {
+  it("a new leader completes a joint configuration that it finds in its log", () => {
     const cluster = led();
     cluster.reconfigure("n1", { add: "n4" });
     for (let ms = 0; !cluster.core("n2").server.voters.isJoint && ms < 400; ms++) cluster.run(1, 1);
@@ -213,7 +213,7 @@ describe("a learner", () => {
 });
 
 describe("leadership transfer (dissertation, §3.10)", () => {
-  it("the target campaigns at once, and those who follow the leader vote for it", () => {
+  it("the target campaigns immediately, and the leader's followers vote for it", () => {
     const cluster = led();
     cluster.run(50);
     expect(cluster.act("n1", (core) => core.handOver("n3"))).toBe(true);
@@ -221,7 +221,7 @@ describe("leadership transfer (dissertation, §3.10)", () => {
     expect(cluster.leaders).toEqual(["n3"]);
   });
 
-  it("takes no proposals until it is over; a target that does not answer ends it after an election timeout", () => {
+  it("rejects proposals, and is abandoned after an election timeout if the target is down", () => {
     const cluster = led();
     cluster.delivers = isolated("n3");
     cluster.act("n1", (core) => core.handOver("n3"));
@@ -232,15 +232,15 @@ describe("leadership transfer (dissertation, §3.10)", () => {
     expect(cluster.appliedBy("n2")).toEqual(["a", "b"]);
   });
 
-  it("whoever does not vote is no target", () => {
+  it("requires a voter as its target", () => {
     const cluster = led();
     expect(cluster.act("n1", (core) => core.handOver("n4"))).toBe(false);
     expect(cluster.act("n2", (core) => core.handOver())).toBe(false);
   });
 });
 
-describe("a lone command", () => {
-  it("is known to be committed by all followers at once, not with the next heartbeat", () => {
+describe("a single command", () => {
+  it("is announced as committed to all followers without waiting for a heartbeat", () => {
     const cluster = led();
     cluster.run(50);
     cluster.propose("n1", "b");

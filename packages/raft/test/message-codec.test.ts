@@ -41,8 +41,8 @@ const message: fc.Arbitrary<Message> = fc.oneof(
   of("quiesced", { index: number }),
 );
 
-describe("messages as bytes", () => {
-  it("every message comes back as it was", () => {
+describe("the message codec", () => {
+  it("every message survives a round trip", () => {
     fc.assert(
       fc.property(message, (sent) => {
         expect(decodeMessage(encodeMessage(sent))).toEqual(sent);
@@ -50,13 +50,13 @@ describe("messages as bytes", () => {
     );
   });
 
-  it("a message that was cut or extended anywhere is refused", () => {
+  it("a truncated or extended message is rejected", () => {
     fc.assert(
       fc.property(message, fc.nat(), (sent, cut) => {
         const bytes = encodeMessage(sent);
         const short = decodeMessage(bytes.subarray(0, cut % bytes.length));
-        // Cut between two entries, an append is a whole message of fewer entries: the transport
-        // frames messages, so that no cut ever reaches this far.
+        // An append that is truncated between two entries is a valid, shorter append. The transport
+        // frames messages, so truncated ones never reach the codec.
         if (short) expect(short.type).toBe("append-request");
         if (sent.type !== "append-request") {
           expect(decodeMessage(new Uint8Array([...bytes, 0]))).toBeUndefined();
@@ -75,7 +75,7 @@ describe("messages as bytes", () => {
     },
   );
 
-  it("garbage is refused, or is a message that a core could have sent; it never throws", () => {
+  it("random bytes are rejected or decode to a valid message, and never throw", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (garbage) => {
         const found = decodeMessage(garbage);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { CoreCluster, isolated } from "./core-cluster.ts";
 
-/** Three nodes, of which n1 leads; an election takes 100 ms. */
+/** Three nodes with n1 as the leader and an election timeout of 100 ms. */
 function quiescent(): CoreCluster {
   const cluster = new CoreCluster(3, { quiesces: true });
   cluster.elect("n1");
@@ -13,8 +13,8 @@ function quiescent(): CoreCluster {
 const quiescentIn = (cluster: CoreCluster): string[] =>
   cluster.voters.filter((id) => cluster.core(id).quiescentWith);
 
-describe("a group without work", () => {
-  it("sends nothing, for however long, and keeps its leader", () => {
+describe("an idle group", () => {
+  it("sends nothing indefinitely, and keeps its leader", () => {
     const cluster = quiescent();
     expect(quiescentIn(cluster)).toEqual(["n1", "n2", "n3"]);
     const sent = cluster.sent.length;
@@ -23,7 +23,7 @@ describe("a group without work", () => {
     expect(cluster.leaders).toEqual(["n1"]);
   });
 
-  it("commits the next command at once, on all nodes", () => {
+  it("commits the next command immediately, on all nodes", () => {
     const cluster = quiescent();
     cluster.propose("n1", "second");
     cluster.settle();
@@ -32,7 +32,7 @@ describe("a group without work", () => {
     expect(quiescentIn(cluster)).toHaveLength(3);
   });
 
-  it("confirms reads only by asking: a leader that was deposed meanwhile answers none", () => {
+  it("confirms reads with a quorum, so a deposed leader serves none", () => {
     const cluster = quiescent();
     cluster.connect(isolated("n1"));
     cluster.run(50);
@@ -41,7 +41,7 @@ describe("a group without work", () => {
     expect(cluster.reads.get("n1")).toEqual([]);
   });
 
-  it("elects another leader when the one it had cannot be reached", () => {
+  it("elects a new leader when the current one is unreachable", () => {
     const cluster = quiescent();
     cluster.connect(isolated("n1"));
     cluster.run(400);
@@ -49,7 +49,7 @@ describe("a group without work", () => {
     expect(cluster.core("n1").role).not.toBe("leader");
   });
 
-  it("keeps its leader when one of them suspects it for no reason", () => {
+  it("keeps its leader when a follower suspects it wrongly", () => {
     const cluster = quiescent();
     const { term } = cluster.core("n1").server;
     cluster.act("n2", (core) => core.wake(50));
@@ -58,7 +58,7 @@ describe("a group without work", () => {
     expect(quiescentIn(cluster)).toHaveLength(3);
   });
 
-  it("elects another leader when the process of the one it had was started anew", () => {
+  it("elects a new leader when the leader's process restarts", () => {
     const cluster = quiescent();
     cluster.run(10);
     cluster.boot("n1");
@@ -66,7 +66,7 @@ describe("a group without work", () => {
     expect(cluster.leaders).toHaveLength(1);
   });
 
-  it("needs only a majority, and brings up whoever comes back", () => {
+  it("needs only a majority, and lets a returning node catch up", () => {
     const cluster = quiescent();
     cluster.connect(isolated("n3"));
     cluster.propose("n1", "second");
@@ -78,7 +78,7 @@ describe("a group without work", () => {
     expect(quiescentIn(cluster)).toHaveLength(3);
   });
 
-  it("is awake with a follower whose process watches nobody", () => {
+  it("stays awake if a follower has no failure detector", () => {
     const cluster = new CoreCluster(3);
     cluster.elect("n1");
     const { term, commitIndex } = cluster.core("n1").server;
@@ -89,7 +89,7 @@ describe("a group without work", () => {
     expect(cluster.sent.at(-1)).toMatchObject({ from: "n2", message: { type: "heartbeat-reply" } });
   });
 
-  it("is awake with a follower of a version that does not know of it", () => {
+  it("stays awake if a follower's version does not support quiescence", () => {
     const cluster = new CoreCluster(3, { quiesces: true });
     cluster.connect(() => true);
     cluster.delivers = ({ to, message }) => !(to === "n2" && message.type === "quiesce");

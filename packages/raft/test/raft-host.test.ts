@@ -53,7 +53,7 @@ describe("many groups in a process", () => {
 
   async function until(holds: () => boolean): Promise<void> {
     for (let step = 0; !holds(); step++) {
-      if (step > 2_000) throw new Error(`waited in vain for ${String(holds)}`);
+      if (step > 2_000) throw new Error(`timed out waiting for ${String(holds)}`);
       await clock.advance(20);
     }
   }
@@ -82,19 +82,19 @@ describe("many groups in a process", () => {
     await Promise.all([...processes.values()].map(({ transport }) => transport.stop()));
   }
 
-  it("exchange a few messages a second for all of them while none has work", async () => {
+  it("exchange only a few messages per second in total while idle", async () => {
     await commitInAll("first");
     await clock.advance(5_000);
     messages = 0;
     await clock.advance(10_000);
-    // Each process asks two others ten times a second, and answers them.
+    // Each process pings the other two ten times per second, and replies to their pings.
     expect(messages).toBeLessThanOrEqual(3 * 2 * 2 * 100);
     expect(haveLeaders()).toBe(true);
     await commitInAll("second");
     await stop();
   });
 
-  it("elect others when a process is gone that led some of them", async () => {
+  it("elect new leaders when a process fails", async () => {
     await commitInAll("first");
     await clock.advance(5_000);
     const [name, gone] = [...processes].find(([, { nodes }]) =>
@@ -107,7 +107,7 @@ describe("many groups in a process", () => {
     await gone.host.stop();
   });
 
-  it("have after a stop of all processes what each committed", async () => {
+  it("keep their committed commands when all processes stop", async () => {
     await commitInAll("first");
     await stop();
     for (const disk of disks.values()) disk.crash();
@@ -120,7 +120,7 @@ describe("many groups in a process", () => {
     await stop();
   });
 
-  it("go on with one process when the others' disks are lost for good", async () => {
+  it("can be recovered on one process when the other disks are lost", async () => {
     await commitInAll("first");
     await clock.advance(500);
     await stop();
@@ -140,7 +140,7 @@ describe("many groups in a process", () => {
     await stop();
   });
 
-  it("let one be stopped and started alone", async () => {
+  it("can be stopped and restarted individually", async () => {
     await commitInAll("first");
     const { host, nodes } = processes.get("n1")!;
     await nodes.get("group-7")!.stop();

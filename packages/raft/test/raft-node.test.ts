@@ -21,7 +21,7 @@ async function propose(cluster: Cluster, member: Member<Ledger>, text: string): 
 }
 
 describe("a Raft node", () => {
-  it("a failed fsync stops the node; it says so, and answers nothing more", async () => {
+  it("a failed fsync is reported and stops the node", async () => {
     const cluster = await started();
     const failing = await cluster.leader();
     await propose(cluster, failing, "before");
@@ -44,7 +44,7 @@ describe("a Raft node", () => {
     await cluster.stop();
   });
 
-  it("with `snapshotAfterPercent` a state is written again only once its log has grown by that share", async () => {
+  it("with `snapshotAfterPercent`, a snapshot waits until the log has grown by that share", async () => {
     const snapshotsWith = async (snapshotAfterPercent: number): Promise<number> => {
       const options = { snapshotAfterBytes: 200, snapshotAfterPercent };
       const cluster = await started(options, 1);
@@ -76,7 +76,7 @@ describe("a Raft node", () => {
   });
 
   it(
-    "everything acknowledged is there after all nodes lost power at once",
+    "all acknowledged commands survive a simultaneous power loss on all nodes",
     { tags: "long" },
     async () => {
       const cluster = await started();
@@ -98,7 +98,7 @@ describe("a Raft node", () => {
   );
 
   it(
-    "§7: snapshots bound the log; a restart begins from the snapshot, sessions with it",
+    "§7: snapshots bound the log, and a restart restores the state and the sessions",
     { tags: "long" },
     async () => {
       const cluster = await started({ snapshotAfterBytes: 500, catchUpEntries: 5 });
@@ -147,7 +147,7 @@ describe("a Raft node", () => {
     },
   );
 
-  it("a leader whose snapshot has rotted makes another for the follower that needs it", async () => {
+  it("a leader replaces its corrupt snapshot when a follower needs it", async () => {
     const cluster = await started({ snapshotAfterBytes: 300, catchUpEntries: 0 });
     const first = await cluster.leader();
     const [behind] = cluster.members.filter((member) => member !== first);
@@ -163,7 +163,7 @@ describe("a Raft node", () => {
     await cluster.stop();
   });
 
-  it("of a snapshot with a wrong bit nothing reaches the state machine: the node refuses to start", async () => {
+  it("a snapshot with a flipped bit fails the start and never reaches the state machine", async () => {
     const given: Uint8Array[] = [];
     class Watched extends Ledger {
       override async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
@@ -176,13 +176,14 @@ describe("a Raft node", () => {
     for (let at = 0; at < 30; at++) await propose(cluster, only, `line ${at}`);
     await cluster.stop();
     const [name] = await only.disk.list("/n1/snapshots");
-    // In the length of the sessions, at the beginning of the body: 2^32 times as long.
+    // Flip a bit in the length of the sessions, at the start of the body, making it 2^32 times as
+    // large.
     only.disk.file(`/n1/snapshots/${name}`).flipBit(15, 1);
     await expect(cluster.boot("n1", only.disk)).rejects.toMatchObject({ code: "damaged" });
     expect(given).toEqual([]);
   });
 
-  it("a proposer whose entry was superseded by a snapshot gets an answer", async () => {
+  it("a proposal whose entry was replaced by a snapshot gets an outcome", async () => {
     const cluster = await started({ snapshotAfterBytes: 300, catchUpEntries: 0 });
     const first = await cluster.leader();
     cluster.isolate(first.name);
@@ -211,11 +212,11 @@ describe("a Raft node", () => {
     await cluster.stop();
   });
 
-  it("a node that was paused sees one step of time, and deposes nobody", async () => {
+  it("a paused node counts the pause as one tick and does not depose the leader", async () => {
     const cluster = await started();
     const first = await cluster.leader();
     const { term } = first.log.status();
-    // A paused process is one whose timers fire late: the clock leaps between two of them.
+    // A paused process sees its timers fire late, so the clock jumps between two of them.
     const steady = cluster.clock.now.bind(cluster.clock);
     cluster.clock.now = () => steady() + 60_000;
     await cluster.pass(500);
@@ -224,7 +225,7 @@ describe("a Raft node", () => {
     await cluster.stop();
   });
 
-  it("linearizable reads that arrive together at a follower are each answered", async () => {
+  it("concurrent linearizable reads on a follower all complete", async () => {
     const cluster = await started();
     const first = await cluster.leader();
     await propose(cluster, first, "a");
@@ -238,7 +239,7 @@ describe("a Raft node", () => {
     await cluster.stop();
   });
 
-  it("a follower that has kept a snapshot, and whose answer was lost, is not left behind", async () => {
+  it("a follower catches up even if its acknowledgement of a snapshot is lost", async () => {
     const cluster = await started({ snapshotAfterBytes: 2_000, catchUpEntries: 5 });
     const first = await cluster.leader();
     const [late, third] = cluster.members.filter((member) => member !== first);
@@ -257,7 +258,7 @@ describe("a Raft node", () => {
     await cluster.stop();
   });
 
-  it("a snapshot's transfer goes on after an interruption, though the leader has newer ones by then", async () => {
+  it("an interrupted snapshot transfer resumes even if the leader has newer snapshots", async () => {
     const sizes = { snapshotAfterBytes: 5_000, catchUpEntries: 5, catchUpBytes: 100_000 };
     const cluster = await started({ ...sizes, maxSnapshotBytesPerSecond: 40_000 });
     const first = await cluster.leader();
@@ -295,7 +296,7 @@ describe("a Raft node", () => {
     ],
     [{ voters: ["n1"], maxCommandBytes: 2 ** 24 }, "less than the transport's maxMessageBytes"],
     [{ voters: ["n1"], directory: "" }, "directory must be a non-empty string"],
-  ])("options out of range are refused by name: %j", async (options, message) => {
+  ])("an invalid option is rejected by name: %j", async (options, message) => {
     const cluster = await started({}, 1);
     const [{ transport }] = cluster.members as [Member<Ledger>];
     const all = { directory: "/data", ...options };
@@ -303,7 +304,7 @@ describe("a Raft node", () => {
     await cluster.stop();
   });
 
-  it("diagnostics channels tell of leaders, snapshots and failures", async () => {
+  it("diagnostics channels report leaders, snapshots and failures", async () => {
     const seen: string[] = [];
     const names = ["leader", "snapshot", "failed"].map((name) => `quorate:raft:${name}`);
     const listener = (_: unknown, name: string | symbol): void => void seen.push(String(name));

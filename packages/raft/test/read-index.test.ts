@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { CoreCluster, isolated } from "./core-cluster.ts";
 
 describe("ReadIndex (dissertation, §6.4)", () => {
-  it("a read is confirmed with the commit index of its beginning, by a quorum's answers", () => {
+  it("a quorum's replies confirm a read at the commit index of its start", () => {
     const cluster = new CoreCluster(3);
     cluster.elect("n1");
     cluster.propose("n1", "a");
@@ -33,11 +33,11 @@ describe("ReadIndex (dissertation, §6.4)", () => {
     expect(cluster.reads.get("n1")).toEqual([{ id: 1, index: 1 }]);
   });
 
-  it("answers that were on their way when the read came confirm nothing", () => {
+  it("replies that were in flight when the read started do not confirm it", () => {
     const cluster = new CoreCluster(3);
     cluster.elect("n1");
     cluster.run(50);
-    // Heartbeats that went out before the read, whose answers come after it.
+    // These heartbeats were sent before the read, and their replies arrive after it.
     cluster.act("n1", (core) => core.tick(10));
     const early = cluster.network.splice(0);
     cluster.act("n1", (core) => core.read(1));
@@ -67,7 +67,7 @@ describe("ReadIndex (dissertation, §6.4)", () => {
     ]);
   });
 
-  it("a deposed leader confirms no read, whatever answers come late", () => {
+  it("a deposed leader confirms no read, even with late replies", () => {
     const cluster = new CoreCluster(3);
     cluster.elect("n1");
     cluster.run(50);
@@ -83,7 +83,7 @@ describe("ReadIndex (dissertation, §6.4)", () => {
     expect(cluster.reads.get("n1")).toEqual([]);
   });
 
-  it("a round whose messages were lost is asked again with the next heartbeat", () => {
+  it("a lost round is repeated with the next heartbeat", () => {
     const cluster = new CoreCluster(3);
     cluster.elect("n1");
     cluster.run(50);
@@ -95,7 +95,7 @@ describe("ReadIndex (dissertation, §6.4)", () => {
     expect(cluster.reads.get("n1")).toEqual([{ id: 1, index: 1 }]);
   });
 
-  it("reads of one turn share one round of messages", () => {
+  it("reads of the same event loop turn share one round", () => {
     const cluster = new CoreCluster(3);
     cluster.elect("n1");
     cluster.run(50);
@@ -108,14 +108,14 @@ describe("ReadIndex (dissertation, §6.4)", () => {
     expect(cluster.reads.get("n1")).toHaveLength(1_000);
   });
 
-  it("a cluster of one confirms at once", () => {
+  it("a sole voter confirms immediately", () => {
     const cluster = new CoreCluster(1);
     cluster.run(300);
     cluster.act("n1", (core) => core.read(1));
     expect(cluster.reads.get("n1")).toEqual([{ id: 1, index: 1 }]);
   });
 
-  it("reads that come while two rounds are unanswered share the next, which begins by itself", () => {
+  it("reads that arrive while two rounds are in flight share the next, which starts automatically", () => {
     const cluster = new CoreCluster(3);
     cluster.elect("n1");
     cluster.run(50);

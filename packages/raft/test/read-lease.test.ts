@@ -22,7 +22,7 @@ async function confirmed(): Promise<{
 }
 
 describe("a leader with a lease", () => {
-  it("reads without asking anybody, until half an election timeout after a quorum confirmed it", async () => {
+  it("reads locally for half an election timeout after a quorum confirmed its leadership", async () => {
     const { cluster, leader, read } = await confirmed();
     cluster.isolate(leader.name);
     expect(await read(0)).toMatchObject({ value: 0 });
@@ -31,7 +31,7 @@ describe("a leader with a lease", () => {
     await cluster.stop();
   });
 
-  it("has none left once it has asked another node to lead", async () => {
+  it("loses the lease when it starts a leadership transfer", async () => {
     const { cluster, leader, read } = await confirmed();
     cluster.isolate(leader.name);
     void leader.log.transferLeadership().catch(() => {});
@@ -39,13 +39,13 @@ describe("a leader with a lease", () => {
     await cluster.stop();
   });
 
-  it("reads nothing old while it is cut off and another one leads, whenever that begins", async () => {
+  it("serves no stale read during a partition, whenever the new leader is elected", async () => {
     let oldReads = 0;
     for (let run = 0; run < 6; run++) {
       const { cluster, leader } = await confirmed();
       const follower = cluster.members.find((member) => member !== leader)!;
       await follower.stop();
-      // Each start draws other times to campaign.
+      // Each start picks different election timeouts.
       for (let boots = 0; boots < run; boots++) await (await cluster.boot("n9")).stop();
       await cluster.boot(follower.name, follower.disk);
       await cluster.pass(200 + 10 * run);

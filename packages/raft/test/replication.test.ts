@@ -11,7 +11,7 @@ describe("log replication (§5.3)", () => {
     for (const id of cluster.voters) expect(cluster.appliedBy(id)).toEqual(["a", "b", "c"]);
   });
 
-  it("only a leader takes proposals", () => {
+  it("only a leader accepts proposals", () => {
     const cluster = new CoreCluster(3);
     expect(cluster.propose("n1", "a")).toBeUndefined();
     cluster.elect("n1");
@@ -19,7 +19,7 @@ describe("log replication (§5.3)", () => {
     expect(cluster.propose("n1", "a")).toBe(2);
   });
 
-  it("proposals of one turn travel in one message to each follower, and one write", () => {
+  it("proposals of the same event loop turn share one write and one message per follower", () => {
     const cluster = new CoreCluster(3);
     cluster.elect("n1");
     cluster.run(20);
@@ -32,7 +32,7 @@ describe("log replication (§5.3)", () => {
     expect(cluster.disk("n1").pending).toHaveLength(1);
   });
 
-  it("§10.2.1: the leader sends before its own disk is done, and commits by the others' disks", () => {
+  it("§10.2.1: the leader replicates during its own write, and can commit with the other disks", () => {
     const cluster = new CoreCluster(3);
     cluster.elect("n1");
     cluster.disksAreFast = false;
@@ -87,13 +87,13 @@ describe("log replication (§5.3)", () => {
         [3, "newer"],
       ],
     });
-    // Entries of its own term do not travel; those before them do.
+    // Only entries of earlier terms are delivered.
     cluster.delivers = ({ to, message }) =>
       to !== "n5" &&
       !(message.type === "append-request" && message.entries.some(({ term }) => term > 3));
     cluster.elect("n1");
     expect(cluster.leaders).toEqual(["n1"]);
-    // Probed one by one: hand n3 exactly the entry of term 2.
+    // Deliver exactly the entry of term 2 to n3.
     const { term } = cluster.core("n1").server;
     const old = createEntry(2, "command", bytes("old"));
     for (const id of ["n3", "n4"]) {
@@ -211,7 +211,7 @@ describe("log replication (§5.3)", () => {
     expect(cluster.core("n2").server.commitIndex).toBe(1);
   });
 
-  it("a heartbeat commits no further than the leader knows this follower to agree", () => {
+  it("a heartbeat commits no further than the follower's match index", () => {
     const cluster = new CoreCluster(3);
     cluster.install("n3", {
       term: 1,
@@ -241,7 +241,7 @@ describe("log replication (§5.3)", () => {
     expect(cluster.core("n3").server.commitIndex).toBe(0);
   });
 
-  it("the acknowledgement of an entry that was overwritten meanwhile counts for nothing", () => {
+  it("an acknowledgement of an overwritten entry does not count", () => {
     const cluster = new CoreCluster(3);
     cluster.elect("n1");
     cluster.run(20);
@@ -258,7 +258,7 @@ describe("log replication (§5.3)", () => {
     cluster.act("n2", (core) => core.receive("n1", append(term, "old")));
     cluster.act("n2", (core) => core.receive("n3", append(term + 1, "new")));
     const before = cluster.sentOf("append-accepted").length;
-    cluster.completeWrites("n2", 1); // the write of "old" comes to its end only now
+    cluster.completeWrites("n2", 1); // The write of "old" completes only now.
     expect(cluster.sentOf("append-accepted")).toHaveLength(before);
     cluster.completeWrites("n2");
     expect(cluster.sentOf("append-accepted").slice(before)).toMatchObject([{ to: "n3" }]);
@@ -270,7 +270,7 @@ describe("log replication (§5.3)", () => {
     ).toEqual([term + 1]);
   });
 
-  it("a leader's own late write of an overwritten entry counts for nothing", () => {
+  it("a leader's own late write of an overwritten entry does not count", () => {
     const cluster = new CoreCluster(3);
     cluster.elect("n1");
     cluster.run(20);
@@ -285,7 +285,7 @@ describe("log replication (§5.3)", () => {
     expect(cluster.sentOf("append-accepted").filter(({ from }) => from === "n1")).toEqual([]);
   });
 
-  it("§5.3, last part: a follower that is far off is found by terms, not entry by entry", () => {
+  it("end of §5.3: the search for a diverged follower's match skips whole terms", () => {
     const cluster = new CoreCluster(3);
     const shared: [number, string][] = [[1, "a"]];
     const stale = Array.from({ length: 500 }, (_, at): [number, string] => [2, `stale ${at}`]);
@@ -298,7 +298,7 @@ describe("log replication (§5.3)", () => {
     expect(cluster.sentOf("append-rejected").length).toBeLessThanOrEqual(3);
   });
 
-  it("a lost append is noticed at the next heartbeats, also when nothing follows it", () => {
+  it("a lost append is detected within a few heartbeats, even if no append follows", () => {
     const cluster = new CoreCluster(3);
     cluster.elect("n1");
     cluster.run(50);
@@ -310,7 +310,7 @@ describe("log replication (§5.3)", () => {
     for (const id of cluster.voters) expect(cluster.appliedBy(id)).toEqual(["a"]);
   });
 
-  it("a lost acknowledgement is made good at the next heartbeats", () => {
+  it("a lost acknowledgement is recovered within a few heartbeats", () => {
     const cluster = new CoreCluster(3);
     cluster.elect("n1");
     cluster.run(50);
@@ -322,7 +322,7 @@ describe("log replication (§5.3)", () => {
     expect(cluster.appliedBy("n1")).toEqual(["a"]);
   });
 
-  it("the window to a follower is bounded by messages, and opens as it answers", () => {
+  it("the messages in flight to a follower are limited, and acknowledgements free the window", () => {
     const cluster = new CoreCluster(3, { maxInflightMessages: 4 });
     cluster.elect("n1");
     cluster.run(50);
@@ -335,7 +335,7 @@ describe("log replication (§5.3)", () => {
     expect(cluster.appliedBy("n3")).toHaveLength(20);
   });
 
-  it("an append has at most maxAppendBytes of entries; a larger entry travels alone", () => {
+  it("an append has at most maxAppendBytes of entries, and a larger entry is sent alone", () => {
     const cluster = new CoreCluster(3, { maxAppendBytes: 100 });
     cluster.elect("n1");
     cluster.run(50);
@@ -350,7 +350,7 @@ describe("log replication (§5.3)", () => {
     expect(sizes).toEqual([[30, 30], [30], [300], [30]]);
   });
 
-  it("maxUncommittedBytes turns proposals away until some are committed", () => {
+  it("maxUncommittedBytes rejects proposals until some are committed", () => {
     const cluster = new CoreCluster(3, { maxUncommittedBytes: 100 });
     cluster.elect("n1");
     cluster.run(50);
@@ -362,7 +362,7 @@ describe("log replication (§5.3)", () => {
     expect(cluster.propose("n1", "x".repeat(80))).toBe(3);
   });
 
-  it("a restart forgets the commit index, and learns it anew from the leader", () => {
+  it("a restarted node learns the commit index again from the leader", () => {
     const cluster = new CoreCluster(3);
     cluster.elect("n1");
     cluster.propose("n1", "a");
@@ -374,7 +374,7 @@ describe("log replication (§5.3)", () => {
     for (const id of cluster.voters) expect(cluster.appliedBy(id)).toEqual(["a"]);
   });
 
-  it("figure 3, State Machine Safety: a conflict with a committed entry is an invariant broken", () => {
+  it("figure 3, State Machine Safety: a conflict with a committed entry throws", () => {
     const cluster = new CoreCluster(3);
     cluster.elect("n1");
     cluster.propose("n1", "a");
@@ -391,8 +391,8 @@ describe("log replication (§5.3)", () => {
   });
 });
 
-describe("a log that is larger than what may be in memory", () => {
-  it("sends a follower that lags what is on disk alone, in order", () => {
+describe("a log larger than maxLogBytesInMemory", () => {
+  it("sends a lagging follower the entries from disk, in order", () => {
     const cluster = new CoreCluster(3, { maxLogBytesInMemory: 100, maxAppendBytes: 60 });
     cluster.elect("n1");
     cluster.delivers = isolated("n3");
@@ -409,7 +409,7 @@ describe("a log that is larger than what may be in memory", () => {
     expect(cluster.core("n3").server.log.firstInMemory).toBeGreaterThan(80);
   });
 
-  it("keeps what is not on disk yet, however much that is", () => {
+  it("never evicts entries that are not on disk yet", () => {
     const cluster = new CoreCluster(3, { maxLogBytesInMemory: 0 });
     cluster.elect("n1");
     cluster.disksAreFast = false;

@@ -16,7 +16,7 @@ describe(
           expect(failure, `pnpm sim raft-core --seed ${seed} --mode ${mode}`).toBeUndefined();
           chosen += coverage["entries chosen"]!;
         }
-        // A run in which nothing is chosen would show nothing.
+        // A run that commits nothing would prove nothing.
         expect(chosen).toBeGreaterThan(SEEDS * 10);
       },
     );

@@ -8,7 +8,7 @@ import { bytes, textOf } from "./core-cluster.ts";
 const GROUPS = ["red", "blue", "green"];
 const NOTHING = { resetTo: undefined, firstIndex: 0, entries: [] };
 
-/** The log of a group, as an array has it. */
+/** A reference model of one group's log. */
 class PlainLog {
   firstIndex = 1;
   entries: Entry[] = [];
@@ -25,7 +25,7 @@ function open(disk: MemoryFileSystem): Promise<SharedLog> {
   return SharedLog.open(options, { fileSystem: disk, random: seededRandom("log") });
 }
 
-/** Does something to a group's log, and the same to an array. */
+/** Applies a random operation to a group's log and to its model. */
 function change(log: SharedLog, group: string, plain: PlainLog, random: Random): Promise<unknown> {
   const { firstIndex, lastIndex } = plain;
   switch (
@@ -65,9 +65,9 @@ function hardState(term: number): Parameters<SharedLog["append"]>[2] {
 
 const shown = (entries: readonly Entry[]): string[] => entries.map(textOf);
 
-describe("a log that groups share", () => {
+describe("a shared log", () => {
   it.each(Array.from({ length: 20 }, (_, at) => at + 1))(
-    "has after a crash what each of them wrote and still needs, however it was cleaned (seed %i)",
+    "keeps each group's live records through cleaning, deletions and crashes (seed %i)",
     async (seed) => {
       const random = seededRandom(seed);
       const disk = new MemoryFileSystem();
@@ -122,7 +122,7 @@ describe("a log that groups share", () => {
     expect(again.deletingGroups).toEqual([]);
   });
 
-  it("stays about as long as what its groups need of it", async () => {
+  it("stays about as large as its live records", async () => {
     const disk = new MemoryFileSystem();
     const log = await open(disk);
     await log.append("idle", NOTHING, hardState(1));

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { createEntry } from "../src/index.ts";
 import { bytes, CoreCluster, isolated } from "./core-cluster.ts";
 
-/** A leader whose log begins behind what `n3`, cut off meanwhile, has. */
+/** A leader that has compacted entries which the partitioned `n3` is missing. */
 function compacted(keepEntries = 0): CoreCluster {
   const cluster = new CoreCluster(3);
   cluster.elect("n1");
@@ -37,14 +37,14 @@ describe("log compaction (§7)", () => {
     expect(cluster.core("n3").server).toMatchObject({ snapshot: { index: 11 }, commitIndex: 12 });
   });
 
-  it("entries that are kept behind the snapshot spare a follower that lags a little the snapshot", () => {
+  it("retained entries let a slightly lagging follower catch up without a snapshot", () => {
     const cluster = compacted(10);
     cluster.run(50);
     expect(cluster.snapshotsToSend).toEqual([]);
     expect(cluster.appliedBy("n3")).toHaveLength(10);
   });
 
-  it("a log that was purged during the transfer ends in the next snapshot", () => {
+  it("a log that is compacted during the transfer leads to another snapshot", () => {
     const cluster = compacted();
     cluster.run(50);
     const { term, snapshot } = cluster.core("n1").server;
@@ -61,7 +61,7 @@ describe("log compaction (§7)", () => {
     expect(cluster.core("n3").server.commitIndex).toBe(12);
   });
 
-  it("a snapshot that failed on the way is sent again, no faster than the heartbeats", () => {
+  it("a failed snapshot transfer is retried, at most once per heartbeat", () => {
     const cluster = compacted();
     cluster.run(50);
     expect(cluster.snapshotsToSend).toHaveLength(1);
@@ -71,7 +71,7 @@ describe("log compaction (§7)", () => {
     expect(cluster.snapshotsToSend).toHaveLength(2);
   });
 
-  it("nothing is sent to a follower while its snapshot travels", () => {
+  it("no entries are sent to a follower during its snapshot transfer", () => {
     const cluster = compacted();
     cluster.run(50);
     const before = cluster.sentOf("append-request").filter(({ to }) => to === "n3").length;
@@ -80,7 +80,7 @@ describe("log compaction (§7)", () => {
     expect(cluster.sentOf("append-request").filter(({ to }) => to === "n3")).toHaveLength(before);
   });
 
-  it("the snapshot is acknowledged only after the log was emptied for it, durably", () => {
+  it("the snapshot is acknowledged only after the log reset is durable", () => {
     const cluster = compacted();
     cluster.run(50);
     cluster.disksAreFast = false;
@@ -108,7 +108,7 @@ describe("log compaction (§7)", () => {
     expect(cluster.core("n2").server.commitIndex).toBe(2);
   });
 
-  it("an old snapshot takes nothing back", () => {
+  it("an old snapshot undoes nothing", () => {
     const cluster = new CoreCluster(3);
     cluster.elect("n1");
     for (const text of ["a", "b", "c"]) cluster.propose("n1", text);
@@ -121,7 +121,7 @@ describe("log compaction (§7)", () => {
     expect(cluster.appliedBy("n2")).toEqual(["a", "b", "c"]);
   });
 
-  it("a restart with a snapshot and an empty log goes on from the snapshot", () => {
+  it("a restart with a snapshot and an empty log continues from the snapshot", () => {
     const cluster = compacted();
     cluster.run(50);
     install(cluster, "n3");
@@ -132,7 +132,7 @@ describe("log compaction (§7)", () => {
     expect(cluster.appliedBy("n3")).toEqual(["after"]);
   });
 
-  it("an append from before the compacted log vouches for what is committed, and no further", () => {
+  it("an append that starts before the log's base is acknowledged only up to the commit index", () => {
     const cluster = new CoreCluster(3);
     cluster.elect("n1");
     cluster.propose("n1", "a");

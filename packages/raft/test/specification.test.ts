@@ -8,7 +8,7 @@ describe.skipIf(specification.missing !== "")(
   `the published TLA+ specification of Raft${specification.missing}`,
   { tags: "long" },
   () => {
-    it(`allows all that cores do when messages, writes and crashes come in any order (${SEEDS} seeds)`, async () => {
+    it(`allows the cores' behavior under any order of messages, writes and crashes (${SEEDS} seeds)`, async () => {
       const actions: Record<string, number> = {};
       for (let seed = 1; seed <= SEEDS; seed++) {
         const { failure, coverage } = await target.run(seed, { mode: "safety" });
@@ -17,7 +17,7 @@ describe.skipIf(specification.missing !== "")(
           actions[name] = (actions[name] ?? 0) + count;
         }
       }
-      // A run in which nobody leads and nothing is committed would show nothing.
+      // A run without leaders and commits would prove nothing.
       expect(Math.min(...Object.values(actions))).toBeGreaterThan(SEEDS * 5);
     });
   },

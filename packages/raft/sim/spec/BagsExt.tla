@@ -1,5 +1,5 @@
 ------------------------------- MODULE BagsExt -------------------------------
-\* What the published specification uses of this module of the community's; written for it alone.
+\* Implements only the parts of this community module that the published specification uses.
 EXTENDS Naturals, Bags
 
 BagAdd(bag, element) == bag (+) SetToBag({element})

@@ -1,24 +1,24 @@
 ----------------------------- MODULE CoreTraces -----------------------------
-\* Whether what Raft cores did in a simulator is a behaviour of the published specification.
+\* Checks that simulated runs of Raft cores are behaviors of the published specification.
 \*
-\* The module Traces is made from the runs: the steps of each, a step being an action with its
-\* arguments. By which actions a core came where it is, spec-steps.ts guesses. A wrong guess can't
-\* let a wrong core pass: the specification must allow each action, and `Is` compares the two.
+\* The module Traces is generated from the runs. Each step is an action with its arguments, as
+\* inferred by spec-steps.ts. A wrong guess cannot let a wrong core pass: the specification must
+\* allow each action, and `Is` compares the two states.
 EXTENDS etcdraft, Traces
 
 VARIABLES
-    run,    \* which of the traces this is
-    at,     \* the step that comes next
-    disk,   \* of each server: the term, the vote and the log that a crash leaves it
-    writes  \* of each server: what is on its way to the disk, in order
+    run,    \* the index of this trace
+    at,     \* the index of the next step
+    disk,   \* each server's durable term, vote and log
+    writes  \* each server's pending writes, in order
 
 diskVars == <<disk, writes>>
 
 Steps == Traces[run].steps
 
 -------------------------------------------------------------------------------
-\* The specification writes everything and sends everything in one action, `Ready`. A core sends
-\* what promises nothing at once, and a promise when what it promises is on the disk.
+\* The specification writes and sends everything in one action, `Ready`. A core sends a message that
+\* promises nothing immediately, and a promise once the promised state is on disk.
 
 State(i) == [term |-> currentTerm[i], vote |-> votedFor[i], log |-> log[i]]
 
@@ -49,8 +49,8 @@ SendKept(i) ==
         /\ pendingMessages' = Only(DOMAIN pendingMessages \ (old \cup sent))
         /\ UNCHANGED <<serverVars, candidateVars, leaderVars, logVars, configVars, durableState>>
 
-\* What was in memory alone is gone, and the commit index with it. The published `Restart` follows,
-\* which of the log knows the length only.
+\* A crash loses everything that was only in memory, including the commit index. The published
+\* `Restart` follows, which models only the length of the log.
 Crash(i) ==
     /\ state' = [state EXCEPT ![i] = Follower]
     /\ log' = [log EXCEPT ![i] = disk[i].log]
@@ -61,26 +61,26 @@ Crash(i) ==
     /\ UNCHANGED <<messageVars, currentTerm, votedFor, candidateVars, leaderVars, configVars, disk>>
 
 -------------------------------------------------------------------------------
-\* Members. The specification changes them one by one and uses a configuration when it is applied.
-\* The core has the joint consensus of the paper's section 6 and uses the latest configuration in its
-\* log. So what follows stands for the operators of the specification that say who votes.
+\* Membership. The specification changes one member at a time and uses a configuration once it is
+\* applied. The core uses joint consensus (section 6 of the paper) and the latest configuration in
+\* its log. The following operators therefore replace those that define the voters.
 
 LatestMembers(i) ==
     LET k == SelectLastInSubSeq(log[i], 1, Len(log[i]), LAMBDA entry : entry.type = ConfigEntry)
-    IN  IF k = 0 THEN [index |-> 0, voters |-> Traces[run].founders, outgoing |-> {}]
+    IN  IF k = 0 THEN [index |-> 0, voters |-> Traces[run].initialVoters, outgoing |-> {}]
         ELSE [index |-> k] @@ log[i][k].value
 
-\* For `GetConfig`. Each server votes for itself; whether that counts, `IsQuorum` says.
+\* Replaces `GetConfig`. Each server votes for itself, and `IsQuorum` decides whether that counts.
 VotersAndSelf(i) == LatestMembers(i).voters \cup LatestMembers(i).outgoing \cup {i}
 
-\* For `GetLearners`. Whoever is to vote is sent the log before, without an entry that says so.
+\* Replaces `GetLearners`. A joining node receives the log before any entry mentions it.
 Anybody(i) == Server
 
 IsQuorum(members, servers) ==
     LET IsMajority(voters) == Cardinality(servers \cap voters) * 2 > Cardinality(voters)
     IN  IsMajority(members.voters) /\ (members.outgoing = {} \/ IsMajority(members.outgoing))
 
-\* For `Quorum`, which the actions use for the server that takes them only.
+\* Replaces `Quorum`, which actions evaluate only for the server that takes them.
 QuorumOfActor(servers) ==
     LET members == LatestMembers(Steps[at].node)
     IN  {some \in SUBSET servers : IsQuorum(members, some)}
@@ -101,21 +101,22 @@ EachQuorumHasCommitted ==
         IN  ~IsQuorum(LatestMembers(i), Server \ having)
 
 -------------------------------------------------------------------------------
-\* Any message tells a term. Those of pre-votes, reads and refusals tell nothing else, and are not
-\* in the specification.
+\* Every message carries a term. Pre-votes, read rounds and rejections carry nothing else that the
+\* specification models.
 HearOfTerm(i, term) ==
     /\ term > currentTerm[i]
     /\ BecomeFollowerOfTerm(i, term)
     /\ UNCHANGED <<messageVars, candidateVars, leaderVars, logVars, configVars, durableState>>
 
-\* It may take several actions: entries go one by one, others come, then it is answered. What the
-\* specification has not sent is not heard, and a core that makes use of it will differ.
+\* Receiving can take several actions: conflicting entries are removed one by one, new ones are
+\* appended, and the reply is sent. A message that the specification has not sent is not received,
+\* so a core that uses it will differ.
 Hear(m) ==
     IF m \notin DOMAIN messages THEN UNCHANGED vars /\ at' = at + 1
     ELSE /\ Receive(m)
          /\ at' = IF CopiesIn(m, messages') < CopiesIn(m, messages) THEN at + 1 ELSE at
 
-\* A core takes at once what it promised itself.
+\* A core handles its messages to itself immediately.
 HearOneself(i) ==
     LET own == {m \in DOMAIN messages : m.msource = i /\ m.mdest = i}
     IN  IF own = {} THEN UNCHANGED vars /\ at' = at + 1

@@ -1,5 +1,5 @@
 ---------------------------- MODULE FiniteSetsExt ----------------------------
-\* What the published specification uses of this module of the community's; written for it alone.
+\* Implements only the parts of this community module that the published specification uses.
 EXTENDS Naturals
 
 Max(numbers) == CHOOSE most \in numbers : \A number \in numbers : number <= most

@@ -1,5 +1,5 @@
 ---------------------------- MODULE SequencesExt ----------------------------
-\* What the published specification uses of this module of the community's; written for it alone.
+\* Implements only the parts of this community module that the published specification uses.
 EXTENDS Naturals, Sequences
 
 IsPrefix(s, t) == Len(s) <= Len(t) /\ \A k \in 1..Len(s) : s[k] = t[k]

@@ -8,58 +8,58 @@ import type { Step } from "./spec-steps.ts";
 import { toTla } from "./tla-value.ts";
 
 /** The directory of the TLA+ files. A bundle with a planted bug finds it from the workspace root. */
-const FOLDER = existsSync(join(import.meta.dirname, "CoreTraces.tla"))
+const SPEC_DIRECTORY = existsSync(join(import.meta.dirname, "CoreTraces.tla"))
   ? import.meta.dirname
   : resolve("packages/raft/sim/spec");
 
-/** What one cluster did. */
+/** The steps that one cluster took. */
 export interface SpecTrace {
   readonly nodes: readonly string[];
-  /** Who votes while no configuration is in the log. */
-  readonly founders: readonly string[];
+  /** The voters while the log has no configuration. */
+  readonly initialVoters: readonly string[];
   readonly steps: readonly Step[];
 }
 
-/** Where a run and the specification part. */
+/** The point where a run departs from the specification. */
 interface Departure {
   readonly trace: number;
-  /** Which of its steps comes next; as many as there are when an invariant is broken at the end. */
+  /** Index of the next step. Equals the number of steps if an invariant is broken at the end. */
   readonly step: number;
   readonly reason: string;
   /** All variables of the specification before that step. */
   readonly state: string;
 }
 
-/** What TLC says when it can't go on, which is no deadlock of Raft's. */
+/** TLC's message when the specification allows no next step. It is not a deadlock of Raft. */
 const STUCK = "Deadlock reached.";
 
-/** Has TLC compare runs with the published specification; undefined when it allows all of them. */
+/** Checks runs against the published specification. Returns undefined if it allows all of them. */
 export async function departureFromSpec(
   traces: readonly SpecTrace[],
 ): Promise<Departure | undefined> {
-  const folder = await mkdtemp(join(tmpdir(), "quorate-tlc-"));
+  const directory = await mkdtemp(join(tmpdir(), "quorate-tlc-"));
   try {
-    await writeFile(join(folder, "Traces.tla"), tracesModule(traces));
-    const output = await tlc(folder);
+    await writeFile(join(directory, "Traces.tla"), tracesModule(traces));
+    const output = await tlc(directory);
     if (output.includes("No error has been found")) return undefined;
-    // It prints the whole behaviour up to there: a state is lines up to an empty one.
+    // TLC prints the whole behavior up to the error. An empty line ends each state.
     const state = [...output.matchAll(/^State \d+: .*\n((?:.+\n)+)/gm)].at(-1)?.[1] ?? "";
     const number = (name: string): number =>
       Number(new RegExp(`^/\\\\ ${name} = (\\d+)$`, "m").exec(state)?.[1]);
-    const said = /^Error: (.*)$/m.exec(output)?.[1];
-    if (!said || Number.isNaN(number("at"))) throw new Error(`TLC failed:\n${output}`);
-    const reason = said === STUCK ? "the specification does not allow" : `${said} before`;
+    const message = /^Error: (.*)$/m.exec(output)?.[1];
+    if (!message || Number.isNaN(number("at"))) throw new Error(`TLC failed:\n${output}`);
+    const reason = message === STUCK ? "the specification does not allow" : `${message} before`;
     return { trace: number("run") - 1, step: number("at") - 1, reason, state };
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 }
 
 function tracesModule(traces: readonly SpecTrace[]): string {
   const servers = new Set(traces.flatMap(({ nodes }) => nodes));
   const runs = traces.map(
-    ({ founders, steps }) =>
-      `[founders |-> ${toTla(new Set(founders))}, steps |-> <<\n${steps.map(toTla).join(",\n")}>>]`,
+    ({ initialVoters, steps }) =>
+      `[initialVoters |-> ${toTla(new Set(initialVoters))}, steps |-> <<\n${steps.map(toTla).join(",\n")}>>]`,
   );
   return [
     "---- MODULE Traces ----",
@@ -69,16 +69,22 @@ function tracesModule(traces: readonly SpecTrace[]): string {
   ].join("\n");
 }
 
-/** What it prints; it ends with an error when it finds one. */
-function tlc(folder: string): Promise<string> {
+/** Runs TLC and returns its output. TLC also exits with an error when it finds a violation. */
+function tlc(directory: string): Promise<string> {
   const args = [
-    ...["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"], // it runs for seconds
-    `-DTLA-Library=${folder}:${specification.folder}`,
-    ...["-cp", specification.tools, "tlc2.TLC", "-nowarning", "-metadir", folder],
-    join(FOLDER, "CoreTraces"),
+    "-XX:+UseSerialGC",
+    "-XX:TieredStopAtLevel=1", // Faster for a run of a few seconds.
+    `-DTLA-Library=${directory}:${specification.directory}`,
+    "-cp",
+    specification.tools,
+    "tlc2.TLC",
+    "-nowarning",
+    "-metadir",
+    directory,
+    join(SPEC_DIRECTORY, "CoreTraces"),
   ];
   return new Promise((done, fail) => {
-    execFile("java", args, { cwd: folder, maxBuffer: 2 ** 30 }, (error, stdout) => {
+    execFile("java", args, { cwd: directory, maxBuffer: 2 ** 30 }, (error, stdout) => {
       if (error && stdout === "") fail(error);
       else done(stdout);
     });

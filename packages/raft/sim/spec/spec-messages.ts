@@ -4,18 +4,18 @@ import { type Envelope, textOf } from "../../test/core-cluster.ts";
 import type { TlaValue } from "./tla-value.ts";
 import type { Sent, Transition } from "./traced-cluster.ts";
 
-/** A message as the published specification has it. */
+/** A message in the format of the published specification. */
 export interface SpecMessage {
   readonly [field: string]: TlaValue;
 }
 
-/** What the specification hears of the messages that arrive: by when they arrived, and by message. */
-export interface Heard {
+/** The delivered messages in the specification's format, by transition and by envelope. */
+export interface Delivered {
   readonly at: ReadonlyMap<Transition, SpecMessage>;
   readonly of: ReadonlyMap<Envelope, readonly SpecMessage[]>;
 }
 
-/** An entry as the specification has it. */
+/** An entry in the specification's format. */
 type SpecEntry =
   | {
       readonly term: number;
@@ -32,7 +32,7 @@ interface SpecMembers {
   readonly [set: string]: ReadonlySet<string>;
 }
 
-/** The entry that a leader begins with is a request for nothing. */
+/** A no-op entry becomes a client request with an empty value. */
 export function specEntry(entry: Entry): SpecEntry {
   const { term, kind } = entry;
   return kind === "configuration"
@@ -44,7 +44,7 @@ export function specMembers({ voters, outgoing }: Members): SpecMembers {
   return { voters: new Set(voters), outgoing: new Set(outgoing) };
 }
 
-export function messagesHeard(transitions: readonly Transition[]): Heard {
+export function deliveredMessages(transitions: readonly Transition[]): Delivered {
   const sent = new Map(
     transitions.flatMap((transition) => transition.sent.map((each) => [each.envelope, each])),
   );
@@ -53,7 +53,7 @@ export function messagesHeard(transitions: readonly Transition[]): Heard {
   for (const transition of transitions) {
     const envelope = transition.cause;
     if (typeof envelope === "string") continue;
-    const message = heardAs(sent.get(envelope)!, transition);
+    const message = specMessage(sent.get(envelope)!, transition);
     if (!message) continue;
     at.set(transition, message);
     of.set(envelope, [...(of.get(envelope) ?? []), message]);
@@ -61,8 +61,8 @@ export function messagesHeard(transitions: readonly Transition[]): Heard {
   return { at, of };
 }
 
-/** Undefined: it tells a term at most, or the node did not listen, which is as if it was lost. */
-function heardAs(
+/** Returns undefined if the message conveys at most a term, or was ignored as if it were lost. */
+function specMessage(
   { envelope, committedTerm }: Sent,
   { before, after }: Transition,
 ): SpecMessage | undefined {
@@ -82,8 +82,8 @@ function heardAs(
       return { mtype: "append-response", msubtype: "app", ...common, ...result };
     }
     case "append-request": {
-      // The specification takes no entry from a message that begins before what is committed. The
-      // leader could as well have sent only what comes after it.
+      // The specification accepts no entries from a message that starts before the commit index.
+      // The leader could equally have sent only the later entries.
       const known = Math.max(0, before.commitIndex - message.previous.index);
       if (known > 0 && known >= message.entries.length) return undefined;
       const index = message.previous.index + known;

@@ -1,7 +1,7 @@
 import type { Entry } from "../../src/index.ts";
 import {
-  type Heard,
-  messagesHeard,
+  type Delivered,
+  deliveredMessages,
   specEntry,
   specMembers,
   type SpecMessage,
@@ -17,22 +17,22 @@ export interface Step {
 }
 
 /**
- * Says by which actions of the published specification each transition may have come about. A wrong
- * guess can only make the check fail: it takes no action that the specification forbids, and compares
- * the server with the core after each transition.
+ * Infers the actions of the published specification that explain each transition. A wrong guess can
+ * only make the check fail, because TLC takes no forbidden action and compares the specification's
+ * server with the core after each transition.
  */
 export function stepsOf({
   voters,
   transitions,
 }: Pick<TracedCluster, "voters" | "transitions">): Step[] {
-  const heard = messagesHeard(transitions);
+  const delivered = deliveredMessages(transitions);
   return transitions.flatMap((transition) => {
     const { node, before, after } = transition;
     const steps = [
       ...causeSteps(transition),
       ...electionSteps(voters, transition),
-      ...hearingSteps(transition, heard),
-      ...leaderSteps(transition, heard),
+      ...receiveSteps(transition, delivered),
+      ...leaderSteps(transition, delivered),
       ...writeSteps(transition),
     ];
     const isSame = JSON.stringify(before) === JSON.stringify(after);
@@ -49,29 +49,31 @@ function electionSteps(nodes: readonly string[], transition: Transition): Step[]
   const { node, cause, before, after } = transition;
   if (cause === "restarted") return [];
   const campaigns = after.term > before.term && after.vote === node;
-  const heardOf = campaigns ? after.term - 1 : after.term;
-  const wasTold = typeof cause !== "string" && cause.message.term === heardOf;
+  const receivedTerm = campaigns ? after.term - 1 : after.term;
+  const isTermFromMessage = typeof cause !== "string" && cause.message.term === receivedTerm;
   const hasLost = before.role === "candidate" && after.role === "follower";
   return [
-    ...(heardOf > before.term && wasTold ? [{ do: "HearOfTerm", node, term: heardOf }] : []),
-    ...(heardOf === before.term && hasLost ? actions(node, "StepDownToFollower") : []),
+    ...(receivedTerm > before.term && isTermFromMessage
+      ? [{ do: "HearOfTerm", node, term: receivedTerm }]
+      : []),
+    ...(receivedTerm === before.term && hasLost ? actions(node, "StepDownToFollower") : []),
     ...(campaigns ? actions(node, "Timeout") : []),
     ...(campaigns ? nodes.map((to) => ({ do: "RequestVote", node, to })) : []),
   ];
 }
 
-function hearingSteps(transition: Transition, heard: Heard): Step[] {
-  const message = heard.at.get(transition);
+function receiveSteps(transition: Transition, delivered: Delivered): Step[] {
+  const message = delivered.at.get(transition);
   if (!message) return [];
   const { node } = transition;
   const hear = { do: "Hear", node, message };
-  // A request for a vote is sent once here, however often it arrives.
+  // The specification sends a vote request once, however often it arrives.
   return message["mtype"] === "vote-request"
     ? [{ do: "DuplicateMessage", node, message }, hear]
     : [hear];
 }
 
-function leaderSteps(transition: Transition, heard: Heard): Step[] {
+function leaderSteps(transition: Transition, delivered: Delivered): Step[] {
   const { node, before, after, led, proposed, sent } = transition;
   if (!led) return [];
   return [
@@ -79,7 +81,7 @@ function leaderSteps(transition: Transition, heard: Heard): Step[] {
     ...(after.commitIndex > before.commitIndex ? actions(node, "AdvanceCommitIndex") : []),
     ...proposed.map((entry) => proposal(node, entry)),
     ...sent.flatMap(({ envelope }) =>
-      (heard.of.get(envelope) ?? [])
+      (delivered.of.get(envelope) ?? [])
         .filter(({ mtype }) => mtype === "append-request")
         .map((message) => ({
           do: "AppendEntries",
@@ -112,7 +114,7 @@ function proposal(node: string, entry: Entry): Step {
     : { do: "Reconfigure", node, members: value };
 }
 
-/** From its first entry on, and where the entries after it begin. */
+/** Returns the index of the message's first entry, and the index after its last. */
 function rangeOf({ mprevLogIndex, mentries }: SpecMessage): readonly number[] {
   const first = (mprevLogIndex as number) + 1;
   return [first, first + (mentries as readonly TlaValue[]).length];

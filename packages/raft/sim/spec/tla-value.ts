@@ -1,4 +1,4 @@
-/** What a TLA+ module can hold as a constant. */
+/** A value that can be written as a TLA+ constant. */
 export type TlaValue =
   | string
   | number

@@ -1,7 +1,7 @@
 import type { Entry, Members, RaftCore } from "../../src/index.ts";
 import { CoreCluster, type Envelope } from "../../test/core-cluster.ts";
 
-/** What a core is, as far as the published specification knows. */
+/** The part of a core's state that the published specification models. */
 export interface CoreState {
   readonly role: "follower" | "candidate" | "leader";
   readonly term: number;
@@ -12,16 +12,16 @@ export interface CoreState {
   readonly members: Members;
 }
 
-/** One input to a core, and what came of it. */
+/** One input to a core and its effects. */
 export interface Transition {
   readonly node: string;
-  /** A message, the end of a write, a start after a crash, or anything else. */
+  /** A message, a completed write, a restart after a crash, or any other input. */
   readonly cause: Envelope | "written" | "restarted" | "other";
   readonly before: CoreState;
   readonly after: CoreState;
-  /** Whether it led at any time meanwhile. */
+  /** Whether the node was leader at any time during the transition. */
   readonly led: boolean;
-  /** What it added to its log as a leader. */
+  /** The entries that the node appended as leader. */
   readonly proposed: readonly Entry[];
   readonly beginsWrite: boolean;
   readonly sent: readonly Sent[];
@@ -29,15 +29,18 @@ export interface Transition {
 
 export interface Sent {
   readonly envelope: Envelope;
-  /** In the sender's log, of the entry up to which the message says that all is committed. */
+  /** Term of the entry at the message's commit index, in the sender's log. */
   readonly committedTerm: number | undefined;
 }
 
-/** Keeps all that its cores do, in order. Logs are kept whole: the specification has no snapshots. */
+/**
+ * Records every transition of its cores. Never compacts, because the specification has no
+ * snapshots.
+ */
 export class TracedCluster extends CoreCluster {
   readonly transitions: Transition[] = [];
-  /** Who votes while no configuration is in the log. */
-  readonly founders: readonly string[] = this.core(this.voters[0]!).server.voters.ids;
+  /** The voters while the log has no configuration. */
+  readonly initialVoters: readonly string[] = this.core(this.voters[0]!).server.voters.ids;
   readonly #running = new Map(this.cores);
   readonly #states = new Map(this.voters.map((id) => [id, stateOf(this.core(id))]));
   #cause: Transition["cause"] = "other";
@@ -103,7 +106,7 @@ export class TracedCluster extends CoreCluster {
 function stateOf({ role, server }: RaftCore): CoreState {
   const { term, votedFor, log, commitIndex, voters } = server;
   return {
-    // A pre-vote changes nothing at either side.
+    // A pre-vote changes no term or vote.
     role: role === "pre-candidate" ? "follower" : role,
     term,
     vote: votedFor,

@@ -1,7 +1,7 @@
 import type { Received } from "./message.ts";
 import type { Role, Server } from "./server.ts";
 
-/** Counts the answers of an election; each voter once. */
+/** Counts the votes of an election, one per voter. */
 class Ballot {
   readonly #server: Server;
   readonly #granted = new Set<string>();
@@ -15,7 +15,7 @@ class Ballot {
     return this.#server.voters.isQuorum(this.#granted);
   }
 
-  /** So many said no that a quorum can no longer say yes. */
+  /** Whether so many voters denied their vote that a quorum is impossible. */
   get lost(): boolean {
     const { voters } = this.#server;
     return !voters.isQuorum(new Set(voters.ids.filter((id) => !this.#denied.has(id))));
@@ -27,8 +27,8 @@ class Ballot {
 }
 
 /**
- * Pre-vote (dissertation, §9.6): asks whether it would win before it raises its term, so that a node
- * that was cut off disturbs nobody when it comes back.
+ * Pre-vote (dissertation, §9.6): checks whether the node would win before it increments its term,
+ * so that a node returning from a partition does not disrupt the cluster.
  */
 export class PreCandidate implements Role {
   readonly name = "pre-candidate";
@@ -42,7 +42,7 @@ export class PreCandidate implements Role {
     this.#remainingMs = server.randomElectionTimeoutMs();
   }
 
-  /** Asks all others; a cluster of one goes on at once. */
+  /** Sends the requests. A sole voter wins immediately. */
   start(): void {
     const { others, outbox, id, log, term } = this.#server;
     for (const other of others) {
@@ -60,7 +60,7 @@ export class PreCandidate implements Role {
 
   receive(from: string, message: Received): void {
     if (message.type !== "pre-vote-reply") return;
-    // A consent to an earlier campaign says nothing of this one.
+    // A pre-vote granted for an earlier campaign does not count.
     if (message.granted && message.term !== this.#server.term + 1) return;
     this.#count(from, message.granted);
   }
@@ -72,7 +72,7 @@ export class PreCandidate implements Role {
   }
 }
 
-/** §5.2: asks for votes in a new term. Its own vote counts only when it is durable. */
+/** §5.2: requests votes in a new term. Its own vote counts only once it is durable. */
 export class Candidate implements Role {
   readonly name = "candidate";
   readonly #server: Server;

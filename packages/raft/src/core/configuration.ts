@@ -9,7 +9,7 @@ export interface Members {
   readonly learners?: readonly string[];
 }
 
-/** Members that vote. More than half of them is a quorum: of 3 it is 2, of 4 it is 3. */
+/** A set of voters. A quorum is more than half of them: 2 of 3, or 3 of 4. */
 class Voters {
   readonly ids: readonly string[];
 
@@ -17,7 +17,6 @@ class Voters {
     this.ids = ids;
   }
 
-  /** How many make a quorum. */
   get quorum(): number {
     return Math.floor(this.ids.length / 2) + 1;
   }
@@ -37,12 +36,13 @@ class Voters {
 }
 
 /**
- * §6: who votes. During a change it is the joint configuration C_old,new, where "agreement (for elections
- * and entry commitment) requires separate majorities from both the old and new configurations".
+ * The voters and learners of a cluster (§6). During a change it is the joint configuration
+ * C_old,new, where "agreement (for elections and entry commitment) requires separate majorities
+ * from both the old and new configurations".
  */
 export class Configuration {
   readonly members: Members;
-  /** All that vote, each once. */
+  /** All voters, old and new, without duplicates. */
   readonly ids: readonly string[];
   readonly learners: readonly string[];
   readonly #incoming: Voters;

@@ -1,26 +1,31 @@
 import type { FlowLimits } from "@quorate/replication/driver";
 
-/** How a core behaves; validated by whoever makes it. All fields are fixed once it is made. */
+/** Options of a `RaftCore`. The caller must validate them, and must not change them later. */
 export interface CoreOptions extends FlowLimits {
   /** This node's name. */
   readonly id: string;
-  /** All that vote, this node among them. */
+  /** The initial voters. They apply until the log contains a configuration. */
   readonly voters: readonly string[];
-  /** A follower campaigns after this to twice this time without a leader, drawn anew each time. */
+  /** A follower without a leader campaigns after a random time of one to two times this, in ms. */
   readonly electionTimeoutMs: number;
-  /** A leader shows itself this often. */
+  /** Interval between a leader's heartbeats, in ms. */
   readonly heartbeatMs: number;
-  /** Most bytes of entries in one append message; a larger entry travels alone. */
+  /** Maximum bytes of entries in one append message. A larger entry is sent alone. */
   readonly maxAppendBytes: number;
-  /** Most bytes of proposals that a leader holds uncommitted; more are turned away. */
+  /** Maximum bytes of uncommitted proposals on a leader. Further proposals are rejected. */
   readonly maxUncommittedBytes: number;
-  /** Most bytes of entries that are kept in memory once they are applied and on disk. @default no limit */
+  /** Maximum bytes of applied and durable entries to cache in memory. @default no limit */
   readonly maxLogBytesInMemory?: number;
-  /** A leader may read without asking: whoever heard of one helps no other for an election timeout. @default false */
+  /**
+   * Enables read leases: after contact with a leader, a node votes for no other for an election
+   * timeout.
+   *
+   * @default false
+   */
   readonly readLeases?: boolean;
   /**
-   * A group without work sends nothing and lets no time pass. For a driver that calls `wake` when one of
-   * `quiescentWith` falls silent.
+   * Lets an idle group stop its heartbeats and timers. The driver must then call `wake` when a node
+   * in `quiescentWith` stops responding.
    *
    * @default false
    */

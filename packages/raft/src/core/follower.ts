@@ -2,7 +2,9 @@ import { ElectionTimer, invariant } from "@quorate/replication/driver";
 import type { AppendRequest, Heartbeat, InstallSnapshot, Quiesce, Received } from "./message.ts";
 import type { Role, Server } from "./server.ts";
 
-/** §5.2, "Followers": answers leaders, and campaigns when it hears of none for too long. */
+/**
+ * §5.2, "Followers": responds to the leader, and campaigns after an election timeout without one.
+ */
 export class Follower implements Role {
   readonly name = "follower";
   readonly #server: Server;
@@ -14,12 +16,12 @@ export class Follower implements Role {
     this.#timer = new ElectionTimer(electionTimeoutMs, server.randomElectionTimeoutMs());
   }
 
-  /** Whether a leader was heard of so lately that nobody has cause to campaign (§4.2.3). */
+  /** Whether the last contact with a leader is so recent that no election is justified (§4.2.3). */
   get hasLiveLeader(): boolean {
     return this.#server.leader !== undefined && this.#timer.isFresh;
   }
 
-  /** It granted its vote: the candidate gets time to win. */
+  /** Called after granting a vote, to give the candidate time to win. */
   resetElectionTimer(): void {
     this.#timer.reset(this.#server.randomElectionTimeoutMs());
   }
@@ -48,9 +50,9 @@ export class Follower implements Role {
   }
 
   /**
-   * A node whose disk hangs could not vote for itself, and one that restores its state could not answer. One
-   * that is voted out may be the only one with that entry, and needed "until the C_new entry is committed"
-   * (dissertation, §4.2.2).
+   * A node with a hung disk could not persist its own vote, and a node that is restoring a snapshot
+   * could not serve requests. A voter that is being removed may be the only node with that entry,
+   * and is then needed "until the C_new entry is committed" (dissertation, §4.2.2).
    */
   get #mayCampaign(): boolean {
     const { isVoter, diskHangs, isRestoring } = this.#server;
@@ -67,30 +69,33 @@ export class Follower implements Role {
   receive(from: string, message: Received): void {
     switch (message.type) {
       case "append-request":
-        this.#heard(from);
+        this.#recordContact(from);
         return this.#append(from, message);
       case "heartbeat":
-        this.#heard(from);
+        this.#recordContact(from);
         return this.#heartbeat(from, message);
       case "commit-notice":
-        this.#heard(from);
+        this.#recordContact(from);
         return this.#commitAcknowledged(from, message.commitIndex);
       case "quiesce":
-        this.#heard(from);
+        this.#recordContact(from);
         return this.#quiesce(from, message);
       case "install-snapshot":
-        this.#heard(from);
+        this.#recordContact(from);
         return this.#install(from, message);
       case "timeout-now":
         if (this.#mayCampaign) this.#server.become.campaign(true);
         return;
-      default: // an answer that comes late, to a role it no longer has
+      default: // A late reply to a role that this node no longer has.
     }
   }
 
-  #heard(from: string): void {
+  #recordContact(from: string): void {
     const { leader } = this.#server;
-    invariant(leader === undefined || leader === from, `${from} and ${leader} lead in one term`);
+    invariant(
+      leader === undefined || leader === from,
+      `${from} and ${leader} are leaders of the same term`,
+    );
     this.#server.leader = from;
     this.#server.lease();
     this.#timer.heard();
@@ -99,7 +104,7 @@ export class Follower implements Role {
   #append(from: string, { previous, entries, commitIndex }: AppendRequest): void {
     const { log, outbox, term } = this.#server;
     if (previous.index < log.base.index) {
-      // What is compacted is committed, so it is the leader's too (Leader Completeness).
+      // Compacted entries are committed, so they match the leader's (Leader Completeness).
       this.#accept(from, this.#server.commitIndex);
       return;
     }
@@ -110,12 +115,12 @@ export class Follower implements Role {
     }
     const lastVerified = previous.index + entries.length;
     for (let at = 0; at < entries.length; at++) this.#put(previous.index + 1 + at, entries[at]!);
-    // Beyond the entries of this message nothing is known to agree.
+    // Entries after those in this message are not known to match the leader's.
     this.#commitTo(Math.min(commitIndex, lastVerified));
     this.#accept(from, lastVerified);
   }
 
-  /** Only a real conflict removes entries: a delayed, shorter append removes nothing. */
+  /** Only a conflict removes entries. A delayed, shorter append removes nothing. */
   #put(index: number, entry: AppendRequest["entries"][number]): void {
     const { log, commitIndex, persistence } = this.#server;
     const present = log.termAt(index);
@@ -133,12 +138,15 @@ export class Follower implements Role {
     this.#server.outbox.send(from, { type: "heartbeat-reply", term, readRound });
   }
 
-  /** One that lacks something, or whom nobody would wake, answers as ever, and the leader stays awake with it. */
+  /**
+   * A follower that is behind, or whose driver cannot wake it, sends a normal heartbeat reply. That
+   * keeps the leader awake.
+   */
   #quiesce(from: string, { index, term }: Quiesce): void {
     const server = this.#server;
     this.#commitAcknowledged(from, index);
-    const hasAll = server.commitIndex >= index && server.persistence.isIdle;
-    server.isQuiescent = hasAll && server.options.quiesces === true;
+    const isCaughtUp = server.commitIndex >= index && server.persistence.isIdle;
+    server.isQuiescent = isCaughtUp && server.options.quiesces === true;
     server.outbox.send(
       from,
       server.isQuiescent
@@ -147,7 +155,7 @@ export class Follower implements Role {
     );
   }
 
-  /** §7: "discard the entire log", unless it goes on from where the snapshot ends. */
+  /** §7: "discard the entire log", unless it contains the snapshot's last entry. */
   #install(from: string, { last, members }: InstallSnapshot): void {
     const server = this.#server;
     if (last.index > server.commitIndex && !server.log.has(last)) {

@@ -22,16 +22,16 @@ import type { Role, Server } from "./server.ts";
 /** Maximum followers before the leader stops adding removed nodes just to notify them. */
 const MAX_FOLLOWERS = 100;
 
-/** §5.3, §5.4, §6 and §8: replicates its log, commits, changes who votes, and confirms reads. */
+/** §5.3, §5.4, §6 and §8: replicates and commits entries, changes members and confirms reads. */
 export class Leader implements Role {
   readonly name = "leader";
   readonly #server: Server;
-  /** All others that vote, that are to, and that must learn that they do not any more. */
+  /** The other voters, learners, joining nodes, and removed nodes that have yet to be notified. */
   readonly #followers = new Map<string, Progress>();
   readonly #reconfiguration: Reconfiguration;
   readonly #reads = new ReadRounds();
   readonly #quiescence: Quiescence;
-  /** The first entry of its own term; nothing is known to be committed before it is (§8). */
+  /** Index of this term's first entry. The commit index is unknown until it is committed (§8). */
   readonly #firstOwnIndex: number;
   #ownMatchIndex = 0;
   #uncommittedBytes = 0;
@@ -46,8 +46,8 @@ export class Leader implements Role {
    */
   #catchUpIndex: number;
   readonly #handover = new Handover();
-  /** The last one that was told to campaign. */
-  #told: Successor | undefined;
+  /** The successor that was last sent `timeout-now`. */
+  #notifiedSuccessor: Successor | undefined;
 
   constructor(server: Server) {
     this.#server = server;
@@ -61,20 +61,20 @@ export class Leader implements Role {
     this.#firstOwnIndex = server.log.lastIndex + 1;
     this.#catchUpIndex = this.#firstOwnIndex;
     this.append("noop");
-    this.#meetFollowers();
+    this.#trackNewReplicas();
   }
 
-  /** §8: only once an entry of its own term is committed does it know what is committed. */
+  /** §8: a leader knows the commit index only once an entry of its own term is committed. */
   get knowsCommitIndex(): boolean {
     return this.#server.commitIndex >= this.#firstOwnIndex;
   }
 
-  /** How far each follower is, for people to read. */
+  /** The progress of each follower, for monitoring. */
   get followers(): ReadonlyMap<string, Progress> {
     return this.#followers;
   }
 
-  /** A follower that answers has all up to here, and needs what comes after. */
+  /** Some responsive follower still needs the entries after this index. */
   get neededAfter(): number {
     const needs = [...this.#followers.values()].map(({ neededAfter }) => neededAfter);
     return Math.min(...needs);
@@ -84,26 +84,26 @@ export class Leader implements Role {
     return this.#handover.successor !== undefined;
   }
 
-  /** Whether a proposal of that size is within the bound on what may be uncommitted; none while it hands over. */
-  hasRoomFor(bytes: number): boolean {
+  /** Whether a proposal of this size fits within `maxUncommittedBytes`. False during a transfer. */
+  hasCapacityFor(bytes: number): boolean {
     if (this.isTransferring) return false;
     const { maxUncommittedBytes } = this.#server.options;
     return this.#uncommittedBytes === 0 || this.#uncommittedBytes + bytes <= maxUncommittedBytes;
   }
 
-  /** Those who let no time pass, together with this node. */
+  /** The followers that are quiescent together with this node. */
   get quiescentWith(): readonly string[] {
     return this.#quiescence.peers;
   }
 
-  /** There is something to do again; the others hear of it. */
+  /** Ends quiescence and notifies the followers. */
   wake(): void {
     this.#quiescence.end();
     this.#sinceQuorumCheckMs = 0;
     this.#heartbeat();
   }
 
-  /** Adds an entry of its own term and returns its index. Sent, and written, with the next flush. */
+  /** Appends an entry and returns its index. The next flush sends and writes it. */
   append(kind: EntryKind, payload?: Uint8Array): number {
     this.#quiescence.end();
     const { log, term } = this.#server;
@@ -118,14 +118,14 @@ export class Leader implements Role {
     this.#reads.add(id);
   }
 
-  /** False when another change is under way. Ends in `takeChangesEnded`. */
+  /** Returns false if another change is in progress. The result appears in `takeChangesEnded`. */
   reconfigure(id: number, target: Members, force: boolean): boolean {
     if (!this.#reconfiguration.start(id, target, force)) return false;
     // A new voter may have been wiped since its last acknowledgement, which may even still be in
     // flight. Only the acknowledgement of a new entry shows that it has the log now.
     const hasNewVoters = target.voters.some((node) => !this.#server.voters.has(node));
     if (hasNewVoters) this.#catchUpIndex = this.append("noop");
-    this.#meetFollowers();
+    this.#trackNewReplicas();
     return true;
   }
 
@@ -153,16 +153,16 @@ export class Leader implements Role {
   }
 
   /**
-   * Has another voter lead, by default the one that has most (dissertation, §3.10): it is told to campaign
-   * when it has all, or at once if it is urgent. False when there is none. After an election timeout this
-   * one goes on.
+   * Transfers leadership, by default to the most up-to-date voter (dissertation, §3.10). The
+   * successor is told to campaign once it has the whole log, or immediately if `isUrgent`. This
+   * leader resumes after an election timeout. Returns false if there is no successor.
    */
   handOver(to: string | undefined, isUrgent: boolean): boolean {
     const { voters, options } = this.#server;
-    const heirs = [...this.#followers]
+    const candidates = [...this.#followers]
       .filter(([node]) => voters.has(node))
       .map(([id, { active, matchIndex }]) => ({ id, active, reached: matchIndex }));
-    return this.#handover.begin(heirs, to, isUrgent, options.electionTimeoutMs);
+    return this.#handover.begin(candidates, to, isUrgent, options.electionTimeoutMs);
   }
 
   takeConfirmedReads(): ConfirmedRead[] {
@@ -177,13 +177,13 @@ export class Leader implements Role {
     return this.#diskReads.take();
   }
 
-  /** The entries that `to` needs from `first` on; none when they could not be read. */
+  /** Sends entries that were read from disk for `to`. `entries` is empty if the read failed. */
   entriesRead(to: string, first: number, entries: readonly Entry[]): void {
     this.#diskReads.ended(to);
     const progress = this.#followers.get(to);
     let next = first;
     for (const run of inRuns(entries, this.#server.options.maxAppendBytes)) {
-      // It may need others by now, or have all that it can take.
+      // The follower may need other entries by now, or its window may be full.
       if (!progress?.canSend || progress.nextIndex !== next) return;
       next += run.length;
       this.#sendAppend(to, progress, next - 1, run);
@@ -194,13 +194,13 @@ export class Leader implements Role {
     return this.#snapshotsToSend.splice(0);
   }
 
-  /** The log must keep what comes after it. */
+  /** Records the index of the snapshot being sent, so that the log retains the entries after it. */
   snapshotBegun(to: string, index: number): void {
     const progress = this.#followers.get(to);
     if (progress?.state === "snapshot") progress.needSnapshot(index);
   }
 
-  /** The driver has sent a snapshot up to `index` to `to`, or failed to. */
+  /** Records whether the snapshot up to `index` reached `to`. */
   snapshotSent(to: string, index: number, arrived: boolean): void {
     const progress = this.#followers.get(to);
     if (progress?.state === "snapshot") progress.snapshotEnded(index, arrived);
@@ -216,7 +216,7 @@ export class Leader implements Role {
     const isCheckDue = this.#sinceQuorumCheckMs >= electionTimeoutMs;
     if (isCheckDue) {
       this.#sinceQuorumCheckMs = 0;
-      if (!this.#stillLeads()) {
+      if (!this.#checkQuorum()) {
         this.#server.become.follow(this.#server.term, undefined);
         return true;
       }
@@ -225,15 +225,15 @@ export class Leader implements Role {
     if (this.#sinceHeartbeatMs < heartbeatMs) return isCheckDue;
     this.#sinceHeartbeatMs = 0;
     for (const [to, progress] of this.#followers) {
-      // With nothing left to send, no answer would tell how far it is.
+      // With no entries left to send, only an empty append can reveal the follower's position.
       const isUnknown = progress.state === "probe" && progress.nextIndex > log.lastIndex;
-      if (progress.seemsLost() || isUnknown) this.#sendAgain(to, progress);
+      if (progress.seemsLost() || isUnknown) this.#sendEmptyAppend(to, progress);
     }
     const hasWork =
       this.#handover.successor || !this.#reads.isEmpty || this.#reconfiguration.isInProgress;
     const isIdle = !hasWork && this.#quiescence.isDue;
     for (const [to, progress] of this.#followers) {
-      if (!isIdle || !this.#quiescence.isAble(to)) this.#sendHeartbeat(to, progress);
+      if (!isIdle || !this.#quiescence.isSupportedBy(to)) this.#sendHeartbeat(to, progress);
     }
     if (isIdle) this.#quiescence.begin();
     return true;
@@ -245,7 +245,7 @@ export class Leader implements Role {
       return;
     }
     const progress = this.#followers.get(from);
-    if (!progress) return; // it does not vote any more
+    if (!progress) return; // The sender is not a member.
     progress.active = true;
     switch (message.type) {
       case "append-accepted":
@@ -263,31 +263,35 @@ export class Leader implements Role {
       case "commit-notice":
       case "quiesce":
       case "install-snapshot":
-        return invariant(false, `${from} and ${this.#server.id} lead in one term`);
-      default: // an answer to the campaign that this node has won meanwhile
+        return invariant(false, `${from} and ${this.#server.id} are leaders of the same term`);
+      default: // A late reply to the campaign that this node has won.
     }
   }
 
-  /** Sends what followers lack, as far as their windows let it, and begins a round for new reads. */
+  /**
+   * Sends missing entries as far as the followers' windows allow, and starts a round for new reads.
+   */
   flush(): void {
     const { log } = this.#server;
     this.#advanceChange();
-    this.#confirmReads(); // so that there may be room for a round
+    this.#confirmReads(); // This may free capacity for another round.
     if (this.#reads.isDue && this.knowsCommitIndex) {
       this.#startRound();
-      this.#confirmReads(); // a cluster of one asks nobody
+      this.#confirmReads(); // A sole voter needs no replies.
     }
     for (const [to, progress] of this.#followers) {
       while (progress.canSend && progress.nextIndex <= log.lastIndex) {
         if (!this.#sendNext(to, progress)) break;
       }
-      this.#tellCommit(to, progress);
+      this.#announceCommit(to, progress);
     }
-    this.#tellSuccessor();
+    this.#notifySuccessor();
   }
 
-  /** With no entries under way that would tell it, a follower would learn of a commit with the next heartbeat. */
-  #tellCommit(to: string, progress: Progress): void {
+  /**
+   * Announces a commit that no append will carry, so the follower need not wait for a heartbeat.
+   */
+  #announceCommit(to: string, progress: Progress): void {
     const { commitIndex, log, outbox, term } = this.#server;
     const isIdle = commitIndex === log.lastIndex && progress.matchIndex === commitIndex;
     if (!isIdle || progress.commitTold >= commitIndex) return;
@@ -295,15 +299,15 @@ export class Leader implements Role {
     outbox.send(to, { type: "commit-notice", term, commitIndex });
   }
 
-  #tellSuccessor(): void {
+  #notifySuccessor(): void {
     const { successor } = this.#handover;
-    if (!successor || successor === this.#told) return;
+    if (!successor || successor === this.#notifiedSuccessor) return;
     const { id, isUrgent } = successor;
     const { commitIndex, log, outbox, term } = this.#server;
     // Waiting for the commit gives pending proposals a definite outcome before the leader changes.
     const reached = Math.min(commitIndex, this.#followers.get(id)?.matchIndex ?? 0);
     if (!isUrgent && reached !== log.lastIndex) return;
-    this.#told = successor;
+    this.#notifiedSuccessor = successor;
     outbox.send(id, { type: "timeout-now", term });
   }
 
@@ -312,17 +316,17 @@ export class Leader implements Role {
     const { voters, isVoter, log, commitIndex, term, become } = this.#server;
     if (isVoter || voters.isJoint || log.configured!.index > commitIndex) return;
     // §6: "the leader steps down ... once it has committed the C_new log entry".
-    if (this.handOver(undefined, true)) this.#tellSuccessor();
+    if (this.handOver(undefined, true)) this.#notifySuccessor();
     become.follow(term, undefined);
   }
 
   #configure(members: Members): void {
     this.append("configuration", encodeMembers(members));
-    this.#meetFollowers();
+    this.#trackNewReplicas();
   }
 
-  /** Whoever is new among those that vote, or are to, is sent the last entry first. */
-  #meetFollowers(): void {
+  /** Starts tracking each new replica. It is probed with the last entry first. */
+  #trackNewReplicas(): void {
     const { log, options, id } = this.#server;
     for (const node of this.#replicas) {
       if (node === id || this.#followers.has(node)) continue;
@@ -376,7 +380,7 @@ export class Leader implements Role {
       this.#diskReads.ask(to, nextIndex, log);
       return false;
     }
-    // A peer that says nothing would only block the snapshot for others.
+    // An unresponsive peer would only block snapshot transfers to others.
     if (!progress.active) return false;
     progress.needSnapshot(snapshot.index);
     this.#snapshotsToSend.push(to);
@@ -400,8 +404,8 @@ export class Leader implements Role {
     progress.commitTold = Math.min(commitIndex, lastIndex);
   }
 
-  /** An append without entries: it is accepted when only answers were lost, else it is rejected. */
-  #sendAgain(to: string, progress: Progress): void {
+  /** Sends an empty append. It is accepted if only replies were lost, and rejected otherwise. */
+  #sendEmptyAppend(to: string, progress: Progress): void {
     if (progress.nextIndex > this.#server.log.base.index) {
       this.#sendAppend(to, progress, progress.nextIndex - 1);
     } else {
@@ -423,7 +427,7 @@ export class Leader implements Role {
     this.#commit();
   }
 
-  /** §5.4.2: counts replicas only for entries of its own term; earlier ones are committed with them. */
+  /** §5.4.2: counts replicas only for entries of this term. Earlier entries commit with them. */
   #commit(): void {
     const { log, voters, id, term } = this.#server;
     const index = voters.reachedByQuorum((voter) =>
@@ -442,14 +446,16 @@ export class Leader implements Role {
 
   #sendHeartbeat(to: string, progress: Progress): void {
     const { outbox, term } = this.#server;
-    // A follower's log is known to agree only up to its match index.
+    // A follower's log is known to match only up to its match index.
     const commitIndex = Math.min(this.#server.commitIndex, progress.matchIndex);
     progress.commitTold = commitIndex;
     outbox.send(to, { type: "heartbeat", term, commitIndex, readRound: this.#reads.number });
   }
 
-  /** Check-quorum (dissertation, §6.2): heard from a quorum lately, and can write to its own disk. */
-  #stillLeads(): boolean {
+  /**
+   * Check-quorum (dissertation, §6.2): a quorum has responded recently, and the local disk works.
+   */
+  #checkQuorum(): boolean {
     const { id, voters, diskHangs, log } = this.#server;
     this.#catchUpIndex = log.lastIndex;
     this.#dropRemovedFollowers();

@@ -10,11 +10,11 @@ import { decodeMembers } from "./configuration.ts";
 import type { AppendRequest, Message } from "./message.ts";
 
 /*
- * Messages as bytes: a type, the term, the fields in the order of their declaration, numbers as
- * 64-bit floats (exact up to 2^53), little end first. The transport's handshake carries the version.
+ * The wire format of a message: its type, its term, then its fields in declaration order. Numbers
+ * are little-endian 64-bit floats, exact up to 2^53. The transport's handshake carries the version.
  */
 
-/** How many numbers follow the term. A type's place in this list is its byte. */
+/** The count of numbers after the term. A type's position in this list is its byte on the wire. */
 const NUMBERS = {
   "pre-vote-request": 2,
   "pre-vote-reply": 1,
@@ -27,7 +27,7 @@ const NUMBERS = {
   heartbeat: 2,
   "heartbeat-reply": 1,
   "timeout-now": 0,
-  /** A `vote-request` by transfer. */
+  /** A `vote-request` with `byTransfer` set. */
   "transfer-vote-request": 2,
   quiesce: 1,
   quiesced: 1,
@@ -94,7 +94,7 @@ function bytesOf(message: Message): number {
   return length;
 }
 
-/** Reads what `encodeMessage` made; undefined for anything else. Entries share the memory of `bytes`. */
+/** Returns undefined if `bytes` are not a valid message. Entries share the memory of `bytes`. */
 export function decodeMessage(bytes: Uint8Array): Message | undefined {
   const reader = new ByteReader(bytes);
   try {

@@ -3,11 +3,12 @@ import type { Members } from "./configuration.ts";
 
 /*
  * The messages of "In Search of an Understandable Consensus Algorithm" (Ongaro and Ousterhout,
- * extended version, 2014), figure 2, with pre-vote and read rounds of Ongaro's dissertation. `term` is the
- * sender's current term, except in a pre-vote, where it is the term that it would campaign in.
+ * extended version, 2014), figure 2, with the pre-vote and read rounds of Ongaro's dissertation.
+ * `term` is the sender's current term, except in a pre-vote, where it is the term in which the node
+ * would campaign.
  */
 
-/** §9.6 of the dissertation: would you vote for me? Changes nothing at either side. */
+/** Asks whether the receiver would grant a vote (dissertation, §9.6). Changes no term or vote. */
 export interface PreVoteRequest {
   readonly type: "pre-vote-request";
   readonly term: number;
@@ -16,21 +17,21 @@ export interface PreVoteRequest {
 
 export interface PreVoteReply {
   readonly type: "pre-vote-reply";
-  /** The term asked for when granted, else the voter's own. */
+  /** The requested term if granted, otherwise the voter's own term. */
   readonly term: number;
   readonly granted: boolean;
 }
 
-/** RequestVote, §5.2. Promises that the candidate's term and its vote for itself are durable. */
+/** RequestVote, §5.2. Guarantees that the candidate's term and its vote for itself are durable. */
 export interface VoteRequest {
   readonly type: "vote-request";
   readonly term: number;
   readonly last: LogPosition;
-  /** The leader itself wants the candidate to win: whoever follows it may vote. */
+  /** Set in a leadership transfer. Followers may then vote although they have a live leader. */
   readonly byTransfer?: boolean;
 }
 
-/** Promises that the voter votes for nobody else in this term. */
+/** Guarantees that the voter votes for no other candidate in this term. */
 export interface VoteGranted {
   readonly type: "vote-granted";
   readonly term: number;
@@ -41,7 +42,7 @@ export interface VoteDenied {
   readonly term: number;
 }
 
-/** AppendEntries, §5.3; without entries it is a probe, and checked all the same. */
+/** AppendEntries, §5.3. Without entries it is a probe, which gets the same consistency check. */
 export interface AppendRequest {
   readonly type: "append-request";
   readonly term: number;
@@ -50,23 +51,23 @@ export interface AppendRequest {
   readonly entries: readonly Entry[];
 }
 
-/** Promises that the follower's log equals the leader's up to `matchIndex`, durably. */
+/** Guarantees that the follower's log durably matches the leader's up to `matchIndex`. */
 export interface AppendAccepted {
   readonly type: "append-accepted";
   readonly term: number;
   readonly matchIndex: number;
 }
 
-/** The follower has no entry, or another one, at `previousIndex`. */
+/** The follower has no entry at `previousIndex`, or a different one. */
 export interface AppendRejected {
   readonly type: "append-rejected";
   readonly term: number;
   readonly previousIndex: number;
-  /** The last place at or before `previousIndex` where the logs may still agree (§5.3, last part). */
+  /** The last position up to `previousIndex` where the logs may match (end of §5.3). */
   readonly hint: LogPosition;
 }
 
-/** Keeps followers from campaigning, and asks in `readRound` whether they still follow (§6.4). */
+/** Keeps followers from campaigning. The reply confirms leadership for `readRound` (§6.4). */
 export interface Heartbeat {
   readonly type: "heartbeat";
   readonly term: number;
@@ -81,8 +82,8 @@ export interface HeartbeatReply {
 }
 
 /**
- * What is committed, where no entries are on their way that would say it: a heartbeat that nobody answers. A
- * version that does not know it learns of the commit from the next heartbeat.
+ * Announces the commit index when no append will carry it. It gets no reply. A version that does
+ * not know this message learns of the commit from the next heartbeat.
  */
 export interface CommitNotice {
   readonly type: "commit-notice";
@@ -91,8 +92,8 @@ export interface CommitNotice {
 }
 
 /**
- * Nothing is to be done: all up to `index`, where the leader's log ends, is committed and on this follower's
- * disk. May it let no time pass, until something happens?
+ * Asks a follower to stop its timers until the next activity. The leader's log ends at `index`, and
+ * all of it is committed and on this follower's disk.
  */
 export interface Quiesce {
   readonly type: "quiesce";
@@ -100,32 +101,34 @@ export interface Quiesce {
   readonly index: number;
 }
 
-/** The follower has all up to `index`, and lets no time pass until something happens. */
+/** The follower has every entry up to `index`, and has stopped its timers. */
 export interface Quiesced {
   readonly type: "quiesced";
   readonly term: number;
   readonly index: number;
 }
 
-/** §3.10 of the dissertation: the leader has whoever gets this campaign at once. */
+/** Makes the receiver campaign immediately (dissertation, §3.10). */
 export interface TimeoutNow {
   readonly type: "timeout-now";
   readonly term: number;
 }
 
 /**
- * InstallSnapshot, §7. Not sent as a message: the state travels as a stream of its own, and the driver
- * hands this to the core when all of it has come and is durable.
+ * InstallSnapshot, §7. It is not sent as a message. The snapshot is streamed separately, and the
+ * driver passes this to the core once the snapshot is complete and durable.
  */
 export interface InstallSnapshot {
   readonly type: "install-snapshot";
   readonly term: number;
   readonly last: LogPosition;
-  /** Who votes there; undefined for those that began the cluster. */
+  /** The members at `last`. Undefined if they are still the initial voters. */
   readonly members?: Members | undefined;
 }
 
-/** What may be sent at once: it promises nothing that a crash could take back. */
+/**
+ * A message that can be sent immediately, because it guarantees nothing that a crash could undo.
+ */
 export type FreeMessage =
   | PreVoteRequest
   | PreVoteReply
@@ -139,12 +142,12 @@ export type FreeMessage =
   | Quiesce
   | Quiesced;
 
-/** What may be sent only by whoever shows that it was persisted. */
+/** A message that can be sent only with proof that the state it reports is durable. */
 export type PromisingMessage = VoteRequest | VoteGranted | AppendAccepted;
 
 export type Message = FreeMessage | PromisingMessage;
 
-/** What a core is given from another node. */
+/** An input to a core from another node. */
 export type Received = Message | InstallSnapshot;
 
 const LEADERS_MESSAGES: ReadonlySet<Received["type"]> = new Set([
@@ -155,7 +158,7 @@ const LEADERS_MESSAGES: ReadonlySet<Received["type"]> = new Set([
   "install-snapshot",
 ]);
 
-/** Whether only a leader says so. */
-export function isOfLeader({ type }: Received): boolean {
+/** Whether only a leader sends this type of message. */
+export function isFromLeader({ type }: Received): boolean {
   return LEADERS_MESSAGES.has(type);
 }

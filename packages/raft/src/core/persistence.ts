@@ -7,20 +7,22 @@ import {
 import type { PromisingMessage } from "./message.ts";
 import type { RaftLog } from "./raft-log.ts";
 
-/** Figure 2, "persistent state on all servers", besides the log. */
+/** Figure 2, "persistent state on all servers", except for the log. */
 export interface HardState {
   readonly term: number;
   readonly votedFor: string | undefined;
 }
 
-/** What a core wants on disk. Writes take effect in the order of their `sequence`, each wholly. */
+/** A change to persist. Writes must take effect completely, in the order of their `sequence`. */
 export class Write extends DurableWrite {
-  /** The term and vote to keep, when they changed. To be durable no later than the entries. */
+  /** The term and vote, if they changed. They must be durable no later than the entries. */
   readonly hardState: HardState | undefined;
-  /** Where `entries` begins: all that the log holds from here on is dropped first. */
+  /** Index of the first of `entries`. Existing entries from this index on are dropped first. */
   readonly firstIndex: number;
   readonly entries: readonly Entry[];
-  /** Replaces the whole log: it is empty after this place, before `entries` are appended. */
+  /**
+   * If set, the log is emptied and continues after this position, before `entries` are appended.
+   */
   readonly resetTo: LogPosition | undefined;
 
   constructor(fields: Omit<Write, "persisted">) {
@@ -32,14 +34,14 @@ export class Write extends DurableWrite {
   }
 }
 
-/** How the term, the vote and the log differ from what was last written. */
+/** Tracks the changes to the term, the vote and the log since the last write. */
 export class Persistence extends Durability<PromisingMessage> {
   readonly #log: RaftLog;
   #hardStateChanged = false;
   #resetTo: LogPosition | undefined;
   #unwrittenFrom: number;
 
-  /** All that `log` has is on disk. */
+  /** All of `log` must already be on disk. */
   constructor(log: RaftLog) {
     super();
     this.#log = log;
@@ -62,7 +64,7 @@ export class Persistence extends Durability<PromisingMessage> {
     this.#hardStateChanged = true;
   }
 
-  /** The log differs from what was written from `index` on. */
+  /** Marks the entries from `index` on as unwritten. */
   logChangedFrom(index: number): void {
     this.#unwrittenFrom = Math.min(this.#unwrittenFrom, index);
   }
@@ -72,7 +74,7 @@ export class Persistence extends Durability<PromisingMessage> {
     this.#unwrittenFrom = base.index + 1;
   }
 
-  /** All that changed since the last write, if anything did. */
+  /** Returns all changes since the last write, or undefined if there are none. */
   takeWrite({ term, votedFor }: HardState): Write | undefined {
     if (!this.hasChanged) return undefined;
     const write = new Write({
@@ -89,8 +91,8 @@ export class Persistence extends Durability<PromisingMessage> {
   }
 }
 
-/** Of acceptances to one leader the furthest says it all. */
-export function isSaidBy(message: PromisingMessage, next: PromisingMessage): boolean {
+/** Whether `next` makes `message` redundant: an acknowledgement covers all lower indexes. */
+export function isSupersededBy(message: PromisingMessage, next: PromisingMessage): boolean {
   return (
     message.type === "append-accepted" &&
     next.type === "append-accepted" &&

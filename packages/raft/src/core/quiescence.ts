@@ -2,16 +2,17 @@ import type { Progress } from "@quorate/replication/driver";
 import type { Server } from "./server.ts";
 
 /**
- * How a leader lets a group without work fall silent. After a heartbeat's time in which nothing was asked of
- * it, it sends `quiesce` with its heartbeats, and when all who answer have agreed, no time passes for any of
- * them. Safety does not depend on it: whoever wakes finds the timers as they were.
+ * Lets a leader suspend an idle group. After one heartbeat interval without work, the leader sends
+ * `quiesce` with its heartbeats. Once all responsive followers have agreed, all of them stop their
+ * timers. Safety does not depend on this, because a node that wakes finds its timers as it left
+ * them.
  */
 export class Quiescence {
   readonly #server: Server;
   readonly #followers: ReadonlyMap<string, Progress>;
   readonly #quiesced = new Set<string>();
-  /** Those who have ever agreed. */
-  readonly #able = new Set<string>();
+  /** Followers that have agreed at least once, and so are known to support quiescence. */
+  readonly #supporting = new Set<string>();
   #idleMs = 0;
 
   constructor(server: Server, followers: ReadonlyMap<string, Progress>) {
@@ -19,7 +20,7 @@ export class Quiescence {
     this.#followers = followers;
   }
 
-  /** Those who have agreed. */
+  /** The followers that have agreed. */
   get peers(): readonly string[] {
     return [...this.#quiesced];
   }
@@ -28,49 +29,51 @@ export class Quiescence {
     this.#idleMs += elapsedMs;
   }
 
-  /** There is something to do. */
+  /** Called when the leader has work again. */
   end(): void {
     this.#idleMs = 0;
     if (this.#quiesced.size > 0) this.#quiesced.clear();
   }
 
-  /** Whether all who answer have everything, and nothing has happened for long enough. */
+  /** Whether the group has been idle long enough, and all responsive followers are caught up. */
   get isDue(): boolean {
     const { log, commitIndex, options, persistence } = this.#server;
     const isIdle = this.#idleMs >= options.heartbeatMs && persistence.isIdle;
     if (!options.quiesces || !isIdle || commitIndex < log.lastIndex) return false;
-    return this.#answering.every(([, { matchIndex }]) => matchIndex === log.lastIndex);
+    return this.#responsive.every(([, { matchIndex }]) => matchIndex === log.lastIndex);
   }
 
-  /** Asks all again, so that those who have agreed still count for the quorum. */
+  /**
+   * Sends `quiesce` to all responsive followers, so that earlier ones stay active for check-quorum.
+   */
   begin(): void {
     const { log, outbox, term } = this.#server;
-    for (const [to] of this.#answering) {
+    for (const [to] of this.#responsive) {
       outbox.send(to, { type: "quiesce", term, index: log.lastIndex });
     }
-    this.#look();
+    this.#evaluate();
   }
 
-  /** Others need heartbeats, too, before they are asked: their version may not know of this. */
-  isAble(follower: string): boolean {
-    return this.#able.has(follower);
+  /** Other followers still need heartbeats, because their version may not know `quiesce`. */
+  isSupportedBy(follower: string): boolean {
+    return this.#supporting.has(follower);
   }
 
   quiesced(from: string, index: number): void {
     if (this.#idleMs === 0 || index < this.#server.log.lastIndex) return;
     this.#quiesced.add(from);
-    this.#able.add(from);
-    this.#look();
+    this.#supporting.add(from);
+    this.#evaluate();
   }
 
-  /** Whoever does not answer campaigns when it is back, and so wakes the others. */
-  get #answering(): readonly (readonly [string, Progress])[] {
+  /** An unresponsive node is left out. When it returns, its pre-vote request wakes the others. */
+  get #responsive(): readonly (readonly [string, Progress])[] {
     return [...this.#followers].filter(([, { neededAfter }]) => neededAfter < Infinity);
   }
 
-  #look(): void {
+  #evaluate(): void {
     const { id, voters } = this.#server;
-    const agree = this.#answering.every(([follower]) => this.#quiesced.has(follower));
+    const agree = this.#responsive.every(([follower]) => this.#quiesced.has(follower));
     this.#server.isQuiescent = agree && voters.isQuorum(new Set([id, ...this.#quiesced]));
   }
 }

@@ -23,41 +23,40 @@ import { Follower } from "./follower.ts";
 import { Leader } from "./leader.ts";
 import {
   type FreeMessage,
-  isOfLeader,
+  isFromLeader,
   type Message,
   type PreVoteRequest,
   type PromisingMessage,
   type Received,
   type VoteRequest,
 } from "./message.ts";
-import { isSaidBy, type Write } from "./persistence.ts";
+import { isSupersededBy, type Write } from "./persistence.ts";
 import { type RecoveredState, type Role, Server } from "./server.ts";
 import { isAtLeastAsUpToDate } from "./up-to-date.ts";
 
-/** A message on its way out; one that promises durability carries the proof of it. */
+/** An outgoing message. If it guarantees durability, it carries the proof. */
 export type Outgoing = AnyOutgoing<FreeMessage, PromisingMessage>;
 
-/** What a core wants done, since the last time it was asked. */
+/** The work that a core has produced since the last call of `ready`. */
 export interface Ready extends AnyReady<Message, Write> {
   readonly messages: readonly Outgoing[];
 }
 
 /**
- * Raft as a synchronous state machine without I/O: messages, proposals, completed writes and the
- * passing of time go in, and `ready` says what is to be done. Nothing it does depends on anything else,
- * so the same inputs give the same outputs.
+ * Raft as a deterministic, synchronous state machine without I/O. Its inputs are messages,
+ * proposals, completed writes and elapsed time, and `ready` returns the resulting work.
  *
- * Source: Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm (Extended
- * Version)", 2014; Ongaro, "Consensus: Bridging Theory and Practice", 2014 (pre-vote §9.6, check-quorum
- * §6.2, ReadIndex §6.4, leadership transfer §3.10, parallel disk write §10.2.1).
+ * Sources: Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm (Extended
+ * Version)", 2014; Ongaro, "Consensus: Bridging Theory and Practice", 2014 (pre-vote §9.6,
+ * check-quorum §6.2, ReadIndex §6.4, leadership transfer §3.10, parallel disk write §10.2.1).
  *
- * @throws {ReplicationError} `invariant-broken` from any input, or `wrong-directory` from a message: the node
- *   must stop.
+ * @throws {ReplicationError} `invariant-broken` from any input, or `wrong-directory` from a
+ * message. The node must then stop.
  */
 export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
   readonly #server: Server;
   #role: Role;
-  #handedOut: number;
+  #lastDelivered: number;
   readonly #confirmedReads: ConfirmedRead[] = [];
   #abandonedReads: number[] = [];
   readonly #changesEnded: ChangeEnd[] = [];
@@ -70,19 +69,19 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
       lead: () => this.#lead(),
     });
     this.#role = new Follower(this.#server);
-    this.#handedOut = recovered.snapshot.index;
+    this.#lastDelivered = recovered.snapshot.index;
   }
 
   get role(): Role["name"] {
     return this.#role.name;
   }
 
-  /** What this node knows. To be read, not changed. */
+  /** This node's state. Do not modify it. */
   get server(): Readonly<Omit<Server, "become" | "outbox" | "persistence">> {
     return this.#server;
   }
 
-  /** The leader's own view, while this node leads. */
+  /** The leader's state, or undefined if this node is not the leader. */
   get leadership(): Pick<Leader, "followers" | "knowsCommitIndex"> | undefined {
     return this.#leading;
   }
@@ -92,14 +91,14 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     return this.#leading?.isTransferring ?? false;
   }
 
-  /** For how long the oldest write has been under way, in milliseconds; 0 when none is. */
+  /** Age of the oldest pending write in ms, or 0 if there is none. */
   get diskPendingMs(): number {
     return this.#server.persistence.pendingMs;
   }
 
   /**
-   * With the option `quiesces`: those who wait together with this node for something to do; undefined while time
-   * must pass. Any input but `tick` ends it. When one of them dies, `wake` must.
+   * While the group is quiescent, the peers that this node relies on; otherwise undefined. Any
+   * input except `tick` ends quiescence. Call `wake` when one of these peers fails.
    */
   get quiescentWith(): readonly string[] | undefined {
     const { isQuiescent, leader } = this.#server;
@@ -107,7 +106,7 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     return this.#leading?.quiescentWith ?? [leader!];
   }
 
-  /** Time passes again, also that in which somebody was silent. Whoever leads is told. */
+  /** Ends quiescence, notifies the leader, and counts `silentMs` as elapsed time. */
   wake(silentMs: number = 0): void {
     const { isQuiescent, leader, outbox, term } = this.#server;
     if (!isQuiescent) return;
@@ -118,8 +117,8 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
   }
 
   /**
-   * Lets time pass, unless it stands still. To be called several times a heartbeat. Returns whether anything came
-   * of it.
+   * Advances time, unless the group is quiescent. Call it several times per heartbeat. Returns
+   * whether anything happened.
    */
   tick(elapsedMs: number): boolean {
     if (this.#server.isQuiescent) return false;
@@ -129,8 +128,8 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
   }
 
   /**
-   * Takes a message from another node, also from one that does not vote as far as this one knows: it may
-   * lack the entry that says so (dissertation, §4.1).
+   * Handles a message, even from a node outside this node's configuration, because this node may
+   * not have the entry that added the sender (dissertation, §4.1).
    */
   receive(from: string, message: Received): void {
     const { term, id } = this.#server;
@@ -142,25 +141,28 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
       const isPreVote = message.type === "pre-vote-reply" && message.granted;
       if (!isPreVote) this.#follow(message.term, undefined);
     } else if (message.term < this.#server.term) {
-      return this.#answerStale(from, message);
+      return this.#replyToStale(from, message);
     }
     if (message.type === "vote-request") return this.#vote(from, message);
-    if (isOfLeader(message) && this.#isCandidate) this.#follow(this.#server.term, from);
+    if (isFromLeader(message) && this.#isCandidate) this.#follow(this.#server.term, from);
     this.#role.receive(from, message);
   }
 
   /**
-   * Adds a command to the log and returns its index; undefined when this node does not lead, and
-   * `overloaded` when too much is uncommitted already. Nothing was done then.
+   * Appends a command and returns its index. Appends nothing and returns undefined if this node is
+   * not the leader, or `overloaded` if too much is uncommitted or a transfer is in progress.
    */
   propose(payload: Uint8Array): number | "overloaded" | undefined {
     this.wake();
     const leader = this.#leading;
     if (!leader) return undefined;
-    return leader.hasRoomFor(payload.length) ? leader.append("command", payload) : "overloaded";
+    return leader.hasCapacityFor(payload.length) ? leader.append("command", payload) : "overloaded";
   }
 
-  /** Asks to confirm that this node leads; false when it does not. Ends in `reads` or `abandonedReads`. */
+  /**
+   * Starts confirming this node's leadership for a read. The result appears in `reads` or
+   * `abandonedReads`. Returns false if this node is not the leader.
+   */
   read(id: number): boolean {
     this.wake();
     this.#leading?.read(id);
@@ -168,8 +170,10 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
   }
 
   /**
-   * Changes who votes; undefined when this node does not lead, and `overloaded` when another change is
-   * under way. Ends in `takeChangesEnded`.
+   * Starts a membership change, whose result appears in `takeChangesEnded`. Returns undefined if
+   * this node is not the leader, and `overloaded` if another change is in progress.
+   *
+   * @param force Skips the check that the new quorum is reachable.
    */
   reconfigure(
     id: number,
@@ -187,7 +191,7 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     return leader.reconfigure(id, target, force) ? "begun" : "overloaded";
   }
 
-  /** Gives a change up, if nothing of it is in the log yet. */
+  /** Drops a change, unless part of it is already in the log. */
   withdrawChange(id: number): void {
     this.#leading?.withdrawChange(id);
   }
@@ -197,48 +201,49 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
   }
 
   /**
-   * Has another voter lead: `to`, or the one that has most. Takes no proposals meanwhile. When it is
-   * urgent, this node is about to end. False when it does not lead, or nobody could.
+   * Transfers leadership to `to`, by default the most up-to-date voter, and rejects proposals until
+   * then. `isUrgent` means that this node is about to stop. Returns false if this node is not the
+   * leader or has no successor.
    */
   handOver(to?: string, isUrgent: boolean = false): boolean {
     this.wake();
     return this.#leading?.handOver(to, isUrgent) ?? false;
   }
 
-  /** Entries that `ready` asked for, from `first` on; none when they could not be read. */
+  /** Delivers entries that `ready` requested, starting at `first`. Empty if the read failed. */
   entriesRead(to: string, first: number, entries: readonly Entry[]): void {
     this.#leading?.entriesRead(to, first, entries);
   }
 
-  /** Whether the state machine is taking over a snapshot: meanwhile this node does not ask to lead. */
+  /** Reports whether a snapshot is being restored. The node does not campaign during a restore. */
   restoring(isRestoring: boolean): void {
     this.#server.isRestoring = isRestoring;
   }
 
-  /** A write, and all before it, are durable. */
+  /** Reports that a write and all earlier writes are durable. */
   persisted(proof: Persisted): void {
     this.#server.persistence.persisted(proof);
     this.#release();
   }
 
-  /** Whether a snapshot that a leader of `term` offers would be taken, as far as can be said now. */
+  /** Whether this node would currently accept the snapshot that a leader of `term` offers. */
   wantsSnapshot(term: number, last: LogPosition): boolean {
     const { commitIndex, log } = this.#server;
     return term >= this.#server.term && last.index > commitIndex && !log.has(last);
   }
 
-  /** It is answered as the one was that brought this node so far: that answer may be lost. */
+  /** Acknowledges a snapshot that is not needed, because an earlier acknowledgement may be lost. */
   snapshotDeclined(from: string, term: number, last: LogPosition): void {
     this.receive(from, { type: "install-snapshot", term, last });
   }
 
-  /** A snapshot that a leader of `term` sent is on disk; the end of InstallSnapshot, §7. */
+  /** Reports that a received snapshot is on disk, which completes InstallSnapshot (§7). */
   snapshotReceived(from: string, term: number, last: LogPosition, members?: Uint8Array): void {
     const install = { type: "install-snapshot", term, last } as const;
     this.receive(from, members ? { ...install, members: decodeMembers(members) } : install);
   }
 
-  /** What a snapshot that ends at `index` must say of who votes; undefined while nobody changed that. */
+  /** The membership to store in a snapshot that ends at `index`. Undefined if it never changed. */
   membersAt(index: number): Uint8Array | undefined {
     const members = this.#server.log.membersAt(index);
     return members && encodeMembers(members);
@@ -253,9 +258,11 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
   }
 
   /**
-   * A snapshot of the state at `position`, which is applied, is on disk: what stands before the last
-   * `keepEntries` places up to it may be forgotten, or more or less as `keepBytes` says. Returns the
-   * place that the log now begins after.
+   * Reports that a snapshot of the applied state at `position` is on disk, and compacts the log.
+   * The last `keepEntries` entries up to `position` are retained, or more or fewer according to
+   * `keepBytes`.
+   *
+   * @returns The position after which the log now starts.
    */
   compact(position: LogPosition, keepEntries: number, keepBytes?: CatchUpBytes): LogPosition {
     const { log } = this.#server;
@@ -268,24 +275,24 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     return log.base;
   }
 
-  /** What is to be done, since the last call. */
+  /** Returns the work produced since the last call. */
   ready(): Ready {
     const server = this.#server;
     this.#leading?.flush();
-    const leader = this.#leading; // it may have ended its lead
+    const leader = this.#leading; // The flush may have made it step down.
     const write = server.persistence.takeWrite(server);
     if (write && leader) server.promise(server.id, ownAcceptance(server));
     this.#release();
     const restore = this.#takeRestore();
-    const firstCommittedIndex = this.#handedOut + 1;
+    const firstCommittedIndex = this.#lastDelivered + 1;
     const committed =
       server.commitIndex >= firstCommittedIndex
         ? server.log.slice(firstCommittedIndex, server.commitIndex)
         : [];
-    this.#handedOut = server.commitIndex;
+    this.#lastDelivered = server.commitIndex;
     const { maxLogBytesInMemory = Number.POSITIVE_INFINITY } = server.options;
-    const forgettable = Math.min(server.commitIndex, server.persistence.durableIndex);
-    server.log.keepInMemory(maxLogBytesInMemory, forgettable);
+    const evictable = Math.min(server.commitIndex, server.persistence.durableIndex);
+    server.log.keepInMemory(maxLogBytesInMemory, evictable);
     if (leader) this.#collect(leader);
     return {
       messages: server.outbox.take(),
@@ -300,7 +307,7 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     };
   }
 
-  /** What has ended of what a leader was asked for. */
+  /** Collects the leader's finished reads and changes. */
   #collect(leader: Leader): void {
     for (const read of leader.takeConfirmedReads()) this.#confirmedReads.push(read);
     for (const end of leader.takeChangesEnded()) this.#changesEnded.push(end);
@@ -314,7 +321,7 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     return this.#role instanceof PreCandidate || this.#role instanceof Candidate;
   }
 
-  /** §4.2.3: whoever follows a leader that lives, or is one, does not help to depose it. */
+  /** §4.2.3: a leader, or a follower of a live leader, does not help to depose that leader. */
   get #hasLiveLeader(): boolean {
     if (this.#server.leasedMs > 0) return true;
     if (this.#role instanceof Follower) return this.#role.hasLiveLeader;
@@ -323,18 +330,18 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
 
   #takeRestore(): LogPosition | undefined {
     const { snapshot } = this.#server;
-    if (snapshot.index <= this.#handedOut) return undefined;
-    this.#handedOut = snapshot.index;
+    if (snapshot.index <= this.#lastDelivered) return undefined;
+    this.#lastDelivered = snapshot.index;
     return snapshot;
   }
 
   #release(): void {
     const { id, outbox, persistence, term } = this.#server;
     persistence.release((to, message, proof) => {
-      if (message.term !== term) return; // it counts for nothing any more
+      if (message.term !== term) return; // A message of an earlier term is obsolete.
       if (to === id) this.#role.receive(id, message);
       else outbox.sendPromise(to, message, proof);
-    }, isSaidBy);
+    }, isSupersededBy);
   }
 
   #preVote(from: string, { term, last }: PreVoteRequest): void {
@@ -342,11 +349,11 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     // A node in a later term would depose this leader by replying to it.
     if (term <= this.#server.term + 1) this.#leading?.notifyIfRemoved(from);
     const granted = term > this.#server.term && !this.#hasLiveLeader && this.#mayVoteFor(last);
-    const answerTerm = granted ? term : this.#server.term;
-    outbox.send(from, { type: "pre-vote-reply", term: answerTerm, granted });
+    const replyTerm = granted ? term : this.#server.term;
+    outbox.send(from, { type: "pre-vote-reply", term: replyTerm, granted });
   }
 
-  /** §5.2 and §5.4.1: one vote a term, and only for a log that has all that may be committed. */
+  /** §5.2 and §5.4.1: one vote per term, and only for a log with all possibly committed entries. */
   #vote(from: string, { term, last }: VoteRequest): void {
     const { votedFor, outbox } = this.#server;
     const isFree =
@@ -374,10 +381,10 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     return isAtLeastAsUpToDate(candidateLast, log.last);
   }
 
-  /** Tells a leader or candidate of an earlier term that a newer one has begun. */
-  #answerStale(from: string, message: Received): void {
+  /** Notifies a leader or candidate of an earlier term about the current term. */
+  #replyToStale(from: string, message: Received): void {
     const { outbox, term } = this.#server;
-    if (isOfLeader(message)) outbox.send(from, { type: "heartbeat-reply", term, readRound: 0 });
+    if (isFromLeader(message)) outbox.send(from, { type: "heartbeat-reply", term, readRound: 0 });
     if (message.type === "vote-request") outbox.send(from, { type: "vote-denied", term });
   }
 
@@ -388,7 +395,7 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
       this.#abandonedReads.push(...leading.abandonReads());
       this.#changesEnded.push(...leading.abandonChange());
     }
-    // Within a term the vote stands, whatever role one falls back from.
+    // A node keeps its vote when it steps down within a term.
     if (term > this.#server.term) this.#server.setHardState(term, undefined);
     this.#server.leader = leader;
     this.#server.isQuiescent = false;

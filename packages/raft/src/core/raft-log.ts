@@ -8,31 +8,33 @@ import {
 } from "@quorate/replication/driver";
 import { Configuration, decodeMembers, type Members } from "./configuration.ts";
 
-/** Who votes from an entry on. */
+/** A configuration and the index from which it applies. */
 interface Configured {
-  /** Of the entry that says so; that of the base when the entry is gone. */
+  /** Index of the configuration entry, or of the log's base if the entry came with a snapshot. */
   readonly index: number;
   readonly configuration: Configuration;
 }
 
-/** The log, with who votes in it and the search for where it agrees with another. */
+/**
+ * The Raft log. It tracks its configuration entries, and can search for a match with another log.
+ */
 export class RaftLog extends BoundedLog {
-  /** In the order of their places; empty while those that began the cluster vote. */
+  /** In log order. Empty while the initial voters apply. */
   #configured: Configured[] = [];
 
-  /** `members`: who votes at the base, if a configuration said so. */
+  /** @param members The members at `base`, unless they are the initial voters. */
   constructor(base: LogPosition = LOG_START, entries: readonly Entry[] = [], members?: Members) {
     super(base);
     this.#configure(members);
     for (const entry of entries) this.append(entry);
   }
 
-  /** The latest configuration, committed or not (§6); undefined while there is none. */
+  /** The latest configuration, committed or not (§6). Undefined if there is none. */
   get configured(): Configured | undefined {
     return this.#configured.at(-1);
   }
 
-  /** Who votes at a place that this log has not forgotten; undefined for those that began the cluster. */
+  /** The members at an index that has not been compacted. Undefined for the initial voters. */
   membersAt(index: number): Members | undefined {
     return this.#configured.findLast((each) => each.index <= index)?.configuration.members;
   }
@@ -41,12 +43,12 @@ export class RaftLog extends BoundedLog {
     return this.termAt(position.index) === position.term;
   }
 
-  /** The entries `from` to `to`, both included; all that there are of them in memory. */
+  /** The entries `from` to `to` inclusive, as far as they are in memory. */
   slice(from: number, to: number = this.lastIndex): Entry[] {
-    return this.inMemory(from, to) as Entry[]; // no place is empty
+    return this.inMemory(from, to) as Entry[]; // A Raft log has no gaps.
   }
 
-  /** The index up to which the entries from `from` on have at most `maxBytes`; at least `from`. */
+  /** The last index for which the entries from `from` on fit in `maxBytes`. At least `from`. */
   reach(from: number, maxBytes: number): number {
     return this.reachWithin(from, this.lastIndex, maxBytes);
   }
@@ -58,14 +60,14 @@ export class RaftLog extends BoundedLog {
     this.#configured.push({ index: this.lastIndex, configuration });
   }
 
-  /** Drops what stands after `index`. */
+  /** Drops the entries after `index`. */
   truncateAfter(index: number): void {
     invariant(index >= this.base.index, `cannot truncate before the base ${this.base.index}`);
     this.cutAfter(index);
     while ((this.configured?.index ?? 0) > index) this.#configured.pop();
   }
 
-  /** Makes the entry at `index` the base: it and what stands before it are dropped. */
+  /** Drops the entries up to and including `index`, which becomes the base. */
   compactTo(index: number): void {
     const term = this.termAt(index);
     invariant(term !== undefined, `cannot compact to ${index}, which the log does not hold`);
@@ -75,14 +77,14 @@ export class RaftLog extends BoundedLog {
     }
   }
 
-  /** Forgets all entries: a snapshot took the place of everything up to `base`, where `members` vote. */
+  /** Replaces all entries with a snapshot that ends at `base` and has the given `members`. */
   resetTo(base: LogPosition, members?: Members): void {
     this.cutAfter(this.base.index);
     this.cutUpTo(base);
     this.#configure(members);
   }
 
-  /** The last place at or before `position.index` whose term is not above `position.term`. */
+  /** The last position up to `position.index` whose term is at most `position.term`. */
   lastPossibleMatch(position: LogPosition): LogPosition {
     let index = Math.min(position.index, this.lastIndex);
     while (index > this.base.index && this.termAt(index)! > position.term) index--;

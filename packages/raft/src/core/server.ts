@@ -6,34 +6,34 @@ import type { FreeMessage, PromisingMessage, Received } from "./message.ts";
 import { type HardState, Persistence } from "./persistence.ts";
 import type { RaftLog } from "./raft-log.ts";
 
-/** What a role is (figure 4): it answers messages of the current term, and lets time pass. */
+/** A server state of figure 4. It handles messages of the current term and the passing of time. */
 export interface Role {
   readonly name: "follower" | "pre-candidate" | "candidate" | "leader";
   receive(from: string, message: Received): void;
-  /** Returns whether anything came of it. */
+  /** Returns whether anything happened. */
   tick(elapsedMs: number): boolean;
 }
 
-/** How a role ends: by taking another. */
+/** The transitions from one role to another. */
 export interface Transitions {
   follow(term: number, leader: string | undefined): void;
   preCampaign(): void;
-  /** `byTransfer`: the leader asked for it. */
+  /** @param byTransfer Whether the leader requested the campaign. */
   campaign(byTransfer?: boolean): void;
   lead(): void;
 }
 
-/** What a disk had when the node started. */
+/** The state read from disk when a node starts. */
 export interface RecoveredState {
   readonly hardState: HardState;
-  /** What the newest snapshot covers; all of it is applied. */
+  /** Last position covered by the newest snapshot. Everything up to it counts as applied. */
   readonly snapshot: LogPosition;
   readonly log: RaftLog;
 }
 
-const NOBODY = new Configuration({ voters: [] });
+const NO_VOTERS = new Configuration({ voters: [] });
 
-/** Figure 2, "State", and what every role needs besides. */
+/** Figure 2, "State", and the other state that all roles share. */
 export class Server {
   readonly options: CoreOptions;
   readonly random: Random;
@@ -45,15 +45,17 @@ export class Server {
   votedFor: string | undefined;
   leader: string | undefined;
   commitIndex: number;
-  /** What the newest snapshot on this node's disk covers. */
+  /** Last position covered by the newest snapshot on this node's disk. */
   snapshot: LogPosition;
-  /** For so long it helps no other than the leader that it has heard of, whatever the term, with `readLeases`. */
+  /**
+   * With `readLeases`, the remaining time in which this node votes for no new leader in any term.
+   */
   leasedMs = 0;
-  /** The state machine takes over a snapshot. */
+  /** Whether the state machine is restoring a snapshot. */
   isRestoring = false;
-  /** Nothing is to be done, so no time passes until something happens. */
+  /** Whether timers are stopped because the group is idle. */
   isQuiescent = false;
-  readonly #founders: Configuration;
+  readonly #initialVoters: Configuration;
 
   constructor(
     options: CoreOptions,
@@ -62,7 +64,7 @@ export class Server {
     become: Transitions,
   ) {
     this.options = options;
-    this.#founders = new Configuration({ voters: options.voters });
+    this.#initialVoters = new Configuration({ voters: options.voters });
     this.random = random;
     this.become = become;
     this.log = recovered.log;
@@ -71,7 +73,7 @@ export class Server {
     this.votedFor = recovered.hardState.votedFor;
     this.snapshot = recovered.snapshot;
     this.commitIndex = recovered.snapshot.index;
-    // It may have heard of a leader just before it ended.
+    // The node may have granted a lease just before it stopped.
     if (this.term > 0) this.lease();
   }
 
@@ -80,12 +82,13 @@ export class Server {
   }
 
   /**
-   * §6: "a server always uses the latest configuration in its log". An era begins with one: a node that does
-   * not have it yet must not go by what was true before.
+   * §6: "a server always uses the latest configuration in its log". An era starts with a
+   * configuration. A node that has not received it yet has no voters, because its older
+   * configuration is void.
    */
   get voters(): Configuration {
-    if (isOfLaterEra(this.term, this.log.termAt(this.log.lastIndex)!)) return NOBODY;
-    return this.log.configured?.configuration ?? this.#founders;
+    if (isOfLaterEra(this.term, this.log.termAt(this.log.lastIndex)!)) return NO_VOTERS;
+    return this.log.configured?.configuration ?? this.#initialVoters;
   }
 
   get isVoter(): boolean {
@@ -101,7 +104,7 @@ export class Server {
     return this.voters.ids.filter((id) => id !== this.id);
   }
 
-  /** A write has taken so long that the disk must be taken for dead. */
+  /** Whether a write has been pending for so long that the disk counts as failed. */
   get diskHangs(): boolean {
     return this.persistence.pendingMs >= this.options.electionTimeoutMs;
   }
@@ -110,19 +113,19 @@ export class Server {
     if (this.options.readLeases) this.leasedMs = this.options.electionTimeoutMs;
   }
 
-  /** A vote and the term it is for: figure 2, "persistent state". */
+  /** Sets the term and the vote in it (figure 2, "persistent state"). */
   setHardState(term: number, votedFor: string | undefined): void {
     this.term = term;
     this.votedFor = votedFor;
     this.persistence.hardStateChanged();
   }
 
-  /** To be sent once all that changed so far is durable. */
+  /** Sends a message once all changes so far are durable. */
   promise(to: string, message: PromisingMessage): void {
     this.persistence.promise(to, message);
   }
 
-  /** From `electionTimeoutMs` to twice that, so that two rarely campaign at once (§5.2). */
+  /** A random time of one to two election timeouts, which makes split votes rare (§5.2). */
   randomElectionTimeoutMs(): number {
     return this.options.electionTimeoutMs * (1 + this.random.next());
   }

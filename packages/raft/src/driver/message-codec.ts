@@ -2,12 +2,12 @@ import { EncodeOnceCodec, type LogPosition, type MessageCodec } from "@quorate/r
 import type { Message } from "../core/message.ts";
 import { decodeMessage, encodeMessage } from "../core/message-codec.ts";
 
-/** Of one node: it remembers what it encoded last. */
+/** Each node needs its own codec, because it caches the last encoded message. */
 export function createMessageCodec(): MessageCodec<Message> {
   return new EncodeOnceCodec({ encode: encodeMessage, decode: decodeMessage }, isSameAppend);
 }
 
-/** In one term a position has one entry. */
+/** Within a term, the same positions always hold the same entries. */
 function isSameAppend(message: Message, other: Message): boolean {
   return (
     message.type === "append-request" &&

@@ -8,11 +8,11 @@ import type { Clock, Random } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
 import type { RaftStorage } from "../storage/raft-storage.ts";
 
-/** What a node needs from outside. */
+/** The dependencies of a Raft node. */
 export interface RaftDependencies<S extends StateMachine> {
-  /** Names this node. The caller starts it before the node, and stops it after. */
+  /** Determines the node's name. Start it before the node and stop it afterwards. */
   readonly transport: Transport;
-  /** Empty when the node starts; the node fills it from its snapshot and log. */
+  /** Must be in its initial state. The node fills it from its snapshot and log. */
   readonly machine: S;
   /** @default a `WalStorage` in `directory`, on the system's file system */
   readonly storage?: RaftStorage;
@@ -21,9 +21,10 @@ export interface RaftDependencies<S extends StateMachine> {
   /** @default systemRandom */
   readonly random?: Random;
   /**
-   * One for all groups of this process. With it, a group without work sends nothing and has no timer.
+   * A failure detector shared by all groups of this process. With it, an idle group sends no
+   * messages and has no timer.
    *
-   * @default none: each group has its own heartbeats
+   * @default none, so each group sends its own heartbeats
    */
   readonly failureDetector?: Pick<FailureDetector, "watch">;
 }
@@ -31,10 +32,12 @@ export interface RaftDependencies<S extends StateMachine> {
 /** One member of a Raft cluster. */
 export interface RaftNode<S extends StateMachine> extends ReconfigurableNode<S, RaftStatus> {
   /**
-   * Lets another voter, whose data is gone for good, come back with an empty directory. Safe only while it
-   * is down and all others have everything that was committed, none of which leads since before the loss:
-   * its vote could otherwise cost acknowledged commands. To be called on each other voter. Resolves when
-   * it is durable.
+   * Allows a voter that has permanently lost its data to return with an empty directory. Call it on
+   * every other voter. Resolves when the permission is durable.
+   *
+   * This is safe only if that voter is down, all other voters have every committed entry, and none
+   * of them has been leader since before the loss. Otherwise its vote can lose acknowledged
+   * commands. While the cluster has a quorum, prefer removing the node and adding it again.
    */
   admitWithoutData(node: string): Promise<void>;
 }

@@ -2,7 +2,7 @@ import type { FollowerStatus } from "@quorate/replication/driver";
 import type { RaftCore } from "../core/raft-core.ts";
 import type { RaftStatus } from "./raft-node.ts";
 
-/** A node that runs, as it sees itself. */
+/** Returns the status of a running node. */
 export function statusOf(core: RaftCore, appliedIndex: number): RaftStatus {
   const { server, role, leadership } = core;
   const { log } = server;

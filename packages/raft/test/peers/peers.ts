@@ -3,30 +3,30 @@ import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 
-/** Where `fetch` beside this file puts what the core is checked with. */
-const folder = join(
+/** The directory into which the `fetch` script downloads the specification and TLC. */
+const directory = join(
   process.env["QUORATE_CACHE"] ??
     join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "quorate"),
   "raft-specification",
 );
-const tools = join(folder, "tla2tools.jar");
+const tools = join(directory, "tla2tools.jar");
 
 /** The published specification of Raft, and TLC. */
 export const specification: {
-  readonly folder: string;
+  readonly directory: string;
   readonly tools: string;
-  /** Why it can't be used: a part of a test's title, empty when nothing is missing. */
+  /** The reason why it cannot be used, as a suffix for a test title. Empty if it can. */
   readonly missing: string;
-} = { folder, tools, missing: whyMissing() };
+} = { directory, tools, missing: whyMissing() };
 
 function whyMissing(): string {
-  if (!existsSync(tools) || !existsSync(join(folder, "etcdraft.tla"))) {
-    return " (left out: the specification or TLC is not there; run packages/raft/test/peers/fetch)";
+  if (!existsSync(tools) || !existsSync(join(directory, "etcdraft.tla"))) {
+    return " (skipped: the specification or TLC is missing; run packages/raft/test/peers/fetch)";
   }
   try {
     execFileSync("java", ["-version"], { stdio: "ignore" });
     return "";
   } catch {
-    return " (left out: there is no java; apt-get install openjdk-17-jre-headless)";
+    return " (skipped: java is missing; apt-get install openjdk-17-jre-headless)";
   }
 }

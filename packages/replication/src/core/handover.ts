@@ -1,25 +1,26 @@
 /**
- * A voter that may lead next.
+ * A voter that could become the next leader.
  *
  * @internal
  */
 export interface Heir {
   readonly id: string;
-  /** Whether it answers. */
+  /** Whether the voter has responded recently. */
   readonly active: boolean;
-  /** How far it is. */
+  /** The voter's match index. */
   readonly reached: number;
 }
 
 /** @internal */
 export interface Successor {
   readonly id: string;
-  /** Whether it is to begin before it has everything. */
+  /** Whether the successor should campaign without waiting until it has the whole log. */
   readonly isUrgent: boolean;
 }
 
 /**
- * Another voter is to lead (Raft's dissertation, §3.10). If it does not in time, the leader goes on.
+ * Tracks a leadership transfer (Raft dissertation, §3.10). If the successor does not take over in
+ * time, the leader resumes.
  *
  * @internal
  */
@@ -27,18 +28,26 @@ export class Handover {
   #successor: Successor | undefined;
   #remainingMs = 0;
 
-  /** While there is one, the leader takes no proposals. */
+  /** Set during a transfer, when the leader accepts no proposals. */
   get successor(): Successor | undefined {
     return this.#successor;
   }
 
-  /** In favour of `to`, by default of the one that answers and is furthest. False when there is none. */
-  begin(heirs: readonly Heir[], to: string | undefined, isUrgent: boolean, inMs: number): boolean {
-    const able = heirs.filter(({ id, active }) => (to === undefined ? active : id === to));
-    const [best] = able.sort((a, b) => b.reached - a.reached);
+  /**
+   * Starts a transfer to `to`, by default the most up-to-date active voter. Returns false if there
+   * is no such voter.
+   */
+  begin(
+    heirs: readonly Heir[],
+    to: string | undefined,
+    isUrgent: boolean,
+    timeoutMs: number,
+  ): boolean {
+    const eligible = heirs.filter(({ id, active }) => (to === undefined ? active : id === to));
+    const [best] = eligible.sort((a, b) => b.reached - a.reached);
     if (!best) return false;
     this.#successor = { id: best.id, isUrgent };
-    this.#remainingMs = inMs;
+    this.#remainingMs = timeoutMs;
     return true;
   }
 

@@ -3,26 +3,26 @@ interface InFlight {
   readonly bytes: number;
 }
 
-/** How much may be on its way to a follower. */
+/** Limits on the data in flight to one follower. */
 export interface FlowLimits {
-  /** Append messages that may be unanswered. */
+  /** Maximum unacknowledged append messages. */
   readonly maxInflightMessages: number;
-  /** Bytes of entries that may be unanswered. */
+  /** Maximum unacknowledged bytes of entries. */
   readonly maxInflightBytes: number;
 }
 
-/** How many bytes of entries stay in a log behind a snapshot. */
+/** Limits on the bytes of entries that a log retains although a snapshot covers them. */
 export interface CatchUpBytes {
-  /** At most, of the entries that are kept in any case. */
+  /** Limit on the entries that are always retained. */
   readonly idle: number;
-  /** At most, while a follower that answers needs more. */
+  /** Limit while a responsive follower needs more entries. */
   readonly lagging: number;
 }
 
 /**
- * The place that a log may begin after when a snapshot covers it up to `snapshotIndex`: `keepEntries`
- * before that, or fewer by their bytes, or more if a follower has all up to `neededAfter` only.
- * `bytesAt` is undefined where the log has no entry.
+ * Returns the index up to which a log may be compacted when a snapshot covers `snapshotIndex`. It
+ * retains `keepEntries` entries, fewer if they exceed `bytes.idle`, or more if a follower needs the
+ * entries after `neededAfter`. `bytesAt` returns undefined for an index that is not in the log.
  *
  * @internal
  */
@@ -45,25 +45,26 @@ export function baseBehind(
 }
 
 /**
- * What a leader knows of a follower (figure 2, nextIndex and matchIndex), and how fast it may send:
+ * A leader's record of one follower (nextIndex and matchIndex in figure 2 of the Raft paper), with
+ * flow control. The states are:
  *
- * - `probe`: where the logs agree is not known; one append at a time.
- * - `replicate`: the logs agree; appends are pipelined up to the limits.
- * - `snapshot`: the entries it needs are gone; nothing is sent until the snapshot has come or failed.
+ * - `probe`: the last matching index is unknown, so one append is sent at a time.
+ * - `replicate`: the logs match, and appends are pipelined up to the limits.
+ * - `snapshot`: the needed entries were compacted. Nothing is sent until the transfer finishes.
  */
 export class Progress {
   matchIndex = 0;
   nextIndex: number;
   state: "probe" | "replicate" | "snapshot" = "probe";
-  /** Whether it was heard from since the last check of the quorum. */
+  /** Whether the follower has responded since the last quorum check. */
   active = true;
-  /** As `active` was at that check. */
+  /** The value of `active` at that check. */
   #wasActive = false;
-  /** What it was told last to be committed, of what it has. */
+  /** The last commit index sent to the follower, capped at the entries it was sent. */
   commitTold = 0;
-  /** The last read round that it has answered. */
+  /** The last read round to which the follower has replied. */
   readRound = 0;
-  /** In `snapshot`: the last index of what is being sent. */
+  /** In the state `snapshot`, the last index covered by the snapshot being sent. */
   snapshotIndex = 0;
   #probing = false;
   #matchAtHeartbeat = 0;
@@ -87,14 +88,14 @@ export class Progress {
     }
   }
 
-  /** What is sent next stands after this place; infinity for one that has not answered lately. */
+  /** The follower needs the entries after this index. Infinity if it has not responded recently. */
   get neededAfter(): number {
     if (!this.active && !this.#wasActive) return Number.POSITIVE_INFINITY;
     if (this.state === "snapshot") return this.snapshotIndex;
     return this.state === "probe" ? this.nextIndex - 1 : this.matchIndex;
   }
 
-  /** The quorum was checked: from now on it must be heard from anew. */
+  /** Called after a quorum check. The follower is inactive until it responds again. */
   checked(): void {
     this.#wasActive = this.active;
     this.active = false;
@@ -105,7 +106,7 @@ export class Progress {
     return this.#inflight.length >= maxInflightMessages || this.#inflightBytes >= maxInflightBytes;
   }
 
-  /** An append that ends at `lastIndex` was sent. */
+  /** Records that an append ending at `lastIndex` was sent. */
   sent(lastIndex: number, bytes: number): void {
     if (this.state === "probe") {
       this.#probing = true;
@@ -117,7 +118,7 @@ export class Progress {
     this.#inflightBytes += bytes;
   }
 
-  /** The follower has all up to `index`. False when that was known, as from a late answer. */
+  /** Records an acknowledgement up to `index`. Returns false if it is a late or duplicate one. */
   accepted(index: number): boolean {
     this.#probing = false;
     this.#release(index);
@@ -130,8 +131,8 @@ export class Progress {
   }
 
   /**
-   * The follower lacks the entry at `previousIndex`; `possibleMatch` is where the logs may agree.
-   * False when the answer is of an older question.
+   * Records that the follower has no matching entry at `previousIndex`. `possibleMatch` is the last
+   * index where the logs may match. Returns false if the rejection is of an earlier append.
    */
   rejected(previousIndex: number, possibleMatch: number): boolean {
     if (this.state === "snapshot") return false;
@@ -165,21 +166,21 @@ export class Progress {
     this.snapshotIndex = lastIndex;
   }
 
-  /** The snapshot has arrived, or failed; the next heartbeat lets it go on from there. */
+  /** Records the result of a snapshot transfer. Probing resumes with the next heartbeat. */
   snapshotEnded(index: number, arrived: boolean): void {
     this.probeFrom(arrived ? index + 1 : this.matchIndex + 1);
     this.#probing = true;
   }
 
   /**
-   * Asked at each heartbeat: whether appends or their answers seem lost, since nothing was accepted
-   * for a whole interval. An unanswered probe may then be sent again.
+   * Called at each heartbeat. Returns whether appends or their replies seem lost, because nothing
+   * was acknowledged for a whole interval. Also allows an unacknowledged probe to be sent again.
    */
   seemsLost(): boolean {
-    const stands = this.matchIndex === this.#matchAtHeartbeat;
+    const isStalled = this.matchIndex === this.#matchAtHeartbeat;
     this.#matchAtHeartbeat = this.matchIndex;
-    if (stands) this.#probing = false;
-    return stands && this.state === "replicate" && this.matchIndex < this.nextIndex - 1;
+    if (isStalled) this.#probing = false;
+    return isStalled && this.state === "replicate" && this.matchIndex < this.nextIndex - 1;
   }
 
   #release(upTo: number): void {

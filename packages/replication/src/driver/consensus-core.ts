@@ -1,28 +1,28 @@
 import type { Entry, LogPosition } from "../core/entry.ts";
 import type { CatchUpBytes } from "../core/progress.ts";
 
-/** What a core wants done, since the last time it was asked. */
+/** The work that a core has produced since the last call of `ready`. */
 export interface Ready<Message, Write> {
-  /** To be sent now, in this order; also before `write` is done. */
+  /** Messages to send now, in order. They need not wait for `write`. */
   readonly messages: readonly { readonly to: string; readonly message: Message }[];
-  /** To be made durable; its proof goes to `persisted`. */
+  /** State to persist. Pass the resulting proof to `persisted`. */
   readonly write: Write | undefined;
-  /** The state machine is to take over this node's newest snapshot, before `committed` is applied. */
+  /** If set, restore this node's newest snapshot before applying `committed`. */
   readonly restore: LogPosition | undefined;
-  /** To be applied, in order; the first stands at `firstCommittedIndex`. */
+  /** Entries to apply, in order. The first has the index `firstCommittedIndex`. */
   readonly committed: readonly Entry[];
   readonly firstCommittedIndex: number;
   /** Reads that may be served once their index is applied. */
   readonly reads: readonly ConfirmedRead[];
-  /** Reads that will not be confirmed, since this node no longer leads. */
+  /** Reads that will not be confirmed, because this node is no longer the leader. */
   readonly abandonedReads: readonly number[];
-  /** Nodes that need this node's newest snapshot; its end goes to `snapshotSent`. */
+  /** Nodes that need this node's newest snapshot. Report the result to `snapshotSent`. */
   readonly snapshotsToSend: readonly string[];
-  /** Entries that nodes need and that are on disk alone; they go to `entriesRead`. */
+  /** Entries that other nodes need and that are only on disk. Pass them to `entriesRead`. */
   readonly entriesToRead?: readonly EntriesToRead[];
 }
 
-/** Entries that are to be read from the disk for another node, both ends included. */
+/** An inclusive range of entries to read from disk for another node. */
 export interface EntriesToRead {
   readonly to: string;
   readonly first: number;
@@ -35,39 +35,39 @@ export interface ConfirmedRead {
   readonly index: number;
 }
 
-/** What a core knows of its cluster and of its own log's beginning. */
+/** A core's view of its cluster and of its own snapshot. */
 export interface Standing {
   readonly id: string;
   readonly leader: string | undefined;
   /** Raft's term or Paxos' ballot round. */
   readonly term: number;
-  /** What this node's newest snapshot covers. */
+  /** Last position covered by this node's newest snapshot. */
   readonly snapshot: LogPosition;
-  /** Given by an algorithm that has leases. */
+  /** Provided by algorithms that support read leases. */
   readonly commitIndex?: number;
 }
 
 /**
- * An algorithm that agrees on a log, as a synchronous state machine without I/O: messages, proposals,
- * completed writes and the passing of time go in, and `ready` says what is to be done.
+ * A consensus algorithm as a synchronous state machine without I/O. Its inputs are messages,
+ * proposals, completed writes and elapsed time, and `ready` returns the resulting work.
  *
- * What it throws, from any input, is a broken invariant: the node must stop.
+ * An exception from any input means that an invariant is broken, and the node must stop.
  */
 export interface ConsensusCore<Message, Write, Proof> {
   readonly server: Standing;
-  /** Lets time pass. To be called several times a heartbeat. False when nothing came of it. */
+  /** Advances time. Call it several times per heartbeat. Returns false if nothing happened. */
   tick(elapsedMs: number): boolean | void;
   /**
-   * Those who wait together with this node for something to do; undefined while time must pass. When one of them
-   * dies, or does not answer, `wake` is to be called.
+   * While the group is quiescent, the peers that this node relies on; otherwise undefined. Call
+   * `wake` when one of them crashes or stops responding.
    */
   readonly quiescentWith?: readonly string[] | undefined;
-  /** Ends that; somebody was silent for so long. */
+  /** Ends quiescence. `silentMs` is how long a peer has been unresponsive. */
   wake?(silentMs?: number): void;
   receive(from: string, message: Message): void;
   /**
-   * Adds a copy of a command to the log and returns its index; undefined when this node does not lead,
-   * and `overloaded` when too much is uncommitted already. Nothing was done then.
+   * Appends a copy of a command and returns its index. Appends nothing and returns undefined if
+   * this node is not the leader, or `overloaded` if too much is uncommitted.
    *
    * `timeoutMs` is how long the caller waits. A core that queues commands may replace one that has
    * waited this long with a no-op, if `mayDrop` is true.
@@ -77,59 +77,71 @@ export interface ConsensusCore<Message, Write, Proof> {
     timeoutMs?: number,
     mayDrop?: boolean,
   ): number | "overloaded" | undefined;
-  /** Asks to confirm that this node leads; false when it does not. Ends in `reads` or `abandonedReads`. */
+  /**
+   * Starts confirming this node's leadership for a read. The result appears in `reads` or
+   * `abandonedReads`. Returns false if this node is not the leader.
+   */
   read(id: number): boolean;
   /**
-   * Has another voter lead: `to`, or the one that has most. When it is urgent, this node is about to end.
-   * False when it does not lead, or nobody could.
+   * Transfers leadership to `to`, by default the most up-to-date voter. `isUrgent` means that this
+   * node is about to stop. Returns false if this node is not the leader or has no successor.
    */
   handOver?(to?: string, isUrgent?: boolean): boolean;
   /** True while a leadership transfer makes `propose` return `overloaded`. */
   readonly isTransferring?: boolean;
-  /** The state machine held all up to `index` when the node started, which may be beyond its snapshot. */
+  /**
+   * Reports that the state machine had applied up to `index` at startup, possibly beyond the
+   * snapshot.
+   */
   appliedBefore?(index: number): void;
-  /** Whether the state machine is taking over a snapshot: meanwhile this node does not ask to lead. */
+  /** Reports whether a snapshot is being restored. The node does not campaign during a restore. */
   restoring(isRestoring: boolean): void;
-  /** A write, and all before it, are durable. */
+  /** Reports that a write and all earlier writes are durable. */
   persisted(proof: Proof): void;
-  /** Whether a snapshot that a leader of `term` offers would be taken, as far as can be said now. */
+  /** Whether this node would currently accept the snapshot that a leader of `term` offers. */
   wantsSnapshot(term: number, last: LogPosition): boolean;
-  /** One that is not wanted was offered: whoever offers it may not know how far this node is. */
+  /**
+   * Reports that an offered snapshot was declined. Its sender may not know this node's progress.
+   */
   snapshotDeclined?(from: string, term: number, last: LogPosition): void;
-  /** A snapshot that a leader of `term` sent is on disk, with what `membersAt` gave there. */
+  /**
+   * Reports that a received snapshot is on disk. `members` is the sender's result of `membersAt`.
+   */
   snapshotReceived(from: string, term: number, last: LogPosition, members?: Uint8Array): void;
-  /** What a snapshot that ends at `index` must say of who votes, for an algorithm that keeps it there. */
+  /** The membership to store in a snapshot that ends at `index`, if the algorithm needs that. */
   membersAt?(index: number): Uint8Array | undefined;
-  /** What `to` is sent ends at `index`, which may not be this node's newest snapshot. */
+  /** Reports that the snapshot being sent to `to` ends at `index`. It may not be the newest one. */
   snapshotBegun?(to: string, index: number): void;
   snapshotSent(to: string, index: number, arrived: boolean): void;
-  /** Entries that `ready` asked for, from `first` on; none when they could not be read. */
+  /** Delivers entries that `ready` requested, starting at `first`. Empty if the read failed. */
   entriesRead?(to: string, first: number, entries: readonly Entry[]): void;
   /**
-   * A snapshot of the state at `position`, which is applied, is on disk: what stands before the last
-   * `keepEntries` places up to it may be forgotten, or more or less as `keepBytes` says. Returns the
-   * place that the log now begins after.
+   * Reports that a snapshot of the applied state at `position` is on disk, and compacts the log.
+   * The last `keepEntries` entries up to `position` are retained, or more or fewer according to
+   * `keepBytes`.
+   *
+   * @returns The position after which the log now starts.
    */
   compact(position: LogPosition, keepEntries: number, keepBytes?: CatchUpBytes): LogPosition;
-  /** What is to be done, since the last call. */
+  /** Returns the work produced since the last call. */
   ready(): Ready<Message, Write>;
 }
 
-/** A core to those who deal neither in messages nor in writes. */
+/** The part of a core that does not depend on its message and write types. */
 export type ReadsAndSnapshots = Omit<
   ConsensusCore<unknown, unknown, unknown>,
   "receive" | "persisted" | "ready"
 >;
 
-/** Where inputs go in; undefined when the core has stopped for good. */
+/** Passes inputs to a core. `input` returns undefined once the core has stopped. */
 export interface CoreInput {
   readonly core: ReadsAndSnapshots;
   input<T>(give: (core: ReadsAndSnapshots) => T): T | undefined;
 }
 
-/** How messages look on the wire. */
+/** The wire format of messages. */
 export interface MessageCodec<Message> {
   encode(message: Message): Uint8Array;
-  /** Undefined for what no version of this program sends. */
+  /** Returns undefined if `bytes` are not a valid message. */
   decode(bytes: Uint8Array): Message | undefined;
 }

@@ -2,7 +2,7 @@ import { type Clock, Listeners } from "@quorate/runtime";
 
 type LeaderListener = (leader: string | undefined, term: number) => void;
 
-/** Notices when this node learns of another leader, or of none. */
+/** Notifies listeners when this node learns of a new leader or loses its leader. */
 export class LeaderWatch {
   readonly #listeners = new Listeners<Parameters<LeaderListener>>();
   #leader: string | undefined;
@@ -32,13 +32,13 @@ export class LeaderWatch {
     });
   }
 
-  /** Returns whether the leader or its term is another than the last time. */
+  /** Records the current leader and term. Returns whether that is a change of leader. */
   look(leader: string | undefined, term: number): boolean {
-    // A new term without a leader is no news to those who knew of none.
-    const isNews = leader !== this.#leader || (leader !== undefined && term !== this.#term);
+    // A new term is no change if there is still no leader.
+    const hasChanged = leader !== this.#leader || (leader !== undefined && term !== this.#term);
     this.#leader = leader;
     this.#term = term;
-    if (isNews) this.#listeners.emit(leader, term);
-    return isNews;
+    if (hasChanged) this.#listeners.emit(leader, term);
+    return hasChanged;
   }
 }
