@@ -220,7 +220,7 @@ export class RaftHost implements AsyncDisposable {
   #retireNode(group: string, next: () => Promise<void>): Promise<void> {
     const earlier = [this.#pending.get(group), this.#nodes.get(group)?.stop()];
     this.#nodes.delete(group);
-    const result = Promise.allSettled(earlier).then(next);
+    const result = Promise.allSettled(earlier.filter((step) => step !== undefined)).then(next);
     const forget = (): void => {
       if (this.#pending.get(group) === pending) this.#pending.delete(group);
     };
