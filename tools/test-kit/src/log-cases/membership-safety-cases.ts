@@ -70,8 +70,7 @@ export function membershipSafetyCases(started: (options: object) => Promise<Clus
   });
 
   describe("a voter that is removed and wiped", () => {
-    // Admission still rejects the new storage ID of a removed node.
-    it.skip("catches up when it is immediately added again under its name", async () => {
+    it("catches up when it is immediately added again under its name", async () => {
       const cluster = await started({});
       const [leader, wiped, other] = await roles(cluster);
       expect(await change(cluster, { remove: wiped.name })).toMatchObject(COMMITTED);
