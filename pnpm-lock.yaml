@@ -611,6 +611,9 @@ importers:
 
   packages/kv:
     dependencies:
+      '@quorate/raft':
+        specifier: workspace:^
+        version: link:../raft
       '@quorate/replication':
         specifier: workspace:^
         version: link:../replication
@@ -636,9 +639,6 @@ importers:
       '@quorate/paxos':
         specifier: workspace:^
         version: link:../paxos
-      '@quorate/raft':
-        specifier: workspace:^
-        version: link:../raft
       '@quorate/servers':
         specifier: workspace:^
         version: link:../../tools/servers

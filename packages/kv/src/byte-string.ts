@@ -1,27 +1,35 @@
+import { is, type Rule } from "@quorate/runtime/options";
+import { validate } from "./kv-error.ts";
+
 /**
- * Bytes as a string of characters U+0000 to U+00FF, one a byte: what `Buffer` calls latin1. `<` on
- * two of them is the order of their bytes, and V8 keeps one in a byte a character without a buffer
- * of its own.
+ * Bytes stored as a latin1 string, with one character from U+0000 to U+00FF per byte. `<` compares
+ * two of them in byte order, and V8 stores them at one byte per character without a separate
+ * buffer.
  */
 export type ByteString = string;
 
-/** Keys and values as callers give them. A string stands for its UTF-8. */
+/** A key or value as a caller passes it. A string is stored as UTF-8. */
 export type BytesLike = string | Uint8Array;
 
-/** The range end that means: every key from the first on. */
+export const BYTES_LIKE_RULE: Rule = {
+  expected: "a string or a Uint8Array",
+  accepts: (value) => typeof value === "string" || is.bytes.accepts(value),
+};
+
+/** The range end that selects every key from the start key onward. */
 export const FROM_KEY: ByteString = "\0";
 
-/** The bytes themselves; a `Uint8Array` is returned as it is. */
+/** Encodes a string as UTF-8. Returns a `Uint8Array` without copying it. */
 export function toBytes(bytes: BytesLike): Uint8Array {
   return typeof bytes === "string" ? Buffer.from(bytes, "utf8") : bytes;
 }
 
-/** The bytes as the store holds them. */
+/** Converts a key or value to the store's internal representation. */
 export function toByteString(bytes: BytesLike): ByteString {
   return asBuffer(toBytes(bytes)).toString("latin1");
 }
 
-/** Whether a range, named as in `Range`, has a key. */
+/** Whether `key` is in the range from `first` to `rangeEnd`, as `Range` defines it. */
 export function isInRange(key: ByteString, first: ByteString, rangeEnd: ByteString): boolean {
   if (rangeEnd === "") return key === first;
   return key >= first && (rangeEnd === FROM_KEY || key < rangeEnd);
@@ -33,7 +41,8 @@ export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** Reads bytes as UTF-8, as strings given as keys and values were written. */
+/** Decodes a key or value that was written as a string. */
 export function utf8(bytes: Uint8Array): string {
+  validate.argument("bytes", bytes, is.bytes);
   return asBuffer(bytes).toString("utf8");
 }

@@ -1,17 +1,18 @@
 /**
- * An ordered, replicated key-value store with etcd's revisions and transactions, and its client:
- * `KvStateMachine` behind a `ReplicatedLog` on each node, `serveKv` in front of it,
- * `createKvClient`
- * anywhere.
+ * An ordered, replicated key-value store with etcd's revisions and transactions, and its client.
+ * `startKvNode` runs a node and `connectKv` connects a client. To use your own log or transport,
+ * combine `KvStateMachine`, `serveKv` and `createKvClient`.
  *
  * @example
  * ```ts
- * import { decodeResult, encodeCommand, KvStateMachine } from "@quorate/kv";
+ * import { connectKv, startKvNode } from "@quorate/kv";
  *
- * const machine = new KvStateMachine();
- * const command = encodeCommand({ kind: "put", key: "order/1", value: "soup" });
- * const [result] = machine.apply([{ index: 1, command }]);
- * console.log(decodeResult(result!)); // { kind: "put", revision: 2, prevKv: undefined }
+ * const node = await startKvNode({ directory: "data/kv", listen: "127.0.0.1:0" });
+ * const kv = await connectKv(node.address);
+ * await kv.put("order/1", "soup");
+ * console.log(await kv.getString("order/1")); // soup
+ * await kv.stop();
+ * await node.stop();
  * ```
  *
  * @packageDocumentation
@@ -46,6 +47,17 @@ export {
   type ServeKvDependencies,
   type ServeKvOptions,
 } from "./serve-kv.ts";
+export {
+  connectKv,
+  type ConnectKvDependencies,
+  type ConnectKvOptions,
+} from "./node/connect-kv.ts";
+export {
+  type KvNode,
+  type KvNodeDependencies,
+  type KvNodeOptions,
+  startKvNode,
+} from "./node/start-kv-node.ts";
 export {
   type KvMachineDependencies,
   KvStateMachine,

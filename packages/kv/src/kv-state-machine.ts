@@ -1,4 +1,5 @@
 import type { Committed, DurableState, StateMachine } from "@quorate/replication";
+import { critical, is, type OptionRules } from "@quorate/runtime/options";
 import { type BackupPart, exportBackup } from "./backup/export-backup.ts";
 import { importBackup, type ImportOptions } from "./backup/import-backup.ts";
 import type { ByteString } from "./byte-string.ts";
@@ -9,10 +10,10 @@ import { writeResult } from "./codec/encode-result.ts";
 import type { StoreEngine, StoreReads } from "./engine/store-engine.ts";
 import { MemoryEngine } from "./engine/memory-engine.ts";
 import type { Entry } from "./history/entry.ts";
-import { commandErrorCode, KvError } from "./kv-error.ts";
+import { commandErrorCode, KvError, validate } from "./kv-error.ts";
 import type { Lease } from "./lease/lease-table.ts";
 import { MAX_RESULT_BYTES } from "./limits.ts";
-import { type KvMachineOptions, validatedMachineOptions } from "./machine-options.ts";
+import { type KvMachineOptions, type MachineSettings, validatedMachineOptions } from "./machine-options.ts";
 import type { CommandResult } from "./operation-result.ts";
 import type { DecodedCommand, DecodedOperation } from "./operation.ts";
 import { checkOperation } from "./store/check-operation.ts";
@@ -23,46 +24,62 @@ import { readSnapshot } from "./store/read-snapshot.ts";
 import { Store } from "./store/store.ts";
 import { writeSnapshot } from "./store/write-snapshot.ts";
 
-/** Told what commands did, after each, on every replica alike. Must not throw or change the store. */
+/**
+ * Callbacks that run after each command, identically on every replica. They must not throw or
+ * modify the store.
+ */
 export interface StoreListener {
-  /** What a transaction wrote, at least one entry, in its order. Never changed afterwards. */
+  /**
+   * Called with the entries that a command wrote, in order. The array is never empty or modified.
+   */
   committed?(revision: number, entries: readonly Entry[]): void;
   granted?(lease: Lease): void;
   revoked?(leaseId: number): void;
-  /** The state is another one, from a snapshot: later than before, or, after damage, earlier. */
+  /**
+   * Called when a snapshot or backup replaces the state. The revision usually increases, but it can
+   * decrease after recovery from corruption.
+   */
   restored?(): void;
 }
 
-/** What a store needs from outside; each has a default. */
+/** Optional dependencies of `KvStateMachine`. */
 export interface KvMachineDependencies {
   /**
-   * Where it keeps its versions; nobody else may use it.
+   * Storage for the versions of keys. It must not be shared with another state machine.
    *
    * @default in memory
    */
-  readonly engine?: StoreEngine;
+  readonly engine?: StoreEngine | undefined;
 }
 
+export const MACHINE_DEPENDENCY_RULES: OptionRules<KvMachineDependencies> = {
+  engine: critical(is.object("a StoreEngine", ["batch", "write", "view"])),
+};
+const LISTENER_RULE = is.object("a StoreListener, such as { committed() {} }");
+
 /**
- * An ordered, multi-version key-value store as a replicated log's state machine: commands by
- * `encodeCommand`, results for `decodeResult`. A command that is refused changes nothing (but that
- * `no-space` makes the store full) and has a result that says why, whatever its bytes.
+ * The state machine of an ordered, multi-version key-value store. Encode its commands with
+ * `encodeCommand` and decode its results with `decodeResult`.
+ *
+ * An invalid command, even a malformed one, produces a `refused` result with the reason. It changes
+ * nothing, except that `no-space` marks the store as full.
  */
 export class KvStateMachine implements StateMachine {
   /** `snapshot` captures a fixed view, so commands can be applied while it is being read. */
   readonly concurrentSnapshots: boolean = true;
-  readonly #options: Required<KvMachineOptions>;
+  readonly #options: MachineSettings;
   readonly #writer = new ByteWriter(MAX_RESULT_BYTES, "result-too-large");
   readonly #listeners = new Set<StoreListener>();
   #store: Store;
 
   /** @throws {KvError} `invalid-option`. */
-  constructor(options: KvMachineOptions = {}, { engine }: KvMachineDependencies = {}) {
+  constructor(options?: KvMachineOptions, dependencies?: KvMachineDependencies) {
+    const { engine } = validate.options("KvStateMachine", dependencies, MACHINE_DEPENDENCY_RULES);
     this.#options = validatedMachineOptions(options);
     this.#store = Store.of(engine ?? new MemoryEngine());
   }
 
-  /** 1 at first; one more with each command that wrote. */
+  /** The current revision. It starts at 1, and each command that writes increments it. */
   get revision(): number {
     return this.#store.revision;
   }
@@ -72,31 +89,31 @@ export class KvStateMachine implements StateMachine {
     return this.#store.compactRevision;
   }
 
-  /** How many keys there are. */
+  /** The number of keys. */
   get size(): number {
     return this.#store.reads.size;
   }
 
-  /** What counts of the quota. */
+  /** The size that counts toward `quotaBytes`. */
   get bytes(): number {
     return this.#store.bytes;
   }
 
-  /** Whether writes are refused with `no-space`, until `disarm`. */
+  /** Whether writes are rejected with `no-space`. `disarm` clears this. */
   get isFull(): boolean {
     return this.#store.isFull;
   }
 
   /**
-   * 16 hexadecimal digits, equal where all versions, leases and revisions are equal, and, but for one
-   * chance in 2^64, only there. Costs nothing to ask for. Not against someone who chooses values to
-   * deceive it.
+   * Returns a hash of all versions, leases and revisions as 16 hexadecimal digits, in constant
+   * time. Different states collide with a probability of 2^-64. The hash is not cryptographic, so
+   * it does not resist deliberately chosen values.
    */
   hash(): string {
     return this.#store.digest();
   }
 
-  /** A lease and its keys, in order; undefined if there is none of this id. */
+  /** Returns a lease and its sorted keys, or undefined if the lease does not exist. */
   lease(id: number): (Lease & { readonly keys: readonly Uint8Array[] }) | undefined {
     const lease = this.#store.leases.get(id);
     if (!lease) return undefined;
@@ -104,12 +121,14 @@ export class KvStateMachine implements StateMachine {
     return { id, ttlSeconds: lease.ttlSeconds, keys };
   }
 
-  /** All leases, in the order of their ids. */
+  /** Returns all leases, sorted by ID. */
   leases(): Lease[] {
     return this.#store.leases.all().map(({ id, ttlSeconds }) => ({ id, ttlSeconds }));
   }
 
-  /** With an engine on disk: what a replicated log keeps beside the state. */
+  /**
+   * Lets the replicated log store its own records with the state. Set only for an on-disk engine.
+   */
   get durable(): DurableState | undefined {
     const { engine } = this.#store;
     const { records } = engine;
@@ -124,13 +143,14 @@ export class KvStateMachine implements StateMachine {
     };
   }
 
-  /** What is read of the versions that the store holds; the state is not to be changed by it. */
+  /** Read-only access to the stored versions. */
   get reads(): StoreReads {
     return this.#store.reads;
   }
 
-  /** Tells `listener` of every change from now on, until the returned function is called. */
+  /** Subscribes to future changes. Returns a function that unsubscribes. */
   listen(listener: StoreListener): () => void {
+    validate.argument("listener", listener, LISTENER_RULE);
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
   }
@@ -139,7 +159,7 @@ export class KvStateMachine implements StateMachine {
     const store = this.#store;
     return store.engine.batch(() => {
       const results = entries.map(({ index, command }) =>
-        this.#answer(() => this.#apply(index, command)),
+        this.#resultOrRefusal(() => this.#apply(index, command)),
       );
       store.save();
       return results;
@@ -147,46 +167,49 @@ export class KvStateMachine implements StateMachine {
   }
 
   /**
-   * Answers an encoded range, or a transaction of nothing else, without changing anything; any other
-   * command is refused with `not-a-read`. For `ReplicatedLog.read`.
+   * Runs an encoded range, or a transaction that contains only ranges, for `ReplicatedLog.read`.
+   * The result of any other command is `refused` with `not-a-read`.
    */
   query(command: Uint8Array): Uint8Array {
-    return this.#answer(() => this.#encode(this.#query(this.#checked(command))));
+    return this.#resultOrRefusal(() => this.#encode(this.#query(this.#decodeAndCheck(command))));
   }
 
   snapshot(): AsyncIterable<Uint8Array> {
     return writeSnapshot(this.#store);
   }
 
-  /** @throws {KvError} `corrupt`, `unsupported-version`; the old state is kept. */
+  /** @throws {KvError} `corrupt` or `unsupported-version`. The state is then unchanged. */
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const engine = this.#store.engine.fresh();
     this.#adopt(engine, await readSnapshot(engine, chunks));
   }
 
   /**
-   * A part of a backup: all that was written from a revision on, or, from 0, all that the store has, at this
-   * moment, while writes go on. Any replica gives the same versions.
+   * Exports a backup part with every change from `revision` to now, or with the whole store if
+   * `revision` is 0. Writes can continue during the export. Every replica exports the same
+   * versions.
    *
-   * @throws {KvError} `compacted`, `future-revision` (above the one after the current).
+   * @throws {KvError} `compacted`; `future-revision` if `revision` exceeds the current revision
+   * plus 1.
    */
   exportFrom(revision: number): BackupPart {
+    validate.argument("revision", revision, is.integer({ min: 0 }));
     return exportBackup(this.#store, revision);
   }
 
   /**
-   * Fills a store that was never written to from a full part and those that follow it, in their order. Not
-   * through the log: every replica must import the same before it starts for the first time.
+   * Fills an unused store from a full backup part and the incremental parts after it, in order.
+   * This bypasses the log, so every replica must import the same parts before its first start.
    *
-   * @throws {KvError} `not-empty`, `truncated`, `corrupt`, `wrong-part`, `unsupported-version`: the store
-   *   stays empty.
+   * @throws {KvError} `not-empty`, `truncated`, `corrupt`, `wrong-part` or `unsupported-version`.
+   * The store is then unchanged.
    */
   async importFrom(
     parts: readonly AsyncIterable<Uint8Array>[],
     options: ImportOptions = {},
   ): Promise<void> {
     if (this.revision > 1 || this.#store.leases.size > 0) {
-      throw new KvError("not-empty", "a backup is imported into a store that was never written to");
+      throw new KvError("not-empty", "cannot import a backup into a store that has been written to");
     }
     const engine = this.#store.engine.fresh();
     this.#adopt(engine, await importBackup(engine, parts, options));
@@ -200,15 +223,15 @@ export class KvStateMachine implements StateMachine {
   }
 
   #apply(index: number, bytes: Uint8Array): Uint8Array {
-    const command = this.#checked(bytes);
+    const command = this.#decodeAndCheck(bytes);
     const store = this.#store;
     try {
       checkSpace(store, command, this.#options.quotaBytes);
       const { minLeaseTtlSeconds } = this.#options;
       const result = executeCommand(store, command, { index, minLeaseTtlSeconds });
-      // Encoded before it is committed: a result that is too large must leave no trace.
+      // Encode before committing, so that a result that is too large rolls the command back.
       const encoded = this.#encode(result);
-      this.#compactBySelf();
+      this.#autoCompact();
       this.#commit(command, result);
       return encoded;
     } catch (error) {
@@ -235,7 +258,7 @@ export class KvStateMachine implements StateMachine {
     }
   }
 
-  #compactBySelf(): void {
+  #autoCompact(): void {
     const { keepRevisions } = this.#options;
     const { revision, compactRevision } = this.#store;
     if (keepRevisions === 0 || revision - compactRevision < 2 * keepRevisions) return;
@@ -244,17 +267,17 @@ export class KvStateMachine implements StateMachine {
 
   #query(command: DecodedCommand): CommandResult<ByteString> {
     if (isRead(command)) return executeOperation(this.#store, command);
-    throw new KvError("not-a-read", "only ranges can be read without the log");
+    throw new KvError("not-a-read", "a query may contain only ranges; propose writes to the log");
   }
 
-  #checked(command: Uint8Array): DecodedCommand {
+  #decodeAndCheck(command: Uint8Array): DecodedCommand {
     checkLength(command);
     const decoded = decodeCommand(command);
     if (isOperation(decoded)) checkOperation(decoded, this.#store.engine.maxKeyBytes);
     return decoded;
   }
 
-  #answer(run: () => Uint8Array): Uint8Array {
+  #resultOrRefusal(run: () => Uint8Array): Uint8Array {
     try {
       return run();
     } catch (error) {

@@ -1,40 +1,44 @@
-import { KvError } from "./kv-error.ts";
+import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { validate } from "./kv-error.ts";
 
-/** How a store behaves. The same on all replicas, or their states differ. */
+/** Options of a store. They must be the same on every replica, or the replicas diverge. */
 export interface KvMachineOptions {
   /**
-   * Bytes, from 1, of keys and values of all versions that are kept, with 64 for each version. A write
-   * that would go above is refused with `no-space`, as are all from then on until `disarm`.
+   * Maximum size of the keys and values of all retained versions, plus 64 bytes per version. A write
+   * that would exceed it is rejected with `no-space`, and so is every later one until `disarm`.
    *
    * @default 2_147_483_648
    */
-  readonly quotaBytes?: number;
+  readonly quotaBytes?: number | undefined;
   /**
-   * Revisions, from 1, of which the past is kept at least, and twice as many at most: the store
-   * compacts itself. 0: only by `compact`, as in etcd.
+   * Enables automatic compaction: the store retains between this many and twice this many past
+   * revisions. With 0, it retains all of them until you call `compact`, as etcd does.
    *
    * @default 0
    */
-  readonly keepRevisions?: number;
+  readonly keepRevisions?: number | undefined;
   /**
-   * Seconds, from 1. Leases are granted for no less; it should be above the time that it takes to elect
-   * a leader.
+   * Minimum TTL of a lease, at least 1. It should exceed the time that a leader election takes.
    *
    * @default 2
    */
-  readonly minLeaseTtlSeconds?: number;
+  readonly minLeaseTtlSeconds?: number | undefined;
 }
 
-/** Every default filled in, every field checked. */
-export function validatedMachineOptions(options: KvMachineOptions): Required<KvMachineOptions> {
-  const { quotaBytes = 2_147_483_648, keepRevisions = 0, minLeaseTtlSeconds = 2 } = options;
-  check("quotaBytes", quotaBytes, 1);
-  check("keepRevisions", keepRevisions, 0);
-  check("minLeaseTtlSeconds", minLeaseTtlSeconds, 1);
+export type MachineSettings = Readonly<Record<keyof KvMachineOptions, number>>;
+
+export const MACHINE_OPTION_RULES: OptionRules<KvMachineOptions> = {
+  quotaBytes: critical(is.integer({ min: 1 })),
+  keepRevisions: critical(is.integer({ min: 0 })),
+  minLeaseTtlSeconds: critical(is.integer({ min: 1 })),
+};
+
+/** Validates the options and applies the defaults. */
+export function validatedMachineOptions(options: KvMachineOptions | undefined): MachineSettings {
+  const {
+    quotaBytes = 2_147_483_648,
+    keepRevisions = 0,
+    minLeaseTtlSeconds = 2,
+  } = validate.options("KvStateMachine", options, MACHINE_OPTION_RULES);
   return { quotaBytes, keepRevisions, minLeaseTtlSeconds };
-}
-
-function check(name: string, value: number, least: number): void {
-  if (Number.isSafeInteger(value) && value >= least) return;
-  throw new KvError("invalid-option", `${name} must be a whole number from ${least}, not ${value}`);
 }

@@ -1,16 +1,16 @@
 import type { CommandErrorCode } from "./kv-error.ts";
 
-/** What an operation answered. `B` is how it holds keys and values. */
+/** The result of an operation. `B` is the type of keys and values. */
 export type OperationResult<B = Uint8Array> =
   | PutResult<B>
   | DeleteResult<B>
   | RangeResult<B>
   | TransactionResult<B>;
 
-/** What a command answered that was carried out. */
+/** The result of a command that was executed. */
 export type DoneResult<B = Uint8Array> = Exclude<CommandResult<B>, RefusedResult>;
 
-/** What a command answered, or why it was refused and changed nothing. */
+/** The result of a command, or the reason why it was rejected. */
 export type CommandResult<B = Uint8Array> =
   | OperationResult<B>
   | CompactResult
@@ -20,17 +20,17 @@ export type CommandResult<B = Uint8Array> =
   | LoadResult
   | RefusedResult;
 
-/** A key and what it holds. */
+/** A key with its value and metadata. */
 export interface KeyValue<B = Uint8Array> {
   readonly key: B;
   readonly value: B;
-  /** The revision at which the key came into being, after its last deletion. */
+  /** The revision that created the key. It resets when the key is deleted and put again. */
   readonly createRevision: number;
-  /** The revision of its last put. */
+  /** The revision of the last put. */
   readonly modRevision: number;
-  /** How many puts since it came into being: 1 at first. */
+  /** The number of puts since the key was created, starting at 1. */
   readonly version: number;
-  /** The lease that it goes with; 0 is none. */
+  /** The ID of the lease that the key is attached to, or 0. */
   readonly lease: number;
 }
 
@@ -38,7 +38,7 @@ export interface PutResult<B = Uint8Array> {
   readonly kind: "put";
   /** The store's revision after this operation. */
   readonly revision: number;
-  /** What the key held before; undefined if nothing, or if it was not asked for. */
+  /** The previous version. Undefined if the key did not exist or `prevKv` was not requested. */
   readonly prevKv: KeyValue<B> | undefined;
 }
 
@@ -47,7 +47,7 @@ export interface DeleteResult<B = Uint8Array> {
   /** The store's revision after this operation; unchanged if nothing was deleted. */
   readonly revision: number;
   readonly deleted: number;
-  /** What was deleted, in the order of the keys; empty if it was not asked for. */
+  /** The deleted versions, sorted by key. Empty unless `prevKv` was requested. */
   readonly prevKvs: readonly KeyValue<B>[];
 }
 
@@ -58,7 +58,7 @@ export interface RangeResult<B = Uint8Array> {
   readonly kvs: readonly KeyValue<B>[];
   /** Whether `limit` left keys out. */
   readonly more: boolean;
-  /** How many keys the range has, whatever the limit and the bounds on revisions. */
+  /** The number of keys in the range, ignoring `limit` and the revision filters. */
   readonly count: number;
 }
 
@@ -66,15 +66,15 @@ export interface TransactionResult<B = Uint8Array> {
   readonly kind: "transaction";
   /** The store's revision after this transaction; unchanged if nothing was written. */
   readonly revision: number;
-  /** Whether all compares held. */
+  /** Whether all compares were true. */
   readonly succeeded: boolean;
-  /** Of the operations of the branch that was taken, in their order. */
+  /** The results of the operations in the branch that ran, in order. */
   readonly results: readonly OperationResult<B>[];
 }
 
 export interface CompactResult {
   readonly kind: "compact";
-  /** The store's revision, which a compaction leaves as it is. */
+  /** The store's revision. Compaction does not change it. */
   readonly revision: number;
 }
 
@@ -82,22 +82,22 @@ export interface GrantLeaseResult {
   readonly kind: "grant-lease";
   readonly revision: number;
   readonly lease: number;
-  /** What was granted, at least what was asked for. */
+  /** The granted TTL, which is at least the requested one. */
   readonly ttlSeconds: number;
 }
 
 export interface RevokeLeaseResult {
   readonly kind: "revoke-lease";
-  /** The store's revision after it; unchanged if the lease had no keys. */
+  /** The store's revision after the revocation; unchanged if the lease had no keys. */
   readonly revision: number;
-  /** How many keys went with it. */
+  /** The number of keys that were deleted with the lease. */
   readonly deleted: number;
 }
 
 export interface DisarmResult {
   readonly kind: "disarm";
   readonly revision: number;
-  /** Whether there was an alarm. */
+  /** Whether the store was marked as full. */
   readonly disarmed: boolean;
 }
 

@@ -2,7 +2,7 @@ import type { ByteString, BytesLike } from "./byte-string.ts";
 import type { Lease } from "./lease/lease-table.ts";
 import type { KeyValue } from "./operation-result.ts";
 
-/** What the log carries: an operation, or what stands alone and never within a transaction. */
+/** An entry of the log: an operation, or a command that cannot be part of a transaction. */
 export type Command<B = BytesLike> =
   | Operation<B>
   | Compact
@@ -11,7 +11,7 @@ export type Command<B = BytesLike> =
   | Disarm
   | Load<B>;
 
-/** What a command, or a part of a transaction, asks for. `B` is how it holds keys and values. */
+/** A read or write that can run alone or in a transaction. `B` is the type of keys and values. */
 export type Operation<B = BytesLike> = Put<B> | Delete<B> | Range<B> | Transaction<B>;
 
 export interface Put<B = BytesLike> {
@@ -20,25 +20,25 @@ export interface Put<B = BytesLike> {
   readonly key: B;
   readonly value: B;
   /**
-   * The id of a lease that was granted: the key goes with it. 0: none, also where it had one before.
+   * The ID of an existing lease to attach the key to. 0 detaches the key from any lease.
    *
    * @default 0
    */
   readonly lease?: number;
   /**
-   * Keep the value that the key has, which must exist; `value` is then empty.
+   * Keeps the key's current value. The key must exist, and `value` must be empty.
    *
    * @default false
    */
   readonly ignoreValue?: boolean;
   /**
-   * Keep the lease that the key has, or has not; the key must exist, and `lease` is then 0.
+   * Keeps the key's current lease, if any. The key must exist, and `lease` must be 0.
    *
    * @default false
    */
   readonly ignoreLease?: boolean;
   /**
-   * Answer with what the key held before.
+   * Returns the key's previous version.
    *
    * @default false
    */
@@ -49,13 +49,13 @@ export interface Delete<B = BytesLike> {
   readonly kind: "delete";
   readonly key: B;
   /**
-   * As of `Range`.
+   * Same as `Range.rangeEnd`.
    *
    * @default ""
    */
   readonly rangeEnd?: B;
   /**
-   * Answer with what was deleted.
+   * Returns the deleted versions.
    *
    * @default false
    */
@@ -67,14 +67,14 @@ export interface Range<B = BytesLike> {
   /** The first key, at least one byte. */
   readonly key: B;
   /**
-   * The first key that is not meant any more. Empty: `key` alone. One zero byte: every key from
-   * `key` on. `withPrefix` gives the end for a prefix.
+   * The exclusive end of the range. An empty end selects only `key`, and a single zero byte selects
+   * every key from `key` onward. `withPrefix` computes the end for a prefix.
    *
    * @default ""
    */
   readonly rangeEnd?: B;
   /**
-   * Most keys in the answer, after sorting; 0 for all.
+   * Maximum number of keys to return, applied after sorting. 0 means no limit.
    *
    * @default 0
    */
@@ -82,26 +82,26 @@ export interface Range<B = BytesLike> {
   /** @default by key, ascending */
   readonly sort?: Sort;
   /**
-   * Answer with empty values.
+   * Returns the keys with empty values.
    *
    * @default false
    */
   readonly keysOnly?: boolean;
   /**
-   * Answer with the count alone.
+   * Returns only the count.
    *
    * @default false
    */
   readonly countOnly?: boolean;
   /**
-   * Read as the store was at this revision, from the compacted to the current one; 0 is as it is now.
+   * The revision to read at, between the compacted and the current one. 0 means the current one.
    *
    * @default 0
    */
   readonly revision?: number;
   /**
-   * Leave out keys whose last put, or whose creation, is outside these revisions, both included; 0 is
-   * no bound. `count` is of all keys of the range nevertheless.
+   * This field and the next three filter keys by the revision of their last put or their creation.
+   * The bounds are inclusive, and 0 means no bound. They do not affect `count`.
    *
    * @default 0
    */
@@ -114,7 +114,7 @@ export interface Range<B = BytesLike> {
   readonly maxCreateRevision?: number;
 }
 
-/** Entries that are equal by `target` come in ascending order of their keys. */
+/** The order of a range's result. Ties are sorted by key, ascending. */
 export interface Sort {
   readonly target: SortTarget;
   readonly order: "ascending" | "descending";
@@ -123,8 +123,8 @@ export interface Sort {
 export type SortTarget = "key" | "version" | "createRevision" | "modRevision" | "value";
 
 /**
- * Does the operations of `success` if all of `compares` hold, else those of `failure`, in order and
- * at one revision. The compares of transactions within it are decided before anything is written.
+ * Runs `success` if all `compares` are true, and otherwise `failure`. The operations run in order,
+ * at one revision. The compares of nested transactions are evaluated before anything is written.
  */
 export interface Transaction<B = BytesLike> {
   readonly kind: "transaction";
@@ -134,15 +134,15 @@ export interface Transaction<B = BytesLike> {
 }
 
 /**
- * Holds if it holds for every key of the range. A range without keys is compared as one key with
- * zeros; but no compare of a value holds there, since a missing value equals nothing.
+ * A condition that must be true for every key in the range. An empty range is treated as one key
+ * whose numbers are all 0, and any compare of its value is false.
  */
 export type Compare<B = BytesLike> = CompareNumber<B> | CompareValue<B>;
 
 interface CompareKeys<B> {
   readonly key: B;
   /**
-   * As of `Range`.
+   * Same as `Range.rangeEnd`.
    *
    * @default ""
    */
@@ -152,7 +152,7 @@ interface CompareKeys<B> {
 
 export interface CompareNumber<B = BytesLike> extends CompareKeys<B> {
   readonly target: "version" | "createRevision" | "modRevision" | "lease";
-  /** A whole number from 0 to 2^53 - 1. */
+  /** An integer from 0 to 2^53 - 1. */
   readonly operand: number;
 }
 
@@ -164,48 +164,52 @@ export interface CompareValue<B = BytesLike> extends CompareKeys<B> {
 export type Relation = "=" | "!=" | "<" | ">";
 
 /**
- * Forgets what was before a revision, above the one that was compacted last and up to the current:
- * then nothing can be read or watched at an earlier one. What the store holds at it stays.
+ * Discards the history before `revision`, which must be above the last compacted revision and at
+ * most the current one. Earlier revisions can then no longer be read or watched. The state at
+ * `revision` stays readable.
  */
 export interface Compact {
   readonly kind: "compact";
   readonly revision: number;
 }
 
-/** Grants a lease: when its time is over without a keep-alive, its keys are deleted. */
+/** Grants a lease. If its TTL passes without a keep-alive, its keys are deleted. */
 export interface GrantLease {
   readonly kind: "grant-lease";
-  /** A number of the caller's that no lease has, up to 2^53 - 1; 0 to have one drawn. */
+  /** An unused ID of at most 2^53 - 1, or 0 to let the store generate one. */
   readonly lease: number;
-  /** Seconds, up to 9,000,000,000. Fewer than the least that the store grants are raised to that. */
+  /** At most 9,000,000,000. A TTL below `minLeaseTtlSeconds` is raised to that minimum. */
   readonly ttlSeconds: number;
 }
 
-/** Ends a lease, and deletes its keys, all in one revision. */
+/** Revokes a lease and deletes its keys, in one revision. */
 export interface RevokeLease {
   readonly kind: "revoke-lease";
   readonly lease: number;
 }
 
-/** Ends the alarm that refuses writes with `no-space`: there is room again, after a compaction. */
+/** Clears the `no-space` alarm, so that writes are accepted again. Compact first to free space. */
 export interface Disarm {
   readonly kind: "disarm";
 }
 
 /**
- * A piece of a backup, for a store that was never written to but by others of the same backup. Its keys keep their
- * revisions and versions; the past of them does not come with it.
+ * Loads one piece of a backup. The store must contain nothing but other pieces of the same backup.
+ * Keys retain their revisions and versions, but their history is not loaded.
  */
 export interface Load<B = BytesLike> {
   readonly kind: "load";
-  /** That the store is to be at, above those of all keys; the same for all pieces. */
+  /**
+   * The store's revision after loading. It exceeds every key's revision and is the same in all
+   * pieces.
+   */
   readonly revision: number;
   readonly leases: readonly Lease[];
-  /** One whose lease is over, or was never granted, is left out. */
+  /** A key is skipped if its lease has expired or was never granted. */
   readonly kvs: readonly KeyValue<B>[];
 }
 
-/** A command as the state machine has it: every default filled in. */
+/** A decoded command, with all defaults applied. */
 export type DecodedCommand =
   | DecodedOperation
   | Compact
@@ -214,7 +218,7 @@ export type DecodedCommand =
   | Disarm
   | Load<ByteString>;
 
-/** An operation as the state machine has it: every default filled in. */
+/** A decoded operation, with all defaults applied. */
 export type DecodedOperation = DecodedPut | DecodedDelete | DecodedRange | DecodedTransaction;
 export type DecodedPut = Required<Put<ByteString>>;
 export type DecodedDelete = Required<Delete<ByteString>>;

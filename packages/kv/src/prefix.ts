@@ -1,20 +1,23 @@
-import { type BytesLike, toBytes } from "./byte-string.ts";
+import { BYTES_LIKE_RULE, type BytesLike, toBytes } from "./byte-string.ts";
+import { validate } from "./kv-error.ts";
 
-/** A first key and an end, as `range`, `delete` and compares take them. */
+/** A start key and an exclusive end, for `range`, `delete` and compares. */
 export interface KeyRange {
   readonly key: BytesLike;
   readonly rangeEnd: BytesLike;
 }
 
-/** Every key there is. */
+/** The range of all keys. */
 export const ALL_KEYS: KeyRange = { key: "\0", rangeEnd: "\0" };
 
 /**
- * Every key that begins with `prefix`: from it to the first key after all that begin with it. That
- * is the prefix with its last byte below 0xFF raised by one, and cut off there; without such a byte
- * there is no end. An empty prefix is `ALL_KEYS`.
+ * Returns the range of keys that start with `prefix`. An empty prefix gives `ALL_KEYS`.
+ *
+ * The range ends at the prefix with its trailing 0xFF bytes removed and its last byte incremented.
+ * If every byte is 0xFF, the range has no end.
  */
 export function withPrefix(prefix: BytesLike): KeyRange {
+  validate.argument("prefix", prefix, BYTES_LIKE_RULE);
   const key = toBytes(prefix);
   if (key.length === 0) return ALL_KEYS;
   for (let at = key.length - 1; at >= 0; at--) {

@@ -2,10 +2,10 @@ import type { BytesLike } from "./byte-string.ts";
 import type { CompareNumber, CompareValue, Delete, Put, Range, Relation } from "./operation.ts";
 import type { KeyRange } from "./prefix.ts";
 
-// Small words to write transactions with:
-// `{ compares: [version("a", "=", 0)], success: [put("a", "1")], failure: [range({ key: "a" })] }`.
+// Builders for the parts of a transaction:
+// `{ compares: [version("a", "=", 0)], success: [put("a", "1")], failure: [range("a")] }`.
 
-/** A put, as an operation of a transaction. */
+/** Builds a put for a transaction. */
 export function put(
   key: BytesLike,
   newValue: BytesLike,
@@ -14,12 +14,12 @@ export function put(
   return { kind: "put", key, value: newValue, ...options };
 }
 
-/** A delete of a key or a range, as an operation of a transaction. */
+/** Builds a delete of a key or a range for a transaction. */
 export function remove(keys: BytesLike | KeyRange, options: Pick<Delete, "prevKv"> = {}): Delete {
   return { kind: "delete", ...rangeOf(keys), ...options };
 }
 
-/** A read of a key or a range, as an operation of a transaction. */
+/** Builds a read of a key or a range for a transaction. */
 export function range(
   keys: BytesLike | KeyRange,
   options: Omit<Range, "kind" | "key" | "rangeEnd"> = {},
@@ -27,7 +27,7 @@ export function range(
   return { kind: "range", ...rangeOf(keys), ...options };
 }
 
-/** Compares the number of puts since a key came into being; 0 is a key that is not there. */
+/** Compares the number of puts since a key was created. It is 0 for a missing key. */
 export function version(
   keys: BytesLike | KeyRange,
   relation: Relation,
@@ -36,7 +36,7 @@ export function version(
   return { target: "version", ...rangeOf(keys), relation, operand };
 }
 
-/** Compares the revision at which a key came into being; 0 is a key that is not there. */
+/** Compares the revision that created a key. It is 0 for a missing key. */
 export function createRevision(
   keys: BytesLike | KeyRange,
   relation: Relation,
@@ -45,7 +45,7 @@ export function createRevision(
   return { target: "createRevision", ...rangeOf(keys), relation, operand };
 }
 
-/** Compares the revision of a key's last put; 0 is a key that is not there. */
+/** Compares the revision of a key's last put. It is 0 for a missing key. */
 export function modRevision(
   keys: BytesLike | KeyRange,
   relation: Relation,
@@ -54,7 +54,7 @@ export function modRevision(
   return { target: "modRevision", ...rangeOf(keys), relation, operand };
 }
 
-/** Compares the lease that a key goes with; 0 is none, or a key that is not there. */
+/** Compares the ID of a key's lease. It is 0 for a key without a lease and for a missing key. */
 export function lease(
   keys: BytesLike | KeyRange,
   relation: Relation,
@@ -63,7 +63,7 @@ export function lease(
   return { target: "lease", ...rangeOf(keys), relation, operand };
 }
 
-/** Compares what a key holds, by the order of bytes. */
+/** Compares a key's value in byte order. The compare is false for a missing key. */
 export function value(
   keys: BytesLike | KeyRange,
   relation: Relation,
@@ -73,5 +73,5 @@ export function value(
 }
 
 function rangeOf(keys: BytesLike | KeyRange): { key: BytesLike; rangeEnd?: BytesLike } {
-  return typeof keys === "string" || keys instanceof Uint8Array ? { key: keys } : keys;
+  return typeof keys === "string" || ArrayBuffer.isView(keys) ? { key: keys } : keys;
 }

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import type { Command, Compare, Operation, SortTarget } from "../src/index.ts";
 
-/** Few keys, so that operations meet; some are the beginning of others. */
+/** Few keys, so that operations collide. Some are prefixes of others. */
 const key = fc.constantFrom("a", "a\0", "aa", "ab", "b", "b/1", "b/2", "c", "~");
 const value = fc.constantFrom("", "x", "y", "yy", "z".repeat(300));
 const rangeEnd = fc.option(fc.oneof(key, fc.constantFrom("", "\0")), { nil: undefined });
@@ -15,12 +15,12 @@ const target = fc.constantFrom<SortTarget[]>(
 );
 const sort = fc.record({ target, order: fc.constantFrom("ascending", "descending") });
 
-/** Absent and not undefined, as callers write it. */
+/** Optional fields are omitted instead of undefined, as callers write them. */
 function compact<T extends object>(record: T): T {
   return Object.fromEntries(Object.entries(record).filter(([, is]) => is !== undefined)) as T;
 }
 
-/** Few, so that most that are named were granted. */
+/** Few IDs, so that most of the referenced leases exist. */
 const lease = fc.constantFrom(1, 2);
 const plainPut = fc.record({
   kind: fc.constant("put" as const),
@@ -40,7 +40,7 @@ const keepingPut = fc.oneof(
   }),
   fc.record({ kind: fc.constant("put" as const), key, value, ignoreLease: fc.constant(true) }),
 );
-/** Of stores of some dozen revisions. */
+/** Revisions for a store that has a few dozen. */
 const revision = fc.option(fc.nat(12), { nil: undefined, freq: 1 });
 const remove = fc.record({ kind: fc.constant("delete" as const), key, rangeEnd, prevKv: flag });
 const range = fc.record({
@@ -103,7 +103,7 @@ const { operation } = fc.letrec<{ operation: Operation<string>; transaction: Ope
 /** Any operation over a handful of ASCII keys, transactions in transactions included. */
 export const arbitraryOperation: fc.Arbitrary<Operation<string>> = operation;
 
-/** Any command; leases are granted, and the past compacted, now and then. */
+/** Any command, including occasional lease grants and compactions. */
 export const arbitraryCommand: fc.Arbitrary<Command<string>> = fc.oneof(
   { weight: 8, arbitrary: operation },
   {

@@ -93,7 +93,7 @@ const plainResult: fc.Arbitrary<CommandResult<string>> = fc.oneof(
 );
 
 describe("the codec", () => {
-  it("gives back every command, with the defaults filled in", () => {
+  it("round-trips every command, with the defaults applied", () => {
     fc.assert(
       fc.property(arbitraryCommand, (command) => {
         expect(decodeCommand(encodeCommand(command))).toEqual(withDefaults(command));
@@ -102,7 +102,7 @@ describe("the codec", () => {
     );
   });
 
-  it("gives back every result", () => {
+  it("round-trips every result", () => {
     const writer = new ByteWriter(1_048_576, "result-too-large");
     fc.assert(
       fc.property(fc.oneof(result, plainResult), (some) => {
@@ -113,7 +113,7 @@ describe("the codec", () => {
     );
   });
 
-  it("refuses garbage as a result with a typed error", () => {
+  it("rejects a malformed result with a typed error", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         let error: unknown;
@@ -128,14 +128,14 @@ describe("the codec", () => {
     );
   });
 
-  it("writes strings as UTF-8, and bytes as they are", () => {
+  it("writes strings as UTF-8, and bytes unchanged", () => {
     const bytes = Buffer.from("Zürich ☕");
     expect(encodeCommand({ kind: "put", key: "Zürich ☕", value: "" })).toEqual(
       encodeCommand({ kind: "put", key: bytes, value: new Uint8Array(0) }),
     );
   });
 
-  it("a number has one encoding, of seven bits a byte, up to 2^53 - 1", () => {
+  it("a number has one encoding, with seven bits per byte, up to 2^53 - 1", () => {
     const writer = new ByteWriter(4_096, "result-too-large");
     fc.assert(
       fc.property(fc.oneof(fc.maxSafeNat(), fc.nat(300)), (value) => {
@@ -149,7 +149,7 @@ describe("the codec", () => {
     }
   });
 
-  it("refuses numbers that it could not give back", () => {
+  it("rejects numbers that would not round-trip", () => {
     for (const limit of [-1, 0.5, NaN, 2 ** 53]) {
       expect(() => encodeCommand({ kind: "range", key: "a", limit })).toThrow(
         expect.objectContaining({ code: "invalid-option" }),

@@ -12,7 +12,7 @@ function at(machine: KvStateMachine, revision: number, key: string): unknown {
   return query(machine, { kind: "range", key, revision });
 }
 
-/** What must be kept once the compaction is over: the rest is in no answer. */
+/** The versions that must survive the compaction. No result can contain the others. */
 function kept({ versions, compactRevision }: NaiveStore): Version[] {
   return versions.filter((each, index) => {
     if (each.modRevision >= compactRevision) return true;
@@ -23,7 +23,7 @@ function kept({ versions, compactRevision }: NaiveStore): Version[] {
   });
 }
 
-/** Both after the same commands; those that are refused for how they are written are left out. */
+/** Applies the same commands to the store and the model, skipping statically invalid ones. */
 function both(commands: readonly Command<string>[]): {
   readonly machine: KvStateMachine;
   readonly naive: NaiveStore;
@@ -38,7 +38,7 @@ function both(commands: readonly Command<string>[]): {
 
 describe("history", () => {
   it(
-    "reads every revision from the compacted to the current one as it was, and refuses others",
+    "reads every revision from the compacted to the current one and rejects others",
     { tags: "long" },
     () => {
       const ranges = fc.record({
@@ -71,7 +71,7 @@ describe("history", () => {
     },
   );
 
-  it("forgets in a compaction what no answer needs, and nothing else", { tags: "long" }, () => {
+  it("compaction removes exactly the versions that no read can return", { tags: "long" }, () => {
     fc.assert(
       fc.property(fc.array(arbitraryCommand, { maxLength: 40, size: "medium" }), (commands) => {
         const { machine, naive } = both(commands);
@@ -83,7 +83,7 @@ describe("history", () => {
   });
 
   it(
-    "gives a snapshot's reader the same history, leases and hash, and the same future",
+    "a restored snapshot has the same history, leases and hash, and the same later results",
     { tags: "long" },
     async () => {
       const commands = fc.array(arbitraryCommand, { maxLength: 30, size: "medium" });
@@ -139,7 +139,7 @@ describe("history", () => {
     expect(machine.bytes).toBe(64 + "b".length + "v".length);
   });
 
-  it("a transaction reads at a revision, also what it has just overwritten, but not ahead", () => {
+  it("a transaction reads at a revision, including keys that it just overwrote, but not at a future one", () => {
     const machine = new KvStateMachine();
     run(machine, put("a", "old"));
     const read = (revision: number): Command => ({
@@ -154,7 +154,7 @@ describe("history", () => {
     expect(machine.revision).toBe(4);
   });
 
-  it("count is of the whole range; limit comes after sort and bounds, and sets more", () => {
+  it("count covers the whole range; limit applies after sorting and filtering, and sets more", () => {
     const machine = new KvStateMachine();
     for (const key of ["a", "b", "c", "d"]) run(machine, put(key)); // created at 2 to 5
     const bounds = { minCreateRevision: 3, maxModRevision: 4 };
@@ -167,7 +167,7 @@ describe("history", () => {
     expect(query(machine, { ...all, ...bounds, limit: 2 })).toMatchObject({ more: false });
   });
 
-  it("compacts itself when it keeps a number of revisions, the same on all replicas", () => {
+  it("keepRevisions compacts automatically and identically on all replicas", () => {
     const machine = new KvStateMachine({ keepRevisions: 10 });
     for (let write = 1; write <= 100; write++) {
       run(machine, put("a", `${write}`));
@@ -177,7 +177,7 @@ describe("history", () => {
     expect(machine.compactRevision).toBeGreaterThan(70);
   });
 
-  it("a large compaction is done in parts, and replicas agree after each, one from a snapshot too", async () => {
+  it("a large compaction runs in steps, and replicas agree after each, even one restored from a snapshot", async () => {
     const machine = new KvStateMachine();
     for (let write = 0; write < 20_000; write++) run(machine, put(`${write % 100}`, `${write}`));
     const before = machine.bytes;
@@ -199,7 +199,7 @@ describe("history", () => {
 });
 
 describe("MemoryEngine", () => {
-  it("tells changes in their order, of one revision by their place, and never a part of a revision", () => {
+  it("returns changes in write order, and never splits a revision", () => {
     const machineWrites = fc.array(fc.integer({ min: 1, max: 4 }), { minLength: 1, maxLength: 12 });
     fc.assert(
       fc.property(machineWrites, fc.nat(14), fc.integer({ min: 1, max: 9 }), (sizes, from, max) => {

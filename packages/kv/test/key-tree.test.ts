@@ -4,11 +4,11 @@ import { KeyHistory } from "../src/history/key-history.ts";
 import { KeyTree } from "../src/history/key-tree.ts";
 
 const put = { value: "", createRevision: 2, modRevision: 2, version: 1, lease: 0 };
-/** Of two digits in base 16, so that some thousand draws make a tree of several levels. */
+/** Keys from a small alphabet, so that a few thousand samples build a tree with several levels. */
 const key = fc.nat(0xffff).map((number) => number.toString(16).padStart(4, "0"));
 
-describe("KeyTree, of several levels", () => {
-  it("ranges, ranges down and counts as a sorted array does, while it grows and shrinks", () => {
+describe("a KeyTree with several levels", () => {
+  it("matches a sorted array in ranges, reverse ranges and counts while it grows and shrinks", () => {
     const steps = fc.array(fc.tuple(key, key, fc.nat(40)), { minLength: 50, maxLength: 100 });
     fc.assert(
       fc.property(

@@ -11,7 +11,9 @@ import { arbitraryCommand, arbitraryOperation } from "./arbitrary-command.ts";
 import { put, query, run } from "./machine.ts";
 import { NaiveStore } from "./naive-store.ts";
 
-/** Refused for how they are written, which the model does not look at: refused-command.test.ts does. */
+/**
+ * Static validation errors, which the model does not check. refused-command.test.ts covers them.
+ */
 const BY_SHAPE: readonly string[] = ["duplicate-key", "value-provided", "lease-provided"];
 
 function hashOf(...operations: Operation[]): string {
@@ -22,7 +24,7 @@ function hashOf(...operations: Operation[]): string {
 
 describe("KvStateMachine", () => {
   it(
-    "answers any operations as a naive model of etcd's semantics does, and has its state",
+    "matches a naive model of etcd's semantics in its results and its state",
     { tags: "long" },
     () => {
       let compared = 0;
@@ -105,7 +107,7 @@ describe("KvStateMachine", () => {
     expect(result).toMatchObject({ results: [{ kind: "put" }, { succeeded: true }] });
   });
 
-  it("no compare of a value holds for a missing key, not even !=", () => {
+  it("every compare of a value is false for a missing key, even !=", () => {
     const machine = new KvStateMachine();
     for (const relation of ["=", "!=", "<", ">"] as const) {
       const compares = [{ key: "a", target: "value", relation, operand: "" } as const];
@@ -114,7 +116,7 @@ describe("KvStateMachine", () => {
     }
   });
 
-  it("keeps keys and values of any bytes, in the order of the bytes", () => {
+  it("stores arbitrary bytes as keys and values, in byte order", () => {
     const machine = new KvStateMachine();
     const keys = fc.uniqueArray(fc.uint8Array({ minLength: 1, maxLength: 4 }), {
       selector: (key) => Buffer.from(key).toString("hex"),
@@ -137,7 +139,7 @@ describe("KvStateMachine", () => {
     );
   });
 
-  it("withPrefix ranges over exactly the keys that begin with it", () => {
+  it("withPrefix ranges over exactly the keys that start with the prefix", () => {
     const bytes = fc.uint8Array({ max: 255, minLength: 0, maxLength: 3 });
     const edge = fc.array(fc.constantFrom(0, 1, 0xfe, 0xff), { minLength: 1, maxLength: 4 });
     fc.assert(
@@ -157,7 +159,7 @@ describe("KvStateMachine", () => {
     );
   });
 
-  it("two machines that are fed alike, in batches of any size, answer alike and hash alike", () => {
+  it("the same commands give the same results and hash, however they are batched", () => {
     const commands = fc.array(arbitraryOperation.map(encodeCommand), { maxLength: 30 });
     fc.assert(
       fc.property(commands, fc.integer({ min: 1, max: 7 }), (all, size) => {
@@ -176,7 +178,7 @@ describe("KvStateMachine", () => {
     );
   });
 
-  it("the hash tells apart states that differ in one key, value, version or revision", () => {
+  it("the hash distinguishes states that differ in one key, value, version or revision", () => {
     const remove = { kind: "delete", key: "a" } as const;
     const hashes = [
       hashOf(),
@@ -203,7 +205,7 @@ describe("KvStateMachine", () => {
     `);
   });
 
-  it("a query neither writes nor lets itself be made to", () => {
+  it("a query rejects writes and changes nothing", () => {
     const machine = new KvStateMachine();
     expect(query(machine, put("a"))).toEqual({ kind: "refused", code: "not-a-read" });
     expect(query(machine, { kind: "range", key: "" })).toMatchObject({ code: "empty-key" });

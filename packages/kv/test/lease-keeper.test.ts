@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import { encodeCommand, KvStateMachine, LeaseKeeper } from "../src/index.ts";
 import { query, run } from "./machine.ts";
 
-/** One node's log, of which the test says whether it leads and whether it can reach the others. */
+/** A fake log. The test controls whether it is the leader and whether it can reach a quorum. */
 class OneLog implements ReplicatedLog<KvStateMachine> {
   readonly machine: KvStateMachine = new KvStateMachine();
   readonly #listeners = new Set<(leader: string | undefined, term: number) => void>();
@@ -64,7 +64,7 @@ function exists(log: OneLog, key: string): boolean {
 }
 
 describe("LeaseKeeper", () => {
-  it("the leader revokes through the log what falls due, with its keys", async () => {
+  it("the leader revokes expired leases and their keys through the log", async () => {
     const { log, clock, keeper } = started();
     await clock.advance(4_999);
     expect(exists(log, "a")).toBe(true);
@@ -74,7 +74,7 @@ describe("LeaseKeeper", () => {
     keeper.stop();
   });
 
-  it("keep-alives keep it, and do not go through the log", async () => {
+  it("keep-alives renew a lease and do not go through the log", async () => {
     const { log, clock, keeper } = started();
     for (let round = 0; round < 10; round++) {
       await clock.advance(4_000);
@@ -86,7 +86,7 @@ describe("LeaseKeeper", () => {
     keeper.stop();
   });
 
-  it("a follower counts nothing; a new leader counts the full time", async () => {
+  it("a follower expires no lease, and a new leader restarts the full TTL", async () => {
     const { log, clock, keeper } = started();
     await clock.advance(4_000);
     log.lead("other");
@@ -102,14 +102,14 @@ describe("LeaseKeeper", () => {
     keeper.stop();
   });
 
-  it("a leader that cannot show that it leads promises no time", async () => {
+  it("a leader that cannot confirm its leadership renews nothing", async () => {
     const { log, keeper } = started();
     log.isCutOff = true;
     expect(await keeper.keepAlive(1)).toEqual({ kind: "not-leader", leader: undefined });
     keeper.stop();
   });
 
-  it("what fell due and is not yet revoked is neither renewed nor called gone; the revoke is tried again", async () => {
+  it("an expired, unrevoked lease is neither renewed nor reported missing, and its revocation is retried", async () => {
     const { log, clock, keeper } = started();
     const read = log.read.bind(log);
     log.isCutOff = true;
@@ -127,7 +127,7 @@ describe("LeaseKeeper", () => {
     keeper.stop();
   });
 
-  it("many leases that fall due at once are revoked, a bounded number at a time", async () => {
+  it("many leases that expire together are revoked, a bounded number at a time", async () => {
     const { log, clock, keeper } = started();
     for (let lease = 2; lease <= 1_000; lease++) {
       const command = encodeCommand({ kind: "grant-lease", lease, ttlSeconds: 5 });

@@ -34,7 +34,7 @@ function refused(code: string): CommandResult {
 }
 
 describe("leases", () => {
-  it("grant: as asked, at least the least, no id twice, no time that is too long; takes no revision", () => {
+  it("grant applies the minimum TTL, rejects a duplicate ID or an excessive TTL, and takes no revision", () => {
     const machine = new KvStateMachine();
     expect(run(machine, grant(7, 60))).toEqual({
       kind: "grant-lease",
@@ -56,7 +56,7 @@ describe("leases", () => {
     expect(machine.revision).toBe(1);
   });
 
-  it("grant without an id draws one that is free, the same on every replica", () => {
+  it("grant without an ID generates an unused one, the same on every replica", () => {
     const [one, other] = [new KvStateMachine(), new KvStateMachine()];
     const drawn = Array.from({ length: 100 }, () => {
       const result = run(one, grant(0));
@@ -96,7 +96,7 @@ describe("leases", () => {
     expect(machine.leases()).toEqual([]);
   });
 
-  it("a put with a lease that is not there is refused, in a transaction too, and nothing is done", () => {
+  it("a put with a missing lease is rejected and changes nothing, also in a transaction", () => {
     const machine = new KvStateMachine();
     const success = [put("a"), held("b", 5)] as never;
     const transaction: Command = { kind: "transaction", compares: [], success, failure: [] };
@@ -106,7 +106,7 @@ describe("leases", () => {
     expect(machine.revision).toBe(1);
   });
 
-  it("ignoreValue and ignoreLease keep what the key has, and refuse a key that is not there", () => {
+  it("ignoreValue and ignoreLease keep the current value and lease, and reject a missing key", () => {
     const machine = new KvStateMachine();
     for (const command of [grant(1), grant(2), held("a", 1, "kept")]) run(machine, command);
     run(machine, { kind: "put", key: "a", value: "", lease: 2, ignoreValue: true });
@@ -128,7 +128,7 @@ describe("leases", () => {
     );
   });
 
-  it("the order of refusals is etcd's: a lone put looks for its lease first, one in a transaction for its key", () => {
+  it("as in etcd, a single put checks its lease first, and a put in a transaction its key", () => {
     const machine = new KvStateMachine();
     const both = { kind: "put", key: "a", value: "", lease: 5, ignoreValue: true } as const;
     expect(run(machine, both)).toEqual(refused("lease-not-found"));
@@ -137,12 +137,13 @@ describe("leases", () => {
     ).toEqual(refused("key-not-found"));
   });
 
-  it("a refused transaction leaves leases and their keys as they were", () => {
+  it("a rejected transaction leaves leases and their keys unchanged", () => {
     const machine = new KvStateMachine();
     for (const command of [grant(1), held("a", 1), held("b", 1)]) run(machine, command);
     const hash = machine.hash();
     const keep = { kind: "put", key: "c", value: "", ignoreValue: true } as const;
-    // Found missing only after what comes before it was done: etcd lets this pass its checks.
+    // The key goes missing only after the earlier operations have run, so etcd's checks let this
+    // pass.
     const success = [
       { kind: "delete", key: "a", rangeEnd: "\0" },
       { ...keep, key: "b" },

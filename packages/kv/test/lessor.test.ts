@@ -21,7 +21,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe("Lessor", () => {
-  it("tells exactly the leases whose time is over, as a plain table of deadlines does", () => {
+  it("reports exactly the expired leases, as a plain table of deadlines does", () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const lessor = new Lessor();
@@ -80,7 +80,7 @@ describe("Lessor", () => {
     );
   });
 
-  it("tells a lease that falls due at its time, not before, and again after three seconds", () => {
+  it("reports a lease at its deadline, not before, and again after three seconds", () => {
     const lessor = new Lessor();
     lessor.promote([{ id: 1, ttlSeconds: 5 }], 1_000);
     expect(lessor.nextMs).toBe(6_000);
@@ -93,7 +93,7 @@ describe("Lessor", () => {
     expect(lessor.nextMs).toBeUndefined();
   });
 
-  it("a new leader gives every lease its full time", () => {
+  it("a new leader gives every lease its full TTL", () => {
     const lessor = new Lessor();
     lessor.promote([{ id: 1, ttlSeconds: 5 }], 0);
     lessor.demote();
@@ -103,7 +103,7 @@ describe("Lessor", () => {
     expect(lessor.remainingMs(1, 10_000)).toBe(5_000);
   });
 
-  it("tells no more than asked for, the earliest first, and the rest the next time", () => {
+  it("reports at most the requested number, earliest first, and the rest on the next call", () => {
     const lessor = new Lessor();
     lessor.promote(
       [3, 1, 2].map((each) => ({ id: each, ttlSeconds: each })),
@@ -113,7 +113,7 @@ describe("Lessor", () => {
     expect(lessor.due(9_000, 2)).toEqual([3]);
   });
 
-  it("a keep-alive counts from when it was asked for, and never shortens", () => {
+  it("a keep-alive counts from the time of its request, and never shortens a lease", () => {
     const lessor = new Lessor();
     lessor.promote([{ id: 1, ttlSeconds: 5 }], 0);
     expect(lessor.keepAlive(1, 1_000, 2_000)).toBe(5);

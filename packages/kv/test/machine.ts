@@ -10,7 +10,7 @@ import {
   type OperationResult,
 } from "../src/index.ts";
 
-/** Applies one command and reads the answer. */
+/** Applies one command and decodes its result. */
 export function run(machine: KvStateMachine, command: Command): CommandResult<string> {
   const [result] = machine.apply([{ index: 1, command: encodeCommand(command) }]);
   return inText(decodeResult(result as Uint8Array));

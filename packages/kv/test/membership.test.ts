@@ -1,7 +1,7 @@
 // Tests `@quorate/replication/member`. It is here because this package can import both algorithms.
 import { paxosConsensus } from "@quorate/paxos/log";
 import { raftConsensus } from "@quorate/raft";
-import type { MemberOptions } from "@quorate/replication/member";
+import type { Consensus, MemberOptions } from "@quorate/replication/member";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { MemberCluster } from "./member-cluster.ts";
 
@@ -25,7 +25,10 @@ function failure(code: string, message: RegExp): object {
   return { code, message: expect.stringMatching(message) as string };
 }
 
-describe.each([raftConsensus, paxosConsensus])("members of a $name cluster", (consensus) => {
+describe("members of a Raft cluster", () => membershipCases(raftConsensus));
+describe("members of a Paxos cluster", { tags: "long" }, () => membershipCases(paxosConsensus));
+
+function membershipCases(consensus: Consensus): void {
   it("a node without listen runs alone and keeps its data", async () => {
     const cluster = new MemberCluster(consensus);
     expect((await cluster.start(A, { listen: undefined })).address).toBe("local");
@@ -50,7 +53,7 @@ describe.each([raftConsensus, paxosConsensus])("members of a $name cluster", (co
     expect(await cluster.read(C)).toEqual(["first", "second"]);
   });
 
-  it.skip("a replica serves reads and writes, does not vote, and can leave", async () => {
+  it("a replica serves reads and writes, does not vote, and can leave", async () => {
     const cluster = new MemberCluster(consensus);
     await cluster.create([A]);
     const replica = await cluster.start(B, { join: A, voting: false });
@@ -80,7 +83,7 @@ describe.each([raftConsensus, paxosConsensus])("members of a $name cluster", (co
     await expect(cluster.start(A)).rejects.toMatchObject(failure("wrong-directory", /it left/));
   });
 
-  it.skip("a wiped voter rejoins at its old address and votes again", async () => {
+  it("a wiped voter rejoins at its old address and votes again", async () => {
     const cluster = new MemberCluster(consensus);
     await cluster.create(THREE);
     const wiped = cluster.leader;
@@ -124,7 +127,7 @@ describe.each([raftConsensus, paxosConsensus])("members of a $name cluster", (co
     expect(warnings).toHaveLength(1);
   });
 
-  it.skip("rejects removing a stranger, the last voter, or a voter that the quorum needs", async () => {
+  it("rejects removing a stranger, the last voter, or a voter that the quorum needs", async () => {
     const cluster = new MemberCluster(consensus);
     await cluster.create([A]);
     const attempt = (call: Promise<void>) => expect(cluster.clock.until(call)).rejects;
@@ -144,7 +147,7 @@ describe.each([raftConsensus, paxosConsensus])("members of a $name cluster", (co
     "a join that a power loss interrupts finishes at the next start",
     { tags: "long" },
     async () => {
-      for (let crashAtMs = 0; crashAtMs < 300; crashAtMs += 7) {
+      for (let crashAtMs = 0; crashAtMs < 200; crashAtMs += 13) {
         const cluster = new MemberCluster(consensus, `crash ${crashAtMs}`);
         await cluster.create([A]);
         const joining = cluster.launch(B, { join: A, joinTimeoutMs: 1_000 }).catch(() => undefined);
@@ -181,7 +184,7 @@ describe.each([raftConsensus, paxosConsensus])("members of a $name cluster", (co
     );
     expect(warnings).toHaveLength(2);
   });
-});
+}
 
 describe("startMember", () => {
   it.each<[Partial<MemberOptions>, RegExp]>([

@@ -23,8 +23,8 @@ class Refusal extends Error {
 }
 
 /**
- * etcd's semantics written down a second time, as plainly as can be: an array of all versions, which
- * is searched from end to end and of which nothing is ever forgotten. Keys and values are ASCII.
+ * A second, naive implementation of etcd's semantics: an array of all versions that is searched
+ * linearly and never pruned. Keys and values are ASCII.
  */
 export class NaiveStore {
   revision = 1;
@@ -47,7 +47,7 @@ export class NaiveStore {
     }
   }
 
-  /** What the store held at a revision, in the order of the keys. */
+  /** The store's contents at a revision, sorted by key. */
   kvsAt(revision: number): Version[] {
     const latest = new Map<string, Version>();
     for (const each of this.versions) if (each.modRevision <= revision) latest.set(each.key, each);
@@ -103,7 +103,7 @@ export class NaiveStore {
     }
   }
 
-  /** The simple operations that a transaction will do, in order. */
+  /** The simple operations that a transaction will run, in order. */
   #chosen(operation: Operation<string>, before: readonly Version[]): Operation<string>[] {
     if (operation.kind !== "transaction") return [operation];
     return this.#branch(operation, before).flatMap((each) => this.#chosen(each, before));
@@ -117,7 +117,7 @@ export class NaiveStore {
     return holds ? transaction.success : transaction.failure;
   }
 
-  /** `before` is the state that compares look at. */
+  /** `before` is the state that compares are evaluated against. */
   #operate(operation: Operation<string>, before: readonly Version[]): OperationResult<string> {
     switch (operation.kind) {
       case "put":

@@ -11,7 +11,7 @@ function small(): KvStateMachine {
 }
 
 describe("the quota", () => {
-  it("no-space: a write that would go above is not done; from then on no write is, until disarmed", () => {
+  it("no-space: a write that exceeds it is rejected, as is every later write until disarm", () => {
     const machine = small();
     for (let write = 0; write < 10; write++) run(machine, put("a", fits));
     expect(machine.isFull).toBe(false);
@@ -22,7 +22,7 @@ describe("the quota", () => {
     expect(run(machine, { kind: "grant-lease", lease: 1, ttlSeconds: 5 })).toEqual(NO_SPACE);
   });
 
-  it("reads, deletes, transactions without puts, compaction and revokes go on", () => {
+  it("reads, deletes, transactions without puts, compaction and revokes still work", () => {
     const machine = small();
     run(machine, { kind: "grant-lease", lease: 1, ttlSeconds: 5 });
     for (let write = 0; write < 11; write++) run(machine, put(`${write}`, fits));
@@ -36,7 +36,7 @@ describe("the quota", () => {
     expect(run(machine, { kind: "compact", revision: 3 })).toMatchObject({ kind: "compact" });
   });
 
-  it("writes go on once it was compacted and disarmed", () => {
+  it("writes resume after compaction and disarm", () => {
     const machine = small();
     for (let write = 0; write < 11; write++) run(machine, put("a", fits));
     run(machine, { kind: "compact", revision: machine.revision });
@@ -46,7 +46,7 @@ describe("the quota", () => {
     expect(run(machine, put("a", fits))).toMatchObject({ kind: "put" });
   });
 
-  it("a snapshot carries it", async () => {
+  it("a snapshot preserves the alarm", async () => {
     const machine = small();
     for (let write = 0; write < 11; write++) run(machine, put("a", fits));
     const copy = small();

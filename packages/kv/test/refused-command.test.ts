@@ -29,7 +29,7 @@ function remove(key: string, rangeEnd = ""): Operation {
   return { kind: "delete", key, rangeEnd };
 }
 
-describe("a command that is refused", () => {
+describe("a rejected command", () => {
   it("empty-key: in each kind of operation and in compares, at any depth", () => {
     const machine = new KvStateMachine();
     const compares = [{ key: "", target: "version", relation: "=", operand: 0 }] as const;
@@ -130,7 +130,7 @@ describe("a command that is refused", () => {
   });
 
   it(
-    "malformed: no bytes whatever crash the machine or change its state by being cut or flipped",
+    "malformed: truncated or corrupt bytes never crash the machine, and rejected ones change nothing",
     { tags: "long" },
     () => {
       const machine = new KvStateMachine();
@@ -166,7 +166,7 @@ describe("a command that is refused", () => {
     },
   );
 
-  it("malformed: what is left over after a command; unsupported-version: a later one's", () => {
+  it("malformed: trailing bytes after a command; unsupported-version: a newer codec", () => {
     const machine = new KvStateMachine();
     const command = encodeCommand(put("a"));
     const answer = (bytes: Uint8Array): unknown =>

@@ -22,7 +22,7 @@ async function* broken(): AsyncGenerator<Uint8Array> {
 const all = { kind: "range", ...ALL_KEYS } as const;
 
 describe("snapshot and restore", () => {
-  it("gives back the same state and hash, however the chunks are cut", async () => {
+  it("restores the same state and hash, wherever the chunk boundaries fall", async () => {
     const operations = fc.array(arbitraryOperation, { maxLength: 30 });
     await fc.assert(
       fc.asyncProperty(operations, fc.integer({ min: 1, max: 400 }), async (some, size) => {
@@ -38,7 +38,7 @@ describe("snapshot and restore", () => {
     );
   });
 
-  it("shows the state as of the call, though writes go on before and while it is read", async () => {
+  it("captures the state at the call, although writes continue before and while it is read", async () => {
     const machine = new KvStateMachine();
     for (let at = 0; at < 5_000; at++) run(machine, put(`key/${at}`, "x".repeat(100)));
     const before = machine.hash();
@@ -62,13 +62,13 @@ describe("snapshot and restore", () => {
     expect(writes).toBeGreaterThan(1_500);
     expect(copy.hash()).toBe(before);
     expect(copy.size).toBe(5_000);
-    // And the writes were not hindered by the view: a fresh copy agrees with the machine.
+    // The view did not affect the writes: a fresh copy matches the machine.
     await copy.restore(machine.snapshot());
     expect(copy.hash()).toBe(machine.hash());
     expect(query(copy, all)).toEqual(query(machine, all));
   });
 
-  it("corrupt: any cut or flipped byte is refused and the old state kept", async () => {
+  it("corrupt: any truncation or flipped byte is rejected, and the old state is kept", async () => {
     const machine = new KvStateMachine();
     for (let at = 0; at < 10; at++) run(machine, put(`key/${at}`));
     const snapshot = await collect(machine.snapshot());

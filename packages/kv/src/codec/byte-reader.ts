@@ -2,7 +2,7 @@ import { asBuffer, type ByteString } from "../byte-string.ts";
 import { KvError } from "../kv-error.ts";
 import { CODEC_VERSION } from "./wire-numbers.ts";
 
-/** Reads what `ByteWriter` wrote. Throws `malformed` where there is anything else. */
+/** Reads the output of `ByteWriter`. Throws `malformed` for any other input. */
 export class ByteReader {
   readonly #buffer: Buffer;
   #at = 0;
@@ -17,7 +17,7 @@ export class ByteReader {
 
   byte(): number {
     const byte = this.#buffer[this.#at++];
-    if (byte === undefined) throw malformed("it ends too early");
+    if (byte === undefined) throw malformed("unexpected end of input");
     return byte;
   }
 
@@ -32,8 +32,8 @@ export class ByteReader {
       value += (byte & 0x7f) * weight;
       if (value > Number.MAX_SAFE_INTEGER) throw malformed("a number is above 2^53 - 1");
     } while (byte >= 0x80);
-    // One number has one encoding, so that equal commands are equal bytes.
-    if (byte === 0) throw malformed("a number has a needless byte");
+    // Reject overlong encodings, so that equal commands have equal bytes.
+    if (byte === 0) throw malformed("a number has an overlong encoding");
     return value;
   }
 
@@ -43,7 +43,10 @@ export class ByteReader {
     return this.#buffer.readUInt32LE(this.#at - 4);
   }
 
-  /** How many things follow, each of at least one byte: so never more than there are bytes. */
+  /**
+   * Reads the length of a list. Each item takes at least a byte, so the length is bounded by the
+   * input.
+   */
   count(): number {
     const count = this.varint();
     this.#require(count);
@@ -55,7 +58,7 @@ export class ByteReader {
     return start === this.#at ? "" : this.#buffer.toString("latin1", start, this.#at);
   }
 
-  /** A view on the message's own memory. */
+  /** Reads length-prefixed bytes without copying them. */
   bytes(): Uint8Array {
     const start = this.#skip(this.varint());
     return this.#buffer.subarray(start, this.#at);
@@ -66,22 +69,22 @@ export class ByteReader {
     return this.#buffer.toString("utf8", start, this.#at);
   }
 
-  /** A number that stands for one of `names`. */
+  /** Reads a byte as an index into `names`. */
   oneOf<T>(names: readonly T[]): T {
     const name = names[this.byte()];
-    if (name === undefined) throw malformed("a number stands for nothing");
+    if (name === undefined) throw malformed("unknown enumeration value");
     return name;
   }
 
-  /** A view on all that is left. */
+  /** Reads all remaining bytes without copying them. */
   rest(): Uint8Array {
     const start = this.#skip(this.remaining);
     return this.#buffer.subarray(start, this.#at);
   }
 
-  /** There must be nothing left. */
+  /** Throws if any bytes remain. */
   end(): void {
-    if (this.remaining !== 0) throw malformed(`${this.remaining} bytes are left over`);
+    if (this.remaining !== 0) throw malformed(`${this.remaining} trailing bytes`);
   }
 
   #skip(bytes: number): number {
@@ -92,18 +95,22 @@ export class ByteReader {
   }
 
   #require(bytes: number): void {
-    if (bytes > this.remaining) throw malformed("it ends too early");
+    if (bytes > this.remaining) throw malformed("unexpected end of input");
   }
 }
 
 export function malformed(why: string): KvError {
-  return new KvError("malformed", `not a message of this package: ${why}`);
+  return new KvError("malformed", `malformed kv message: ${why}`);
 }
 
-/** Of a message that begins with the version of this codec. @throws {KvError} `malformed`, `unsupported-version`. */
+/**
+ * Checks the codec version at the start of a message, and returns a reader for the rest.
+ *
+ * @throws {KvError} `malformed`, `unsupported-version`.
+ */
 export function versionedReader(bytes: Uint8Array): ByteReader {
   const reader = new ByteReader(bytes);
   const version = reader.byte();
   if (version === CODEC_VERSION) return reader;
-  throw new KvError("unsupported-version", `version ${version}, not ${CODEC_VERSION}`);
+  throw new KvError("unsupported-version", `the message has codec version ${version}, but only ${CODEC_VERSION} is supported`);
 }

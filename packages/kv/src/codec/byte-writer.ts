@@ -3,22 +3,26 @@ import { type CommandErrorCode, KvError } from "../kv-error.ts";
 
 const INITIAL_BYTES = 4_096;
 
-/** A buffer that one large result has grown beyond this is given back. */
-const KEPT_BYTES = 1_048_576;
+/** A buffer that has grown beyond this size is released after its message. */
+const MAX_RETAINED_BYTES = 1_048_576;
 
-/** From this size on a message is not copied out of the buffer. */
-const HANDED_BYTES = 65_536;
+/** Messages of at least this size take over the buffer instead of being copied. */
+const MIN_UNCOPIED_BYTES = 65_536;
 
-/** Up to this length a string is copied faster here than by a call into Node; its length is one byte. */
+/**
+ * Up to this length, a loop copies a string faster than a call into Node.js, and the length prefix
+ * is one byte.
+ */
 const SHORT_CHARACTERS = 32;
 
-/** Up to this size V8 keeps a `Uint8Array` in its own heap, and `slice` is the fastest copy. */
+/**
+ * Up to this size, V8 allocates a `Uint8Array` on its own heap, and `slice` is the fastest copy.
+ */
 const SMALL_BYTES = 64;
 
 /**
- * Writes bytes one after the other into a buffer that it keeps for the next message. The format is the
- * store's own, and not that of the writer of `@quorate/replication`: numbers take as many bytes as they
- * need, so that commands, which each node keeps in its log, are short.
+ * Encodes messages into a reusable buffer. Unlike the writer of `@quorate/replication`, it uses
+ * variable-length integers, because every node stores each command in its log.
  */
 export class ByteWriter {
   readonly #maxBytes: number;
@@ -27,15 +31,15 @@ export class ByteWriter {
   #at = 0;
 
   /**
-   * A message above `maxBytes` (at least 4 KiB) throws `overflow`, and perhaps one that is up to
-   * seven bytes smaller.
+   * A message larger than `maxBytes` throws the code `overflow`, and one up to seven bytes smaller
+   * may also throw. `maxBytes` must be at least 4 KiB.
    */
   constructor(maxBytes: number, overflow: CommandErrorCode) {
     this.#maxBytes = maxBytes;
     this.#overflow = overflow;
   }
 
-  /** How many bytes of this message there are. */
+  /** The number of bytes written to the current message. */
   get length(): number {
     return this.#at;
   }
@@ -45,7 +49,7 @@ export class ByteWriter {
     this.#buffer[this.#at++] = value;
   }
 
-  /** A whole number from 0 to 2^53 - 1: seven bits a byte, lowest first (LEB128). */
+  /** Writes an integer from 0 to 2^53 - 1 as LEB128: seven bits per byte, lowest first. */
   varint(value: number): void {
     this.#reserve(8);
     this.#addVarint(value);
@@ -65,7 +69,7 @@ export class ByteWriter {
     this.#at = this.#buffer.writeUInt32LE(value, this.#at);
   }
 
-  /** Its length, then itself. */
+  /** Writes the length, then the bytes. */
   byteString(bytes: ByteString): void {
     const { length } = bytes;
     this.#reserve(8 + length);
@@ -74,7 +78,7 @@ export class ByteWriter {
     else for (let at = 0; at < length; at++) this.#buffer[this.#at++] = bytes.charCodeAt(at);
   }
 
-  /** Their length, then themselves; a string as its UTF-8. */
+  /** Writes the length, then the bytes. A string is encoded as UTF-8. */
   bytes(bytes: BytesLike): void {
     if (typeof bytes === "string" && this.#addAscii(bytes)) return;
     const length = typeof bytes === "string" ? Buffer.byteLength(bytes) : bytes.length;
@@ -85,7 +89,7 @@ export class ByteWriter {
     this.#at += length;
   }
 
-  /** False, and nothing added, where it is long or is not ASCII. */
+  /** Returns false, and writes nothing, if the string is long or not ASCII. */
   #addAscii(text: string): boolean {
     const { length } = text;
     if (length > SHORT_CHARACTERS) return false;
@@ -100,7 +104,7 @@ export class ByteWriter {
     return true;
   }
 
-  /** Themselves, without their length. */
+  /** Writes the bytes without a length prefix. */
   raw(bytes: Uint8Array): void {
     this.#reserve(bytes.length);
     this.#buffer.set(bytes, this.#at);
@@ -108,22 +112,22 @@ export class ByteWriter {
   }
 
   /**
-   * What `write` writes, as a message in memory of its own. When `write` throws, nothing is left of
-   * the message.
+   * Runs `write` and returns the message, whose bytes the writer does not touch again. If `write`
+   * throws, the partial message is discarded.
    */
   message(write: (writer: ByteWriter) => void): Uint8Array {
     try {
       write(this);
-      return this.#at < HANDED_BYTES || this.#at * 2 < this.#buffer.length
+      return this.#at < MIN_UNCOPIED_BYTES || this.#at * 2 < this.#buffer.length
         ? copyOf(this.#buffer, this.#at)
-        : this.#handOver();
+        : this.#detachBuffer();
     } finally {
       this.#reset();
     }
   }
 
-  /** The buffer itself, of which at most half is unused, is the message; the next one has another. */
-  #handOver(): Uint8Array {
+  /** Returns the buffer, which is at least half full, as the message and allocates a new one. */
+  #detachBuffer(): Uint8Array {
     const message = this.#buffer.subarray(0, this.#at);
     this.#buffer = Buffer.allocUnsafeSlow(this.#buffer.length);
     return message;
@@ -131,16 +135,16 @@ export class ByteWriter {
 
   #reset(): void {
     this.#at = 0;
-    if (this.#buffer.length > KEPT_BYTES) this.#buffer = Buffer.allocUnsafeSlow(INITIAL_BYTES);
+    if (this.#buffer.length > MAX_RETAINED_BYTES) this.#buffer = Buffer.allocUnsafeSlow(INITIAL_BYTES);
   }
 
   #reserve(bytes: number): void {
     const needed = this.#at + bytes;
     if (needed <= this.#buffer.length) return;
     if (needed > this.#maxBytes) {
-      throw new KvError(this.#overflow, `a message is above ${this.#maxBytes} bytes`);
+      throw new KvError(this.#overflow, `the encoded message exceeds ${this.#maxBytes} bytes`);
     }
-    // Never above the limit, so that what is refused does not depend on earlier messages.
+    // Never grow beyond the limit, so that rejecting a message does not depend on earlier ones.
     const doubled = Math.min(2 * this.#buffer.length, this.#maxBytes);
     const larger = Buffer.allocUnsafeSlow(Math.max(needed, doubled));
     this.#buffer.copy(larger, 0, 0, this.#at);

@@ -20,10 +20,10 @@ import {
 } from "./wire-numbers.ts";
 
 /**
- * Reads a command.
+ * Decodes a command.
  *
- * @throws {KvError} `malformed`, `unsupported-version`, or `too-many-operations` where transactions
- * are nested deeper than any that could be carried out.
+ * @throws {KvError} `malformed`, `unsupported-version`; `too-many-operations` if transactions are
+ * nested too deeply to be valid.
  */
 export function decodeCommand(bytes: Uint8Array): DecodedCommand {
   const reader = versionedReader(bytes);
@@ -76,15 +76,15 @@ function readOperation(reader: ByteReader, kind: Kind, depth: number): DecodedOp
     case "revoke-lease":
     case "disarm":
     case "load":
-      throw malformed(`${kind} is no operation`);
+      throw malformed(`${kind} is not an operation`);
   }
 }
 
 function readPut(reader: ByteReader): DecodedPut {
   const flags = readFlags(reader, PUT_FLAGS);
   const lease = (flags & FLAGS.lease) === 0 ? 0 : reader.varint();
-  // One command, one encoding.
-  if (lease === 0 && (flags & FLAGS.lease) !== 0) throw malformed("a lease of 0 is none");
+  // Each command has exactly one encoding.
+  if (lease === 0 && (flags & FLAGS.lease) !== 0) throw malformed("the lease flag is set, but the lease is 0");
   return {
     kind: "put",
     key: reader.byteString(),
@@ -122,9 +122,9 @@ function readRange(reader: ByteReader): DecodedRange {
 const RANGE_FLAGS = FLAGS.keysOnly | FLAGS.countOnly | FLAGS.descending | FLAGS.revisions;
 
 function readTransaction(reader: ByteReader, depth: number): DecodedTransaction {
-  // Each level has at least the operation that nests the next: so this bounds the recursion too.
+  // Each level of nesting counts as an operation, so this limit also bounds the recursion.
   if (depth > MAX_OPERATIONS + 1) {
-    throw new KvError("too-many-operations", `nested deeper than ${MAX_OPERATIONS}`);
+    throw new KvError("too-many-operations", `transactions are nested more than ${MAX_OPERATIONS} deep`);
   }
   return {
     kind: "transaction",
@@ -151,6 +151,6 @@ function readCompare(reader: ByteReader): DecodedCompare {
 
 function readFlags(reader: ByteReader, known: number): number {
   const flags = reader.byte();
-  if ((flags & ~known) !== 0) throw malformed("a flag stands for nothing");
+  if ((flags & ~known) !== 0) throw malformed("unknown flag");
   return flags;
 }

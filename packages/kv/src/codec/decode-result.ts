@@ -1,16 +1,18 @@
+import { is } from "@quorate/runtime/options";
 import type { ByteString } from "../byte-string.ts";
-import { COMMAND_ERROR_CODES } from "../kv-error.ts";
+import { COMMAND_ERROR_CODES, validate } from "../kv-error.ts";
 import { MAX_OPERATIONS } from "../limits.ts";
 import type { CommandResult, KeyValue, OperationResult } from "../operation-result.ts";
 import { type ByteReader, malformed, versionedReader } from "./byte-reader.ts";
 import { type Kind, KINDS } from "./wire-numbers.ts";
 
 /**
- * Reads what a command answered. Keys and values are views on `bytes`.
+ * Decodes the result of a command. Its keys and values share memory with `bytes`.
  *
  * @throws {KvError} `malformed`, `unsupported-version`.
  */
 export function decodeResult(bytes: Uint8Array): CommandResult {
+  validate.argument("bytes", bytes, is.bytes);
   const reader = versionedReader(bytes);
   const result = readResult(reader, reader.oneOf(KINDS));
   reader.end();
@@ -41,7 +43,7 @@ function readResult(reader: ByteReader, kind: Kind): CommandResult {
 }
 
 function readOperationResult(reader: ByteReader, kind: Kind, depth: number): OperationResult {
-  if (depth > MAX_OPERATIONS + 1) throw malformed(`nested deeper than ${MAX_OPERATIONS}`);
+  if (depth > MAX_OPERATIONS + 1) throw malformed(`results are nested more than ${MAX_OPERATIONS} deep`);
   const revision = reader.varint();
   switch (kind) {
     case "put":
@@ -64,7 +66,7 @@ function readOperationResult(reader: ByteReader, kind: Kind, depth: number): Ope
     case "revoke-lease":
     case "disarm":
     case "load":
-      throw malformed(`${kind} is no part of a transaction`);
+      throw malformed(`${kind} cannot be part of a transaction`);
   }
 }
 
@@ -74,7 +76,7 @@ function readMany<T>(reader: ByteReader, read: (reader: ByteReader) => T): T[] {
   return many;
 }
 
-/** Keys and values are views on what is read. */
+/** Reads a version whose key and value share memory with the input. */
 export function readKeyValue(reader: ByteReader): KeyValue {
   const key = reader.bytes();
   const createRevision = reader.varint();
@@ -84,7 +86,7 @@ export function readKeyValue(reader: ByteReader): KeyValue {
   return { key, createRevision, modRevision, version, lease, value: reader.bytes() };
 }
 
-/** As `readKeyValue`, in memory of its own. */
+/** Same as `readKeyValue`, but copies the key and value. */
 export function readEntry(reader: ByteReader): KeyValue<ByteString> {
   const key = reader.byteString();
   const createRevision = reader.varint();
@@ -92,7 +94,7 @@ export function readEntry(reader: ByteReader): KeyValue<ByteString> {
   const version = reader.varint();
   const lease = reader.varint();
   const value = reader.byteString();
-  // In the order in which the store makes them: so that V8 has one kind of them.
+  // Same property order as in `Store`, so that all entries share one hidden class in V8.
   return { key, value, createRevision, modRevision, version, lease };
 }
 

@@ -1,5 +1,6 @@
-import type { BytesLike } from "../byte-string.ts";
-import { KvError } from "../kv-error.ts";
+import { describeValue, is } from "@quorate/runtime/options";
+import { BYTES_LIKE_RULE, type BytesLike } from "../byte-string.ts";
+import { KvError, validate } from "../kv-error.ts";
 import { MAX_ENTRY_BYTES, MAX_REQUEST_BYTES } from "../limits.ts";
 import type { Command, Compare, Load, Operation, Put, Range } from "../operation.ts";
 import { ByteWriter } from "./byte-writer.ts";
@@ -13,15 +14,17 @@ import {
 } from "./wire-numbers.ts";
 
 const writer = new ByteWriter(MAX_REQUEST_BYTES + MAX_ENTRY_BYTES, "request-too-large");
+const COMMAND_KIND_RULE = is.oneOf(...KINDS.filter((kind) => kind !== "refused"));
 
 /**
- * A command as the log carries it. Whether it can be carried out (an empty key, too many operations) is for the
- * state machine to say.
+ * Encodes a command for the log. The state machine checks the remaining rules, such as non-empty
+ * keys and the number of operations.
  *
- * @throws {KvError} `request-too-large`; `invalid-option` for a number that is no whole number from
- * 0 to 2^53 - 1.
+ * @throws {KvError} `request-too-large`; `invalid-option` if a field has the wrong type, or a
+ * number is not an integer from 0 to 2^53 - 1.
  */
 export function encodeCommand(command: Command): Uint8Array {
+  validate.argument("command.kind", command?.kind, COMMAND_KIND_RULE);
   const bytes = writer.message(() => {
     writer.byte(CODEC_VERSION);
     writeCommand(command);
@@ -32,11 +35,11 @@ export function encodeCommand(command: Command): Uint8Array {
 
 const LOAD = KINDS.indexOf("load");
 
-/** Of a command as encoded. @throws {KvError} `request-too-large`. */
+/** @throws {KvError} `request-too-large` if the encoded command exceeds the size limit. */
 export function checkLength(command: Uint8Array): void {
-  const most = MAX_REQUEST_BYTES + (command[1] === LOAD ? MAX_ENTRY_BYTES : 0);
-  if (command.length <= most) return;
-  throw new KvError("request-too-large", `${command.length} bytes, above ${most}`);
+  const maxBytes = MAX_REQUEST_BYTES + (command[1] === LOAD ? MAX_ENTRY_BYTES : 0);
+  if (command.length <= maxBytes) return;
+  throw new KvError("request-too-large", `the request has ${command.length} bytes; the limit is ${maxBytes}`);
 }
 
 function writeCommand(command: Command): void {
@@ -78,9 +81,9 @@ function writeLoad({ revision, leases, kvs }: Load): void {
   }
   writer.varint(kvs.length);
   for (const { key, value, createRevision, modRevision, version, lease } of kvs) {
-    writer.bytes(key);
+    writeBytes("key", key);
     for (const number of [createRevision, modRevision, version, lease]) writer.varint(number);
-    writer.bytes(value);
+    writeBytes("value", value);
   }
 }
 
@@ -115,12 +118,13 @@ function writePut({ key, value, lease = 0, prevKv, ignoreValue, ignoreLease }: P
       (lease === 0 ? 0 : FLAGS.lease),
   );
   if (lease !== 0) writer.varint(checked("lease", lease));
-  writer.bytes(key);
-  writer.bytes(value);
+  writeBytes("key", key);
+  writeBytes("value", value);
 }
 
 function writeRange(range: Range): void {
   const { limit = 0, sort, keysOnly = false, countOnly = false } = range;
+  if (sort?.order !== undefined) validate.argument("sort.order", sort.order, SORT_ORDER_RULE);
   const revisions = REVISIONS.map((name) => checked(name, range[name] ?? 0));
   const hasRevisions = revisions.some((revision) => revision !== 0);
   writer.byte(
@@ -129,12 +133,13 @@ function writeRange(range: Range): void {
       (sort?.order === "descending" ? FLAGS.descending : 0) |
       (hasRevisions ? FLAGS.revisions : 0),
   );
-  writer.byte(SORT_TARGETS.indexOf(sort?.target ?? "key"));
+  writeChoice("sort.target", sort?.target ?? "key", SORT_TARGETS);
   writer.varint(checked("limit", limit));
   if (hasRevisions) for (const revision of revisions) writer.varint(revision);
   writeKeys(range);
 }
 
+const SORT_ORDER_RULE = is.oneOf("ascending", "descending");
 const REVISIONS = [
   "revision",
   "minModRevision",
@@ -144,19 +149,31 @@ const REVISIONS = [
 ] as const;
 
 function writeCompare(compare: Compare): void {
-  writer.byte(COMPARE_TARGETS.indexOf(compare.target));
-  writer.byte(RELATIONS.indexOf(compare.relation));
+  writeChoice("target", compare.target, COMPARE_TARGETS);
+  writeChoice("relation", compare.relation, RELATIONS);
   writeKeys(compare);
-  if (compare.target === "value") writer.bytes(compare.operand);
+  if (compare.target === "value") writeBytes("operand", compare.operand);
   else writer.varint(checked(compare.target, compare.operand));
 }
 
 function writeKeys(keys: { key: BytesLike; rangeEnd?: BytesLike }): void {
-  writer.bytes(keys.key);
-  writer.bytes(keys.rangeEnd ?? "");
+  writeBytes("key", keys.key);
+  writeBytes("rangeEnd", keys.rangeEnd ?? "");
+}
+
+function writeBytes(name: string, bytes: BytesLike): void {
+  if (typeof bytes !== "string") validate.argument(name, bytes, BYTES_LIKE_RULE);
+  writer.bytes(bytes);
+}
+
+/** Writes the index of `value` in `choices`. */
+function writeChoice(name: string, value: string, choices: readonly string[]): void {
+  const index = choices.indexOf(value);
+  if (index < 0) validate.argument(name, value, is.oneOf(...choices));
+  writer.byte(index);
 }
 
 function checked(name: string, value: number): number {
   if (Number.isSafeInteger(value) && value >= 0) return value;
-  throw new KvError("invalid-option", `${name} must be a whole number from 0, not ${value}`);
+  throw new KvError("invalid-option", `${name} must be an integer of at least 0, not ${describeValue(value)}`);
 }

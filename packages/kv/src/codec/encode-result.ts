@@ -4,7 +4,7 @@ import type { CommandResult, KeyValue, OperationResult } from "../operation-resu
 import type { ByteWriter } from "./byte-writer.ts";
 import { CODEC_VERSION, KINDS } from "./wire-numbers.ts";
 
-/** Writes what a command answered. */
+/** Encodes the result of a command. */
 export function writeResult(writer: ByteWriter, result: CommandResult<ByteString>): void {
   writer.byte(CODEC_VERSION);
   switch (result.kind) {

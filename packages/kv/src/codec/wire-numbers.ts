@@ -1,9 +1,9 @@
 import type { Compare, Relation, SortTarget } from "../operation.ts";
 
-/** The first byte of every command, result, request and answer. */
+/** The first byte of every command, result, request and response. */
 export const CODEC_VERSION = 1;
 
-/** What the byte that begins an operation or its result stands for. */
+/** The kinds of command and result, indexed by their first byte. */
 export const KINDS = [
   "refused",
   "put",
@@ -18,7 +18,7 @@ export const KINDS = [
 ] as const;
 export type Kind = (typeof KINDS)[number];
 
-/** Their places are their numbers on the wire: new ones go to the end. */
+/** The index of each value is its number on the wire, so add new values at the end. */
 export const RELATIONS: readonly Relation[] = ["=", "!=", "<", ">"];
 export const SORT_TARGETS: readonly SortTarget[] = [
   "key",
@@ -35,7 +35,7 @@ export const COMPARE_TARGETS: readonly Compare["target"][] = [
   "lease",
 ];
 
-/** What may be said of an operation, as bits. */
+/** Bit flags for the options of an operation. */
 export const FLAGS = {
   prevKv: 1,
   keysOnly: 2,

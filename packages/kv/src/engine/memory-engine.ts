@@ -5,15 +5,15 @@ import { KeyHistory } from "../history/key-history.ts";
 import { KeyTree } from "../history/key-tree.ts";
 import type { StoreEngine, StoreView, Swept } from "./store-engine.ts";
 
-/** What a key has, if it exists; without a key once that may have changed. */
-interface Look {
+/** A cached lookup. `key` is undefined once the result may be out of date. */
+interface Lookup {
   key: ByteString | undefined;
   found: KeyHistory | undefined;
 }
 
 /**
- * Keeps all versions on V8's heap. Keys that exist and keys that were deleted are two trees, so that
- * what is read most, the present, costs nothing for the past.
+ * Stores all versions on the JavaScript heap. Existing and deleted keys are in separate trees, so
+ * deleted keys do not slow down reads of the current revision.
  */
 export class MemoryEngine implements StoreEngine {
   readonly maxKeyBytes: number = Infinity;
@@ -24,11 +24,11 @@ export class MemoryEngine implements StoreEngine {
   readonly #log = new ChangeLog();
   readonly #uncommitted: KeyHistory[] = [];
   /**
-   * The latest two looks into the tree. A key is compared and looked up before it is written, and many transactions
-   * compare another one besides, often the same for all.
+   * The two most recent lookups. A key is often compared and then looked up again before it is
+   * written, and many transactions also compare one other key that they all share.
    */
-  #last: Look = { key: undefined, found: undefined };
-  #before: Look = { key: undefined, found: undefined };
+  #last: Lookup = { key: undefined, found: undefined };
+  #secondLast: Lookup = { key: undefined, found: undefined };
 
   get size(): number {
     return this.#live.size;
@@ -81,20 +81,20 @@ export class MemoryEngine implements StoreEngine {
   }
 
   rollback(): void {
-    this.#forgetLooks();
+    this.#clearLookups();
     for (const history of this.#uncommitted.toReversed()) {
-      this.#log.takeBack();
+      this.#log.removeLast();
       const wasLive = !isTombstone(history.latest);
-      const isLeft = history.takeBack();
-      const isLive = isLeft && !isTombstone(history.latest);
+      const hasVersions = history.removeLast();
+      const isLive = hasVersions && !isTombstone(history.latest);
       if (wasLive !== isLive) (wasLive ? this.#live : this.#dead).delete(history.key);
-      if (isLeft && wasLive !== isLive) (isLive ? this.#live : this.#dead).set(history);
+      if (hasVersions && wasLive !== isLive) (isLive ? this.#live : this.#dead).set(history);
     }
     this.#uncommitted.length = 0;
   }
 
   sweep(below: number, max: number): Swept {
-    this.#forgetLooks();
+    this.#clearLookups();
     const removed: Entry[] = [];
     let revision = 0;
     for (let taken = 0; ; taken++) {
@@ -105,7 +105,7 @@ export class MemoryEngine implements StoreEngine {
       }
       revision = first.modRevision;
       this.#log.dropFirst();
-      this.#forgetBefore(first, removed);
+      this.#dropVersionsBefore(first, removed);
     }
   }
 
@@ -124,7 +124,7 @@ export class MemoryEngine implements StoreEngine {
   async close(): Promise<void> {}
 
   load(entry: Entry): void {
-    this.#forgetLooks();
+    this.#clearLookups();
     this.#live.set(new KeyHistory(entry));
   }
 
@@ -149,18 +149,18 @@ export class MemoryEngine implements StoreEngine {
   #historyOf(key: ByteString): KeyHistory | undefined {
     const last = this.#last;
     if (key === last.key) return last.found;
-    const look = this.#before;
-    if (key !== look.key) {
-      look.key = key;
-      look.found = this.#live.get(key);
+    const lookup = this.#secondLast;
+    if (key !== lookup.key) {
+      lookup.key = key;
+      lookup.found = this.#live.get(key);
     }
-    this.#before = last;
-    this.#last = look;
-    return look.found;
+    this.#secondLast = last;
+    this.#last = lookup;
+    return lookup.found;
   }
 
-  #forgetLooks(): void {
-    this.#last.key = this.#before.key = undefined;
+  #clearLookups(): void {
+    this.#last.key = this.#secondLast.key = undefined;
   }
 
   #add(entry: Entry): KeyHistory {
@@ -178,15 +178,15 @@ export class MemoryEngine implements StoreEngine {
       dead.add(entry);
       this.#dead.delete(entry.key);
     }
-    const made = dead ?? new KeyHistory(entry);
-    this.#live.set(made);
-    return made;
+    const liveHistory = dead ?? new KeyHistory(entry);
+    this.#live.set(liveHistory);
+    return liveHistory;
   }
 
-  #forgetBefore(entry: Entry, removed: Entry[]): void {
-    const isLive = this.#live.get(entry.key);
-    const tree = isLive ? this.#live : this.#dead;
-    const history = isLive ?? this.#dead.get(entry.key);
+  #dropVersionsBefore(entry: Entry, removed: Entry[]): void {
+    const live = this.#live.get(entry.key);
+    const tree = live ? this.#live : this.#dead;
+    const history = live ?? this.#dead.get(entry.key);
     const left = history!.from(entry, removed);
     if (!left) tree.delete(entry.key);
     else if (left !== history) tree.set(left);

@@ -1,10 +1,13 @@
 import type { ByteString } from "../byte-string.ts";
 
-/** Small records that an engine on disk keeps beside the versions, in the same transactions. */
+/** Small named records that an on-disk engine stores in the same transactions as the versions. */
 export interface Records {
   get(name: ByteString): Uint8Array | undefined;
   set(name: ByteString, value: Uint8Array): void;
   delete(name: ByteString): void;
-  /** All whose names begin with `prefix`, in order; they must not change meanwhile. */
+  /**
+   * Iterates in order over the records whose names start with `prefix`. Do not modify them during
+   * iteration.
+   */
   startingWith(prefix: ByteString): Iterable<readonly [ByteString, Uint8Array]>;
 }

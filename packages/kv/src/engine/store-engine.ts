@@ -2,75 +2,78 @@ import type { ByteString } from "../byte-string.ts";
 import type { Entry } from "../history/entry.ts";
 import type { Records } from "./records.ts";
 
-/** What is read of the versions that an engine holds. Ranges are named as in `Range`. */
+/** Read access to an engine's versions. Ranges follow the conventions of `Range`. */
 export interface StoreReads {
-  /** How many keys there are now. */
+  /** The current number of keys. */
   readonly size: number;
-  /** A key as it is now; undefined if it does not exist. */
+  /** Returns the current version of a key, or undefined if the key does not exist. */
   get(key: ByteString): Entry | undefined;
-  /** The keys of a range as they are now, in order, at most `max`. */
+  /** Returns the current versions in a range, in ascending key order, at most `max`. */
   range(key: ByteString, rangeEnd: ByteString, max?: number): Entry[];
-  /** The keys of a range as they are now, from the last down, at most `max`. */
+  /** Returns the current versions in a range, in descending key order, at most `max`. */
   rangeDown(key: ByteString, rangeEnd: ByteString, max: number): Entry[];
-  /** How many keys a range has now. */
+  /** Counts the current keys in a range. */
   count(key: ByteString, rangeEnd: ByteString): number;
-  /** As `range`, at a revision from the compacted one on. */
+  /** Same as `range`, at a revision that is not before the compacted one. */
   rangeAt(revision: number, key: ByteString, rangeEnd: ByteString, max?: number): Entry[];
   /**
-   * What was written from `revision` on (no earlier than what was compacted) in its order, tombstones
-   * too: whole revisions, until at least `max` changes are together.
+   * Returns the changes from `revision` onward in write order, including tombstones. Stops after
+   * the revision that reaches `max` changes. `revision` must not be before the compacted one.
    */
   changes(revision: number, max: number): Entry[];
 }
 
-/** What `sweep` did. */
+/** The result of `sweep`. */
 export interface Swept {
   readonly removed: readonly Entry[];
   /** Everything before this revision has been swept. */
   readonly upTo: number;
 }
 
-/** The versions as they were at one moment, for a snapshot. */
+/** A point-in-time view of the versions, for a snapshot. */
 export interface StoreView {
-  /** What was swept and stays: the last version before the swept revision of each key that has one. */
+  /** Each key's last version before the swept revision, if it has one. */
   base(): Iterable<Entry>;
-  /** What was written since, from a revision on, in its order. */
+  /** The unswept changes from revision `from` onward, in write order. */
   changes(from: number): Iterable<Entry>;
-  /** Gives the view's memory back; it must not be read any more. */
+  /** Releases the view's resources. It must not be read afterwards. */
   release(): void;
 }
 
 /**
- * Where versions of keys are kept. The store above it says which; an engine only finds them again. All
- * is synchronous, and reads see the writes of the transaction under way.
+ * Storage for the versions of keys. The store decides what to write, and the engine only stores and
+ * retrieves it. Reads and writes are synchronous, and reads see the writes of the open transaction.
  */
 export interface StoreEngine extends StoreReads {
-  /** The longest key that it takes, in bytes. */
+  /** Maximum key size in bytes. */
   readonly maxKeyBytes: number;
-  /** Undefined where nothing outlives the process. */
+  /** Undefined if the engine is not persistent. */
   readonly records: Records | undefined;
-  /** What `run` does becomes durable together, or not at all. May be nested. */
+  /** Runs `run`, whose changes become durable atomically. Calls may be nested. */
   batch<R>(run: () => R): R;
-  /** Resolves when all that was done before is on disk. */
+  /** Resolves when all earlier changes are on disk. */
   flush(): Promise<void>;
-  /** An empty engine that is to take the place of this one, once it is `adopt`ed. */
+  /** Creates an empty engine, which replaces this one when its `adopt` is called. */
   fresh(): StoreEngine;
-  /** Takes the place of the one that made it, of which nothing is left; all at once. */
+  /**
+   * Atomically replaces the engine whose `fresh` created this one, and discards that engine's data.
+   */
   adopt(): void;
   close(): Promise<void>;
-  /** Adds a version to its key: later in the order of changes than all that are there. */
+  /** Appends a version to its key, and to the end of the change log. */
   write(entry: Entry): void;
-  /** Ends a transaction. */
+  /** Commits the open transaction. */
   commit(): void;
-  /** Takes back what was written since the last `commit`. */
+  /** Undoes the writes since the last `commit`. */
   rollback(): void;
   /**
-   * Goes on with forgetting what is not needed for reads and changes from revision `below` on: takes
-   * changes in their order out of the log, as many whole revisions as have at least `max` together,
-   * and of each key what came before such a change, and tombstones among them.
+   * Removes the next batch of history that reads and watches from revision `below` onward do not
+   * need. Takes the oldest changes out of the change log, in whole revisions until there are at
+   * least `max`. For each such change, removes the key's earlier versions, and the change itself if
+   * it is a tombstone.
    */
   sweep(below: number, max: number): Swept;
-  /** Adds a version that was swept already, into an engine that has none of its key. */
+  /** Adds an already swept version. The engine must have no other version of its key. */
   load(entry: Entry): void;
   view(): StoreView;
 }

@@ -1,11 +1,11 @@
 import type { Entry } from "./entry.ts";
 
-/** Once so many were dropped, and they are the greater part, their room is given back. */
+/** The array is shrunk once this many entries, and at least half of it, have been dropped. */
 const MIN_DROPPED = 1_024;
 
-/** All changes of the store in the order in which they were made, from some revision on. */
+/** The store's changes in write order, from the swept revision onward. */
 export class ChangeLog {
-  /** Never changed but at its end: a view goes on with the one that it has. */
+  /** Modified only at its end, so a view can continue to use the array that it captured. */
   #entries: Entry[];
   #head: number;
 
@@ -30,7 +30,7 @@ export class ChangeLog {
     this.#entries.push(entry);
   }
 
-  takeBack(): void {
+  removeLast(): void {
     this.#entries.pop();
   }
 
@@ -41,7 +41,10 @@ export class ChangeLog {
     this.#head = 0;
   }
 
-  /** From a revision on: as many whole revisions as have at least `max` changes together. */
+  /**
+   * Returns the changes from `revision` onward. Stops after the revision that reaches `max`
+   * changes.
+   */
   since(revision: number, max: number): Entry[] {
     const begin = this.#find(revision);
     let end = Math.min(begin + max, this.#entries.length);
@@ -50,9 +53,11 @@ export class ChangeLog {
     return this.#entries.slice(begin, Math.min(end, this.#entries.length));
   }
 
-  /** The changes from a revision on as they are now, whatever is added or dropped meanwhile. */
+  /** Captures the current changes. Later additions and drops do not affect the view. */
   view(): (from: number) => Iterable<Entry> {
-    const [entries, head, end] = [this.#entries, this.#head, this.#entries.length];
+    const entries = this.#entries;
+    const head = this.#head;
+    const end = entries.length;
     return (from) => between(entries, firstFrom(entries, head, from), end);
   }
 
@@ -61,7 +66,7 @@ export class ChangeLog {
   }
 }
 
-/** The place of the first entry, from `begin` on, that is not before a revision. */
+/** Returns the first index from `begin` whose entry is at or after `revision`. */
 function firstFrom(entries: readonly Entry[], begin: number, revision: number): number {
   let low = begin;
   let high = entries.length;

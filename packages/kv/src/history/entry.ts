@@ -2,8 +2,8 @@ import type { ByteString } from "../byte-string.ts";
 import type { KeyValue } from "../operation-result.ts";
 
 /**
- * One version of a key: what a put made of it, or, with a `version` of 0, the tombstone that a delete
- * left. Never changed once made: the past and views of it share them.
+ * One version of a key: the result of a put, or a tombstone (`version` 0) left by a delete. Entries
+ * are immutable, because the history and snapshots share them.
  */
 export type Entry = KeyValue<ByteString>;
 
@@ -11,7 +11,7 @@ export function isTombstone(entry: Entry): boolean {
   return entry.version === 0;
 }
 
-/** What a delete at `revision` leaves of a key. */
+/** Returns the tombstone for a delete at `revision`. */
 export function tombstone(key: ByteString, revision: number): Entry {
   return { key, value: "", createRevision: 0, modRevision: revision, version: 0, lease: 0 };
 }

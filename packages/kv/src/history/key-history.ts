@@ -3,7 +3,7 @@ import { type Entry, isTombstone } from "./entry.ts";
 
 const NONE: readonly Entry[] = [];
 
-/** All versions of one key that are kept, in their order. Most keys have one: so no array for it. */
+/** The retained versions of one key, oldest first. A key with one version allocates no array. */
 export class KeyHistory {
   readonly key: ByteString;
   #past: Entry[] | undefined;
@@ -18,7 +18,7 @@ export class KeyHistory {
     return this.#latest;
   }
 
-  /** What came before the latest. */
+  /** The versions before the latest. */
   get past(): readonly Entry[] {
     return this.#past ?? NONE;
   }
@@ -29,23 +29,24 @@ export class KeyHistory {
     this.#latest = entry;
   }
 
-  /** Takes the latest back; false when there is none before it. */
-  takeBack(): boolean {
+  /** Removes the latest version. Returns false, and removes nothing, if it is the only one. */
+  removeLast(): boolean {
     const before = this.#past?.pop();
     if (!before) return false;
     this.#latest = before;
     return true;
   }
 
-  /** What the key was at a revision; undefined where it did not exist. */
+  /** Returns the version at `revision`, or undefined if the key did not exist then. */
   at(revision: number): Entry | undefined {
     const found = this.#latest.modRevision <= revision ? this.#latest : this.#pastAt(revision);
     return found && !isTombstone(found) ? found : undefined;
   }
 
   /**
-   * Without what came before `entry`, one of its versions; also without `entry` if it is a tombstone.
-   * Undefined when nothing is left. A new object: views of the past have this one.
+   * Returns the history without the versions before `entry`, and without `entry` if it is a
+   * tombstone, or undefined if none remain. Appends the dropped versions to `removed`. This object
+   * is not modified, because views may share it.
    */
   from(entry: Entry, removed: Entry[]): KeyHistory | undefined {
     const past = this.past;

@@ -8,7 +8,7 @@ const NODE_SIZE = 64;
 
 const STOP = { break: 0 };
 
-/** Keys in the order of their bytes, with ranges as etcd names them (see `Range`). */
+/** Keys in byte order. Ranges follow etcd's conventions; see `Range`. */
 export class KeyTree {
   readonly #tree: BTree<ByteString, KeyHistory>;
 
@@ -32,17 +32,22 @@ export class KeyTree {
     this.#tree.delete(key);
   }
 
-  /** A view that stays as it is while this tree changes; costs nothing until it does. */
+  /** Returns a copy-on-write clone in constant time. */
   clone(): KeyTree {
     return new KeyTree(this.#tree.clone());
   }
 
-  /** All keys. The tree must not change meanwhile: iterate a `clone`. */
+  /**
+   * Iterates over all keys. The tree must not change during iteration, so iterate over a `clone`.
+   */
   values(): IterableIterator<KeyHistory> {
     return this.#tree.values();
   }
 
-  /** What `pick` makes of the keys of a range, in their order, at most `max`; it may leave some out. */
+  /**
+   * Maps the keys of a range with `pick`, in order. Skips undefined results and returns at most
+   * `max`.
+   */
   range<R>(
     key: ByteString,
     rangeEnd: ByteString,
@@ -58,7 +63,7 @@ export class KeyTree {
     }
     const toLast = rangeEnd === FROM_KEY;
     const high = toLast ? this.#tree.maxKey() : rangeEnd;
-    // The library takes no range that ends before it begins.
+    // sorted-btree rejects a range whose end is before its start.
     if (high === undefined || high < key) return found;
     this.#tree.forRange(key, high, toLast, (_key, history) => {
       const picked = pick(history);
@@ -68,7 +73,7 @@ export class KeyTree {
     return found;
   }
 
-  /** The keys of a range from its last down, at most `max`. */
+  /** Returns at most `max` keys of a range, in descending order. */
   rangeDown(key: ByteString, rangeEnd: ByteString, max: number): KeyHistory[] {
     if (rangeEnd === "") return this.range(key, rangeEnd, max, (history) => history);
     const found: KeyHistory[] = [];
@@ -80,7 +85,7 @@ export class KeyTree {
     return found;
   }
 
-  /** How many keys a range has; O(log n). */
+  /** Counts the keys in a range, in O(log n). */
   count(key: ByteString, rangeEnd: ByteString): number {
     if (rangeEnd === "") return this.#tree.get(key) ? 1 : 0;
     const end = rangeEnd === FROM_KEY ? this.#tree.size : rank(this.#tree, rangeEnd);

@@ -3,18 +3,18 @@ import type { KeyHistory } from "./key-history.ts";
 import type { BTree } from "./sorted-btree.ts";
 
 /**
- * The nodes of sorted-btree, which its interface does not show; hence the exact version in
- * package.json, and the test of ranks.
+ * A node of sorted-btree. This is not part of its public API, so package.json pins the exact
+ * version and a test checks the ranks.
  */
 interface Node {
-  /** Of a leaf its own keys, else the highest key of each child. */
+  /** A leaf's keys, or the highest key of each child. */
   readonly keys: readonly ByteString[];
   /** Undefined in a leaf. */
   readonly children?: readonly Node[];
   size(): number;
 }
 
-/** How many keys are below `key`; O(log n), where the library would visit every leaf. */
+/** Counts the keys below `key` in O(log n). The library's own method would visit every leaf. */
 export function rank(tree: BTree<ByteString, KeyHistory>, key: ByteString): number {
   let { _root: node } = tree as unknown as { readonly _root: Node };
   let below = 0;
@@ -28,7 +28,7 @@ export function rank(tree: BTree<ByteString, KeyHistory>, key: ByteString): numb
   return below + lowerBound(node.keys, key);
 }
 
-/** The place of the first of the sorted `keys` that is not below `key`. */
+/** Returns the index of the first of the sorted `keys` that is not below `key`. */
 function lowerBound(keys: readonly ByteString[], key: ByteString): number {
   let low = 0;
   let high = keys.length;

@@ -1,10 +1,10 @@
 import imported from "sorted-btree";
 
-// A CommonJS module marked as transpiled ESM: Node imports all its exports as the default one,
-// bundlers and test runners only `exports.default`.
+// sorted-btree is a CommonJS module marked as transpiled ESM. Its default import is the whole
+// exports object in Node.js, but `exports.default` in bundlers and test runners.
 const exported = imported as typeof imported | (typeof imported)["default"];
 
-/** The class, whichever way the program was built. */
+/** The BTree class, under either import convention. */
 export const BTree: (typeof imported)["default"] =
   "default" in exported ? exported.default : exported;
 

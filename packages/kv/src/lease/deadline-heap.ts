@@ -1,10 +1,10 @@
-/** A lease, and when to look at it. */
+/** A lease, and the time at which to check it. */
 export interface Due {
   readonly id: number;
   readonly atMs: number;
 }
 
-/** A binary heap, the earliest first. */
+/** A binary min-heap, ordered by time. */
 export class DeadlineHeap {
   readonly #all: Due[] = [];
 
@@ -26,7 +26,7 @@ export class DeadlineHeap {
   pop(): Due | undefined {
     const first = this.#all[0];
     const last = this.#all.pop();
-    if (first && last && this.#all.length > 0) this.#sink(last);
+    if (first && last && this.#all.length > 0) this.#siftDown(last);
     return first;
   }
 
@@ -34,8 +34,8 @@ export class DeadlineHeap {
     this.#all.length = 0;
   }
 
-  /** Puts `due` into the place of the first, and from there to where it belongs. */
-  #sink(due: Due): void {
+  /** Replaces the root with `due`, and sifts it down. */
+  #siftDown(due: Due): void {
     const { length } = this.#all;
     let at = 0;
     for (;;) {

@@ -1,6 +1,6 @@
 /**
- * An id for a lease of which nobody said one: from the place of its command in the log, so that all
- * replicas draw the same, mixed so that ids of two stores hardly meet. Of 48 bits, and never 0.
+ * Generates a non-zero, 48-bit ID for a grant that specifies none. The ID is a hash of the
+ * command's log index, so every replica generates the same one. It is unique only within one store.
  *
  * Source: the finalizer of MurmurHash3_x86_32.
  */

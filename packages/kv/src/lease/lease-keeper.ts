@@ -1,17 +1,21 @@
 import { type ReplicatedLog, ReplicationError } from "@quorate/replication";
 import { type Clock, systemClock, type Timer } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
 import { encodeCommand } from "../codec/encode-operation.ts";
+import { validate } from "../kv-error.ts";
 import type { KvStateMachine } from "../kv-state-machine.ts";
 import { Lessor, type Renewal } from "./lessor.ts";
 
-/** Revokes that are in the log at once; what falls due beyond waits for one of them to end. */
+/** Maximum number of revocations in flight. Further expired leases wait for one to finish. */
 const MAX_REVOKES = 256;
 const DEFAULT_TIMEOUT_MS = 5_000;
 
-/** How long to wait. */
+const TIMEOUT_RULE = is.number({ min: 0, max: Infinity });
+
+/** Options for a keep-alive. */
 export interface KeepAliveOptions {
   /**
-   * Milliseconds, above 0.
+   * Timeout in milliseconds, above 0.
    *
    * @default 5_000
    */
@@ -19,11 +23,12 @@ export interface KeepAliveOptions {
 }
 
 /**
- * How a keep-alive ended.
+ * The outcome of a keep-alive.
  *
- * - `renewed`: it has its full time again, counted from when this node was asked.
- * - `lease-not-found`: surely there is no such lease.
- * - `not-leader`: this node does not lead, or cannot show in time that it does; ask `leader`, if known.
+ * - `renewed`: the lease has its full TTL again, counted from when this node received the request.
+ * - `lease-not-found`: the lease is known not to exist.
+ * - `not-leader`: this node is not the leader, or could not confirm its leadership in time. Retry
+ *   on `leader`, if it is set.
  */
 export type KeepAliveOutcome =
   | { readonly kind: "renewed"; readonly ttlSeconds: number }
@@ -31,35 +36,37 @@ export type KeepAliveOutcome =
   | { readonly kind: "not-leader"; readonly leader: string | undefined };
 
 /**
- * What became of leases of which several were to be renewed at once, in their order: seconds,
- * `not-found`, or `expired` for one that fell due and whose revoke is not decided.
+ * The outcome of renewing several leases. `renewals` has one item per lease, in order: the TTL in
+ * seconds, `not-found`, or `expired` if the lease has expired but its revocation is not yet
+ * committed.
  */
 export type KeepAlivesOutcome =
   | { readonly kind: "kept"; readonly renewals: readonly (number | "not-found" | "expired")[] }
   | { readonly kind: "not-leader"; readonly leader: string | undefined };
 
-/** What a node knows of a lease. */
+/** A node's view of a lease. */
 export interface LeaseStanding {
   readonly id: number;
-  /** Seconds, as it was granted. */
+  /** The granted TTL. */
   readonly ttlSeconds: number;
-  /** Milliseconds until it falls due; undefined where this node does not count. */
+  /** Time until the lease expires. Undefined on a node that is not the leader. */
   readonly remainingMs: number | undefined;
-  /** In the order of their bytes. */
+  /** The attached keys, in byte order. */
   readonly keys: readonly Uint8Array[];
 }
 
 /**
- * Counts the leases of a store while this node leads, revokes through the log those that fall due, and
- * renews them: keep-alives do not go through the log. One a node, beside its log; `stop` ends it.
+ * Tracks the expiry of a store's leases while this node is the leader, and revokes expired ones
+ * through the log. Keep-alives are not written to the log. Create exactly one per node and store,
+ * and `stop` it with the node.
  */
-export class LeaseKeeper {
+export class LeaseKeeper implements AsyncDisposable {
   readonly #log: ReplicatedLog<KvStateMachine>;
   readonly #machine: KvStateMachine;
   readonly #clock: Clock;
   readonly #lessor = new Lessor();
   readonly #unsubscribe: (() => void)[] = [];
-  /** Whoever waits to hear what became of leases that fell due. */
+  /** Callbacks of the keep-alives that wait for an expired lease to be revoked. */
   readonly #waiting = new Set<() => void>();
   #revokes = 0;
   #timer: Timer | undefined;
@@ -74,80 +81,91 @@ export class LeaseKeeper {
     this.#machine = machine;
     this.#clock = clock;
     this.#unsubscribe.push(
-      log.onLeader((leader) => this.#lead(leader === log.status().nodeId)),
+      log.onLeader((leader) => this.#setLeading(leader === log.status().nodeId)),
       machine.listen({
-        granted: (lease) => this.#changed(() => this.#lessor.granted(lease, clock.now())),
-        revoked: (id) => this.#changed(() => this.#lessor.revoked(id)),
-        restored: () => this.#lead(this.#lessor.isLeading),
+        granted: (lease) => this.#update(() => this.#lessor.granted(lease, clock.now())),
+        revoked: (id) => this.#update(() => this.#lessor.revoked(id)),
+        restored: () => this.#setLeading(this.#lessor.isLeading),
       }),
     );
-    if (log.status().role === "leader") this.#lead(true);
+    if (log.status().role === "leader") this.#setLeading(true);
   }
 
   /**
-   * Renews a lease, once the log has confirmed that this node leads: one that was deposed without
-   * knowing it would promise time that the new leader does not give.
+   * Renews a lease after the log confirms that this node is the leader. Otherwise a deposed leader
+   * could promise time that the new leader does not honor.
    */
   async keepAlive(
     id: number,
     { timeoutMs = DEFAULT_TIMEOUT_MS }: KeepAliveOptions = {},
   ): Promise<KeepAliveOutcome> {
-    const askedAtMs = this.#clock.now();
+    validate.argument("timeoutMs", timeoutMs, TIMEOUT_RULE);
+    const requestedAtMs = this.#clock.now();
     for (;;) {
-      const leftMs = askedAtMs + timeoutMs - this.#clock.now();
-      if (!this.#lessor.isLeading || leftMs <= 0 || !(await this.#confirmed(leftMs))) {
+      const leftMs = requestedAtMs + timeoutMs - this.#clock.now();
+      if (!this.#lessor.isLeading || leftMs <= 0 || !(await this.#confirmLeadership(leftMs))) {
         return { kind: "not-leader", leader: this.#otherLeader() };
       }
-      const renewal: Renewal = this.#lessor.keepAlive(id, askedAtMs, this.#clock.now());
+      const renewal: Renewal = this.#lessor.keepAlive(id, requestedAtMs, this.#clock.now());
       if (typeof renewal === "number") return { kind: "renewed", ttlSeconds: renewal };
       if (renewal === "not-found") return { kind: "lease-not-found" };
-      if (renewal === "expired") await this.#settled(askedAtMs + timeoutMs - this.#clock.now());
+      if (renewal === "expired") await this.#nextChange(requestedAtMs + timeoutMs - this.#clock.now());
     }
   }
 
-  /** As `keepAlive`, for many that one confirmation is enough for; does not wait for one that fell due. */
+  /**
+   * Renews several leases with one leadership check. Does not wait for expired ones to be revoked.
+   */
   async keepAliveMany(
     ids: readonly number[],
     { timeoutMs = DEFAULT_TIMEOUT_MS }: KeepAliveOptions = {},
   ): Promise<KeepAlivesOutcome> {
-    const askedAtMs = this.#clock.now();
-    if (this.#lessor.isLeading && (await this.#confirmed(timeoutMs)) && this.#lessor.isLeading) {
+    validate.argument("timeoutMs", timeoutMs, TIMEOUT_RULE);
+    const requestedAtMs = this.#clock.now();
+    if (this.#lessor.isLeading && (await this.#confirmLeadership(timeoutMs)) && this.#lessor.isLeading) {
       const nowMs = this.#clock.now();
-      const renewals = ids.map((id) => this.#lessor.keepAlive(id, askedAtMs, nowMs));
+      const renewals = ids.map((id) => this.#lessor.keepAlive(id, requestedAtMs, nowMs));
       return { kind: "kept", renewals: renewals as (number | "not-found" | "expired")[] };
     }
     return { kind: "not-leader", leader: this.#otherLeader() };
   }
 
-  /** What this node knows of a lease; undefined if there is none. Ask the leader, after a read. */
+  /**
+   * Returns a lease, or undefined if it does not exist. For a current result, call it on the leader
+   * after a linearizable read.
+   */
   timeToLive(id: number): LeaseStanding | undefined {
     const lease = this.#machine.lease(id);
     return lease && { ...lease, remainingMs: this.#lessor.remainingMs(id, this.#clock.now()) };
   }
 
-  /** Counts no more. What waits ends as `not-leader`. */
+  /** Stops tracking leases. Pending keep-alives resolve with `not-leader`. */
   stop(): void {
     this.#stopped = true;
     for (const unsubscribe of this.#unsubscribe) unsubscribe();
-    this.#lead(false);
+    this.#setLeading(false);
   }
 
-  #lead(isLeading: boolean): void {
-    this.#changed(() => {
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.stop();
+  }
+
+  #setLeading(isLeading: boolean): void {
+    this.#update(() => {
       if (isLeading && !this.#stopped) {
         this.#lessor.promote(this.#machine.leases(), this.#clock.now());
       } else this.#lessor.demote();
     });
   }
 
-  #changed(change: () => void): void {
+  #update(change: () => void): void {
     change();
     for (const settle of this.#waiting) settle();
     this.#waiting.clear();
-    this.#wakeAtNext();
+    this.#scheduleTimer();
   }
 
-  async #confirmed(timeoutMs: number): Promise<boolean> {
+  async #confirmLeadership(timeoutMs: number): Promise<boolean> {
     try {
       await this.#log.read(() => undefined, { timeoutMs });
       return true;
@@ -157,7 +175,7 @@ export class LeaseKeeper {
     }
   }
 
-  #settled(timeoutMs: number): Promise<void> {
+  #nextChange(timeoutMs: number): Promise<void> {
     return new Promise((resolve) => {
       const settle = (): void => {
         timer.cancel();
@@ -174,7 +192,7 @@ export class LeaseKeeper {
     return leader === nodeId ? undefined : leader;
   }
 
-  #wakeAtNext(): void {
+  #scheduleTimer(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
     const { nextMs } = this.#lessor;
@@ -187,12 +205,12 @@ export class LeaseKeeper {
     for (const id of this.#lessor.due(this.#clock.now(), MAX_REVOKES - this.#revokes)) {
       this.#revokes++;
       const command = encodeCommand({ kind: "revoke-lease", lease: id });
-      // However it ends: what is still there is told again.
+      // The outcome is ignored: `due` returns the lease again if it still exists.
       void this.#log.propose(command).finally(() => {
         this.#revokes--;
-        if (!this.#stopped) this.#wakeAtNext();
+        if (!this.#stopped) this.#scheduleTimer();
       });
     }
-    this.#wakeAtNext();
+    this.#scheduleTimer();
   }
 }

@@ -1,10 +1,10 @@
 import type { ByteString } from "../byte-string.ts";
 import type { Records } from "../engine/records.ts";
 
-/** A lease as the store has it. How long it has left is for the leader's `Lessor` to say. */
+/** A lease in the replicated state. Only the leader's `Lessor` knows its remaining time. */
 export interface Lease {
   readonly id: number;
-  /** Seconds, as it was granted. */
+  /** The granted TTL. */
   readonly ttlSeconds: number;
 }
 
@@ -15,12 +15,12 @@ interface HeldLease extends Lease {
 const NOTHING = new Uint8Array(0);
 const NO_KEYS: ReadonlySet<ByteString> = new Set();
 
-/** The leases that were granted and not revoked, and the keys that go with each. */
+/** The current leases, and the keys that are attached to each. */
 export class LeaseTable {
   readonly #leases = new Map<number, HeldLease>();
   readonly #records: Records | undefined;
 
-  /** With those that are in `records`, and writing to them what changes. */
+  /** Loads the leases in `records`, and writes every later change to them. */
   constructor(records?: Records) {
     for (const [name, value] of records?.startingWith("lease/") ?? []) {
       const id = Number(name.slice("lease/".length));
@@ -41,12 +41,12 @@ export class LeaseTable {
     return this.#leases.get(id);
   }
 
-  /** All of them, in the order of their ids. */
+  /** Returns all leases, sorted by ID. */
   all(): Lease[] {
     return [...this.#leases.values()].toSorted((a, b) => a.id - b.id);
   }
 
-  /** In the order of their bytes. */
+  /** Returns the keys of a lease, in byte order. */
   keysOf(id: number): ByteString[] {
     return [...(this.#leases.get(id)?.keys ?? NO_KEYS)].toSorted();
   }
@@ -56,13 +56,13 @@ export class LeaseTable {
     this.#records?.set(`lease/${id}`, Buffer.from(String(ttlSeconds)));
   }
 
-  /** Its keys must be deleted already. */
+  /** Removes a lease. Its keys must already be deleted. */
   remove(id: number): void {
     this.#leases.delete(id);
     this.#records?.delete(`lease/${id}`);
   }
 
-  /** To a lease that there is; else nothing is done. */
+  /** Attaches a key to a lease. Does nothing if the lease does not exist. */
   attach(id: number, key: ByteString): void {
     const lease = id === 0 ? undefined : this.#leases.get(id);
     if (!lease) return;

@@ -1,55 +1,59 @@
 import { DeadlineHeap } from "./deadline-heap.ts";
 import type { Lease } from "./lease-table.ts";
 
-/** A lease that fell due and was told is told again after so long, if it is still there. */
+/** `due` returns an expired lease again after this long, if it has not been revoked. */
 const RETRY_MS = 3_000;
 
-interface Running {
+interface TrackedLease {
   readonly ttlSeconds: number;
   deadlineMs: number;
-  /** Where it stands in the heap; what else the heap has of it is of its past. */
-  lookAtMs: number;
+  /** The time of the lease's current heap entry. Its other entries are stale. */
+  checkAtMs: number;
 }
 
 /**
- * - a number: renewed for so many seconds.
- * - `not-leading`: another node counts.
- * - `not-found`: there is no such lease (any more).
- * - `expired`: its time is over, and whether it is revoked is not decided: ask again, or wait.
+ * The result of `Lessor.keepAlive`.
+ *
+ * - A number: the lease was renewed for this many seconds.
+ * - `not-leading`: this node is not the leader.
+ * - `not-found`: the lease does not exist.
+ * - `expired`: the lease has expired, but its revocation is not yet committed. Retry later.
  */
 export type Renewal = number | "not-leading" | "not-found" | "expired";
 
 /**
- * Counts the time of leases on the node that leads, and only there: followers know which leases there
- * are, not how long they have left, so a new leader gives each its full time again. What falls due is
- * told, and is over once its revoke has been through the log.
+ * Tracks lease deadlines on the leader. Followers know which leases exist but not their deadlines,
+ * so a new leader gives each lease its full TTL again. `due` reports an expired lease, which then
+ * exists until its revocation is committed.
  *
- * A pure core: time comes in as an argument, in milliseconds of any monotonic clock.
+ * This is a pure core: the time is an argument, in milliseconds of any monotonic clock.
  *
  * Source: C. Gray, D. Cheriton, "Leases", SOSP 1989; etcd's lessor.
  */
 export class Lessor {
   readonly #due = new DeadlineHeap();
-  readonly #leases = new Map<number, Running>();
+  readonly #leases = new Map<number, TrackedLease>();
   #isLeading = false;
 
   get isLeading(): boolean {
     return this.#isLeading;
   }
 
-  /** When to ask `due` the next time; undefined while nothing will fall due. May be too early. */
+  /**
+   * When to call `due` next, or undefined if no lease can expire. May be earlier than necessary.
+   */
   get nextMs(): number | undefined {
     return this.#due.first?.atMs;
   }
 
-  /** This node leads now: all leases begin anew. */
+  /** Call when this node becomes the leader. Every lease restarts with its full TTL. */
   promote(leases: Iterable<Lease>, nowMs: number): void {
     this.demote();
     this.#isLeading = true;
     for (const lease of leases) this.granted(lease, nowMs);
   }
 
-  /** This node leads no more. */
+  /** Call when this node loses leadership. */
   demote(): void {
     this.#isLeading = false;
     this.#leases.clear();
@@ -59,9 +63,9 @@ export class Lessor {
   granted({ id, ttlSeconds }: Lease, nowMs: number): void {
     if (!this.#isLeading) return;
     const deadlineMs = nowMs + ttlSeconds * 1_000;
-    const lease = { ttlSeconds, deadlineMs, lookAtMs: deadlineMs };
+    const lease = { ttlSeconds, deadlineMs, checkAtMs: deadlineMs };
     this.#leases.set(id, lease);
-    this.#lookAt(id, lease, deadlineMs);
+    this.#scheduleCheck(id, lease, deadlineMs);
   }
 
   revoked(id: number): void {
@@ -69,43 +73,49 @@ export class Lessor {
   }
 
   /**
-   * Gives a lease its full time again. `askedAtMs` is when this node was asked, or earlier; it must have
-   * led since, or another node counts too.
+   * Restarts a lease's TTL from `requestedAtMs`, which must not be later than the arrival of the
+   * request. This node must have been the leader since then, or another node may expire the lease.
    */
-  keepAlive(id: number, askedAtMs: number, nowMs: number): Renewal {
+  keepAlive(id: number, requestedAtMs: number, nowMs: number): Renewal {
     if (!this.#isLeading) return "not-leading";
     const lease = this.#leases.get(id);
     if (!lease) return "not-found";
     if (lease.deadlineMs <= nowMs) return "expired";
-    // Its place in the heap is too early now; `due` moves it.
-    const deadlineMs = askedAtMs + lease.ttlSeconds * 1_000;
+    // The heap entry is now too early. `due` reschedules it.
+    const deadlineMs = requestedAtMs + lease.ttlSeconds * 1_000;
     lease.deadlineMs = Math.max(lease.deadlineMs, deadlineMs);
     return lease.ttlSeconds;
   }
 
-  /** Milliseconds, 0 when it fell due; undefined for a lease that this node does not count. */
+  /**
+   * Returns the time until expiry, 0 after expiry, or undefined if this node does not track the
+   * lease.
+   */
   remainingMs(id: number, nowMs: number): number | undefined {
     const lease = this.#leases.get(id);
     return lease && Math.max(0, lease.deadlineMs - nowMs);
   }
 
-  /** Leases to revoke, at most `max`: each is told again after three seconds if it is still there. */
+  /**
+   * Returns at most `max` expired leases. Each is returned again after 3 seconds unless it is
+   * revoked.
+   */
   due(nowMs: number, max: number): number[] {
     const ids: number[] = [];
     for (let first = this.#due.first; first && first.atMs <= nowMs; first = this.#due.first) {
       if (ids.length >= max) break;
       this.#due.pop();
       const lease = this.#leases.get(first.id);
-      if (lease?.lookAtMs !== first.atMs) continue;
-      const isOver = lease.deadlineMs <= nowMs;
-      if (isOver) ids.push(first.id);
-      this.#lookAt(first.id, lease, isOver ? nowMs + RETRY_MS : lease.deadlineMs);
+      if (lease?.checkAtMs !== first.atMs) continue;
+      const hasExpired = lease.deadlineMs <= nowMs;
+      if (hasExpired) ids.push(first.id);
+      this.#scheduleCheck(first.id, lease, hasExpired ? nowMs + RETRY_MS : lease.deadlineMs);
     }
     return ids;
   }
 
-  #lookAt(id: number, lease: Running, atMs: number): void {
-    lease.lookAtMs = atMs;
+  #scheduleCheck(id: number, lease: TrackedLease, atMs: number): void {
+    lease.checkAtMs = atMs;
     this.#due.push({ id, atMs });
   }
 }

@@ -4,8 +4,8 @@ import { MAX_OPERATIONS } from "../limits.ts";
 import type { DecodedOperation, DecodedPut, DecodedTransaction } from "../operation.ts";
 
 /**
- * Refuses what etcd refuses before it looks at the state, in its order: too many operations, empty
- * keys, puts that both keep and give, keys that are written twice.
+ * Runs the checks that do not depend on the state, in etcd's order: too many operations, empty
+ * keys, puts that both keep and set a value or lease, and keys that are written twice.
  *
  * @throws {KvError} `empty-key`, `too-many-operations`, `value-provided`, `lease-provided`,
  * `key-too-large`, `duplicate-key`.
@@ -14,12 +14,12 @@ export function checkOperation(operation: DecodedOperation, maxKeyBytes: number)
   checkShape(operation, MAX_OPERATIONS, maxKeyBytes);
   if (operation.kind !== "transaction") return;
   for (const branch of [operation.success, operation.failure]) {
-    // One alone is in nobody's way.
+    // A single simple operation cannot conflict with itself.
     if (branch.length > 1 || branch[0]?.kind === "transaction") writtenBy(branch);
   }
 }
 
-/** `budget` is how many operations may still be within. */
+/** `budget` is the number of operations that are still allowed at this depth. */
 function checkShape(operation: DecodedOperation, budget: number, maxKeyBytes: number): void {
   if (operation.kind !== "transaction") {
     checkKey(operation.key, maxKeyBytes);
@@ -30,13 +30,13 @@ function checkShape(operation: DecodedOperation, budget: number, maxKeyBytes: nu
     return;
   }
   const { compares, success, failure } = operation;
-  const most = Math.max(compares.length, success.length, failure.length);
-  if (most > budget) {
-    throw new KvError("too-many-operations", `more than ${MAX_OPERATIONS} in a transaction`);
+  const longest = Math.max(compares.length, success.length, failure.length);
+  if (longest > budget) {
+    throw new KvError("too-many-operations", `a transaction has more than ${MAX_OPERATIONS} operations`);
   }
   for (const { key } of compares) checkKey(key, maxKeyBytes);
-  for (const each of success) checkShape(each, budget - most, maxKeyBytes);
-  for (const each of failure) checkShape(each, budget - most, maxKeyBytes);
+  for (const each of success) checkShape(each, budget - longest, maxKeyBytes);
+  for (const each of failure) checkShape(each, budget - longest, maxKeyBytes);
 }
 
 /** @throws {KvError} `empty-key`, `key-too-large`. */
@@ -46,15 +46,15 @@ export function checkKey(key: ByteString, maxKeyBytes: number): void {
 }
 
 function keyTooLarge(maxKeyBytes: number): KvError {
-  return new KvError("key-too-large", `the engine takes keys of ${maxKeyBytes} bytes`);
+  return new KvError("key-too-large", `a key exceeds the storage engine's limit of ${maxKeyBytes} bytes`);
 }
 
 function checkPut({ value, lease, ignoreValue, ignoreLease }: DecodedPut): void {
   if (ignoreValue && value !== "") {
-    throw new KvError("value-provided", "a put that keeps the value gives one");
+    throw new KvError("value-provided", "a put with ignoreValue must have an empty value");
   }
   if (ignoreLease && lease !== 0) {
-    throw new KvError("lease-provided", "a put that keeps the lease gives one");
+    throw new KvError("lease-provided", "a put with ignoreLease must not specify a lease");
   }
 }
 
@@ -69,10 +69,10 @@ interface Deletion {
 }
 
 /**
- * What operations put and delete, with those of transactions within, whichever branch they take. As
- * in etcd, two deletes of a key are no conflict, nor are puts in the two branches of one transaction;
- * and a delete "from the key on" conflicts with nothing, since its end, a zero byte, is before all
- * keys.
+ * Collects the keys that the operations put and delete, including both branches of nested
+ * transactions, and throws on a conflict. As in etcd, these do not conflict: two deletes of one
+ * key, puts in the two branches of one transaction, and an open-ended delete with anything, because
+ * its end (a zero byte) sorts before all keys.
  */
 function writtenBy(operations: readonly DecodedOperation[]): Written {
   const deletes = operations.filter((operation) => operation.kind === "delete") as Deletion[];

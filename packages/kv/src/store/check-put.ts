@@ -5,11 +5,11 @@ import type { Store } from "./store.ts";
 /** @throws {KvError} `lease-not-found`. */
 export function checkLease(store: Store, { lease }: DecodedPut): void {
   if (lease === 0 || store.leases.get(lease)) return;
-  throw new KvError("lease-not-found", `there is no lease ${lease}`);
+  throw new KvError("lease-not-found", `lease ${lease} not found`);
 }
 
 /** @throws {KvError} `key-not-found`. */
-export function checkKept(store: Store, { key, ignoreValue, ignoreLease }: DecodedPut): void {
+export function checkKeyExists(store: Store, { key, ignoreValue, ignoreLease }: DecodedPut): void {
   if (!(ignoreValue || ignoreLease) || store.reads.get(key)) return;
-  throw new KvError("key-not-found", "a key that does not exist has no value or lease to keep");
+  throw new KvError("key-not-found", "ignoreValue and ignoreLease require an existing key");
 }

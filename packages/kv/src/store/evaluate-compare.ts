@@ -12,7 +12,7 @@ const MISSING: KeyValue<ByteString> = {
   lease: 0,
 };
 
-/** Whether a compare holds; see `Compare` for ranges and missing keys. */
+/** Evaluates a compare. See `Compare` for ranges and missing keys. */
 export function holds(store: Store, compare: DecodedCompare): boolean {
   if (compare.rangeEnd === "") return holdsForOne(store.reads.get(compare.key), compare);
   const found = store.reads.range(compare.key, compare.rangeEnd);
@@ -28,11 +28,11 @@ function holdsForOne(kv: KeyValue<ByteString> | undefined, compare: DecodedCompa
 
 function holdsFor(kv: KeyValue<ByteString>, compare: DecodedCompare): boolean {
   return compare.target === "value"
-    ? isIn(kv.value, compare.relation, compare.operand)
-    : isIn(kv[compare.target], compare.relation, compare.operand);
+    ? satisfies(kv.value, compare.relation, compare.operand)
+    : satisfies(kv[compare.target], compare.relation, compare.operand);
 }
 
-function isIn<T extends number | string>(actual: T, relation: Relation, operand: T): boolean {
+function satisfies<T extends number | string>(actual: T, relation: Relation, operand: T): boolean {
   switch (relation) {
     case "=":
       return actual === operand;

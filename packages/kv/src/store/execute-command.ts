@@ -14,16 +14,16 @@ import { checkKey } from "./check-operation.ts";
 import { executeOperation } from "./execute-operation.ts";
 import type { Store } from "./store.ts";
 
-/** Where a command stands in the log, and what the store was told of leases. */
+/** The command's log index, and the store's lease option. */
 export interface CommandContext {
   readonly index: number;
   readonly minLeaseTtlSeconds: number;
 }
 
 /**
- * Does a command that was checked, as the store's transaction under way.
+ * Executes a validated command in the store's open transaction.
  *
- * @throws {KvError} what `executeOperation` throws, and `lease-not-found`, `lease-exists`,
+ * @throws {KvError} The errors of `executeOperation`, and `lease-not-found`, `lease-exists`,
  * `lease-ttl-too-large`, `future-revision`, `compacted`, `not-empty`.
  */
 export function executeCommand(
@@ -58,10 +58,10 @@ function compact(store: Store, { revision: upTo }: Compact): CompactResult {
   const { revision } = store;
   const { compactRevision } = store;
   if (upTo <= compactRevision) {
-    throw new KvError("compacted", `revision ${compactRevision} is compacted already`);
+    throw new KvError("compacted", `the store is already compacted to revision ${compactRevision}`);
   }
   if (upTo > revision) {
-    throw new KvError("future-revision", `revision ${upTo} is above ${revision}`);
+    throw new KvError("future-revision", `revision ${upTo} is after the current revision ${revision}`);
   }
   store.compact(upTo);
   return { kind: "compact", revision };
@@ -73,11 +73,11 @@ function grant(
   { index, minLeaseTtlSeconds }: CommandContext,
 ): GrantLeaseResult {
   if (command.ttlSeconds > MAX_LEASE_TTL_SECONDS) {
-    throw new KvError("lease-ttl-too-large", `above ${MAX_LEASE_TTL_SECONDS} s`);
+    throw new KvError("lease-ttl-too-large", `a lease's TTL must be at most ${MAX_LEASE_TTL_SECONDS} seconds`);
   }
   const isTaken = (id: number): boolean => store.leases.get(id) !== undefined;
   if (isTaken(command.lease)) {
-    throw new KvError("lease-exists", `lease ${command.lease} was granted already`);
+    throw new KvError("lease-exists", `lease ${command.lease} already exists`);
   }
   const id = command.lease === 0 ? drawLeaseId(index, isTaken) : command.lease;
   const ttlSeconds = Math.max(command.ttlSeconds, minLeaseTtlSeconds);
@@ -87,24 +87,27 @@ function grant(
 
 function revoke(store: Store, { lease: id }: RevokeLease): RevokeLeaseResult {
   const lease = store.leases.get(id);
-  if (!lease) throw new KvError("lease-not-found", `there is no lease ${id}`);
+  if (!lease) throw new KvError("lease-not-found", `lease ${id} not found`);
   const deleted = store.revoke(lease);
   return { kind: "revoke-lease", revision: store.revision, deleted };
 }
 
-/** Leases of a backup may end while its next pieces come; above so many changes, somebody else writes. */
-const MAX_CHANGES_MEANWHILE = 10_000;
+/**
+ * Restored leases may expire, and delete keys, while later pieces are loaded. More changes than
+ * this indicate another writer.
+ */
+const MAX_CHANGES_DURING_LOAD = 10_000;
 
 function load(store: Store, { revision, leases, kvs }: Load<ByteString>): LoadResult {
   const isNew = store.revision === 1 && store.compactRevision === 0 && store.leases.size === 0;
   if (!isNew && store.compactRevision !== revision) throw notEmpty();
-  const changes = isNew ? [] : store.reads.changes(revision + 1, MAX_CHANGES_MEANWHILE);
-  if (changes.length >= MAX_CHANGES_MEANWHILE) throw notEmpty();
+  const changes = isNew ? [] : store.reads.changes(revision + 1, MAX_CHANGES_DURING_LOAD);
+  if (changes.length >= MAX_CHANGES_DURING_LOAD) throw notEmpty();
   const taken = new Set(changes.map(({ key }) => key));
   for (const { key, createRevision, modRevision, version } of kvs) {
     checkKey(key, store.engine.maxKeyBytes);
-    const isVersion = version > 0 && createRevision <= modRevision && modRevision < revision;
-    if (!isVersion) throw new KvError("malformed", "a version of a key that cannot be");
+    const isConsistent = version > 0 && createRevision <= modRevision && modRevision < revision;
+    if (!isConsistent) throw new KvError("malformed", "a key in the backup has inconsistent revisions");
     if (taken.has(key) || store.reads.get(key)) throw notEmpty();
     taken.add(key);
   }
@@ -112,12 +115,12 @@ function load(store: Store, { revision, leases, kvs }: Load<ByteString>): LoadRe
   if (isNew) store.beginAt(revision);
   for (const lease of leases) store.grant(lease);
   for (const entry of kvs) {
-    const isOver = entry.lease !== 0 && !store.leases.get(entry.lease);
-    if (!isOver) store.load(entry);
+    const hasExpired = entry.lease !== 0 && !store.leases.get(entry.lease);
+    if (!hasExpired) store.load(entry);
   }
   return { kind: "load", revision };
 }
 
 function notEmpty(): KvError {
-  return new KvError("not-empty", "the store has been written to");
+  return new KvError("not-empty", "cannot restore a backup into a store that has been written to");
 }

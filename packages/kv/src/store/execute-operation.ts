@@ -6,16 +6,16 @@ import type {
   TransactionResult,
 } from "../operation-result.ts";
 import type { DecodedDelete, DecodedOperation, DecodedPut } from "../operation.ts";
-import { checkKept, checkLease } from "./check-put.ts";
+import { checkKeyExists, checkLease } from "./check-put.ts";
 import { type Decision, decide } from "./decide-transaction.ts";
 import { executeRange } from "./execute-range.ts";
 import type { Store } from "./store.ts";
 
 /**
- * Does an operation that was checked, within the store's transaction under way.
+ * Executes a validated operation in the store's open transaction.
  *
- * @throws {KvError} `lease-not-found`, `key-not-found`, `future-revision`, `compacted`: then the
- * transaction must be rolled back.
+ * @throws {KvError} `lease-not-found`, `key-not-found`, `future-revision`, `compacted`. The caller
+ * must then roll the transaction back.
  */
 export function executeOperation(
   store: Store,
@@ -37,10 +37,10 @@ export function executeOperation(
 function executePut(store: Store, put: DecodedPut): PutResult<ByteString> {
   let { value, lease } = put;
   if (put.ignoreValue || put.ignoreLease) {
-    checkKept(store, put);
-    const kept = store.reads.get(put.key)!;
-    if (put.ignoreValue) ({ value } = kept);
-    if (put.ignoreLease) ({ lease } = kept);
+    checkKeyExists(store, put);
+    const current = store.reads.get(put.key)!;
+    if (put.ignoreValue) ({ value } = current);
+    if (put.ignoreLease) ({ lease } = current);
   }
   const before = store.put(put.key, value, lease);
   return { kind: "put", revision: store.revision, prevKv: put.prevKv ? before : undefined };

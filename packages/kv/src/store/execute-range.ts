@@ -6,7 +6,7 @@ import type { DecodedRange, SortTarget } from "../operation.ts";
 import type { Store } from "./store.ts";
 
 /**
- * Reads a range, as the store is now or was at a revision.
+ * Reads a range at the current or a past revision.
  *
  * @throws {KvError} `future-revision`, `compacted`.
  */
@@ -17,7 +17,7 @@ export function executeRange(store: Store, range: DecodedRange): RangeResult<Byt
     return { kind: "range", revision, kvs: [], more: false, count: countOf(store, range) };
   }
   const limit = range.limit === 0 ? Infinity : range.limit;
-  // One beyond the limit, to know whether there is more.
+  // Read one key beyond the limit to find out whether there are more.
   const { found, count } = inOrder(store, range, limit + 1);
   const more = found.length > limit;
   const within = more ? found.slice(0, limit) : found;
@@ -29,21 +29,21 @@ export function executeRange(store: Store, range: DecodedRange): RangeResult<Byt
 export function checkReadable(store: Store, revision: number, current: number): void {
   if (revision === 0) return;
   if (revision > current) {
-    throw new KvError("future-revision", `revision ${revision} is above ${current}`);
+    throw new KvError("future-revision", `revision ${revision} is after the current revision ${current}`);
   }
   const { compactRevision } = store;
   if (revision < compactRevision) {
-    throw new KvError("compacted", `revision ${revision} is below ${compactRevision}`);
+    throw new KvError("compacted", `revision ${revision} is compacted; the earliest is ${compactRevision}`);
   }
 }
 
 interface Found {
   readonly found: readonly Entry[];
-  /** Of the whole range; undefined if more is in it than was looked at. */
+  /** The number of keys in the range. Undefined if only part of the range was read. */
   readonly count: number | undefined;
 }
 
-/** In the order that was asked for, and at most `max` where that order is the keys'. */
+/** Reads the range in the requested order. Stops after `max` entries if that is key order. */
 function inOrder(store: Store, range: DecodedRange, max: number): Found {
   const { target, order } = range.sort;
   const isFiltered = hasBounds(range);
@@ -51,17 +51,17 @@ function inOrder(store: Store, range: DecodedRange, max: number): Found {
   if (target === "key" && !isFiltered && !(isDown && isPast(store, range))) {
     const found = isDown
       ? store.reads.rangeDown(range.key, range.rangeEnd, max)
-      : upTo(store, range, max);
+      : readAscending(store, range, max);
     return { found, count: found.length < max ? found.length : undefined };
   }
-  const all = upTo(store, range, Infinity);
+  const all = readAscending(store, range, Infinity);
   const within = isFiltered ? all.filter((entry) => isWithin(entry, range)) : all;
   if (target !== "key") within.sort(BY[`${target} ${order}`]);
   else if (isDown) within.reverse();
   return { found: within, count: all.length };
 }
 
-function upTo(store: Store, range: DecodedRange, max: number): Entry[] {
+function readAscending(store: Store, range: DecodedRange, max: number): Entry[] {
   const { reads } = store;
   return isPast(store, range)
     ? reads.rangeAt(range.revision, range.key, range.rangeEnd, max)
@@ -93,7 +93,7 @@ function isWithin({ modRevision, createRevision }: Entry, range: DecodedRange): 
   );
 }
 
-// Array.sort is stable: what is equal stays in the order of its keys.
+// Array.sort is stable, so ties stay in key order.
 function by(target: SortTarget, sign: 1 | -1): (a: Entry, b: Entry) => number {
   return (a, b) => (a[target] === b[target] ? 0 : a[target] < b[target] ? -sign : sign);
 }

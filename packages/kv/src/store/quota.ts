@@ -2,12 +2,12 @@ import { KvError } from "../kv-error.ts";
 import type { DecodedCommand } from "../operation.ts";
 import { sizeOf, type Store } from "./store.ts";
 
-/** What a lease counts of the quota. */
+/** The size that a lease counts toward the quota. */
 const LEASE_BYTES = 64;
 
 /**
- * How many bytes a command may add, whichever branch it takes, not counting tombstones: a full store
- * must let itself be emptied.
+ * Returns the most bytes that a command can add, whichever branch it takes. Tombstones are free, so
+ * that keys can be deleted from a full store.
  *
  * Source: etcd's `quota.Cost`.
  */
@@ -32,13 +32,13 @@ function costOf(command: DecodedCommand): number {
   }
 }
 
-/** @throws {KvError} `no-space`; from then on the store must be full, until it is disarmed. */
+/** @throws {KvError} `no-space`. The caller must then mark the store as full. */
 export function checkSpace(store: Store, command: DecodedCommand, quotaBytes: number): void {
   const cost = costOf(command);
   if (cost === 0) return;
   const { isFull } = store;
   if (!isFull && store.bytes + cost <= quotaBytes) return;
-  throw new KvError("no-space", `${store.bytes} bytes of ${quotaBytes} are used`);
+  throw new KvError("no-space", `the store is full: ${store.bytes} of ${quotaBytes} bytes are used`);
 }
 
 function sumOf(commands: readonly DecodedCommand[]): number {

@@ -4,18 +4,18 @@ import { KvError } from "../kv-error.ts";
 import { BLOCK_HEADER_BYTES, MAX_BLOCK_BYTES } from "./snapshot-format.ts";
 
 /**
- * The payloads of blocks that come in chunks of any size, checked.
+ * Reassembles blocks from chunks of any size, verifies their checksums, and yields their payloads.
  *
- * @throws {KvError} `corrupt`; `truncated` where they end in the midst of one.
+ * @throws {KvError} `corrupt`; `truncated` if the input ends inside a block.
  */
 export async function* readBlocks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let parts: Uint8Array[] = [];
-  let gathered = 0;
+  let buffered = 0;
   let needed = BLOCK_HEADER_BYTES;
   for await (const chunk of chunks) {
     parts.push(chunk);
-    gathered += chunk.length;
-    if (gathered < needed) continue;
+    buffered += chunk.length;
+    if (buffered < needed) continue;
     const bytes = parts.length === 1 ? asBuffer(chunk) : Buffer.concat(parts);
     let at = 0;
     for (
@@ -27,12 +27,12 @@ export async function* readBlocks(chunks: AsyncIterable<Uint8Array>): AsyncGener
       at += needed;
     }
     parts = [bytes.subarray(at)];
-    gathered = bytes.length - at;
+    buffered = bytes.length - at;
   }
-  if (gathered > 0) throw new KvError("truncated", "the last block is cut off");
+  if (buffered > 0) throw new KvError("truncated", "the last block is truncated");
 }
 
-/** How long the block at `at` is; its header alone as long as that is not there. */
+/** Returns the size of the block at `at`, or the header size if the header is incomplete. */
 function blockBytes(bytes: Buffer, at: number): number {
   if (bytes.length - at < BLOCK_HEADER_BYTES) return BLOCK_HEADER_BYTES;
   const payloadBytes = bytes.readUInt32LE(at);
@@ -47,5 +47,5 @@ function checkedPayload(block: Buffer): Uint8Array {
 }
 
 function corrupt(why: string): KvError {
-  return new KvError("corrupt", `it is damaged: ${why}`);
+  return new KvError("corrupt", `the data is corrupt: ${why}`);
 }

@@ -8,7 +8,7 @@ import { BLOCK, MAGIC, SNAPSHOT_VERSION } from "./snapshot-format.ts";
 import { Store } from "./store.ts";
 
 /**
- * A store as `writeSnapshot` wrote it, in an empty engine.
+ * Loads the output of `writeSnapshot` into an empty engine.
  *
  * @throws {KvError} `corrupt`, `unsupported-version`.
  */
@@ -16,21 +16,21 @@ export async function readSnapshot(
   engine: StoreEngine,
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<Store> {
-  const reading = new SnapshotReading(engine);
+  const loader = new SnapshotLoader(engine);
   try {
-    for await (const payload of readBlocks(chunks)) engine.batch(() => reading.take(payload));
+    for await (const payload of readBlocks(chunks)) engine.batch(() => loader.addBlock(payload));
   } catch (error) {
     if (!(error instanceof KvError)) throw error;
     if (error.code === "malformed" || error.code === "truncated") throw corrupt(error.message);
     throw error;
   }
-  return reading.finish();
+  return loader.finish();
 }
 
-class SnapshotReading {
+class SnapshotLoader {
   readonly #engine: StoreEngine;
   #store: Store | undefined;
-  /** The last block's kind: they come in the order of their numbers. */
+  /** The kind of the previous block. Kinds must appear in ascending order. */
   #kind = 0;
   #versions = 0;
 
@@ -38,34 +38,34 @@ class SnapshotReading {
     this.#engine = engine;
   }
 
-  take(payload: Uint8Array): void {
+  addBlock(payload: Uint8Array): void {
     const reader = new ByteReader(payload);
     const kind = reader.byte();
     const isInPlace = this.#store
       ? kind >= this.#kind && kind > BLOCK.header && this.#kind < BLOCK.trailer
       : kind === BLOCK.header;
-    if (!isInPlace) throw corrupt(`a block of kind ${kind} in the wrong place`);
+    if (!isInPlace) throw corrupt(`a block of kind ${kind} is out of order`);
     this.#kind = kind;
-    if (!this.#store) this.#store = this.#begin(reader);
-    else if (kind === BLOCK.leases) this.#takeLeases(reader, this.#store);
-    else if (kind === BLOCK.base) this.#takeVersions(reader, (entry) => this.#store!.load(entry));
+    if (!this.#store) this.#store = this.#readHeader(reader);
+    else if (kind === BLOCK.leases) this.#readLeases(reader, this.#store);
+    else if (kind === BLOCK.base) this.#readVersions(reader, (entry) => this.#store!.load(entry));
     else if (kind === BLOCK.changes) {
-      this.#takeVersions(reader, (entry) => this.#store!.replay(entry));
-    } else if (kind === BLOCK.trailer) this.#end(reader, this.#store);
-    else throw corrupt(`a block of the unknown kind ${kind}`);
+      this.#readVersions(reader, (entry) => this.#store!.replay(entry));
+    } else if (kind === BLOCK.trailer) this.#checkTrailer(reader, this.#store);
+    else throw corrupt(`unknown block kind ${kind}`);
     reader.end();
   }
 
   finish(): Store {
-    if (this.#kind !== BLOCK.trailer) throw corrupt("it ends too early");
+    if (this.#kind !== BLOCK.trailer) throw corrupt("the trailer is missing");
     return this.#store!;
   }
 
-  #begin(reader: ByteReader): Store {
-    if (reader.byteString() !== MAGIC) throw corrupt("it is of something else");
+  #readHeader(reader: ByteReader): Store {
+    if (reader.byteString() !== MAGIC) throw corrupt("the header is not that of a kv snapshot");
     const version = reader.byte();
     if (version !== SNAPSHOT_VERSION) {
-      throw new KvError("unsupported-version", `snapshot version ${version}`);
+      throw new KvError("unsupported-version", `the snapshot has format ${version}, but only ${SNAPSHOT_VERSION} is supported`);
     }
     const revision = reader.varint();
     const compactRevision = reader.varint();
@@ -74,28 +74,28 @@ class SnapshotReading {
     return new Store(this.#engine, { revision, compactRevision, sweptRevision, isFull });
   }
 
-  #takeLeases(reader: ByteReader, store: Store): void {
+  #readLeases(reader: ByteReader, store: Store): void {
     while (reader.remaining > 0) {
       store.grant({ id: reader.varint(), ttlSeconds: reader.varint() });
     }
   }
 
-  #takeVersions(reader: ByteReader, add: (entry: Entry) => void): void {
+  #readVersions(reader: ByteReader, add: (entry: Entry) => void): void {
     while (reader.remaining > 0) {
       add(readEntry(reader));
       this.#versions++;
     }
   }
 
-  #end(reader: ByteReader, store: Store): void {
+  #checkTrailer(reader: ByteReader, store: Store): void {
     const versions = reader.varint();
     store.loaded();
     if (reader.byteString() !== store.digest() || versions !== this.#versions) {
-      throw corrupt("its versions are not those that were written");
+      throw corrupt("the contents do not match the trailer's hash or count");
     }
   }
 }
 
 function corrupt(why: string): KvError {
-  return new KvError("corrupt", `the snapshot is damaged: ${why}`);
+  return new KvError("corrupt", `the snapshot is corrupt: ${why}`);
 }

@@ -1,14 +1,14 @@
 /**
- * A snapshot is a row of blocks: the length of the payload and its CRC-32 (4 bytes each, little
- * endian), then the payload. The payload's first byte says what it is:
+ * A snapshot is a sequence of blocks. Each block has the payload's length and CRC-32 (4 bytes each,
+ * little endian), then the payload, whose first byte is the block kind:
  *
- * 1. one header: magic, version, and the store's standing (revision, compacted, swept, full);
- * 2. any number of blocks of leases (id, seconds);
- * 3. any number of blocks of the base: of each key its last version before the swept revision;
- * 4. any number of blocks of changes, in their order, tombstones too;
- * 5. one trailer: how many versions, and the state hash.
+ * 1. One header: magic, version, revision, compacted revision, swept revision and the full flag.
+ * 2. Any number of lease blocks: ID and TTL in seconds.
+ * 3. Any number of base blocks: each key's last version before the swept revision.
+ * 4. Any number of change blocks, in order and including tombstones.
+ * 5. One trailer: the number of versions, and the state hash.
  *
- * Blocks are cut anywhere into chunks.
+ * Chunk boundaries may fall anywhere.
  */
 export const MAGIC = "QRKV";
 export const SNAPSHOT_VERSION = 2;
@@ -20,5 +20,5 @@ export const BLOCK_HEADER_BYTES = 8;
 /** A block is closed once it has this many bytes. */
 export const BLOCK_BYTES = 131_072;
 
-/** The largest payload: a block about to be closed and one entry of the largest request. */
+/** Maximum payload size: a nearly full block plus the entry of the largest request. */
 export const MAX_BLOCK_BYTES = 2_097_152;

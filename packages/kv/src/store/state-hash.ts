@@ -1,23 +1,23 @@
 import { type ByteString } from "../byte-string.ts";
 import type { Entry } from "../history/entry.ts";
 
-/** 64 bits. */
+/** A 64-bit sum, as two 32-bit halves. */
 export interface HashSum {
   readonly high: number;
   readonly low: number;
 }
 
-/** How much of a value is hashed at a time. */
+/** Size of the pieces in which a value is hashed. */
 const SCRATCH_BYTES = 4_096;
 
 /**
- * A hash of the whole state that costs a little with each write and nothing to ask for: the sum of
- * 64 bits for each version and each lease, so that their order does not matter, and taking one out is
- * exact. One that is lost, extra or different shows, but for one chance in 2^64. Not against an enemy:
- * whoever chooses the values can make two states hash alike.
+ * An incremental hash of the whole state, which is updated on each write and read in constant time.
+ * It is the sum of a 64-bit hash per version and per lease, so order does not matter and removal is
+ * exact. A lost, extra or altered item goes undetected with a probability of 2^-64. The hash is not
+ * cryptographic: chosen values can make two states collide.
  *
- * Source: the mixing rounds are those of MurmurHash3_x86_32 (high half) and xxHash32 (low half),
- * two unlike ones, so that what one half misses the other does not.
+ * Source: the mixing rounds of MurmurHash3_x86_32 (high half) and xxHash32 (low half). Using two
+ * different functions makes it unlikely that both halves miss the same change.
  */
 export class StateHash {
   readonly #scratch = Buffer.alloc(SCRATCH_BYTES);
@@ -27,7 +27,7 @@ export class StateHash {
   #sumHigh = 0;
   #sumLow = 0;
 
-  /** What was added and not removed; to go back to with `reset`. */
+  /** The current sum. Pass it to `reset` to roll back to it. */
   get sum(): HashSum {
     return { high: this.#sumHigh, low: this.#sumLow };
   }
@@ -57,12 +57,12 @@ export class StateHash {
     this.#addMixed(-1);
   }
 
-  /** 16 hexadecimal digits, for what is in, and these numbers. */
+  /** Returns a hash of the current sum and `numbers`, as 16 hexadecimal digits. */
   digest(numbers: readonly number[]): string {
     this.#high = this.#sumHigh;
     this.#low = this.#sumLow;
     for (const number of numbers) this.#mixNumber(number);
-    return hex(finished(this.#high)) + hex(finished(this.#low));
+    return hex(finalize(this.#high)) + hex(finalize(this.#low));
   }
 
   #mixEntry({ key, value, createRevision, modRevision, version, lease }: Entry): void {
@@ -84,17 +84,17 @@ export class StateHash {
   }
 
   #addMixed(sign: 1 | -1): void {
-    this.#sumHigh = (this.#sumHigh + sign * finished(this.#high)) | 0;
-    this.#sumLow = (this.#sumLow + sign * finished(this.#low)) | 0;
+    this.#sumHigh = (this.#sumHigh + sign * finalize(this.#high)) | 0;
+    this.#sumLow = (this.#sumLow + sign * finalize(this.#low)) | 0;
   }
 
-  // The length goes first, so that ("a", "bc") and ("ab", "c") differ, and zeros at the end count.
+  // Mix in the length first, so that ("a", "bc") differs from ("ab", "c") and trailing zeros count.
   #mixBytes(bytes: ByteString): void {
     this.#mixNumber(bytes.length);
     for (let start = 0; start < bytes.length; start += SCRATCH_BYTES) {
       const part = bytes.length > SCRATCH_BYTES ? bytes.slice(start, start + SCRATCH_BYTES) : bytes;
       const words = (part.length + 3) >> 2;
-      this.#words[words - 1] = 0; // what the last bytes do not fill
+      this.#words[words - 1] = 0; // zero padding for the last word
       this.#scratch.write(part, 0, "latin1");
       for (let at = 0; at < words; at++) this.#mix(this.#words[at] as number);
     }
@@ -114,7 +114,7 @@ export class StateHash {
   }
 }
 
-function finished(mixed: number): number {
+function finalize(mixed: number): number {
   let hash = Math.imul(mixed ^ (mixed >>> 16), 0x85ebca6b);
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
   return hash ^ (hash >>> 16);

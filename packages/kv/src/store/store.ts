@@ -4,20 +4,20 @@ import { type Entry, tombstone } from "../history/entry.ts";
 import { type Lease, LeaseTable } from "../lease/lease-table.ts";
 import { type HashSum, StateHash } from "./state-hash.ts";
 
-/** What a version counts beside its key and its value. */
+/** The overhead that each version counts toward the quota, in addition to its key and value. */
 const ENTRY_BYTES = 64;
 
-/** Changes that a commit sweeps after a compaction: some milliseconds, until all are swept. */
+/** Number of changes that each commit sweeps after a compaction. This takes a few milliseconds. */
 const SWEEP_CHANGES = 4_096;
 
-/** What a store is beside its versions and its leases. */
+/** The store's state other than its versions and leases. */
 export interface Standing {
   readonly revision: number;
-  /** Reads below it are refused; 0 at first. */
+  /** Reads before this revision are rejected. Initially 0. */
   readonly compactRevision: number;
-  /** What was before it is forgotten already; at most the compacted. */
+  /** History before this revision has been physically removed. At most `compactRevision`. */
   readonly sweptRevision: number;
-  /** Whether writes are refused, since there was no space. */
+  /** Whether writes are rejected because the quota was exceeded. */
   readonly isFull: boolean;
 }
 
@@ -29,11 +29,12 @@ interface Saved {
   readonly hash: HashSum;
 }
 
-const BEGINNING: Standing = { revision: 1, compactRevision: 0, sweptRevision: 0, isFull: false };
+const INITIAL_STANDING: Standing = { revision: 1, compactRevision: 0, sweptRevision: 0, isFull: false };
 
 /**
- * The state: versions of keys, leases, the revision. Changes belong to a transaction that ends with
- * `commit` or `rollback`; all of one share a revision, and one without writes takes none.
+ * The versions of keys, the leases and the revision. Every change belongs to a transaction, which
+ * finishes with `commit` or `rollback`. Its writes share one revision, and a transaction without
+ * writes does not use one.
  *
  * Source: etcd's data model, https://etcd.io/docs/v3.5/learning/data_model/.
  */
@@ -41,22 +42,22 @@ export class Store {
   readonly #engine: StoreEngine;
   readonly #hash = new StateHash();
   readonly #leases: LeaseTable;
-  /** Of the last commit. */
+  /** The revision of the last commit. */
   #revision: number;
   #compactRevision: number;
   #sweptRevision: number;
   #isFull: boolean;
-  /** What `compact` was told in the transaction under way. */
+  /** The compaction revision that takes effect at the next commit. */
   #compactTo: number;
   #bytes = 0;
-  /** What the transaction under way wrote, in order. */
+  /** The writes of the open transaction, in order. */
   #written: Entry[] = [];
   #hashBefore: HashSum = this.#hash.sum;
-  /** How to take back what it did to leases, in reverse. */
+  /** Functions that undo the open transaction's lease changes, when called in reverse order. */
   readonly #undo: (() => void)[] = [];
 
-  /** An empty store, or one that is to be filled by `load` and `replay`. */
-  constructor(engine: StoreEngine, standing: Standing = BEGINNING) {
+  /** Creates an empty store. `load` and `replay` can fill it. */
+  constructor(engine: StoreEngine, standing: Standing = INITIAL_STANDING) {
     this.#engine = engine;
     this.#leases = new LeaseTable(engine.records);
     this.#revision = standing.revision;
@@ -66,7 +67,7 @@ export class Store {
     this.#isFull = standing.isFull;
   }
 
-  /** The store that an engine holds: what `save` noted last, or an empty one. */
+  /** Opens the store that was last saved in the engine, or an empty one. */
   static of(engine: StoreEngine): Store {
     const saved = engine.records?.get(STORE_RECORD);
     if (!saved) return new Store(engine);
@@ -78,19 +79,22 @@ export class Store {
     return store;
   }
 
-  /** Notes in the engine, if it outlives the process, what else there is of the state. */
+  /** Stores the revisions, size and hash in the engine, if the engine is persistent. */
   save(): void {
     const { standing } = this;
     const saved: Saved = { standing, bytes: this.#bytes, hash: this.#hash.sum };
     this.#engine.records?.set(STORE_RECORD, Buffer.from(JSON.stringify(saved)));
   }
 
-  /** The revision as the transaction under way sees it: its own once it has written. */
+  /**
+   * The current revision. Once the open transaction has written, this is the revision it will
+   * commit.
+   */
   get revision(): number {
     return this.#revision + (this.#written.length > 0 ? 1 : 0);
   }
 
-  /** As the transaction under way found it. */
+  /** The compacted revision as of the last commit. */
   get compactRevision(): number {
     return this.#compactRevision;
   }
@@ -99,7 +103,7 @@ export class Store {
     return this.#isFull;
   }
 
-  /** As of the last commit. */
+  /** The revisions as of the last commit, and the full flag. */
   get standing(): Standing {
     return {
       revision: this.#revision,
@@ -121,36 +125,37 @@ export class Store {
     return this.#leases;
   }
 
-  /** Bytes of all keys and values of all versions that are kept, and 64 for each. */
+  /** The size of the keys and values of all retained versions, plus 64 bytes per version. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** What the state hashes to; see `StateHash`. */
+  /** Returns the hash of the state. See `StateHash`. */
   digest(): string {
     const isFull = this.#isFull ? 1 : 0;
     return this.#hash.digest([this.revision, this.#compactRevision, this.#sweptRevision, isFull]);
   }
 
-  /** What this transaction has written so far, in its order. */
+  /** The writes of the open transaction so far, in order. */
   get written(): readonly Entry[] {
     return this.#written;
   }
 
-  /** Returns what the key held before. */
+  /** Writes a new version and returns the previous one. */
   put(key: ByteString, value: ByteString, lease: number): Entry | undefined {
     const before = this.#engine.get(key);
     const modRevision = this.#revision + 1;
     const createRevision = before ? before.createRevision : modRevision;
     const version = before ? before.version + 1 : 1;
-    // The key that is held already, not its equal: else every put makes an old object garbage.
+    // Reuse the stored key string. Otherwise every put would turn an old-generation string into
+    // garbage.
     const held = before ? before.key : key;
     this.#write({ key: held, value, createRevision, modRevision, version, lease });
     this.#moveLease(held, before ? before.lease : 0, lease);
     return before;
   }
 
-  /** Deletes a range and returns what it held. */
+  /** Deletes a range and returns the deleted versions. */
   delete(key: ByteString, rangeEnd: ByteString): Entry[] {
     const deleted = this.#engine.range(key, rangeEnd);
     for (const before of deleted) {
@@ -170,7 +175,7 @@ export class Store {
     this.#undo.push(() => this.#leases.remove(lease.id));
   }
 
-  /** Returns how many keys went with it. */
+  /** Removes a lease and its keys, and returns the number of keys. */
   revoke(lease: Lease): number {
     const keys = this.#leases.keysOf(lease.id);
     for (const key of keys) this.delete(key, "");
@@ -180,7 +185,7 @@ export class Store {
     return keys.length;
   }
 
-  /** Takes effect at once, whatever becomes of the transaction under way. */
+  /** Takes effect immediately, and is not undone by `rollback`. */
   setFull(isFull: boolean): void {
     this.#isFull = isFull;
   }
@@ -197,7 +202,7 @@ export class Store {
     this.#hashBefore = this.#hash.sum;
   }
 
-  /** Takes the state back to the last `commit`. */
+  /** Reverts the state to the last `commit`. */
   rollback(): void {
     for (const undo of this.#undo.toReversed()) undo();
     this.#undo.length = 0;
@@ -208,7 +213,7 @@ export class Store {
     this.#compactTo = this.#compactRevision;
   }
 
-  /** Of an empty store: what `load` adds was there, and swept, before this revision. */
+  /** Moves an empty store to `revision`. Versions added by `load` then count as already swept. */
   beginAt(revision: number): void {
     this.#revision = revision;
     this.#compactRevision = revision;
@@ -216,14 +221,14 @@ export class Store {
     this.#sweptRevision = revision;
   }
 
-  /** Adds a version that was swept already, while the store is built from a snapshot or a backup. */
+  /** Adds an already swept version, while restoring a snapshot or a backup. */
   load(entry: Entry): void {
     this.#engine.load(entry);
     this.#count(entry);
     this.#leases.attach(entry.lease, entry.key);
   }
 
-  /** Adds the next change, while the store is built from a snapshot. */
+  /** Adds the next change, while restoring a snapshot. */
   replay(entry: Entry): void {
     if (this.#leases.size > 0) {
       this.#leases.detach(this.#engine.get(entry.key)?.lease ?? 0, entry.key);
@@ -234,7 +239,7 @@ export class Store {
     this.#count(entry);
   }
 
-  /** Compacts at once, while the store is built. */
+  /** Compacts and sweeps to completion, while restoring. */
   forgetBefore(revision: number): void {
     if (revision <= this.#compactRevision) return;
     this.compact(revision);
@@ -242,7 +247,7 @@ export class Store {
     while (this.#sweptRevision < revision);
   }
 
-  /** All of the snapshot is here. */
+  /** Finishes a restore. */
   loaded(): void {
     this.#undo.length = 0;
     this.#hashBefore = this.#hash.sum;
@@ -270,8 +275,8 @@ export class Store {
     });
   }
 
-  // A compaction of millions must not hold up the log: each commit does a bounded part of it, and all
-  // replicas the same part, so that their states stay equal.
+  // Compacting millions of versions must not block the log, so each commit sweeps a bounded number.
+  // Every replica sweeps the same ones, which keeps their states equal.
   #sweep(): void {
     const { removed, upTo } = this.#engine.sweep(this.#compactRevision, SWEEP_CHANGES);
     for (const entry of removed) {
@@ -282,7 +287,7 @@ export class Store {
   }
 }
 
-/** What a version counts of the quota. */
+/** Returns the size that a version counts toward the quota. */
 export function sizeOf(entry: Pick<Entry, "key" | "value">): number {
   return ENTRY_BYTES + entry.key.length + entry.value.length;
 }

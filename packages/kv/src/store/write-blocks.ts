@@ -2,7 +2,7 @@ import { crc32 } from "node:zlib";
 import type { ByteWriter } from "../codec/byte-writer.ts";
 import { BLOCK_BYTES, BLOCK_HEADER_BYTES } from "./snapshot-format.ts";
 
-/** As many blocks of a kind as all of these take. */
+/** Writes all items into as many blocks of one kind as they need. */
 export function* many<T>(
   writer: ByteWriter,
   kind: number,
@@ -18,11 +18,11 @@ export function* many<T>(
   }
 }
 
-/** One block: see `snapshot-format.ts`. */
+/** Writes one block. See `snapshot-format.ts`. */
 export function block(writer: ByteWriter, writePayload: () => void): Uint8Array {
   const bytes = writer.message(() => {
-    writer.uint32(0); // the length, once it is known
-    writer.uint32(0); // the checksum, likewise
+    writer.uint32(0); // placeholder for the length
+    writer.uint32(0); // placeholder for the checksum
     writePayload();
   });
   const payload = bytes.subarray(BLOCK_HEADER_BYTES);

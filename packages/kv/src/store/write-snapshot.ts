@@ -6,15 +6,15 @@ import { BLOCK, MAGIC, MAX_BLOCK_BYTES, SNAPSHOT_VERSION } from "./snapshot-form
 import type { Standing, Store } from "./store.ts";
 import { block, many } from "./write-blocks.ts";
 
-/** A store at one moment. */
-interface Moment {
+/** The state of a store at one point in time. */
+interface CapturedState {
   readonly view: StoreView;
   readonly leases: readonly Lease[];
   readonly standing: Standing;
   readonly digest: string;
 }
 
-/** The store as it is when this is called, as `readSnapshot` reads it. One block a chunk. */
+/** Captures the store immediately, and returns its snapshot as one chunk per block. */
 export function writeSnapshot(store: Store): AsyncIterable<Uint8Array> {
   return blocks({
     view: store.engine.view(),
@@ -24,7 +24,7 @@ export function writeSnapshot(store: Store): AsyncIterable<Uint8Array> {
   });
 }
 
-async function* blocks({ view, leases, standing, digest }: Moment): AsyncGenerator<Uint8Array> {
+async function* blocks({ view, leases, standing, digest }: CapturedState): AsyncGenerator<Uint8Array> {
   const writer = new ByteWriter(MAX_BLOCK_BYTES, "result-too-large");
   let versions = 0;
   const writeEntry = (entry: Parameters<typeof writeKeyValue>[1]): void => {

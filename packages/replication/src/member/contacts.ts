@@ -28,11 +28,7 @@ export interface Survey {
   readonly isRefused: boolean;
 }
 
-/**
- * The nodes that a member or a client dials, and the queries that discover more of them.
- *
- * @internal
- */
+/** The nodes that a member or a client dials, and the queries that discover more of them. */
 export class Contacts {
   readonly #transport: MemberTransport;
   readonly #clock: Clock;

@@ -17,7 +17,6 @@
  * @packageDocumentation
  */
 export type { Consensus, ConsensusDependencies, ConsensusOptions } from "./consensus.ts";
-export { Contacts } from "./contacts.ts";
 export type { Member, Members, RemoveOptions } from "./member.ts";
 export {
   ADDRESSES_RULE,
@@ -28,5 +27,6 @@ export {
   type MemberDependencies,
   type MemberOptions,
 } from "./member-options.ts";
+export { MemberList } from "./member-list.ts";
 export type { MemberTransport } from "./member-transport.ts";
 export { type MemberParts, startMember } from "./start-member.ts";

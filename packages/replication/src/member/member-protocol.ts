@@ -1,6 +1,6 @@
 import { isAddress, isAddressList } from "./member-options.ts";
 
-/** An empty request, whose response is a `ClusterView` as JSON. */
+/** An empty request, whose response is a `ClusterView` as JSON. Also a message that carries one. */
 export const VIEW_PROTOCOL = "member/view";
 /** A `ChangeRequest` to the leader, whose response is a `ChangeResponse`. Both are JSON. */
 export const CHANGE_PROTOCOL = "member/change";
@@ -68,6 +68,7 @@ export function decodeView(bytes: Uint8Array): ClusterView {
     typeof algorithm === "string" &&
     isAddressList(initialVoters) &&
     isAddressList(voters) &&
+ voters.length > 0 &&
     isAddressList(learners) &&
     (leader === undefined || isAddress(leader)) &&
     isCount(term)

@@ -29,7 +29,7 @@ import {
   type MemberSettings,
   memberSettings,
 } from "./member-options.ts";
-import { allMembers, type ClusterView, encodeJson, VIEW_PROTOCOL } from "./member-protocol.ts";
+import { allMembers } from "./member-protocol.ts";
 import {
   describeDataLoss,
   describeRemoval,
@@ -41,6 +41,7 @@ import {
 import { createMemberTransport, withChosenPort } from "./member-transport.ts";
 import { type ClusterLink, requestChange, RETRY_MS } from "./request-change.ts";
 import { serveChanges } from "./serve-changes.ts";
+import { serveView } from "./serve-view.ts";
 
 /** The algorithm and the state machine that a member runs, and optional dependencies. */
 export interface MemberParts<S extends StateMachine> extends MemberDependencies {
@@ -113,7 +114,7 @@ async function start<S extends StateMachine>(
     parts.createTransport?.(address) ?? createMemberTransport(settings, { clock, random });
   cleanup.add(() => transport.stop());
   // Served from the outset, so that peers that start concurrently can compare their options.
-  transport.onRequest(VIEW_PROTOCOL, () => encodeJson(viewOf(address, record, log)));
+  const sendView = serveView(transport, () => ({ cluster: record, status: log?.status() }));
   await transport.start();
   const intervalMs = Math.max(POLL_MS, settings.log.electionTimeoutMs ?? 0);
   const link = { transport, clock, contacts: new Contacts(transport, clock, intervalMs) };
@@ -131,6 +132,7 @@ async function start<S extends StateMachine>(
   cleanup.add(() => node.stop());
   parts.beforeStart?.(node, transport);
   cleanup.add(() => parts.beforeStop?.());
+  cleanup.add(sendView);
   cleanup.add(() => stopping.abort(stoppedError(address)));
   await node.start();
   serveChanges(transport, node, link.contacts);
@@ -183,17 +185,6 @@ function recordSaver(
   let lastWrite = Promise.resolve();
   cleanup.add(() => lastWrite.catch(() => {}));
   return (record) => (lastWrite = writeRecord(fileSystem, directory, record));
-}
-
-function viewOf(
-  address: string,
-  record: MemberRecord | undefined,
-  log: ReconfigurableNode | undefined,
-): ClusterView {
-  if (!record) throw new ReplicationError("unavailable", `${address} has not joined a cluster yet`);
-  const { algorithm, initialVoters } = record;
-  const { voters = initialVoters, learners = [], leader, term = 0 } = log?.status() ?? {};
-  return { algorithm, initialVoters, voters, learners, leader, term };
 }
 
 function consensusOptions(

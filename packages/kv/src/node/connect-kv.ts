@@ -1,0 +1,104 @@
+import { ReplicationError } from "@quorate/replication";
+import {
+  ADDRESSES_RULE,
+  canonicalAddresses,
+  DEFAULT_CLUSTER_NAME,
+  MEMBER_DEPENDENCY_RULES,
+  MEMBER_OPTION_RULES,
+  MemberList,
+  type MemberTransport,
+} from "@quorate/replication/member";
+import { CleanupStack, type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { createClientId, createTcpTransport, type TlsOptions } from "@quorate/transport/tcp";
+import { CLIENT_OPTION_RULES, type KvClientOptions } from "../client/client-options.ts";
+import { createKvClient, type ExtendedKvClient } from "../client/kv-client.ts";
+import { KvError, validate } from "../kv-error.ts";
+
+/** Options for `connectKv`. `timeoutMs` also limits how long it retries the first connection. */
+export interface ConnectKvOptions extends Omit<KvClientOptions, "nodes" | "store"> {
+  /** The address of any node, as `"host:port"`, or several. The client discovers the others. */
+  readonly nodes: string | readonly string[];
+  /** Must match the nodes' `clusterName`. @default "quorate" */
+  readonly clusterName?: string | undefined;
+  /** Required if the nodes use TLS. Any certificate that their CA signed is accepted. */
+  readonly tls?: TlsOptions | undefined;
+}
+
+/** Replacements for the operating system, for tests and simulation. */
+export interface ConnectKvDependencies {
+  /** @default systemClock */
+  readonly clock?: Clock;
+  /** @default systemRandom */
+  readonly random?: Random;
+  /**
+   * Creates a transport with a unique node ID. The client starts and stops it.
+   *
+   * @default TCP
+   */
+  readonly createTransport?: () => MemberTransport;
+}
+
+const { store: _store, ...SHARED_RULES } = CLIENT_OPTION_RULES;
+const OPTION_RULES: OptionRules<ConnectKvOptions> = {
+  ...SHARED_RULES,
+  nodes: required(ADDRESSES_RULE),
+  clusterName: MEMBER_OPTION_RULES.clusterName,
+  tls: MEMBER_OPTION_RULES.tls,
+};
+const DEPENDENCY_RULES: OptionRules<ConnectKvDependencies> = {
+  clock: MEMBER_DEPENDENCY_RULES.clock,
+  random: MEMBER_DEPENDENCY_RULES.random,
+  createTransport: is.function,
+};
+
+/**
+ * Connects to nodes that were started with `startKvNode`, and resolves once one of them responds.
+ * The client follows membership changes. Its `stop` also closes its connections.
+ *
+ * @param target Options, or only their `nodes`.
+ * @throws {KvError} `invalid-option`; `unavailable` if no node responds, with the reason for each.
+ * @throws {TransportError} `invalid-option` if the TLS credentials are unusable.
+ */
+export async function connectKv(
+  target: ConnectKvOptions | ConnectKvOptions["nodes"],
+  dependencies?: ConnectKvDependencies,
+): Promise<ExtendedKvClient> {
+  const isOnlyNodes = typeof target === "string" || Array.isArray(target);
+  const given = (isOnlyNodes ? { nodes: target } : target) as ConnectKvOptions;
+  const options = validate.options("connectKv", given, OPTION_RULES);
+  const checked = validate.options("connectKv", dependencies, DEPENDENCY_RULES);
+  const cleanup = new CleanupStack();
+  try {
+    return await connect(options, checked, cleanup);
+  } catch (error) {
+    await cleanup.run().catch(() => {});
+    if (!(error instanceof ReplicationError)) throw error;
+    const code = error.code === "invalid-option" ? error.code : "unavailable";
+    throw new KvError(code, error.message, { cause: error });
+  }
+}
+
+async function connect(
+  { nodes, clusterName = DEFAULT_CLUSTER_NAME, tls, ...clientOptions }: ConnectKvOptions,
+  { clock = systemClock, random = systemRandom, createTransport }: ConnectKvDependencies,
+  cleanup: CleanupStack,
+): Promise<ExtendedKvClient> {
+  const seeds = canonicalAddresses("nodes", nodes);
+  const nodeId = createClientId();
+  const transport =
+    createTransport?.() ??
+    createTcpTransport({ nodeId, clusterId: clusterName, ...(tls && { tls }) }, { clock, random });
+  cleanup.add(() => transport.stop());
+  await transport.start();
+  const { timeoutMs = 5_000 } = clientOptions;
+  const members = await MemberList.connect(transport, seeds, { clock, timeoutMs });
+  cleanup.add(() => members.stop());
+  const client = createKvClient(
+    { ...clientOptions, nodes: () => members.addresses },
+    { transport, clock, random },
+  );
+  cleanup.add(client.stop.bind(client));
+  client.stop = () => cleanup.run();
+  return client;
+}

@@ -1,0 +1,89 @@
+import { raftConsensus } from "@quorate/raft";
+import {
+  type Consensus,
+  type Member,
+  MEMBER_DEPENDENCY_RULES,
+  MEMBER_OPTION_RULES,
+  type MemberDependencies,
+  type MemberOptions,
+  startMember,
+} from "@quorate/replication/member";
+import { systemClock } from "@quorate/runtime";
+import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { validate } from "../kv-error.ts";
+import {
+  type KvMachineDependencies,
+  KvStateMachine,
+  MACHINE_DEPENDENCY_RULES,
+} from "../kv-state-machine.ts";
+import { type KvMachineOptions, MACHINE_OPTION_RULES } from "../machine-options.ts";
+import { serveKv } from "../serve-kv.ts";
+
+/** Options for `startKvNode`. Those of `KvMachineOptions` must be the same on every node. */
+export interface KvNodeOptions extends MemberOptions, KvMachineOptions {
+  /** Address on which the node serves other nodes and clients, as `"host:port"`. */
+  readonly listen: string;
+  /** `raftConsensus`, or `paxosConsensus` from `@quorate/paxos/log`. @default raftConsensus */
+  readonly consensus?: Consensus;
+  /**
+   * The store retains between this many and twice this many past revisions. With 0, it retains all
+   * of them until you call `compact`.
+   *
+   * @default 100_000
+   */
+  readonly keepRevisions?: number;
+}
+
+/** Dependencies of `startKvNode`. The caller closes an `engine` after the node has stopped. */
+export interface KvNodeDependencies extends MemberDependencies, KvMachineDependencies {}
+
+/** A running node of a key-value store. */
+export type KvNode = Member<KvStateMachine>;
+
+const OPTION_RULES: OptionRules<KvNodeOptions> = {
+  ...MEMBER_OPTION_RULES,
+  ...MACHINE_OPTION_RULES,
+  listen: required(MEMBER_OPTION_RULES.listen),
+  consensus: critical(is.object("raftConsensus or paxosConsensus", ["createNode"]), ["algorithm"]),
+};
+const DEPENDENCY_RULES: OptionRules<KvNodeDependencies> = {
+  ...MEMBER_DEPENDENCY_RULES,
+  ...MACHINE_DEPENDENCY_RULES,
+};
+
+/**
+ * Starts a node that stores its data in `directory` and serves `connectKv` clients. With `peers` or
+ * with existing data, it resolves without waiting for a quorum. With `join`, it resolves once the
+ * node is a member.
+ *
+ * @throws {KvError} `invalid-option`.
+ * @throws The errors of `startMember` from `@quorate/replication/member`.
+ */
+export async function startKvNode(
+  options: KvNodeOptions,
+  dependencies?: KvNodeDependencies,
+): Promise<KvNode> {
+  const {
+    consensus = raftConsensus,
+    keepRevisions = 100_000,
+    quotaBytes,
+    minLeaseTtlSeconds,
+    ...memberOptions
+  } = validate.options("startKvNode", options, OPTION_RULES);
+  const { engine, ...shared } = validate.options("startKvNode", dependencies, DEPENDENCY_RULES);
+  const machine = new KvStateMachine({ keepRevisions, quotaBytes, minLeaseTtlSeconds }, { engine });
+  let server: ReturnType<typeof serveKv> | undefined;
+  return startMember(memberOptions, {
+    ...shared,
+    consensus,
+    machine,
+    beforeStart(log, transport) {
+      server = serveKv(log, transport, {}, { clock: shared.clock ?? systemClock });
+      log.onFailure(({ message }) => {
+        const details = { type: "QuorateWarning", code: "QUORATE_NODE_FAILED" };
+        process.emitWarning(`the kv node ${transport.nodeId} has failed: ${message}`, details);
+      });
+    },
+    beforeStop: () => server?.stop(),
+  });
+}

@@ -1,0 +1,36 @@
+import type { Transport } from "@quorate/transport";
+import type { MemberStatus } from "../driver/member-status.ts";
+import { trySend } from "../driver/try-send.ts";
+import { ReplicationError } from "../replication-error.ts";
+import { type ClusterKey, encodeJson, VIEW_PROTOCOL } from "./member-protocol.ts";
+
+/**
+ * Responds to view queries. Returns a function that sends the view to every connected node. A member
+ * calls it before it stops, because a client may not have polled since the last join.
+ *
+ * @param state Returns what the node knows so far. Both parts are missing early in its start.
+ */
+export function serveView(
+  transport: Transport,
+  state: () => { cluster: ClusterKey | undefined; status: MemberStatus | undefined },
+): () => void {
+  const encodeView = (): Uint8Array => {
+    const { cluster, status } = state();
+    if (!cluster) {
+      throw new ReplicationError("unavailable", `${transport.nodeId} has not joined a cluster yet`);
+    }
+    const { algorithm, initialVoters } = cluster;
+    const { voters = initialVoters, learners = [], leader, term = 0 } = status ?? {};
+    return encodeJson({ algorithm, initialVoters, voters, learners, leader, term });
+  };
+  const connected = new Set<string>();
+  transport.onPeer(({ peer, state: peerState }) => {
+    if (peerState === "up") connected.add(peer);
+    else connected.delete(peer);
+  });
+  transport.onRequest(VIEW_PROTOCOL, encodeView);
+  return () => {
+    const view = encodeView();
+    for (const peer of connected) trySend(transport, peer, VIEW_PROTOCOL, view);
+  };
+}
