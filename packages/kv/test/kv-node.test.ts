@@ -5,6 +5,7 @@ import { paxosConsensus } from "@quorate/paxos/log";
 import { raftConsensus } from "@quorate/raft";
 import { seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
+import { createAuthority } from "@quorate/servers/certificates";
 import { createMemoryNetwork } from "@quorate/transport";
 import { describe, expect, it, onTestFinished } from "vitest";
 import {
@@ -120,6 +121,18 @@ describe("kv nodes on TCP and real disks", { tags: "long" }, () => {
       expect((await kv.range(withPrefix("k/"))).count).toBe(outcomes.length);
     },
   );
+
+  it("nodes and clients connect with TLS, also after a certificate reload", async () => {
+    const start = await scratch();
+    const authority = createAuthority();
+    const first = await start("a", { tls: authority.issue("127.0.0.1") });
+    first.reloadTls(authority.issue("127.0.0.1"));
+    await start("b", { tls: authority.issue("127.0.0.1"), join: first.address });
+    await using kv = await connectKv({ nodes: first.address, tls: authority.issue("app") });
+    expect(await kv.put("k", "v")).toMatchObject({ kind: "committed" });
+    const stranger = connectKv({ nodes: first.address, timeoutMs: 100 });
+    await expect(stranger).rejects.toMatchObject({ code: "unavailable" });
+  });
 
   it("names the cause of each first-use mistake", async () => {
     const start = await scratch();

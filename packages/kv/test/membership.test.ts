@@ -110,6 +110,23 @@ function membershipCases(consensus: Consensus): void {
     );
   });
 
+  it("a wiped first node that creates a new cluster cannot remove the old members", async () => {
+    const warnings = captureWarnings();
+    const cluster = new MemberCluster(consensus);
+    await cluster.create([A]);
+    for (const address of [B, C]) await cluster.start(address, { join: A });
+    for (const address of [C, B, A]) await cluster.stop(address);
+    cluster.wipe(A);
+    await cluster.start(A);
+    await cluster.write(A, "other");
+    await cluster.start(B);
+    await cluster.start(C);
+    await cluster.clock.advance(4_000);
+    await cluster.write(B, "second");
+    expect(await cluster.read(C)).toEqual(["first", "second"]);
+    expect(warnings).toContainEqual(expect.stringMatching(/a:1 belongs to another cluster/));
+  });
+
   it("a removed node stops, whether it was running or down", async () => {
     const warnings = captureWarnings();
     const cluster = new MemberCluster(consensus);

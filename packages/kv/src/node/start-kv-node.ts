@@ -8,7 +8,7 @@ import {
   type MemberOptions,
   startMember,
 } from "@quorate/replication/member";
-import { systemClock } from "@quorate/runtime";
+import { emitWarning, systemClock } from "@quorate/runtime";
 import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import { validate } from "../kv-error.ts";
 import {
@@ -80,8 +80,7 @@ export async function startKvNode(
     beforeStart(log, transport) {
       server = serveKv(log, transport, {}, { clock: shared.clock ?? systemClock });
       log.onFailure(({ message }) => {
-        const details = { type: "QuorateWarning", code: "QUORATE_NODE_FAILED" };
-        process.emitWarning(`the kv node ${transport.nodeId} has failed: ${message}`, details);
+        emitWarning("QUORATE_NODE_FAILED", `the kv node ${transport.nodeId} failed: ${message}`);
       });
     },
     beforeStop: () => server?.stop(),

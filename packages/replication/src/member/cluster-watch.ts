@@ -1,4 +1,4 @@
-import { pause } from "@quorate/runtime";
+import { emitWarning, pause } from "@quorate/runtime";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
 import { newestView } from "./contacts.ts";
 import { allMembers, type ClusterKey, describeMismatch } from "./member-protocol.ts";
@@ -33,6 +33,12 @@ export class ClusterWatch {
     log.onFailure(({ code }) => {
       this.#hasFailedWithDataLoss = code === "data-lost";
     });
+  }
+
+  /** Identifies this node's cluster, as far as the log knows it yet. */
+  get cluster(): ClusterKey {
+    const { algorithm, initialVoters } = this.#cluster;
+    return { algorithm, initialVoters, clusterId: this.#log.status().clusterId };
   }
 
   /** One sentence for each member that belonged to another cluster at the last poll. */
@@ -87,10 +93,10 @@ export class ClusterWatch {
     this.#setConflicts(
       [...views]
         .filter(([peer]) => members.includes(peer))
-        .flatMap(([peer, view]) => describeMismatch(this.#cluster, peer, view) ?? []),
+        .flatMap(([peer, view]) => describeMismatch(this.cluster, peer, view) ?? []),
     );
     const newest = newestView(
-      [...views].filter(([peer, view]) => !describeMismatch(this.#cluster, peer, view)),
+      [...views].filter(([peer, view]) => !describeMismatch(this.cluster, peer, view)),
     );
     this.#hasSeenLeader = newest !== undefined;
     if (!newest) return false;
@@ -103,7 +109,7 @@ export class ClusterWatch {
       await requestChange(this.#link, {
         action: "confirm-removed",
         address: this.#link.transport.nodeId,
-        cluster: this.#cluster,
+        cluster: this.cluster,
         deadlineMs: this.#link.clock.now() + this.#intervalMs,
         signal: this.#signal,
         knownLeader: () => leader,
@@ -129,5 +135,5 @@ export class ClusterWatch {
 
 /** Reports a problem that no call is waiting for. */
 export function warn(message: string): void {
-  process.emitWarning(message, { type: "QuorateWarning", code: "QUORATE_MEMBERSHIP" });
+  emitWarning("QUORATE_MEMBERSHIP", message);
 }

@@ -4,8 +4,10 @@ import { parseAddress } from "@quorate/transport/tcp";
 import { isAddress, LOCAL_ADDRESS } from "./member-options.ts";
 import {
   allMembers,
+  type ClusterKey,
   type ClusterView,
   decodeView,
+  describeMismatch,
   MAX_ATTEMPT_MS,
   VIEW_PROTOCOL,
 } from "./member-protocol.ts";
@@ -78,7 +80,7 @@ export class Contacts {
    * nodes advertise. Resolves as soon as a view names a leader.
    */
   discover(seeds: readonly string[]): Promise<Survey> {
-    return this.#collect(seeds, true, async (seed) => {
+    return this.#collect(seeds, () => true, async (seed) => {
       const name = await this.identify(seed);
       if (name === this.#transport.nodeId) throw new Error("it is this node's own address");
       if (!isAddress(name)) throw new Error(`the node there, ${name}, is not named by an address`);
@@ -87,14 +89,15 @@ export class Contacts {
     });
   }
 
-  /** Queries the nodes that are being dialed. Resolves as soon as a view names a leader. */
-  findLeader(): Promise<Survey> {
-    return this.#collect(this.addresses, true, (address) => address);
+  /** Queries the nodes that are being dialed. Resolves as soon as one names a leader of `cluster`. */
+  findLeader(cluster: ClusterKey): Promise<Survey> {
+    const isOwn = (peer: string, view: ClusterView): boolean => !describeMismatch(cluster, peer, view);
+    return this.#collect(this.addresses, isOwn, (address) => address);
   }
 
   /** Queries the nodes that are being dialed, and waits for each to respond or time out. */
   survey(): Promise<Survey> {
-    return this.#collect(this.addresses, false, (address) => address);
+    return this.#collect(this.addresses, () => false, (address) => address);
   }
 
   /** Dials the leader and the members that `view` lists. */
@@ -105,7 +108,7 @@ export class Contacts {
 
   async #collect(
     addresses: readonly string[],
-    stopAtLeader: boolean,
+    stopAtLeader: (peer: string, view: ClusterView) => boolean,
     nameOf: (address: string) => Promise<string> | string,
   ): Promise<Survey> {
     const views = new Map<string, ClusterView>();
@@ -117,7 +120,7 @@ export class Contacts {
           const name = await nameOf(address);
           const view = await this.#view(name);
           views.set(name, view);
-          if (stopAtLeader && view.leader !== undefined) resolve(undefined);
+          if (view.leader !== undefined && stopAtLeader(name, view)) resolve(undefined);
         } catch (error) {
           problems.push(`${address}: ${messageOf(error)}`);
           if (error instanceof TransportError && error.code === "refused") refusals++;

@@ -3,6 +3,7 @@ import { ReplicationError } from "../replication-error.ts";
 import { Contacts, newestView, type Survey } from "./contacts.ts";
 import {
   allMembers,
+  type ClusterKey,
   type ClusterView,
   decodeView,
   describeMismatch,
@@ -24,8 +25,8 @@ export class MemberList {
   readonly #contacts: Contacts;
   readonly #clock: Clock;
   readonly #seeds: readonly string[];
-  /** The first view. Later views of another cluster, at a reused address, are ignored. */
-  readonly #cluster: ClusterView;
+  /** The cluster that responded first. A node of another cluster may later reuse an address. */
+  #cluster: ClusterKey;
   readonly #stopping = new AbortController();
   #addresses: readonly string[] = [];
 
@@ -94,12 +95,17 @@ export class MemberList {
     const own = [...views].filter(([peer, view]) => !describeMismatch(this.#cluster, peer, view));
     const newest = newestView(own);
     if (!newest) {
-      for (const [, view] of own) this.#add(view);
+      // A cluster that was recovered from one survivor has a new ID, but the same initial voters.
+      const lineage = { ...this.#cluster, clusterId: undefined };
+      for (const [peer, view] of views) if (!describeMismatch(lineage, peer, view)) this.#add(view);
       return false;
     }
     this.#contacts.follow(newest);
     this.#contacts.prune();
-    this.#addresses = allMembers(newest);
+    if (this.#cluster.clusterId === undefined) this.#cluster = newest;
+    const isForeign = (address: string): boolean =>
+      views.has(address) && !own.some(([peer]) => peer === address);
+    this.#addresses = allMembers(newest).filter((address) => !isForeign(address));
     return true;
   }
 

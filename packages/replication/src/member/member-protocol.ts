@@ -14,6 +14,8 @@ export interface ClusterView {
   readonly algorithm: string;
   /** Sorted. Nodes with different initial voters belong to different clusters. */
   readonly initialVoters: readonly string[];
+  /** The log's random identity, once known. It distinguishes clusters with the same initial voters. */
+  readonly clusterId?: string | undefined;
   readonly voters: readonly string[];
   readonly learners: readonly string[];
   readonly leader: string | undefined;
@@ -32,6 +34,8 @@ const ACTIONS = ["prepare-join", "add-voter", "add-learner", "remove", "confirm-
 export interface ChangeRequest {
   readonly action: (typeof ACTIONS)[number];
   readonly address: string;
+  /** If set, the leader of any other cluster rejects the request. */
+  readonly clusterId: string | undefined;
   readonly force: boolean;
   readonly timeoutMs: number;
 }
@@ -63,28 +67,28 @@ export function parseObject(bytes: Uint8Array): Record<string, unknown> | undefi
 }
 
 export function decodeView(bytes: Uint8Array): ClusterView {
-  const { algorithm, initialVoters, voters, learners, leader, term } = parseObject(bytes) ?? {};
+  const { algorithm, initialVoters, clusterId, voters, learners, leader, term } = parseObject(bytes) ?? {};
   if (
     typeof algorithm === "string" &&
     isAddressList(initialVoters) &&
+ isClusterId(clusterId) &&
     isAddressList(voters) &&
  voters.length > 0 &&
     isAddressList(learners) &&
     (leader === undefined || isAddress(leader)) &&
     isCount(term)
   ) {
-    return { algorithm, initialVoters, voters, learners, leader, term };
+    return { algorithm, initialVoters, clusterId, voters, learners, leader, term };
   }
   throw new Error("the response is not a valid cluster view");
 }
 
 export function decodeChangeRequest(bytes: Uint8Array): ChangeRequest | undefined {
-  const { action: name, address, force, timeoutMs } = parseObject(bytes) ?? {};
+  const { action: name, address, clusterId, force, timeoutMs } = parseObject(bytes) ?? {};
   const action = ACTIONS.find((known) => known === name);
-  if (!action || !isAddress(address) || typeof force !== "boolean" || !isCount(timeoutMs)) {
-    return undefined;
-  }
-  return { action, address, force, timeoutMs: Math.min(timeoutMs, MAX_ATTEMPT_MS) };
+  if (!action || !isAddress(address) || !isClusterId(clusterId)) return undefined;
+  if (typeof force !== "boolean" || !isCount(timeoutMs)) return undefined;
+  return { action, address, clusterId, force, timeoutMs: Math.min(timeoutMs, MAX_ATTEMPT_MS) };
 }
 
 export function decodeChangeResponse(bytes: Uint8Array): ChangeResponse {
@@ -97,6 +101,10 @@ export function decodeChangeResponse(bytes: Uint8Array): ChangeResponse {
   throw new Error("the response to a membership change is not valid");
 }
 
+function isClusterId(value: unknown): value is string | undefined {
+  return value === undefined || typeof value === "string";
+}
+
 function isCount(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }
@@ -106,7 +114,7 @@ export function allMembers(view: Pick<ClusterView, "voters" | "learners">): stri
   return [...view.voters, ...view.learners];
 }
 
-export type ClusterKey = Pick<ClusterView, "algorithm" | "initialVoters">;
+export type ClusterKey = Pick<ClusterView, "algorithm" | "initialVoters" | "clusterId">;
 
 /** Explains why `peer` belongs to another cluster, or returns undefined if it does not. */
 export function describeMismatch(
@@ -117,7 +125,10 @@ export function describeMismatch(
   if (view.algorithm !== own.algorithm) {
     return `${peer} runs ${view.algorithm}, but this node runs ${own.algorithm}`;
   }
-  if (view.initialVoters.join() === own.initialVoters.join()) return undefined;
+  if (view.initialVoters.join() === own.initialVoters.join()) {
+    if (!own.clusterId || !view.clusterId || own.clusterId === view.clusterId) return undefined;
+    return `${peer} belongs to another cluster, because it or this node was wiped or recovered`;
+  }
   return (
     `${peer} belongs to a cluster with the initial voters ${view.initialVoters.join(", ")}, ` +
     `but this node's initial voters are ${own.initialVoters.join(", ")}`

@@ -164,13 +164,13 @@ export class RunningMember<S extends StateMachine> implements Member<S> {
   }
 
   async #requestRemoval(address: string, options: RemoveOptions): Promise<boolean> {
-    const { link, record, stopping } = this.#parts;
+    const { link, watch, stopping } = this.#parts;
     const { force = false, timeoutMs = DEFAULT_CHANGE_TIMEOUT_MS, signal } = options;
     const { wasMember } = await requestChange(link, {
       action: "remove",
       address,
       force,
-      cluster: record,
+      cluster: watch.cluster,
       deadlineMs: link.clock.now() + timeoutMs,
       signal: signal ? AbortSignal.any([signal, stopping]) : stopping,
       knownLeader: () => this.log.status().leader,

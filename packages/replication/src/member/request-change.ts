@@ -1,6 +1,6 @@
 import { type Clock, pause } from "@quorate/runtime";
 import { ReplicationError } from "../replication-error.ts";
-import { type Contacts, messageOf } from "./contacts.ts";
+import { type Contacts, messageOf, newestView } from "./contacts.ts";
 import {
   CHANGE_PROTOCOL,
   type ChangeRequest,
@@ -76,10 +76,10 @@ async function attempt(link: ClusterLink, call: ChangeCall): Promise<ChangeRespo
   const { action, address, force = false, signal } = call;
   let leader = call.knownLeader?.();
   if (leader === undefined) {
-    const { views, newest, problems } = await contacts.findLeader();
+    const { views, problems } = await contacts.findLeader(call.cluster);
     const own = [...views].filter(([peer, view]) => !describeMismatch(call.cluster, peer, view));
     for (const [, view] of own) contacts.follow(view);
-    leader = own.find(([, view]) => view === newest)?.[1].leader;
+    leader = newestView(own)?.leader;
     if (leader === undefined) {
       return { kind: "retry", reason: ["the cluster has no leader", ...problems].join("; ") };
     }
@@ -87,7 +87,7 @@ async function attempt(link: ClusterLink, call: ChangeCall): Promise<ChangeRespo
   contacts.dial([leader]);
   const remainingMs = Math.max(RETRY_MS, Math.ceil(call.deadlineMs - clock.now()));
   const timeoutMs = Math.min(remainingMs, MAX_ATTEMPT_MS);
-  const request = encodeJson({ action, address, force, timeoutMs });
+  const request = encodeJson({ action, address, clusterId: call.cluster.clusterId, force, timeoutMs });
   const options = { timeoutMs: timeoutMs + RESPONSE_MARGIN_MS, ...(signal && { signal }) };
   try {
     return decodeChangeResponse(await transport.request(leader, CHANGE_PROTOCOL, request, options));

@@ -40,8 +40,11 @@ async function handle(
   signal: AbortSignal,
 ): Promise<ChangeResponse> {
   const { action, address, timeoutMs } = request;
-  const { nodeId, role, voters } = log.status();
+  const { nodeId, role, voters, clusterId } = log.status();
   if (role !== "leader") return { kind: "retry", reason: `${nodeId} is not the leader` };
+  if (request.clusterId !== undefined && request.clusterId !== clusterId) {
+    return { kind: "retry", reason: `${nodeId} is the leader of another cluster` };
+  }
   const isMember = (): boolean => allMembers(log.status()).includes(address);
   const apply = (change: Change): Promise<ChangeResponse> =>
     reconfigure(log, change, request, isMember(), signal);

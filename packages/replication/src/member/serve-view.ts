@@ -20,8 +20,8 @@ export function serveView(
       throw new ReplicationError("unavailable", `${transport.nodeId} has not joined a cluster yet`);
     }
     const { algorithm, initialVoters } = cluster;
-    const { voters = initialVoters, learners = [], leader, term = 0 } = status ?? {};
-    return encodeJson({ algorithm, initialVoters, voters, learners, leader, term });
+    const { voters = initialVoters, learners = [], leader, term = 0, clusterId } = status ?? {};
+    return encodeJson({ algorithm, initialVoters, clusterId, voters, learners, leader, term });
   };
   const connected = new Set<string>();
   transport.onPeer(({ peer, state: peerState }) => {
