@@ -47,11 +47,7 @@ export {
   type ServeKvDependencies,
   type ServeKvOptions,
 } from "./serve-kv.ts";
-export {
-  connectKv,
-  type ConnectKvDependencies,
-  type ConnectKvOptions,
-} from "./node/connect-kv.ts";
+export { connectKv, type ConnectKvDependencies, type ConnectKvOptions } from "./node/connect-kv.ts";
 export {
   type KvNode,
   type KvNodeDependencies,

@@ -13,7 +13,11 @@ import type { Entry } from "./history/entry.ts";
 import { commandErrorCode, KvError, validate } from "./kv-error.ts";
 import type { Lease } from "./lease/lease-table.ts";
 import { MAX_RESULT_BYTES } from "./limits.ts";
-import { type KvMachineOptions, type MachineSettings, validatedMachineOptions } from "./machine-options.ts";
+import {
+  type KvMachineOptions,
+  type MachineSettings,
+  validatedMachineOptions,
+} from "./machine-options.ts";
 import type { CommandResult } from "./operation-result.ts";
 import type { DecodedCommand, DecodedOperation } from "./operation.ts";
 import { checkOperation } from "./store/check-operation.ts";
@@ -209,7 +213,10 @@ export class KvStateMachine implements StateMachine {
     options: ImportOptions = {},
   ): Promise<void> {
     if (this.revision > 1 || this.#store.leases.size > 0) {
-      throw new KvError("not-empty", "cannot import a backup into a store that has been written to");
+      throw new KvError(
+        "not-empty",
+        "cannot import a backup into a store that has been written to",
+      );
     }
     const engine = this.#store.engine.fresh();
     this.#adopt(engine, await importBackup(engine, parts, options));

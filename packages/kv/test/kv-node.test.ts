@@ -124,11 +124,11 @@ describe("kv nodes on TCP and real disks", { tags: "long" }, () => {
 
   it("nodes and clients connect with TLS, also after a certificate reload", async () => {
     const start = await scratch();
-    const authority = createAuthority();
-    const first = await start("a", { tls: authority.issue("127.0.0.1") });
-    first.reloadTls(authority.issue("127.0.0.1"));
-    await start("b", { tls: authority.issue("127.0.0.1"), join: first.address });
-    await using kv = await connectKv({ nodes: first.address, tls: authority.issue("app") });
+    const authority = await createAuthority();
+    const first = await start("a", { tls: await authority.issue("127.0.0.1") });
+    first.reloadTls(await authority.issue("127.0.0.1"));
+    await start("b", { tls: await authority.issue("127.0.0.1"), join: first.address });
+    await using kv = await connectKv({ nodes: first.address, tls: await authority.issue("app") });
     expect(await kv.put("k", "v")).toMatchObject({ kind: "committed" });
     const stranger = connectKv({ nodes: first.address, timeoutMs: 100 });
     await expect(stranger).rejects.toMatchObject({ code: "unavailable" });

@@ -25,8 +25,12 @@ function failure(code: string, message: RegExp): object {
   return { code, message: expect.stringMatching(message) as string };
 }
 
-describe("members of a Raft cluster", () => membershipCases(raftConsensus));
-describe("members of a Paxos cluster", { tags: "long" }, () => membershipCases(paxosConsensus));
+describe("members of a Raft cluster", () => {
+  membershipCases(raftConsensus);
+});
+describe("members of a Paxos cluster", { tags: "long" }, () => {
+  membershipCases(paxosConsensus);
+});
 
 function membershipCases(consensus: Consensus): void {
   it("a node without listen runs alone and keeps its data", async () => {

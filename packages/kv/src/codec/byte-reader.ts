@@ -112,5 +112,8 @@ export function versionedReader(bytes: Uint8Array): ByteReader {
   const reader = new ByteReader(bytes);
   const version = reader.byte();
   if (version === CODEC_VERSION) return reader;
-  throw new KvError("unsupported-version", `the message has codec version ${version}, but only ${CODEC_VERSION} is supported`);
+  throw new KvError(
+    "unsupported-version",
+    `the message has codec version ${version}, but only ${CODEC_VERSION} is supported`,
+  );
 }

@@ -135,7 +135,8 @@ export class ByteWriter {
 
   #reset(): void {
     this.#at = 0;
-    if (this.#buffer.length > MAX_RETAINED_BYTES) this.#buffer = Buffer.allocUnsafeSlow(INITIAL_BYTES);
+    if (this.#buffer.length > MAX_RETAINED_BYTES)
+      this.#buffer = Buffer.allocUnsafeSlow(INITIAL_BYTES);
   }
 
   #reserve(bytes: number): void {

@@ -84,7 +84,8 @@ function readPut(reader: ByteReader): DecodedPut {
   const flags = readFlags(reader, PUT_FLAGS);
   const lease = (flags & FLAGS.lease) === 0 ? 0 : reader.varint();
   // Each command has exactly one encoding.
-  if (lease === 0 && (flags & FLAGS.lease) !== 0) throw malformed("the lease flag is set, but the lease is 0");
+  if (lease === 0 && (flags & FLAGS.lease) !== 0)
+    throw malformed("the lease flag is set, but the lease is 0");
   return {
     kind: "put",
     key: reader.byteString(),
@@ -124,7 +125,10 @@ const RANGE_FLAGS = FLAGS.keysOnly | FLAGS.countOnly | FLAGS.descending | FLAGS.
 function readTransaction(reader: ByteReader, depth: number): DecodedTransaction {
   // Each level of nesting counts as an operation, so this limit also bounds the recursion.
   if (depth > MAX_OPERATIONS + 1) {
-    throw new KvError("too-many-operations", `transactions are nested more than ${MAX_OPERATIONS} deep`);
+    throw new KvError(
+      "too-many-operations",
+      `transactions are nested more than ${MAX_OPERATIONS} deep`,
+    );
   }
   return {
     kind: "transaction",

@@ -43,7 +43,8 @@ function readResult(reader: ByteReader, kind: Kind): CommandResult {
 }
 
 function readOperationResult(reader: ByteReader, kind: Kind, depth: number): OperationResult {
-  if (depth > MAX_OPERATIONS + 1) throw malformed(`results are nested more than ${MAX_OPERATIONS} deep`);
+  if (depth > MAX_OPERATIONS + 1)
+    throw malformed(`results are nested more than ${MAX_OPERATIONS} deep`);
   const revision = reader.varint();
   switch (kind) {
     case "put":

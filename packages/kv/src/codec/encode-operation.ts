@@ -39,7 +39,10 @@ const LOAD = KINDS.indexOf("load");
 export function checkLength(command: Uint8Array): void {
   const maxBytes = MAX_REQUEST_BYTES + (command[1] === LOAD ? MAX_ENTRY_BYTES : 0);
   if (command.length <= maxBytes) return;
-  throw new KvError("request-too-large", `the request has ${command.length} bytes; the limit is ${maxBytes}`);
+  throw new KvError(
+    "request-too-large",
+    `the request has ${command.length} bytes; the limit is ${maxBytes}`,
+  );
 }
 
 function writeCommand(command: Command): void {
@@ -175,5 +178,8 @@ function writeChoice(name: string, value: string, choices: readonly string[]): v
 
 function checked(name: string, value: number): number {
   if (Number.isSafeInteger(value) && value >= 0) return value;
-  throw new KvError("invalid-option", `${name} must be an integer of at least 0, not ${describeValue(value)}`);
+  throw new KvError(
+    "invalid-option",
+    `${name} must be an integer of at least 0, not ${describeValue(value)}`,
+  );
 }

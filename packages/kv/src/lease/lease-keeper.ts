@@ -109,7 +109,8 @@ export class LeaseKeeper implements AsyncDisposable {
       const renewal: Renewal = this.#lessor.keepAlive(id, requestedAtMs, this.#clock.now());
       if (typeof renewal === "number") return { kind: "renewed", ttlSeconds: renewal };
       if (renewal === "not-found") return { kind: "lease-not-found" };
-      if (renewal === "expired") await this.#nextChange(requestedAtMs + timeoutMs - this.#clock.now());
+      if (renewal === "expired")
+        await this.#nextChange(requestedAtMs + timeoutMs - this.#clock.now());
     }
   }
 
@@ -122,7 +123,11 @@ export class LeaseKeeper implements AsyncDisposable {
   ): Promise<KeepAlivesOutcome> {
     validate.argument("timeoutMs", timeoutMs, TIMEOUT_RULE);
     const requestedAtMs = this.#clock.now();
-    if (this.#lessor.isLeading && (await this.#confirmLeadership(timeoutMs)) && this.#lessor.isLeading) {
+    if (
+      this.#lessor.isLeading &&
+      (await this.#confirmLeadership(timeoutMs)) &&
+      this.#lessor.isLeading
+    ) {
       const nowMs = this.#clock.now();
       const renewals = ids.map((id) => this.#lessor.keepAlive(id, requestedAtMs, nowMs));
       return { kind: "kept", renewals: renewals as (number | "not-found" | "expired")[] };

@@ -17,7 +17,7 @@ import {
   MACHINE_DEPENDENCY_RULES,
 } from "../kv-state-machine.ts";
 import { type KvMachineOptions, MACHINE_OPTION_RULES } from "../machine-options.ts";
-import { serveKv } from "../serve-kv.ts";
+import { type KvServer, serveKv } from "../serve-kv.ts";
 
 /** Options for `startKvNode`. Those of `KvMachineOptions` must be the same on every node. */
 export interface KvNodeOptions extends MemberOptions, KvMachineOptions {
@@ -72,7 +72,7 @@ export async function startKvNode(
   } = validate.options("startKvNode", options, OPTION_RULES);
   const { engine, ...shared } = validate.options("startKvNode", dependencies, DEPENDENCY_RULES);
   const machine = new KvStateMachine({ keepRevisions, quotaBytes, minLeaseTtlSeconds }, { engine });
-  let server: ReturnType<typeof serveKv> | undefined;
+  let server: KvServer | undefined;
   return startMember(memberOptions, {
     ...shared,
     consensus,

@@ -32,7 +32,10 @@ function checkShape(operation: DecodedOperation, budget: number, maxKeyBytes: nu
   const { compares, success, failure } = operation;
   const longest = Math.max(compares.length, success.length, failure.length);
   if (longest > budget) {
-    throw new KvError("too-many-operations", `a transaction has more than ${MAX_OPERATIONS} operations`);
+    throw new KvError(
+      "too-many-operations",
+      `a transaction has more than ${MAX_OPERATIONS} operations`,
+    );
   }
   for (const { key } of compares) checkKey(key, maxKeyBytes);
   for (const each of success) checkShape(each, budget - longest, maxKeyBytes);
@@ -46,7 +49,10 @@ export function checkKey(key: ByteString, maxKeyBytes: number): void {
 }
 
 function keyTooLarge(maxKeyBytes: number): KvError {
-  return new KvError("key-too-large", `a key exceeds the storage engine's limit of ${maxKeyBytes} bytes`);
+  return new KvError(
+    "key-too-large",
+    `a key exceeds the storage engine's limit of ${maxKeyBytes} bytes`,
+  );
 }
 
 function checkPut({ value, lease, ignoreValue, ignoreLease }: DecodedPut): void {

@@ -61,7 +61,10 @@ function compact(store: Store, { revision: upTo }: Compact): CompactResult {
     throw new KvError("compacted", `the store is already compacted to revision ${compactRevision}`);
   }
   if (upTo > revision) {
-    throw new KvError("future-revision", `revision ${upTo} is after the current revision ${revision}`);
+    throw new KvError(
+      "future-revision",
+      `revision ${upTo} is after the current revision ${revision}`,
+    );
   }
   store.compact(upTo);
   return { kind: "compact", revision };
@@ -73,7 +76,10 @@ function grant(
   { index, minLeaseTtlSeconds }: CommandContext,
 ): GrantLeaseResult {
   if (command.ttlSeconds > MAX_LEASE_TTL_SECONDS) {
-    throw new KvError("lease-ttl-too-large", `a lease's TTL must be at most ${MAX_LEASE_TTL_SECONDS} seconds`);
+    throw new KvError(
+      "lease-ttl-too-large",
+      `a lease's TTL must be at most ${MAX_LEASE_TTL_SECONDS} seconds`,
+    );
   }
   const isTaken = (id: number): boolean => store.leases.get(id) !== undefined;
   if (isTaken(command.lease)) {
@@ -107,7 +113,8 @@ function load(store: Store, { revision, leases, kvs }: Load<ByteString>): LoadRe
   for (const { key, createRevision, modRevision, version } of kvs) {
     checkKey(key, store.engine.maxKeyBytes);
     const isConsistent = version > 0 && createRevision <= modRevision && modRevision < revision;
-    if (!isConsistent) throw new KvError("malformed", "a key in the backup has inconsistent revisions");
+    if (!isConsistent)
+      throw new KvError("malformed", "a key in the backup has inconsistent revisions");
     if (taken.has(key) || store.reads.get(key)) throw notEmpty();
     taken.add(key);
   }

@@ -29,11 +29,17 @@ export function executeRange(store: Store, range: DecodedRange): RangeResult<Byt
 export function checkReadable(store: Store, revision: number, current: number): void {
   if (revision === 0) return;
   if (revision > current) {
-    throw new KvError("future-revision", `revision ${revision} is after the current revision ${current}`);
+    throw new KvError(
+      "future-revision",
+      `revision ${revision} is after the current revision ${current}`,
+    );
   }
   const { compactRevision } = store;
   if (revision < compactRevision) {
-    throw new KvError("compacted", `revision ${revision} is compacted; the earliest is ${compactRevision}`);
+    throw new KvError(
+      "compacted",
+      `revision ${revision} is compacted; the earliest is ${compactRevision}`,
+    );
   }
 }
 

@@ -38,7 +38,10 @@ export function checkSpace(store: Store, command: DecodedCommand, quotaBytes: nu
   if (cost === 0) return;
   const { isFull } = store;
   if (!isFull && store.bytes + cost <= quotaBytes) return;
-  throw new KvError("no-space", `the store is full: ${store.bytes} of ${quotaBytes} bytes are used`);
+  throw new KvError(
+    "no-space",
+    `the store is full: ${store.bytes} of ${quotaBytes} bytes are used`,
+  );
 }
 
 function sumOf(commands: readonly DecodedCommand[]): number {

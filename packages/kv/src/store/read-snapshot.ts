@@ -65,7 +65,10 @@ class SnapshotLoader {
     if (reader.byteString() !== MAGIC) throw corrupt("the header is not that of a kv snapshot");
     const version = reader.byte();
     if (version !== SNAPSHOT_VERSION) {
-      throw new KvError("unsupported-version", `the snapshot has format ${version}, but only ${SNAPSHOT_VERSION} is supported`);
+      throw new KvError(
+        "unsupported-version",
+        `the snapshot has format ${version}, but only ${SNAPSHOT_VERSION} is supported`,
+      );
     }
     const revision = reader.varint();
     const compactRevision = reader.varint();

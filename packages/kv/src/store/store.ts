@@ -29,7 +29,12 @@ interface Saved {
   readonly hash: HashSum;
 }
 
-const INITIAL_STANDING: Standing = { revision: 1, compactRevision: 0, sweptRevision: 0, isFull: false };
+const INITIAL_STANDING: Standing = {
+  revision: 1,
+  compactRevision: 0,
+  sweptRevision: 0,
+  isFull: false,
+};
 
 /**
  * The versions of keys, the leases and the revision. Every change belongs to a transaction, which

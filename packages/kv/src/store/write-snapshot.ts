@@ -24,7 +24,12 @@ export function writeSnapshot(store: Store): AsyncIterable<Uint8Array> {
   });
 }
 
-async function* blocks({ view, leases, standing, digest }: CapturedState): AsyncGenerator<Uint8Array> {
+async function* blocks({
+  view,
+  leases,
+  standing,
+  digest,
+}: CapturedState): AsyncGenerator<Uint8Array> {
   const writer = new ByteWriter(MAX_BLOCK_BYTES, "result-too-large");
   let versions = 0;
   const writeEntry = (entry: Parameters<typeof writeKeyValue>[1]): void => {

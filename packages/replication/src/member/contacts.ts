@@ -80,24 +80,33 @@ export class Contacts {
    * nodes advertise. Resolves as soon as a view names a leader.
    */
   discover(seeds: readonly string[]): Promise<Survey> {
-    return this.#collect(seeds, () => true, async (seed) => {
-      const name = await this.identify(seed);
-      if (name === this.#transport.nodeId) throw new Error("it is this node's own address");
-      if (!isAddress(name)) throw new Error(`the node there, ${name}, is not named by an address`);
-      this.dial([name]);
-      return name;
-    });
+    return this.#collect(
+      seeds,
+      () => true,
+      async (seed) => {
+        const name = await this.identify(seed);
+        if (name === this.#transport.nodeId) throw new Error("it is this node's own address");
+        if (!isAddress(name)) throw new Error("the node there was not started from an address");
+        this.dial([name]);
+        return name;
+      },
+    );
   }
 
   /** Queries the nodes that are being dialed. Resolves as soon as one names a leader of `cluster`. */
   findLeader(cluster: ClusterKey): Promise<Survey> {
-    const isOwn = (peer: string, view: ClusterView): boolean => !describeMismatch(cluster, peer, view);
+    const isOwn = (peer: string, view: ClusterView): boolean =>
+      !describeMismatch(cluster, peer, view);
     return this.#collect(this.addresses, isOwn, (address) => address);
   }
 
   /** Queries the nodes that are being dialed, and waits for each to respond or time out. */
   survey(): Promise<Survey> {
-    return this.#collect(this.addresses, () => false, (address) => address);
+    return this.#collect(
+      this.addresses,
+      () => false,
+      (address) => address,
+    );
   }
 
   /** Dials the leader and the members that `view` lists. */

@@ -67,13 +67,14 @@ export function parseObject(bytes: Uint8Array): Record<string, unknown> | undefi
 }
 
 export function decodeView(bytes: Uint8Array): ClusterView {
-  const { algorithm, initialVoters, clusterId, voters, learners, leader, term } = parseObject(bytes) ?? {};
+  const { algorithm, initialVoters, clusterId, voters, learners, leader, term } =
+    parseObject(bytes) ?? {};
   if (
     typeof algorithm === "string" &&
     isAddressList(initialVoters) &&
- isClusterId(clusterId) &&
+    isClusterId(clusterId) &&
     isAddressList(voters) &&
- voters.length > 0 &&
+    voters.length > 0 &&
     isAddressList(learners) &&
     (leader === undefined || isAddress(leader)) &&
     isCount(term)

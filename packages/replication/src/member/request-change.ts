@@ -87,7 +87,13 @@ async function attempt(link: ClusterLink, call: ChangeCall): Promise<ChangeRespo
   contacts.dial([leader]);
   const remainingMs = Math.max(RETRY_MS, Math.ceil(call.deadlineMs - clock.now()));
   const timeoutMs = Math.min(remainingMs, MAX_ATTEMPT_MS);
-  const request = encodeJson({ action, address, clusterId: call.cluster.clusterId, force, timeoutMs });
+  const request = encodeJson({
+    action,
+    address,
+    clusterId: call.cluster.clusterId,
+    force,
+    timeoutMs,
+  });
   const options = { timeoutMs: timeoutMs + RESPONSE_MARGIN_MS, ...(signal && { signal }) };
   try {
     return decodeChangeResponse(await transport.request(leader, CHANGE_PROTOCOL, request, options));
