@@ -85,7 +85,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "an expired lease is never revoked",
       file: `${LEASE}/lessor.ts`,
-      original: "if (isOver) ids.push(first.id);",
+      original: "if (hasExpired) ids.push(first.id);",
       planted: "",
     },
     {
