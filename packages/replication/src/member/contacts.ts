@@ -22,7 +22,7 @@ const MAX_CONTACTS = 256;
 export interface Survey {
   /** The responses, by the responder's address. */
   readonly views: ReadonlyMap<string, ClusterView>;
-  /** Of the views that name a leader, one with the highest term, preferably the leader's own. */
+  /** The view with a leader and the highest term. The leader's own view wins a tie. */
   readonly newest: ClusterView | undefined;
   /** One sentence for each node that did not respond. */
   readonly problems: readonly string[];
@@ -85,7 +85,7 @@ export class Contacts {
       () => true,
       async (seed) => {
         const name = await this.identify(seed);
-        if (name === this.#transport.nodeId) throw new Error("it is this node's own address");
+        if (name === this.#transport.nodeId) throw new Error("the address belongs to this node");
         if (!isAddress(name)) throw new Error("the node there was not started from an address");
         this.dial([name]);
         return name;

@@ -66,7 +66,7 @@ async function handle(
       return apply({ remove: address });
     case "remove":
       if (voters.length === 1 && voters[0] === address) {
-        return { kind: "invalid", reason: "it is the last voter; add another voter first" };
+        return { kind: "invalid", reason: "the node is the last voter; add another voter first" };
       }
       if (address === nodeId && (await tryHandOver(log))) {
         return { kind: "retry", reason: `${nodeId} handed over its leadership` };
