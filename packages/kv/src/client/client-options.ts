@@ -1,5 +1,12 @@
-import type { BackoffOptions } from "@quorate/runtime";
-import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { type BackoffOptions, emitWarning } from "@quorate/runtime";
+import {
+  critical,
+  describeValue,
+  is,
+  type OptionRules,
+  required,
+  type Rule,
+} from "@quorate/runtime/options";
 import type { NodeId } from "@quorate/transport";
 import { validate } from "../kv-error.ts";
 import { STORE_NAME } from "../protocol/store-protocol.ts";
@@ -137,8 +144,9 @@ function keepingLastValid(nodes: () => readonly NodeId[]): () => readonly NodeId
       validate.argument("nodes()", current, NODES);
       last = [...current];
     } catch (cause) {
-      const message = "the kv client's nodes() failed or returned no nodes; using the last list";
-      if (!hasWarned) process.emitWarning(new Error(message, { cause }));
+      const detail = cause instanceof Error ? cause.message : describeValue(cause);
+      const message = `the kv client keeps its previous node list: ${detail}`;
+      if (!hasWarned) emitWarning("QUORATE_KV_NODES", message);
       hasWarned = true;
     }
     return last;

@@ -1,5 +1,13 @@
 import { setMaxListeners } from "node:events";
-import { Backoff, type Clock, Listeners, pause, type Random, type Timer } from "@quorate/runtime";
+import {
+  Backoff,
+  type Clock,
+  emitWarning,
+  Listeners,
+  pause,
+  type Random,
+  type Timer,
+} from "@quorate/runtime";
 import { describeValue, is, type OptionRules } from "@quorate/runtime/options";
 import { type ByteString, type BytesLike, toByteString, utf8 } from "../../byte-string.ts";
 import { KvError, validate } from "../../kv-error.ts";
@@ -352,7 +360,7 @@ export class WatchedCache implements KvCache {
   #reportState(): void {
     const { clock } = this.#dependencies;
     const { state } = this;
-    if (state === "stopped") this.#stateTimer?.cancel();
+    if (state === "stopped") this.#cancelStateTimer();
     // The timer may be early, because both times only advance. It then sets the next one.
     else if (state === "fresh" || state === "lagging") {
       const sinceMs = state === "fresh" ? this.#confirmedAtMs : this.#contactAtMs;
@@ -453,5 +461,5 @@ function decode(bytes: ByteString): string {
 
 function warn(cause: unknown): void {
   const detail = cause instanceof Error ? cause.message : describeValue(cause);
-  process.emitWarning(new Error(`error in a kv cache or its listener: ${detail}`, { cause }));
+  emitWarning("QUORATE_KV_CACHE", `error in a kv cache or its listener: ${detail}`);
 }
