@@ -41,7 +41,7 @@ interface Parts {
   readonly log: Pick<ReplicatedLog, "propose" | "openSession">;
   /** Whether a peer is known to belong to this cluster. */
   readonly trusts: (peer: string) => boolean;
-  /** Whether this node is transferring its leadership. */
+  /** Whether this node is transferring its leadership, and so takes no proposals. */
   readonly isTransferring: () => boolean;
 }
 
@@ -53,7 +53,7 @@ export class Forwarding {
   constructor(parts: Parts) {
     this.#parts = parts;
     this.#unsubscribe = parts.transport.onRequest(parts.protocol, async (from, bytes) =>
-      encodeOutcome(this.#retryableDuringTransfer(await this.#serve(from, bytes))),
+      encodeOutcome(await this.#serve(from, bytes)),
     );
   }
 
@@ -67,11 +67,13 @@ export class Forwarding {
     signal: AbortSignal | undefined,
     proposeLocally: (timeoutMs: number) => Promise<Outcome<R>>,
   ): Promise<Outcome<R>> {
-    const { clock, transport, heartbeatMs } = this.#parts;
+    const { clock, transport, heartbeatMs, isTransferring } = this.#parts;
+    signal?.throwIfAborted();
     const deadlineMs = clock.now() + timeoutMs;
     for (;;) {
-      const local = await proposeLocally(Math.max(1, deadlineMs - clock.now()));
-      let outcome = this.#retryableDuringTransfer(local);
+      let outcome: Outcome<R> = isTransferring()
+        ? rejected("not-leader")
+        : await proposeLocally(Math.max(1, deadlineMs - clock.now()));
       const leftMs = deadlineMs - clock.now();
       if (!isNotLeader(outcome) || leftMs <= 0) return outcome;
       const { leader } = outcome;
@@ -88,12 +90,6 @@ export class Forwarding {
 
   stop(): void {
     this.#unsubscribe();
-  }
-
-  /** A leader takes no proposals during a transfer. `not-leader` makes every release retry. */
-  #retryableDuringTransfer<R>(outcome: Outcome<R>): Outcome<R> {
-    const isOverloaded = outcome.kind === "rejected" && outcome.reason === "overloaded";
-    return isOverloaded && this.#parts.isTransferring() ? rejected("not-leader") : outcome;
   }
 
   async #forward(
@@ -119,8 +115,9 @@ export class Forwarding {
 
   /** The log validates the decoded arguments, and stamps the entry with its own time. */
   async #serve(from: string, bytes: Uint8Array): Promise<Forwarded> {
-    const { log, trusts } = this.#parts;
-    if (!trusts(from)) return rejected("not-leader");
+    const { log, trusts, isTransferring } = this.#parts;
+    // Every release retries after `not-leader`.
+    if (!trusts(from) || isTransferring()) return rejected("not-leader");
     const reader = new ByteReader(bytes);
     const timeoutMs = reader.float();
     const request = decodeLogCommand(reader.rest());

@@ -1,3 +1,4 @@
+export { identityTarget } from "./identity-run.ts";
 export type { WatchedLedger } from "./ledger-oracle.ts";
 export {
   LEDGER_COVERAGE,

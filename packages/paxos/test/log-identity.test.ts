@@ -1,0 +1,33 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Ledger } from "@quorate/replication/compliance";
+import { identityCases } from "@quorate/test-kit/log-cases";
+import { createMemoryNetwork } from "@quorate/transport";
+import { expect, it, onTestFinished } from "vitest";
+import { createPaxosLog, recoverPaxosLog } from "../src/log/index.ts";
+import { decodeState } from "../src/log/storage/state-record.ts";
+import { VirtualPaxosCluster } from "./log-virtual-cluster.ts";
+
+identityCases("paxos-log", (size) => new VirtualPaxosCluster(size, () => new Ledger()));
+
+it("recoverPaxosLog rejects the directory of a running node", async () => {
+  const directory = await mkdtemp(join(tmpdir(), "running-"));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const transport = createMemoryNetwork().transport("a");
+  await transport.start();
+  await using node = createPaxosLog(
+    { voters: ["a"], directory },
+    { transport, machine: new Ledger() },
+  );
+  await node.start();
+  const recovery = recoverPaxosLog({ directory, nodeId: "a" });
+  await expect(recovery).rejects.toMatchObject({ code: "in-use" });
+});
+
+it("a state record with an invalid field is reported as damaged", () => {
+  const record = Buffer.from('\x10{"version":1,"identity":{"node":"a","birth":"1"}}');
+  expect(() => decodeState(record)).toThrow(
+    expect.objectContaining({ code: "damaged", message: expect.stringContaining("birth") }),
+  );
+});

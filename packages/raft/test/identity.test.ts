@@ -1,0 +1,62 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Ledger } from "@quorate/replication/compliance";
+import { identityCases } from "@quorate/test-kit/log-cases";
+import { createMemoryNetwork } from "@quorate/transport";
+import { expect, it, onTestFinished } from "vitest";
+import { createRaftNode, recoverRaft } from "../src/index.ts";
+import { decodeHardState } from "../src/storage/hard-state-record.ts";
+import { VirtualRaftCluster } from "./virtual-raft-cluster.ts";
+
+identityCases("raft", (size) => new VirtualRaftCluster(size, () => new Ledger()));
+
+it("a voter that missed a removal does not stop the node that was added again", async () => {
+  const cluster = await new VirtualRaftCluster(4, () => new Ledger()).start();
+  const leader = await cluster.leader();
+  await cluster.pass(100);
+  const [absent, wiped] = cluster.members.filter((member) => member !== leader);
+  await absent!.stop();
+  const removal = await cluster.settled(leader.log.reconfigure({ remove: wiped!.name }));
+  expect(removal.kind).toBe("committed");
+  await wiped!.stop();
+  const back = await cluster.boot(wiped!.name);
+  const addition = await cluster.settled(leader.log.reconfigure({ add: back.name }));
+  expect(addition.kind).toBe("committed");
+  await cluster.boot(absent!.name, absent!.disk);
+  await cluster.pass(300);
+  expect(back.log.status()).toMatchObject({ role: "follower", isVoter: true });
+  expect(back.log.explain()).toEqual([]);
+  await cluster.stop();
+});
+
+it("recoverRaft rejects the directory of a running node, which continues", async () => {
+  const directory = await mkdtemp(join(tmpdir(), "running-"));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const transport = createMemoryNetwork().transport("a");
+  await transport.start();
+  await using node = createRaftNode(
+    { voters: ["a"], directory },
+    { transport, machine: new Ledger() },
+  );
+  await node.start();
+  await expect(recoverRaft({ directory, nodeId: "a" })).rejects.toMatchObject({ code: "in-use" });
+  const outcome = await node.propose(Uint8Array.of(1), { forward: true });
+  expect(outcome.kind).toBe("committed");
+});
+
+it("recoverRaft rejects a misspelled dryRun instead of changing the cluster", async () => {
+  const options = { directory: "/n1", nodeId: "n1", dryrun: true };
+  await expect(recoverRaft(options)).rejects.toMatchObject({ code: "invalid-option" });
+});
+
+it.each([
+  ["null", "version"],
+  ['{"version":1,"nodeId":"a","voters":["a"],"term":"2"}', "term"],
+  ['{"version":1,"nodeId":"a","term":2}', "voters"],
+  ['{"version":1,"nodeId":"a","voters":["a"],"term":2,"births":{"a":"x"}}', "births"],
+])("the hard state %s is reported as damaged", (json, field) => {
+  expect(() => decodeHardState(Buffer.from(json))).toThrow(
+    expect.objectContaining({ code: "damaged", message: expect.stringContaining(field) }),
+  );
+});

@@ -1,0 +1,209 @@
+import type { Outcome, ReplicationError } from "@quorate/replication";
+import type { Ledger } from "@quorate/replication/compliance";
+import { ByteWriter, type ReconfigurableNode } from "@quorate/replication/driver";
+import { describe, expect, it } from "vitest";
+import type { Member as AnyMember, VirtualCluster } from "../virtual-cluster.ts";
+
+type Node = ReconfigurableNode<Ledger>;
+type Cluster = VirtualCluster<Ledger, Node>;
+type Member = AnyMember<Ledger, Node>;
+
+const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
+const idOf = ({ log }: Member): string | undefined => log.status().clusterId;
+
+async function resultOf<R>(cluster: Cluster, pending: Promise<Outcome<R>>): Promise<R> {
+  const outcome = await cluster.settled(pending);
+  if (outcome.kind !== "committed") throw new Error(`${outcome.kind}: ${outcome.reason}`);
+  return outcome.result;
+}
+
+function commit(cluster: Cluster, { log }: Member, text: string): Promise<Uint8Array> {
+  return resultOf(cluster, log.propose(bytes(text), { forward: true }));
+}
+
+/** Makes a node look like a release without cluster IDs, which has no listener for that protocol. */
+async function bootAsEarlierRelease(cluster: Cluster, name: string): Promise<Member> {
+  const { network } = cluster;
+  const create = network.transport.bind(network);
+  network.transport = (...args) => {
+    const transport = create(...args);
+    const onMessage = transport.onMessage.bind(transport);
+    transport.onMessage = (protocol, listener) =>
+      protocol.endsWith("/cluster") ? () => {} : onMessage(protocol, listener);
+    return transport;
+  };
+  const member = await cluster.boot(name);
+  network.transport = create;
+  return member;
+}
+
+/**
+ * Declares the cases for cluster IDs, session IDs and argument validation.
+ *
+ * @param algorithm The algorithm's name in transport protocols.
+ * @param newCluster Creates a cluster without starting it.
+ */
+export function identityCases(algorithm: string, newCluster: (size: number) => Cluster): void {
+  describe("the cluster ID", () => {
+    it("is the same on all nodes, survives a restart, and changes after a wipe", async () => {
+      const cluster = await newCluster(3).start();
+      await cluster.until(() => cluster.members.every(idOf));
+      const [id, ...others] = cluster.members.map(idOf);
+      expect(others).toEqual([id, id]);
+      await cluster.stop();
+      expect(idOf(await cluster.boot("n1", cluster.members[0]!.disk))).toBe(id);
+      await cluster.stop();
+      await cluster.start();
+      await cluster.until(() => cluster.members.every(idOf));
+      expect(idOf(cluster.members[0]!)).not.toBe(id);
+      await cluster.stop();
+    });
+
+    it("is assigned when a new cluster starts with a bare majority", async () => {
+      const cluster = newCluster(3);
+      const first = await cluster.boot("n1");
+      await cluster.boot("n2");
+      const sessionId = await resultOf(cluster, first.log.openSession({ forward: true }));
+      expect(sessionId).toBeGreaterThanOrEqual(2 ** 52);
+      const late = await cluster.boot("n3");
+      await cluster.until(() => idOf(late) !== undefined);
+      expect(idOf(late)).toBe(idOf(first));
+      await cluster.stop();
+    });
+
+    it("is assigned only after the last member of an earlier release is upgraded", async () => {
+      const cluster = newCluster(3);
+      await cluster.boot("n1");
+      await cluster.boot("n2");
+      const old = await bootAsEarlierRelease(cluster, "n3");
+      const sessionId = await resultOf(cluster, old.log.openSession({ forward: true, nonce: 1 }));
+      expect(sessionId).toBeLessThanOrEqual((await cluster.leader()).log.status().lastIndex);
+      await old.stop();
+      await cluster.pass(1_000);
+      expect(cluster.members.map(idOf)).toEqual([undefined, undefined, undefined]);
+      const upgraded = await cluster.boot("n3", old.disk);
+      await cluster.until(() => cluster.members.every(idOf));
+      const session = { sessionId, sequence: 1, answeredBelow: 1 };
+      await resultOf(cluster, upgraded.log.propose(bytes("a"), { session, forward: true }));
+      await cluster.stop();
+    });
+  });
+
+  describe("a node of another cluster", () => {
+    it("cannot be added, is named by explain(), and retains its data", async () => {
+      const cluster = await newCluster(3).start();
+      const leader = await cluster.leader();
+      await commit(cluster, leader, "ours");
+      const foreign = await cluster.boot("n4", undefined, undefined, ["n4"]);
+      await commit(cluster, foreign, "theirs");
+      const outcome = await cluster.settled(leader.log.reconfigure({ add: "n4" }));
+      expect(outcome).toEqual({ kind: "rejected", reason: "wrong-cluster" });
+      expect(leader.log.explain().join()).toContain("n4 belongs to another cluster");
+      await commit(cluster, leader, "more");
+      expect(leader.log.status().voters).not.toContain("n4");
+      expect(foreign.machine.lines).toEqual(["theirs"]);
+      await cluster.stop();
+    });
+
+    it("stops with wrong-directory if it has the name of a voter, and the others continue", async () => {
+      const other = await newCluster(3).start();
+      await commit(other, other.members[0]!, "theirs");
+      await other.until(() => other.members.every(idOf));
+      await other.stop();
+      const cluster = await newCluster(3).start();
+      await cluster.stop(); // Both clusters have the same seeds, so skip the first IDs.
+      await cluster.start();
+      await commit(cluster, cluster.members[0]!, "ours");
+      await cluster.until(() => cluster.members.every(idOf));
+      await cluster.members[2]!.stop();
+      let failure: ReplicationError | undefined;
+      const foreign = await cluster.boot("n3", other.members[2]!.disk);
+      foreign.log.onFailure((error) => (failure = error));
+      await cluster.until(() => failure !== undefined);
+      expect(failure).toMatchObject({ code: "wrong-directory" });
+      expect(failure!.message).toContain("belongs to another cluster");
+      await commit(cluster, cluster.members[0]!, "more");
+      expect(foreign.machine.lines).not.toContain("ours");
+      await cluster.stop();
+    });
+  });
+
+  describe("openSession with a nonce", () => {
+    it("returns one session and uses one entry, however often it is retried", async () => {
+      const cluster = await newCluster(3).start();
+      const leader = await cluster.leader();
+      await cluster.pass(200);
+      const { lastIndex } = leader.log.status();
+      for (let attempt = 0; attempt < 3; attempt++) {
+        const abort = new AbortController();
+        const outcome = leader.log.openSession({ nonce: 7, signal: abort.signal });
+        abort.abort();
+        await outcome;
+      }
+      const ids = new Set<number>();
+      for (const { log } of cluster.members) {
+        ids.add(await resultOf(cluster, log.openSession({ nonce: 7, forward: true })));
+      }
+      expect(leader.log.status().lastIndex).toBe(lastIndex + 1);
+      await leader.stop();
+      const { log } = await cluster.leader();
+      ids.add(await resultOf(cluster, log.openSession({ nonce: 7 })));
+      expect(ids.size).toBe(1);
+      expect(ids).not.toContain(await resultOf(cluster, log.openSession({ nonce: 8 })));
+      await cluster.stop();
+    });
+  });
+
+  describe("a proposal", () => {
+    it("with an invalid argument is rejected before it reaches the log", async () => {
+      const cluster = await newCluster(1).start();
+      const only = await cluster.leader();
+      const { log } = only;
+      const command = bytes("a");
+      const calls = [
+        log.propose("text" as never),
+        log.propose({ add: "soup" } as never, { forward: true }),
+        log.propose(command, { timeoutMs: "100" as never }),
+        log.propose(command, { sesion: {} } as never),
+        log.propose(command, null as never),
+        log.openSession({ nonce: 0.5 }),
+        log.read("lines" as never),
+        log.read(() => 1, { consistency: "Stale" as never }),
+      ];
+      for (const result of await Promise.allSettled(calls)) {
+        expect(result).toMatchObject({ reason: { code: "invalid-option" } });
+      }
+      await commit(cluster, only, "valid");
+      expect(only.machine.lines).toEqual(["valid"]);
+      await cluster.stop();
+    });
+
+    it("that is forwarded waits for a leadership transfer", async () => {
+      const cluster = await newCluster(3).start();
+      const leader = await cluster.leader();
+      await commit(cluster, leader, "first");
+      const transfer = leader.log.transferLeadership();
+      const outcomes = cluster.members.map(({ log }) => log.propose(bytes("a"), { forward: true }));
+      for (const outcome of outcomes) await resultOf(cluster, outcome);
+      await cluster.settled(transfer);
+      await cluster.stop();
+    });
+
+    it("that is forwarded has an unknown outcome if the response is malformed", async () => {
+      const cluster = await newCluster(3).start();
+      const leader = await cluster.leader();
+      const follower = cluster.members.find((member) => member !== leader)!;
+      await commit(cluster, follower, "first");
+      const request = follower.transport.request.bind(follower.transport);
+      for (const json of ["nonsense", "null", '{"kind":"committed"}', '{"kind":"rejected"}']) {
+        follower.transport.request = async (to, protocol, ...rest) =>
+          protocol === `quorate/${algorithm}/forward`
+            ? new ByteWriter().text(json).finish()
+            : request(to, protocol, ...rest);
+        const outcome = await follower.log.propose(bytes("a"), { forward: true });
+        expect(outcome).toMatchObject({ kind: "unknown" });
+      }
+      await cluster.stop();
+    });
+  });
+}
