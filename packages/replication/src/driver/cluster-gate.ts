@@ -36,7 +36,7 @@ const NEVER_ABORTED: AbortSignal = new AbortController().signal;
 /** A peer whose last message showed that it belongs to another cluster. */
 interface Mismatch {
   readonly clusterId: number;
-  readonly untilMs: number;
+  readonly atMs: number;
 }
 
 /** The parts of a node's status that decide which peers it trusts. */
@@ -149,7 +149,7 @@ export class ClusterGate {
   /** Describes the peers that were recently found to belong to another cluster. */
   explain(): string[] {
     const { nodeId } = this.#parts.transport;
-    return this.#mismatches().map(([peer, { clusterId }]) =>
+    return this.#mismatches(MISMATCH_TIMEOUTS).map(([peer, { clusterId }]) =>
       this.#id === undefined
         ? `${peer} belongs to the cluster ${formatClusterId(clusterId)}, and the data of ${nodeId} ` +
           `does not. To join that cluster, start ${nodeId} with an empty directory`
@@ -236,14 +236,15 @@ export class ClusterGate {
   }
 
   #reject(peer: string, clusterId: number): void {
-    const { clock, electionTimeoutMs, transport, view, foundForeign, failed } = this.#parts;
+    const { clock, transport, view, foundForeign, failed } = this.#parts;
     this.#switching.delete(peer);
-    this.#track(peer, { clusterId, untilMs: clock.now() + MISMATCH_TIMEOUTS * electionTimeoutMs });
+    this.#track(peer, { clusterId, atMs: clock.now() });
     foundForeign(peer);
-    if (this.#id === undefined) return;
-    // One stray node must not stop a healthy one, so only a majority of the voters can.
-    const { voters } = view();
-    const witnesses = this.#mismatches()
+    // A stray node or a delayed message must not stop a healthy node. That takes recent messages
+    // from a majority of the voters, while this node has no leader.
+    const { voters, leader } = view();
+    if (this.#id === undefined || leader !== undefined) return;
+    const witnesses = this.#mismatches(1)
       .filter(([name, other]) => other.clusterId === clusterId && voters.includes(name))
       .map(([name]) => name);
     if (witnesses.length <= voters.length / 2) return;
@@ -260,10 +261,11 @@ export class ClusterGate {
     if (this.#peers.size > MAX_PEERS) this.#peers.delete(this.#peers.keys().next().value!);
   }
 
-  #mismatches(): (readonly [peer: string, Mismatch])[] {
-    const nowMs = this.#parts.clock.now();
+  /** Returns the mismatches found within the given number of election timeouts. */
+  #mismatches(timeouts: number): (readonly [peer: string, Mismatch])[] {
+    const sinceMs = this.#parts.clock.now() - timeouts * this.#parts.electionTimeoutMs;
     return [...this.#peers].flatMap(([peer, state]) =>
-      state !== "accepted" && state.untilMs > nowMs ? [[peer, state] as const] : [],
+      state !== "accepted" && state.atMs > sinceMs ? [[peer, state] as const] : [],
     );
   }
 }

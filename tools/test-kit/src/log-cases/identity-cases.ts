@@ -185,7 +185,7 @@ export function identityCases(algorithm: string, newCluster: (size: number) => C
       const transfer = leader.log.transferLeadership();
       const outcomes = cluster.members.map(({ log }) => log.propose(bytes("a"), { forward: true }));
       for (const outcome of outcomes) await resultOf(cluster, outcome);
-      await cluster.settled(transfer);
+      expect(await cluster.settled(transfer)).not.toBe(leader.name);
       await cluster.stop();
     });
 
