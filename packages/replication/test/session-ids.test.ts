@@ -1,6 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { Ledger } from "../src/compliance/ledger.ts";
-import { encodeLogCommand, LocalLog, type LogCommand, SessionedStateMachine } from "../src/index.ts";
+import {
+  encodeLogCommand,
+  LocalLog,
+  type LogCommand,
+  SessionedStateMachine,
+} from "../src/index.ts";
 import { SessionTable } from "../src/session-table.ts";
 import { validatedSessionOptions } from "../src/session-options.ts";
 
