@@ -7,33 +7,33 @@ const mutants: MutantsOfTarget = {
   maxSeeds: 300,
   mutants: [
     {
-      bug: "a write is said to be durable before it is",
+      bug: "a write is reported as durable before it is",
       file: `${LOG}/storage/log-wal-storage.ts`,
       original: "    await this.#wal.append(records);\n    return write.persisted();",
       planted: "    void this.#wal.append(records).catch(() => {});\n    return write.persisted();",
     },
     {
-      bug: "a promise is forgotten with the part of the log that a snapshot replaces",
+      bug: "a promise is lost when the log is compacted",
       file: `${LOG}/storage/log-wal-storage.ts`,
       original:
         "    await this.#wal.append([encodeState(this.#state)]);\n    await this.#wal.dropBefore(firstKept);",
       planted: "    await this.#wal.dropBefore(firstKept);",
     },
     {
-      bug: "runs with slots that no snapshot has are dropped",
+      bug: "compaction drops slots that no snapshot includes",
       file: `${LOG}/storage/log-wal-storage.ts`,
       original: "findIndex(({ lastSlot }) => lastSlot > base.index)",
       planted: "findIndex(({ lastSlot }) => lastSlot > base.index + 40)",
     },
     {
-      bug: "a node whose disk was emptied votes as if it had never run",
+      bug: "a node whose disk was wiped votes as if it had never run",
       firstSeed: 62,
       file: `${LOG}/storage/log-wal-storage.ts`,
       original: "return born(nodeId, bootstrap && voters.includes(nodeId), this.#random);",
       planted: "return { ...born(nodeId, voters.includes(nodeId), this.#random), birth: 1 };",
     },
     {
-      bug: "a read does not wait until what it must see is applied",
+      bug: "a read does not wait until its read index is applied",
       file: "packages/replication/src/driver/linearizable-reads.ts",
       original: "else if (index <= this.#appliedIndex) this.#serve(read);",
       planted: "else if (index <= Infinity) this.#serve(read);",

@@ -15,8 +15,8 @@ import { createPaxosLog, LogWalStorage } from "../src/log/index.ts";
 import { type PaxosLedger, takeBackTheWiped } from "./log-operator.ts";
 
 /**
- * Multi-Paxos, and clients that keep a ledger. Disks may be emptied: such a node must not vote under
- * its old identity, and an operator takes it back.
+ * Multi-Paxos nodes, with clients that append to a ledger. A node whose disk is wiped must not vote
+ * under its old identity, and an operator adds it again.
  */
 class PaxosRun extends LedgerRun<PaxosLedger["log"]> {
   readonly #context: SwarmContext<PaxosLedger>;
@@ -44,7 +44,11 @@ class PaxosRun extends LedgerRun<PaxosLedger["log"]> {
       const storage = withBoundedLog(files, MAX_LOG_BYTES);
       return createPaxosLog(
         {
-          ...{ ...settings, voters, window, maxAppendBytes, maxLogBytesInMemory },
+          ...settings,
+          voters,
+          window,
+          maxAppendBytes,
+          maxLogBytesInMemory,
           ...(bootstrap !== undefined && { bootstrap }),
         },
         { transport, machine, storage, clock, random },

@@ -2,7 +2,7 @@ import { FAULT_KINDS, type SimulationTarget, swarmTarget } from "@quorate/simula
 import { LEDGER_COVERAGE } from "@quorate/test-kit/ledger";
 import { type RaftLedger, RaftRun } from "./raft-run.ts";
 
-/** Raft, and clients that keep a ledger. */
+/** Raft nodes, with clients that append to a ledger. */
 const target: SimulationTarget = swarmTarget<RaftLedger>({
   name: "raft",
   coverage: [...LEDGER_COVERAGE, "truncations", "log resets", "lost data"],

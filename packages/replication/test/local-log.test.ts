@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { LocalLog, type StateMachine } from "../src/index.ts";
 
-/** Answers each command with how many it was given so far. */
+/** Responds to each command with the number of commands applied so far. */
 class Counter implements StateMachine {
   count = 0;
 
@@ -17,7 +17,7 @@ class Counter implements StateMachine {
 const COMMAND = Uint8Array.of(7);
 
 describe("a local log", () => {
-  it("applies commands at once, in the order of the calls", async () => {
+  it("applies commands immediately, in call order", async () => {
     const log = new LocalLog(new Counter());
     const outcomes = await Promise.all([log.propose(COMMAND), log.propose(COMMAND)]);
     expect(outcomes).toEqual([
@@ -50,7 +50,7 @@ describe("a local log", () => {
     await expect(refused).rejects.toMatchObject({ code: "invalid-option" });
   });
 
-  it("leads from the beginning: no listener is told of a leader", () => {
+  it("is always the leader, so leader listeners are never called", () => {
     const told: unknown[] = [];
     const log = new LocalLog(new Counter(), { nodeId: "n1" });
     log.onLeader((leader) => told.push(leader))();
@@ -58,7 +58,7 @@ describe("a local log", () => {
     expect(told).toEqual([]);
   });
 
-  it("refuses what comes after `stop`, and what was aborted before", async () => {
+  it("rejects calls after `stop`, and calls whose signal is already aborted", async () => {
     const log = new LocalLog(new Counter());
     const reason = new Error("enough");
     await expect(log.propose(COMMAND, { signal: AbortSignal.abort(reason) })).rejects.toBe(reason);

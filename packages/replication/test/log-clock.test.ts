@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { LogClock } from "../src/index.ts";
 
 describe("LogClock", () => {
-  it("goes on from the log's latest time, at the pace of the monotonic clock", async () => {
+  it("continues from the log's latest time, at the pace of the monotonic clock", async () => {
     const clock = new VirtualClock();
     await clock.advance(5_000);
     const logClock = new LogClock(clock);
@@ -12,7 +12,7 @@ describe("LogClock", () => {
     expect(logClock.now()).toBe(100);
   });
 
-  it("a wall clock that jumps moves nothing", async () => {
+  it("ignores jumps of the wall clock", async () => {
     const clock = new VirtualClock();
     const logClock = new LogClock(clock);
     clock.wallTime = () => 1e15;

@@ -9,7 +9,7 @@ import {
   SessionedStateMachine,
 } from "../src/index.ts";
 
-/** Feeds log commands as a log would, one index after the other, in batches of the given sizes. */
+/** Applies log commands at consecutive indices, in batches of the given sizes. */
 function feed(
   machine: SessionedStateMachine,
   commands: readonly LogCommand[],
@@ -57,7 +57,7 @@ function shown(applied: readonly Applied[]): string[] {
 }
 
 describe("sessions (Raft dissertation, §6.3)", () => {
-  it("a command that stands in the log twice is applied once, with the same result both times", () => {
+  it("a command that appears in the log twice is applied once, with the same result both times", () => {
     const { ledger, machine } = sessioned();
     const applied = feed(machine, [
       open(),
@@ -69,14 +69,14 @@ describe("sessions (Raft dissertation, §6.3)", () => {
     expect(ledger.lines).toEqual(["a", "b"]);
   });
 
-  it("a retry that stands in the same batch as its first try gets the first's result", () => {
+  it("a retry in the same batch as its first attempt gets the same result", () => {
     const { ledger, machine } = sessioned();
     const applied = feed(machine, [open(), inSession(1, 1, "a"), inSession(1, 1, "a")], [3]);
     expect(shown(applied)).toEqual(["session-opened", "1", "1"]);
     expect(ledger.lines).toEqual(["a"]);
   });
 
-  it("commands may arrive in another order than that of their numbers", () => {
+  it("commands may arrive out of sequence order", () => {
     const { ledger, machine } = sessioned();
     feed(machine, [
       open(),
@@ -88,13 +88,13 @@ describe("sessions (Raft dissertation, §6.3)", () => {
     expect(ledger.lines).toEqual(["c", "a", "b"]);
   });
 
-  it("sequence numbers of one session mean nothing in another", () => {
+  it("each session has its own sequence numbers", () => {
     const { ledger, machine } = sessioned();
     feed(machine, [open(), open(), inSession(1, 1, "a"), inSession(2, 1, "b")]);
     expect(ledger.lines).toEqual(["a", "b"]);
   });
 
-  it("what was answered is forgotten; to ask for it again is refused, and applies nothing", () => {
+  it("an acknowledged result is discarded, and a retry of it is rejected and not applied", () => {
     const { ledger, machine } = sessioned();
     const applied = feed(machine, [
       open(),
@@ -106,7 +106,7 @@ describe("sessions (Raft dissertation, §6.3)", () => {
     expect(ledger.lines).toEqual(["a", "b"]);
   });
 
-  it("a number that passes over a billion others costs no more than the next one", () => {
+  it("skipping a billion sequence numbers costs no more than using the next one", () => {
     const { ledger, machine } = sessioned();
     const far = 2 ** 52;
     feed(machine, [
@@ -119,7 +119,7 @@ describe("sessions (Raft dissertation, §6.3)", () => {
     expect(ledger.lines).toEqual(["a", "b", "c"]);
   });
 
-  it("maxResultsPerSession: the oldest result is forgotten, and a retry of it applies nothing", () => {
+  it("maxResultsPerSession: the oldest result is discarded, and a retry of it is not applied", () => {
     const { ledger, machine } = sessioned({ maxResultsPerSession: 2 });
     const applied = feed(machine, [
       open(),
@@ -131,7 +131,7 @@ describe("sessions (Raft dissertation, §6.3)", () => {
     expect(ledger.lines).toEqual(["1", "2", "3"]);
   });
 
-  it("maxSessions: one more pushes out the session that was used the longest ago", () => {
+  it("maxSessions: opening another session evicts the least recently used", () => {
     const { machine } = sessioned({ maxSessions: 2 });
     const applied = feed(machine, [
       open(),
@@ -144,7 +144,7 @@ describe("sessions (Raft dissertation, §6.3)", () => {
     expect(shown(applied).slice(-2)).toEqual(["session-expired", "2"]);
   });
 
-  it("a session expires by the time in the log, and time never goes back", () => {
+  it("a session expires by log time, which never decreases", () => {
     const { machine } = sessioned({ sessionTtlMs: 100 });
     const applied = feed(machine, [
       open(1_000),
@@ -157,21 +157,21 @@ describe("sessions (Raft dissertation, §6.3)", () => {
     expect(machine.timeMs).toBe(1_250);
   });
 
-  it("plain commands pass through, twice if they stand there twice", () => {
+  it("a command without a session is applied each time it appears", () => {
     const { ledger, machine } = sessioned();
     const plain: LogCommand = { kind: "plain", command: new TextEncoder().encode("p") };
     expect(shown(feed(machine, [plain, plain]))).toEqual(["1", "2"]);
     expect(ledger.lines).toEqual(["p", "p"]);
   });
 
-  it("bytes that are no log command stop the node, and are not passed on", () => {
+  it("bytes that are not a log command stop the node, and are not applied", () => {
     const { ledger, machine } = sessioned();
     const entry = { index: 1, command: new Uint8Array([9, 9, 9]) };
     expect(() => machine.apply([entry])).toThrow("unknown kind 9");
     expect(ledger.lines).toEqual([]);
   });
 
-  it("a state machine that gives too few results stops the node", () => {
+  it("a state machine that returns too few results stops the node", () => {
     const { ledger, machine } = sessioned();
     ledger.apply = () => [];
     const plain = encodeLogCommand({ kind: "plain", command: new Uint8Array(0) });
@@ -201,7 +201,7 @@ const arbitraryCommand: fc.Arbitrary<LogCommand> = fc.oneof(
       .map(({ sessionId, sequence, timeMs, answeredBelow }) =>
         inSession(sessionId, sequence, `${sessionId}/${sequence}`, {
           timeMs,
-          // A client asks for no sequence number that it has the answer to.
+          // A client never retries a command whose result it has received.
           answeredBelow: Math.min(answeredBelow, sequence),
         }),
       ),
@@ -220,8 +220,8 @@ async function* each(chunks: readonly Uint8Array[]): AsyncIterable<Uint8Array> {
   yield* chunks;
 }
 
-describe("sessions on all nodes alike", () => {
-  it("no command of a session that lives is ever applied twice", () => {
+describe("sessions are deterministic", () => {
+  it("no command of a live session is ever applied twice", () => {
     fc.assert(
       fc.property(fc.array(arbitraryCommand, { maxLength: 60 }), (commands) => {
         const { ledger, machine } = sessioned();
@@ -236,7 +236,7 @@ describe("sessions on all nodes alike", () => {
     );
   });
 
-  it("results and state do not depend on where the log is cut into batches", async () => {
+  it("results and state do not depend on how the log is split into batches", async () => {
     const sizes = fc.array(fc.integer({ min: 1, max: 7 }), { minLength: 1, maxLength: 5 });
     await fc.assert(
       fc.asyncProperty(
@@ -252,7 +252,7 @@ describe("sessions on all nodes alike", () => {
     );
   });
 
-  it("a node that begins from a snapshot goes on exactly as the one that gave it", async () => {
+  it("a node restored from a snapshot behaves exactly like the node that took it", async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(arbitraryCommand, { maxLength: 40 }),
@@ -269,7 +269,7 @@ describe("sessions on all nodes alike", () => {
     );
   });
 
-  it("a snapshot that ends too early is refused, and the old state stays", async () => {
+  it("a truncated snapshot is rejected, and the old state remains", async () => {
     const giver = sessioned();
     feed(giver.machine, [open(), inSession(1, 1, "a")]);
     const [size, table] = await snapshotOf(giver.machine);
@@ -290,7 +290,7 @@ describe("sessions on all nodes alike", () => {
     },
   );
 
-  it("chunk borders mean nothing", async () => {
+  it("chunk boundaries do not matter", async () => {
     const giver = sessioned();
     feed(giver.machine, [open(), inSession(1, 1, "a"), inSession(1, 2, "b")]);
     const whole = Buffer.concat(await snapshotOf(giver.machine));

@@ -6,7 +6,7 @@
  * its ID to the other voters, which record it permanently. A node without data participates only
  * after enough voters have accepted its ID:
  *
- * - so many voters with data that every majority it could have voted in includes one of them, or
+ * - enough voters with data that every majority it could have voted in includes one of them, or
  * - in a new cluster, a majority that includes the node itself and in which no node has data.
  */
 import type { Random } from "@quorate/runtime";

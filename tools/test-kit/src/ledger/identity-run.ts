@@ -182,7 +182,7 @@ class IdentityRun implements SwarmRun<IdentityNode> {
       );
       if (outcome?.kind === "committed") {
         this.#checkAcknowledged(node, line, Number(new TextDecoder().decode(outcome.result)));
-      } else if (outcome?.reason === "session-expired") {
+      } else if (outcome?.kind === "rejected" && outcome.reason === "session-expired") {
         this.#context.cover("sessions expired");
         sessionId = undefined;
       }
