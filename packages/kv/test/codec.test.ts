@@ -145,7 +145,7 @@ describe("the codec", () => {
       }),
     );
     for (const bytes of [[0x80, 0], [0xff], Array<number>(8).fill(0xff)]) {
-      expect(() => new ByteReader(Uint8Array.from(bytes)).varint()).toThrow("overlong");
+      expect(() => new ByteReader(Uint8Array.from(bytes)).varint()).toThrow("malformed");
     }
   });
 
