@@ -47,6 +47,10 @@ class ChangingRun extends RaftRun {
   readonly #context: SwarmContext<RaftLedger>;
   readonly #random: Random;
   readonly #histories: ReadonlyMap<string, NodeHistory>;
+  /** The members that nodes have reported at each committed index. All nodes must agree. */
+  readonly #membersAt = new Map<number, string>();
+  /** Before this index, a node reports its own `voters` option, which differs after a wipe. */
+  #firstChangeIndex = Infinity;
 
   constructor(context: SwarmContext<RaftLedger>) {
     const histories = new Map(context.swarm.names.map((name) => [name, new NodeHistory()]));
@@ -77,9 +81,19 @@ class ChangingRun extends RaftRun {
   override check(): void {
     super.check();
     for (const { name, instance } of this.#context.running()) {
-      const { role, learners } = instance!.log.status();
-      if (!learners.includes(name) || role === "follower") continue;
-      throw new Error(`the learner ${name} is a ${role}`);
+      const { role, voters, learners, commitIndex, lastIndex } = instance!.log.status();
+      if (learners.includes(name) && role !== "follower") {
+        throw new Error(`the learner ${name} is a ${role}`);
+      }
+      if (commitIndex !== lastIndex || commitIndex < this.#firstChangeIndex) continue;
+      const members = JSON.stringify({ voters, learners });
+      const expected = this.#membersAt.get(commitIndex) ?? members;
+      this.#membersAt.set(commitIndex, expected);
+      if (members !== expected) {
+        throw new Error(
+          `${name} has ${members} at ${commitIndex}, but another node had ${expected}`,
+        );
+      }
     }
   }
 
@@ -168,6 +182,7 @@ class ChangingRun extends RaftRun {
     ]);
     const { role, learners } = leader.status();
     if (outcome?.kind !== "committed" || role === "stopped") return outcome;
+    this.#firstChangeIndex = Math.min(this.#firstChangeIndex, outcome.index);
     const expected = learnersAfter(change, before.voters, before.learners);
     if (learners.join() !== expected.join()) {
       throw new Error(`the learners are [${learners.join()}] instead of [${expected.join()}]`);

@@ -7,7 +7,7 @@ const mutants: MutantsOfTarget = {
   maxSeeds: 100,
   mutants: [
     {
-      bug: "the last hard state is cleaned away",
+      bug: "the cleaner drops the last hard state",
       file: `${HOST}/group-places.ts`,
       original: 'if (record.kind === "hard-state") return this.hardStatePlace;',
       planted: 'if (record.kind === "hard-state") return undefined;',

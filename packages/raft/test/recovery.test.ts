@@ -26,12 +26,14 @@ recoveryCases({
 });
 
 const N1 = {
-  ...{ directory: "/n1", nodeId: "n1", voters: ["n1", "n2", "n3"] },
+  directory: "/n1",
+  nodeId: "n1",
+  voters: ["n1", "n2", "n3"],
   segmentBytes: 4_096,
 };
 const COMMANDS = ["a", "b", "c"].map((text) => createEntry(2, "command", bytes(text)));
 
-/** Makes what a node has that voted for another one, and got three commands of it. */
+/** Creates the data of a node that voted for another node and received three commands from it. */
 async function survive(storage: WalStorage): Promise<void> {
   await storage.load();
   const hardState = { term: 2, votedFor: "n2" };
@@ -47,7 +49,7 @@ async function diskOfN1(): Promise<MemoryFileSystem> {
 }
 
 describe("recoverRaft", () => {
-  it("leaves the old state or the new one, wherever a crash comes", async () => {
+  it("leaves the old state or the new one after a crash at any step", async () => {
     await crashAtEachStep(
       diskOfN1,
       (fileSystem) => recoverRaft({ directory: "/n1", nodeId: "n1" }, { fileSystem }),
@@ -65,7 +67,7 @@ describe("recoverRaft", () => {
     );
   });
 
-  it("refuses what is not the data of that node, and what is damaged, and changes nothing", async () => {
+  it("rejects another node's data and corrupt data, and changes nothing", async () => {
     const disk = await diskOfN1();
     const from = (directory: string, nodeId: string): Promise<Recovery> =>
       recoverRaft({ directory, nodeId }, { fileSystem: disk });
@@ -85,7 +87,7 @@ describe("recoverRaft", () => {
     expect(await from("/n1", "n1")).toMatchObject({ last: { index: 3, term: 2 }, isChanged: true });
   });
 
-  it("refuses a directory that another has taken by `lockFolder`", async () => {
+  it("rejects a locked directory", async () => {
     const directory = await mkdtemp(join(tmpdir(), "recover-"));
     await survive(new WalStorage({ ...N1, directory }));
     const lock = await lockFolder(directory);
@@ -98,7 +100,7 @@ describe("recoverRaft", () => {
 });
 
 describe("a core with data from before a recovery", () => {
-  it("neither votes nor accepts, whatever reaches it first", () => {
+  it("neither votes nor accepts entries, whichever message arrives first", () => {
     const cluster = new CoreCluster(3);
     cluster.install("n1", { term: 2, log: [[2, "a"]] });
     const term = nextEra(2, seededRandom("era"));

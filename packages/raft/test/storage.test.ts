@@ -34,14 +34,14 @@ async function saveAndCompact(storage: WalStorage, position: LogPosition): Promi
 }
 
 describe("WalStorage", () => {
-  it("an empty directory is a node in term 0 that has voted for nobody", async () => {
+  it("an empty directory loads as term 0 without a vote", async () => {
     const { hardState, snapshot, log } = await opened(new MemoryFileSystem());
     expect(hardState).toMatchObject({ term: 0, votedFor: undefined });
     expect(snapshot).toEqual({ index: 0, term: 0 });
     expect(log).toEqual([]);
   });
 
-  it("what was persisted is there after a crash, term and vote with it", async () => {
+  it("persisted entries, term and vote survive a crash", async () => {
     const disk = new MemoryFileSystem();
     const { storage } = await opened(disk);
     const hardState = { term: 7, votedFor: "n2" };
@@ -54,7 +54,7 @@ describe("WalStorage", () => {
     expect(found.log).toEqual(["7:a", "7:b"]);
   });
 
-  it("writes that do not wait for each other take effect in their order", async () => {
+  it("concurrent writes take effect in order", async () => {
     const disk = new MemoryFileSystem();
     const { storage } = await opened(disk);
     const order: string[] = [];
@@ -86,7 +86,7 @@ describe("WalStorage", () => {
       first.then(() => order.push("entries")),
       second.then(() => order.push("hard state")),
     ];
-    // Far longer than the hard state needs by itself.
+    // Much longer than the hard state alone would take.
     for (let turn = 0; turn < 1_000; turn++) await Promise.resolve();
     expect(order).toEqual([]);
     release();
@@ -115,7 +115,7 @@ describe("WalStorage", () => {
     },
   );
 
-  it("a write that failed is final; no later one is taken", async () => {
+  it("after a failed write, all later writes are rejected", async () => {
     const disk = new MemoryFileSystem();
     const { storage } = await opened(disk);
     disk.onOperation = ({ operation }) => {
@@ -131,7 +131,7 @@ describe("WalStorage", () => {
     );
   });
 
-  it("a compacted log keeps its base's term, and what is behind it", { tags: "long" }, async () => {
+  it("a compacted log keeps its base's term and the later entries", { tags: "long" }, async () => {
     const disk = new MemoryFileSystem();
     const { storage } = await opened(disk);
     await storage.persist(write({ entries: entries(3, "a", "b", "c", "d") }));
@@ -143,14 +143,14 @@ describe("WalStorage", () => {
   });
 
   it(
-    "a snapshot that the log does not reach, after a crash between the two, empties the log",
+    "a crash between saving a snapshot and resetting the log is repaired at the next start",
     { tags: "long" },
     async () => {
       const disk = new MemoryFileSystem();
       const { storage } = await opened(disk);
       await storage.persist(write({ entries: entries(1, "a", "b") }));
       await storage.snapshots.save({ index: 10, term: 4 }, chunks("from", "the leader"));
-      disk.crash(); // before the log was emptied for it
+      disk.crash(); // The log has not been reset yet.
       const found = await opened(disk);
       expect(found).toMatchObject({ base: { index: 10, term: 4 }, log: [] });
       await found.storage.persist(write({ firstIndex: 11, entries: entries(4, "k") }));
@@ -159,7 +159,7 @@ describe("WalStorage", () => {
     },
   );
 
-  it("§7: a snapshot that a crash left beside a longer log that has its last entry empties nothing", async () => {
+  it("§7: a log that contains the snapshot's last entry is kept after a crash", async () => {
     const disk = new MemoryFileSystem();
     const { storage } = await opened(disk);
     await storage.persist(write({ entries: entries(1, "a", "b", "c") }));
@@ -182,7 +182,7 @@ describe("WalStorage", () => {
   });
 
   it(
-    "a thousand elections leave a small log of hard states, and the last counts",
+    "a thousand elections leave a small hard-state log, whose last record counts",
     { tags: "long" },
     async () => {
       const disk = new MemoryFileSystem();
@@ -195,7 +195,7 @@ describe("WalStorage", () => {
     },
   );
 
-  it("the directory of another node, or of other voters, is refused by name", async () => {
+  it("the directory of another node or of other voters is rejected by name", async () => {
     const disk = new MemoryFileSystem();
     await opened(disk);
     await expect(opened(disk, { ...NODE, nodeId: "n2" })).rejects.toMatchObject({
@@ -208,7 +208,7 @@ describe("WalStorage", () => {
     });
   });
 
-  it("a damaged record before the end is reported, and nothing is cut away", async () => {
+  it("a corrupt record before the end is reported, and nothing is truncated", async () => {
     const disk = new MemoryFileSystem();
     const { storage } = await opened(disk);
     for (const [at, text] of ["first", "second", "third"].entries()) {
