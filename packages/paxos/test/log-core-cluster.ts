@@ -31,6 +31,7 @@ export class LogDisk {
   identity: ReturnType<typeof born>;
   promised: Ballot = NO_BALLOT;
   decided = 0;
+  contestedRound: number | undefined;
   configurations: readonly DecidedConfiguration[] = [];
   snapshot: LogPosition = LOG_START;
   accepted = new Map<number, AcceptedSlot>();
@@ -46,16 +47,24 @@ export class LogDisk {
 
   /** Returns the state that a node loads when it restarts. */
   recovered(): ConstructorParameters<typeof LogCore>[2] {
-    const { promised, configurations, snapshot } = this;
+    const { promised, contestedRound, configurations, snapshot } = this;
     const decided = Math.max(this.decided, snapshot.index);
     const kept = [...this.accepted.values()].filter(({ slot }) => slot > snapshot.index);
-    return { promised, decided, configurations, snapshot, log: new SlotLog(snapshot, kept) };
+    return {
+      promised,
+      contestedRound,
+      decided,
+      configurations,
+      snapshot,
+      log: new SlotLog(snapshot, kept),
+    };
   }
 
   #complete(record: LogRecord): void {
     this.decided = Math.max(this.decided, record.decided);
     if (record.kind === "state") {
       this.promised = record.promised;
+      this.contestedRound = record.contestedRound;
       this.configurations = record.configurations;
       return;
     }

@@ -509,6 +509,18 @@ describe("a stable leader", () => {
       ["n2", "nack"],
     ]);
   });
+
+  it("gets no promise from a node that promised a rival in that round and then followed it", () => {
+    const cluster = new LogCoreCluster(3);
+    const rival = { round: 3, node: "n1", incarnation: 1 };
+    const ballot = { round: 3, node: "n2", incarnation: 1 };
+    const heartbeat = { type: "heartbeat", ballot, decided: 0, readRound: 0 } as const;
+    cluster.act("n3", (core) => core.receive("n1", { type: "prepare", ballot: rival, from: 1 }));
+    cluster.act("n3", (core) => core.receive("n2", heartbeat));
+    cluster.boot("n3");
+    cluster.act("n3", (core) => core.receive("n2", { type: "prepare", ballot, from: 1 }));
+    expect(cluster.sent.at(-1)!.message).toMatchObject({ type: "nack", promised: { round: 4 } });
+  });
 });
 
 describe("a leader whose window is full", () => {

@@ -31,6 +31,7 @@ describe("regression seeds", () => {
     ["a leader whose own promise arrives late still leads", members, 989, "liveness"],
     ["a chunked promise continues at the first undecided slot", members, 575, "liveness"],
     ["a removed node passes on its decided slots", members, 168, "safety"],
+    ["a round has one leader after all voters were replaced", members, 3989, "liveness"],
     ["a message outgrows its initial buffer", nodes, 36, "safety"],
   ] as const)("%s", async (_, target, seed, mode) => {
     const { failure } = await target.run(seed, { mode });

@@ -15,6 +15,8 @@ export interface RecoveredLog {
   /** The last slot known to be decided. At least the snapshot's index. */
   readonly decided: number;
   readonly configurations: readonly DecidedConfiguration[];
+  /** Same as in `StateRecord`. */
+  readonly contestedRound?: number | undefined;
   /**
    * Set if this node was recovered. It is then the only voter until the first of `configurations`
    * takes effect.
@@ -41,6 +43,7 @@ export class LogAcceptor {
   #state: AcceptorState<never>;
   #decided: number;
   #match = 0;
+  #contestedRound: number | undefined;
   /** Slots of decided configurations that may not be on disk yet. */
   #unrecorded: number[] = [];
   /** Every configuration decided up to this slot is known. */
@@ -58,6 +61,7 @@ export class LogAcceptor {
     this.snapshot = recovered.snapshot;
     this.#state = { ...UNTOUCHED, promised: recovered.promised };
     this.#decided = Math.max(recovered.decided, recovered.snapshot.index);
+    this.#contestedRound = recovered.contestedRound;
     this.#configurationsKnownUpTo = this.#decided;
     const { survivor, configurations } = recovered;
     const { window, voters } = options;
@@ -101,6 +105,7 @@ export class LogAcceptor {
    */
   prepare(ballot: Ballot): boolean {
     const { promised } = this.#state;
+    if (ballot.round === this.#contestedRound) return false;
     if (ballot.round === promised.round && !isSameBallot(ballot, promised)) return false;
     return this.#raise(ballot);
   }
@@ -206,6 +211,8 @@ export class LogAcceptor {
     if (!after) return false;
     this.#state = after;
     if (after === before) return true;
+    const isContested = ballot.round === before.promised.round && before.promised.node !== "";
+    this.#contestedRound = isContested ? ballot.round : undefined;
     if (isOfLaterEra(ballot.round, before.promised.round)) {
       const { window, voters } = this.#options;
       this.configurations = new Configurations(window, firstVoters(voters, ballot.round));
@@ -253,6 +260,13 @@ export class LogAcceptor {
   #record(): void {
     const { promised } = this.#state;
     const { decided: configurations } = this.configurations;
-    this.#persistence.record({ kind: "state", promised, decided: this.#decided, configurations });
+    const contestedRound = this.#contestedRound;
+    this.#persistence.record({
+      kind: "state",
+      promised,
+      decided: this.#decided,
+      configurations,
+      ...(contestedRound !== undefined && { contestedRound }),
+    });
   }
 }

@@ -382,7 +382,10 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
       return this.#sendDecided(from, first - 1);
     }
     if (!acceptor.prepare(ballot)) {
-      outbox.send(from, { type: "nack", ballot, promised: acceptor.promised });
+      // In a contested round this node follows the sender, which must move on to the next round.
+      const isContested = isSameBallot(ballot, acceptor.promised);
+      const promised = isContested ? { ...ballot, round: ballot.round + 1 } : acceptor.promised;
+      outbox.send(from, { type: "nack", ballot, promised });
       return;
     }
     this.#member.observe(ballot);

@@ -9,6 +9,11 @@ export interface StateRecord {
   /** The slots up to this one are known to be decided. It may lag behind the true value. */
   readonly decided: number;
   readonly configurations: readonly DecidedConfiguration[];
+  /**
+   * The round of `promised`, if this node had promised another ballot of that round before. It then
+   * follows `promised` but does not confirm it in phase 1, so that the round has only one leader.
+   */
+  readonly contestedRound?: number | undefined;
 }
 
 /**
