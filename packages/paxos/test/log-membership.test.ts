@@ -60,6 +60,31 @@ describe("a change whose new quorum is unreachable", () => {
   });
 });
 
+describe("a committed change", () => {
+  it("survives an immediate restart without the old voters", () => {
+    const cluster = started(3, 1);
+    expect(change(cluster, { voters: ["n1", "n2", "n3"] })).toMatchObject(COMMITTED);
+    for (const id of cluster.nodes) cluster.boot(id);
+    cluster.connect(isolated("n1"));
+    run(cluster, 1_000);
+    expect(cluster.leaders).toHaveLength(1);
+    expect(cluster.leaders).not.toContain("n1");
+  });
+
+  it("is not reported before a quorum has persisted that it is in effect", () => {
+    const cluster = started(2);
+    cluster.disksAreFast = false;
+    cluster.reconfigure("n1", { remove: "n1" });
+    for (let step = 0; step < 50 && cluster.changesEnded.length === 0; step++) {
+      for (const id of cluster.nodes) cluster.completeWrites(id, 1);
+      cluster.run(10);
+    }
+    expect(cluster.changesEnded).toMatchObject([COMMITTED]);
+    cluster.boot("n2");
+    expect(membersOf(cluster, "n2")).toEqual({ voters: ["n2"], learners: [] });
+  });
+});
+
 describe("a voter that is added again", () => {
   it.each([
     ["removed and wiped", true, (cluster: LogCoreCluster) => cluster.wipe("n3")],
@@ -113,8 +138,6 @@ describe("a removed node", () => {
     const cluster = started(3);
     const { decided, promised } = cluster.acceptor("n3");
     change(cluster, { remove: "n3" });
-    cluster.propose("n1", "b"); // Makes the removal durable at n2.
-    cluster.run(20);
     cluster.boot("n2");
     const request = { type: "canvass", round: promised.round + 1, decided: decided + 8 } as const;
     cluster.act("n2", (core) => core.receive("n3", request));

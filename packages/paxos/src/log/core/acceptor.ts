@@ -42,6 +42,9 @@ export class LogAcceptor {
   readonly #persistence: Persistence<LogRecord, Withheld>;
   #state: AcceptorState<never>;
   #decided: number;
+  /** The value of `decided` in the last write that was requested for it, and in the last completed one. */
+  #recordedDecided: number;
+  #durableDecided: number;
   #match = 0;
   #contestedRound: number | undefined;
   /** Slots of decided configurations that may not be on disk yet. */
@@ -61,6 +64,8 @@ export class LogAcceptor {
     this.snapshot = recovered.snapshot;
     this.#state = { ...UNTOUCHED, promised: recovered.promised };
     this.#decided = Math.max(recovered.decided, recovered.snapshot.index);
+    this.#recordedDecided = this.#decided;
+    this.#durableDecided = this.#decided;
     this.#contestedRound = recovered.contestedRound;
     this.#configurationsKnownUpTo = this.#decided;
     const { survivor, configurations } = recovered;
@@ -77,6 +82,15 @@ export class LogAcceptor {
   /** Every slot up to this one is decided, and its entry is in the log or covered by a snapshot. */
   get decided(): number {
     return this.#decided;
+  }
+
+  /**
+   * The value of `decided` to report to the leader. It passes the last slot of a configuration only
+   * once that is on disk. Otherwise a restart could bring back voters that were shut down.
+   */
+  get reportedDecided(): number {
+    const boundary = this.#lastSlotOfPreviousVoters;
+    return this.#durableDecided < boundary ? boundary - 1 : this.#decided;
   }
 
   /** Every slot up to this one is decided, or accepted in the promised ballot. */
@@ -176,6 +190,14 @@ export class LogAcceptor {
     }
     this.#decided = Math.max(this.#decided, upTo);
     this.#configurationsKnownUpTo = Math.max(this.#configurationsKnownUpTo, this.#decided);
+    if (this.#recordedDecided >= this.#lastSlotOfPreviousVoters) return;
+    this.#recordedDecided = this.#decided;
+    this.#record();
+    this.#persistence.promise(this.#id, { type: "decided-recorded", decided: this.#decided });
+  }
+
+  get #lastSlotOfPreviousVoters(): number {
+    return this.configurations.firstSlotOf(this.#decided + 1) - 1;
   }
 
   /** Replaces all slots up to `last` with a snapshot. */
@@ -183,6 +205,8 @@ export class LogAcceptor {
     this.snapshot = last;
     this.log.trimTo(last);
     this.#decided = last.index;
+    this.#recordedDecided = last.index;
+    this.#durableDecided = last.index;
     this.#match = Math.max(this.#match, this.#decided);
     this.#recount();
     this.#record();
@@ -203,6 +227,11 @@ export class LogAcceptor {
   /** Called when the configurations decided up to slot `upTo` are on disk. */
   recorded(upTo: number): void {
     this.#unrecorded = this.#unrecorded.filter((index) => index > upTo);
+  }
+
+  /** Called when it is on disk that the slots up to `decided` are decided. */
+  decidedRecorded(decided: number): void {
+    this.#durableDecided = Math.max(this.#durableDecided, decided);
   }
 
   #raise(ballot: Ballot): boolean {

@@ -73,6 +73,11 @@ export class Configurations {
     return this.#known.findLast(({ from }) => from <= slot)!.configuration;
   }
 
+  /** The first slot that uses the same configuration as `slot`. */
+  firstSlotOf(slot: number): number {
+    return this.#known.findLast(({ from }) => from <= slot)!.from;
+  }
+
   /** The last slot that uses the same configuration as `slot`, or infinity for `latest`. */
   lastSlotOf(slot: number): number {
     const next = this.#known.find(({ from }) => from > slot);

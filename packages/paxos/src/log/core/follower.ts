@@ -67,15 +67,8 @@ export class Follower implements Role {
     outbox.send(from, { type: "missing", ballot, life, first, match });
   }
 
-  #heartbeat(from: string, { ballot, decided, readRound }: Heartbeat): void {
-    const { acceptor, outbox, life } = this.#member;
-    acceptor.decide(decided);
-    outbox.send(from, {
-      type: "heartbeat-reply",
-      ballot,
-      life,
-      decided: acceptor.decided,
-      readRound,
-    });
+  #heartbeat(from: string, { decided, readRound }: Heartbeat): void {
+    this.#member.acceptor.decide(decided);
+    this.#member.sendHeartbeatReply(from, readRound);
   }
 }

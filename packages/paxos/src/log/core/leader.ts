@@ -379,7 +379,7 @@ export class Leader implements Role {
   }
 
   #heartbeatReply(peer: Peer, { decided, readRound }: HeartbeatReply): void {
-    peer.reportedDecided(decided);
+    peer.updateDecided(decided);
     peer.progress.readRound = Math.max(peer.progress.readRound, readRound);
     // In a decided slot this leader can only have proposed the decided entry (P2b).
     const { acceptor } = this.#member;

@@ -338,9 +338,17 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
     const { id, outbox, persistence, acceptor } = this.#member;
     persistence.release((to, message, proof) => {
       if (message.type === "recorded") acceptor.recorded(message.upTo);
+      else if (message.type === "decided-recorded") this.#decidedRecorded(message.decided);
       else if (to === id) this.#role.receive(id, message);
       else outbox.sendPromise(to, message, proof);
     }, isSupersededBy);
+  }
+
+  /** A membership change waits for this, so the leader is notified before its next heartbeat. */
+  #decidedRecorded(decided: number): void {
+    const { acceptor, leader, id } = this.#member;
+    acceptor.decidedRecorded(decided);
+    if (leader !== undefined && leader !== id) this.#member.sendHeartbeatReply(leader, 0);
   }
 
   #handlePreVote(from: string, { round, decided }: Canvass): void {

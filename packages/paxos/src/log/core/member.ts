@@ -148,6 +148,11 @@ export class Member {
     this.persistence.promise(to, { type: "accepted", ballot, life: this.life, match });
   }
 
+  sendHeartbeatReply(to: string, readRound: number): void {
+    const { promised: ballot, reportedDecided: decided } = this.acceptor;
+    this.outbox.send(to, { type: "heartbeat-reply", ballot, life: this.life, decided, readRound });
+  }
+
   /** Sends this node its own promise, which like any other counts only once it is on disk. */
   promiseItself(ballot: Ballot, from: number): void {
     this.persistence.promise(this.id, this.promiseFrom(ballot, from, Number.POSITIVE_INFINITY));

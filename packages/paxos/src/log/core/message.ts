@@ -141,6 +141,12 @@ export interface Recorded {
   readonly upTo: number;
 }
 
+/** A node's note to itself that its disk now marks the slots up to `decided` as decided. */
+export interface DecidedRecorded {
+  readonly type: "decided-recorded";
+  readonly decided: number;
+}
+
 export type LeaderMessage = Accept | Heartbeat;
 
 /** A message that can be sent immediately, because it promises nothing that a crash could undo. */
@@ -163,7 +169,7 @@ export type PromisingMessage = Promised | Accepted;
 export type Message = FreeMessage | PromisingMessage;
 
 /** A message that waits for a disk write. */
-export type Withheld = PromisingMessage | Recorded;
+export type Withheld = PromisingMessage | Recorded | DecidedRecorded;
 
 /**
  * Returns the highest round that a message mentions. A message without a round always follows one

@@ -36,7 +36,7 @@ export class Peer {
   }
 
   /** Records the node's last decided slot, and continues replication from there if that helps. */
-  reportedDecided(decided: number): void {
+  updateDecided(decided: number): void {
     this.decided = Math.max(this.decided, decided);
     const { progress } = this;
     const isUnknown = progress.state === "probe" && progress.matchIndex === 0;

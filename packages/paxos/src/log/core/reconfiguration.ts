@@ -92,11 +92,11 @@ export class Reconfiguration {
     if (membership) this.#append(membership);
   }
 
-  /** Whether a quorum of the latest voters knows that all slots of earlier voters are decided. */
+  /** Whether a quorum of the latest voters has persisted that all earlier slots are decided. */
   isInUse(): boolean {
-    const { configurations, decided, promised } = this.#member.acceptor;
+    const { configurations, reportedDecided, promised } = this.#member.acceptor;
     const { latest, latestFrom } = configurations;
-    const known = this.#peers.reached(decided, (peer) => peer.decided);
+    const known = this.#peers.reached(reportedDecided, (peer) => peer.decided);
     return reachedByQuorum(latest, promised, known) >= latestFrom - 1;
   }
 
