@@ -9,21 +9,21 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "a promise for an earlier ballot is counted",
-      firstSeed: 67,
+      firstSeed: 564,
       file: `${LOG}/phase1.ts`,
       original: "if (!isSameBallot(ballot, this.ballot)) return false;",
       planted: "",
     },
     {
       bug: "the entry of the lowest ballot is adopted instead of the highest",
-      firstSeed: 51,
+      firstSeed: 138,
       file: `${CORE}/proposal.ts`,
       original: "return compareBallots(b.ballot, a.ballot) > 0 ? b : a;",
       planted: "return compareBallots(b.ballot, a.ballot) < 0 ? b : a;",
     },
     {
       bug: "the first reported entry is adopted",
-      firstSeed: 51,
+      firstSeed: 291,
       file: `${LOG}/phase1.ts`,
       original: "higherProposal(this.#highest.get(slot), proposal)!",
       planted: "this.#highest.get(slot) ?? higherProposal(undefined, proposal)!",
@@ -36,7 +36,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "an accept does not raise the promise",
-      firstSeed: 60,
+      firstSeed: 117,
       file: `${LOG}/acceptor.ts`,
       original: "if (!this.#raise(ballot)) return false;\n    for (",
       planted: "for (",
@@ -46,7 +46,7 @@ const mutants: MutantsOfTarget = {
       file: `${CORE}/acceptor-state.ts`,
       original: "if (order < 0) return undefined;",
       planted: "if (order < 0) return state;",
-      firstSeed: 341,
+      firstSeed: 822,
     },
     {
       bug: "a promise is not persisted",
@@ -77,7 +77,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a promise counts after only its first chunk",
-      firstSeed: 39,
+      firstSeed: 150,
       file: `${LOG}/phase1.ts`,
       original: "if (next === 0 && configuration.admits(node, life))",
       planted: "if (configuration.admits(node, life))",
@@ -110,14 +110,14 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "entries are evicted from memory before they are on disk",
-      firstSeed: 23,
+      firstSeed: 24,
       file: `${LOG}/log-core.ts`,
       original: "Math.min(this.#deliveredUpTo, persistence.durableIndex)",
       planted: "this.#deliveredUpTo",
     },
     {
       bug: "a deposed leader serves a read without a heartbeat round",
-      firstSeed: 16,
+      firstSeed: 43,
       file: "packages/replication/src/core/read-rounds.ts",
       original: "if (number > reached) break;",
       planted: "if (number > reached + 1) break;",
@@ -139,7 +139,7 @@ const mutants: MutantsOfTarget = {
       file: `${LOG}/candidate.ts`,
       original: "if (this.#remainingMs <= 0) return this.#member.become.preVote();",
       planted: "if (this.#remainingMs <= 0) return;",
-      firstSeed: 527,
+      firstSeed: 557,
     },
   ],
 };
