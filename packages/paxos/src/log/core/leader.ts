@@ -6,6 +6,7 @@ import {
   type Entry,
   type EntryKind,
   Handover,
+  invariant,
   ReadRounds,
 } from "@quorate/replication/driver";
 import { compareBallots, isSameBallot } from "../../core/ballot.ts";
@@ -419,6 +420,7 @@ export class Leader implements Role {
     }
     const before = configurations.latest;
     acceptor.decide(last);
+    invariant(acceptor.decided === last, "the leader decided a slot that it has not accepted");
     this.#phase1.decidedUpTo(last);
     if (configurations.latest !== before) {
       this.#updatePeers();
