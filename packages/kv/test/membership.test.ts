@@ -119,7 +119,6 @@ function membershipCases(consensus: Consensus): void {
     const cluster = new MemberCluster(consensus);
     await cluster.create([A]);
     for (const address of [B, C]) await cluster.start(address, { join: A });
-    for (const node of [B, C]) await cluster.clock.until(cluster.node(node).log.takeSnapshot()); // WORKAROUND
     for (const address of [C, B, A]) await cluster.stop(address);
     cluster.wipe(A);
     await cluster.start(A);

@@ -73,6 +73,17 @@ describe("LogWalStorage", () => {
     expect(again.accepted).toEqual(["1:1:a", "2:1:b"]);
   });
 
+  it("keeps learners and a contested round across restarts", async () => {
+    const disk = new MemoryFileSystem();
+    const configurations = [{ index: 1, voters: [{ node: "n1", birth: 7 }], learners: ["n4"] }];
+    const state = { promised: HIGH, decided: 0, configurations, contestedRound: HIGH.round };
+    await (await opened(disk)).storage.persist(write({ kind: "state", ...state }));
+    for (let restarts = 0; restarts < 2; restarts++) {
+      disk.crash();
+      expect((await opened(disk)).found).toMatchObject(state);
+    }
+  });
+
   it("treats an accepted ballot as promised", async () => {
     const disk = new MemoryFileSystem();
     const { storage } = await opened(disk);

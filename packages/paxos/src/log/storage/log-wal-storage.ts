@@ -95,11 +95,11 @@ export class LogWalStorage implements PaxosLogStorage {
       throw new ReplicationError("damaged", `${directory} has a snapshot, but its log is missing`);
     }
     const identity = this.#identity(state);
-    const { configurations = [], survivor } = state ?? {};
+    const { configurations = [], contestedRound, survivor } = state ?? {};
     const { voters, window } = this.#options;
     const births = { ...state?.births, [identity.node]: identity.birth };
     for (const [node, birth] of Object.entries(births)) this.#births.set(node, birth);
-    const stored = { promised, decided, configurations, survivor };
+    const stored = { promised, decided, configurations, contestedRound, survivor };
     this.#state = { identity, voters, window, ...stored, births };
     this.#runs = [...found.runs];
     // The new incarnation must be durable before its first ballot or vote, so that ballots stay unique.
@@ -162,8 +162,8 @@ export class LogWalStorage implements PaxosLogStorage {
 
   #add(record: LogRecord, records: Uint8Array[]): void {
     if (record.kind === "accepted") return this.#addRun(record, records);
-    const { promised, decided, configurations } = record;
-    this.#state = { ...this.#state, promised, decided, configurations };
+    const { promised, decided, configurations, contestedRound } = record;
+    this.#state = { ...this.#state, promised, decided, configurations, contestedRound };
     records.push(encodeState(this.#state));
   }
 

@@ -37,6 +37,7 @@ const STATE_RULES: OptionRules<StoredState> = {
   promised: required(is.options({ round: COUNT, node: NAME, incarnation: COUNT })),
   decided: COUNT,
   configurations: required(is.arrayOf(CONFIGURATION)),
+  contestedRound: is.integer({ min: 0 }),
   survivor: VOTER,
   births: BIRTHS_RULE,
 };
