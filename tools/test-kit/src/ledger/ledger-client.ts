@@ -40,6 +40,8 @@ export class LedgerClient {
   readonly #random: Random;
   readonly #options: ClientOptions;
   #sessionId: number | undefined;
+  /** Reused by every attempt to open the next session. */
+  #nonce: number | undefined;
   #sequence = 0;
   #commands = 0;
 
@@ -129,11 +131,13 @@ export class LedgerClient {
   }
 
   async #openSession(): Promise<number | undefined> {
+    const nonce = (this.#nonce ??= integerBetween(this.#random, 1, 2 ** 52));
     const outcome = await this.#ask(({ log }) =>
-      log.openSession({ timeoutMs: this.#options.patienceMs }),
+      log.openSession({ nonce, timeoutMs: this.#options.patienceMs }),
     );
     if (outcome?.kind !== "committed") return undefined;
     this.#sessionId = outcome.result;
+    this.#nonce = undefined;
     this.#sequence = 1;
     return outcome.result;
   }
@@ -150,7 +154,7 @@ export class LedgerClient {
     });
     if (found === undefined) return;
     if (found < atLeast) {
-      throw new Error(`${this.#name} read ${found} lines after somebody had seen ${atLeast}`);
+      throw new Error(`${this.#name} read ${found} lines after another client had seen ${atLeast}`);
     }
     this.#seen.lines = Math.max(this.#seen.lines, found);
     this.#context.operations++;

@@ -27,7 +27,7 @@ export class LedgerOracle {
       throw new Error(`${node} has "${line}" as line ${place}, and others have "${known}"`);
     }
     if (place > this.#lines.length) {
-      throw new Error(`${node} has a line ${place}, and nobody has line ${this.#lines.length}`);
+      throw new Error(`${node} has a line ${place}, but no node has line ${this.#lines.length}`);
     }
     const before = this.#placeOf.get(line);
     if (before !== undefined && !this.#unsure.has(line)) {
