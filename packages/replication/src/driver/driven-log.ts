@@ -69,6 +69,8 @@ export class DrivenLog<
   #starting: Promise<void> | undefined;
   #ended: Promise<void> | undefined;
   #ticking: Ticking | undefined;
+  /** Caches the formatted ID, because servers call `status` for every request. */
+  #clusterId: { readonly term: number; readonly text: string } | undefined;
 
   constructor(
     options: ValidatedNodeOptions,
@@ -160,7 +162,10 @@ export class DrivenLog<
     const { id } = running.gate;
     // A joining node learns the ID just before the term, which determines the era.
     if (id === undefined || status.term === 0) return status;
-    return { ...status, clusterId: formatClusterId(id, status.term) };
+    if (this.#clusterId?.term !== status.term) {
+      this.#clusterId = { term: status.term, text: formatClusterId(id, status.term) };
+    }
+    return Object.assign(status, { clusterId: this.#clusterId.text });
   }
 
   explain(): string[] {

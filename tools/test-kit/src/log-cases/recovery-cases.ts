@@ -227,7 +227,8 @@ export function recoveryCases({ newCluster, recover, votersOfJoiner }: Recoverab
       const oldDisk = lost.find((member) => member.name === name)?.disk;
       if (!newDisks.has(name)) newDisks.set(name, new MemoryFileSystem());
       const disk = isOld && oldDisk ? oldDisk : newDisks.get(name)!;
-      await cluster.boot(name, disk, () => {}, voters).catch(() => {}); // The start may be rejected.
+      // The node may be rejected, during its start or later.
+      await cluster.boot(name, disk, (log) => log.onFailure(() => {}), voters).catch(() => {});
     };
     const rightVoters = votersOfJoiner(survivor.name);
     const actions: ((name: string, text: string) => unknown)[] = [
