@@ -1,5 +1,5 @@
 import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
-import type { BytesLike } from "../byte-string.ts";
+import { BYTES_LIKE_RULE, type BytesLike } from "../byte-string.ts";
 import { COMPARE_TARGETS, RELATIONS, SORT_TARGETS } from "../codec/wire-numbers.ts";
 import { validate } from "../kv-error.ts";
 import type { Compare, Delete, Operation, Put, Range, Sort, Transaction } from "../operation.ts";
@@ -7,10 +7,6 @@ import type { KeyRange } from "../prefix.ts";
 import type { CallOptions } from "./client-options.ts";
 import type { DeleteOptions, PutOptions, RangeOptions, ReadCallOptions } from "./kv-client.ts";
 
-export const BYTES: Rule = {
-  expected: "a string or a Uint8Array",
-  accepts: (value) => typeof value === "string" || is.bytes.accepts(value),
-};
 export const NATURAL: Rule = is.integer({ min: 0 });
 export const REVISION: Rule = critical(NATURAL);
 
@@ -87,7 +83,7 @@ function isPlainlyValid(options: object | null, rules: Readonly<Record<string, R
 
 /** Validates a key or a range, and returns it as a range. */
 export function checkKeys(keys: BytesLike | KeyRange): Pick<Range, "key" | "rangeEnd"> {
-  if (BYTES.accepts(keys)) return { key: keys as BytesLike };
+  if (BYTES_LIKE_RULE.accepts(keys)) return { key: keys as BytesLike };
   validate.argument("keys", keys, KEYS);
   checkRange(keys as KeyRange);
   return keys as KeyRange;
@@ -95,8 +91,8 @@ export function checkKeys(keys: BytesLike | KeyRange): Pick<Range, "key" | "rang
 
 export function checkRange(keys: KeyRange): void {
   validate.argument("keys", keys, RANGE);
-  validate.argument("keys.key", keys.key, BYTES);
-  validate.argument("keys.rangeEnd", keys.rangeEnd ?? "", BYTES);
+  validate.argument("keys.key", keys.key, BYTES_LIKE_RULE);
+  validate.argument("keys.rangeEnd", keys.rangeEnd ?? "", BYTES_LIKE_RULE);
 }
 
 const TRANSACTION = is.object("an object with compares, success and failure");
@@ -106,10 +102,14 @@ const TARGET = is.oneOf(...COMPARE_TARGETS);
 const RELATION = is.oneOf(...RELATIONS);
 const OPERATION = is.object("an operation such as put(key, value)");
 const KIND = is.oneOf("put", "delete", "range", "transaction");
-const KEY_FIELDS = { kind: required(KIND), key: required(BYTES) };
-const PUT: OptionRules<Put> = { ...KEY_FIELDS, value: required(BYTES), ...PUT_FIELDS };
-const DELETE: OptionRules<Delete> = { ...KEY_FIELDS, rangeEnd: BYTES, prevKv: is.boolean };
-const READ: OptionRules<Range> = { ...KEY_FIELDS, rangeEnd: BYTES, ...RANGE_FIELDS };
+const KEY_FIELDS = { kind: required(KIND), key: required(BYTES_LIKE_RULE) };
+const PUT: OptionRules<Put> = { ...KEY_FIELDS, value: required(BYTES_LIKE_RULE), ...PUT_FIELDS };
+const DELETE: OptionRules<Delete> = {
+  ...KEY_FIELDS,
+  rangeEnd: BYTES_LIKE_RULE,
+  prevKv: is.boolean,
+};
+const READ: OptionRules<Range> = { ...KEY_FIELDS, rangeEnd: BYTES_LIKE_RULE, ...RANGE_FIELDS };
 
 /** Validates a transaction and everything in it, and returns it as a command. */
 export function checkTransaction(transaction: Omit<Transaction, "kind">): Transaction {
@@ -127,10 +127,10 @@ export function checkTransaction(transaction: Omit<Transaction, "kind">): Transa
 function checkCompare(compare: Compare): void {
   validate.argument("a compare", compare, COMPARE);
   validate.argument("a compare's target", compare.target, TARGET);
-  validate.argument("a compare's key", compare.key, BYTES);
-  validate.argument("a compare's rangeEnd", compare.rangeEnd ?? "", BYTES);
+  validate.argument("a compare's key", compare.key, BYTES_LIKE_RULE);
+  validate.argument("a compare's rangeEnd", compare.rangeEnd ?? "", BYTES_LIKE_RULE);
   validate.argument("a compare's relation", compare.relation, RELATION);
-  const operand = compare.target === "value" ? BYTES : NATURAL;
+  const operand = compare.target === "value" ? BYTES_LIKE_RULE : NATURAL;
   validate.argument("a compare's operand", compare.operand, operand);
 }
 
@@ -138,9 +138,9 @@ function checkOperation(operation: Operation): void {
   validate.argument("an operation", operation, OPERATION);
   validate.argument("an operation's kind", operation.kind, KIND);
   if (operation.kind === "transaction") return void checkTransaction(operation);
-  validate.argument("an operation's key", operation.key, BYTES);
+  validate.argument("an operation's key", operation.key, BYTES_LIKE_RULE);
   if (operation.kind === "put") {
-    validate.argument("a put's value", operation.value, BYTES);
+    validate.argument("a put's value", operation.value, BYTES_LIKE_RULE);
     checkOptions("put", operation, PUT);
   } else if (operation.kind === "delete") checkOptions("remove", operation, DELETE);
   else checkOptions("range", operation, READ);

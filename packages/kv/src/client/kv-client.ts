@@ -4,7 +4,7 @@ import { type Clock, type Random, systemClock, systemRandom } from "@quorate/run
 import { is } from "@quorate/runtime/options";
 import type { Transport } from "@quorate/transport";
 import type { BackupPart } from "../backup/export-backup.ts";
-import { type BytesLike, utf8 } from "../byte-string.ts";
+import { BYTES_LIKE_RULE, type BytesLike, utf8 } from "../byte-string.ts";
 import { encodeCommand } from "../codec/encode-operation.ts";
 import { commandErrorCode, validate } from "../kv-error.ts";
 import type { Lease } from "../lease/lease-table.ts";
@@ -28,7 +28,6 @@ import { Attempts } from "./attempts.ts";
 import type { CacheOptions, KvCache } from "./cache/kv-cache.ts";
 import { WatchedCache } from "./cache/watched-cache.ts";
 import {
-  BYTES,
   CALL_RULES,
   checkKeys,
   checkOptions,
@@ -307,8 +306,8 @@ class RetryingKvClient implements ExtendedKvClient {
 
   put(key: BytesLike, value: BytesLike, options?: PutOptions): Promise<WriteOutcome<PutResult>> {
     return rejectOnThrow(() => {
-      validate.argument("key", key, BYTES);
-      validate.argument("value", value, BYTES);
+      validate.argument("key", key, BYTES_LIKE_RULE);
+      validate.argument("value", value, BYTES_LIKE_RULE);
       const call = checkOptions("put", options, PUT_RULES);
       return this.#write(put(key, value, call), call);
     });
@@ -334,7 +333,7 @@ class RetryingKvClient implements ExtendedKvClient {
 
   get(key: BytesLike, options?: ReadCallOptions): Promise<KeyValue | undefined> {
     return rejectOnThrow(() => {
-      validate.argument("key", key, BYTES);
+      validate.argument("key", key, BYTES_LIKE_RULE);
       const call = checkOptions("get", options, READ_RULES);
       return this.#read({ kind: "range", key, rangeEnd: "" }, call, firstEntry);
     });
@@ -346,7 +345,7 @@ class RetryingKvClient implements ExtendedKvClient {
   }
 
   async getStrings(prefix: BytesLike, options?: ReadCallOptions): Promise<Map<string, string>> {
-    validate.argument("prefix", prefix, BYTES);
+    validate.argument("prefix", prefix, BYTES_LIKE_RULE);
     const call = checkOptions("getStrings", options, READ_RULES);
     const { kvs } = await this.range(withPrefix(prefix), call);
     return new Map(kvs.map(({ key, value }) => [utf8(key), utf8(value)]));

@@ -9,12 +9,18 @@ import {
   type Timer,
 } from "@quorate/runtime";
 import { describeValue, is, type OptionRules } from "@quorate/runtime/options";
-import { type ByteString, type BytesLike, toByteString, utf8 } from "../../byte-string.ts";
+import {
+  BYTES_LIKE_RULE,
+  type ByteString,
+  type BytesLike,
+  toByteString,
+  utf8,
+} from "../../byte-string.ts";
 import { KvError, validate } from "../../kv-error.ts";
 import type { KeyValue } from "../../operation-result.ts";
 import { type KeyRange, withPrefix } from "../../prefix.ts";
 import type { WatchEvent } from "../../watch/watch-event.ts";
-import { BYTES, CALL_RULES, checkOptions, NATURAL } from "../call-arguments.ts";
+import { CALL_RULES, checkOptions, NATURAL } from "../call-arguments.ts";
 import type { CallOptions } from "../client-options.ts";
 import type { ExtendedKvClient } from "../kv-client.ts";
 import { scan } from "../scan.ts";
@@ -95,7 +101,7 @@ export class WatchedCache implements KvCache {
     options: CacheOptions | undefined,
     dependencies: CacheDependencies,
   ): Promise<KvCache> {
-    validate.argument("prefix", prefix, BYTES);
+    validate.argument("prefix", prefix, BYTES_LIKE_RULE);
     const {
       maxBytes = 67_108_864,
       staleAfterMs = 5_000,
@@ -438,7 +444,7 @@ export class WatchedCache implements KvCache {
   }
 
   #checkKey(key: BytesLike): ByteString {
-    validate.argument("key", key, BYTES);
+    validate.argument("key", key, BYTES_LIKE_RULE);
     const name = toByteString(key);
     if (name.startsWith(this.#prefix)) return name;
     const message = `key ${describeValue(decode(name))} does not start with the cache's prefix ${describeValue(decode(this.#prefix))}`;
