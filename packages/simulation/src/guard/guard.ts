@@ -1,5 +1,5 @@
 import { syncBuiltinESMExports } from "node:module";
-import { emitWarning } from "../emit-warning.ts";
+import { emitWarning } from "@quorate/runtime";
 import { SimulationError } from "../simulation-error.ts";
 import { CLOCK, type GuardedFunction, rejectedFunctions, warnedFunctions } from "./functions.ts";
 

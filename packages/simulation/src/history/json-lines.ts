@@ -1,6 +1,6 @@
+import { emitWarning } from "@quorate/runtime";
 import { describeValue, is } from "@quorate/runtime/options";
 import { CheckerError, validate } from "../checker/checker-error.ts";
-import { emitWarning } from "../emit-warning.ts";
 import { OPERATIONS } from "./check-operations.ts";
 import type { Invocation, Operation } from "./operation.ts";
 

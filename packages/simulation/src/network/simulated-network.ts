@@ -1,8 +1,7 @@
-import { type Clock, type Random, seededRandom, systemClock } from "@quorate/runtime";
+import { type Clock, emitWarning, type Random, seededRandom, systemClock } from "@quorate/runtime";
 import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import { type Transport, TransportError } from "@quorate/transport";
 import { checkedLimits, type Route, type SessionLimits } from "@quorate/transport/session";
-import { emitWarning } from "../emit-warning.ts";
 import { Trace } from "../trace/trace.ts";
 import { DURATION_OR_INFINITY, validate } from "../validation.ts";
 import { Direction } from "./direction.ts";

@@ -2,7 +2,7 @@ import { inspect } from "node:util";
 import { seededRandom, shuffled } from "@quorate/runtime";
 import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import { createSimulation } from "../create-simulation.ts";
-import { emitWarningOnce } from "../emit-warning.ts";
+import { emitWarningOnce } from "../emit-warning-once.ts";
 import { sequenceDiagram } from "../report/sequence-diagram.ts";
 import { SimulationError, toFailure } from "../simulation-error.ts";
 import { BOUNDS_RULES, generateSwarm } from "../swarm/generate-swarm.ts";
