@@ -1,13 +1,22 @@
+import { emitWarning } from "@quorate/runtime";
 import { describeValue, is } from "@quorate/runtime/options";
 import { describeThrown, ReplicationError } from "./replication-error.ts";
 import type { Committed, StateMachine } from "./state-machine.ts";
 
+const CAVEAT = "Sessions and forwarding do not work with such results";
+const warned = new WeakSet<StateMachine>();
+
 /**
- * Calls the user's `apply` and validates what it returns.
+ * Calls the user's `apply` and validates what it returns. A session stores its results, so those
+ * must be bytes.
  *
  * @throws {ReplicationError} `invariant-broken`, with the log indices of `commands` in the message.
  */
-export function applyCommands(machine: StateMachine, commands: readonly Committed[]): Uint8Array[] {
+export function applyCommands(
+  machine: StateMachine,
+  commands: readonly Committed[],
+  isInSession: (position: number) => boolean,
+): Uint8Array[] {
   let results: unknown;
   try {
     results = machine.apply(commands);
@@ -21,7 +30,12 @@ export function applyCommands(machine: StateMachine, commands: readonly Committe
   for (let at = 0; at < results.length; at++) {
     if (is.bytes.accepts(results[at])) continue;
     const problem = `the result must be a Uint8Array, not ${describeValue(results[at])}`;
-    throw failure(commands.slice(at, at + 1), problem);
+    const error = failure(commands.slice(at, at + 1), problem);
+    if (isInSession(at)) throw error;
+    // The leader's own callers receive such a result as it is, and some programs rely on that.
+    if (!warned.has(machine))
+      emitWarning("QUORATE_RESULT_NOT_BYTES", `${error.message}. ${CAVEAT}`);
+    warned.add(machine);
   }
   return results as Uint8Array[];
 }

@@ -235,7 +235,8 @@ class Batch {
 
   #flush(): void {
     if (this.#commands.length === 0) return;
-    const results = applyCommands(this.#machine, this.#commands);
+    const isInSession = (at: number): boolean => this.#fresh[at]?.session !== undefined;
+    const results = applyCommands(this.#machine, this.#commands, isInSession);
     for (const [at, fresh] of this.#fresh.entries()) {
       const result = results[at]!;
       this.#applied[fresh.at] = { kind: "result", result };

@@ -40,7 +40,15 @@ describe("a faulty apply", () => {
     ["per command (2), not an array of length 1", () => [BYTES]],
     ["entry 9: the result must be a Uint8Array, not 5", () => [BYTES, 5]],
   ])("is reported with its log entries: %s", (message, apply) => {
-    expect(() => applyCommands(machineWith({ apply }), COMMANDS)).toThrow(message);
+    expect(() => applyCommands(machineWith({ apply }), COMMANDS, () => true)).toThrow(message);
+  });
+
+  it("outside a session, passes on a result that is not bytes, with one warning", () => {
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    const results = applyCommands(machineWith({ apply: () => [4, 5] }), COMMANDS, () => false);
+    const warnings = warn.mock.calls.length;
+    warn.mockRestore();
+    expect([results, warnings]).toEqual([[4, 5], 1]);
   });
 });
 

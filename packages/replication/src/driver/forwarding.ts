@@ -1,11 +1,12 @@
 import { type Clock, pause } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
 import { type Transport, TransportError, type Unsubscribe } from "@quorate/transport";
 import { ByteReader } from "../core/byte-reader.ts";
 import { ByteWriter } from "../core/byte-writer.ts";
 import { decodeLogCommand, encodeLogCommand, type LogCommand } from "../log-command.ts";
 import type { Outcome, RejectedOutcome, RejectionReason, UnknownReason } from "../outcome.ts";
 import type { ReplicatedLog } from "../replicated-log.ts";
-import { ReplicationError } from "../replication-error.ts";
+import { ReplicationError, validate } from "../replication-error.ts";
 import { rejected } from "./proposals.ts";
 
 /** After these transport errors, the leader may have proposed the command. */
@@ -146,6 +147,8 @@ function encodeOutcome(outcome: Forwarded): Uint8Array {
     return new ByteWriter(64).text(JSON.stringify(outcome)).finish();
   }
   const { result, ...head } = outcome;
+  // Anything else would be sent as zeros. The error makes the forwarding node report `unknown`.
+  validate.argument("the state machine's result", result, is.bytes);
   return new ByteWriter(64 + result.length).text(JSON.stringify(head)).raw(result).finish();
 }
 
