@@ -1,0 +1,33 @@
+import { join } from "node:path";
+import * as paxos from "@quorate/paxos";
+import * as raft from "@quorate/raft";
+import { describe, expect, it } from "vitest";
+import { releases, storedData } from "./releases.ts";
+
+const VALUE = [1.5, 2n, "é😀", null, true, new Date(3), new Set(["a"]), Buffer.from("b"), { c: 4 }];
+
+describe.each(releases("replicate"))("a replicated state written by $release", (recording) => {
+  it.each([
+    ["raft", raft],
+    ["paxos", paxos],
+  ])(
+    "%s: has every value, and replays its log with the same hashes",
+    async (name, { replicate }) => {
+      await using node = await replicate({
+        directory: join(await storedData(recording), name),
+        state: { values: new Map(), ids: [] },
+        actions: {
+          put(state, key, value) {
+            state.values.set(key, value);
+            state.ids.push(this.randomUUID());
+          },
+        },
+      });
+      await node.actions.put("new", VALUE);
+      const keys = ["in the snapshot", "in the log", "new"];
+      expect(await node.read((state) => [...state.values])).toEqual(
+        keys.map((key) => [key, VALUE]),
+      );
+    },
+  );
+});
