@@ -8,7 +8,7 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "during a change a majority of the new voters commits alone",
-      firstSeed: 41,
+      firstSeed: 116,
       file: `${CORE}/configuration.ts`,
       original: "return this.#outgoing ? Math.min(reached, ",
       planted: "return this.#outgoing ? Math.max(reached, ",
@@ -32,11 +32,11 @@ const mutants: MutantsOfTarget = {
       file: `${CORE}/raft-log.ts`,
       original: "while ((this.configured?.index ?? 0) > index) this.#configured.pop();",
       planted: "",
-      firstSeed: 540,
+      firstSeed: 2529,
     },
     {
       bug: "a follower ignores the membership in a snapshot",
-      firstSeed: 127,
+      firstSeed: 140,
       file: `${CORE}/follower.ts`,
       original: "server.log.resetTo(last, members);",
       planted: "server.log.resetTo(last, members?.outgoing && members);",
