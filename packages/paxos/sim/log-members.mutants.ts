@@ -11,14 +11,14 @@ const mutants: MutantsOfTarget = {
       file: `${LOG}/configurations.ts`,
       original: "const from = index + this.#window;",
       planted: "const from = index + 1;",
-      firstSeed: 1_615,
+      firstSeed: 2_123,
     },
     {
       bug: "a node that lost its data votes under its old identity",
       file: `${LOG}/configuration.ts`,
       original: "return voter.birth === undefined ? life.votes : voter.birth === life.birth;",
       planted: "return life.birth > 0;",
-      firstSeed: 1_132,
+      firstSeed: 1_310,
     },
     {
       bug: "a leader accepts commands before new voters have reported what they accepted",
@@ -26,14 +26,14 @@ const mutants: MutantsOfTarget = {
       original:
         "if (this.#needsPromises || (this.#phase1.findsConfiguration && !isDecided)) return;",
       planted: "if (isDecided === undefined) return;",
-      firstSeed: 1_828,
+      firstSeed: 1_904,
     },
     {
       bug: "a leader never requests its own promise again if it arrived late",
       file: `${LOG}/leader.ts`,
       original: "if (node === id) this.#member.promiseItself(ballot, from);",
       planted: "if (node === id) return;",
-      firstSeed: 1_782,
+      firstSeed: 1_693,
     },
     {
       bug: "the window after a configuration is not filled with no-ops",
@@ -47,7 +47,7 @@ const mutants: MutantsOfTarget = {
       original:
         "if (decided < acceptor.decided && !knowsItIsRemoved) this.#sendDecided(from, decided);",
       planted: "",
-      firstSeed: 434,
+      firstSeed: 438,
     },
     {
       bug: "a queued command is proposed after its deadline",
