@@ -43,6 +43,7 @@ describe("a prefix cache", () => {
     await store.clock.advance(5_000);
     expect([cache.getString("c/ü"), cache.get("c/a"), cache.revision]).toEqual(["ö", undefined, 6]);
     expect(cache.entries()).toEqual([await store.settled(client.get("c/ü"))]);
+    expect([cache.getStrings("c/ü").size, cache.getStrings("c/z").size]).toEqual([1, 0]);
     expect(states).toEqual([]);
     expect(() => cache.get("a")).toThrow(/does not start with the cache's prefix "c\/"/);
   });

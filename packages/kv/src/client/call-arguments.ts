@@ -41,6 +41,19 @@ const RANGE_FIELDS: OptionRules<Omit<Range, "kind" | "key" | "rangeEnd">> = {
   maxCreateRevision: NATURAL,
 };
 
+/** Rejects an option that other stores' clients have. Ignoring it would give a wrong result. */
+function unsupported(alternative: string): Rule {
+  return { expected: `omitted (${alternative})`, accepts: () => false };
+}
+
+/** Rules for the ways in which other clients select a range. */
+export const RANGE_AS_OPTION: Readonly<Record<string, Rule>> = Object.fromEntries(
+  ["prefix", "withPrefix", "recursive", "recurse"].map((name) => [
+    name,
+    unsupported("for a prefix, pass withPrefix(prefix) to range, delete or watch"),
+  ]),
+);
+
 export const CALL_RULES: OptionRules<CallOptions> = {
   signal: is.abortSignal,
   timeoutMs: is.positiveNumber,
@@ -49,9 +62,22 @@ export const READ_RULES: OptionRules<ReadCallOptions> = {
   ...CALL_RULES,
   consistency: is.oneOf("linearizable", "stale"),
 };
+export const GET_RULES: OptionRules<ReadCallOptions & { readonly revision?: never }> = {
+  ...READ_RULES,
+  ...RANGE_AS_OPTION,
+  revision: unsupported("use range to read at a revision"),
+};
 export const PUT_RULES: OptionRules<PutOptions> = { ...CALL_RULES, ...PUT_FIELDS };
-export const DELETE_RULES: OptionRules<DeleteOptions> = { ...CALL_RULES, prevKv: is.boolean };
-export const RANGE_RULES: OptionRules<RangeOptions> = { ...READ_RULES, ...RANGE_FIELDS };
+export const DELETE_RULES: OptionRules<DeleteOptions> = {
+  ...CALL_RULES,
+  ...RANGE_AS_OPTION,
+  prevKv: is.boolean,
+};
+export const RANGE_RULES: OptionRules<RangeOptions> = {
+  ...READ_RULES,
+  ...RANGE_AS_OPTION,
+  ...RANGE_FIELDS,
+};
 
 const NO_OPTIONS = Object.freeze({});
 

@@ -34,6 +34,7 @@ import {
   checkRange,
   checkTransaction,
   DELETE_RULES,
+  GET_RULES,
   NATURAL,
   PUT_RULES,
   RANGE_RULES,
@@ -64,7 +65,7 @@ import { type ResultOf, WriteCall, type WriteDependencies } from "./write-call.t
 import { rejected } from "./write-task.ts";
 
 /**
- * Timeout for each write of a restore. It is long because one failure aborts the asRange restore.
+ * Timeout for each write of a restore. It is long because one failure aborts the whole restore.
  */
 const RESTORE_TIMEOUT_MS = 60_000;
 
@@ -334,7 +335,7 @@ class RetryingKvClient implements ExtendedKvClient {
   get(key: BytesLike, options?: ReadCallOptions): Promise<KeyValue | undefined> {
     return rejectOnThrow(() => {
       validate.argument("key", key, BYTES_LIKE_RULE);
-      const call = checkOptions("get", options, READ_RULES);
+      const call = checkOptions("get", options, GET_RULES);
       return this.#read({ kind: "range", key, rangeEnd: "" }, call, firstEntry);
     });
   }
@@ -346,7 +347,7 @@ class RetryingKvClient implements ExtendedKvClient {
 
   async getStrings(prefix: BytesLike, options?: ReadCallOptions): Promise<Map<string, string>> {
     validate.argument("prefix", prefix, BYTES_LIKE_RULE);
-    const call = checkOptions("getStrings", options, READ_RULES);
+    const call = checkOptions("getStrings", options, GET_RULES);
     const { kvs } = await this.range(withPrefix(prefix), call);
     return new Map(kvs.map(({ key, value }) => [utf8(key), utf8(value)]));
   }

@@ -29,7 +29,9 @@ export class ReadTask implements Task<CommandResult> {
 
 /** Returns the error for a read that the store rejected. */
 export function rejectedReadError({ code }: RefusedResult): KvError {
-  return new KvError(code, `the store rejected the read: ${code}`);
+  const hint =
+    code === "result-too-large" ? "; the limit is 8 MiB, so read in pages with scan" : "";
+  return new KvError(code, `the store rejected the read: ${code}${hint}`);
 }
 
 /** Returns the error for a read that was abandoned. */

@@ -87,8 +87,8 @@ export interface KvCache extends AsyncDisposable {
   getString(key: BytesLike): string | undefined;
   /** Returns a copy of all entries, in key order. */
   entries(): KeyValue[];
-  /** Returns all keys and values decoded as UTF-8, in key order. */
-  getStrings(): Map<string, string>;
+  /** Returns the keys that start with `prefix`, by default all, and their values, decoded as UTF-8. */
+  getStrings(prefix?: BytesLike): Map<string, string>;
   /** Subscribes to changes, and returns a function that unsubscribes. The view is updated first. */
   onChange(listener: (change: CacheChange) => void): () => void;
   /** Subscribes to changes of `state`, and returns a function that unsubscribes. */

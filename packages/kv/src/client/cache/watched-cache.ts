@@ -180,8 +180,10 @@ export class WatchedCache implements KvCache {
     return this.#view.sorted().map(toKeyValue);
   }
 
-  getStrings(): Map<string, string> {
-    return new Map(this.#view.sorted().map(({ key, value }) => [decode(key), decode(value)]));
+  getStrings(prefix?: BytesLike): Map<string, string> {
+    const start = prefix === undefined ? "" : this.#checkKey(prefix);
+    const entries = this.#view.sorted().filter(({ key }) => key.startsWith(start));
+    return new Map(entries.map(({ key, value }) => [decode(key), decode(value)]));
   }
 
   onChange(listener: (change: CacheChange) => void): () => void {

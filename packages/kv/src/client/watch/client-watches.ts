@@ -2,13 +2,14 @@ import { is, type OptionRules } from "@quorate/runtime/options";
 import { type BytesLike, toBytes } from "../../byte-string.ts";
 import type { KeyRange } from "../../prefix.ts";
 import { targetOf } from "../../watch/watch-request.ts";
-import { checkKeys, checkOptions, REVISION } from "../call-arguments.ts";
+import { checkKeys, checkOptions, RANGE_AS_OPTION, REVISION } from "../call-arguments.ts";
 import type { ValidatedClientOptions } from "../client-options.ts";
 import { ClientWatch } from "./client-watch.ts";
 import type { ExtendedKvWatch, WatchOptions } from "./kv-watch.ts";
 import type { WatchLink } from "./watch-link.ts";
 
 const RULES: OptionRules<WatchOptions> = {
+  ...RANGE_AS_OPTION,
   signal: is.abortSignal,
   timeoutMs: is.either(is.positiveNumber, is.oneOf(Infinity)),
   // Ignoring a misspelled start revision would silently skip events.

@@ -209,7 +209,7 @@ export class WatchLink implements WatchSource {
   }
 
   #replacedError(): KvError {
-    const message = "the store was wiped, restored or recovered; read the keys and watch schedule";
+    const message = "the store was wiped, restored or recovered; read the keys and watch again";
     const compactRevision = this.#store.revision;
     return new KvError("compacted", message, { compactRevision, isStoreReplaced: true });
   }
