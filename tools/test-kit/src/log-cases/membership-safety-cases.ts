@@ -135,6 +135,19 @@ export function membershipSafetyCases(started: (options: object) => Promise<Clus
   });
 
   describe("a leadership transfer", () => {
+    it("delays forwarded proposals on every node instead of rejecting them", async () => {
+      const cluster = await started({});
+      const [leader] = await roles(cluster);
+      const transferred = leader.log.transferLeadership();
+      const outcomes = cluster.members.map(({ name, log }) =>
+        log.propose(new TextEncoder().encode(name), { forward: true }),
+      );
+      const all = await cluster.settled(Promise.all(outcomes));
+      expect(all).toMatchObject([COMMITTED, COMMITTED, COMMITTED]);
+      await cluster.settled(transferred);
+      await cluster.stop();
+    });
+
     it("fails if a node other than the requested one is elected", async () => {
       const cluster = await started({});
       const [leader, requested, other] = await roles(cluster);
