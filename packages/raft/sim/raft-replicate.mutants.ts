@@ -25,6 +25,12 @@ const mutants: MutantsOfTarget = {
       planted: "if (!wrong || wrong.index) return;",
     },
     {
+      bug: "replicate() trusts calls that another version of the code has replayed",
+      file: REPLICA,
+      original: "const isForeign = version !== this.#program.version;",
+      planted: "const isForeign = false;",
+    },
+    {
       bug: "replicate() keeps the changes of an action that threw",
       file: "packages/replication/src/replicate/state/array-draft.ts",
       original: "replaceRange(this.base, start, inserted.length, removed);",

@@ -158,6 +158,17 @@ describe("an action on tracked state", () => {
       (s) => (s.list[0].n = { at: [new URL("a:b")] }),
       '"n".at[0] is an instance of URL',
     ],
+    [
+      "a getter",
+      (s) =>
+        s.list.push({
+          get total() {
+            return 1;
+          },
+        }),
+      ".total is a getter",
+    ],
+    ["a promise of a part of the state", async (s) => s.object, "must not be async"],
     ["a function", (s) => s.list.push(() => {}), "is a function"],
     ["an object as a key", (s) => s.set.add({}), "cannot have an object"],
     ["a property of a Map", (s) => (s.map.key = 1), "the property key"],
@@ -184,6 +195,24 @@ describe("an action on tracked state", () => {
     let leaked;
     runAction(initial(), (s) => void (leaked = s.object), true);
     expect(() => (leaked.a = 1)).toThrow("after its action or query had returned");
+  });
+
+  test("keeps an object without a prototype free of inherited names, also in a snapshot", () => {
+    const state = initial();
+    runAction(state, (s) => (s.counts = Object.create(null)), true);
+    const count = (s) => [
+      "toString" in s.counts,
+      (s.counts.constructor = (s.counts.constructor ?? 0) + 1),
+    ];
+    expect(runAction(decode(encodeState(state)), count, true).value).toEqual([false, 1]);
+  });
+
+  test("can throw an error that carries a part of the state", () => {
+    const fail = (s) => {
+      throw Object.assign(new Error("taken", { cause: s.map }), { item: s.list[0] });
+    };
+    const { value } = runAction(initial(), fail, true);
+    expect([JSON.stringify(value), value.cause.size]).toEqual(['{"item":{"n":4}}', 3]);
   });
 
   test("stores __proto__ as an ordinary key", () => {

@@ -144,7 +144,7 @@ export class Applier {
     if (pausedMs < LONG_PAUSE_MS) return [];
     return [
       `applying commands has been paused for ${pausedMs} ms while a snapshot is written; ` +
-        "a state machine with concurrentSnapshots avoids this pause",
+        "a byte-level state machine can set concurrentSnapshots to avoid this pause",
     ];
   }
 

@@ -80,6 +80,8 @@ export class Replica implements StateMachine {
     transfer: undefined,
   };
   #verification: Verification = { calls: [], divergence: undefined };
+  /** Whether any unverified call is foreign. */
+  #hasForeignCalls = false;
 
   constructor(program: Program, observer: ReplicaObserver) {
     this.#program = program;
@@ -111,8 +113,7 @@ export class Replica implements StateMachine {
    * by another version of the code count only once a checkpoint has confirmed them.
    */
   get isTrusted(): boolean {
-    const { calls, divergence } = this.#verification;
-    return this.version > 0 && !divergence && !calls[0]?.isForeign;
+    return this.version > 0 && !this.divergence && !this.#hasForeignCalls;
   }
 
   get unverifiedCalls(): number {
@@ -165,7 +166,7 @@ export class Replica implements StateMachine {
     }
     this.#state = decoder.finish();
     this.#progress = progress;
-    this.#verification = verification;
+    this.#setVerification(verification);
     this.#observer.changed(progress.index, []);
     this.#observer.advanced();
   }
@@ -184,13 +185,18 @@ export class Replica implements StateMachine {
 
     const isOwn = caller === this.#observer.caller;
     const isForeign = version !== this.#program.version;
+    this.#hasForeignCalls ||= isForeign;
     const seed = `${caller}/${sequence}`;
     const changedBy: string[] = [];
     const results = batch.calls.map(([name, args], position) => {
       const action = this.#program.actions.get(name);
       if (!action) this.#diverge({ kind: "unknown-action", action: name, index });
       const context = createContext(progress.timeMs, seed, position);
-      const result = runAction(this.#state, (view) => action?.call(context, view, ...args), isOwn);
+      const result = runAction(
+        this.#state,
+        (view) => action?.call(context, view, ...(args as never[])),
+        isOwn,
+      );
       this.#verification.calls.push({ action: name, index, digest: result.digest, isForeign });
       if (result.digest !== UNCHANGED) changedBy.push(name);
       return result;
@@ -204,9 +210,15 @@ export class Replica implements StateMachine {
     if (from !== this.#progress.verified) return;
     this.#progress.verified += digests.length;
     const calls = this.#verification.calls.splice(0, digests.length);
+    this.#setVerification(this.#verification);
     const wrong = calls.find((call, at) => call.digest !== digests[at]);
     if (!wrong) return;
     this.#diverge({ kind: "different-result", action: wrong.action, index: wrong.index });
+  }
+
+  #setVerification(verification: Verification): void {
+    this.#verification = verification;
+    this.#hasForeignCalls = verification.calls.some((call) => call.isForeign);
   }
 
   #diverge(divergence: Divergence): void {
@@ -243,7 +255,7 @@ export class Replica implements StateMachine {
     this.#progress.version = version;
     // The extra 1 invalidates any checkpoint that was computed from the replaced state.
     this.#progress.verified += this.unverifiedCalls + 1;
-    this.#verification = { calls: [], divergence: undefined };
+    this.#setVerification({ calls: [], divergence: undefined });
     this.#observer.changed(this.index, []);
   }
 }

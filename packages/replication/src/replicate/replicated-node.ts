@@ -134,8 +134,8 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
     return runQuery(this.#replica.state, query as (view: object) => Result);
   }
 
-  ready(options?: WaitOptions): Promise<void> {
-    return this.read(() => {}, options);
+  async ready(options?: WaitOptions): Promise<void> {
+    await this.read(() => {}, validate.options("ready", options, WAIT_RULES));
   }
 
   onChange(listener: (change: StateChange) => void): () => void {

@@ -1,3 +1,4 @@
+import { types } from "node:util";
 import { type Random, seededRandom } from "@quorate/runtime";
 import { ReplicationError } from "../replication-error.ts";
 import type { ActionContext } from "./definition.ts";
@@ -27,8 +28,9 @@ export function runAction(
     const returned = requireSynchronous(action(transaction.root), "an action");
     result = { threw: false, value: returned, digest: transaction.commit() };
   } catch (error) {
+    const value = wantsResult ? detachThrown(transaction, error) : undefined;
     transaction.rollback();
-    return { threw: true, value: error, digest: UNCHANGED };
+    return { threw: true, value, digest: UNCHANGED };
   }
   if (!wantsResult) return result;
   try {
@@ -45,15 +47,32 @@ export function runQuery<Result>(state: object, query: (view: object) => Result)
   const transaction = new Transaction(state);
   try {
     return transaction.detach(requireSynchronous(query(transaction.root), "a query"));
+  } catch (error) {
+    throw detachThrown(transaction, error);
   } finally {
     transaction.rollback();
   }
 }
 
+/** An error keeps its identity, and the parts of the state that it carries are replaced by copies. */
+function detachThrown(transaction: Transaction, thrown: unknown): unknown {
+  try {
+    if (!types.isNativeError(thrown)) return transaction.detach(thrown);
+    for (const key of Object.getOwnPropertyNames(thrown)) {
+      const value: unknown = Reflect.get(thrown, key);
+      if (isObject(value)) Reflect.set(thrown, key, transaction.detach(value));
+    }
+  } catch {
+    // A getter threw. The caller still receives the original error.
+  }
+  return thrown;
+}
+
 export function requireSynchronous<Result>(result: Result, subject: string): Result {
   if (!isObject(result) || typeof Reflect.get(result, "then") !== "function") return result;
-  // The rest of the function fails when it touches the state. That rejection is reported here.
-  Promise.resolve(result).catch(() => {});
+  // The rest of the function fails when it touches the state. The error below reports the cause.
+  const ignore = (): void => {};
+  Promise.resolve(result).then(ignore, ignore);
   throw new ReplicationError("invalid-option", `${subject} must not be async or return a promise`);
 }
 

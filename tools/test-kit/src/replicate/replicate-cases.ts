@@ -285,6 +285,23 @@ function versionCases(consensus: Consensus): void {
     });
   });
 
+  test("a call that only its own node had applied before an upgrade keeps its effect", async () => {
+    const { startAll, start, done, clock } = createLab(consensus);
+    const nodes = await startAll();
+    await clock.advance(500);
+    const leader = nodes.find((node) => node.status().isLeader)!;
+    const followers = nodes.filter((node) => node !== leader);
+    await done(followers[0]!.actions.buy(1));
+    // The followers stop before they learn that the second call is committed.
+    const stopAll = (): Promise<unknown> => Promise.all(nodes.map((node) => node.stop()));
+    await done(leader.actions.buy(1).then(stopAll));
+    const actions = { buy: (state: any, count: number) => buy(state, 5 * count) };
+    const edited = { version: 2, actions, migrate: (state: unknown) => state };
+    for (const { address } of followers) await start(address, edited);
+    await clock.advance(5_000);
+    expect(await done((await start(leader.address, edited)).read(soupOf))).toBe(8);
+  });
+
   test.each([
     ["is missing", undefined, "the migrate option is missing"],
     ["returns nothing", (state: any) => void (state.soup = 0), "must be an object"],

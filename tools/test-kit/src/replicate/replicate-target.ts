@@ -18,6 +18,8 @@ import { addressOf, withAddresses } from "./address-transport.ts";
 
 interface State {
   readonly ids: number[];
+  /** The version of the code that appended each ID. */
+  readonly versions: number[];
   /** Written from the action's time and random numbers. */
   stamp: number;
   /** Written nondeterministically. */
@@ -25,10 +27,11 @@ interface State {
   migrations: number;
 }
 
-function actionsOn(node: string) {
+function actionsOn(node: string, version: number) {
   return {
     append(this: ActionContext, state: State, id: number): number {
       state.stamp = this.now + this.random();
+      state.versions.push(version);
       return state.ids.push(id) - 1;
     },
     appendThenThrow(state: State, id: number): number {
@@ -54,8 +57,10 @@ class ReplicateRun implements SwarmRun<Instance> {
   readonly #noiseRate: number;
   readonly #isUpgraded: boolean;
   readonly #snapshotAfterBytes: number;
-  /** The position in the list that each acknowledged call returned. */
-  readonly #acknowledged = new Map<number, number>();
+  /** The position that each acknowledged call returned, and the version of the caller's code. */
+  readonly #acknowledged = new Map<number, { position: number; version: number }>();
+  /** A manual repair accepts calls as other code has replayed them. */
+  #wasRepaired = false;
   readonly #rejected = new Set<number>();
   #acknowledgedLength = 0;
   #lastId = 0;
@@ -73,7 +78,13 @@ class ReplicateRun implements SwarmRun<Instance> {
   async boot(environment: NodeEnvironment): Promise<Instance> {
     const { name, clock, random, fileSystem, transport } = environment;
     const version = this.#version;
-    const initial: State = { ids: [], stamp: 0, noise: name, migrations: version - 1 };
+    const initial: State = {
+      ids: [],
+      versions: [],
+      stamp: 0,
+      noise: name,
+      migrations: version - 1,
+    };
     const node = await replicateWith(
       this.#consensus,
       {
@@ -83,7 +94,7 @@ class ReplicateRun implements SwarmRun<Instance> {
         log: { snapshotAfterBytes: this.#snapshotAfterBytes, catchUpEntries: 10 },
         timeoutMs: 4_000,
         state: initial,
-        actions: actionsOn(name),
+        actions: actionsOn(name, version),
         version,
         migrate: (state: State) => ({ ...state, migrations: state.migrations + 1 }),
       },
@@ -104,18 +115,22 @@ class ReplicateRun implements SwarmRun<Instance> {
   async startUsers(): Promise<never> {
     const { world, random } = this.#context;
     const upgradeAtMs = this.#isUpgraded ? 5_000 + 15_000 * random.next() : Infinity;
+    const upgradesAtOnce = pick(random, [1, 5]);
     for (let elapsedMs = 0; ; elapsedMs += 1_000) {
       await world.sleep(1_000);
       if (elapsedMs >= upgradeAtMs) this.#version = 2;
       const running = this.#context.running();
-      const old = running.find(({ instance }) => instance!.version < this.#version);
-      if (old) this.#context.replace(old.name, ({ version }) => version < this.#version);
+      const old = running.filter(({ instance }) => instance!.version < this.#version);
+      for (const { name } of old.slice(0, upgradesAtOnce)) {
+        this.#context.replace(name, ({ version }) => version < this.#version);
+      }
       const stuck = running.find(({ instance }) =>
         /repair\(\)/.test(instance!.node.explain()[0] ?? ""),
       );
       if (!stuck) continue;
       if (this.#noiseRate === 0 && !this.#isUpgraded) throw new Error("a repair is needed");
       this.#context.cover("manual repairs");
+      this.#wasRepaired = true;
       stuck.instance!.node.repair().catch(() => {});
     }
   }
@@ -145,11 +160,14 @@ class ReplicateRun implements SwarmRun<Instance> {
 
   checkEnd(core: readonly SimulatedNode<Instance>[]): void {
     const [first] = this.#inReach(core);
-    const { ids, migrations } = first!.instance!.node.readLocal((state) => state);
+    const { ids, versions, migrations } = first!.instance!.node.readLocal((state) => state);
     if (new Set(ids).size !== ids.length) throw new Error("a call was applied twice");
     const rejected = ids.find((id) => this.#rejected.has(id));
     if (rejected) throw new Error(`call ${rejected} was rejected and applied`);
-    for (const [id, position] of this.#acknowledged) {
+    for (const [id, { position, version }] of this.#acknowledged) {
+      if (versions[position] !== version && ids[position] === id && !this.#wasRepaired) {
+        throw new Error(`call ${id} of version ${version} has the effect of another version`);
+      }
       if (ids[position] !== id) throw new Error(`call ${id} is not at position ${position}`);
     }
     if (migrations !== this.#version - 1) throw new Error(`${migrations} migrations have run`);
@@ -162,7 +180,7 @@ class ReplicateRun implements SwarmRun<Instance> {
     return core.filter((node) => !this.#context.isBeyondReach(node, leader));
   }
 
-  async #call({ node }: Instance, { clock, random }: NodeEnvironment): Promise<void> {
+  async #call({ node, version }: Instance, { clock, random }: NodeEnvironment): Promise<void> {
     while (!this.#context.core) {
       await pause(clock, 200 * random.next());
       const id = ++this.#lastId;
@@ -173,7 +191,7 @@ class ReplicateRun implements SwarmRun<Instance> {
         else if (choice < 0.4) await this.#read(node);
         else {
           const position = await node.actions.append(id);
-          this.#acknowledged.set(id, position);
+          this.#acknowledged.set(id, { position, version });
           this.#acknowledgedLength = Math.max(this.#acknowledgedLength, position + 1);
         }
         this.#context.operations++;

@@ -1,6 +1,6 @@
 import { type Draft, type DraftScope, GuardedHandler, unsupported, type Writes } from "./draft.ts";
 import { type Entries, Overlay } from "./overlay.ts";
-import { setProperty } from "./value-kind.ts";
+import { emptyObjectLike, setProperty } from "./value-kind.ts";
 
 /** The draft of a plain object, and the handler of its proxy. */
 export class ObjectDraft extends GuardedHandler<object> implements Draft {
@@ -23,8 +23,8 @@ export class ObjectDraft extends GuardedHandler<object> implements Draft {
     this.#scope.requireOpen();
     if (this.#overlay.has(key)) return this.#scope.expose(this.#overlay.get(key), this, key);
     // Hiding the prototype keeps `state.users[name].x = 1` from changing it, whatever the name.
-    if (key === "__proto__") return undefined;
-    return Reflect.get(Object.getPrototypeOf(base) as object, key);
+    const prototype = Object.getPrototypeOf(base) as object | null;
+    return prototype && key !== "__proto__" ? Reflect.get(prototype, key) : undefined;
   }
 
   override set(_base: object, key: string | symbol, value: unknown): boolean {
@@ -40,9 +40,9 @@ export class ObjectDraft extends GuardedHandler<object> implements Draft {
     return true;
   }
 
-  has(_base: object, key: string | symbol): boolean {
+  has(base: object, key: string | symbol): boolean {
     this.#scope.requireOpen();
-    return this.#overlay.has(key) || (key !== "__proto__" && key in Object.prototype);
+    return this.#overlay.has(key) || this.get(base, key) !== undefined;
   }
 
   ownKeys(): string[] {
@@ -57,7 +57,7 @@ export class ObjectDraft extends GuardedHandler<object> implements Draft {
 
   current(): object {
     if (this.#overlay.isEmpty) return this.base;
-    const current = {};
+    const current = emptyObjectLike(this.base);
     for (const key of this.#overlay.keys()) {
       setProperty(current, key as string, this.#overlay.get(key));
     }

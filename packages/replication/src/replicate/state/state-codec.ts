@@ -23,6 +23,7 @@ const TAG = {
   date: 14,
   bytes: 15,
   buffer: 16,
+  objectWithoutPrototype: 17,
 };
 const CONSTANTS: readonly unknown[] = [undefined, null, false, true];
 /** Decoding UTF-8 would replace an unpaired surrogate, and drop a leading byte-order mark. */
@@ -65,7 +66,8 @@ function writeValue(writer: ByteWriter, value: unknown, ids: Map<object, number>
   else {
     ids.set(value, ids.size);
     const kind = kindOf(value)!;
-    writer.byte(Buffer.isBuffer(value) ? TAG.buffer : TAG[kind]);
+    if (Object.getPrototypeOf(value) === null) writer.byte(TAG.objectWithoutPrototype);
+    else writer.byte(Buffer.isBuffer(value) ? TAG.buffer : TAG[kind]);
     if (kind === "date") writer.number((value as Date).getTime());
     else if (kind === "bytes") writer.bytes(value as Uint8Array);
   }
@@ -156,6 +158,8 @@ function readObject(tag: number, reader: ByteReader): object {
   switch (tag) {
     case TAG.object:
       return {};
+    case TAG.objectWithoutPrototype:
+      return Object.create(null) as object;
     case TAG.array:
       return [];
     case TAG.map:

@@ -65,7 +65,8 @@ export class Transaction implements DraftScope {
     if (this.#isOpen) return;
     throw new ReplicationError(
       "invalid-option",
-      "the state was used after its action or query had returned; return the value that you need",
+      "the state was used after its action or query had returned; return plain data, " +
+        "for example [...map.keys()] instead of an iterator",
     );
   }
 

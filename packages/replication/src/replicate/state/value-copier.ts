@@ -1,6 +1,14 @@
 import { ReplicationError } from "../../replication-error.ts";
 import { mix } from "./digest.ts";
-import { copyLeaf, isObject, isScalar, kindOf, setProperty, type ValueKind } from "./value-kind.ts";
+import {
+  copyLeaf,
+  emptyObjectLike,
+  isObject,
+  isScalar,
+  kindOf,
+  setProperty,
+  type ValueKind,
+} from "./value-kind.ts";
 
 export interface CopyRules {
   /** Returns an object to use as it is in place of `value`, or `undefined` to copy `value`. */
@@ -65,8 +73,7 @@ export class ValueCopier {
       copy = copyLeaf(source as Date | Uint8Array);
       this.#count(kind === "date" ? (copy as Date).getTime() : copy);
     } else {
-      copy =
-        kind === "object" ? {} : kind === "array" ? [] : kind === "map" ? new Map() : new Set();
+      copy = emptyLike(source, kind);
       this.#unfilled.push({ source, copy, kind, parent, key });
     }
     (this.#copies ??= new Map()).set(value, copy);
@@ -92,6 +99,10 @@ export class ValueCopier {
     } else {
       for (const key of Object.keys(source)) {
         this.#count(key);
+        if (!this.#rules.lenient && Object.getOwnPropertyDescriptor(source, key)?.get) {
+          const problem = "is a getter, which cannot be replicated; compute the value in a query";
+          throw new ReplicationError("not-storable", `${pathOf(container, key)} ${problem}`);
+        }
         setProperty(copy, key, this.#start(Reflect.get(source, key), container, key));
       }
     }
@@ -125,6 +136,12 @@ export class ValueCopier {
         "Map, Set, Date, Uint8Array, strings, numbers, bigints, booleans, null and undefined",
     );
   }
+}
+
+function emptyLike(source: object, kind: ValueKind): object {
+  if (kind === "object") return emptyObjectLike(source);
+  if (kind === "array") return [];
+  return kind === "map" ? new Map() : new Set();
 }
 
 export function keyNotStorable(container: string): ReplicationError {

@@ -44,6 +44,11 @@ export function copyLeaf(leaf: Date | Uint8Array): Date | Uint8Array {
   return Buffer.isBuffer(leaf) ? Buffer.from(leaf) : new Uint8Array(leaf);
 }
 
+/** Returns an empty object, which has no prototype if `source` has none. */
+export function emptyObjectLike(source: object): object {
+  return Object.getPrototypeOf(source) === null ? (Object.create(null) as object) : {};
+}
+
 /** Sets an own property. Plain assignment would treat the key `__proto__` as the prototype. */
 export function setProperty(target: object, key: string, value: unknown): void {
   if (key !== "__proto__") (target as Record<string, unknown>)[key] = value;
