@@ -25,7 +25,7 @@ const mutants: MutantsOfTarget = {
       file: `${CORE}/leader.ts`,
       original: "if (index <= this.#server.commitIndex || log.termAt(index) !== term) return;",
       planted: "if (index <= this.#server.commitIndex) return;",
-      firstSeed: 573,
+      firstSeed: 53,
     },
     {
       bug: "a vote is not persisted",
