@@ -47,7 +47,12 @@ export {
   type ServeKvDependencies,
   type ServeKvOptions,
 } from "./serve-kv.ts";
-export { connectKv, type ConnectKvDependencies, type ConnectKvOptions } from "./node/connect-kv.ts";
+export {
+  type ConnectedKvClient,
+  connectKv,
+  type ConnectKvDependencies,
+  type ConnectKvOptions,
+} from "./node/connect-kv.ts";
 export {
   type KvNode,
   type KvNodeDependencies,

@@ -61,6 +61,9 @@ describe("arguments", () => {
   it.each<[() => unknown, RegExp]>([
     [() => startKvNode({ directory: "unused" } as never), /listen must be/],
     [() => startKvNode({ dir: "unused", listen: "127.0.0.1:0" } as never), /"directory"/],
+    [() => startKvNode({ directory: "unused", engine: {} } as never), /engine is in the wrong/],
+    [() => startKvNode({ directory: "unused" } as never, { tls: {} } as never), /tls is in the/],
+    [() => connectKv("127.0.0.1:1", { tls: {} } as never), /tls is in the wrong argument/],
     [() => connectKv([]), /nodes must be/],
     [() => connectKv("127.0.0.1"), /nodes must be an address/],
     [() => new KvStateMachine({ quota: 5 } as never), /"quotaBytes"/],
@@ -130,8 +133,34 @@ describe("kv nodes on TCP and real disks", { tags: "long" }, () => {
     await start("b", { tls: await authority.issue("127.0.0.1"), join: first.address });
     await using kv = await connectKv({ nodes: first.address, tls: await authority.issue("app") });
     expect(await kv.put("k", "v")).toMatchObject({ kind: "committed" });
+    kv.reloadTls(await authority.issue("app"));
+    await first.stop();
+    await start("a", { tls: await authority.issue("127.0.0.1") });
+    expect(await kv.getString("k", { timeoutMs: 20_000 })).toBe("v");
     const stranger = connectKv({ nodes: first.address, timeoutMs: 100 });
     await expect(stranger).rejects.toMatchObject({ code: "unavailable" });
+  });
+
+  it("rejects a certificate that does not name the advertised host", async () => {
+    const start = await scratch();
+    const authority = await createAuthority();
+    const tls = await authority.issue("db1");
+    const remedy = /subjectAltName=IP:127\.0\.0\.1/;
+    await expect(start("a", { tls })).rejects.toThrow(remedy);
+    const node = await start("a", { tls: await authority.issue("127.0.0.1") });
+    expect(() => node.reloadTls(tls)).toThrow(remedy);
+  });
+
+  it("a burst of clients connects, although it exceeds maxHandshakes", async () => {
+    const start = await scratch();
+    const { address } = await start("a");
+    const nodes = [address];
+    for (const name of ["b", "c"]) nodes.push((await start(name, { join: address })).address);
+    const clients = await Promise.allSettled(
+      Array.from({ length: 200 }, () => connectKv({ nodes, timeoutMs: 20_000 })),
+    );
+    for (const client of clients) if (client.status === "fulfilled") await client.value.stop();
+    expect(clients.filter(({ status }) => status === "rejected")).toEqual([]);
   });
 
   it("names the cause of each first-use mistake", async () => {

@@ -199,11 +199,9 @@ function membershipCases(consensus: Consensus): void {
     await cluster.write(C, "alone");
     await cluster.clock.advance(3_000);
     expect(await cluster.read(A)).toEqual(["first"]);
-    expect(await cluster.read(C)).toEqual(["alone"]);
-    expect(cluster.node(A).explain()[0]).toMatch(
-      /c:1 belongs to a cluster with the initial voters/,
-    );
-    expect(warnings).toHaveLength(2);
+    expect(cluster.node(C).explain()).toEqual([expect.stringMatching(/second, empty cluster/)]);
+    expect(warnings[0]).toMatch(/c:1 belongs to a cluster with the initial voters/);
+    expect(warnings).toContainEqual(cluster.node(C).explain()[0]);
   });
 }
 

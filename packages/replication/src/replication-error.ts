@@ -93,3 +93,8 @@ function messageOf(thrown: unknown): string {
   const message = (thrown as { readonly message?: unknown } | null | undefined)?.message ?? thrown;
   return typeof message === "string" && message !== "" ? message : describeValue(thrown);
 }
+
+/** Follows any advice to start a node with an empty directory. @internal */
+export const KEEP_DIRECTORY: string =
+  "Do not delete the old directory until you have checked the cluster's data: it may hold the " +
+  "only copy, which recoverRaft or recoverPaxosLog can turn into a cluster again";

@@ -7,9 +7,11 @@ import {
   MEMBER_OPTION_RULES,
   MemberList,
   type MemberTransport,
+  rejectMisplaced,
 } from "@quorate/replication/member";
 import { CleanupStack, type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
 import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { TransportError } from "@quorate/transport";
 import { createClientId, createTcpTransport, type TlsOptions } from "@quorate/transport/tcp";
 import { CLIENT_OPTION_RULES, type KvClientOptions } from "../client/client-options.ts";
 import { createKvClient, type ExtendedKvClient } from "../client/kv-client.ts";
@@ -39,6 +41,22 @@ export interface ConnectKvDependencies {
   readonly createTransport?: () => MemberTransport;
 }
 
+/** A client that owns its connections. */
+export interface ConnectedKvClient extends ExtendedKvClient {
+  /**
+   * Describes each node that the client cannot reach or that belongs to another cluster, and an
+   * expired certificate. Empty if there is no problem.
+   */
+  explain(): string[];
+  /**
+   * Uses new certificates for future connections.
+   *
+   * @throws {TransportError} `invalid-option` if the client was created without `tls`, or if the
+   * credentials are unusable or expired. The previous ones then stay in use.
+   */
+  reloadTls(tls: TlsOptions): void;
+}
+
 const { store: _store, ...SHARED_RULES } = CLIENT_OPTION_RULES;
 const OPTION_RULES: OptionRules<ConnectKvOptions> = {
   ...SHARED_RULES,
@@ -57,15 +75,21 @@ const DEPENDENCY_RULES: OptionRules<ConnectKvDependencies> = {
  * The client follows membership changes. Its `stop` also closes its connections.
  *
  * @param target Options, or only their `nodes`.
- * @throws {KvError} `invalid-option`; `unavailable` if no node responds, with the reason for each.
+ * @throws {KvError} `invalid-option`; `unavailable` if no node responds, with the reason for each,
+ * or if the nodes belong to different clusters and none is clearly the right one.
  * @throws {TransportError} `invalid-option` if the TLS credentials are unusable.
  */
 export async function connectKv(
   target: ConnectKvOptions | ConnectKvOptions["nodes"],
   dependencies?: ConnectKvDependencies,
-): Promise<ExtendedKvClient> {
+): Promise<ConnectedKvClient> {
   const isOnlyNodes = typeof target === "string" || Array.isArray(target);
   const given = (isOnlyNodes ? { nodes: target } : target) as ConnectKvOptions;
+  rejectMisplaced(
+    [given, OPTION_RULES],
+    [dependencies, DEPENDENCY_RULES],
+    (message) => new KvError("invalid-option", message),
+  );
   const options = validate.options("connectKv", given, OPTION_RULES);
   const checked = validate.options("connectKv", dependencies, DEPENDENCY_RULES);
   const cleanup = new CleanupStack();
@@ -83,10 +107,10 @@ async function connect(
   { nodes, clusterName = DEFAULT_CLUSTER_NAME, tls, ...clientOptions }: ConnectKvOptions,
   { clock = systemClock, random = systemRandom, createTransport }: ConnectKvDependencies,
   cleanup: CleanupStack,
-): Promise<ExtendedKvClient> {
+): Promise<ConnectedKvClient> {
   const seeds = canonicalAddresses("nodes", nodes);
   const nodeId = createClientId();
-  const transport =
+  const transport: MemberTransport =
     createTransport?.() ??
     createTcpTransport({ nodeId, clusterId: clusterName, ...(tls && { tls }) }, { clock, random });
   cleanup.add(() => transport.stop());
@@ -96,9 +120,15 @@ async function connect(
   cleanup.add(() => members.stop());
   const client = createKvClient(
     { ...clientOptions, nodes: () => members.addresses },
-    { transport, clock, random },
+    { transport: members.transport, clock, random },
   );
   cleanup.add(client.stop.bind(client));
-  client.stop = () => cleanup.run();
-  return client;
+  return Object.assign(client, {
+    stop: () => cleanup.run(),
+    explain: () => [...members.explain(), ...(transport.explain?.() ?? [])],
+    reloadTls(renewed: TlsOptions): void {
+      if (transport.reloadTls) return transport.reloadTls(renewed);
+      throw new TransportError("invalid-option", "this client's transport does not support TLS");
+    },
+  });
 }

@@ -6,11 +6,12 @@ import {
   MEMBER_OPTION_RULES,
   type MemberDependencies,
   type MemberOptions,
+  rejectMisplaced,
   startMember,
 } from "@quorate/replication/member";
 import { emitWarning, systemClock } from "@quorate/runtime";
 import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
-import { validate } from "../kv-error.ts";
+import { KvError, validate } from "../kv-error.ts";
 import {
   type KvMachineDependencies,
   KvStateMachine,
@@ -63,6 +64,11 @@ export async function startKvNode(
   options: KvNodeOptions,
   dependencies?: KvNodeDependencies,
 ): Promise<KvNode> {
+  rejectMisplaced(
+    [options, OPTION_RULES],
+    [dependencies, DEPENDENCY_RULES],
+    (message) => new KvError("invalid-option", message),
+  );
   const {
     consensus = raftConsensus,
     keepRevisions = 100_000,

@@ -1,5 +1,5 @@
 import { integerBetween, type Random } from "@quorate/runtime";
-import { ReplicationError } from "../replication-error.ts";
+import { KEEP_DIRECTORY, ReplicationError } from "../replication-error.ts";
 
 /** More elections than a cluster ever holds. An entry's term has 48 bits, which allows 2^22 eras. */
 const TERMS_PER_ERA = 2 ** 26;
@@ -41,6 +41,6 @@ export function outlived(nodeId: string, witness: string): ReplicationError {
   return new ReplicationError(
     "wrong-directory",
     `${nodeId} has data from before the cluster was recovered without it, according to ${witness}. ` +
-      "To rejoin, start it with an empty directory and add it to the cluster",
+      `To rejoin, start it with an empty directory and add it to the cluster. ${KEEP_DIRECTORY}`,
   );
 }

@@ -14,7 +14,7 @@ import { ByteReader } from "../core/byte-reader.ts";
 import { ByteWriter } from "../core/byte-writer.ts";
 import { formatClusterId } from "../core/random-id.ts";
 import type { ReplicationStatus } from "../replicated-log.ts";
-import { ReplicationError } from "../replication-error.ts";
+import { KEEP_DIRECTORY, ReplicationError } from "../replication-error.ts";
 import { type Births, CLUSTER_ID_KEY, NO_STORAGE_ID } from "./admission.ts";
 import type { MemberStatus } from "./member-status.ts";
 import type { Protocols } from "./protocols.ts";
@@ -152,10 +152,10 @@ export class ClusterGate {
     return this.#mismatches(MISMATCH_TIMEOUTS).map(([peer, { clusterId }]) =>
       this.#id === undefined
         ? `${peer} belongs to the cluster ${formatClusterId(clusterId)}, and the data of ${nodeId} ` +
-          `does not. To join that cluster, start ${nodeId} with an empty directory`
+          `does not. To join that cluster, start ${nodeId} with an empty directory. ${KEEP_DIRECTORY}`
         : `${peer} belongs to another cluster (${formatClusterId(clusterId)}) than ${nodeId} ` +
           `(${formatClusterId(this.#id)}), so they ignore each other. ` +
-          "A node can join a cluster only with an empty directory",
+          `A node can join a cluster only with an empty directory. ${KEEP_DIRECTORY}`,
     );
   }
 
@@ -251,7 +251,9 @@ export class ClusterGate {
     const message =
       `the data of ${transport.nodeId} belongs to another cluster (${formatClusterId(this.#id)}) ` +
       `than ${witnesses.join(", ")} (${formatClusterId(clusterId)}). ` +
-      "Start it with the right directory, or with an empty one and add it to the cluster";
+      "Either they lost their data and created a new cluster, or this node has the wrong directory. " +
+      "In the first case, stop them and recover this node. In the second, start it with the right " +
+      `directory, or with an empty one and add it to the cluster. ${KEEP_DIRECTORY}`;
     failed(new ReplicationError("wrong-directory", message));
   }
 

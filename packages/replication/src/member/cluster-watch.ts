@@ -1,8 +1,30 @@
 import { emitWarning, pause } from "@quorate/runtime";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
+import { KEEP_DIRECTORY } from "../replication-error.ts";
 import { newestView } from "./contacts.ts";
-import { allMembers, type ClusterKey, describeMismatch } from "./member-protocol.ts";
+import {
+  allMembers,
+  type ClusterKey,
+  decodeView,
+  describeMismatch,
+  VIEW_PROTOCOL,
+} from "./member-protocol.ts";
+import type { FinalState } from "./member-record.ts";
 import { type ClusterLink, requestChange, RETRY_MS } from "./request-change.ts";
+
+/**
+ * For this long after it was created, a single-node cluster stops if it turns out to be a duplicate.
+ * Later it may have data that matters, and outdated nodes that return must not take it down.
+ */
+const PROBATION_MS = 60_000;
+
+interface WatchOptions {
+  readonly intervalMs: number;
+  readonly signal: AbortSignal;
+  /** Whether the node created its cluster at this start. */
+  readonly isNew: boolean;
+  readonly sendView: (peers: Iterable<string>) => void;
+}
 
 /**
  * Dials the members in the log's configuration, and polls them for what the log cannot show: that
@@ -14,6 +36,9 @@ export class ClusterWatch {
   readonly #cluster: ClusterKey;
   readonly #intervalMs: number;
   readonly #signal: AbortSignal;
+  readonly #sendView: WatchOptions["sendView"];
+  /** Aborts when this node's cluster is found to be a duplicate. */
+  readonly #duplicate = new AbortController();
   #conflicts: readonly string[] = [];
   #hasSeenLeader = false;
   #hasFailedWithDataLoss = false;
@@ -22,13 +47,18 @@ export class ClusterWatch {
     link: ClusterLink,
     log: ReconfigurableNode,
     cluster: ClusterKey,
-    options: { readonly intervalMs: number; readonly signal: AbortSignal },
+    options: WatchOptions,
   ) {
     this.#link = link;
     this.#log = log;
     this.#cluster = cluster;
     this.#intervalMs = options.intervalMs;
     this.#signal = options.signal;
+    this.#sendView = options.sendView;
+    const probationEndMs = options.isNew ? link.clock.now() + PROBATION_MS : -Infinity;
+    link.transport.onMessage(VIEW_PROTOCOL, (_from, bytes) => {
+      if (link.clock.now() < probationEndMs && this.#isOriginal(bytes)) this.#duplicate.abort();
+    });
     log.onLeader(() => this.dialMembers());
     log.onFailure(({ code }) => {
       this.#hasFailedWithDataLoss = code === "data-lost";
@@ -73,12 +103,13 @@ export class ClusterWatch {
     this.#link.contacts.dial([...allMembers(status), ...Object.keys(status.followers ?? {})]);
   }
 
-  /** Polls until the signal aborts, or until this node is known to be removed. */
-  async untilRemoved(): Promise<boolean> {
+  /** Polls until the signal aborts, or until this node must stop permanently. */
+  async untilFinal(): Promise<FinalState | undefined> {
     for (;;) {
-      await pause(this.#link.clock, this.#intervalMs, [this.#signal]);
-      if (this.#signal.aborted) return false;
-      if (await this.poll()) return true;
+      await pause(this.#link.clock, this.#intervalMs, [this.#signal, this.#duplicate.signal]);
+      if (this.#signal.aborted) return undefined;
+      if (this.#duplicate.signal.aborted) return "duplicate";
+      if (await this.poll()) return "removed";
     }
   }
 
@@ -90,11 +121,12 @@ export class ClusterWatch {
     const { views } = await contacts.survey();
     if (this.#signal.aborted) return false;
     const members = allMembers(this.#log.status());
-    this.#setConflicts(
-      [...views]
-        .filter(([peer]) => members.includes(peer))
-        .flatMap(([peer, view]) => describeMismatch(this.cluster, peer, view) ?? []),
+    const strays = [...views].filter(
+      ([peer, view]) => members.includes(peer) && describeMismatch(this.cluster, peer, view),
     );
+    this.#setConflicts(strays.map(([peer, view]) => describeMismatch(this.cluster, peer, view)!));
+    // A wiped first node knows no other node, so it learns of this cluster only from this message.
+    if (strays.length > 0) this.#sendView(strays.map(([peer]) => peer));
     const newest = newestView(
       [...views].filter(([peer, view]) => !describeMismatch(this.cluster, peer, view)),
     );
@@ -102,6 +134,23 @@ export class ClusterWatch {
     if (!newest) return false;
     contacts.follow(newest);
     return !allMembers(newest).includes(transport.nodeId) && this.#confirmRemoval(newest.leader);
+  }
+
+  /** Whether a view shows a running cluster that this node, now a sole voter, was wiped out of. */
+  #isOriginal(bytes: Uint8Array): boolean {
+    const { nodeId, voters } = this.#log.status();
+    try {
+      const view = decodeView(bytes);
+      return (
+        voters.length === 1 &&
+        voters[0] === nodeId &&
+        view.leader !== undefined &&
+        allMembers(view).includes(nodeId) &&
+        describeMismatch(this.cluster, view.leader, view) !== undefined
+      );
+    } catch {
+      return false; // A message has no response in which to report that it is malformed.
+    }
   }
 
   async #confirmRemoval(leader: string | undefined): Promise<boolean> {
@@ -123,8 +172,9 @@ export class ClusterWatch {
   #setConflicts(mismatches: readonly string[]): void {
     const conflicts = mismatches.map(
       (mismatch) =>
-        `${mismatch}, so they do not replicate to each other. Stop the node that was started ` +
-        "with the wrong options, delete its directory, and start it with the right peers or join",
+        `${mismatch}, so they do not replicate to each other. Find out which side has the data that ` +
+        "you need. Stop the other side's nodes, and start them with empty directories and join. " +
+        KEEP_DIRECTORY,
     );
     for (const conflict of conflicts) {
       if (!this.#conflicts.includes(conflict)) warn(`${this.#link.transport.nodeId}: ${conflict}`);

@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/runtime";
+import type { Clock, Timer } from "@quorate/runtime";
 import { TransportError } from "@quorate/transport";
 import { parseAddress } from "@quorate/transport/tcp";
 import { isAddress, LOCAL_ADDRESS } from "./member-options.ts";
@@ -77,19 +77,22 @@ export class Contacts {
 
   /**
    * Queries the nodes at addresses that a user gave, which may differ from the addresses that the
-   * nodes advertise. Resolves as soon as a view names a leader.
+   * nodes advertise. Resolves when all have responded, or `graceMs` after a view names a leader.
    */
-  discover(seeds: readonly string[]): Promise<Survey> {
+  discover(seeds: readonly string[], graceMs = 0): Promise<Survey> {
     return this.#collect(
       seeds,
       () => true,
       async (seed) => {
+        // Saves a handshake on each retry, which matters when the nodes are overloaded.
+        if (this.#lastNeededMs.has(seed)) return seed;
         const name = await this.identify(seed);
         if (name === this.#transport.nodeId) throw new Error("the address belongs to this node");
         if (!isAddress(name)) throw new Error("the node there was not started from an address");
         this.dial([name]);
         return name;
       },
+      graceMs,
     );
   }
 
@@ -119,17 +122,21 @@ export class Contacts {
     addresses: readonly string[],
     stopAtLeader: (peer: string, view: ClusterView) => boolean,
     nameOf: (address: string) => Promise<string> | string,
+    graceMs = 0,
   ): Promise<Survey> {
     const views = new Map<string, ClusterView>();
     const problems: string[] = [];
     let refusals = 0;
+    let grace: Timer | undefined;
     await new Promise<unknown>((resolve) => {
       const queries = addresses.map(async (address) => {
         try {
           const name = await nameOf(address);
           const view = await this.#view(name);
           views.set(name, view);
-          if (view.leader !== undefined && stopAtLeader(name, view)) resolve(undefined);
+          if (view.leader === undefined || !stopAtLeader(name, view)) return;
+          if (graceMs === 0) resolve(undefined);
+          else grace ??= this.#clock.setTimer(graceMs, () => resolve(undefined));
         } catch (error) {
           problems.push(`${address}: ${messageOf(error)}`);
           if (error instanceof TransportError && error.code === "refused") refusals++;
@@ -137,6 +144,7 @@ export class Contacts {
       });
       void Promise.all(queries).then(resolve);
     });
+    grace?.cancel();
     const isRefused = refusals > 0 && refusals === addresses.length;
     return { views: new Map(views), newest: newestView(views), problems: [...problems], isRefused };
   }

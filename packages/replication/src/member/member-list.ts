@@ -1,19 +1,17 @@
 import { type Clock, pause } from "@quorate/runtime";
+import type { Transport } from "@quorate/transport";
 import { ReplicationError } from "../replication-error.ts";
-import { Contacts, newestView, type Survey } from "./contacts.ts";
-import {
-  allMembers,
-  type ClusterKey,
-  type ClusterView,
-  decodeView,
-  describeMismatch,
-  VIEW_PROTOCOL,
-} from "./member-protocol.ts";
+import { checkedTransport } from "./checked-transport.ts";
+import { belongsTo, chooseCluster, findReplacement } from "./choose-cluster.ts";
+import { Contacts, newestView } from "./contacts.ts";
+import { allMembers, type ClusterView, decodeView, VIEW_PROTOCOL } from "./member-protocol.ts";
 import type { MemberTransport } from "./member-transport.ts";
 
 /** Interval and timeout of a client's membership queries. */
 const POLL_MS = 1_000;
 const CONNECT_RETRY_MS = 200;
+/** After one seed has named a leader, the others have this long to contradict it. */
+const SEED_GRACE_MS = 500;
 
 /**
  * A client's list of a cluster's members. It polls for changes and dials the members, so the client
@@ -22,16 +20,20 @@ const CONNECT_RETRY_MS = 200;
  * @internal
  */
 export class MemberList {
+  /** Sends requests only to nodes of the client's cluster. */
+  readonly transport: Transport;
   readonly #contacts: Contacts;
   readonly #clock: Clock;
   readonly #seeds: readonly string[];
-  /** The cluster that responded first. A node of another cluster may later reuse an address. */
-  #cluster: ClusterKey;
   readonly #stopping = new AbortController();
+  /** The latest view of the client's cluster. A node of another cluster may reuse an address. */
+  #cluster: ClusterView;
   #addresses: readonly string[] = [];
+  /** The nodes that belonged to another cluster at the last poll. */
+  #foreign: readonly string[] = [];
 
   /**
-   * Resolves once one of the seeds responds. The transport must be started.
+   * Resolves once the seeds that respond identify one cluster. The transport must be started.
    *
    * @throws {ReplicationError} `unavailable`, with the reason for each seed.
    */
@@ -43,11 +45,12 @@ export class MemberList {
     const contacts = new Contacts(transport, clock, POLL_MS);
     const deadlineMs = clock.now() + timeoutMs;
     for (;;) {
-      const { views, newest, problems, isRefused } = await contacts.discover(seeds);
-      const [view] = newest ? [newest] : views.values();
+      const { views, problems, isRefused } = await contacts.discover(seeds, SEED_GRACE_MS);
+      const view = chooseCluster(views);
       if (view) return new MemberList(transport, contacts, clock, seeds, view);
       if (isRefused || clock.now() + CONNECT_RETRY_MS >= deadlineMs) {
-        throw new ReplicationError("unavailable", `cannot connect: ${problems.join("; ")}`);
+        const reason = views.size > 0 ? describeDisagreement(views) : problems.join("; ");
+        throw new ReplicationError("unavailable", `cannot connect: ${reason}`);
       }
       await pause(clock, CONNECT_RETRY_MS);
     }
@@ -64,8 +67,9 @@ export class MemberList {
     this.#clock = clock;
     this.#seeds = seeds;
     this.#cluster = view;
+    this.transport = checkedTransport(transport, (node) => this.#accepts(node), POLL_MS);
     this.#add(view);
-    transport.onMessage(VIEW_PROTOCOL, (from, bytes) => this.#receiveLastView(from, bytes));
+    transport.onMessage(VIEW_PROTOCOL, (_from, bytes) => this.#receiveLastView(bytes));
     void this.#poll();
   }
 
@@ -73,9 +77,23 @@ export class MemberList {
     return this.#addresses;
   }
 
+  /** One sentence for each node that the client avoids. */
+  explain(): string[] {
+    return this.#foreign.map(
+      (address) => `${address} belongs to another cluster, so this client does not use it`,
+    );
+  }
+
   /** Call this before stopping the transport. */
   stop(): void {
     this.#stopping.abort();
+  }
+
+  /** A client that connected before its cluster had an ID adopts the first one that it sees. */
+  #accepts(node: ClusterView): boolean {
+    if (!belongsTo(this.#cluster, node)) return false;
+    if (this.#cluster.clusterId === undefined) this.#cluster = node;
+    return true;
   }
 
   async #poll(): Promise<void> {
@@ -83,29 +101,33 @@ export class MemberList {
     for (;;) {
       await pause(this.#clock, POLL_MS, [signal]);
       if (signal.aborted) return;
-      if (this.#update(await this.#contacts.survey()) || signal.aborted) continue;
+      const { views } = await this.#contacts.survey();
+      if (this.#update(views) || signal.aborted) continue;
       // A seed may be a DNS name that now leads to a new member.
-      this.#update(await this.#contacts.discover(this.#seeds));
+      const seeds = await this.#contacts.discover(this.#seeds, SEED_GRACE_MS);
+      this.#update(new Map([...views, ...seeds.views]));
     }
   }
 
   /** Addresses are dropped only on the word of a node that has a leader. Returns whether one had. */
-  #update({ views }: Survey): boolean {
+  #update(views: ReadonlyMap<string, ClusterView>): boolean {
     if (this.#stopping.signal.aborted) return false;
-    const own = [...views].filter(([peer, view]) => !describeMismatch(this.#cluster, peer, view));
+    if (![...views.values()].some((view) => this.#accepts(view))) {
+      this.#cluster = findReplacement(this.#cluster, views) ?? this.#cluster;
+    }
+    const own = [...views].filter(([, view]) => this.#accepts(view));
+    this.#foreign = [...views]
+      .filter(([, view]) => view.clusterId !== undefined && !this.#accepts(view))
+      .map(([address]) => address);
     const newest = newestView(own);
     if (!newest) {
-      // A cluster that was recovered from one survivor has a new ID, but the same initial voters.
-      const lineage = { ...this.#cluster, clusterId: undefined };
-      for (const [peer, view] of views) if (!describeMismatch(lineage, peer, view)) this.#add(view);
+      for (const [, view] of own) this.#add(view);
       return false;
     }
+    this.#cluster = newest;
     this.#contacts.follow(newest);
     this.#contacts.prune();
-    if (this.#cluster.clusterId === undefined) this.#cluster = newest;
-    const isForeign = (address: string): boolean =>
-      views.has(address) && !own.some(([peer]) => peer === address);
-    this.#addresses = allMembers(newest).filter((address) => !isForeign(address));
+    this.#addresses = allMembers(newest).filter((address) => !this.#foreign.includes(address));
     return true;
   }
 
@@ -116,13 +138,24 @@ export class MemberList {
     this.#addresses = [...all].filter((address) => dialed.includes(address));
   }
 
-  #receiveLastView(from: string, bytes: Uint8Array): void {
+  #receiveLastView(bytes: Uint8Array): void {
     if (this.#stopping.signal.aborted) return;
     try {
       const view = decodeView(bytes);
-      if (!describeMismatch(this.#cluster, from, view)) this.#add(view);
+      if (!this.#accepts(view)) return;
+      // The voters decide whether another cluster may replace this one, so they must be current.
+      if (view.leader !== undefined && view.term >= this.#cluster.term) this.#cluster = view;
+      this.#add(view);
     } catch {
       // A message has no response in which to report that it is malformed.
     }
   }
+}
+
+function describeDisagreement(views: ReadonlyMap<string, ClusterView>): string {
+  const nodes = [...views].map(([address, view]) => `${address}: ${view.clusterId ?? "no ID yet"}`);
+  return (
+    `the nodes belong to different clusters (${nodes.join(", ")}). ` +
+    "Some may have been wiped; check explain() on each node"
+  );
 }

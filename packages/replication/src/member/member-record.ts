@@ -1,5 +1,5 @@
 import type { FileSystem } from "@quorate/runtime";
-import { ReplicationError } from "../replication-error.ts";
+import { KEEP_DIRECTORY, ReplicationError } from "../replication-error.ts";
 import { isAddress, isAddressList, LOCAL_ADDRESS } from "./member-options.ts";
 import { parseObject } from "./member-protocol.ts";
 
@@ -14,13 +14,17 @@ export interface MemberRecord {
   readonly initialVoters: readonly string[];
   /** Set if the node joined an existing cluster: the other voters at that time, and its own role. */
   readonly joined?: { readonly voters: readonly string[]; readonly voting: boolean };
-  readonly state: "joining" | "member" | "removed";
+  /** `duplicate`: the node created a cluster at an address that its former cluster still lists. */
+  readonly state: "joining" | "member" | FinalState;
 }
+
+/** The states from which a directory cannot be started again. */
+export type FinalState = "removed" | "duplicate";
 
 const FILE = "member.json";
 const FORMAT_VERSION = 1;
 const MAX_FILE_BYTES = 128 * 1024;
-const STATES: readonly unknown[] = ["joining", "member", "removed"];
+const STATES: readonly unknown[] = ["joining", "member", "removed", "duplicate"];
 /** Subdirectories that a Raft or Paxos node creates. */
 const LOG_DIRECTORIES = ["log", "hard-state", "snapshots"];
 
@@ -101,7 +105,7 @@ export async function writeRecord(
   await fileSystem.syncDirectory(directory);
 }
 
-/** @throws {ReplicationError} `wrong-directory` unless this node may start from the record. */
+/** @throws {ReplicationError} `wrong-directory` or `data-lost` unless this node may start from the record. */
 export function requireUsable(
   record: MemberRecord,
   node: { readonly directory: string; readonly address: string; readonly algorithm: string },
@@ -111,6 +115,9 @@ export function requireUsable(
     throw new ReplicationError("wrong-directory", message);
   };
   if (record.state === "removed") reject(describeRemoval(record.address, directory));
+  if (record.state === "duplicate") {
+    throw new ReplicationError("data-lost", describeDuplicate(record.address, directory));
+  }
   if (record.algorithm !== algorithm) {
     reject(`${directory} was created with ${record.algorithm} and cannot be used by ${algorithm}`);
   }
@@ -131,13 +138,22 @@ export function requireUsable(
 export function describeDataLoss(address: string, directory: string): string {
   return (
     `${address} cannot vote, because ${directory} no longer has the data that it voted with. ` +
-    "Restore the directory, or delete it and start the node with join"
+    "Mount its original disk, or start the node with join and an empty directory. If a majority " +
+    "of the voters lost their data, run recoverRaft or recoverPaxosLog on a node that still has it"
+  );
+}
+
+export function describeDuplicate(address: string, directory: string): string {
+  return (
+    `${address} created a second, empty cluster in ${directory}, although a running cluster lists ` +
+    "it as a member. It has lost its data, or was started without its peers. Start it with join " +
+    "and an empty directory. Keep the old one: it has the only copy of any writes to this node"
   );
 }
 
 export function describeRemoval(address: string, directory: string): string {
   return (
     `${address} is no longer a member of its cluster: it left or was removed. ` +
-    `To add it again, delete ${directory} and start it with join`
+    `To add it again, move ${directory} aside and start it with join. ${KEEP_DIRECTORY}`
   );
 }

@@ -3,6 +3,7 @@ import type { Clock, Random } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
 import {
   createTcpTransport,
+  describeWrongName,
   formatAddress,
   type TcpAddress,
   type TcpTransport,
@@ -21,6 +22,8 @@ export function createMemberTransport(
   { address, listen, clusterName, tls }: MemberSettings,
   dependencies: { readonly clock: Clock; readonly random: Random },
 ): MemberTransport {
+  const wrongName = tls && describeWrongName(tls, address);
+  if (wrongName) throw new ReplicationError("invalid-option", `tls.cert is unusable: ${wrongName}`);
   return createTcpTransport(
     { nodeId: address, clusterId: clusterName, ...(listen && { listen }), ...(tls && { tls }) },
     dependencies,

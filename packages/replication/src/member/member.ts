@@ -11,7 +11,13 @@ import { type ClusterWatch, warn } from "./cluster-watch.ts";
 import { messageOf } from "./contacts.ts";
 import { canonicalAddress } from "./member-options.ts";
 import { allMembers } from "./member-protocol.ts";
-import { describeDataLoss, describeRemoval, type MemberRecord } from "./member-record.ts";
+import {
+  describeDataLoss,
+  describeDuplicate,
+  describeRemoval,
+  type FinalState,
+  type MemberRecord,
+} from "./member-record.ts";
 import { type ClusterLink, requestChange } from "./request-change.ts";
 
 /** A running node of a cluster, together with its transport. */
@@ -90,16 +96,16 @@ export class RunningMember<S extends StateMachine> implements Member<S> {
   readonly transport: Transport;
   readonly #parts: RunningParts<S>;
   #pendingLeaves = 0;
-  /** Set once the node is known to be removed. Resolves when that is stored. */
-  #removal: Promise<void> | undefined;
+  /** Set once the node must stop permanently. `saved` resolves when that is stored. */
+  #final: { readonly state: FinalState; readonly saved: Promise<void> } | undefined;
 
   constructor(parts: RunningParts<S>) {
     this.address = parts.record.address;
     this.log = parts.log;
     this.transport = parts.link.transport;
     this.#parts = parts;
-    this.#stopWhenRemoved().catch((error: unknown) => {
-      warn(`${this.address} failed to stop after its removal: ${messageOf(error)}`);
+    this.#stopWhenFinal().catch((error: unknown) => {
+      warn(`${this.address} failed to stop: ${messageOf(error)}`);
     });
   }
 
@@ -124,7 +130,7 @@ export class RunningMember<S extends StateMachine> implements Member<S> {
 
   explain(): string[] {
     const { link, watch, directory, stopping } = this.#parts;
-    if (this.#removal) return [describeRemoval(this.address, directory)];
+    if (this.#final) return [this.#describe(this.#final.state)];
     if (stopping.aborted) return this.log.explain();
     const members = allMembers(this.members());
     // Former members are dialed for a few more seconds, and are expected to be down.
@@ -156,11 +162,11 @@ export class RunningMember<S extends StateMachine> implements Member<S> {
       await this.#requestRemoval(this.address, options);
     } catch (error) {
       // The watch may have noticed the removal first, and stopped the node.
-      if (!this.#removal) throw error;
+      if (this.#final?.state !== "removed") throw error;
     } finally {
       this.#pendingLeaves--;
     }
-    await this.#retire();
+    await this.#retire("removed");
   }
 
   async #requestRemoval(address: string, options: RemoveOptions): Promise<boolean> {
@@ -178,20 +184,27 @@ export class RunningMember<S extends StateMachine> implements Member<S> {
     return wasMember;
   }
 
-  async #stopWhenRemoved(): Promise<void> {
-    if (!(await this.#parts.watch.untilRemoved())) return;
-    if (this.#pendingLeaves === 0) warn(describeRemoval(this.address, this.#parts.directory));
-    await this.#retire();
+  async #stopWhenFinal(): Promise<void> {
+    const state = await this.#parts.watch.untilFinal();
+    if (state === undefined) return;
+    if (this.#pendingLeaves === 0) warn(this.#describe(state));
+    await this.#retire(state);
   }
 
-  async #retire(): Promise<void> {
+  #describe(state: FinalState): string {
+    const describe = state === "removed" ? describeRemoval : describeDuplicate;
+    return describe(this.address, this.#parts.directory);
+  }
+
+  async #retire(state: FinalState): Promise<void> {
     const { record, saveRecord, stopping } = this.#parts;
     // After `stop`, the directory is no longer locked. The next start detects the removal instead.
-    this.#removal ??= stopping.aborted
-      ? Promise.resolve()
-      : saveRecord({ ...record, state: "removed" });
+    this.#final ??= {
+      state,
+      saved: stopping.aborted ? Promise.resolve() : saveRecord({ ...record, state }),
+    };
     try {
-      await this.#removal;
+      await this.#final.saved;
     } finally {
       await this.stop();
     }

@@ -1,6 +1,6 @@
 import type { Unsubscribe } from "@quorate/transport";
 import type { Change, ReconfigurableNode } from "../driver/reconfigurable-log.ts";
-import { ReplicationError } from "../replication-error.ts";
+import { KEEP_DIRECTORY, ReplicationError } from "../replication-error.ts";
 import { type Contacts, messageOf } from "./contacts.ts";
 import {
   allMembers,
@@ -110,7 +110,7 @@ async function reconfigure(
     return { kind: "remove" in change ? "no-quorum" : "retry", reason };
   }
   if (outcome.reason === "wrong-cluster") {
-    const reason = "the node has the data of another cluster; start it with an empty directory";
+    const reason = `the node has the data of another cluster; start it with an empty directory. ${KEEP_DIRECTORY}`;
     return { kind: "invalid", reason };
   }
   if (outcome.reason === "overloaded") {

@@ -5,17 +5,22 @@ import { ReplicationError } from "../replication-error.ts";
 import { type ClusterKey, encodeJson, VIEW_PROTOCOL } from "./member-protocol.ts";
 
 /**
- * Responds to view queries. Returns a function that sends the view to every connected node. A member
- * calls it before it stops, because a client may not have polled since the last join.
+ * Responds to view queries. Returns a function that sends the view to the given nodes, by default
+ * to all that are connected. A member calls it before it stops, because a client may not have
+ * polled since the last join.
  *
  * @param state Returns what the node knows so far. Both parts are missing early in its start.
  */
 export function serveView(
   transport: Transport,
   state: () => { cluster: ClusterKey | undefined; status: MemberStatus | undefined },
-): () => void {
+): (peers?: Iterable<string>) => void {
+  // A failed log reports no cluster ID, but clients must still see whose data this node holds.
+  let lastRunning: MemberStatus | undefined;
   const encodeView = (): Uint8Array => {
-    const { cluster, status } = state();
+    const { cluster, status: current } = state();
+    if (current?.role !== "stopped") lastRunning = current;
+    const status = lastRunning && { ...lastRunning, leader: current?.leader };
     if (!cluster) {
       throw new ReplicationError("unavailable", `${transport.nodeId} has not joined a cluster yet`);
     }
@@ -29,8 +34,8 @@ export function serveView(
     else connected.delete(peer);
   });
   transport.onRequest(VIEW_PROTOCOL, encodeView);
-  return () => {
+  return (peers = connected) => {
     const view = encodeView();
-    for (const peer of connected) trySend(transport, peer, VIEW_PROTOCOL, view);
+    for (const peer of peers) trySend(transport, peer, VIEW_PROTOCOL, view);
   };
 }

@@ -24,6 +24,7 @@ import { type Member, RunningMember, stoppedError } from "./member.ts";
 import {
   LOCAL_ADDRESS,
   MEMBER_DEPENDENCY_RULES,
+  MEMBER_OPTION_RULES,
   type MemberDependencies,
   type MemberOptions,
   type MemberSettings,
@@ -39,6 +40,7 @@ import {
   writeRecord,
 } from "./member-record.ts";
 import { createMemberTransport, withChosenPort } from "./member-transport.ts";
+import { rejectMisplaced } from "./misplaced-options.ts";
 import { type ClusterLink, requestChange, RETRY_MS } from "./request-change.ts";
 import { serveChanges } from "./serve-changes.ts";
 import { serveView } from "./serve-view.ts";
@@ -82,6 +84,7 @@ export async function startMember<S extends StateMachine>(
   options: MemberOptions,
   parts: MemberParts<S>,
 ): Promise<Member<S>> {
+  rejectMisplaced([options, MEMBER_OPTION_RULES], [parts, PART_RULES]);
   const settings = memberSettings(options);
   const checked = validate.options<MemberParts<S>>("startMember", parts, PART_RULES);
   requireThat(
@@ -128,13 +131,19 @@ async function start<S extends StateMachine>(
   if (!stored) await saveRecord(record);
 
   const stopping = new AbortController();
-  const watch = new ClusterWatch(link, node, record, { intervalMs, signal: stopping.signal });
+  const watch = new ClusterWatch(link, node, record, {
+    intervalMs,
+    signal: stopping.signal,
+    isNew: !stored && !record.joined,
+    sendView,
+  });
   cleanup.add(() => node.stop());
   parts.beforeStart?.(node, transport);
   cleanup.add(() => parts.beforeStop?.());
-  cleanup.add(sendView);
+  cleanup.add(() => sendView());
   cleanup.add(() => stopping.abort(stoppedError(address)));
   await node.start();
+  sendView(); // Also records the cluster ID, in case the log fails before the first query.
   serveChanges(transport, node, link.contacts);
   watch.dialMembers();
 

@@ -9,6 +9,7 @@ import {
   type MemberOptions,
 } from "../member/member-options.ts";
 import { startMember } from "../member/start-member.ts";
+import { rejectMisplaced } from "../member/misplaced-options.ts";
 import { validate } from "../replication-error.ts";
 import { type Actions, type Definition, DEFINITION_RULES, toProgram } from "./definition.ts";
 import type { Replicated } from "./replicated.ts";
@@ -38,6 +39,7 @@ export async function replicateWith<State extends object, A extends Actions<Stat
   options: ReplicateOptions<State, A>,
   dependencies?: MemberDependencies,
 ): Promise<Replicated<State, A>> {
+  rejectMisplaced([options, RULES], [dependencies, MEMBER_DEPENDENCY_RULES]);
   const checked = validate.options("replicate", options, RULES);
   const { state, actions, version, migrate, timeoutMs = 10_000, ...memberOptions } = checked;
   const program = toProgram({ state, actions, version, migrate });

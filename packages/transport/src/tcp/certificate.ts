@@ -2,7 +2,8 @@ import { X509Certificate } from "node:crypto";
 import { isIP, type Socket } from "node:net";
 import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
 import type { NodeId } from "../transport.ts";
-import { tryParseAddress } from "./address.ts";
+import { type TcpAddress, tryParseAddress } from "./address.ts";
+import { isClientId } from "./client-id.ts";
 
 /** Maximum number of certificates of a chain that are searched for an expired one. */
 const MAX_CHAIN_LENGTH = 10;
@@ -50,12 +51,28 @@ export function namesNode(certificate: X509Certificate, nodeId: NodeId): boolean
   if (subject?.CN === nodeId || subjectaltname.split(", ").includes(`DNS:${nodeId}`)) return true;
   const address = tryParseAddress(nodeId);
   if (typeof address === "string") return false;
-  // Certificates contain neither the zone of an IPv6 address nor the final dot of a host name.
-  const host = address.host.replace(/%.*$|\.$/, "");
+  const host = certifiedHost(address);
   const match = isIP(host)
     ? certificate.checkIP(host)
     : certificate.checkHost(host, { partialWildcards: false });
   return match !== undefined;
+}
+
+/** Explains why a certificate is not valid for a node ID, or returns undefined if it is. */
+export function nameProblem(certificate: X509Certificate, nodeId: NodeId): string | undefined {
+  if (isClientId(nodeId) || namesNode(certificate, nodeId)) return undefined;
+  const address = tryParseAddress(nodeId);
+  const name = typeof address === "string" ? nodeId : certifiedHost(address);
+  const type = name !== nodeId && isIP(name) ? "IP" : "DNS";
+  return (
+    `the certificate was issued for ${subjectOf(certificate)} and is not valid for ${nodeId}; ` +
+    `issue one with subjectAltName=${type}:${name}`
+  );
+}
+
+/** Certificates contain neither the zone of an IPv6 address nor the final dot of a host name. */
+function certifiedHost({ host }: TcpAddress): string {
+  return host.replace(/%.*$|\.$/, "");
 }
 
 /** Describes a certificate that is expired or not yet valid. Uses the wall clock, as OpenSSL does. */

@@ -2,7 +2,7 @@ import { constants, createPrivateKey, X509Certificate } from "node:crypto";
 import { createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
 import { is, required, type Rule, secret } from "@quorate/runtime/options";
 import { TransportError } from "../transport-error.ts";
-import { validityProblem } from "./certificate.ts";
+import { nameProblem, validityProblem } from "./certificate.ts";
 
 /** Credentials for mutual TLS, as PEM contents (not file paths). */
 export interface TlsOptions {
@@ -61,6 +61,16 @@ export class Credentials {
   validityProblem(): string | undefined {
     return this.#chain.map(validityProblem).find((problem) => problem !== undefined);
   }
+}
+
+/**
+ * Explains why `tls.cert` is not valid for a node ID, or returns undefined if it is.
+ *
+ * @throws {TransportError} `invalid-option` if the credentials are unusable.
+ * @internal
+ */
+export function describeWrongName(tls: TlsOptions, nodeId: string): string | undefined {
+  return nameProblem(new Credentials(tls).certificate, nodeId);
 }
 
 function parseCertificates(name: string, pem: Buffer): [X509Certificate, ...X509Certificate[]] {

@@ -62,7 +62,7 @@ export class DialAttempt {
       this.#socket,
       (response, rest) => this.#handleResponse(response, rest),
       (error) => {
-        const hint = error.code === "unreachable" ? this.#tlsHint() : "";
+        const hint = error.code === "unreachable" ? this.#closeHint() : "";
         this.#fail(`failed the handshake: ${error.message}${hint}`, error);
       },
     );
@@ -98,15 +98,17 @@ export class DialAttempt {
     if (code === "ECONNREFUSED") {
       this.#fail(`cannot be reached: connection refused (${message})`, cause);
     } else {
-      const hint = code === "ECONNRESET" || code.startsWith("ERR_SSL") ? this.#tlsHint() : "";
+      const hint = code === "ECONNRESET" || code.startsWith("ERR_SSL") ? this.#closeHint() : "";
       this.#fail(`cannot be reached: ${message}${hint}`, cause);
     }
   }
 
-  /** A node closes the connection without a reason if only one side uses TLS. */
-  #tlsHint(): string {
-    if (!this.#identity.credentials) return "; if that node uses TLS, set the tls option here too";
-    return this.greeted ? "" : "; check that it is a Quorate node with the tls option set";
+  /** A node closes the connection without a reason if it is busy or only one side uses TLS. */
+  #closeHint(): string {
+    const busy = "; the node may have too many handshakes in progress (maxHandshakes)";
+    if (!this.#identity.credentials)
+      return `${busy}, or it uses TLS and the tls option is missing here`;
+    return this.greeted ? "" : `${busy}, or it is not a Quorate node with the tls option set`;
   }
 
   #failAfter(timeoutMs: number, problem: string): Timer {

@@ -28,7 +28,7 @@ export {
 } from "./tcp-transport.ts";
 export { formatAddress, parseAddress, type TcpAddress } from "./address.ts";
 export { createClientId } from "./client-id.ts";
-export type { TlsOptions } from "./credentials.ts";
+export { describeWrongName, type TlsOptions } from "./credentials.ts";
 export type { IdentifyOptions } from "./identify.ts";
 export type { TcpTransportOptions } from "./options.ts";
 export type { TcpPeerMetrics, TcpTransportMetrics } from "./metrics.ts";

@@ -9,8 +9,7 @@ import type { NodeId, Transport } from "../transport.ts";
 import { CALL_TIMEOUT, DEPENDENCY_RULES, NAME, validate } from "../validate.ts";
 import { Acceptor } from "./acceptor.ts";
 import { parseAddress, type TcpAddress } from "./address.ts";
-import { namesNode, subjectOf } from "./certificate.ts";
-import { isClientId } from "./client-id.ts";
+import { nameProblem } from "./certificate.ts";
 import { Credentials, TLS_RULE, type TlsOptions } from "./credentials.ts";
 import { Identity } from "./handshake.ts";
 import { type IdentifyOptions, IdentifyQueries } from "./identify.ts";
@@ -86,8 +85,8 @@ export interface TcpTransport extends Transport {
   metrics(): TcpTransportMetrics;
   /**
    * Returns one sentence for each unreachable peer, with the reason. Also reports if this node's
-   * certificate, or one presented to it in the last minute, is expired or not yet valid. Empty if
-   * there is no problem.
+   * certificate, or one presented to it in the last minute, is expired or not yet valid, and if its
+   * certificate does not name it. Empty if there is no problem.
    */
   explain(): string[];
   /** Same as `stop`, for `await using`. */
@@ -196,11 +195,8 @@ class SocketTransport extends SessionTransport implements TcpTransport {
     if (!this.#identity.credentials)
       throw invalid("the transport was created without the tls option");
     const credentials = new Credentials(tls);
-    const outOfDate = credentials.validityProblem();
-    if (outOfDate !== undefined) throw invalid(outOfDate);
-    if (!isClientId(this.nodeId) && !namesNode(credentials.certificate, this.nodeId)) {
-      throw invalid(`the certificate was issued for ${subjectOf(credentials.certificate)}`);
-    }
+    const problem = this.#certificateProblem(credentials);
+    if (problem !== undefined) throw invalid(problem);
     this.#acceptor?.setCredentials(credentials);
     this.#identity.credentials = credentials;
   }
@@ -225,7 +221,8 @@ class SocketTransport extends SessionTransport implements TcpTransport {
   }
 
   explain(): string[] {
-    const own = this.#identity.credentials?.validityProblem();
+    const { credentials } = this.#identity;
+    const own = credentials && this.#certificateProblem(credentials);
     return [
       ...(own === undefined ? [] : [`${this.nodeId} needs a valid certificate: ${own}`]),
       ...[...this.#peers.values()].flatMap((peer) => peer.explain() ?? []),
@@ -285,6 +282,10 @@ class SocketTransport extends SessionTransport implements TcpTransport {
     if (!isWanted || this.#isCutOff) incoming.socket.destroy();
     else if (identify === true) incoming.identify();
     else this.#peer(from).offer(incoming);
+  }
+
+  #certificateProblem(credentials: Credentials): string | undefined {
+    return credentials.validityProblem() ?? nameProblem(credentials.certificate, this.nodeId);
   }
 
   #cutOffError(code: "unreachable" | "connection-lost"): TransportError {

@@ -1,0 +1,27 @@
+import { ReplicationError } from "../replication-error.ts";
+
+/** An argument of a function, and the rules for its fields. */
+type Argument = readonly [given: unknown, rules: object];
+
+/**
+ * Throws if a field of one argument was passed in the other. An unknown option only causes a
+ * warning, but ignoring `tls` or `fileSystem` would expose data or store it in the wrong place.
+ *
+ * @internal
+ */
+export function rejectMisplaced(
+  first: Argument,
+  second: Argument,
+  createError: (message: string) => Error = (message) =>
+    new ReplicationError("invalid-option", message),
+): void {
+  const check = ([given, own]: Argument, [, other]: Argument, place: string): void => {
+    if (typeof given !== "object" || given === null) return;
+    for (const [name, value] of Object.entries(given)) {
+      if (value === undefined || Object.hasOwn(own, name) || !Object.hasOwn(other, name)) continue;
+      throw createError(`${name} is in the wrong argument; pass it in ${place}`);
+    }
+  };
+  check(first, second, "the second argument, with the dependencies");
+  check(second, first, "the first argument, which must then be an options object");
+}
