@@ -116,13 +116,16 @@ class ReplicateRun implements SwarmRun<Instance> {
     const { world, random } = this.#context;
     const upgradeAtMs = this.#isUpgraded ? 5_000 + 15_000 * random.next() : Infinity;
     const upgradesAtOnce = pick(random, [1, 5]);
+    const stopsCleanly = random.next() < 0.5;
     for (let elapsedMs = 0; ; elapsedMs += 1_000) {
       await world.sleep(1_000);
       if (elapsedMs >= upgradeAtMs) this.#version = 2;
       const running = this.#context.running();
       const old = running.filter(({ instance }) => instance!.version < this.#version);
-      for (const { name } of old.slice(0, upgradesAtOnce)) {
-        this.#context.replace(name, ({ version }) => version < this.#version);
+      for (const { name, instance } of old.slice(0, upgradesAtOnce)) {
+        const replace = (): void => this.#context.replace(name, (now) => now === instance);
+        if (stopsCleanly) instance!.node.stop().then(replace, replace);
+        else replace();
       }
       const stuck = running.find(({ instance }) =>
         /repair\(\)/.test(instance!.node.explain()[0] ?? ""),
