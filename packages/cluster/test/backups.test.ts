@@ -167,7 +167,7 @@ describe("`backup`", () => {
     const [first = ""] = readdirSync(folder);
     writeFileSync(join(folder, first), "something else");
     expect(await run("verify", folder)).toMatch(
-      new RegExp(`^${first}: .*damaged.*\nshop: 1 faults in the backups of ${folder}\n$`),
+      new RegExp(`^${first}: .*corrupt.*\nshop: 1 faults in the backups of ${folder}\n$`),
     );
     expect(process.exitCode).toBe(2);
     const early = ["restore", folder, "--port", port, "--at", "2001-01-01"];

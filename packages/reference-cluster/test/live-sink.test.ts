@@ -62,7 +62,7 @@ describe("the live counts in the store", () => {
   it("a commit that fails is repeated by the next run", async () => {
     const transaction = await prepared(1, altona(1));
     kv.trouble = "timeout"; // it was applied, and nobody knows
-    await expect(writer.commit(transaction)).rejects.toThrow("was not written: timeout");
+    await expect(writer.commit(transaction)).rejects.toThrow("was not confirmed by the store: timeout");
     kv.trouble = undefined;
     await sink.recover({ id: "live" }, [structuredClone(transaction)]);
     expect(await liveReport(kv, 5)).toMatchObject({ checkpoint: 1, orders: 1 });
@@ -76,7 +76,7 @@ describe("the live counts in the store", () => {
     await writer.commit(await prepared(1, altona(2)));
     expect(await liveReport(kv, 5)).toMatchObject({ checkpoint: 1, orders: 2 });
     kv.trouble = "no-leader";
-    await expect(sink.recover({ id: "live" }, [])).rejects.toThrow("still there: unavailable");
+    await expect(sink.recover({ id: "live" }, [])).rejects.toThrow("of a lost run: unavailable");
   });
 
   it("more rows than fit into one transaction of the store", async () => {
