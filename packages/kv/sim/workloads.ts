@@ -100,8 +100,7 @@ export class Workloads {
 
   /**
    * The checks after healing: the lists match their transactions, abandoned leases expire with
-   * their
-   * keys, watches and caches catch up, and backups restore exact revisions.
+   * their keys, watches and caches catch up, and backups restore exact revisions.
    */
   async check(kv: KvClient): Promise<void> {
     const { kvs } = await readPatiently(kv, withPrefix(LIST_PREFIX));

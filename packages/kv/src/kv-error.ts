@@ -63,8 +63,7 @@ export const COMMAND_ERROR_CODES = [
  *   expires on its own.
  * - `lease-expired`: the client could not renew the lease within its TTL.
  * - `overloaded`: the client has `maxInflight` calls in flight, or its stream has the maximum
- *   number
- *   of watches. Nothing was done.
+ *   number of watches. Nothing was done.
  * - `refused`: an archive's server rejected the request permanently. The message says what to do.
  * - `stopped`: the client or cache was stopped, or the lease was revoked by its owner.
  * - `corrupt`: a snapshot, a backup or a node's reply contains corrupt data.

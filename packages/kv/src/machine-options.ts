@@ -4,8 +4,9 @@ import { validate } from "./kv-error.ts";
 /** Options of a store. They must be the same on every replica, or the replicas diverge. */
 export interface KvMachineOptions {
   /**
-   * Maximum size of the keys and values of all retained versions, plus 64 bytes per version. A write
-   * that would exceed it is rejected with `no-space`, and so is every later one until `disarm`.
+   * Maximum size of the keys and values of all retained versions, plus 64 bytes per version. A
+   * write that would exceed it is rejected with `no-space`, and so is every later one until
+   * `disarm`.
    *
    * @default 2_147_483_648
    */

@@ -37,8 +37,7 @@ export interface ServeKvOptions {
   readonly store?: string;
   /**
    * Approximate maximum size of the events in one watch message, from 1 to 4,194,304 bytes. A
-   * larger
-   * revision is split into fragments of at least one event each.
+   * larger revision is split into fragments of at least one event each.
    *
    * @default 1_048_576
    */
@@ -95,9 +94,8 @@ interface Served {
 
 /**
  * Serves a store to `createKvClient` clients: handles their requests and watches, and expires
- * leases
- * while this node is the leader. The transport and the log limit the number of requests in flight,
- * and each request ends within its client's timeout.
+ * leases while this node is the leader. The transport and the log limit the number of requests in
+ * flight, and each request ends within its client's timeout.
  *
  * @throws {TransportError} `already-handled` if the transport already serves a store of this name.
  * @throws {KvError} `invalid-option`.

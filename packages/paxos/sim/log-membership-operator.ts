@@ -84,7 +84,9 @@ export class MembershipOperator {
     return chance < 0.8 ? this.#replaceDisk(node, leader) : this.#dependOnDeadVoter(node, leader);
   }
 
-  /** Removes a voter, wipes it, perhaps after making it a learner, and adds it again immediately. */
+  /**
+   * Removes a voter, wipes it, perhaps after making it a learner, and adds it again immediately.
+   */
   async #replaceDisk(node: Node, leader: Log): Promise<void> {
     const { world, nemesis } = this.#context;
     const { name } = node;

@@ -62,7 +62,9 @@ describe("the live counts in the store", () => {
   it("a commit that fails is repeated by the next run", async () => {
     const transaction = await prepared(1, altona(1));
     kv.trouble = "timeout"; // it was applied, and nobody knows
-    await expect(writer.commit(transaction)).rejects.toThrow("was not confirmed by the store: timeout");
+    await expect(writer.commit(transaction)).rejects.toThrow(
+      "was not confirmed by the store: timeout",
+    );
     kv.trouble = undefined;
     await sink.recover({ id: "live" }, [structuredClone(transaction)]);
     expect(await liveReport(kv, 5)).toMatchObject({ checkpoint: 1, orders: 1 });

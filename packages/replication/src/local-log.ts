@@ -48,8 +48,8 @@ const DEPENDENCY_RULES: OptionRules<LocalLogDependencies> = {
 
 /**
  * A single-node log that stores nothing. It applies commands immediately, in call order. Use it to
- * test state machines and the code built on them, or to experiment in one process. If `apply` throws,
- * the proposal rejects and the log stops.
+ * test state machines and the code built on them, or to experiment in one process. If `apply`
+ * throws, the proposal rejects and the log stops.
  */
 export class LocalLog<S extends StateMachine> implements ReplicatedLog<S>, AsyncDisposable {
   readonly machine: S;

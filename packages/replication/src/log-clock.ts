@@ -2,8 +2,8 @@ import type { Clock } from "@quorate/runtime";
 
 /**
  * Log time, which the leader stamps on entries. It continues from the latest time in the log and
- * advances with the leader's monotonic clock. A jump of the wall clock therefore expires no session,
- * and log time stands still while there is no leader.
+ * advances with the leader's monotonic clock. A jump of the wall clock therefore expires no
+ * session, and log time stands still while there is no leader.
  *
  * Source: D. Ongaro, "Consensus: Bridging Theory and Practice" (2014), §6.3, "cluster time".
  */

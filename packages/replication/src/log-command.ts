@@ -9,8 +9,8 @@ import type { SessionCommand } from "./session.ts";
  *
  * - `plain`: a user's command.
  * - `session`: a user's command that is applied at most once.
- * - `open-session`: opens a session. Its ID is derived from `seed`; without a seed it is the entry's
- *   index. A `nonce` takes effect only together with a seed.
+ * - `open-session`: opens a session. Its ID is derived from `seed`; without a seed it is the
+ *   entry's index. A `nonce` takes effect only together with a seed.
  * - `identify`: assigns the cluster ID. Only the first such entry takes effect.
  *
  * Releases without cluster IDs cannot apply `identify` or a `seed`.

@@ -1,7 +1,8 @@
 /**
  * The result of a proposal.
  *
- * - `committed`: the command is permanently in the log, and `result` is the state machine's response.
+ * - `committed`: the command is permanently in the log, and `result` is the state machine's
+ *   response.
  * - `rejected`: the command is not in the log and never will be. It is safe to propose it again.
  * - `unknown`: the command may be committed now, later or never. A retry can apply it twice, unless
  *   the retry uses the same session and sequence number.

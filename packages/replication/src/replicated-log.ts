@@ -51,8 +51,8 @@ export interface ReplicatedLog<S extends StateMachine = StateMachine> {
   /** Returns human-readable reasons why this node cannot make progress, or an empty array. */
   explain(): string[];
   /**
-   * Subscribes to leader changes. `leader` is undefined when this node knows no leader. The listener
-   * is not called for the current leader. Returns a function that unsubscribes.
+   * Subscribes to leader changes. `leader` is undefined when this node knows no leader. The
+   * listener is not called for the current leader. Returns a function that unsubscribes.
    */
   onLeader(listener: (leader: string | undefined, term: number) => void): () => void;
 }
@@ -123,8 +123,8 @@ export interface ReplicationStatus {
    * directories, and when `recoverRaft` or `recoverPaxosLog` reports `isChanged`. Restoring copies
    * of the data directories without a recovery does not change it. Compare it only for equality.
    *
-   * It is undefined on a stopped node, until the first leader has committed it, and while any member
-   * runs a release that has no cluster IDs.
+   * It is undefined on a stopped node, until the first leader has committed it, and while any
+   * member runs a release that has no cluster IDs.
    */
   readonly clusterId?: string | undefined;
   readonly role: "leader" | "follower" | "candidate" | "stopped";

@@ -14,14 +14,16 @@ import { describeValue, Validator } from "@quorate/runtime/options";
  *   not vote. The message explains how to continue.
  * - `damaged`: a file is corrupt, and `cause` gives the location. Nothing was changed.
  * - `storage-failed`: a write failed. The node has stopped, unless `takeSnapshot` threw this error.
- * - `state-machine-failed`: the state machine's `snapshot` or `restore` failed. The node has stopped.
+ * - `state-machine-failed`: the state machine's `snapshot` or `restore` failed. The node has
+ *   stopped.
  * - `invariant-broken`: the state machine's `apply` threw or returned invalid results, or the
  *   algorithm violated an invariant. The node has stopped.
  *
  * Only `replicate()` uses these:
  *
  * - `outcome-unknown`: the action may have been applied, or may still be.
- * - `not-storable`: an argument or a written value cannot be replicated. The message gives its path.
+ * - `not-storable`: an argument or a written value cannot be replicated. The message gives its
+ *   path.
  * - `too-large`, `overloaded`: the call exceeds a limit, and was not applied.
  * - `out-of-sync`: this replica's state differs from that of the others.
  * - `version-mismatch`: the state is newer than this node's code, or its migration failed.

@@ -16,9 +16,9 @@ export interface SessionOptions {
    */
   readonly maxSessions?: number;
   /**
-   * Maximum number of results that a session retains for retries. Beyond it the oldest is discarded,
-   * and a retry of that command is rejected as `session-expired`. Should be at least the number of
-   * commands that one client has in flight.
+   * Maximum number of results that a session retains for retries. Beyond it the oldest is
+   * discarded, and a retry of that command is rejected as `session-expired`. Should be at least the
+   * number of commands that one client has in flight.
    *
    * @default 10_000
    */

@@ -62,7 +62,9 @@ export class SessionTable {
     }
   }
 
-  /** Opens a session with the given ID, expiring the least recently used one if the table is full. */
+  /**
+   * Opens a session with the given ID, expiring the least recently used one if the table is full.
+   */
   open(id: number, nonce?: number): void {
     if (this.#sessions.size >= this.#options.maxSessions) {
       this.#delete(this.#sessions.keys().next().value!);
@@ -74,9 +76,9 @@ export class SessionTable {
   /**
    * Opens a session with a random ID, or returns the live session that has the same nonce.
    *
-   * The ID must not depend on the nonce. Otherwise a delayed duplicate of the request could bring an
-   * expired session back without its results, and a retried command would be applied twice. Adding
-   * the index keeps IDs distinct if a seeded generator repeats itself after a restart.
+   * The ID must not depend on the nonce. Otherwise a delayed duplicate of the request could bring
+   * an expired session back without its results, and a retried command would be applied twice.
+   * Adding the index keeps IDs distinct if a seeded generator repeats itself after a restart.
    */
   openRandom(index: number, seed: number, nonce: number | undefined): number {
     const existing = nonce === undefined ? undefined : this.#idsByNonce.get(nonce);
@@ -92,7 +94,10 @@ export class SessionTable {
     return this.#idsByNonce.get(nonce);
   }
 
-  /** Looks up a command, marks its session as used, and discards the results the client has received. */
+  /**
+   * Looks up a command, marks its session as used, and discards the results the client has
+   * received.
+   */
   lookUp({ sessionId, sequence, answeredBelow }: SessionCommand): Lookup {
     const session = this.#sessions.get(sessionId);
     if (!session) return { kind: "expired" };
@@ -156,8 +161,8 @@ export class SessionTable {
   }
 
   /**
-   * Yields a record for each session that changed since the last call, or `undefined` if it expired.
-   * A durable state machine stores these records.
+   * Yields a record for each session that changed since the last call, or `undefined` if it
+   * expired. A durable state machine stores these records.
    */
   *changes(): Generator<readonly [id: number, Uint8Array | undefined]> {
     for (const id of this.#changed ?? []) {

@@ -52,8 +52,8 @@ export class SessionedStateMachine<S extends StateMachine = StateMachine> {
   }
 
   /**
-   * The last entry that a durable state includes. It includes all earlier entries and no later ones.
-   * Undefined if the state machine is not durable or is empty.
+   * The last entry that a durable state includes. It includes all earlier entries and no later
+   * ones. Undefined if the state machine is not durable or is empty.
    */
   get position(): LogPosition | undefined {
     return this.#position;

@@ -37,8 +37,8 @@ export interface StateMachine {
   snapshot(): AsyncIterable<Uint8Array>;
   /**
    * Replaces the state with a snapshot from this node or another. The bytes are those that
-   * `snapshot` produced, but **chunk boundaries are not preserved**. Read all chunks before replacing the
-   * state. If `chunks` throws, keep the old state and let the error propagate.
+   * `snapshot` produced, but **chunk boundaries are not preserved**. Read all chunks before
+   * replacing the state. If `chunks` throws, keep the old state and let the error propagate.
    */
   restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
@@ -47,6 +47,9 @@ export interface StateMachine {
 export interface Committed {
   /** Log index, starting at 1. Some indices hold no command. */
   readonly index: number;
-  /** May share its buffer with other commands. Copy what you retain, or the whole buffer stays alive. */
+  /**
+   * May share its buffer with other commands. Copy what you retain, or the whole buffer stays
+   * alive.
+   */
   readonly command: Uint8Array;
 }

@@ -100,8 +100,7 @@ export type RangeOptions = ReadCallOptions & Omit<Range, "kind" | "key" | "range
  * before another.
  *
  * Calls made in the same turn of the event loop share a message, up to 256 of them, if they have
- * the
- * same kind, consistency and timeout. That is much cheaper than sending them one by one.
+ * the same kind, consistency and timeout. That is much cheaper than sending them one by one.
  */
 export interface KvClient extends AsyncDisposable {
   /** Sets the value of a key. */
@@ -139,8 +138,7 @@ export interface KvClient extends AsyncDisposable {
   ): Promise<TransactionResult>;
   /**
    * Watches a key or a range for changes. See `KvWatch`. All watches of a client share one stream
-   * to
-   * one node, which need not be the leader.
+   * to one node, which need not be the leader.
    *
    * @throws {KvError} `invalid-option`, `empty-key`.
    */
@@ -183,8 +181,7 @@ export interface KvClient extends AsyncDisposable {
    * Restores a backup, given as a full part followed by its incremental parts. The store must never
    * have been written to, and no other client may write during the restore. Keys keep their
    * revisions and versions, and leases keep their IDs. History is not restored. If the restore
-   * fails
-   * partway, start again with an empty store.
+   * fails partway, start again with an empty store.
    *
    * @returns The store's revision, which is the backup's revision plus one.
    * @throws {KvError} Before anything is written: `truncated`, `corrupt`, `wrong-part`,
@@ -224,8 +221,7 @@ export interface ExtendedKvClient extends KvClient {
   getString(key: BytesLike, options?: ReadCallOptions): Promise<string | undefined>;
   /**
    * Returns all keys that start with `prefix` and their values, decoded as UTF-8, in key order.
-   * They
-   * are read in one request, so use `scan` for more than 8 MiB.
+   * They are read in one request, so use `scan` for more than 8 MiB.
    *
    * @throws Same as `range`.
    */

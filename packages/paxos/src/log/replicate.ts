@@ -11,8 +11,8 @@ import {
 import { paxosConsensus } from "./consensus.ts";
 
 /**
- * Starts one node of a state that is replicated with Multi-Paxos. It resolves once the node has read its
- * directory, or with `join` once it is a member. Calls and reads wait for a majority.
+ * Starts one node of a state that is replicated with Multi-Paxos. It resolves once the node has
+ * read its directory, or with `join` once it is a member. Calls and reads wait for a majority.
  *
  * @throws {ReplicationError} `invalid-option`, `not-storable`, and the errors of `startMember`.
  */
@@ -23,7 +23,9 @@ export function replicate<State extends object, A extends Actions<State>>(
   return replicateWith(paxosConsensus, options, dependencies);
 }
 
-/** Starts three Multi-Paxos nodes with an in-memory network and disks, for tests of your actions. */
+/**
+ * Starts three Multi-Paxos nodes with an in-memory network and disks, for tests of your actions.
+ */
 export function replicateInMemory<State extends object, A extends Actions<State>>(
   options: TestClusterOptions<State, A>,
 ): Promise<TestCluster<State, A>> {

@@ -7,7 +7,9 @@ import { specification } from "../../test/peers/peers.ts";
 import type { Step } from "./spec-steps.ts";
 import { toTla } from "./tla-value.ts";
 
-/** The directory of the TLA+ files. A bundle with a planted bug finds it from the workspace root. */
+/**
+ * The directory of the TLA+ files. A bundle with a planted bug finds it from the workspace root.
+ */
 const SPEC_DIRECTORY = existsSync(join(import.meta.dirname, "CoreTraces.tla"))
   ? import.meta.dirname
   : resolve("packages/raft/sim/spec");

@@ -29,13 +29,13 @@ export function recoverRaftHost(
     try {
       const recoveries = new Map<string, Recovery>();
       for (const group of log.groups) {
-        const founders = (await log.load(group)).hardState?.voters ?? [];
+        const initialVoters = (await log.load(group)).hardState?.voters ?? [];
         const snapshots = `${directory}/snapshots/${group}`;
-        const owner = { group, nodeId, voters: founders, directory: snapshots };
+        const owner = { group, nodeId, voters: initialVoters, directory: snapshots };
         const storage = new SharedStorage(owner, log, fileSystem);
         const state = await storage.load();
         await checkSnapshot(storage.snapshots);
-        const survivor = { storage, state, founders, nodeId, dryRun, random };
+        const survivor = { storage, state, initialVoters, nodeId, dryRun, random };
         recoveries.set(group, await makeOnlyVoter(survivor));
       }
       return recoveries;

@@ -12,7 +12,10 @@ import type { RaftLog } from "../core/raft-log.ts";
 /** A record has a few hundred bytes, so one segment holds years of elections. */
 const SEGMENT_BYTES = 1024 * 1024;
 
-/** A record of the hard-state log: the data's owner, its term and its vote. Only the last one counts. */
+/**
+ * A record of the hard-state log: the data's owner, its term and its vote. Only the last one
+ * counts.
+ */
 export interface HardStateRecord extends HardState {
   readonly nodeId: string;
   /** The initial voters. */
@@ -80,9 +83,9 @@ export async function lastHardState(log: Wal): Promise<HardStateRecord | undefin
 }
 
 /**
- * Brings the record up to date after `recoverRaft`, which writes only to the log so that it is atomic.
- * Nothing else appends an entry before its term is in the hard state. The other voters' storage IDs are
- * dropped, because those nodes must rejoin with new data.
+ * Brings the record up to date after `recoverRaft`, which writes only to the log so that it is
+ * atomic. Nothing else appends an entry before its term is in the hard state. The other voters'
+ * storage IDs are dropped, because those nodes must rejoin with new data.
  */
 export function sinceRecovery(record: HardStateRecord, { last, base }: RaftLog): HardStateRecord {
   if (last.term <= record.term || last.index === base.index) return record;

@@ -21,17 +21,18 @@ const SEGMENT_BYTES = 64 * 1024;
 
 /**
  * Makes one node the whole cluster after a majority has permanently lost its data. Every entry that
- * this node has becomes committed.
- * Everything else is lost, **including acknowledged commands**. To choose the survivor, compare `last`
- * with `dryRun`. Add the other nodes with `reconfigure`, with empty directories.
- * A node that returns with data from before the recovery is rejected. `status().clusterId` changes.
+ * this node has becomes committed. Everything else is lost, **including acknowledged commands**. To
+ * choose the survivor, compare `last` with `dryRun`. Add the other nodes with `reconfigure`, with
+ * empty directories. A node that returns with data from before the recovery is rejected.
+ * `status().clusterId` changes.
  *
  * The change is one durable append, so a crash leaves either the old state or the new one. It is
  * idempotent. Like a start, it discards a torn write at the end of the log, even in a dry run.
  *
- * @throws {ReplicationError} `wrong-directory` if the directory is empty or belongs to another node;
- * `damaged`; `invalid-option`.
- * @throws {FileSystemError} `in-use` if the node is running or `lockFolder` has locked the directory.
+ * @throws {ReplicationError} `wrong-directory` if the directory is empty or belongs to another
+ * node; `damaged`; `invalid-option`.
+ * @throws {FileSystemError} `in-use` if the node is running or `lockFolder` has locked the
+ * directory.
  */
 export function recoverRaft(
   options: RecoverOptions,
@@ -39,39 +40,41 @@ export function recoverRaft(
 ): Promise<Recovery> {
   return withSurvivor(options, dependencies, async ({ fileSystem, random }) => {
     const { directory, nodeId, dryRun = false } = options;
-    const founders = await initialVotersIn(directory, { fileSystem, random });
-    const node = { directory, nodeId, voters: founders, segmentBytes: SEGMENT_BYTES };
+    const initialVoters = await initialVotersIn(directory, { fileSystem, random });
+    const node = { directory, nodeId, voters: initialVoters, segmentBytes: SEGMENT_BYTES };
     const storage = new WalStorage(node, fileSystem, random);
     try {
       const state = await storage.load();
       if (state.log.lastIndex === 0) {
         throw new ReplicationError("wrong-directory", `${directory} has no log entries to recover`);
       }
-      return await makeOnlyVoter({ storage, state, founders, nodeId, dryRun, random });
+      return await makeOnlyVoter({ storage, state, initialVoters, nodeId, dryRun, random });
     } finally {
       await storage.close();
     }
   });
 }
 
-/** Appends the entry that makes the survivor the only member, unless it is already the only voter. */
+/**
+ * Appends the entry that makes the survivor the only member, unless it is already the only voter.
+ */
 export async function makeOnlyVoter({
   storage,
   state: { log, hardState },
-  founders,
+  initialVoters,
   nodeId,
   dryRun,
   random,
 }: {
   readonly storage: RaftStorage;
   readonly state: RecoveredState;
-  readonly founders: readonly string[];
+  readonly initialVoters: readonly string[];
   readonly nodeId: string;
   readonly dryRun: boolean;
   readonly random: Random;
 }): Promise<Recovery> {
   const { last } = log;
-  const voters = log.configured?.configuration.ids ?? founders;
+  const voters = log.configured?.configuration.ids ?? initialVoters;
   const isAlone = voters.every((voter) => voter === nodeId);
   if (isAlone || dryRun) return { last, voters, isChanged: false };
   const members = encodeMembers({ voters: [nodeId] });

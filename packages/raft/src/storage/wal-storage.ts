@@ -39,8 +39,8 @@ export interface WalStorageOptions {
 }
 
 /**
- * Stores a Raft node's data in one directory: `log/`, in which record i is entry i; `hard-state/`, a
- * log of which only the last record counts; and `snapshots/`.
+ * Stores a Raft node's data in one directory: `log/`, in which record i is entry i; `hard-state/`,
+ * a log of which only the last record counts; and `snapshots/`.
  */
 export class WalStorage implements RaftStorage {
   readonly snapshots: SnapshotStore;
@@ -185,7 +185,9 @@ export class WalStorage implements RaftStorage {
   }
 }
 
-/** Converts a `WalError` about corruption to a `ReplicationError`. Returns other errors unchanged. */
+/**
+ * Converts a `WalError` about corruption to a `ReplicationError`. Returns other errors unchanged.
+ */
 export function inOurTerms(error: unknown): unknown {
   const isDamage = error instanceof WalError && error.code === "damaged";
   return isDamage ? new ReplicationError("damaged", error.message, { cause: error }) : error;

@@ -1,7 +1,9 @@
 import { integerBetween, type Random } from "@quorate/runtime";
 import { KEEP_DIRECTORY, ReplicationError } from "../replication-error.ts";
 
-/** More elections than a cluster ever holds. An entry's term has 48 bits, which allows 2^22 eras. */
+/**
+ * More elections than a cluster ever holds. An entry's term has 48 bits, which allows 2^22 eras.
+ */
 const TERMS_PER_ERA = 2 ** 26;
 /** Allows at least 128 recoveries. */
 const MAX_ERAS_SKIPPED = 2 ** 15;

@@ -11,7 +11,9 @@ export function randomId(random: Random): number {
   return integerBetween(random, 1, MAX_ID);
 }
 
-/** Formats a cluster ID. The era of `term` is appended, so the string changes with each recovery. */
+/**
+ * Formats a cluster ID. The era of `term` is appended, so the string changes with each recovery.
+ */
 export function formatClusterId(id: number, term: number = 0): string {
   const era = eraOf(term);
   return id.toString(16).padStart(13, "0") + (era === 0 ? "" : `-${era.toString(16)}`);

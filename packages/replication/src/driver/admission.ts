@@ -1,6 +1,6 @@
 /**
- * Keeps a node that has lost its data from voting, because it could break promises that it no longer
- * remembers.
+ * Keeps a node that has lost its data from voting, because it could break promises that it no
+ * longer remembers.
  *
  * Each data directory has a random storage ID (a "birth" in stored and public names). A node sends
  * its ID to the other voters, which record it permanently. A node without data participates only
@@ -30,8 +30,8 @@ export interface Births {
   /** Records an ID. It is durable when the promise resolves. */
   note(node: string, birth: number): Promise<void>;
   /**
-   * Durably records that this node must not vote, because other nodes know it by another storage ID.
-   * Only for an algorithm in which such a node can continue without a vote.
+   * Durably records that this node must not vote, because other nodes know it by another storage
+   * ID. Only for an algorithm in which such a node can continue without a vote.
    */
   disown?(): Promise<void>;
 }
@@ -61,8 +61,8 @@ export const NO_STORAGE_ID = 0;
 export const CLUSTER_ID_KEY = "";
 
 /**
- * A voter's response to a storage ID: it knows another one; it accepts it and has no data itself, or
- * has data; or the cluster was recovered without the sender's data.
+ * A voter's response to a storage ID: it knows another one; it accepts it and has no data itself,
+ * or has data; or the cluster was recovered without the sender's data.
  */
 const RESPONSES = ["knows-other", "blank", "has-data", "outlived"] as const;
 type Response = (typeof RESPONSES)[number];
@@ -250,9 +250,9 @@ function encode(response: Response): Uint8Array {
 }
 
 /**
- * Runs the checks that need no other node, and creates the storage ID if there is none. Resolves to a
- * function that starts the admission, or to `undefined` if the storage cannot record IDs, in which
- * case lost data goes undetected.
+ * Runs the checks that need no other node, and creates the storage ID if there is none. Resolves to
+ * a function that starts the admission, or to `undefined` if the storage cannot record IDs, in
+ * which case lost data goes undetected.
  *
  * @throws {ReplicationError} `data-lost`.
  */

@@ -27,13 +27,18 @@ export interface Algorithm<Recovered, Core, Message, Status> {
   readonly firstStart?: FirstStart<Recovered>;
   /** Returns the current voters, which may differ from the initial ones. */
   readonly votersOf?: (core: Core) => readonly string[];
-  /** Lets a node that lost its data continue without a vote. If absent, it stops with `data-lost`. */
+  /**
+   * Lets a node that lost its data continue without a vote. If absent, it stops with `data-lost`.
+   */
   readonly withoutVote?: (core: Core) => void;
   /** Whether followers honor the election delay that a `ReadLease` relies on. */
   readonly hasLeases?: boolean;
   /** Returns the stored log, which may hold entries that a durable state machine is missing. */
   readonly logOf?: (recovered: Recovered) => StoredLog;
-  /** `random` is a stream for this member only. It repeats across restarts, so do not use it for IDs. */
+  /**
+   * `random` is a stream for this member only. It repeats across restarts, so do not use it for
+   * IDs.
+   */
   createCore(recovered: Recovered, random: Random): Core;
   status(core: Core, appliedIndex: number): Status;
   /** Returns the status of a node that is not running. */

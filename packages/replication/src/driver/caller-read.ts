@@ -18,7 +18,9 @@ interface Parts {
   readonly maxWaitingReads: number;
 }
 
-/** Implements `ReplicatedLog.read`: runs `query` once this node is as fresh as the options require. */
+/**
+ * Implements `ReplicatedLog.read`: runs `query` once this node is as fresh as the options require.
+ */
 export function readWhenFresh<S, A>(
   query: (state: S) => A,
   state: S,

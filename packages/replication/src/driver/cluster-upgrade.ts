@@ -4,7 +4,9 @@ import { encodeLogCommand } from "../log-command.ts";
 import type { ClusterGate, MemberView } from "./cluster-gate.ts";
 import type { CoreInput } from "./consensus-core.ts";
 
-/** Interval between probes after the first election timeout of a leadership, in election timeouts. */
+/**
+ * Interval between probes after the first election timeout of a leadership, in election timeouts.
+ */
 const SLOW_PROBE_TIMEOUTS = 2;
 
 interface Parts {
@@ -31,9 +33,9 @@ interface Attempt {
 }
 
 /**
- * Gives a cluster its ID, which also switches it permanently to random session IDs. Releases without
- * cluster IDs cannot apply those entries, so the leader probes the members first, and proposes the
- * `identify` entry once all of them have confirmed.
+ * Gives a cluster its ID, which also switches it permanently to random session IDs. Releases
+ * without cluster IDs cannot apply those entries, so the leader probes the members first, and
+ * proposes the `identify` entry once all of them have confirmed.
  *
  * A new cluster waits only one election timeout for a member that has never sent a message, so that
  * it is protected even if it starts with a bare majority.

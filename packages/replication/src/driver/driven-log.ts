@@ -35,8 +35,8 @@ import type { OpenSnapshot } from "./snapshot-store.ts";
 import { Ticking } from "./ticking.ts";
 
 /**
- * A cluster member for any consensus algorithm. It connects the algorithm's core to the callers, the
- * state machine, the disk and the network.
+ * A cluster member for any consensus algorithm. It connects the algorithm's core to the callers,
+ * the state machine, the disk and the network.
  */
 export class DrivenLog<
   S extends StateMachine,
@@ -202,7 +202,9 @@ export class DrivenLog<
     await this.#dependencies.storage.births?.note(node, NO_STORAGE_ID);
   }
 
-  /** Passes an input to the core. Does nothing and returns `undefined` if the node is not running. */
+  /**
+   * Passes an input to the core. Does nothing and returns `undefined` if the node is not running.
+   */
   protected input<T>(give: (core: Core) => T): T | undefined {
     const running = this.#ended || this.#failure ? undefined : this.#running;
     return running?.engine.input(() => give(running.core));
@@ -282,9 +284,10 @@ export class DrivenLog<
   }
 
   /**
-   * Skips the fixed part of the first election timeout, like etcd's `--initial-election-tick-advance`,
-   * because there is no leader after a full outage. If there is one, the other nodes reject the
-   * campaign. A sole voter does not wait at all. Read leases rely on the full timeout.
+   * Skips the fixed part of the first election timeout, like etcd's
+   * `--initial-election-tick-advance`, because there is no leader after a full outage. If there is
+   * one, the other nodes reject the campaign. A sole voter does not wait at all. Read leases rely
+   * on the full timeout.
    */
   #hurryFirstElection({ engine, admission }: Running<Message, Write, Proof, Core>): void {
     if (this.#lease || admission?.isOpen === false) return;

@@ -59,8 +59,8 @@ export class Forwarding {
   }
 
   /**
-   * Proposes locally, and forwards the command if another node is the leader. While no leader accepts
-   * it, which proves that it is not in the log, retries every heartbeat until the timeout.
+   * Proposes locally, and forwards the command if another node is the leader. While no leader
+   * accepts it, which proves that it is not in the log, retries every heartbeat until the timeout.
    */
   async propose<R extends Uint8Array | number>(
     command: LogCommand,

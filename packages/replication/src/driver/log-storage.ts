@@ -12,7 +12,8 @@ export interface StoredLog {
 }
 
 /**
- * Returns the effective `maxLogBytesInMemory`. It is unlimited if the storage cannot read entries back.
+ * Returns the effective `maxLogBytesInMemory`. It is unlimited if the storage cannot read entries
+ * back.
  *
  * @internal
  */
@@ -30,27 +31,27 @@ export function bytesInMemory(
 export interface LogStorage<Recovered, Write, Proof> {
   readonly snapshots: SnapshotStore;
   /**
-   * Stores the storage IDs and the cluster ID. Without it, the driver cannot detect lost data, and the
-   * node learns its cluster ID again after each restart.
+   * Stores the storage IDs and the cluster ID. Without it, the driver cannot detect lost data, and
+   * the node learns its cluster ID again after each restart.
    */
   readonly births?: Births;
   /** Reads the stored state. Must be called once, before any other method. */
   load(): Promise<Recovered>;
   /**
-   * Makes a write durable and resolves to its proof. Writes take effect in call order, even when they
-   * overlap.
+   * Makes a write durable and resolves to its proof. Writes take effect in call order, even when
+   * they overlap.
    *
    * A rejection is final: the node stops and never writes again.
    */
   persist(write: Write): Promise<Proof>;
   /**
-   * Estimates the size of a write on disk. A leader whose disk is slower than its followers' rejects
-   * proposals while more than `maxUncommittedBytes` are waiting to be written.
+   * Estimates the size of a write on disk. A leader whose disk is slower than its followers'
+   * rejects proposals while more than `maxUncommittedBytes` are waiting to be written.
    */
   bytesOf?(write: Write): number;
   /**
-   * Reads the durable entries from `first` to `last`, inclusive, or none if they have been compacted.
-   * Without this method, the whole log since the last snapshot stays in memory.
+   * Reads the durable entries from `first` to `last`, inclusive, or none if they have been
+   * compacted. Without this method, the whole log since the last snapshot stays in memory.
    */
   read?(first: number, last: number): Promise<readonly Entry[]>;
   /** Allows the entries before `base` to be deleted. */

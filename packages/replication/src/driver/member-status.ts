@@ -22,7 +22,9 @@ export interface FollowerStatus {
   readonly state: "probe" | "replicate" | "snapshot";
   /** Whether the node has responded since the last quorum check. */
   readonly active: boolean;
-  /** Whether the node's votes count. False for a learner and for a new voter that is catching up. */
+  /**
+   * Whether the node's votes count. False for a learner and for a new voter that is catching up.
+   */
   readonly isVoter: boolean;
 }
 

@@ -166,7 +166,8 @@ const DEFAULTS: ValidatedNodeOptions = {
 
 /**
  * Validates the shared options, checks them against each other and the transport, and applies the
- * defaults. Other keys are ignored: the algorithm validates its own options and reports unknown ones.
+ * defaults. Other keys are ignored: the algorithm validates its own options and reports unknown
+ * ones.
  *
  * @throws {ReplicationError} `invalid-option`.
  * @internal

@@ -2,7 +2,9 @@ import type { Outcome, RejectedOutcome, RejectionReason, UnknownReason } from ".
 import type { SessionCommand } from "../session.ts";
 import type { Applied } from "../sessioned-state-machine.ts";
 
-/** Identifies a request that can be retried safely: a session's command, or the nonce of an open. */
+/**
+ * Identifies a request that can be retried safely: a session's command, or the nonce of an open.
+ */
 export type RetryKey = SessionCommand | number;
 
 interface Proposal {
@@ -52,7 +54,9 @@ export class Proposals {
     this.#waiting.set(index, { ...proposal, settle: settleOnce });
   }
 
-  /** Reports that the command at `index` was applied. A different term means it is another command. */
+  /**
+   * Reports that the command at `index` was applied. A different term means it is another command.
+   */
   applied(index: number, term: number, applied: Applied): void {
     if (this.#abandonedAt.size > 0) this.#forget(index);
     const proposal = this.#waiting.get(index);

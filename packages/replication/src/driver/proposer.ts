@@ -42,7 +42,10 @@ interface Parts {
   readonly random: Random;
 }
 
-/** Implements `propose` and `openSession`: passes entries to the core, or forwards them to the leader. */
+/**
+ * Implements `propose` and `openSession`: passes entries to the core, or forwards them to the
+ * leader.
+ */
 export class Proposer {
   readonly #parts: Parts;
   readonly #scratch = new ByteWriter(SCRATCH_BYTES);

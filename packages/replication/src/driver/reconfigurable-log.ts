@@ -53,14 +53,14 @@ export interface ReconfigurableNode<
    * `no-quorum` if a quorum of the new voters does not respond within an election timeout.
    *
    * @returns An outcome whose result lists the voters after the change.
-   * @throws {ReplicationError} `invalid-option` if the change is malformed, leaves no voter, exceeds
-   * the limit on voters or learners, or passes a voter to `addLearner`.
+   * @throws {ReplicationError} `invalid-option` if the change is malformed, leaves no voter,
+   * exceeds the limit on voters or learners, or passes a voter to `addLearner`.
    */
   reconfigure(change: Change, options?: ReconfigureOptions): Promise<Outcome<readonly string[]>>;
   /**
-   * Transfers leadership to the voter `to`, by default the most up-to-date one. The transfer usually
-   * takes one round trip. During it, proposals with `forward` wait for the new leader and others are
-   * rejected as `overloaded`. `stop` starts a transfer automatically.
+   * Transfers leadership to the voter `to`, by default the most up-to-date one. The transfer
+   * usually takes one round trip. During it, proposals with `forward` wait for the new leader and
+   * others are rejected as `overloaded`. `stop` starts a transfer automatically.
    *
    * @returns The name of the new leader, which is `to` if `to` was given.
    * @throws {ReplicationError} `unavailable` if this node is not the leader, `to` is not another
@@ -72,7 +72,9 @@ export interface ReconfigurableNode<
 /** The result of a change that a leader accepted. */
 export interface ChangeEnd {
   readonly id: number;
-  /** Log index of the new configuration. Undefined if the change was rejected or leadership lost. */
+  /**
+   * Log index of the new configuration. Undefined if the change was rejected or leadership lost.
+   */
   readonly index: number | undefined;
   /** Set if the change was rejected before any part of it reached the log. */
   readonly rejected?: "no-quorum";
@@ -254,7 +256,9 @@ export class ReconfigurableLog<
     }
   }
 
-  /** A new voter enters the configuration only after catching up, which a foreign node never does. */
+  /**
+   * A new voter enters the configuration only after catching up, which a foreign node never does.
+   */
   protected override foundForeign(peer: string): void {
     if (!this.#current || !this.#changes.has(this.#current.id)) return;
     const { id, change } = this.#current;
@@ -290,7 +294,9 @@ export class ReconfigurableLog<
     });
   }
 
-  /** The caller stopped waiting. A change that is not in the log yet is dropped, so others can run. */
+  /**
+   * The caller stopped waiting. A change that is not in the log yet is dropped, so others can run.
+   */
   #withdraw(id: number, reason: UnknownReason): void {
     this.input((core) => core.withdrawChange(id));
     this.#settle(id, { kind: "unknown", reason });

@@ -32,8 +32,8 @@ export interface RecoverDependencies {
 /** The result of a recovery. */
 export interface Recovery {
   /**
-   * The last entry of this survivor's log. The best survivor is the one with the highest `term`, and
-   * among those the one with the highest `index`.
+   * The last entry of this survivor's log. The best survivor is the one with the highest `term`,
+   * and among those the one with the highest `index`.
    */
   readonly last: LogPosition;
   /** The voters before the recovery, as far as this node knew. */
@@ -122,8 +122,8 @@ async function hasFiles(fileSystem: FileSystem, directory: string): Promise<bool
 }
 
 /**
- * Verifies the newest snapshot and returns its position. At the node's next start it would be too late
- * to choose another survivor.
+ * Verifies the newest snapshot and returns its position. At the node's next start it would be too
+ * late to choose another survivor.
  *
  * @throws {ReplicationError} `damaged`.
  * @internal

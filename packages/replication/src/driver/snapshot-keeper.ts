@@ -290,7 +290,9 @@ export class SnapshotKeeper {
   }
 }
 
-/** Callers of `start()` match on the codes of Quorate's own machines, such as `unsupported-version`. */
+/**
+ * Callers of `start()` match on the codes of Quorate's own machines, such as `unsupported-version`.
+ */
 function rethrowAtStart(error: unknown): never {
   const isWrapped = error instanceof ReplicationError && error.code === "state-machine-failed";
   throw isWrapped && error.cause instanceof QuorateError ? error.cause : error;
@@ -330,7 +332,9 @@ export async function prepareRestore(
   throw new ReplicationError("damaged", reason);
 }
 
-/** Whether the log has all entries after `after` and up to `upTo`, and none of them is a command. */
+/**
+ * Whether the log has all entries after `after` and up to `upTo`, and none of them is a command.
+ */
 function hasNoCommands(log: StoredLog, after: number, upTo: number): boolean {
   if (log.base.index > after || log.lastIndex < upTo) return false;
   return log.slice(after + 1, upTo).every(({ kind }) => kind !== "command");

@@ -38,8 +38,8 @@ const RETRY_MS = 20;
  * Sends this node's calls to the log, in batches and in order.
  *
  * One batch is in flight at a time, and is proposed repeatedly until the local replica has applied
- * it. Replicas skip the duplicates by their sequence number. All calls have the same timeout, so the
- * oldest call has the earliest deadline; no wait here lasts beyond it.
+ * it. Replicas skip the duplicates by their sequence number. All calls have the same timeout, so
+ * the oldest call has the earliest deadline; no wait here lasts beyond it.
  */
 export class CallQueue {
   readonly #parts: Parts;
@@ -158,7 +158,10 @@ export class CallQueue {
     return undefined;
   }
 
-  /** The batch may be in the log, so from here on a call can only succeed or have an unknown outcome. */
+  /**
+   * The batch may be in the log, so from here on a call can only succeed or have an unknown
+   * outcome.
+   */
   async #retryUntilSettled(entry: Uint8Array): Promise<void> {
     const { readiness, clock } = this.#parts;
     for (let oldest = this.#oldestInFlight(); oldest; oldest = this.#oldestInFlight()) {
@@ -169,7 +172,9 @@ export class CallQueue {
     }
   }
 
-  /** Rejects the calls in flight that can no longer get a result, and returns the oldest other one. */
+  /**
+   * Rejects the calls in flight that can no longer get a result, and returns the oldest other one.
+   */
   #oldestInFlight(): PendingCall | undefined {
     const { caller, replica, readiness, clock } = this.#parts;
     // A snapshot covered the batch, or the replica applied it while it was out of sync.

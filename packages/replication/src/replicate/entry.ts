@@ -27,7 +27,9 @@ export interface Checkpoint {
 
 /** The steps by which one replica sends a complete state to all replicas, through the log. */
 export type TransferEntry =
-  /** Suspends batches. Ignored unless the transfer in progress, if any, is the one in `replaces`. */
+  /**
+   * Suspends batches. Ignored unless the transfer in progress, if any, is the one in `replaces`.
+   */
   | { readonly kind: "begin"; readonly id: string; readonly replaces: string | undefined }
   /** The next bytes of frame number `frame`. `part` counts all parts of the transfer. */
   | {

@@ -3,10 +3,11 @@
  *
  * Every replica runs every call and hashes the changes that it makes. Checkpoints in the log carry
  * those digests, and a replica that computed another digest is out of sync: it stops serving until
- * a transfer replaces its state. The first checkpoint of a range is the only one that counts, so its
- * author is always in sync and can be the source of that transfer.
+ * a transfer replaces its state. The first checkpoint of a range is the only one that counts, so
+ * its author is always in sync and can be the source of that transfer.
  *
- * User code never affects the bookkeeping in `Progress`, which is therefore the same on all replicas.
+ * User code never affects the bookkeeping in `Progress`, which is therefore the same on all
+ * replicas.
  */
 import { ChunkSource } from "../chunk-source.ts";
 import { ReplicationError } from "../replication-error.ts";

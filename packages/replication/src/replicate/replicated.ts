@@ -10,8 +10,8 @@ export interface Replicated<State, A> extends AsyncDisposable {
   readonly address: string;
   /**
    * Runs an action exactly once, on every replica. A call resolves with a copy of the result once
-   * it is on the disks of a majority and this node has applied it. The calls of one node are applied
-   * in their order.
+   * it is on the disks of a majority and this node has applied it. The calls of one node are
+   * applied in their order.
    *
    * A call rejects with whatever the action threw, or with a `ReplicationError`. The state is then
    * unchanged, except with the code `outcome-unknown`: the action may have run, or may still run.
@@ -35,7 +35,9 @@ export interface Replicated<State, A> extends AsyncDisposable {
   ready(options?: WaitOptions): Promise<void>;
   /** Subscribes to changes of this node's state. The listener can use `readLocal`. */
   onChange(listener: (change: StateChange) => void): () => void;
-  /** Subscribes to changes of the leader. `leader` is an address, or `undefined` during elections. */
+  /**
+   * Subscribes to changes of the leader. `leader` is an address, or `undefined` during elections.
+   */
   onLeader(listener: (leader: string | undefined) => void): () => void;
   /**
    * Subscribes to problems that no call reports: this replica went out of sync (`out-of-sync`), or
@@ -59,8 +61,8 @@ export interface Replicated<State, A> extends AsyncDisposable {
   /** Uses new certificates for future connections. */
   reloadTls(tls: TlsOptions): void;
   /**
-   * Lets pending calls finish for up to two seconds, takes a snapshot, and releases the port and the
-   * directory. The node remains a member.
+   * Lets pending calls finish for up to two seconds, takes a snapshot, and releases the port and
+   * the directory. The node remains a member.
    */
   stop(): Promise<void>;
 }

@@ -54,7 +54,9 @@ export function runQuery<Result>(state: object, query: (view: object) => Result)
   }
 }
 
-/** An error keeps its identity, and the parts of the state that it carries are replaced by copies. */
+/**
+ * An error keeps its identity, and the parts of the state that it carries are replaced by copies.
+ */
 function detachThrown(transaction: Transaction, thrown: unknown): unknown {
   try {
     if (!types.isNativeError(thrown)) return transaction.detach(thrown);

@@ -14,7 +14,9 @@ interface Parts {
 
 /** Interval of the loop, and so of the leader's checkpoints. */
 const STEP_MS = 50;
-/** A follower writes a checkpoint after this long without one, as when the leader is out of sync. */
+/**
+ * A follower writes a checkpoint after this long without one, as when the leader is out of sync.
+ */
 const FOLLOWER_CHECKPOINT_MS = 500;
 const LOG_TIMEOUT_MS = 1_000;
 /** A snapshot is taken once no entry has arrived for this long. */
@@ -27,7 +29,8 @@ const SNAPSHOT_REST_FACTOR = 50;
  * snapshots.
  *
  * A restart replays the calls since the last snapshot with the code that is deployed by then.
- * Snapshots at idle moments and at a stop usually leave nothing to replay, so actions can be edited.
+ * Snapshots at idle moments and at a stop usually leave nothing to replay, so actions can be
+ * edited.
  */
 export class Upkeep {
   readonly #parts: Parts;

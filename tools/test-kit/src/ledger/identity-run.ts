@@ -46,11 +46,12 @@ export interface IdentityAlgorithm {
 
 /**
  * Creates a target in which an operator wipes nodes, starts them with the data of other clusters,
- * recovers the cluster from an outdated survivor, and rebuilds it, while clients keep their sessions.
+ * recovers the cluster from an outdated survivor, and rebuilds it, while clients keep their
+ * sessions.
  *
- * Nodes that report the same cluster ID must agree on the ledger and hold no line of another cluster.
- * An acknowledged line must be at the acknowledged position. A session ID is never issued twice, and
- * a nonce opens only one session.
+ * Nodes that report the same cluster ID must agree on the ledger and hold no line of another
+ * cluster. An acknowledged line must be at the acknowledged position. A session ID is never issued
+ * twice, and a nonce opens only one session.
  */
 export function identityTarget(name: string, algorithm: IdentityAlgorithm): SimulationTarget {
   return swarmTarget<IdentityNode>({
@@ -67,7 +68,9 @@ class IdentityRun implements SwarmRun<IdentityNode> {
   readonly #algorithm: IdentityAlgorithm;
   readonly #operator: IdentityOperator;
   readonly #snapshotAfterBytes: number;
-  /** One stream per node for all its starts, like `systemRandom` in a process that keeps running. */
+  /**
+   * One stream per node for all its starts, like `systemRandom` in a process that keeps running.
+   */
   readonly #randoms: ReadonlyMap<string, Random>;
   /** The longest ledger seen for each cluster ID. */
   readonly #histories = new Map<string, readonly string[]>();
@@ -112,7 +115,9 @@ class IdentityRun implements SwarmRun<IdentityNode> {
     for (const { instance } of this.#context.running()) this.#checkNode(instance!);
   }
 
-  /** The operator needs all nodes, so a run in which only a majority is healed checks only safety. */
+  /**
+   * The operator needs all nodes, so a run in which only a majority is healed checks only safety.
+   */
   isSettled(core: readonly SimulatedNode<IdentityNode>[]): boolean {
     const { mode, operations } = this.#context;
     if (mode === "liveness") return true;
@@ -156,7 +161,9 @@ class IdentityRun implements SwarmRun<IdentityNode> {
     if (lines.length > history.length) this.#histories.set(clusterId, [...lines]);
   }
 
-  /** Sends each command to a random leader, which may belong to another cluster than the last one. */
+  /**
+   * Sends each command to a random leader, which may belong to another cluster than the last one.
+   */
   async #runClient(name: string): Promise<never> {
     const { world } = this.#context;
     const random = this.#context.random.fork(name);

@@ -21,7 +21,9 @@ function commit(cluster: Cluster, { log }: Member, text: string): Promise<Uint8A
   return resultOf(cluster, log.propose(bytes(text), { forward: true }));
 }
 
-/** Makes a node look like a release without cluster IDs, which has no listener for that protocol. */
+/**
+ * Makes a node look like a release without cluster IDs, which has no listener for that protocol.
+ */
 async function bootAsEarlierRelease(cluster: Cluster, name: string): Promise<Member> {
   const { network } = cluster;
   const create = network.transport.bind(network);

@@ -9,7 +9,9 @@ function nameOf(address: string): string {
   return address.replace(/:1$/, "");
 }
 
-/** Presents a simulated transport, whose nodes have plain names, as one whose nodes have addresses. */
+/**
+ * Presents a simulated transport, whose nodes have plain names, as one whose nodes have addresses.
+ */
 export function withAddresses(transport: Transport): Transport {
   return {
     nodeId: addressOf(transport.nodeId),

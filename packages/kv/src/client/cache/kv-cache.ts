@@ -15,8 +15,7 @@ export interface CacheOptions extends CallOptions {
   readonly maxBytes?: number;
   /**
    * The cache is stale unless it is known to contain every write acknowledged more than this many
-   * ms
-   * ago. To verify that, it makes three small reads per period.
+   * ms ago. To verify that, it makes three small reads per period.
    *
    * @default 5_000
    */
@@ -63,9 +62,8 @@ export interface CacheChange {
 
 /**
  * An in-memory copy of the keys under a prefix, kept current by a watch. Reads are synchronous.
- * They
- * see exactly the store's keys at `revision`, so a transaction is never partly visible. The view
- * changes only between turns of the event loop.
+ * They see exactly the store's keys at `revision`, so a transaction is never partly visible. The
+ * view changes only between turns of the event loop.
  *
  * Keys include the prefix. Reading a key outside the prefix throws `invalid-option`.
  */
@@ -87,7 +85,9 @@ export interface KvCache extends AsyncDisposable {
   getString(key: BytesLike): string | undefined;
   /** Returns a copy of all entries, in key order. */
   entries(): KeyValue[];
-  /** Returns the keys that start with `prefix`, by default all, and their values, decoded as UTF-8. */
+  /**
+   * Returns the keys that start with `prefix`, by default all, and their values, decoded as UTF-8.
+   */
   getStrings(prefix?: BytesLike): Map<string, string>;
   /** Subscribes to changes, and returns a function that unsubscribes. The view is updated first. */
   onChange(listener: (change: CacheChange) => void): () => void;

@@ -65,9 +65,8 @@ interface Probe {
 
 /**
  * Implements `KvCache` with two loops. `#follow` applies the watch's events to the view, and
- * reloads
- * the view when the watch cannot continue. `#monitor` probes the store's revision. When the view
- * reaches a probe's revision, it has every write acknowledged before that probe was sent.
+ * reloads the view when the watch cannot continue. `#monitor` probes the store's revision. When the
+ * view reaches a probe's revision, it has every write acknowledged before that probe was sent.
  */
 export class WatchedCache implements KvCache {
   readonly #prefix: ByteString;

@@ -7,10 +7,9 @@ import type { WriteOutcome } from "../write-outcome.ts";
 
 /**
  * A lease granted to this client. The client counts the TTL from when it *sent* the grant or
- * renewal,
- * so it considers the lease expired before the store does, provided that their clocks run at the
- * same rate. Leave a margin if that matters. A new leader extends all leases, but the client does
- * not rely on that.
+ * renewal, so it considers the lease expired before the store does, provided that their clocks run
+ * at the same rate. Leave a margin if that matters. A new leader extends all leases, but the client
+ * does not rely on that.
  */
 export interface KvLease extends AsyncDisposable {
   readonly id: number;

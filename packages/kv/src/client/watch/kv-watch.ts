@@ -22,18 +22,15 @@ export interface WatchOptions extends CallOptions, Omit<WatchRequest, "key" | "r
 
 /**
  * A stream of changes for one reader. Events arrive in revision order, each exactly once. The
- * events
- * of a revision are in one batch, unless the batch is marked as a fragment. If its node fails, the
- * watch resumes on another without gaps or duplicates.
+ * events of a revision are in one batch, unless the batch is marked as a fragment. If its node
+ * fails, the watch resumes on another without gaps or duplicates.
  *
  * A slow reader is served from the store's history, and the watch fails if that history has been
  * compacted. Leaving the `for await` loop cancels the watch.
  *
  * @throws {KvError} From the iteration: `unavailable`, `stopped`, `overloaded`, `empty-key`, or
- *   `compacted`. After `compacted`, read the keys again and watch from that read's revision. A
- * watch
- *   also fails as `compacted`, with `isStoreReplaced`, if the store was wiped, restored or
- * recovered.
+ * `compacted`. After `compacted`, read the keys again and watch from that read's revision. A watch
+ * also fails as `compacted`, with `isStoreReplaced`, if the store was wiped, restored or recovered.
  * @throws The signal's reason, if it aborts.
  */
 export interface KvWatch extends AsyncIterableIterator<WatchBatch>, AsyncDisposable {

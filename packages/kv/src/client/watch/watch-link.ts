@@ -32,10 +32,8 @@ interface Connection {
 
 /**
  * Multiplexes a client's watches over one stream to one node. If the stream fails, each watch
- * resumes
- * from its own position on the next node. Any node will do, even a lagging one, because a node
- * never
- * sends events from before the requested revision.
+ * resumes from its own position on the next node. Any node will do, even a lagging one, because a
+ * node never sends events from before the requested revision.
  */
 export class WatchLink implements WatchSource {
   readonly #options: ValidatedClientOptions;

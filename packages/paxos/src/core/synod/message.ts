@@ -15,7 +15,9 @@ export interface Prepare {
   readonly ballot: Ballot;
 }
 
-/** Phase 1b [LastVote]: the promise, "with the highest-numbered proposal (if any)" accepted so far. */
+/**
+ * Phase 1b [LastVote]: the promise, "with the highest-numbered proposal (if any)" accepted so far.
+ */
 export interface Promised<V> {
   readonly type: "promise";
   readonly ballot: Ballot;

@@ -160,7 +160,9 @@ export class SynodCore<V> {
     }
   }
 
-  /** A proposer is its own distinguished learner (Paxos Made Simple, §2.3), and informs the others. */
+  /**
+   * A proposer is its own distinguished learner (Paxos Made Simple, §2.3), and informs the others.
+   */
   #accepted(from: string, message: Accepted<V>): void {
     if (this.chosen) return;
     this.#proposer.accepted(from, message);

@@ -42,7 +42,10 @@ export class LogAcceptor {
   readonly #persistence: Persistence<LogRecord, Withheld>;
   #state: AcceptorState<never>;
   #decided: number;
-  /** The value of `decided` in the last write that was requested for it, and in the last completed one. */
+  /**
+   * The value of `decided` in the last write that was requested for it, and in the last completed
+   * one.
+   */
   #recordedDecided: number;
   #durableDecided: number;
   #match = 0;

@@ -2,9 +2,9 @@ import { type Entry, inRuns } from "@quorate/replication/driver";
 import type { Member } from "./member.ts";
 
 /**
- * Sends decided slots to a lagging node that no leader replicates to. Any node does this on request.
- * The lagging node may be the only one that can lead, if the up-to-date nodes were removed. Or it
- * may have been removed itself while it was unreachable, and must learn that.
+ * Sends decided slots to a lagging node that no leader replicates to. Any node does this on
+ * request. The lagging node may be the only one that can lead, if the up-to-date nodes were
+ * removed. Or it may have been removed itself while it was unreachable, and must learn that.
  */
 export class CatchUpSender {
   readonly #member: Member;
@@ -16,7 +16,10 @@ export class CatchUpSender {
     this.#member = member;
   }
 
-  /** Sends one message of the decided slots after `decided`. Returns false if they are not in memory. */
+  /**
+   * Sends one message of the decided slots after `decided`. Returns false if they are not in
+   * memory.
+   */
   sendFromMemory(to: string, decided: number): boolean {
     const { acceptor, outbox, options } = this.#member;
     const { log } = acceptor;

@@ -31,7 +31,9 @@ export class ConfigurationChange {
     return this.#voters.filter((node) => node === this.#added || !this.#before.has(node));
   }
 
-  /** Pins each new voter to its current data. Returns undefined until all of them have responded. */
+  /**
+   * Pins each new voter to its current data. Returns undefined until all of them have responded.
+   */
   membership(identityOf: IdentityOf): Membership | undefined {
     const { newVoters } = this;
     const voters: Voter[] = [];

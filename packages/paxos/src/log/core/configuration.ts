@@ -72,7 +72,8 @@ export function membershipOf({ voters, learners = [] }: Membership): Membership 
 
 /**
  * Encodes the payload of a configuration entry as a JSON array of voters. The learners are an extra
- * field of the first voter. Versions without learners ignore it, so all versions agree on who votes.
+ * field of the first voter. Versions without learners ignore it, so all versions agree on who
+ * votes.
  */
 export function encodeMembership({ voters, learners = [] }: Membership): Uint8Array {
   const [first, ...others] = voters;

@@ -62,7 +62,9 @@ export class Configurations {
     return this.#known.at(-1)!.from;
   }
 
-  /** Every configuration except the initial one. These are persisted, and sent before a snapshot. */
+  /**
+   * Every configuration except the initial one. These are persisted, and sent before a snapshot.
+   */
   get decided(): readonly DecidedConfiguration[] {
     return this.#known
       .filter(({ index }) => index > 0)

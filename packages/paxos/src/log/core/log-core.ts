@@ -98,7 +98,9 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
     return this.#leading;
   }
 
-  /** True while a leadership transfer, or the leader's removal, makes `propose` return `overloaded`. */
+  /**
+   * True while a leadership transfer, or the leader's removal, makes `propose` return `overloaded`.
+   */
   get isTransferring(): boolean {
     return this.#leading?.isTransferring ?? false;
   }

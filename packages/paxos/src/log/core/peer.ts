@@ -15,7 +15,9 @@ export class Peer {
     this.progress = new Progress(nextIndex, limits);
   }
 
-  /** Records a response. A new storage ID means that the node was wiped, so its progress is reset. */
+  /**
+   * Records a response. A new storage ID means that the node was wiped, so its progress is reset.
+   */
   responded(life: StorageIdentity): void {
     if (this.life && this.life.birth !== life.birth) {
       this.progress = new Progress(1, this.#limits);
@@ -25,7 +27,9 @@ export class Peer {
     this.progress.active = true;
   }
 
-  /** Whether the node has replied to this heartbeat round, or a later one, with its current data. */
+  /**
+   * Whether the node has replied to this heartbeat round, or a later one, with its current data.
+   */
   hasResponded(round: number): boolean {
     return this.progress.readRound >= round;
   }

@@ -73,7 +73,9 @@ export class Peers {
     }
   }
 
-  /** Drops the progress of removed nodes among `nodes`. They may return with less data than before. */
+  /**
+   * Drops the progress of removed nodes among `nodes`. They may return with less data than before.
+   */
   forgetRemoved(nodes: readonly string[]): void {
     const { configurations, decided } = this.#member.acceptor;
     for (const node of nodes) {

@@ -29,7 +29,8 @@ interface PendingChange {
  * 2. A new round of heartbeats shows that they, and a quorum of all voters after the change, are
  *    reachable. Earlier responses do not count: their sender may have died or been wiped since.
  * 3. The configuration is decided as a log entry.
- * 4. It takes effect α slots later ("Paxos Made Simple", §3), and a quorum of its voters learns that.
+ * 4. It takes effect α slots later ("Paxos Made Simple", §3), and a quorum of its voters learns
+ *    that.
  */
 export class Reconfiguration {
   readonly #member: Member;

@@ -6,7 +6,10 @@ import { SlotLog } from "../core/slot-log.ts";
 import { decodeRunHead, RUN_BYTE, type RunHead } from "./run-record.ts";
 import { decodeState, STATE_BYTE, type StoredState } from "./state-record.ts";
 
-/** The location of a run in the write-ahead log. Its header is record `at`, followed by one entry per slot. */
+/**
+ * The location of a run in the write-ahead log. Its header is record `at`, followed by one entry
+ * per slot.
+ */
 export interface Run {
   readonly at: number;
   readonly firstSlot: number;
@@ -24,8 +27,8 @@ export interface Replayed {
 }
 
 /**
- * Returns the record index of the most recently accepted entry of each slot from `first` to `last`, or
- * 0 for a slot that has none.
+ * Returns the record index of the most recently accepted entry of each slot from `first` to `last`,
+ * or 0 for a slot that has none.
  */
 export function placesOf(runs: readonly Run[], first: number, last: number): number[] {
   const places = Array.from({ length: last - first + 1 }, () => 0);

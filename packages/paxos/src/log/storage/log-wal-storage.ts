@@ -32,8 +32,8 @@ export interface LogWalStorageOptions {
   /** The number of slots after which a new configuration takes effect (Lamport's α). */
   readonly window: number;
   /**
-   * Whether an empty directory means that the node has never run. If false, the node has lost its data
-   * and does not vote until it is added again.
+   * Whether an empty directory means that the node has never run. If false, the node has lost its
+   * data and does not vote until it is added again.
    */
   readonly bootstrap: boolean;
   /** Size of one log file, the unit in which space is freed; 512 B to 1 GiB. @default 64 MiB */
@@ -135,7 +135,9 @@ export class LogWalStorage implements PaxosLogStorage {
     return entries;
   }
 
-  /** Rewrites the state record, and drops all records before the first run with a slot after `base`. */
+  /**
+   * Rewrites the state record, and drops all records before the first run with a slot after `base`.
+   */
   async compact(base: LogPosition): Promise<void> {
     const kept = this.#runs.findIndex(({ lastSlot }) => lastSlot > base.index);
     const firstKept = kept === -1 ? this.#wal.lastIndex + 1 : this.#runs[kept]!.at;

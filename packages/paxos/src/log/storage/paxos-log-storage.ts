@@ -4,7 +4,10 @@ import type { Write } from "../../core/persistence.ts";
 import type { RecoveredLog } from "../core/acceptor.ts";
 import type { LogRecord } from "../core/log-record.ts";
 
-/** The state that a node loads at startup: its identity for this incarnation, and its acceptor's state. */
+/**
+ * The state that a node loads at startup: its identity for this incarnation, and its acceptor's
+ * state.
+ */
 export interface RecoveredNode extends RecoveredLog {
   readonly identity: Identity;
 }

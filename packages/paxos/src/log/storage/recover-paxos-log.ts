@@ -16,17 +16,18 @@ const SEGMENT_BYTES = 64 * 1024;
 
 /**
  * Makes one node the whole cluster after a majority has permanently lost its data. The entries that
- * this node has, up to its first empty slot, become decided.
- * Everything else is lost, **including acknowledged commands**. To choose the survivor, compare `last`
- * with `dryRun`. Add the other nodes with `reconfigure`, with empty directories and `bootstrap: false`.
- * A node that returns with data from before the recovery is rejected. `status().clusterId` changes.
+ * this node has, up to its first empty slot, become decided. Everything else is lost, **including
+ * acknowledged commands**. To choose the survivor, compare `last` with `dryRun`. Add the other
+ * nodes with `reconfigure`, with empty directories and `bootstrap: false`. A node that returns with
+ * data from before the recovery is rejected. `status().clusterId` changes.
  *
  * The change is one durable append, so a crash leaves either the old state or the new one. It is
  * idempotent. Like a start, it discards a torn write at the end of the log, even in a dry run.
  *
- * @throws {ReplicationError} `wrong-directory` if the directory is empty or belongs to another node;
- * `damaged`; `invalid-option`.
- * @throws {FileSystemError} `in-use` if the node is running or `lockFolder` has locked the directory.
+ * @throws {ReplicationError} `wrong-directory` if the directory is empty or belongs to another
+ * node; `damaged`; `invalid-option`.
+ * @throws {FileSystemError} `in-use` if the node is running or `lockFolder` has locked the
+ * directory.
  */
 export function recoverPaxosLog(
   options: RecoverOptions,

@@ -4,7 +4,9 @@ import type { Ballot } from "../../core/ballot.ts";
 import { readBallot, writeBallot } from "../../core/codec/ballot-codec.ts";
 import { malformed } from "../../paxos-error.ts";
 
-/** The header of a run: entries that were accepted in one ballot, in consecutive slots from `first`. */
+/**
+ * The header of a run: entries that were accepted in one ballot, in consecutive slots from `first`.
+ */
 export interface RunHead {
   readonly ballot: Ballot;
   readonly first: number;

@@ -16,9 +16,10 @@ export interface RegisterProposerOptions {
 }
 
 /**
- * Picks the request ID that an incarnation counts up from. IDs must not repeat after a restart, or a
- * delayed reply to an old query would be taken for the reply to a new one. A forked `random` repeats
- * when the node restarts within one process, so the incarnation moves the start by 2^31 IDs.
+ * Picks the request ID that an incarnation counts up from. IDs must not repeat after a restart, or
+ * a delayed reply to an old query would be taken for the reply to a new one. A forked `random`
+ * repeats when the node restarts within one process, so the incarnation moves the start by 2^31
+ * IDs.
  */
 function firstRequestId(random: Random, incarnation: number): number {
   return integerBetween(random, 1, 2 ** 52) + (incarnation % 2 ** 20) * 2 ** 31;

@@ -38,7 +38,9 @@ export interface MemberChangeParts {
 
 const REQUEST_TIMEOUT_MS = 1_000;
 const RETRY_DELAY_MS = 50;
-/** Time that a majority of the new members has to become reachable before the change is rejected. */
+/**
+ * Time that a majority of the new members has to become reachable before the change is rejected.
+ */
 const REACHABILITY_TIMEOUT_MS = 3_000;
 /** Maximum number of keys that are copied concurrently. */
 const MAX_CONCURRENT_COPIES = 256;
@@ -154,8 +156,8 @@ export class MemberChange {
   }
 
   /**
-   * A joint configuration cannot be rolled back, and it accepts nothing without a majority of the new
-   * members. Deciding it while that majority is down would stop a working cluster.
+   * A joint configuration cannot be rolled back, and it accepts nothing without a majority of the
+   * new members. Deciding it while that majority is down would stop a working cluster.
    */
   async #hasReachableQuorum(members: readonly Member[]): Promise<boolean> {
     let reachable = 0;
@@ -184,8 +186,8 @@ export class MemberChange {
   }
 
   /**
-   * Checks that a new member does not belong to another cluster. Such a node would lose its keys, or
-   * impose its own configuration if that has a later epoch. Returns false to request a retry.
+   * Checks that a new member does not belong to another cluster. Such a node would lose its keys,
+   * or impose its own configuration if that has a later epoch. Returns false to request a retry.
    */
   async #mayJoin(node: string, config: RegisterConfig): Promise<boolean> {
     const response = await this.#request(node, encodeMemberRequest({ kind: "describe" }));

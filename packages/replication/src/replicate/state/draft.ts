@@ -8,7 +8,9 @@ export interface Draft {
   readonly view: object;
   /** Hash of the keys by which the action first reached this object. */
   readonly path: number;
-  /** Returns an object that has the changes made so far. It may be `base`, and must not be changed. */
+  /**
+   * Returns an object that has the changes made so far. It may be `base`, and must not be changed.
+   */
   current(): object;
   /** Passes each change to `writes`. May throw, so it must leave `rollback` possible. */
   prepare(writes: Writes): void;

@@ -33,7 +33,9 @@ export function isObject(value: unknown): value is object {
   return typeof value === "object" && value !== null;
 }
 
-/** Whether a value can be stored and is compared by content, as Map keys and Set members must be. */
+/**
+ * Whether a value can be stored and is compared by content, as Map keys and Set members must be.
+ */
 export function isScalar(value: unknown): boolean {
   return !isObject(value) && typeof value !== "function" && typeof value !== "symbol";
 }
