@@ -26,6 +26,14 @@ export function ownPort(): { readonly PORT: string } {
   return { PORT: String(20_000 + Math.floor(Math.random() * 10_000)) };
 }
 
+/** Moves an example's fixed ports (7000 to 7999), so that it can run in two tests concurrently. */
+export function withOwnPorts(code: string): string {
+  const base = Number(ownPort().PORT);
+  return code.replaceAll(/(?<=127\.0\.0\.1:)7\d{3}\b/g, (port) =>
+    String(base + (Number(port) % 1_000)),
+  );
+}
+
 /** Runs a program to its end. Resolves whatever its exit code is; rejects when it cannot start. */
 export async function run(
   program: string,

@@ -1,7 +1,7 @@
 import { copyFile, mkdir, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { ROOT } from "@quorate/packaging/workspace";
-import { type CommandResult, ownPort, run } from "./command.ts";
+import { type CommandResult, ownPort, run, withOwnPorts } from "./command.ts";
 
 const INSTALL_TIMEOUT_MS = 600_000;
 const RUN_TIMEOUT_MS = 240_000;
@@ -63,7 +63,7 @@ export class InstalledApp {
 
   /** Saves `code` as `example.mjs`, and runs it. */
   async example(code: string): Promise<CommandResult> {
-    await this.write("example.mjs", code);
+    await this.write("example.mjs", withOwnPorts(code));
     const options = { cwd: this.folder, timeoutMs: RUN_TIMEOUT_MS, env: ownPort() };
     return run(process.execPath, ["example.mjs"], options);
   }

@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { transform } from "esbuild";
 import type { Example } from "./code-blocks.ts";
-import { type CommandResult, ownPort, run } from "./command.ts";
+import { type CommandResult, ownPort, run, withOwnPorts } from "./command.ts";
 import { ROOT } from "@quorate/packaging/workspace";
 
 /** For what hangs. An example may start several processes. */
@@ -17,7 +17,7 @@ export async function runExample({ code, language }: Example): Promise<CommandRe
   const cwd = await mkdtemp(join(ROOT, "tools/.example-"));
   try {
     const { code: javascript } = await transform(code, { loader: language, target: "node20" });
-    await writeFile(join(cwd, "example.mjs"), javascript);
+    await writeFile(join(cwd, "example.mjs"), withOwnPorts(javascript));
     const options = { cwd, timeoutMs: EXAMPLE_TIMEOUT_MS, env: ownPort() };
     return await run(process.execPath, ["example.mjs"], options);
   } finally {
