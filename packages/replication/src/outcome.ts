@@ -39,7 +39,7 @@ export interface UnknownOutcome {
  * - `no-quorum`: returned by `reconfigure` only. Too few of the voters that the change would leave
  *   responded, so the cluster would have become unavailable.
  * - `wrong-cluster`: returned by `reconfigure` only. A new voter has the data of another cluster.
- *   `explain()` names it. Start it with an empty directory.
+ *   `explain()` names it. Only a node with an empty directory can be added.
  */
 export type RejectionReason =
   | "not-leader"

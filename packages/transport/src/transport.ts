@@ -13,14 +13,14 @@ export type Unsubscribe = () => void;
  * A *protocol* is a name of 1 to 255 bytes of UTF-8. Protocols let the parts of a program share one
  * transport: a message reaches only the listener of its protocol.
  *
- * **Order.** Messages from one node to another arrive in the order in which they were sent. The same
- * holds separately for requests.
+ * **Order.** Messages from one node to another arrive in the order in which they were sent. The
+ * same holds separately for requests.
  *
- * **Loss.** A message arrives at most once. After a connection breaks, the sender does not know which
- * of its recent messages arrived.
+ * **Loss.** A message arrives at most once. After a connection breaks, the sender does not know
+ * which of its recent messages arrived.
  *
- * **Ownership.** Do not modify bytes after passing them to a transport. Received bytes may be retained
- * but not modified. They can be a view of a larger buffer, which they then keep alive.
+ * **Ownership.** Do not modify bytes after passing them to a transport. Received bytes may be
+ * retained but not modified. They can be a view of a larger buffer, which they then keep alive.
  */
 export interface Transport {
   /** This node's ID. */
@@ -37,18 +37,18 @@ export interface Transport {
    * @returns true if the message was queued; it may still be lost. False if it was dropped, because
    * the queue to the peer is full or there is no connection.
    * @throws {TransportError} `too-large`, `unknown-peer`, `not-started` or `stopped`.
-   * `invalid-option` if the message is not a `Uint8Array`, the protocol name is invalid, or too many
-   * protocols are in use.
+   * `invalid-option` if the message is not a `Uint8Array`, the protocol name is invalid, or too
+   * many protocols are in use.
    */
   send(to: NodeId, protocol: string, message: Uint8Array): boolean;
 
   /**
    * Sends a request and resolves to the response. All errors are rejections.
    *
-   * @throws {TransportError} With `unreachable`, `refused`, `no-handler`, `overloaded`, `too-large`,
-   * `unknown-peer`, `not-started` or `invalid-option`, the handler did not run. With `timeout`,
-   * `connection-lost` or `stopped`, it may have run. With `remote-error` it ran, and the message is
-   * that of its error.
+   * @throws {TransportError} With `unreachable`, `refused`, `no-handler`, `overloaded`,
+   * `too-large`, `unknown-peer`, `not-started` or `invalid-option`, the handler did not run. With
+   * `timeout`, `connection-lost` or `stopped`, it may have run. With `remote-error` it ran, and the
+   * message is that of its error.
    * @throws The signal's reason if the signal aborts first. The handler may have run.
    */
   request(
@@ -72,8 +72,8 @@ export interface Transport {
   ): Promise<TransportStream>;
 
   /**
-   * Registers the listener for a protocol's messages. A protocol can have only one. The listener must
-   * not throw: its error is reported as an uncaught exception.
+   * Registers the listener for a protocol's messages. A protocol can have only one. The listener
+   * must not throw: its error is reported as an uncaught exception.
    *
    * @throws {TransportError} `already-handled`.
    */
@@ -121,11 +121,13 @@ export interface RequestOptions {
 export type MessageListener = (from: NodeId, message: Uint8Array) => void;
 
 /**
- * Handles one request and returns the response. If it throws, or returns anything but a `Uint8Array`,
- * the caller gets `remote-error`. The error's message is sent to the caller; its stack is not.
+ * Handles one request and returns the response. If it throws, or returns anything but a
+ * `Uint8Array`, the caller gets `remote-error`. The error's message is sent to the caller; its
+ * stack is not.
  *
- * `signal` aborts when the caller cancels or times out, or the connection is lost. Creating a signal is
- * slow, so a handler that declares one or two parameters may get a signal that never aborts.
+ * `signal` aborts when the caller cancels or times out, or the connection is lost. Creating a
+ * signal is slow, so a handler that declares one or two parameters may get a signal that never
+ * aborts.
  */
 export type RequestHandler = (
   from: NodeId,
@@ -133,5 +135,7 @@ export type RequestHandler = (
   signal: AbortSignal,
 ) => Promise<Uint8Array> | Uint8Array;
 
-/** Handles one incoming stream. The stream is reset if the handler throws, and stays open otherwise. */
+/**
+ * Handles one incoming stream. The stream is reset if the handler throws, and stays open otherwise.
+ */
 export type StreamHandler = (from: NodeId, stream: TransportStream) => Promise<void> | void;

@@ -40,7 +40,7 @@ export class SharedStorage implements RaftStorage {
     requireOwn(records.hardState, this.#owner);
     const { state, hardState, hasOldLog } = await recover(records, this.snapshots, this.#owner);
     this.#hardState = hardState;
-    this.births.found(hardState);
+    this.births.load(hardState);
     const resetTo = hasOldLog ? state.snapshot : undefined;
     if (hasOldLog || !records.hardState) {
       await this.#log.append(group, { ...NO_ENTRIES, resetTo }, hardState);

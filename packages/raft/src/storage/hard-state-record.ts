@@ -41,7 +41,7 @@ export class RecordedBirths implements Births {
     this.#write = write;
   }
 
-  found({ births = {} }: HardStateRecord): void {
+  load({ births = {} }: HardStateRecord): void {
     for (const [node, birth] of Object.entries(births)) this.known.set(node, birth);
   }
 

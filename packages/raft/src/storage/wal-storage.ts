@@ -132,7 +132,7 @@ export class WalStorage implements RaftStorage {
     const { state, hasOldLog } = found;
     if (hasOldLog) await this.#log.reset(state.snapshot.index + 1);
     this.#hardState = found.hardState;
-    this.births.found(this.#hardState);
+    this.births.load(this.#hardState);
     if (!hardState) await this.#hardStates.append([encodeHardState(this.#hardState)]);
     return state;
   }

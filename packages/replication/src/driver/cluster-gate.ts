@@ -1,7 +1,7 @@
 /**
- * Keeps different clusters apart. Once a node knows its cluster ID, it puts the ID on every consensus
- * message and drops messages with another ID or none. A node of another cluster can therefore
- * neither vote, nor receive entries, nor overwrite any.
+ * Keeps different clusters apart. Once a node knows its cluster ID, it puts the ID on every
+ * consensus message and drops messages with another ID or none. A node of another cluster can
+ * therefore neither vote, nor receive entries, nor overwrite any.
  *
  * A node learns the ID by applying the `identify` entry (see `ClusterUpgrade`), or earlier from a
  * member that has applied it. A dropped message is answered with a greeting, which tells the sender
@@ -103,8 +103,8 @@ export class ClusterGate {
   /**
    * Sets and stores the cluster ID, unless this node already has one.
    *
-   * @param switching Peers that are known to be members but may not have the ID yet. Their responses
-   * in flight are accepted until their first message with the ID arrives.
+   * @param switching Peers that are known to be members but may not have the ID yet. Their
+   * responses in flight are accepted until their first message with the ID arrives.
    */
   adopt(id: number, switching: Iterable<string> = []): void {
     if (this.#id !== undefined) return;

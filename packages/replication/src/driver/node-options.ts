@@ -112,7 +112,6 @@ const MESSAGE_OVERHEAD_BYTES = 1_024;
 
 const POSITIVE_INTEGER = is.integer({ min: 1 });
 const NON_NEGATIVE_INTEGER = is.integer({ min: 0 });
-const TIMEOUT = is.number({ min: 0, max: Infinity });
 
 /** Rules for `NodeOptions`. An algorithm spreads them into the rules for its own options. @internal */
 export const NODE_OPTION_RULES: OptionRules<NodeOptions> = {
@@ -243,8 +242,3 @@ export function requireThat(holds: boolean, message: string): void {
 
 /** Default timeout of every call that waits for the cluster. */
 export const DEFAULT_TIMEOUT_MS = 5_000;
-
-/** @throws {ReplicationError} `invalid-option` unless the timeout is a number of at least 0. */
-export function requireTimeout(timeoutMs: number): void {
-  validate.argument("timeoutMs", timeoutMs, TIMEOUT);
-}

@@ -10,17 +10,19 @@ import {
 
 type Response = [address: string, view: ClusterView];
 
-/** Once the ID of `cluster` is known, a node without an ID does not count: it may have been wiped. */
+/**
+ * Once the ID of `cluster` is known, a node without an ID does not count: it may have been wiped.
+ */
 export function belongsTo(cluster: ClusterKey, node: ClusterKey): boolean {
   if (cluster.clusterId !== undefined) return node.clusterId === cluster.clusterId;
   return describeMismatch(cluster, "", node) === undefined;
 }
 
 /**
- * Picks a new client's cluster from its seeds' responses. If they disagree, a cluster is chosen only
- * if it has a leader and lists the other seeds as members while they do not list its nodes. That is
- * the situation after one member was wiped and created a cluster of its own. A recovered cluster
- * wins over nodes from before its recovery.
+ * Picks a new client's cluster from its seeds' responses. If they disagree, a cluster is chosen
+ * only if it has a leader and lists the other seeds as members while they do not list its nodes.
+ * That is the situation after one member was wiped and created a cluster of its own. A recovered
+ * cluster wins over nodes from before its recovery.
  */
 export function chooseCluster(views: ReadonlyMap<string, ClusterView>): ClusterView | undefined {
   const identified = [...views].filter(

@@ -13,8 +13,9 @@ import type { FinalState } from "./member-record.ts";
 import { type ClusterLink, requestChange, RETRY_MS } from "./request-change.ts";
 
 /**
- * For this long after it was created, a single-node cluster stops if it turns out to be a duplicate.
- * Later it may have data that matters, and outdated nodes that return must not take it down.
+ * For this long after it was created, a single-node cluster stops if it turns out to be a
+ * duplicate. Later it may have data that matters, and outdated nodes that return must not take it
+ * down.
  */
 const PROBATION_MS = 60_000;
 

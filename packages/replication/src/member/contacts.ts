@@ -13,7 +13,9 @@ import {
 } from "./member-protocol.ts";
 import type { MemberTransport } from "./member-transport.ts";
 
-/** A node is dialed for this long after it was last needed, so that requests in flight can finish. */
+/**
+ * A node is dialed for this long after it was last needed, so that requests in flight can finish.
+ */
 const RETAIN_MS = MAX_ATTEMPT_MS + 5_000;
 /** Upper bound on the nodes that are dialed. Further addresses are ignored until some expire. */
 const MAX_CONTACTS = 256;
@@ -96,7 +98,9 @@ export class Contacts {
     );
   }
 
-  /** Queries the nodes that are being dialed. Resolves as soon as one names a leader of `cluster`. */
+  /**
+   * Queries the nodes that are being dialed. Resolves as soon as one names a leader of `cluster`.
+   */
   findLeader(cluster: ClusterKey): Promise<Survey> {
     const isOwn = (peer: string, view: ClusterView): boolean =>
       !describeMismatch(cluster, peer, view);

@@ -109,7 +109,9 @@ export class MemberList {
     }
   }
 
-  /** Addresses are dropped only on the word of a node that has a leader. Returns whether one had. */
+  /**
+   * Addresses are dropped only on the word of a node that has a leader. Returns whether one had.
+   */
   #update(views: ReadonlyMap<string, ClusterView>): boolean {
     if (this.#stopping.signal.aborted) return false;
     if (![...views.values()].some((view) => this.#accepts(view))) {

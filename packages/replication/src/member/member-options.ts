@@ -39,7 +39,9 @@ export interface MemberOptions {
    * voters must list the same nodes with the same spelling. Used only if `directory` is empty.
    */
   readonly peers?: readonly string[] | undefined;
-  /** Address of any member of an existing cluster, or several. Used only until the node has joined. */
+  /**
+   * Address of any member of an existing cluster, or several. Used only until the node has joined.
+   */
   readonly join?: string | readonly string[] | undefined;
   /** With `join`, false adds the node as a non-voting replica (a learner). @default true */
   readonly voting?: boolean | undefined;

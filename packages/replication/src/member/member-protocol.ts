@@ -14,7 +14,9 @@ export interface ClusterView {
   readonly algorithm: string;
   /** Sorted. Nodes with different initial voters belong to different clusters. */
   readonly initialVoters: readonly string[];
-  /** The log's random identity, once known. It distinguishes clusters with the same initial voters. */
+  /**
+   * The log's random identity, once known. It distinguishes clusters with the same initial voters.
+   */
   readonly clusterId?: string | undefined;
   readonly voters: readonly string[];
   readonly learners: readonly string[];

@@ -12,7 +12,9 @@ export interface MemberRecord {
   readonly algorithm: string;
   /** The voters that created the cluster, sorted. */
   readonly initialVoters: readonly string[];
-  /** Set if the node joined an existing cluster: the other voters at that time, and its own role. */
+  /**
+   * Set if the node joined an existing cluster: the other voters at that time, and its own role.
+   */
   readonly joined?: { readonly voters: readonly string[]; readonly voting: boolean };
   /** `duplicate`: the node created a cluster at an address that its former cluster still lists. */
   readonly state: "joining" | "member" | FinalState;

@@ -40,9 +40,9 @@ export interface Member<S extends StateMachine = StateMachine> extends AsyncDisp
    * Removes a voter or a learner, whether or not it is running. Works on any node. A running node
    * stops once it learns that it was removed. `timeoutMs` defaults to 10,000.
    *
-   * @throws {ReplicationError} `invalid-option` if the address is not a member or is the last voter.
-   * `unavailable` after the timeout, or if a majority of the remaining voters is unreachable; the
-   * message says whether the change may still take effect. `stopped`.
+   * @throws {ReplicationError} `invalid-option` if the address is not a member or is the last
+   * voter. `unavailable` after the timeout, or if a majority of the remaining voters is
+   * unreachable; the message says whether the change may still take effect. `stopped`.
    * @throws The signal's reason if it aborts. The change may still take effect.
    */
   remove(address: string, options?: RemoveOptions): Promise<void>;

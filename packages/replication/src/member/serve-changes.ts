@@ -75,7 +75,9 @@ async function handle(
   }
 }
 
-/** A node that can dial out but cannot be dialed would be unreachable for clients and new members. */
+/**
+ * A node that can dial out but cannot be dialed would be unreachable for clients and new members.
+ */
 async function checkDialable(address: string, contacts: Contacts): Promise<string | undefined> {
   try {
     const name = await contacts.identify(address);

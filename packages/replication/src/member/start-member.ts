@@ -72,7 +72,8 @@ const POLL_MS = 1_000;
 
 /**
  * Starts a node. With `peers` or with existing data, it resolves without waiting for a quorum. With
- * `join`, it resolves once the node is a member. A failed start releases the port and the directory.
+ * `join`, it resolves once the node is a member. A failed start releases the port and the
+ * directory.
  *
  * @throws {ReplicationError} `invalid-option`; `wrong-directory` if the data belongs to another
  * address or algorithm, or to a removed node; `unavailable` if a join times out; `damaged`,

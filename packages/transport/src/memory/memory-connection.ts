@@ -4,7 +4,10 @@ import type { TransportError } from "../transport-error.ts";
 import type { NodeId } from "../transport.ts";
 import { type LinkClock, MemoryLink } from "./memory-link.ts";
 
-/** Two sessions joined by in-memory links. The TCP transport uses one for a node's messages to itself. */
+/**
+ * Two sessions joined by in-memory links. The TCP transport uses one for a node's messages to
+ * itself.
+ */
 export class MemoryConnection {
   readonly dialer: Session;
   readonly acceptor: Session;

@@ -21,8 +21,9 @@ interface Bucket {
 }
 
 /**
- * Tracks many deadlines with one timer, so that a request needs no timer of its own. This is a hashed
- * timing wheel without a fixed size. Buckets are doubly linked lists, so adding and removing are O(1).
+ * Tracks many deadlines with one timer, so that a request needs no timer of its own. This is a
+ * hashed timing wheel without a fixed size. Buckets are doubly linked lists, so adding and removing
+ * are O(1).
  *
  * Source: G. Varghese and T. Lauck, "Hashed and hierarchical timing wheels", SOSP 1987, scheme 6.
  */

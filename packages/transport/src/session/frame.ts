@@ -1,7 +1,7 @@
 /**
- * The kinds of frame that two sessions exchange. A frame also has a `number`, an `id` and a payload.
- * `number` is a protocol number (see `NAME`), or an error code in `FAILURE` and `RESET`. `id`
- * identifies a request or a stream.
+ * The kinds of frame that two sessions exchange. A frame also has a `number`, an `id` and a
+ * payload. `number` is a protocol number (see `NAME`), or an error code in `FAILURE` and `RESET`.
+ * `id` identifies a request or a stream.
  */
 export const FRAME = {
   /** Assigns `number` to the protocol name in the payload, for this direction of the connection. */
@@ -32,8 +32,8 @@ export type FrameKind = (typeof FRAME)[keyof typeof FRAME];
 export const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 /**
- * Carries one session's frames to the other side's `Session.receive`, intact and in order, until the
- * connection is lost.
+ * Carries one session's frames to the other side's `Session.receive`, intact and in order, until
+ * the connection is lost.
  */
 export interface Link {
   /** Queues a frame. Must not deliver it or call back into the session synchronously. */

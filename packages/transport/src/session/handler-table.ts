@@ -49,7 +49,9 @@ export function addHandler<H>(table: Map<string, H>, protocol: string, handler: 
   };
 }
 
-/** Calls a user's function. Its error becomes an uncaught exception and does not unwind the caller. */
+/**
+ * Calls a user's function. Its error becomes an uncaught exception and does not unwind the caller.
+ */
 function guarded(call: () => void): void {
   try {
     call();

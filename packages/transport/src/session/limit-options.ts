@@ -2,7 +2,9 @@ import { is, type OptionRules } from "@quorate/runtime/options";
 import { validate } from "../validate.ts";
 import type { SessionLimits } from "./session-context.ts";
 
-/** Limits on the resources that one peer can use. If two nodes differ, the smaller limit applies. */
+/**
+ * Limits on the resources that one peer can use. If two nodes differ, the smaller limit applies.
+ */
 export interface LimitOptions {
   /**
    * Maximum size of a message, request or response: 1 KiB to 1 GiB. Sending a larger one fails with
@@ -12,8 +14,9 @@ export interface LimitOptions {
    */
   readonly maxMessageBytes?: number;
   /**
-   * Maximum size of the send queue for one peer, at least `maxMessageBytes`. While the queue is full,
-   * messages are dropped and counted, requests fail with `overloaded`, and stream writes wait.
+   * Maximum size of the send queue for one peer, at least `maxMessageBytes`. While the queue is
+   * full, messages are dropped and counted, requests fail with `overloaded`, and stream writes
+   * wait.
    *
    * @default 64 MiB, or maxMessageBytes if that is more
    */

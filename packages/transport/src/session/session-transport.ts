@@ -29,8 +29,8 @@ const REQUEST_RULES: OptionRules<RequestOptions> = {
 const STREAM_RULES: OptionRules<Pick<RequestOptions, "signal">> = { signal: is.abortSignal };
 
 /**
- * Base class for transports that are built from sessions. It validates arguments, holds the handlers
- * and implements the lifecycle. A subclass implements `route`, `open` and `close`.
+ * Base class for transports that are built from sessions. It validates arguments, holds the
+ * handlers and implements the lifecycle. A subclass implements `route`, `open` and `close`.
  */
 export abstract class SessionTransport implements Transport {
   readonly nodeId: NodeId;

@@ -18,7 +18,10 @@ interface Opening {
   readonly reject: (reason: unknown) => void;
 }
 
-/** The streams of one connection. The side that dialed uses odd stream IDs, the other side even ones. */
+/**
+ * The streams of one connection. The side that dialed uses odd stream IDs, the other side even
+ * ones.
+ */
 export class StreamTable implements StreamOwner {
   readonly link: Link;
   readonly maxQueuedBytes: number;

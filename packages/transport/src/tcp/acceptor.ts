@@ -69,7 +69,9 @@ export class Acceptor {
     });
   }
 
-  /** Uses new credentials for future connections. Only for an acceptor that was created with TLS. */
+  /**
+   * Uses new credentials for future connections. Only for an acceptor that was created with TLS.
+   */
   setCredentials(credentials: Credentials): void {
     (this.#server as TlsServer).setSecureContext(credentials.serverOptions);
   }
@@ -113,7 +115,9 @@ export class Acceptor {
     );
   }
 
-  /** The other side is not authenticated, so the refusal names neither this node nor its cluster. */
+  /**
+   * The other side is not authenticated, so the refusal names neither this node nor its cluster.
+   */
   #rejectCertificate(socket: Socket, { subject, reason, outOfDate }: CertificateProblem): void {
     socket.on("error", () => {}); // A `close` event follows.
     const refusal = { version: PROTOCOL_VERSION, refused: reason, redundant: false, tls: true };

@@ -19,8 +19,8 @@ export interface CertificateProblem {
 }
 
 /**
- * Checks the result of OpenSSL's chain verification. Returns undefined if the other side presented a
- * certificate that the CA signed and that is valid now. No data may be exchanged otherwise.
+ * Checks the result of OpenSSL's chain verification. Returns undefined if the other side presented
+ * a certificate that the CA signed and that is valid now. No data may be exchanged otherwise.
  */
 export function verifyPeer(socket: TLSSocket): CertificateProblem | undefined {
   const chain = peerChain(socket);
@@ -75,7 +75,9 @@ function certifiedHost({ host }: TcpAddress): string {
   return host.replace(/%.*$|\.$/, "");
 }
 
-/** Describes a certificate that is expired or not yet valid. Uses the wall clock, as OpenSSL does. */
+/**
+ * Describes a certificate that is expired or not yet valid. Uses the wall clock, as OpenSSL does.
+ */
 export function validityProblem(certificate: X509Certificate): string | undefined {
   const name = `the TLS certificate for ${subjectOf(certificate)}`;
   const from = new Date(certificate.validFrom);

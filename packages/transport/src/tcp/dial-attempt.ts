@@ -16,7 +16,9 @@ export interface DialOutcome {
 
 /** One attempt to connect to a node. Reports exactly one outcome, unless it is abandoned. */
 export class DialAttempt {
-  /** True once the greeting is sent. The other side may then consider the connection established. */
+  /**
+   * True once the greeting is sent. The other side may then consider the connection established.
+   */
   greeted = false;
   readonly #peer: NodeId | undefined;
   readonly #address: TcpAddress;

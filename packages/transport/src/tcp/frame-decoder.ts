@@ -4,8 +4,8 @@ import { HEADER_BYTES } from "./frame-header.ts";
 export type FrameListener = (kind: number, number: number, id: number, payload: Uint8Array) => void;
 
 /**
- * Splits a byte stream into frames. A payload within one chunk is emitted as a view of that chunk. A
- * payload that spans chunks is copied once.
+ * Splits a byte stream into frames. A payload within one chunk is emitted as a view of that chunk.
+ * A payload that spans chunks is copied once.
  */
 export class FrameDecoder {
   readonly #maxPayloadBytes: number;

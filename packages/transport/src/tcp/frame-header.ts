@@ -1,8 +1,8 @@
 import type { FrameKind } from "../session/frame.ts";
 
 /**
- * Size of the header before each payload. Its little-endian fields are the payload length (32 bits),
- * the frame kind (8), a reserved byte (8), the frame's number (16) and its ID (32).
+ * Size of the header before each payload. Its little-endian fields are the payload length (32
+ * bits), the frame kind (8), a reserved byte (8), the frame's number (16) and its ID (32).
  */
 export const HEADER_BYTES = 12;
 

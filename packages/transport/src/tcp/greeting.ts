@@ -8,7 +8,10 @@ const MAGIC: Uint8Array = new TextEncoder().encode("quorate\n");
 const PREFIX_BYTES = MAGIC.length + 4;
 const MAX_GREETING_BYTES = 4 * 1_024;
 
-/** The handshake message. The dialer sends its greeting first, and the listener responds with its own. */
+/**
+ * The handshake message. The dialer sends its greeting first, and the listener responds with its
+ * own.
+ */
 export interface Greeting {
   readonly version: number;
   readonly clusterId: string;
@@ -36,7 +39,9 @@ export interface Refusal {
   readonly tls?: boolean;
 }
 
-/** The body is JSON, so that nodes of different protocol versions can read each other's refusals. */
+/**
+ * The body is JSON, so that nodes of different protocol versions can read each other's refusals.
+ */
 export function encodeGreeting(greeting: Greeting | Refusal): Uint8Array {
   const text = Buffer.from(JSON.stringify(greeting));
   const bytes = Buffer.alloc(PREFIX_BYTES + text.length);

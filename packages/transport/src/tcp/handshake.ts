@@ -43,7 +43,9 @@ export class Identity {
     };
   }
 
-  /** Checks the greeting of a node that dialed this one. Returns the reason to reject it, if any. */
+  /**
+   * Checks the greeting of a node that dialed this one. Returns the reason to reject it, if any.
+   */
   checkDialer(remote: Greeting, socket: Socket): string | undefined {
     const { nodeId } = this.options;
     const { from, to } = remote;
@@ -92,7 +94,9 @@ export class Identity {
   }
 }
 
-/** Sends a last greeting or refusal. Destroys the socket if the other side does not close in time. */
+/**
+ * Sends a last greeting or refusal. Destroys the socket if the other side does not close in time.
+ */
 export function respondAndClose(
   socket: Socket,
   response: Greeting | Refusal,
@@ -105,8 +109,8 @@ export function respondAndClose(
 }
 
 /**
- * Reads one greeting, then pauses the socket and removes the listeners that this function added. The
- * caller must handle the socket's `error` events.
+ * Reads one greeting, then pauses the socket and removes the listeners that this function added.
+ * The caller must handle the socket's `error` events.
  */
 export function readGreeting(
   socket: Socket,

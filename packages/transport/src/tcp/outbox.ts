@@ -13,8 +13,8 @@ const UNACKNOWLEDGED_KINDS =
   (1 << FRAME.MESSAGE) | (1 << FRAME.RESPONSE) | (1 << FRAME.DATA) | (1 << FRAME.END);
 
 /**
- * Batches the frames of one event loop iteration and writes them together from `setImmediate`, after
- * the I/O callbacks have run. A system call costs more than encoding a frame.
+ * Batches the frames of one event loop iteration and writes them together from `setImmediate`,
+ * after the I/O callbacks have run. A system call costs more than encoding a frame.
  */
 export class Outbox implements Link {
   readonly #socket: Socket;

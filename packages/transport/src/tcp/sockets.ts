@@ -1,9 +1,10 @@
 /**
  * Creates plain and TLS sockets.
  *
- * TLS sockets are created with `rejectUnauthorized: false`, because Node.js would otherwise destroy a
- * socket before its certificate can be read for a diagnostic. OpenSSL still verifies the chain. The
- * functions here check its result with `verifyPeer`, and pass on only sockets that are verified.
+ * TLS sockets are created with `rejectUnauthorized: false`, because Node.js would otherwise destroy
+ * a socket before its certificate can be read for a diagnostic. OpenSSL still verifies the chain.
+ * The functions here check its result with `verifyPeer`, and pass on only sockets that are
+ * verified.
  */
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { connect as connectTls, createServer as createTlsServer } from "node:tls";

@@ -30,8 +30,9 @@ type State =
 const IDLE: State = { kind: "idle" };
 
 /**
- * Maintains the single connection to one peer, which either side may have opened. At most one incoming
- * connection is held without a response, until the fate of a connection with priority is known.
+ * Maintains the single connection to one peer, which either side may have opened. At most one
+ * incoming connection is held without a response, until the fate of a connection with priority is
+ * known.
  */
 export class TcpPeer implements Route {
   readonly id: NodeId;
@@ -127,8 +128,8 @@ export class TcpPeer implements Route {
   }
 
   /**
-   * Handles an incoming connection with this peer's ID. If both nodes dial concurrently, the connection
-   * that the smaller ID opened wins. The package's DESIGN.md lists all cases.
+   * Handles an incoming connection with this peer's ID. If both nodes dial concurrently, the
+   * connection that the smaller ID opened wins. The package's DESIGN.md lists all cases.
    */
   offer(incoming: Incoming): void {
     const { remote } = incoming;
@@ -148,8 +149,9 @@ export class TcpPeer implements Route {
   }
 
   /**
-   * Rejects all calls with `error`, delivers the queued messages, and then removes the peer. Messages
-   * that wait for a connection attempt are dropped if it fails. `remove` cuts the flush short.
+   * Rejects all calls with `error`, delivers the queued messages, and then removes the peer.
+   * Messages that wait for a connection attempt are dropped if it fails. `remove` cuts the flush
+   * short.
    */
   flush(error: TransportError): Promise<void> {
     this.#queue.rejectCalls(error);
@@ -161,8 +163,8 @@ export class TcpPeer implements Route {
   }
 
   /**
-   * Disconnects permanently. Calls that wait for a connection fail with `waiting`, and calls that were
-   * sent fail with `connected`.
+   * Disconnects permanently. Calls that wait for a connection fail with `waiting`, and calls that
+   * were sent fail with `connected`.
    */
   remove(waiting: TransportError, connected: TransportError): void {
     this.#removed = true;

@@ -35,8 +35,8 @@ export interface TcpTransportDependencies {
  * A transport with one TCP connection per peer, which either side may open.
  *
  * A message sent during a connection attempt is queued, and dropped if the attempt fails. Between
- * attempts, `send` drops the message and returns false. A request waits for the next attempt, for up
- * to `connectTimeoutMs`.
+ * attempts, `send` drops the message and returns false. A request waits for the next attempt, for
+ * up to `connectTimeoutMs`.
  *
  * A node that is not listed in `peers` may connect too, and can be addressed while it is connected.
  */
@@ -54,15 +54,17 @@ export interface TcpTransport extends Transport {
    * @throws {TransportError} `invalid-option`.
    */
   addPeer(id: NodeId, address: TcpAddress): void;
-  /** Closes the connection to a peer and stops dialing it. The peer may still connect to this node. */
+  /**
+   * Closes the connection to a peer and stops dialing it. The peer may still connect to this node.
+   */
   removePeer(id: NodeId): void;
   /**
-   * Returns the ID of the node of this cluster that listens at an address, which may be an alias such
-   * as `localhost:7001`. Makes one attempt, on a temporary connection, and adds no peer. Works before
-   * `start`. With TLS, each side's certificate must be valid for its ID.
+   * Returns the ID of the node of this cluster that listens at an address, which may be an alias
+   * such as `localhost:7001`. Makes one attempt, on a temporary connection, and adds no peer. Works
+   * before `start`. With TLS, each side's certificate must be valid for its ID.
    *
-   * @throws {TransportError} `unreachable` if the connection or TLS fails, or the other side is not a
-   * Quorate node. `refused` if the node belongs to another cluster or a certificate does not name
+   * @throws {TransportError} `unreachable` if the connection or TLS fails, or the other side is not
+   * a Quorate node. `refused` if the node belongs to another cluster or a certificate does not name
    * its node. Also `stopped` and `invalid-option`.
    */
   identify(address: TcpAddress | string, options?: IdentifyOptions): Promise<NodeId>;
