@@ -34,9 +34,9 @@ async function bundle(root, outfile) {
   });
 }
 
-const title = `a rolling upgrade from ${RELEASE}${hasRelease ? "" : " (skipped: shallow clone)"}`;
+const skipped = hasRelease ? "" : " (skipped: the commit is not in this clone)";
 
-describe.skipIf(!hasRelease)(title, () => {
+describe.skipIf(!hasRelease)(`a rolling upgrade from ${RELEASE}${skipped}`, () => {
   let scratch;
   beforeAll(async () => {
     scratch = mkdtempSync(join(tmpdir(), "upgrade-"));

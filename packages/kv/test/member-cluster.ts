@@ -8,7 +8,7 @@ import {
 import { seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
 import { createMemoryNetwork, type MemoryNetwork } from "@quorate/transport";
-import { expect, onTestFinished } from "vitest";
+import { onTestFinished } from "vitest";
 
 /** Records every command as a string. */
 export class Lines implements StateMachine {
@@ -114,7 +114,7 @@ export class MemberCluster {
     const outcome = await this.clock.until(
       this.node(address).log.propose(Buffer.from(line), options),
     );
-    expect(outcome).toMatchObject({ kind: "committed" });
+    if (outcome.kind !== "committed") throw new Error(`${outcome.kind}: ${outcome.reason}`);
   }
 
   async read(address: string): Promise<string[]> {

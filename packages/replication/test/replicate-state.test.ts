@@ -1,3 +1,4 @@
+// oxlint-disable unicorn/no-array-reverse -- These tests are about changing arrays in place.
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { runAction, runQuery } from "../src/replicate/run-action.ts";

@@ -118,7 +118,9 @@ export class Readiness {
         signal?.removeEventListener("abort", finish);
         resolve();
       };
-      const check = (): void => void ((holds() || this.#stopped) && finish());
+      const check = (): void => {
+        if (holds() || this.#stopped) finish();
+      };
       const timer = clock.setTimer(deadlineMs - clock.now(), finish);
       this.#waiters.add(check);
       signal?.addEventListener("abort", finish);

@@ -103,10 +103,18 @@ function createLab(consensus: Consensus, defaults: Options = {}) {
 
 /** Declares the tests of `replicate()` on one algorithm. */
 export function replicateCases(consensus: Consensus): void {
-  describe("calls", () => callCases(consensus));
-  describe("replicas that differ", () => divergenceCases(consensus));
-  describe("versions", () => versionCases(consensus));
-  describe("lifecycle", () => lifecycleCases(consensus));
+  describe("calls", () => {
+    callCases(consensus);
+  });
+  describe("replicas that differ", () => {
+    divergenceCases(consensus);
+  });
+  describe("versions", () => {
+    versionCases(consensus);
+  });
+  describe("lifecycle", () => {
+    lifecycleCases(consensus);
+  });
 }
 
 function callCases(consensus: Consensus): void {
