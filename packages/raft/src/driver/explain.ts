@@ -30,7 +30,7 @@ function followerTrouble({ followers = {}, lastIndex, learners }: RaftStatus): s
     if (!isVoter && !learners.includes(id)) {
       return [`${id} is joining or leaving, and has ${matchIndex} of ${lastIndex} entries`];
     }
-    if (!active && matchIndex < lastIndex) return [`${id} has not answered recently`];
+    if (!active && matchIndex < lastIndex) return [`${id} has not responded recently`];
     if (state === "snapshot") {
       return [`${id} is being sent a snapshot: the entries it needs were compacted`];
     }
