@@ -164,6 +164,16 @@ function membershipCases(consensus: Consensus): void {
     await attempt(node.remove(C)).toMatchObject({ code: "stopped" });
   });
 
+  it("reports a removal that may be in the log as outcome-unknown", async () => {
+    const cluster = new MemberCluster(consensus);
+    await cluster.create([A, B, C]);
+    const { leader } = cluster;
+    const others = [A, B, C].filter((address) => address !== leader);
+    for (const other of others) cluster.network.partition(leader, other);
+    const removal = cluster.node(leader).remove(others[0]!, { force: true, timeoutMs: 3_000 });
+    await expect(cluster.clock.until(removal)).rejects.toMatchObject({ code: "outcome-unknown" });
+  });
+
   it(
     "a join that a power loss interrupts finishes at the next start",
     { tags: "long" },

@@ -18,10 +18,10 @@ import { describeValue, Validator } from "@quorate/runtime/options";
  *   stopped.
  * - `invariant-broken`: the state machine's `apply` threw or returned invalid results, or the
  *   algorithm violated an invariant. The node has stopped.
+ * - `outcome-unknown`: the action or membership change may have been applied, or may still be.
  *
  * Only `replicate()` uses these:
  *
- * - `outcome-unknown`: the action may have been applied, or may still be.
  * - `not-storable`: an argument or a written value cannot be replicated. The message gives its
  *   path.
  * - `too-large`, `overloaded`: the call exceeds a limit, and was not applied.

@@ -18,3 +18,8 @@ export function formatClusterId(id: number, term: number = 0): string {
   const era = eraOf(term);
   return id.toString(16).padStart(13, "0") + (era === 0 ? "" : `-${era.toString(16)}`);
 }
+
+/** Generates a string of two IDs, for names that are created often and must never repeat. */
+export function randomName(random: Random): string {
+  return `${randomId(random).toString(36)}-${randomId(random).toString(36)}`;
+}

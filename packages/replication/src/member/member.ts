@@ -42,7 +42,7 @@ export interface Member<S extends StateMachine = StateMachine> extends AsyncDisp
    *
    * @throws {ReplicationError} `invalid-option` if the address is not a member or is the last
    * voter. `unavailable` after the timeout, or if a majority of the remaining voters is
-   * unreachable; the message says whether the change may still take effect. `stopped`.
+   * unreachable. `outcome-unknown` if the change may still take effect. `stopped`.
    * @throws The signal's reason if it aborts. The change may still take effect.
    */
   remove(address: string, options?: RemoveOptions): Promise<void>;

@@ -39,7 +39,7 @@ export interface ChangeCall extends Pick<ChangeRequest, "action" | "address"> {
  * Sends a change to the leader, and retries until it is committed or the deadline passes. In the
  * result, `wasMember` is false only if no attempt can have found the address in the membership.
  *
- * @throws {ReplicationError} `invalid-option` or `unavailable`.
+ * @throws {ReplicationError} `invalid-option`, `unavailable` or `outcome-unknown`.
  * @throws The signal's reason if it aborts.
  */
 export async function requestChange(
@@ -65,7 +65,8 @@ export async function requestChange(
       const effect = mayBeApplied
         ? "The change may still take effect; it is safe to repeat it"
         : "The membership is unchanged";
-      throw new ReplicationError("unavailable", `${failed}: ${response.reason}. ${effect}`);
+      const code = mayBeApplied ? "outcome-unknown" : "unavailable";
+      throw new ReplicationError(code, `${failed}: ${response.reason}. ${effect}`);
     }
     await pause(link.clock, RETRY_MS, [signal]);
   }

@@ -1,13 +1,13 @@
 import { type Clock, emitWarning, Listeners, pause, type Random } from "@quorate/runtime";
 import { describeValue, is, type OptionRules } from "@quorate/runtime/options";
 import type { TlsOptions } from "@quorate/transport/tcp";
+import { randomName } from "../core/random-id.ts";
 import type { Member, RemoveOptions } from "../member/member.ts";
 import type { WaitOptions } from "../replicated-log.ts";
 import { ReplicationError, validate } from "../replication-error.ts";
 import { CallQueue } from "./call-queue.ts";
 import type { ActionCalls, Program } from "./definition.ts";
 import { describeDivergence, type Divergence } from "./divergence.ts";
-import { randomId } from "./random-id.ts";
 import { Readiness } from "./readiness.ts";
 import { Replica } from "./replica.ts";
 import type { Replicated, ReplicatedStatus, StateChange } from "./replicated.ts";
@@ -57,7 +57,7 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
   constructor(settings: Settings) {
     const { program, clock, random } = settings;
     this.#settings = settings;
-    this.#caller = randomId(random);
+    this.#caller = randomName(random);
     this.#replica = new Replica(program, {
       caller: this.#caller,
       applied: (sequence, results) => this.#running.calls.applied(sequence, results),

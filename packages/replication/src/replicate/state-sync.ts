@@ -5,11 +5,11 @@
 import type { Clock, Random } from "@quorate/runtime";
 import { describeValue } from "@quorate/runtime/options";
 import type { Transport, Unsubscribe } from "@quorate/transport";
+import { randomName } from "../core/random-id.ts";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
 import { ReplicationError } from "../replication-error.ts";
 import { copyState, type Program } from "./definition.ts";
 import { encodeEntry } from "./entry.ts";
-import { randomId } from "./random-id.ts";
 import type { Readiness } from "./readiness.ts";
 import type { Replica } from "./replica.ts";
 import { requireSynchronous } from "./run-action.ts";
@@ -92,7 +92,7 @@ export class StateSync {
     if (this.#isSending) return false;
     this.#isSending = true;
     try {
-      return await sendState(this.#parts.log, randomId(this.#parts.random), choose);
+      return await sendState(this.#parts.log, randomName(this.#parts.random), choose);
     } catch (error) {
       if (isTransient(error)) return false;
       throw error;
