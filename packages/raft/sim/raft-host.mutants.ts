@@ -7,6 +7,13 @@ const mutants: MutantsOfTarget = {
   maxSeeds: 100,
   mutants: [
     {
+      bug: "a former leader offers a snapshot in its successor's term",
+      file: "packages/replication/src/driver/snapshot-sender.ts",
+      original: "if (leader !== id) throw new",
+      planted: "if (leader === null) throw new",
+      firstSeed: 19,
+    },
+    {
       bug: "the cleaner drops the last hard state",
       file: `${HOST}/group-places.ts`,
       original: 'if (record.kind === "hard-state") return this.hardStatePlace;',

@@ -89,7 +89,10 @@ export class SnapshotSender {
     this.#unfinished.set(to, snapshot);
     const { position } = snapshot;
     engine.input((core) => core.snapshotBegun?.(to, position.index));
-    const bytesBefore = await transfer.send(to, engine.core.server.term, snapshot);
+    // Opening takes time. An offer carries the current term, and so claims to be from its leader.
+    const { id, leader, term } = engine.core.server;
+    if (leader !== id) throw new ReplicationError("unavailable", `${id} is no longer the leader`);
+    const bytesBefore = await transfer.send(to, term, snapshot);
     await this.#closeUnfinished(to);
     sent(position, bytesBefore);
     return position;
