@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 
 /** A process of the `quorate` command, with its output so far. */
@@ -61,11 +61,23 @@ export class BuiltCommand {
     return child;
   }
 
-  /** Kills the processes that are still running. */
+  /**
+   * Kills the processes that are still running, and their children. An orphaned node would shut
+   * down cleanly, and write to its directory while the test removes it.
+   */
   async killAll(): Promise<void> {
     for (const child of this.#children.splice(0)) {
-      if (child.process.exitCode === null) child.process.kill("SIGKILL");
+      const { pid, exitCode, signalCode } = child.process;
+      if (pid !== undefined && exitCode === null && signalCode === null) killWithChildren(pid);
       await child.ended();
     }
   }
+}
+
+function killWithChildren(pid: number): void {
+  // Paused first, so that it cannot restart a child.
+  process.kill(pid, "SIGSTOP");
+  const { stdout } = spawnSync("pgrep", ["-P", String(pid)], { encoding: "utf8" });
+  for (const child of stdout?.match(/\d+/g) ?? []) process.kill(Number(child), "SIGKILL");
+  process.kill(pid, "SIGKILL");
 }
