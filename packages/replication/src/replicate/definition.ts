@@ -24,7 +24,7 @@ export interface ActionContext {
  */
 export type Actions<State> = Record<
   string,
-  (this: ActionContext, state: State, ...args: never[]) => unknown
+  (this: ActionContext, state: State, ...args: any[]) => unknown
 >;
 
 /** The actions as a caller sees them: without the state parameter, and asynchronous. */

@@ -193,11 +193,7 @@ export class Replica implements StateMachine {
       const action = this.#program.actions.get(name);
       if (!action) this.#diverge({ kind: "unknown-action", action: name, index });
       const context = createContext(progress.timeMs, seed, position);
-      const result = runAction(
-        this.#state,
-        (view) => action?.call(context, view, ...(args as never[])),
-        isOwn,
-      );
+      const result = runAction(this.#state, (view) => action?.call(context, view, ...args), isOwn);
       this.#verification.calls.push({ action: name, index, digest: result.digest, isForeign });
       if (result.digest !== UNCHANGED) changedBy.push(name);
       return result;
