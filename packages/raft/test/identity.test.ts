@@ -30,6 +30,37 @@ it("a voter that missed a removal does not stop the node that was added again", 
   await cluster.stop();
 });
 
+it("a node that is added again while it cannot reach a voter is not stopped", async () => {
+  const cluster = await new VirtualRaftCluster(3, () => new Ledger(), { bootstrap: true }).start();
+  const leader = await cluster.leader();
+  await cluster.pass(100);
+  const [other, wiped] = cluster.members.filter((member) => member !== leader);
+  const removal = await cluster.settled(leader.log.reconfigure({ remove: wiped!.name }));
+  expect(removal.kind).toBe("committed");
+  await wiped!.stop();
+  cluster.network.partition(wiped!.name, other!.name);
+  const back = await cluster.boot(wiped!.name, undefined, undefined, [leader.name, other!.name]);
+  const addition = leader.log.reconfigure({ add: back.name });
+  await cluster.pass(500);
+  const whileCutOff = back.log.explain().join();
+  cluster.heal();
+  await cluster.pass(1_000);
+  expect(await cluster.settled(addition)).toMatchObject({ kind: "committed" });
+  expect(back.log.explain()).toEqual([]);
+  expect(back.log.status()).toMatchObject({ role: "follower", isVoter: true });
+  expect(whileCutOff).toContain(`waiting for ${other!.name}`);
+  await cluster.stop();
+});
+
+it("a new node with `bootstrap: true` joins even if all its `voters` are outdated", async () => {
+  const cluster = await new VirtualRaftCluster(3, () => new Ledger(), { bootstrap: true }).start();
+  const leader = await cluster.leader();
+  await cluster.boot("n4", undefined, undefined, ["gone"]);
+  const addition = await cluster.settled(leader.log.reconfigure({ add: "n4" }));
+  expect(addition.kind).toBe("committed");
+  await cluster.stop();
+});
+
 it("recoverRaft rejects the directory of a running node, which continues", async () => {
   const directory = await mkdtemp(join(tmpdir(), "running-"));
   onTestFinished(() => rm(directory, { recursive: true }));

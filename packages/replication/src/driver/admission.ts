@@ -8,9 +8,13 @@
  *
  * - enough voters with data that every majority it could have voted in includes one of them, or
  * - in a new cluster, a majority that includes the node itself and in which no node has data.
+ *
+ * A node that is about to be added waits even with `bootstrap: true`, until a majority of the
+ * cluster's voters has recorded its ID. If it reuses the name of a removed node, they accept the
+ * new ID only while it is not a voter, so the addition must not overtake the ID.
  */
 import type { Random } from "@quorate/runtime";
-import type { Transport, Unsubscribe } from "@quorate/transport";
+import { type Transport, TransportError, type Unsubscribe } from "@quorate/transport";
 import { ByteReader } from "../core/byte-reader.ts";
 import { ByteWriter } from "../core/byte-writer.ts";
 import { isOfLaterEra, outlived } from "../core/era.ts";
@@ -66,6 +70,8 @@ export const CLUSTER_ID_KEY = "";
  */
 const RESPONSES = ["knows-other", "blank", "has-data", "outlived"] as const;
 type Response = (typeof RESPONSES)[number];
+/** Maximum number of nodes that a joining node asks in addition to its `voters`. */
+const MAX_CONTACTS = 256;
 
 interface Parts {
   readonly births: Births;
@@ -91,6 +97,8 @@ interface OwnData {
   /** Whether the node is known to have its data, or never to have had any. */
   readonly isTrusted: boolean;
   readonly isAnnounced: boolean;
+  /** Whether the node is blank, has `bootstrap: true`, and is not among its own voters. */
+  readonly isJoining: boolean;
 }
 
 export class Admission {
@@ -98,6 +106,10 @@ export class Admission {
   readonly #own: OwnData;
   readonly #responses = new Map<string, Response>();
   readonly #inFlight = new Set<string>();
+  /** Nodes that a joining node has heard from or of, because its `voters` may be outdated. */
+  readonly #contacts = new Set<string>();
+  /** The voters that each node reported while this node was joining. */
+  readonly #reportedVoters = new Map<string, readonly string[]>();
   readonly #unsubscribe: Unsubscribe;
   /** The latest write of a storage ID. A response must wait until it is durable. */
   #recorded: Promise<void> = Promise.resolve();
@@ -121,10 +133,16 @@ export class Admission {
     return this.#isOpen;
   }
 
+  /** Whether to process a message from `peer`. If not, a joining node sends `peer` its ID. */
+  admits(peer: string): boolean {
+    if (this.#isJoining) this.#contact([peer]);
+    return this.#isOpen;
+  }
+
   /** Sends the storage ID to the voters that have not accepted it yet. Call it periodically. */
   ask(): void {
     if (this.#isDisowned || !this.#own.isAnnounced) return;
-    for (const other of this.#others) {
+    for (const other of this.#isJoining ? [...this.#others, ...this.#contacts] : this.#others) {
       const response = this.#responses.get(other);
       // A blank voter may have received data since, which matters while this node is waiting.
       const isDone = response === "has-data" || (response === "blank" && this.#isOpen);
@@ -144,7 +162,14 @@ export class Admission {
           "It does not vote unless the other voters confirm that it was removed and added again",
       ];
     }
-    const others = this.#others.filter((other) => this.#responses.get(other) !== "has-data");
+    const reported = [...this.#reportedVoters.values()].at(-1) ?? this.#others;
+    const others = reported.filter((other) => this.#responses.get(other) !== "has-data");
+    if (this.#isJoining) {
+      return [
+        `${nodeId} cannot join until a majority of the voters has recorded its storage ID. ` +
+          `It is waiting for ${others.join(", ")}`,
+      ];
+    }
     return [
       `${nodeId} has no data and does not vote yet: ${others.join(", ")} must say whether it had ` +
         "data before. If this is its first start, set `bootstrap: true`",
@@ -161,29 +186,63 @@ export class Admission {
     return voters().filter((voter) => voter !== transport.nodeId);
   }
 
+  /** Whether a joining node still waits for a majority of the voters that some node reported. */
+  get #isJoining(): boolean {
+    if (!this.#own.isJoining || this.#isOpen) return false;
+    return ![...this.#reportedVoters.values()].some((voters) => {
+      const recorded = voters.filter((voter) => this.#responses.get(voter) === "has-data");
+      // An earlier release reports no voters, and neither does a node that counts this one already.
+      return voters.length === 0 || recorded.length > voters.length / 2;
+    });
+  }
+
+  #contact(peers: readonly string[]): void {
+    const { size } = this.#contacts;
+    for (const peer of peers) if (this.#contacts.size < MAX_CONTACTS) this.#contacts.add(peer);
+    if (this.#contacts.size > size) this.ask();
+  }
+
+  /** Omits nodes that are only contacts, because quorums are counted among this node's voters. */
   #votersThat(response: Response): readonly string[] {
-    return [...this.#responses].filter(([, given]) => given === response).map(([voter]) => voter);
+    const others = this.#others;
+    return [...this.#responses]
+      .filter(([, given]) => given === response)
+      .map(([voter]) => voter)
+      .filter((voter) => !this.#contacts.has(voter) || others.includes(voter));
   }
 
   async #announce(other: string): Promise<void> {
     const { transport, protocol, timeoutMs, clusterId, births, withoutVote, failed } = this.#parts;
-    const request = new ByteWriter(3 * 8 + 1)
+    const request = new ByteWriter(3 * 8 + 2)
       .number(this.#own.storageId)
       .number(this.#own.term)
       .number(clusterId() ?? 0)
       .byte(this.#isConfirmed ? 1 : 0)
+      .byte(this.#isJoining ? 1 : 0)
       .finish();
     let response: Response | undefined;
+    const voters: string[] = [];
     try {
-      const [code = -1] = await transport.request(other, protocol, request, { timeoutMs });
-      response = RESPONSES[code];
-    } catch {
-      return; // `ask` retries.
+      const reply = await transport.request(other, protocol, request, { timeoutMs });
+      const reader = new ByteReader(reply);
+      response = RESPONSES[reader.byte()];
+      while (!reader.isAtEnd) voters.push(reader.text());
+    } catch (error) {
+      // A node that sends consensus messages but has no handler does not record storage IDs.
+      const isSender = this.#contacts.has(other) && this.#reportedVoters.size === 0;
+      const hasNoHandler = error instanceof TransportError && error.code === "no-handler";
+      if (this.#isStopped || !isSender || !hasNoHandler) return; // `ask` retries.
+      this.#reportedVoters.set(other, []);
+      return this.#evaluate();
     }
     if (this.#isStopped || response === undefined) return;
     if (response === "outlived") return failed(outlived(transport.nodeId, other));
     if (response === "knows-other" && births.disown && withoutVote) return this.#disown();
     this.#responses.set(other, response);
+    if (this.#isJoining && response === "has-data") {
+      this.#reportedVoters.set(other, voters);
+      this.#contact(voters);
+    }
     this.#evaluate();
   }
 
@@ -215,7 +274,7 @@ export class Admission {
       const reason = `${witnesses.join(", ")} recorded another storage ID for it`;
       this.#parts.failed(dataLost(this.#parts.transport.nodeId, reason));
     } else if (this.#own.isTrusted || (withData === 0 && this.#responses.size >= majority - 1)) {
-      this.#isOpen = true;
+      this.#isOpen = !this.#isJoining;
     }
   }
 
@@ -227,6 +286,7 @@ export class Admission {
     const term = reader.isAtEnd ? 0 : reader.number();
     const clusterId = reader.isAtEnd ? 0 : reader.number();
     const isConfirmed = !reader.isAtEnd && reader.byte() === 1;
+    const isJoining = !reader.isAtEnd && reader.byte() === 1;
     if (clusterId !== 0 && clusterId !== (this.#parts.clusterId() ?? clusterId)) {
       const message = `${from} belongs to another cluster than ${transport.nodeId}`;
       throw new ReplicationError("wrong-directory", message);
@@ -241,12 +301,15 @@ export class Admission {
       this.#recorded = births.note(from, storageId);
     }
     await this.#recorded;
-    return encode(hasData() ? "has-data" : "blank");
+    const reported = isJoining && !voters().includes(from) ? voters() : [];
+    return encode(hasData() ? "has-data" : "blank", reported);
   }
 }
 
-function encode(response: Response): Uint8Array {
-  return Uint8Array.of(RESPONSES.indexOf(response));
+function encode(response: Response, voters: readonly string[] = []): Uint8Array {
+  const writer = new ByteWriter().byte(RESPONSES.indexOf(response));
+  for (const voter of voters) writer.text(voter);
+  return writer.finish();
 }
 
 /**
@@ -278,6 +341,8 @@ export async function prepareAdmission<Recovered>(
     term: termOf(recovered),
     isTrusted: hadData || bootstrap === true || !isAnnounced,
     isAnnounced,
+    isJoining:
+      !hadData && isAnnounced && bootstrap === true && !parts.voters().includes(transport.nodeId),
   };
   const hasData = (): boolean => hadData || term() > 0;
   return () => new Admission({ ...parts, births, hasData }, own);

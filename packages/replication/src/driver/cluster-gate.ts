@@ -64,7 +64,7 @@ interface Parts {
   readonly births: Births | undefined;
   readonly view: () => MemberView;
   /** False while `Admission` keeps this node from participating. */
-  readonly isAdmitted: () => boolean;
+  readonly isAdmitted: (peer: string) => boolean;
   readonly deliver: (from: string, message: Uint8Array) => void;
   /** Called for each greeting. Only releases that support cluster IDs send them. */
   readonly greeted: (from: string) => void;
@@ -197,7 +197,7 @@ export class ClusterGate {
 
   #receiveMessage(from: string, id: number, message: Uint8Array): void {
     if (this.#id === undefined) {
-      if (!this.#parts.isAdmitted()) return;
+      if (!this.#parts.isAdmitted(from)) return;
       const { leader, lastIndex } = this.#parts.view();
       if (leader !== from && lastIndex > 0) return this.greet(from, true);
       this.adopt(id);
@@ -211,7 +211,7 @@ export class ClusterGate {
   }
 
   #receiveGreeting(from: string, id: number, storageId: number, flags: number): void {
-    if (id !== NO_CLUSTER_ID && this.#id === undefined && this.#parts.isAdmitted()) {
+    if (id !== NO_CLUSTER_ID && this.#id === undefined && this.#parts.isAdmitted(from)) {
       const isMember = (flags & FLAG.isMember) !== 0;
       if (isMember && this.#isOwnVoter(from, storageId)) this.adopt(id);
       else if (this.#parts.view().lastIndex > 0) this.#reject(from, id);

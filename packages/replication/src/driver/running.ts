@@ -66,7 +66,7 @@ export function assemble<Message, Write, Proof, Core extends ConsensusCore<Messa
   const { options, protocols, codec, machine, proposals, counters, failed, view } = context;
   const { storage, transport, clock } = context.dependencies;
   const { electionTimeoutMs, heartbeatMs } = options;
-  const isAdmitted = (): boolean => admission?.isOpen ?? true;
+  const isAdmitted = (peer: string): boolean => admission?.admits(peer) ?? true;
   const trusts = (peer: string): boolean => gate.trusts(peer);
   const guarded = guardedTransport(transport, trusts);
 
@@ -110,7 +110,7 @@ export function assemble<Message, Write, Proof, Core extends ConsensusCore<Messa
       view,
       isAdmitted,
       deliver: (from, bytes) => {
-        if (!isAdmitted()) return;
+        if (!isAdmitted(from)) return;
         const message = codec.decode(bytes);
         if (message) engine.input(() => core.receive(from, message));
         else counters.messagesRefused++;
@@ -151,7 +151,7 @@ export function assemble<Message, Write, Proof, Core extends ConsensusCore<Messa
       counters,
       transport: guarded,
       clock,
-      takesPart: isAdmitted,
+      takesPart: () => admission?.isOpen ?? true,
       protocol: protocols.snapshot,
       tell: context.onSnapshot,
     },
