@@ -7,7 +7,7 @@ import { createMemoryNetwork } from "@quorate/transport";
 import { expect, it, onTestFinished } from "vitest";
 import { createRaftNode, recoverRaft } from "../src/index.ts";
 import { decodeHardState } from "../src/storage/hard-state-record.ts";
-import { VirtualRaftCluster } from "./virtual-raft-cluster.ts";
+import { type Member, VirtualRaftCluster } from "./virtual-raft-cluster.ts";
 
 identityCases("raft", (size) => new VirtualRaftCluster(size, () => new Ledger()));
 
@@ -58,6 +58,37 @@ it("a new node with `bootstrap: true` joins even if all its `voters` are outdate
   await cluster.boot("n4", undefined, undefined, ["gone"]);
   const addition = await cluster.settled(leader.log.reconfigure({ add: "n4" }));
   expect(addition.kind).toBe("committed");
+  await cluster.stop();
+});
+
+it("a node with data from before a recovery does not stop a node that joined since", async () => {
+  const cluster = await new VirtualRaftCluster(3, () => new Ledger(), { bootstrap: true }).start();
+  await cluster.until(() => cluster.members.every(({ log }) => log.status().clusterId));
+  await cluster.stop();
+  const [survivor, outdated] = cluster.members;
+  await recoverRaft({ directory: "/n1", nodeId: "n1" }, { fileSystem: survivor!.disk });
+  const { log } = await cluster.boot("n1", survivor!.disk);
+  await cluster.until(() => log.status().role === "leader");
+  const add = async (name: string, voters: string[]): Promise<Member<Ledger>> => {
+    const member = await cluster.boot(name, undefined, undefined, voters);
+    expect(await cluster.settled(log.reconfigure({ add: name }))).toMatchObject({
+      kind: "committed",
+    });
+    return member;
+  };
+  const second = await add("n2", ["n1"]);
+  const third = await add("n3", ["n1", "n2"]);
+  await cluster.pass(100);
+  await second.stop();
+  await third.stop();
+  // n2 must respond to n3 before it finds out that its data is outdated.
+  cluster.network.partition("n1", "n2");
+  const { transport } = await cluster.boot("n2", outdated!.disk);
+  await cluster.pass(20);
+  transport.request = () => new Promise(() => {});
+  const restarted = await cluster.boot("n3", third.disk, undefined, ["n1", "n2"]);
+  await cluster.pass(500);
+  expect(restarted.log.status()).toMatchObject({ role: "follower", isVoter: true });
   await cluster.stop();
 });
 

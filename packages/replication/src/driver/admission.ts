@@ -213,12 +213,14 @@ export class Admission {
 
   async #announce(other: string): Promise<void> {
     const { transport, protocol, timeoutMs, clusterId, births, withoutVote, failed } = this.#parts;
-    const request = new ByteWriter(3 * 8 + 2)
+    const request = new ByteWriter(4 * 8 + 2)
       .number(this.#own.storageId)
       .number(this.#own.term)
       .number(clusterId() ?? 0)
       .byte(this.#isConfirmed ? 1 : 0)
       .byte(this.#isJoining ? 1 : 0)
+      // `term()` is 0 during the first call, while the node is still starting.
+      .number(Math.max(this.#own.term, this.#parts.term()))
       .finish();
     let response: Response | undefined;
     const voters: string[] = [];
@@ -287,12 +289,17 @@ export class Admission {
     const clusterId = reader.isAtEnd ? 0 : reader.number();
     const isConfirmed = !reader.isAtEnd && reader.byte() === 1;
     const isJoining = !reader.isAtEnd && reader.byte() === 1;
+    const currentTerm = reader.isAtEnd ? term : reader.number();
     if (clusterId !== 0 && clusterId !== (this.#parts.clusterId() ?? clusterId)) {
       const message = `${from} belongs to another cluster than ${transport.nodeId}`;
       throw new ReplicationError("wrong-directory", message);
     }
     // This ID is not recorded, so the node can return with an empty directory.
     if (term > 0 && isOfLaterEra(this.#parts.term(), term)) return encode("outlived");
+    // The IDs that this node recorded before a recovery say nothing about the recovered cluster.
+    if (this.#parts.term() > 0 && isOfLaterEra(currentTerm, this.#parts.term())) {
+      throw outlived(transport.nodeId, from);
+    }
     const known = births.known.get(from) ?? NO_STORAGE_ID;
     if (known !== storageId) {
       // The promises of a node that was removed no longer count, so it may return with new data.
