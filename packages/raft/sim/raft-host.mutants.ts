@@ -9,8 +9,9 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a former leader offers a snapshot in its successor's term",
       file: "packages/replication/src/driver/snapshot-sender.ts",
-      original: "if (leader !== id) throw new",
-      planted: "if (leader === null) throw new",
+      original:
+        'if (engine.core.server.term !== term)\n      throw new ReplicationError("unavailable", "the term ended");\n    const bytesBefore = await transfer.send(to, term, snapshot);',
+      planted: "const bytesBefore = await transfer.send(to, engine.core.server.term, snapshot);",
       firstSeed: 19,
     },
     {

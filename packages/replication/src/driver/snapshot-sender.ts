@@ -83,15 +83,16 @@ export class SnapshotSender {
 
   async #transmit(to: string): Promise<LogPosition> {
     const { transfer, engine, sent } = this.#parts;
+    const { term } = engine.core.server;
     await this.#closeUnfinished(to, this.#logBase);
     const snapshot = this.#unfinished.get(to) ?? (await this.#open());
     this.#machineFailure = undefined;
     this.#unfinished.set(to, snapshot);
     const { position } = snapshot;
     engine.input((core) => core.snapshotBegun?.(to, position.index));
-    // Opening takes time. An offer carries the current term, and so claims to be from its leader.
-    const { id, leader, term } = engine.core.server;
-    if (leader !== id) throw new ReplicationError("unavailable", `${id} is no longer the leader`);
+    // Opening takes time. An offer in a later term would claim to be from that term's leader.
+    if (engine.core.server.term !== term)
+      throw new ReplicationError("unavailable", "the term ended");
     const bytesBefore = await transfer.send(to, term, snapshot);
     await this.#closeUnfinished(to);
     sent(position, bytesBefore);
