@@ -122,3 +122,25 @@ it.each([
     expect.objectContaining({ code: "damaged", message: expect.stringContaining(field) }),
   );
 });
+
+it("a wiped voter is recognized even after both other voters were replaced", async () => {
+  const cluster = await new VirtualRaftCluster(3, () => new Ledger(), { bootstrap: true }).start();
+  const leader = await cluster.leader();
+  await cluster.pass(1_000);
+  const others = cluster.members.filter((member) => member !== leader);
+  for (const { name } of others) {
+    await cluster.settled(leader.log.reconfigure({ remove: name }));
+    await cluster.members.find((member) => member.name === name)!.stop();
+    await cluster.boot(name, undefined, undefined, leader.log.status().voters);
+    expect((await cluster.settled(leader.log.reconfigure({ add: name }))).kind).toBe("committed");
+    await cluster.pass(1_000);
+  }
+  await leader.stop();
+  const failures: string[] = [];
+  await cluster.boot(leader.name, undefined, (log) =>
+    log.onFailure(({ code }) => failures.push(code)),
+  );
+  await cluster.pass(3_000);
+  expect(failures).toEqual(["data-lost"]);
+  await cluster.stop();
+});

@@ -266,6 +266,9 @@ export class Admission {
     const majority = Math.floor(size / 2) + 1;
     const withData = this.#votersThat("has-data").length;
     const witnesses = this.#votersThat("knows-other");
+    const isNewCluster = withData === 0 && this.#responses.size >= majority - 1;
+    // If an election was interrupted at the first start, only its candidate may have data.
+    const isAcceptedByAll = this.#others.every((other) => this.#responses.has(other));
     this.#isConfirmed ||= withData > size - majority;
     if (this.#isConfirmed) {
       this.#isOpen = true;
@@ -275,7 +278,7 @@ export class Admission {
       if (witnesses.length < majority - 1) return;
       const reason = `${witnesses.join(", ")} recorded another storage ID for it`;
       this.#parts.failed(dataLost(this.#parts.transport.nodeId, reason));
-    } else if (this.#own.isTrusted || (withData === 0 && this.#responses.size >= majority - 1)) {
+    } else if (this.#own.isTrusted || isNewCluster || isAcceptedByAll) {
       this.#isOpen = !this.#isJoining;
     }
   }
@@ -305,6 +308,8 @@ export class Admission {
       // The promises of a node that was removed no longer count, so it may return with new data.
       const isReplaceable = known === NO_STORAGE_ID || isConfirmed || !voters().includes(from);
       if (!isReplaceable) return encode("knows-other");
+      // The peer's record of this node's ID was lost with its old data, so `ask` must send it again.
+      if (births.known.has(from)) this.#responses.delete(from);
       this.#recorded = births.note(from, storageId);
     }
     await this.#recorded;
