@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { createHash, randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { realpath, unlink } from "node:fs/promises";
 import { connect, createServer, type Server } from "node:net";
@@ -31,16 +31,13 @@ export async function lockFolder(folder: string, scope = ""): Promise<FolderLock
   const path = await translateErrors("lock", folder, () => realpath(folder));
   const lock = new CleanupStack();
   try {
-    for (const [index, address] of addressesOf(path + (scope && `\0${scope}`)).entries()) {
+    for (const address of await addressesOf(path + (scope && `\0${scope}`))) {
       const server = (await listen(address)) ?? (await replaceStaleSocket(address));
-      if (server) {
-        lock.add(() => close(server));
-        continue;
+      if (!server) {
+        const holder = await queryHolder(address);
+        throw new FileSystemError("in-use", folder, `${folder} is in use by ${holder}`);
       }
-      const holder = await queryHolder(address);
-      // Where the runtime pads addresses, the second one is the socket that was just opened.
-      if (index > 0 && holder === `process ${process.pid}`) continue;
-      throw new FileSystemError("in-use", folder, `${folder} is in use by ${holder}`);
+      lock.add(() => close(server));
     }
   } catch (error) {
     await lock.run();
@@ -49,7 +46,7 @@ export async function lockFolder(folder: string, scope = ""): Promise<FolderLock
   return { [Symbol.asyncDispose]: () => lock.run() };
 }
 
-function addressesOf(key: string): readonly string[] {
+async function addressesOf(key: string): Promise<readonly string[]> {
   const name = `quorate-${createHash("sha256").update(key).digest("hex").slice(0, 32)}`;
   if (process.platform === "win32") return [`\\\\.\\pipe\\${name}`];
   if (process.platform !== "linux") return [join(tmpdir(), `${name}.sock`)];
@@ -57,7 +54,25 @@ function addressesOf(key: string): readonly string[] {
   if (process.versions["bun"]) return [`\0${name}`];
   // The abstract namespace has no files. Node.js 20 pads its addresses with zeros and Node.js 22
   // does not, so only the padded one excludes both. Earlier releases lock only the plain one.
-  return [`\0${name}`.padEnd(ADDRESS_BYTES, "\0"), `\0${name}`];
+  const plain = `\0${name}`;
+  return (await runtimePadsAddresses()) ? [plain] : [padded(plain), plain];
+}
+
+function padded(address: string): string {
+  return address.padEnd(ADDRESS_BYTES, "\0");
+}
+
+/** Tests whether the plain and the padded form of an unused address are the same socket. */
+async function runtimePadsAddresses(): Promise<boolean> {
+  const plain = `\0quorate-${randomUUID()}`;
+  const first = await listen(padded(plain));
+  try {
+    const second = await listen(plain);
+    if (second) await close(second);
+    return second === undefined;
+  } finally {
+    if (first) await close(first);
+  }
 }
 
 /** Resolves to `undefined` if the address is taken. */

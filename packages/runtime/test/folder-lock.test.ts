@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { once } from "node:events";
 import { mkdtemp, realpath, rm, symlink, writeFile } from "node:fs/promises";
 import { connect, createServer } from "node:net";
@@ -29,6 +30,15 @@ describe("lockFolder", () => {
     }
     await lock[Symbol.asyncDispose]();
     await (await lockFolder(folder))[Symbol.asyncDispose]();
+  });
+
+  it("locks a free directory without querying a holder, which a pause could time out", async () => {
+    const sockets = [];
+    const record = (socket) => sockets.push(socket);
+    subscribe("net.client.socket", record);
+    onTestFinished(() => void unsubscribe("net.client.socket", record));
+    await (await lockFolder(folder))[Symbol.asyncDispose]();
+    expect(sockets).toEqual([]);
   });
 
   /** Runs a program that has `lockFolder` and `folder` in scope, until its first output. */
