@@ -161,8 +161,7 @@ export class KvRun implements SwarmRun<KvNode> {
 
   onStartFailed({ name }: SimulatedNode, error: unknown): "retry" | "leave" {
     if (isDiskError(error)) return "retry";
-    const isDamage = error instanceof ReplicationError && error.code === "damaged";
-    if (isDamage && this.#context.world.faultAtlas.damaged.has(name)) return "leave";
+    if (this.#isInjectedCorruption(name, error)) return "leave";
     throw new Error(`${name} could not start`, { cause: error });
   }
 
@@ -233,9 +232,15 @@ export class KvRun implements SwarmRun<KvNode> {
   }
 
   #failed(name: string, node: KvNode, error: ReplicationError): void {
-    const isExpected = error.code === "storage-failed" && isDiskError(error);
-    if (!isExpected) return this.#context.world.fail(error);
+    // A received snapshot can be corrupted before it is restored.
+    const isFromDisk = isDiskError(error) || this.#isInjectedCorruption(name, error.cause);
+    if (error.code !== "storage-failed" || !isFromDisk) return this.#context.world.fail(error);
     this.#context.replace(name, (instance) => instance === node);
+  }
+
+  #isInjectedCorruption(name: string, error: unknown): boolean {
+    const isCorruption = error instanceof ReplicationError && error.code === "damaged";
+    return isCorruption && this.#context.world.faultAtlas.damaged.has(name);
   }
 
   #countSnapshots(node: KvNode): void {

@@ -6,6 +6,7 @@ describe("on simulated machines with faults", () => {
   it.each([
     [23, "liveness"],
     [26, "safety"],
+    [37_400_415, "liveness"],
   ] as const)("seed %i (%s): a corrupt snapshot never reaches the store", async (seed, mode) => {
     const { failure } = await target.run(seed, { mode });
     expect(failure).toBeUndefined();

@@ -41,7 +41,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a re-elected leader sends a second snapshot concurrently with the first",
-      firstSeed: 201,
+      firstSeed: 240,
       file: `${REPLICATION}/driver/snapshot-sender.ts`,
       original: "    if (this.#busy.has(to)) return;\n    this.#busy.add(to);\n",
       // Pauses that grow would end it, too.
@@ -119,7 +119,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "entries are durable before their term",
-      firstSeed: 760,
+      firstSeed: 999,
       file: `${STORAGE}/wal-storage.ts`,
       original: "      await written;\n",
       planted: "      void written.catch(() => {});\n",
