@@ -15,7 +15,7 @@ const COMMAND: Rule = {
   // Commands are application data, so messages name only the type.
   secret: true,
 };
-const WAIT_RULES: OptionRules<WaitOptions> = {
+export const WAIT_RULES: OptionRules<WaitOptions> = {
   signal: is.abortSignal,
   timeoutMs: is.number({ min: 0, max: Infinity }),
 };

@@ -1,5 +1,6 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options";
+import { WAIT_RULES } from "../call-arguments.ts";
 import type { Outcome, UnknownReason } from "../outcome.ts";
 import type { WaitOptions } from "../replicated-log.ts";
 import { ReplicationError, validate } from "../replication-error.ts";
@@ -140,11 +141,7 @@ const CHANGE_RULES = {
   voters: is.arrayOf(is.nonEmptyString),
 };
 
-const RECONFIGURE_RULES: OptionRules<ReconfigureOptions> = {
-  signal: is.abortSignal,
-  timeoutMs: is.number({ min: 0, max: Infinity }),
-  force: is.boolean,
-};
+const RECONFIGURE_RULES: OptionRules<ReconfigureOptions> = { ...WAIT_RULES, force: is.boolean };
 
 /**
  * Checks the shape of a change and returns a copy that the caller cannot modify.

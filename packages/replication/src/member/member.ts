@@ -2,6 +2,7 @@ import type { CleanupStack } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options";
 import type { Transport } from "@quorate/transport";
 import type { TlsOptions } from "@quorate/transport/tcp";
+import { WAIT_RULES } from "../call-arguments.ts";
 import { requireThat } from "../driver/node-options.ts";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
 import type { WaitOptions } from "../replicated-log.ts";
@@ -72,10 +73,6 @@ export interface RemoveOptions extends WaitOptions {
 }
 
 const DEFAULT_CHANGE_TIMEOUT_MS = 10_000;
-const WAIT_RULES: OptionRules<WaitOptions> = {
-  signal: is.abortSignal,
-  timeoutMs: is.number({ min: 0, max: Infinity }),
-};
 const REMOVE_RULES: OptionRules<RemoveOptions> = { ...WAIT_RULES, force: is.boolean };
 
 interface RunningParts<S extends StateMachine> {

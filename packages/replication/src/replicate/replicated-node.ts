@@ -1,6 +1,7 @@
 import { type Clock, emitWarning, Listeners, pause, type Random } from "@quorate/runtime";
-import { describeValue, is, type OptionRules } from "@quorate/runtime/options";
+import { describeValue, is } from "@quorate/runtime/options";
 import type { TlsOptions } from "@quorate/transport/tcp";
+import { WAIT_RULES } from "../call-arguments.ts";
 import { randomName } from "../core/random-id.ts";
 import type { Member, RemoveOptions } from "../member/member.ts";
 import type { WaitOptions } from "../replicated-log.ts";
@@ -33,10 +34,6 @@ interface Running {
 type StartMember = (machine: Replica) => Promise<Member<Replica>>;
 
 const DRAIN_MS = 2_000;
-const WAIT_RULES: OptionRules<WaitOptions> = {
-  signal: is.abortSignal,
-  timeoutMs: is.number({ min: 0, max: Infinity }),
-};
 const NOT_READABLE = Symbol("not readable");
 
 /** Implements `Replicated` on a member whose state machine is a `Replica`. */
