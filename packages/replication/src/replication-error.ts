@@ -90,7 +90,8 @@ export function describeThrown(thrown: unknown): string {
   return text;
 }
 
-function messageOf(thrown: unknown): string {
+/** Returns the message of any thrown value, without its causes. */
+export function messageOf(thrown: unknown): string {
   // Errors from another realm, such as a Jest sandbox, are not instances of `Error`.
   const message = (thrown as { readonly message?: unknown } | null | undefined)?.message ?? thrown;
   return typeof message === "string" && message !== "" ? message : describeValue(thrown);

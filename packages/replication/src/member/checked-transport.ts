@@ -1,5 +1,5 @@
 import { type Transport, TransportError } from "@quorate/transport";
-import { messageOf } from "./contacts.ts";
+import { messageOf } from "../replication-error.ts";
 import { type ClusterView, decodeView, VIEW_PROTOCOL } from "./member-protocol.ts";
 
 /**

@@ -1,6 +1,7 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import { TransportError } from "@quorate/transport";
 import { parseAddress } from "@quorate/transport/tcp";
+import { messageOf } from "../replication-error.ts";
 import { isAddress, LOCAL_ADDRESS } from "./member-options.ts";
 import {
   allMembers,
@@ -171,8 +172,4 @@ export function newestView(views: Iterable<[string, ClusterView]>): ClusterView 
     }
   }
   return newest;
-}
-
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -6,10 +6,9 @@ import { WAIT_RULES } from "../call-arguments.ts";
 import { requireThat } from "../driver/node-options.ts";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
 import type { WaitOptions } from "../replicated-log.ts";
-import { ReplicationError, validate } from "../replication-error.ts";
+import { messageOf, ReplicationError, validate } from "../replication-error.ts";
 import type { StateMachine } from "../state-machine.ts";
 import { type ClusterWatch, warn } from "./cluster-watch.ts";
-import { messageOf } from "./contacts.ts";
 import { canonicalAddress } from "./member-options.ts";
 import { allMembers } from "./member-protocol.ts";
 import {

@@ -1,6 +1,6 @@
 import { type Clock, pause } from "@quorate/runtime";
-import { ReplicationError } from "../replication-error.ts";
-import { type Contacts, messageOf, newestView } from "./contacts.ts";
+import { messageOf, ReplicationError } from "../replication-error.ts";
+import { type Contacts, newestView } from "./contacts.ts";
 import {
   CHANGE_PROTOCOL,
   type ChangeRequest,

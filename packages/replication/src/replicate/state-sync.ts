@@ -3,11 +3,10 @@
  * one, and repairs one that is out of sync. Each of these is a transfer through the log.
  */
 import type { Clock, Random } from "@quorate/runtime";
-import { describeValue } from "@quorate/runtime/options";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import { randomName } from "../core/random-id.ts";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
-import { ReplicationError } from "../replication-error.ts";
+import { messageOf, ReplicationError } from "../replication-error.ts";
 import { copyState, type Program } from "./definition.ts";
 import { encodeEntry } from "./entry.ts";
 import type { Readiness } from "./readiness.ts";
@@ -115,10 +114,9 @@ export class StateSync {
       const result = copyState(requireSynchronous(migrated, "migrate"), "the result of migrate");
       return { state: result, version: program.version, hold: false };
     } catch (cause) {
-      const reason = cause instanceof Error ? cause.message : describeValue(cause);
       const message = `cannot migrate the state from version ${version} to ${program.version}`;
       readiness.migrationFailed(
-        new ReplicationError("version-mismatch", `${message}: ${reason}`, { cause }),
+        new ReplicationError("version-mismatch", `${message}: ${messageOf(cause)}`, { cause }),
       );
       return undefined;
     }
