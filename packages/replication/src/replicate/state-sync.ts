@@ -78,9 +78,7 @@ export class StateSync {
 
   /** Installs this replica's state on all replicas, whether or not it is trusted. */
   async imposeOwnState(): Promise<boolean> {
-    return (
-      !this.#isSending && this.#send(() => (this.#replica.version ? this.#own(false) : undefined))
-    );
+    return this.#send(() => (this.#replica.version ? this.#own(false) : undefined));
   }
 
   stop(): void {
