@@ -34,7 +34,6 @@ interface Running {
 type StartMember = (machine: Replica) => Promise<Member<Replica>>;
 
 const DRAIN_MS = 2_000;
-const NOT_READABLE = Symbol("not readable");
 
 /** Implements `Replicated` on a member whose state machine is a `Replica`. */
 export class ReplicatedNode<State, A> implements Replicated<State, A> {
@@ -101,15 +100,12 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
     readiness.requireRunning();
     const deadlineMs = clock.now() + timeoutMs;
     // The query's own errors are returned, so that they are not mistaken for the log's.
-    const attempt = (): (() => Result) | typeof NOT_READABLE => {
-      if (!readiness.isReadable) return NOT_READABLE;
+    const attempt = (): { result: Result } | { error: unknown } | undefined => {
+      if (!readiness.isReadable) return undefined;
       try {
-        const result = this.readLocal(query);
-        return () => result;
+        return { result: this.readLocal(query) };
       } catch (error) {
-        return () => {
-          throw error;
-        };
+        return { error };
       }
     };
     do {
@@ -120,7 +116,9 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
       const read = await this.#running.member.log.read(attempt, wait).catch(() => undefined);
       signal?.throwIfAborted();
       if (!read) break;
-      if (read.value !== NOT_READABLE) return read.value();
+      if (!read.value) continue;
+      if ("error" in read.value) throw read.value.error;
+      return read.value.result;
     } while (clock.now() < deadlineMs);
     throw readiness.unavailable("cannot read the state");
   }
