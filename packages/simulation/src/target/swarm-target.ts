@@ -1,8 +1,7 @@
 import { inspect } from "node:util";
-import { seededRandom, shuffled } from "@quorate/runtime";
+import { emitWarning, seededRandom, shuffled } from "@quorate/runtime";
 import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import { createSimulation } from "../create-simulation.ts";
-import { emitWarningOnce } from "../emit-warning-once.ts";
 import { sequenceDiagram } from "../report/sequence-diagram.ts";
 import { SimulationError, toFailure } from "../simulation-error.ts";
 import { BOUNDS_RULES, generateSwarm } from "../swarm/generate-swarm.ts";
@@ -297,6 +296,15 @@ function warnIfFalse(callback: string, result: unknown): void {
     "QUORATE_CHECK_RETURNED_FALSE",
     `${callback}() returned false, which does not fail the run; throw an error instead`,
   );
+}
+
+const emittedWarnings = new Set<string>();
+
+/** Emits a warning once per process. `message` must come from a small, fixed set. */
+function emitWarningOnce(code: string, message: string): void {
+  if (emittedWarnings.has(message)) return;
+  emittedWarnings.add(message);
+  emitWarning(code, message);
 }
 
 function formatWithCauses(error: unknown): string {
