@@ -18,14 +18,11 @@
  * @packageDocumentation
  */
 export type { CacheChange, CacheOptions, CacheState, KvCache } from "./client/cache/kv-cache.ts";
-export {
-  createKvClient,
-  type ExtendedKvClient,
-  type KvClient,
-  type KvClientDependencies,
-} from "./client/kv-client.ts";
+export { createKvClient, type KvClientDependencies } from "./client/create-kv-client.ts";
 export type {
   DeleteOptions,
+  ExtendedKvClient,
+  KvClient,
   PutOptions,
   RangeOptions,
   ReadCallOptions,

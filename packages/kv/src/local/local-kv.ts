@@ -3,7 +3,8 @@ import { type Clock, type Random, systemClock, systemRandom } from "@quorate/run
 import { is } from "@quorate/runtime/options";
 import { createMemoryNetwork, type Transport } from "@quorate/transport";
 import type { KvClientOptions } from "../client/client-options.ts";
-import { createKvClient, type ExtendedKvClient } from "../client/kv-client.ts";
+import { createKvClient } from "../client/create-kv-client.ts";
+import type { ExtendedKvClient } from "../client/kv-client.ts";
 import { validate } from "../kv-error.ts";
 import { KvStateMachine } from "../kv-state-machine.ts";
 import type { KvMachineOptions } from "../machine-options.ts";

@@ -14,7 +14,8 @@ import { is, type OptionRules, required } from "@quorate/runtime/options";
 import { TransportError } from "@quorate/transport";
 import { createClientId, createTcpTransport, type TlsOptions } from "@quorate/transport/tcp";
 import { CLIENT_OPTION_RULES, type KvClientOptions } from "../client/client-options.ts";
-import { createKvClient, type ExtendedKvClient } from "../client/kv-client.ts";
+import { createKvClient } from "../client/create-kv-client.ts";
+import type { ExtendedKvClient } from "../client/kv-client.ts";
 import { KvError, validate } from "../kv-error.ts";
 
 /** Options for `connectKv`. `timeoutMs` also limits how long it retries the first connection. */

@@ -7,7 +7,8 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { KvStateMachine, serveKv } from "../../src/index.ts";
 import { kvInput, kvSplits } from "../../src/mapreduce/index.ts";
-import { createKvClient, type KvClient } from "../../src/client/kv-client.ts";
+import { createKvClient } from "../../src/client/create-kv-client.ts";
+import type { KvClient } from "../../src/client/kv-client.ts";
 
 const STORES = ["east", "west"];
 const ending: (() => unknown)[] = [];

@@ -1,0 +1,355 @@
+import { setMaxListeners } from "node:events";
+import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
+import type { Transport } from "@quorate/transport";
+import type { BackupPart } from "../backup/export-backup.ts";
+import { BYTES_LIKE_RULE, type BytesLike, utf8 } from "../byte-string.ts";
+import { encodeCommand } from "../codec/encode-operation.ts";
+import { commandErrorCode, validate } from "../kv-error.ts";
+import type { Lease } from "../lease/lease-table.ts";
+import type { Command, Load, Range, Transaction } from "../operation.ts";
+import type {
+  CommandResult,
+  CompactResult,
+  DeleteResult,
+  DisarmResult,
+  KeyValue,
+  LoadResult,
+  PutResult,
+  RangeResult,
+  RevokeLeaseResult,
+  TransactionResult,
+} from "../operation-result.ts";
+import { type KeyRange, withPrefix } from "../prefix.ts";
+import type { TimeToLive } from "../protocol/protocol.ts";
+import { put, remove } from "../transaction-parts.ts";
+import { Attempts } from "./attempts.ts";
+import type { CacheOptions, KvCache } from "./cache/kv-cache.ts";
+import { WatchedCache } from "./cache/watched-cache.ts";
+import {
+  CALL_RULES,
+  checkKeys,
+  checkOptions,
+  checkRange,
+  checkTransaction,
+  DELETE_RULES,
+  GET_RULES,
+  NATURAL,
+  PUT_RULES,
+  RANGE_RULES,
+  READ_RULES,
+} from "./call-arguments.ts";
+import { CallLimits } from "./call-limits.ts";
+import {
+  type CallOptions,
+  type KvClientOptions,
+  type ValidatedClientOptions,
+  validateClientOptions,
+} from "./client-options.ts";
+import { ClientExports } from "./client-exports.ts";
+import { ClientSessions } from "./client-sessions.ts";
+import { expected } from "./expected.ts";
+import { importParts, type RestoreOptions } from "./import-parts.ts";
+import type {
+  DeleteOptions,
+  ExtendedKvClient,
+  PutOptions,
+  RangeOptions,
+  ReadCallOptions,
+} from "./kv-client.ts";
+import type { KvLease } from "./lease/client-lease.ts";
+import { ClientLeases, type GrantLeaseOptions, type LeaseCalls } from "./lease/client-leases.ts";
+import { type ResultPicker, ReadCall, unwrapRead } from "./read-call.ts";
+import { ReadTask } from "./read-task.ts";
+import { StoreTracker } from "./store-tracker.ts";
+import { UniqueIds } from "./unique-ids.ts";
+import { ClientWatches } from "./watch/client-watches.ts";
+import type { ExtendedKvWatch, WatchOptions } from "./watch/kv-watch.ts";
+import { WatchLink } from "./watch/watch-link.ts";
+import type { WriteOutcome } from "./write-outcome.ts";
+import { type ResultOf, WriteCall, type WriteDependencies } from "./write-call.ts";
+import { rejected } from "./write-task.ts";
+
+/**
+ * Timeout for each write of a restore. It is long because one failure aborts the whole restore.
+ */
+const RESTORE_TIMEOUT_MS = 60_000;
+
+/** Dependencies of `createKvClient`. */
+export interface KvClientDependencies {
+  /** The caller starts the transport, and stops it after the client. */
+  readonly transport: Transport;
+  /** @default systemClock */
+  readonly clock?: Clock;
+  /** Source of retry jitter, lease IDs and session nonces. @default systemRandom */
+  readonly random?: Random;
+}
+
+const DEPENDENCIES = is.object("an object such as { transport }");
+const TRANSPORT = is.object("a Transport", ["request", "openStream"]);
+const CLOCK = is.object("a Clock", ["now", "setTimer"]);
+const RANDOM = is.object("a Random", ["next"]);
+
+/**
+ * Creates a client for a store that `serveKv` serves.
+ *
+ * @throws {KvError} `invalid-option`.
+ */
+export function createKvClient(
+  options: KvClientOptions,
+  dependencies: KvClientDependencies,
+): ExtendedKvClient {
+  const checked = validateClientOptions(options);
+  validate.argument("dependencies", dependencies, DEPENDENCIES);
+  const { transport, clock = systemClock, random = systemRandom } = dependencies;
+  validate.argument("transport", transport, TRANSPORT);
+  validate.argument("clock", clock, CLOCK);
+  validate.argument("random", random, RANDOM);
+  return new RetryingKvClient(checked, { transport, clock, random });
+}
+
+class RetryingKvClient implements ExtendedKvClient {
+  readonly #options: ValidatedClientOptions;
+  readonly #clock: Clock;
+  readonly #random: Random;
+  readonly #store = new StoreTracker();
+  readonly #limits: CallLimits;
+  readonly #attempts: Attempts;
+  readonly #writing: WriteDependencies;
+  readonly #leases: ClientLeases;
+  readonly #exports: ClientExports;
+  readonly #link: WatchLink;
+  readonly #watches: ClientWatches;
+  readonly #stopping = new AbortController();
+
+  constructor(options: ValidatedClientOptions, dependencies: Required<KvClientDependencies>) {
+    this.#options = options;
+    this.#clock = dependencies.clock;
+    this.#random = dependencies.random;
+    const stopping = this.#stopping.signal;
+    // Each call that waits for a retry adds a listener, so `maxInflight` bounds their number.
+    setMaxListeners(0, stopping);
+    this.#attempts = new Attempts(options, dependencies, this.#store, stopping);
+    const limits = new CallLimits(options, dependencies.clock);
+    this.#limits = limits;
+    const ids = new UniqueIds(dependencies);
+    const sessions = new ClientSessions(this.#attempts, ids, () => limits.deadline({}));
+    this.#writing = { attempts: this.#attempts, sessions, limits };
+    this.#leases = new ClientLeases(this.#leaseCalls(), ids);
+    this.#exports = new ClientExports(options, dependencies, stopping);
+    const revision = (): Promise<number> => this.#currentRevision();
+    this.#link = new WatchLink(options, dependencies, this.#store, stopping, revision);
+    this.#watches = new ClientWatches(this.#link, revision, options);
+    this.#store.onReplaced(() => {
+      sessions.expire();
+      this.#link.storeReplaced();
+      this.#leases.storeReplaced();
+    });
+  }
+
+  get storeId(): string | undefined {
+    return this.#store.id;
+  }
+
+  put(key: BytesLike, value: BytesLike, options?: PutOptions): Promise<WriteOutcome<PutResult>> {
+    return rejectOnThrow(() => {
+      validate.argument("key", key, BYTES_LIKE_RULE);
+      validate.argument("value", value, BYTES_LIKE_RULE);
+      const call = checkOptions("put", options, PUT_RULES);
+      return this.#write(put(key, value, call), call);
+    });
+  }
+
+  delete(keys: BytesLike | KeyRange, options?: DeleteOptions): Promise<WriteOutcome<DeleteResult>> {
+    return rejectOnThrow(() => {
+      checkKeys(keys);
+      const call = checkOptions("delete", options, DELETE_RULES);
+      return this.#write(remove(keys, { prevKv: call.prevKv ?? false }), call);
+    });
+  }
+
+  transaction(
+    transaction: Omit<Transaction, "kind">,
+    options?: CallOptions,
+  ): Promise<WriteOutcome<TransactionResult>> {
+    return rejectOnThrow(() => {
+      const call = checkOptions("transaction", options, CALL_RULES);
+      return this.#write(checkTransaction(transaction), call);
+    });
+  }
+
+  get(key: BytesLike, options?: ReadCallOptions): Promise<KeyValue | undefined> {
+    return rejectOnThrow(() => {
+      validate.argument("key", key, BYTES_LIKE_RULE);
+      const call = checkOptions("get", options, GET_RULES);
+      return this.#read({ kind: "range", key, rangeEnd: "" }, call, firstEntry);
+    });
+  }
+
+  async getString(key: BytesLike, options?: ReadCallOptions): Promise<string | undefined> {
+    const entry = await this.get(key, options);
+    return entry && utf8(entry.value);
+  }
+
+  async getStrings(prefix: BytesLike, options?: ReadCallOptions): Promise<Map<string, string>> {
+    validate.argument("prefix", prefix, BYTES_LIKE_RULE);
+    const call = checkOptions("getStrings", options, GET_RULES);
+    const { kvs } = await this.range(withPrefix(prefix), call);
+    return new Map(kvs.map(({ key, value }) => [utf8(key), utf8(value)]));
+  }
+
+  range(keys: KeyRange, options?: RangeOptions): Promise<RangeResult> {
+    return rejectOnThrow(() => {
+      checkRange(keys);
+      const call = checkOptions("range", options, RANGE_RULES);
+      return this.#read({ ...keys, ...call, kind: "range" }, call, asRange);
+    });
+  }
+
+  read(
+    transaction: Omit<Transaction, "kind">,
+    options?: ReadCallOptions,
+  ): Promise<TransactionResult> {
+    return rejectOnThrow(() => {
+      const call = checkOptions("read", options, READ_RULES);
+      const checked = checkTransaction(transaction);
+      return this.#read(checked, call, (result) => expected(result, "transaction"));
+    });
+  }
+
+  watch(keys: BytesLike | KeyRange, options?: WatchOptions): ExtendedKvWatch {
+    return this.#watches.watch(keys, options);
+  }
+
+  cache(prefix: BytesLike, options?: CacheOptions): Promise<KvCache> {
+    return WatchedCache.open(prefix, options, {
+      kv: this,
+      clock: this.#clock,
+      random: this.#random,
+      timeoutMs: this.#options.timeoutMs,
+      stopping: this.#stopping.signal,
+    });
+  }
+
+  grantLease(options: GrantLeaseOptions): Promise<KvLease> {
+    return this.#leases.grant(options);
+  }
+
+  async revokeLease(id: number, options?: CallOptions): Promise<WriteOutcome<RevokeLeaseResult>> {
+    validate.argument("id", id, NATURAL);
+    const call = checkOptions("revokeLease", options, CALL_RULES);
+    return this.#write({ kind: "revoke-lease", lease: id }, call);
+  }
+
+  async timeToLive(id: number, options?: CallOptions): Promise<TimeToLive | undefined> {
+    validate.argument("id", id, NATURAL);
+    return this.#leases.timeToLive(id, checkOptions("timeToLive", options, CALL_RULES));
+  }
+
+  async leases(options?: CallOptions): Promise<readonly Lease[]> {
+    return this.#leases.all(checkOptions("leases", options, CALL_RULES));
+  }
+
+  async compact(revision: number, options?: CallOptions): Promise<WriteOutcome<CompactResult>> {
+    validate.argument("revision", revision, NATURAL);
+    return this.#write({ kind: "compact", revision }, checkOptions("compact", options, CALL_RULES));
+  }
+
+  async exportFrom(revision: number, options?: CallOptions): Promise<BackupPart> {
+    validate.argument("revision", revision, NATURAL);
+    return this.#exports.from(revision, checkOptions("exportFrom", options, CALL_RULES));
+  }
+
+  importFrom(
+    parts: readonly AsyncIterable<Uint8Array>[],
+    options?: RestoreOptions,
+  ): Promise<number> {
+    const write = (piece: Load): Promise<WriteOutcome<LoadResult>> =>
+      this.#write(piece, { timeoutMs: RESTORE_TIMEOUT_MS });
+    return importParts(write, parts, options);
+  }
+
+  async disarm(options?: CallOptions): Promise<WriteOutcome<DisarmResult>> {
+    return this.#write({ kind: "disarm" }, checkOptions("disarm", options, CALL_RULES));
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+    await Promise.all([this.#leases.stop(), this.#link.idle]);
+    await this.#limits.idle();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop();
+  }
+
+  #read<T>(read: Range | Transaction, options: ReadCallOptions, pick: ResultPicker<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const task = new ReadTask(encodeCommand(read), options.consistency ?? "linearizable");
+      const deadline = this.#limits.deadline(options);
+      if (!this.#limits.enter()) throw this.#limits.overloaded();
+      const call = new ReadCall(this.#limits, options.signal, pick, resolve, reject);
+      this.#attempts.start(task, deadline, call);
+    });
+  }
+
+  async #currentRevision(): Promise<number> {
+    const command = encodeCommand({ kind: "range", key: "\0", countOnly: true });
+    const task = new ReadTask(command, "linearizable");
+    const read = await this.#attempts.run(task, this.#limits.deadline({}));
+    return asRange(unwrapRead(read, undefined)).revision;
+  }
+
+  #leaseCalls(): LeaseCalls {
+    return {
+      attempts: this.#attempts,
+      clock: this.#clock,
+      timeoutMs: this.#options.timeoutMs,
+      deadline: (call) => this.#limits.deadline(call),
+      grant: (command, call) => this.#write(command, call),
+      revoke: (command, call) => this.#write(command, call),
+      counted: (call) => this.#limits.counted(call),
+    };
+  }
+
+  #write<K extends Exclude<Command["kind"], "range">>(
+    operation: Command & { readonly kind: K },
+    options: CallOptions,
+  ): Promise<WriteOutcome<ResultOf<K>>> {
+    return new Promise((resolve, reject) => {
+      const deadline = this.#limits.deadline(options);
+      const command = encodeOrReject(operation);
+      if (!(command instanceof Uint8Array)) return resolve(command);
+      if (!this.#limits.enter()) return resolve(rejected("overloaded"));
+      const { kind } = operation;
+      new WriteCall<K>(this.#writing, { kind, command }, deadline, resolve, reject).start();
+    });
+  }
+}
+
+/** Turns a throw into a rejection, without the extra promises of an `async` method. */
+function rejectOnThrow<T>(call: () => Promise<T>): Promise<T> {
+  try {
+    return call();
+  } catch (error) {
+    return Promise.reject(error);
+  }
+}
+
+function asRange(read: CommandResult): RangeResult {
+  return expected(read, "range");
+}
+
+function firstEntry(read: CommandResult): KeyValue | undefined {
+  return asRange(read).kvs[0];
+}
+
+function encodeOrReject(operation: Command): Uint8Array | ReturnType<typeof rejected> {
+  try {
+    return encodeCommand(operation);
+  } catch (error) {
+    const code = commandErrorCode(error);
+    if (code === undefined) throw error;
+    return rejected(code);
+  }
+}
