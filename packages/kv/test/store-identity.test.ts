@@ -43,7 +43,8 @@ describe("a replaced store", () => {
     const lease = await store.settled(client.grantLease({ ttlSeconds: 60 }));
     store.replace(identity);
     store.apply({ kind: "grant-lease", lease: lease.id, ttlSeconds: 60 });
-    await expect(store.settled(lease.keepAliveOnce())).rejects.toBeDefined();
+    const error = await store.settled(lease.keepAliveOnce()).catch((thrown: unknown) => thrown);
+    expect(error).toBe(lease.lost.reason);
     expect(lease.lost.reason).toMatchObject({ code: "lease-not-found", isStoreReplaced: true });
   });
 

@@ -127,7 +127,8 @@ describe("RegisterNode", () => {
     disk.onOperation = () => {};
     recover();
     await advanceUntil(register.clock.advance(100));
-    expect(await committed(behind.set("more", TEA))).toBeDefined();
+    const version = await committed(behind.set("more", TEA));
+    expect(await committed(first.get("more"))).toEqual({ value: TEA, version });
   });
 
   it("get, set, compareAndSet, update and delete, from any node", async () => {
