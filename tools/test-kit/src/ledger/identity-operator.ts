@@ -166,11 +166,15 @@ export class IdentityOperator {
     }
   }
 
-  /** Waits until a node has a cluster ID and has applied its whole log. */
+  /**
+   * Waits until a node has a cluster ID and has applied its whole log. The ID can arrive before
+   * the first entry, and a node without entries cannot be the survivor of a recovery.
+   */
   async #untilIdentified(name: string): Promise<void> {
     for (;;) {
       const status = this.#logOf(name)?.status();
-      if (status?.clusterId && status.isVoter && status.appliedIndex === status.lastIndex) return;
+      const isCurrent = status && status.lastIndex > 0 && status.appliedIndex === status.lastIndex;
+      if (isCurrent && status.clusterId && status.isVoter) return;
       await this.#context.world.sleep(POLL_MS);
     }
   }
