@@ -21,6 +21,7 @@
  */
 import { describe } from "vitest";
 import { queueCases } from "./queue-cases.ts";
+import { recordCases } from "./record-cases.ts";
 import { sessionCases } from "./session-cases.ts";
 import type { StoreFactory } from "./store-under-test.ts";
 import { waitingCases } from "./waiting-cases.ts";
@@ -33,5 +34,6 @@ export function coordinationStoreCompliance(name: string, factory: StoreFactory)
     sessionCases(factory);
     queueCases(factory);
     waitingCases(factory);
+    recordCases(factory);
   });
 }

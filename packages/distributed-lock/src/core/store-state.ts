@@ -31,6 +31,7 @@ export class StoreState {
   readonly #sessions = new Map<string, Session>();
   /** Each in the order of its tokens. */
   readonly #queues = new Map<string, Contender[]>();
+  readonly #records = new Map<string, string>();
   #sessionsOpened = 0;
   #lastToken = 0n;
   /** No session ends before. */
@@ -110,6 +111,18 @@ export class StoreState {
   contenders(queue: string, limit: number, nowMs: number): readonly Contender[] {
     this.expire(nowMs);
     return (this.#queues.get(queue) ?? []).slice(0, limit);
+  }
+
+  readRecord(queue: string): string | undefined {
+    return this.#records.get(queue);
+  }
+
+  writeRecord(place: Place, token: bigint, record: string, nowMs: number): "written" | "gone" {
+    this.expire(nowMs);
+    const contender = this.#sessions.get(place.sessionId)?.contenders.get(placeKey(place));
+    if (contender?.token !== token) return "gone";
+    this.#records.set(place.queue, record);
+    return "written";
   }
 
   has(queue: string, ref: string): boolean {

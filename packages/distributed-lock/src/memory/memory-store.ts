@@ -78,6 +78,14 @@ export class MemoryStore implements CoordinationStore {
     if (isEmpty) await this.#joined.wait(queue, call);
   }
 
+  async readRecord(queue: string): Promise<string | undefined> {
+    return this.#state.readRecord(queue);
+  }
+
+  async writeRecord(place: Place, token: bigint, record: string): Promise<"written" | "gone"> {
+    return this.#run((nowMs) => this.#state.writeRecord(place, token, record, nowMs));
+  }
+
   #run<R>(operate: (nowMs: number) => R): R {
     const nowMs = this.#clock.now();
     this.#state.expire(nowMs);

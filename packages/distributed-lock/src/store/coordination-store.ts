@@ -74,6 +74,26 @@ export interface CoordinationStore {
 
   /** Resolves once there is a contender in the queue; as `whenGone` in all else. */
   whenJoined(queue: string, call?: StoreCall): Promise<void>;
+
+  /**
+   * Returns the queue's record, or `undefined` if none was ever written. A linearizable read.
+   * Only `locks.once` needs records, so a store may omit this method together with `writeRecord`.
+   */
+  readRecord?(queue: string, call?: StoreCall): Promise<string | undefined>;
+
+  /**
+   * Replaces the queue's record, a string of 1 to 4,096 bytes of UTF-8. The record is as durable as
+   * a join, never expires, and outlives all sessions and contenders.
+   *
+   * The write and the check that the contender with this place and token is still in the queue are
+   * one atomic step. If it is not, nothing is written and the result is `gone`.
+   */
+  writeRecord?(
+    place: Place,
+    token: bigint,
+    record: string,
+    call?: StoreCall,
+  ): Promise<"written" | "gone">;
 }
 
 /** What each call takes. */
