@@ -1,16 +1,18 @@
 import { brandError, QuorateError } from "@quorate/runtime/errors";
+import { Validator } from "@quorate/runtime/options";
 
 /**
- * Why a call failed. A closed list: callers may switch on it exhaustively.
+ * The reason a call failed. The list is closed, so callers may switch on it exhaustively. In every
+ * case, the request was not sent.
  *
- * - `invalid-option`: an option or argument is out of its range; the message names it.
- * - `no-endpoints`: there is no endpoint, or none is healthy and panic is off.
- * - `overloaded`: the concurrency limit is reached and the pending queue is full, or there is none
- *   (`pick` never waits). Nothing was sent.
- * - `shed`: the request's priority is shed at this load. Nothing was sent.
- * - `deadline`: the request waited in the pending queue until its deadline. Nothing was sent.
- * - `circuit-open`: the circuit breakers of all candidates are open. Nothing was sent.
- * - `stopped`: the balancer was stopped. Nothing was sent.
+ * - `invalid-option`: an option or argument is invalid. The message names it.
+ * - `no-endpoints`: the endpoint list is empty, or no endpoint is healthy and panic mode is off.
+ * - `overloaded`: the concurrency limit is reached, and either the pending queue is full or the
+ *   call was `pick`, which never waits.
+ * - `shed`: requests of this priority are shed at the current load.
+ * - `deadline`: the request timed out in the pending queue.
+ * - `circuit-open`: the circuit breakers of all candidates are open.
+ * - `stopped`: the balancer has been stopped.
  */
 export type LoadBalancerErrorCode =
   | "invalid-option"
@@ -21,7 +23,7 @@ export type LoadBalancerErrorCode =
   | "circuit-open"
   | "stopped";
 
-/** The only error that this package throws of its own. */
+/** The error class of this package. Errors from the caller's own functions pass through as is. */
 export class LoadBalancerError extends QuorateError<LoadBalancerErrorCode> {
   static {
     brandError(this, "LoadBalancerError");
@@ -29,3 +31,8 @@ export class LoadBalancerError extends QuorateError<LoadBalancerErrorCode> {
 
   override readonly name = "LoadBalancerError";
 }
+
+/** Validates the options and arguments of all entry points, and throws `invalid-option`. */
+export const validate: Validator = new Validator(
+  (message) => new LoadBalancerError("invalid-option", message),
+);
