@@ -24,10 +24,12 @@ import {
   KEEP_ALIVE,
   LEAVE,
   OPEN_SESSION,
+  READ_RECORD,
   RedisKeys,
   type Script,
   STANDING,
   TIME_LEFT,
+  WRITE_RECORD,
 } from "./scripts.ts";
 import { Subscriptions } from "./subscriptions.ts";
 
@@ -171,6 +173,22 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
       const contenders = await this.contenders(queue, 1, lookCall);
       return contenders.length > 0 ? "over" : this.#calls.pollMs;
     });
+  }
+
+  async readRecord(queue: string, call?: StoreCall): Promise<string | undefined> {
+    const record = await this.#run(READ_RECORD, [this.#keys.ofRecord(queue)], [], call);
+    return typeof record === "string" ? record : undefined;
+  }
+
+  async writeRecord(
+    { queue, id }: Place,
+    token: bigint,
+    record: string,
+    call?: StoreCall,
+  ): Promise<"written" | "gone"> {
+    const keys = [...this.#keys.ofQueue(queue), this.#keys.ofRecord(queue)];
+    const written = await this.#run(WRITE_RECORD, keys, [id, String(token), record], call);
+    return written === 1 ? "written" : "gone";
   }
 
   /** Ends all waits and the connection that listens. Sessions end by their own time. Idempotent. */

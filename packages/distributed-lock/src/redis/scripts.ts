@@ -40,6 +40,10 @@ export class RedisKeys {
     return [...this.ofQueue(queue), ...this.#placesOf(sessionId), `${this.#base}:token`];
   }
 
+  ofRecord(queue: string): string {
+    return `${this.#base}:record:${queue}`;
+  }
+
   #placesOf(sessionId: string): string[] {
     return [`${this.#base}:places:${sessionId}`, `${this.#base}:refused:${sessionId}`];
   }
@@ -283,5 +287,17 @@ export const TIME_LEFT: Script = script(
 local ref = ARGV[1]
 if not redis.call('ZSCORE', order, ref) or not lives(ref) then return -1 end
 return math.ceil(leftOf(sessionOf(idOf(ref))))
+`,
+);
+
+export const READ_RECORD: Script = script("", `return redis.call('GET', KEYS[1])`);
+
+export const WRITE_RECORD: Script = script(
+  QUEUE,
+  `
+local ref = refOf(ARGV[1])
+if not ref or tokenOf(ref) ~= ARGV[2] or not lives(ref) then return 0 end
+redis.call('SET', KEYS[5], ARGV[3])
+return 1
 `,
 );
