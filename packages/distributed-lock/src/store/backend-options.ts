@@ -1,36 +1,44 @@
+import { is, type OptionRules, Validator } from "@quorate/runtime/options";
 import { StoreError } from "./store-error.ts";
 
-/** How long an external store waits for its server. */
+/** Timeouts that every store with a server accepts. */
 export interface BackendOptions {
   /**
-   * Milliseconds, above 0, that the server has for an answer; then the call rejects with
-   * `unreachable`.
+   * Timeout for one request to the server, in milliseconds. Must be greater than 0. A call that
+   * exceeds it rejects with `unreachable`.
    *
    * @default 5_000
    */
   readonly requestTimeoutMs?: number;
   /**
-   * Milliseconds, above 0, after which whoever waits looks again although nobody called: what a lost
-   * notification costs at most.
+   * Interval at which a waiter polls the server, in milliseconds. Must be greater than 0. Waiters
+   * are normally woken by a notification, so this is the longest delay that a lost one can cause.
    *
    * @default 5_000
    */
   readonly pollMs?: number;
 }
 
-const DEFAULT_BACKEND_OPTIONS: Required<BackendOptions> = {
-  requestTimeoutMs: 5_000,
-  pollMs: 5_000,
+/** Validates the arguments of the store factories. Throws a `StoreError` with `invalid-option`. */
+export const validate: Validator = new Validator(
+  (message) => new StoreError("invalid-option", message),
+);
+
+/** Spread these into the rules of a store's own options. */
+export const BACKEND_OPTION_RULES: OptionRules<BackendOptions> = {
+  requestTimeoutMs: is.positiveNumber,
+  pollMs: is.positiveNumber,
 };
 
+/** Applies the defaults and validates the two timeouts. Other keys of `options` are ignored. */
 export function validatedBackend(options: BackendOptions): Required<BackendOptions> {
-  const { requestTimeoutMs, pollMs } = { ...DEFAULT_BACKEND_OPTIONS, ...options };
-  checkedMs("requestTimeoutMs", requestTimeoutMs);
-  checkedMs("pollMs", pollMs);
+  const { requestTimeoutMs = 5_000, pollMs = 5_000 } = options;
+  validate.argument("requestTimeoutMs", requestTimeoutMs, BACKEND_OPTION_RULES.requestTimeoutMs);
+  validate.argument("pollMs", pollMs, BACKEND_OPTION_RULES.pollMs);
   return { requestTimeoutMs, pollMs };
 }
 
-function checkedMs(name: string, ms: number): void {
-  if (ms > 0 && Number.isFinite(ms)) return;
-  throw new StoreError("invalid-option", `${name} must be above 0, not ${ms}`);
-}
+/** Rules for the `dependencies` argument of a store that needs only a clock. */
+export const BACKEND_DEPENDENCY_RULES: OptionRules<{ readonly clock?: unknown }> = {
+  clock: is.object("a Clock", ["now", "setTimer"]),
+};

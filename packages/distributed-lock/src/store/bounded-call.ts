@@ -1,19 +1,22 @@
-import type { Clock } from "@quorate/runtime";
+import { type Clock, emitWarning } from "@quorate/runtime";
+import { describeValue } from "@quorate/runtime/options";
 import { StoreError } from "./store-error.ts";
 
-/** What bounds a call: whichever comes first. */
+/** The limits of one call to a server, and how to classify its errors. */
 export interface CallBounds {
   readonly clock: Clock;
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
-  /** Whether the client's error tells of something that does not pass by itself. */
+  /** Returns whether an error from the client is permanent, so that a retry cannot succeed. */
   readonly isRefusal: (error: unknown) => boolean;
 }
 
 /**
- * `operate`'s result, unless it takes longer than `timeoutMs` (rejects with `unreachable`) or `signal`
- * aborts (rejects with its reason). What was sent by then is not taken back. Whatever `operate`
- * rejects with becomes the `cause` of an `unreachable` or `refused`, but for a `StoreError`, which stays.
+ * Runs `operate` with a timeout. Rejects with `unreachable` after `timeoutMs`, or with the signal's
+ * reason when it aborts. Neither cancels a request that was already sent.
+ *
+ * A `StoreError` from `operate` is passed through. Any other error becomes the `cause` of one:
+ * `refused` if `isRefusal` matches, `unsupported` for a programming error, and else `unreachable`.
  */
 export async function boundedCall<T>(
   { clock, timeoutMs, signal, isRefusal }: CallBounds,
@@ -29,12 +32,12 @@ export async function boundedCall<T>(
       settle();
       reject(error);
     };
-    const abort = (): void => fail(signal!.reason);
+    const abort = (): void => fail(signal?.reason);
     const timer = clock.setTimer(timeoutMs, () =>
-      fail(new StoreError("unreachable", `no answer within ${timeoutMs} ms`)),
+      fail(new StoreError("unreachable", `the server did not respond within ${timeoutMs} ms`)),
     );
     signal?.addEventListener("abort", abort);
-    settledBy(operate).then(
+    invoke(operate).then(
       (result) => {
         settle();
         resolve(result);
@@ -44,13 +47,48 @@ export async function boundedCall<T>(
   });
 }
 
-/** What it throws at once counts as a rejection. */
-async function settledBy<T>(operate: () => Promise<T>): Promise<T> {
+/** Turns a synchronous exception into a rejection. */
+async function invoke<T>(operate: () => Promise<T>): Promise<T> {
   return operate();
 }
 
+/**
+ * The engine's message for a property access on `null` or `undefined`. A client can fail this way
+ * during an outage, as node-redis does while a cluster has no node for a slot. Such an error is
+ * therefore retried, with one warning per process in case it is a bug after all.
+ */
+const NULL_ACCESS = /^Cannot (read|set) propert(y|ies) of (null|undefined)/;
+
+let hasWarned = false;
+
 function asStoreError(cause: unknown, isRefusal: CallBounds["isRefusal"]): StoreError {
   if (cause instanceof StoreError) return cause;
-  const message = cause instanceof Error ? cause.message : String(cause);
-  return new StoreError(isRefusal(cause) ? "refused" : "unreachable", message, { cause });
+  const message = messageOf(cause);
+  if (isRefusal(cause)) return new StoreError("refused", message, { cause });
+  if (!isLanguageError(cause)) return new StoreError("unreachable", message, { cause });
+  const problem = `the store's client threw a ${cause.name}: ${message}`;
+  const advice = "check that the store was created with a supported client";
+  if (!NULL_ACCESS.test(message)) {
+    return new StoreError("unsupported", `${problem}; ${advice}`, { cause });
+  }
+  if (!hasWarned) {
+    hasWarned = true;
+    emitWarning("QUORATE_LOCK_CLIENT_ERROR", `${problem}. Retrying; if this persists, ${advice}`);
+  }
+  return new StoreError("unreachable", problem, { cause });
+}
+
+/**
+ * Matches a `TypeError` or `ReferenceError` from any realm, unless it has a `cause`: `fetch`, which
+ * credential providers call, reports a network failure as a `TypeError` with one.
+ */
+function isLanguageError(error: unknown): error is Error {
+  const { name, cause } = (error ?? {}) as Partial<Error>;
+  return (name === "TypeError" || name === "ReferenceError") && cause === undefined;
+}
+
+function messageOf(error: unknown): string {
+  if (typeof error === "string") return error;
+  const { message } = (error ?? {}) as Partial<Error>;
+  return typeof message === "string" ? message : `the client threw ${describeValue(error)}`;
 }

@@ -1,18 +1,18 @@
 import { brandError, QuorateError } from "@quorate/runtime/errors";
 
 /**
- * Why an external store rejected a call. A closed list. Whatever the code, the call's effect is
- * *unknown* unless it says otherwise here.
+ * The reason why a store rejected a call. The list is closed. The locks retry only `unreachable`.
  *
- * - `invalid-option`: an option is out of its range; the message names it. Nothing was sent.
- * - `unreachable`: the server did not answer in time, or the connection broke; `cause` has the
- *   client's own error.
- * - `refused`: the server refuses for a reason that does not pass by itself: a missing permission, a
- *   read-only server, a missing database; `cause` has the client's own error. Surely not done.
- * - `unsupported`: what lies between cannot do what locks need (a pooler that gives each transaction
- *   another connection), or this store cannot do it for a session that another one opened. Surely not
- *   done.
- * - `stopped`: the store was closed, or is being closed. Surely not done.
+ * - `invalid-option`: an option or the client is invalid; the message names it. Nothing was sent.
+ * - `unreachable`: the server did not respond in time, or the connection broke. The outcome of the
+ *   call is unknown. `cause` holds the client's error, if there was one.
+ * - `refused`: the server rejected the call for a permanent reason, such as a missing permission, a
+ *   read-only server or a missing database. The call had no effect. `cause` holds the client's
+ *   error.
+ * - `unsupported`: the client or server lacks something that locks need, or the session belongs to
+ *   another store object. The call had no effect, unless `cause` is a programming error such as a
+ *   `TypeError` from the client; then the outcome is unknown.
+ * - `stopped`: the store is closed or closing. The call had no effect.
  */
 export type StoreErrorCode =
   | "invalid-option"
@@ -21,7 +21,7 @@ export type StoreErrorCode =
   | "unsupported"
   | "stopped";
 
-/** The only error of their own that the external stores reject with. */
+/** The error class of the built-in stores. See {@link StoreErrorCode} for its codes. */
 export class StoreError extends QuorateError<StoreErrorCode> {
   static {
     brandError(this, "StoreError");
