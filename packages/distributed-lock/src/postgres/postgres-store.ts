@@ -157,6 +157,22 @@ export class PostgresStore implements CoordinationStore, AsyncDisposable {
     });
   }
 
+  async readRecord(queue: string, call?: StoreCall): Promise<string | undefined> {
+    const [row] = await this.#run("read_record($1) AS record", [queue], call);
+    return (row!["record"] as string | null) ?? undefined;
+  }
+
+  async writeRecord(
+    { queue, sessionId, id }: Place,
+    token: bigint,
+    record: string,
+    call?: StoreCall,
+  ): Promise<"written" | "gone"> {
+    const values = [queue, sessionId, id, String(token), record];
+    const [row] = await this.#run("write_record($1, $2, $3, $4, $5) AS written", values, call);
+    return row!["written"] ? "written" : "gone";
+  }
+
   /** Ends all waits, and gives the connection back. Sessions end by their own time. Idempotent. */
   async close(): Promise<void> {
     this.#calls.close();

@@ -1,13 +1,17 @@
 /**
- * What the store keeps in a schema of its own, as one text that may be run again and again, by several
- * at once:
+ * Returns the SQL that creates or upgrades the store's tables and functions. It is idempotent, and
+ * several processes may run it concurrently. The functions maintain three invariants:
  *
- * - A session lives until its row is deleted: by whoever finds its time over, by the server's clock
- *   (`reap`), in which its contenders go with it. So no one sees it ended and then alive.
- * - Joins of one queue are one after the other (an advisory lock until the commit is visible): so
- *   nobody gets a smaller token and is seen later.
- * - Functions are `VOLATILE`, and each statement of theirs sees what was committed before it began: so
- *   only in `READ COMMITTED`, which they check.
+ * - A session exists until its row is deleted, which also deletes its contenders. Any call deletes
+ *   sessions that have expired by the server's clock (`reap`). No client can therefore see a session
+ *   as expired and later as alive.
+ * - Joins of one queue are serialized by an advisory lock, held until the commit is visible. A
+ *   smaller token therefore never appears after a larger one.
+ * - Each statement in a function sees everything committed before it started. That holds only for
+ *   `VOLATILE` functions under `READ COMMITTED`, so `enter` checks the isolation level.
+ *
+ * Processes of earlier releases share the schema, and replace the functions that they know whenever
+ * they connect. Add new functions instead of changing existing ones, and update `NEWEST_FUNCTION`.
  */
 export function schemaOf(schema: string): string {
   return `
@@ -42,11 +46,22 @@ CREATE TABLE IF NOT EXISTS ${schema}.places_left (
   id text COLLATE "C",
   PRIMARY KEY (session_id, queue, id)
 );
+
+CREATE TABLE IF NOT EXISTS ${schema}.records (
+  queue text COLLATE "C" PRIMARY KEY,
+  record text NOT NULL
+);
 ${FUNCTIONS.replaceAll("SCHEMA", schema)}`;
 }
 
-/** At most so many sessions are ended in passing, by each call. */
-const REAPED_AT_ONCE = 100;
+/** A schema that has this function supports locks. Every release creates it. */
+export const OLDEST_FUNCTION = "open_session";
+
+/** A schema that has this function is up to date. */
+export const NEWEST_FUNCTION = "write_record";
+
+/** Maximum number of expired sessions that one call deletes. */
+const MAX_REAPED_PER_CALL = 100;
 
 const FUNCTIONS = `
 CREATE OR REPLACE FUNCTION SCHEMA.tell_gone() RETURNS trigger LANGUAGE plpgsql AS $$
@@ -54,7 +69,7 @@ BEGIN
   PERFORM pg_notify('SCHEMA_g_' || OLD.token, '');
   RETURN NULL;
 END $$;
--- PostgreSQL 13 has no CREATE OR REPLACE for it.
+-- PostgreSQL 13 has no CREATE OR REPLACE TRIGGER.
 DO $$
 BEGIN
   IF NOT EXISTS (SELECT FROM pg_trigger
@@ -64,16 +79,16 @@ BEGIN
   END IF;
 END $$;
 
--- Waits for nobody: what another one is renewing or ending is left to it. The clock is read once: compared
--- with a clock that moves, each session would be looked at, without the index.
+-- Deletes expired sessions, and skips those that another transaction has locked. The subquery reads
+-- the clock once, because a comparison with the volatile clock_timestamp() cannot use the index.
 CREATE OR REPLACE FUNCTION SCHEMA.reap() RETURNS void LANGUAGE sql AS $$
   DELETE FROM SCHEMA.sessions WHERE id = ANY (ARRAY(
     SELECT id FROM SCHEMA.sessions WHERE ends_at <= (SELECT clock_timestamp())
-    ORDER BY ends_at LIMIT ${REAPED_AT_ONCE} FOR UPDATE SKIP LOCKED));
+    ORDER BY ends_at LIMIT ${MAX_REAPED_PER_CALL} FOR UPDATE SKIP LOCKED));
 $$;
 
--- What is acknowledged is on disk, here and at synchronous standbys, whatever the database's default;
--- and see above.
+-- Checks the isolation level, and makes the commit wait for the disks of the primary and of its
+-- synchronous standbys, whatever the database's default.
 CREATE OR REPLACE FUNCTION SCHEMA.enter() RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
   IF current_setting('transaction_isolation') <> 'read committed' THEN
@@ -93,7 +108,7 @@ BEGIN
     (p_id, p_ttl_ms * interval '1 ms', clock_timestamp() + p_ttl_ms * interval '1 ms');
 END $$;
 
--- The milliseconds that it has again; null when it has ended.
+-- Returns the renewed TTL in ms, or null if the session has expired.
 CREATE OR REPLACE FUNCTION SCHEMA.keep_alive(p_id text)
 RETURNS double precision LANGUAGE plpgsql AS $$
 DECLARE v_ttl interval;
@@ -111,7 +126,8 @@ BEGIN
   DELETE FROM SCHEMA.sessions WHERE id = p_id;
 END $$;
 
--- One snapshot: whether it is there and who is ahead. Readers do not pass each other: they have an index.
+-- Reads a contender and its blockers in one snapshot. The partial index on exclusive contenders
+-- lets a reader find its blockers without scanning the other readers.
 CREATE OR REPLACE FUNCTION SCHEMA.standing_of(
   p_queue text, p_session text, p_id text, p_roles text, p_limit int)
 RETURNS TABLE (ref text, ahead text[]) LANGUAGE sql AS $$
@@ -137,8 +153,8 @@ BEGIN
   RETURN QUERY SELECT * FROM SCHEMA.standing_of(p_queue, p_session, p_id, p_roles, p_limit);
 END $$;
 
--- No row: refused. Its own session is locked before others are reaped, so that two cannot wait for
--- each other.
+-- Returns no row if the join is refused. To avoid deadlocks, it locks the caller's session before
+-- it reaps other sessions.
 CREATE OR REPLACE FUNCTION SCHEMA.join_queue(
   p_queue text, p_session text, p_id text, p_role text, p_metadata text, p_roles text, p_limit int)
 RETURNS TABLE (ref text, ahead text[]) LANGUAGE plpgsql AS $$
@@ -164,7 +180,7 @@ BEGIN
   RETURN QUERY SELECT * FROM SCHEMA.standing_of(p_queue, p_session, p_id, p_roles, p_limit);
 END $$;
 
--- Without a token it waits for a join of this queue that is under way, and refuses those to come.
+-- Without a token, waits for any join in progress on this queue and bars later joins of this place.
 CREATE OR REPLACE FUNCTION SCHEMA.leave_queue(
   p_queue text, p_session text, p_id text, p_token bigint) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
@@ -190,7 +206,7 @@ BEGIN
     FROM SCHEMA.contenders c WHERE c.queue = p_queue ORDER BY c.token LIMIT p_limit;
 END $$;
 
--- The milliseconds that the contender's session has left; null when it is gone.
+-- Returns the ms until the contender's session expires, or null if the contender is gone.
 CREATE OR REPLACE FUNCTION SCHEMA.time_left(p_queue text, p_token bigint)
 RETURNS double precision LANGUAGE plpgsql AS $$
 BEGIN
@@ -199,5 +215,28 @@ BEGIN
   RETURN (SELECT extract(epoch FROM s.ends_at - clock_timestamp()) * 1000
     FROM SCHEMA.contenders c JOIN SCHEMA.sessions s ON s.id = c.session_id
     WHERE c.token = p_token AND c.queue = p_queue);
+END $$;
+
+CREATE OR REPLACE FUNCTION SCHEMA.read_record(p_queue text) RETURNS text LANGUAGE plpgsql AS $$
+BEGIN
+  PERFORM SCHEMA.enter();
+  RETURN (SELECT r.record FROM SCHEMA.records r WHERE r.queue = p_queue);
+END $$;
+
+-- Returns false if the contender is gone. The row lock delays the contender's removal until this
+-- write has committed, so the next lock holder always reads it.
+CREATE OR REPLACE FUNCTION SCHEMA.write_record(
+  p_queue text, p_session text, p_id text, p_token bigint, p_record text)
+RETURNS boolean LANGUAGE plpgsql AS $$
+BEGIN
+  PERFORM SCHEMA.enter();
+  PERFORM SCHEMA.reap();
+  PERFORM FROM SCHEMA.contenders c
+    WHERE c.token = p_token AND c.queue = p_queue AND c.id = p_id AND c.session_id = p_session
+    FOR KEY SHARE;
+  IF NOT FOUND THEN RETURN false; END IF;
+  INSERT INTO SCHEMA.records VALUES (p_queue, p_record)
+    ON CONFLICT (queue) DO UPDATE SET record = excluded.record;
+  RETURN true;
 END $$;
 `;
