@@ -112,9 +112,9 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a leave that was not answered is not tried again",
       file: `${SRC}/session/driven-session.ts`,
-      original: "    while (!over.aborted) {\n      try {\n        await limits.leaving.run(",
+      original: "    while (!over.aborted) {\n      try {\n        await limits.leave.run(",
       planted:
-        "    for (let once = 0; once < 1; once++) {\n      try {\n        await limits.leaving.run(",
+        "    for (let once = 0; once < 1; once++) {\n      try {\n        await limits.leave.run(",
     },
     {
       bug: "a place is used again although a join of it may be under way",

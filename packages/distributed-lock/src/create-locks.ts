@@ -1,69 +1,61 @@
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import type { AcquireOptions } from "./acquire/acquire-options.ts";
 import { Acquirer } from "./acquire/acquirer.ts";
-import { Ending } from "./ending.ts";
-import { LockError } from "./lock-error.ts";
+import { createLockEnv, type LockEnv } from "./lock-env.ts";
 import type { Locks, ReadWriteLock } from "./locks.ts";
-import { checkedCount, checkedName, type LocksOptions, validated } from "./options.ts";
+import { checkedName, checkStore, type LocksOptions, resolveOptions, validate } from "./options.ts";
 import { type Barrier, QueueBarrier } from "./recipes/barrier.ts";
 import { permits, readersAndWriters } from "./recipes/blockers.ts";
 import { type Election, QueueElection } from "./recipes/election.ts";
-import type { Lock } from "./recipes/lock.ts";
+import type { Lock, Semaphore } from "./recipes/lock.ts";
 import { QueueLock } from "./recipes/queue-lock.ts";
-import { RequestLimit } from "./request-limit.ts";
-import type { LockWorld } from "./session/driven-session.ts";
 import type { LockSession } from "./session/lock-session.ts";
-import { SessionPool } from "./session/session-pool.ts";
 import type { CoordinationStore, Role } from "./store/coordination-store.ts";
 import type { Guarantees } from "./store/guarantees.ts";
 
-/** What locks need from outside besides their store; each has a default. */
+/** Dependencies of `createLocks` that tests can replace. */
 export interface LocksDependencies {
   /** @default systemClock */
   readonly clock?: Clock;
-  /** For the waits between attempts. @default systemRandom */
+  /** Source of jitter for retry delays. @default systemRandom */
   readonly random?: Random;
 }
 
-const MAX_PERMITS = 1_000;
+const DEPENDENCY_RULES: OptionRules<LocksDependencies> = {
+  clock: is.object("a Clock", ["now", "setTimer"]),
+  random: is.object("a Random", ["next", "fork"]),
+};
 
-/** Locks in `store`: for all who use the same store and names, whatever process they are in. */
+/** A store reports at most 1,000 contenders ahead of a waiter. */
+const TOTAL_PERMITS = is.integer({ min: 1, max: 1_000 });
+
+/**
+ * Creates locks backed by `store`. All processes that use the same store and name share a lock.
+ *
+ * @throws {LockError} `invalid-option`, also if `store` is a database client instead of a store.
+ */
 export function createLocks(
   store: CoordinationStore,
-  options: LocksOptions = {},
-  { clock = systemClock, random = systemRandom }: LocksDependencies = {},
+  options?: LocksOptions,
+  dependencies?: LocksDependencies,
 ): Locks {
-  return new StoreLocks(store, validated(options), clock, random.fork("locks"));
+  checkStore(store);
+  const resolved = resolveOptions(options);
+  const given = validate.options("createLocks", dependencies, DEPENDENCY_RULES);
+  const { clock = systemClock, random = systemRandom } = given;
+  return new StoreLocks(createLockEnv(store, resolved, clock, random.fork("locks")), resolved);
 }
 
 class StoreLocks implements Locks {
-  readonly #store: CoordinationStore;
-  readonly #sessions: SessionPool;
   readonly #acquirer: Acquirer;
-  readonly #stopping = new Ending();
 
-  constructor(
-    store: CoordinationStore,
-    options: Required<LocksOptions>,
-    clock: Clock,
-    random: Random,
-  ) {
-    this.#store = store;
-    const { requestTimeoutMs, onRetry } = options;
-    // By itself: what it throws must not get in the way of the next try.
-    const tell: LockWorld["onRetry"] = (...retry) => queueMicrotask(() => onRetry?.(...retry));
-    const limits = {
-      joining: new RequestLimit(),
-      asking: new RequestLimit(),
-      leaving: new RequestLimit(),
-    };
-    const world = { store, clock, random, requestTimeoutMs, onRetry: tell, limits };
-    this.#sessions = new SessionPool(world);
-    this.#acquirer = new Acquirer(world, options, this.#sessions, this.#stopping);
+  constructor(env: LockEnv, options: Required<LocksOptions>) {
+    this.#acquirer = new Acquirer(env, options);
   }
 
   get guarantees(): Guarantees {
-    return this.#store.guarantees;
+    return this.#acquirer.env.store.guarantees;
   }
 
   mutex(name: string): Lock {
@@ -74,9 +66,9 @@ class StoreLocks implements Locks {
     return { name, read: this.#lock(name, "shared"), write: this.#lock(name, "exclusive") };
   }
 
-  semaphore(name: string, count: number): Lock {
-    const rule = permits(checkedCount("permits", count, MAX_PERMITS));
-    return new QueueLock(this.#acquirer, checkedName(name), "exclusive", rule);
+  semaphore(name: string, total: number): Semaphore {
+    validate.argument("permits", total, TOTAL_PERMITS);
+    return new QueueLock(this.#acquirer, checkedName(name), "exclusive", permits(total));
   }
 
   election(name: string): Election {
@@ -87,17 +79,16 @@ class StoreLocks implements Locks {
     return new QueueBarrier(this.#acquirer, this.#lock(name, "shared"));
   }
 
-  openSession(options: Pick<AcquireOptions, "ttlMs" | "lockDelayMs"> = {}): Promise<LockSession> {
-    return this.#sessions.open(this.#acquirer.times(options));
+  openSession(options?: Pick<AcquireOptions, "ttlMs" | "lockDelayMs">): Promise<LockSession> {
+    return this.#acquirer.openSession(options);
   }
 
-  async stop(): Promise<void> {
-    this.#stopping.end(new LockError("stopped", "the locks were stopped"));
-    await this.#sessions.stop();
+  stop(): Promise<void> {
+    return this.#acquirer.stop();
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.stop();
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
   }
 
   #lock(name: string, role: Role): Lock {

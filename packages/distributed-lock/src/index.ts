@@ -18,7 +18,14 @@
 export { createLocks, type LocksDependencies } from "./create-locks.ts";
 export type { LocksOptions } from "./options.ts";
 export type { Locks, ReadWriteLock } from "./locks.ts";
-export type { ForceOptions, ListOptions, Lock, LockContender } from "./recipes/lock.ts";
+export type {
+  ForceOptions,
+  ListOptions,
+  Lock,
+  LockContender,
+  PermitOptions,
+  Semaphore,
+} from "./recipes/lock.ts";
 export type { Election } from "./recipes/election.ts";
 export type { Barrier } from "./recipes/barrier.ts";
 export type { AcquireOptions, WaitOptions } from "./acquire/acquire-options.ts";

@@ -1,18 +1,19 @@
 import { brandError, QuorateError } from "@quorate/runtime/errors";
 
 /**
- * Why a call failed. A closed list: callers may switch on it exhaustively.
+ * The reason a call failed. The list is closed, so callers can switch on it exhaustively.
  *
- * - `invalid-option`: an option or argument is out of its range; the message names it.
- * - `acquire-timeout` (`AcquireTimeout`): `waitMs` passed first. The lock was never held.
- * - `aborted` (`Aborted`): the caller's signal aborted first. The lock was never held.
- * - `lock-lost` (`LockLost`): the lock was held, and is no more; its `cause` says why.
- * - `session-expired`: the session that the caller chose ended while it waited. Never held.
- * - `unreachable`: the store did not answer in time; `cause` has what it said, if anything.
- * - `refused`: the store refuses for a reason that does not pass by itself; `cause` has what it said.
- * - `overloaded`: `maxWaiting` callers wait already. Nothing was asked of the store.
- * - `stale-token`: a fenced resource has seen a newer token. Nothing was done.
- * - `stopped`: these locks were stopped. Never held, or released by that.
+ * - `invalid-option`: an option or argument has the wrong type or range. The message names it.
+ * - `acquire-timeout` (`AcquireTimeout`): `waitMs` elapsed. The lock was never held.
+ * - `aborted` (`Aborted`): the caller's signal aborted. The lock was never held.
+ * - `lock-lost` (`LockLost`): the lock was held and has been lost. `cause` gives the reason.
+ * - `session-expired`: the session passed as `session` ended first. The lock was never held.
+ * - `unreachable`: the store failed or did not respond in time. `cause` is its error, if any.
+ * - `refused`: the store failed in a way that a retry cannot fix, such as a missing permission or a
+ *   programming error. `cause` is its error.
+ * - `overloaded`: `maxWaiting` callers are already waiting. No request was sent.
+ * - `stale-token`: a fenced resource has seen a newer token. Nothing was changed.
+ * - `stopped`: `stop` was called on these locks. The lock is not held.
  */
 export type LockErrorCode =
   | "invalid-option"
@@ -26,7 +27,7 @@ export type LockErrorCode =
   | "stale-token"
   | "stopped";
 
-/** The only error that this package throws of its own; three codes have a class that says so too. */
+/** The error that locks throw. Three of its codes also have a subclass. */
 export class LockError extends QuorateError<LockErrorCode> {
   static {
     brandError(this, "LockError");
@@ -34,14 +35,14 @@ export class LockError extends QuorateError<LockErrorCode> {
 
   override readonly name: string = "LockError";
   /**
-   * Set when the store has not confirmed that the caller is out of the queue, or has released the lock:
-   * about so many milliseconds it may be in others' way, also when this process ends now. Until then
-   * the store is asked again. Not set: nothing is left behind.
+   * Set if the store has not confirmed that the caller left the queue or released the lock. The
+   * request is retried in the background. If this process exits now, its queue entry can block
+   * other callers for about this many ms. If it is not set, no entry is left behind.
    */
   declare mayBlockMs?: number;
 }
 
-/** The lock did not become free in time. `cause`: what the store failed with, if that was it. */
+/** The lock was not acquired within `waitMs`. If the store was failing, `cause` is its error. */
 export class AcquireTimeout extends LockError {
   static {
     brandError(this, "AcquireTimeout");
@@ -54,7 +55,7 @@ export class AcquireTimeout extends LockError {
   }
 }
 
-/** The caller gave up waiting. `cause`: its signal's reason. */
+/** The caller's signal aborted the wait. `cause` is the signal's reason. */
 export class Aborted extends LockError {
   static {
     brandError(this, "Aborted");
@@ -68,13 +69,15 @@ export class Aborted extends LockError {
 }
 
 /**
- * - `expired`: the store ended the session, since no renewal reached it in time.
- * - `revoked`: somebody took the lock away: `forceRelease`, or `stop` of these locks.
- * - `unreachable`: no renewal was acknowledged in time; what the store thinks is not known.
+ * The reason a lock was lost.
+ *
+ * - `expired`: the store expired the session, because no renewal reached it in time.
+ * - `revoked`: `forceRelease`, `Locks.stop` or `LockSession.close` was called.
+ * - `unreachable`: no renewal was acknowledged in time. The state in the store is unknown.
  */
 export type LossCause = "expired" | "revoked" | "unreachable";
 
-/** The lock was held and is no more: somebody else may hold it. */
+/** The lock was held and has been lost. Another caller may hold it now. */
 export class LockLost extends LockError {
   static {
     brandError(this, "LockLost");

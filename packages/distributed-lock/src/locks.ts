@@ -1,44 +1,58 @@
 import type { AcquireOptions } from "./acquire/acquire-options.ts";
 import type { Barrier } from "./recipes/barrier.ts";
 import type { Election } from "./recipes/election.ts";
-import type { Lock } from "./recipes/lock.ts";
+import type { Lock, Semaphore } from "./recipes/lock.ts";
 import type { LockSession } from "./session/lock-session.ts";
 import type { Guarantees } from "./store/guarantees.ts";
 
 /**
- * The locks of one store, by name. A name belongs to one kind of lock: those of the same name stand in
- * the same queue (so a mutex is the same as the `write` of a read-write lock).
+ * The named locks of one store. Locks with the same name share one queue, so use each name for one
+ * kind of lock. The exception is a mutex, which is the `write` side of the read-write lock.
  */
 export interface Locks extends AsyncDisposable {
-  /** What the store promises. */
+  /** The guarantees of the underlying store. */
   readonly guarantees: Guarantees;
 
-  /** Held by one at a time. */
+  /** Returns a lock with one holder at a time. */
   mutex(name: string): Lock;
-  /** Held by one writer or by many readers; in the order in which they came, so that nobody starves. */
+  /** Returns a lock for one writer or many readers. Callers are served in order, so none starves. */
   readWriteLock(name: string): ReadWriteLock;
-  /** Held by as many as there are permits, 1 to 1,000, which everybody must give alike. */
-  semaphore(name: string, permits: number): Lock;
+  /** Returns a semaphore with 1 to 1,000 permits. Every process must pass the same number. */
+  semaphore(name: string, permits: number): Semaphore;
+  /** Returns a leader election. */
   election(name: string): Election;
+  /** Returns a barrier, which blocks its waiters while any process has it raised. */
   barrier(name: string): Barrier;
 
   /**
-   * A session of one's own, for `AcquireOptions.session`: to hear of `jeopardy`, or to release many
-   * locks by closing it. It is renewed until it is closed.
+   * Opens a dedicated session to pass as `AcquireOptions.session`. Use it to receive `jeopardy`
+   * events, or to release many locks by closing it. It is renewed until it is closed.
    *
    * @throws {LockError} `unreachable`, `refused`, `stopped`, `invalid-option`.
    */
   openSession(options?: Pick<AcquireOptions, "ttlMs" | "lockDelayMs">): Promise<LockSession>;
 
   /**
-   * Whoever waits gets `stopped`; what is held is released (`revoked`); all sessions are closed. Never
-   * rejects; waits a limited time for the store, which is its maker's to close.
+   * Shuts down. Never rejects, and does not close the store.
+   *
+   * 1. Waiting and new callers are rejected with `stopped`.
+   * 2. Running `run` bodies get `drainTimeoutMs` to finish. All locks are renewed during this time.
+   * 3. The signals of the remaining bodies abort, and the bodies get one more second to return.
+   * 4. All sessions are closed, which releases the remaining locks (`revoked`).
+   *
+   * A lock is never released while its body runs. The session of a body that is still running at
+   * step 4 is no longer renewed: it is closed when the body returns, or expires after `ttlMs`.
+   *
+   * A body that awaits `stop()` waits for itself until step 4, so call it there without `await`.
    */
   stop(): Promise<void>;
 }
 
+/** The two sides of a read-write lock. */
 export interface ReadWriteLock {
   readonly name: string;
+  /** Shared with other readers. */
   readonly read: Lock;
+  /** Excludes readers and other writers. */
   readonly write: Lock;
 }

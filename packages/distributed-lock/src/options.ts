@@ -1,116 +1,183 @@
+import {
+  critical,
+  describeValue,
+  is,
+  type OptionRules,
+  type Rule,
+  Validator,
+} from "@quorate/runtime/options";
+import type { AcquireOptions, WaitOptions } from "./acquire/acquire-options.ts";
 import { LockError } from "./lock-error.ts";
+import type { CoordinationStore } from "./store/coordination-store.ts";
 
-/** How locks behave. All fields are fixed once they are made. */
+/** Options for `createLocks`. */
 export interface LocksOptions {
   /**
-   * Milliseconds, at least 10, that a lock stays valid after its last renewal was sent; how soon others
-   * get it when its holder dies. The store may grant less; see `validUntil`.
+   * Time for which a lock stays valid after its last renewal was sent, in ms, at least 10. This is
+   * also how long other callers wait when the holder crashes. The store may grant less; see
+   * `HeldLock.validUntil`.
    *
    * @default 10_000
    */
   readonly ttlMs?: number;
   /**
-   * Milliseconds, from 0, that others wait in addition after a holder was lost, and not after it
-   * released: time for its last messages to arrive or die (Chubby's lock-delay). For resources that
-   * check no tokens.
+   * Additional time for which a lost lock stays unavailable, in ms (Chubby's lock-delay). It lets
+   * the holder's last requests finish, for resources that do not check fencing tokens. It does not
+   * apply after a release.
    *
    * @default 0
    */
   readonly lockDelayMs?: number;
   /**
-   * Share, from 0 to below 1, by which the rates of two machines' clocks may differ: locks are given
-   * up that much of `ttlMs` earlier.
+   * Maximum difference between the rates of two machines' clocks, as a fraction from 0 to below 1.
+   * A holder considers its lock lost this fraction of `ttlMs` early.
    *
    * @default 0.01
    */
   readonly maxClockDrift?: number;
   /**
-   * Milliseconds, above 0, that the store has for an answer; then it is asked again, or the call
-   * rejects with `unreachable`. Give it several round trips: with less than one attempt takes, nobody
-   * ever gets on.
+   * Timeout for one store request, in ms. After it, the request is retried or the call rejects with
+   * `unreachable`. Allow several round trips: if every attempt times out, no lock is ever acquired.
    *
    * @default 5_000
    */
   readonly requestTimeoutMs?: number;
   /**
-   * Most callers, from 1, that may wait for locks at once; one more is turned away with `overloaded`.
+   * Time that `stop` gives running `run` bodies to finish before it aborts their signals, in ms.
+   * Use 0 for bodies that run until their signal aborts.
+   *
+   * @default 5_000
+   */
+  readonly drainTimeoutMs?: number;
+  /**
+   * Maximum number of callers that wait for locks concurrently. Further callers are rejected with
+   * `overloaded`.
    *
    * @default 10_000
    */
   readonly maxWaiting?: number;
   /**
-   * Called each time that the store has failed and is asked again, for a caller who waits or a lock that
-   * is to be released, with what it failed with and the lock's name: for your log. What cannot pass by
-   * itself ends the wait instead.
+   * Called with the error and the lock's name each time a store request fails and will be retried,
+   * during a wait or a release. A permanent failure rejects the wait instead.
+   *
+   * @default a process warning, at most once a minute
    */
   readonly onRetry?: ((error: LockError, name: string) => void) | undefined;
 }
 
-/** Every default filled in, every field checked; the one place where options are validated. */
-export function validated(options: LocksOptions): Required<LocksOptions> {
-  const { ttlMs = 10_000, lockDelayMs = 0, maxClockDrift = 0.01, onRetry } = options;
-  const { requestTimeoutMs = 5_000, maxWaiting = 10_000 } = options;
-  checkedTtl(ttlMs);
-  checkedDelay(lockDelayMs);
-  if (!(maxClockDrift >= 0 && maxClockDrift < 1)) {
-    throw invalid("maxClockDrift", "from 0 to below 1", maxClockDrift);
+/** Validates this package's options and arguments. Throws `LockError` with `invalid-option`. */
+export const validate: Validator = new Validator(invalidOption);
+
+export const SESSION_RULES: OptionRules<Pick<AcquireOptions, "ttlMs" | "lockDelayMs">> = {
+  ttlMs: critical(is.number({ min: 10 })),
+  lockDelayMs: critical(is.number({ min: 0 })),
+};
+
+export const SIGNAL_RULES: OptionRules<Pick<AcquireOptions, "signal">> = {
+  signal: is.abortSignal,
+};
+
+export const ACQUIRE_RULES: OptionRules<AcquireOptions> = {
+  ...SESSION_RULES,
+  ...SIGNAL_RULES,
+  metadata: is.string,
+  session: is.object("a session from openSession()"),
+};
+
+export const WAIT_RULES: OptionRules<WaitOptions> = {
+  ...ACQUIRE_RULES,
+  waitMs: is.number({ min: 0, max: Infinity }),
+};
+
+const LOCKS_RULES: OptionRules<LocksOptions> = {
+  ...SESSION_RULES,
+  maxClockDrift: critical({
+    expected: "a number from 0 to below 1",
+    accepts: (value) => typeof value === "number" && value >= 0 && value < 1,
+  }),
+  requestTimeoutMs: is.positiveNumber,
+  drainTimeoutMs: is.number({ min: 0 }),
+  maxWaiting: is.integer({ min: 1 }),
+  onRetry: is.function,
+};
+
+/** Validates the options of `createLocks` and fills in the defaults. */
+export function resolveOptions(options: LocksOptions | undefined): Required<LocksOptions> {
+  return {
+    ttlMs: 10_000,
+    lockDelayMs: 0,
+    maxClockDrift: 0.01,
+    requestTimeoutMs: 5_000,
+    drainTimeoutMs: 5_000,
+    maxWaiting: 10_000,
+    onRetry: undefined,
+    ...validate.options("createLocks", options, LOCKS_RULES),
+  };
+}
+
+const STORE: Rule = is.object("a lock store", [
+  "openSession",
+  "keepAlive",
+  "closeSession",
+  "join",
+  "standing",
+  "leave",
+  "contenders",
+  "whenGone",
+  "whenJoined",
+]);
+
+/** Throws unless `store` is a store. The usual mistake is to pass the database client itself. */
+export function checkStore(store: CoordinationStore): void {
+  if (STORE.accepts(store)) return;
+  throw invalidOption(`createLocks takes a lock store, not ${describeNonStore(store)}`);
+}
+
+function describeNonStore(value: unknown): string {
+  const has = (method: string): boolean =>
+    typeof Reflect.get(Object(value) as object, method) === "function";
+  if (has("evalsha") || has("evalSha")) return "a Redis client; pass createRedisStore(client)";
+  if (has("unsafe") || (has("query") && has("connect"))) {
+    return "a PostgreSQL client or pool; pass createPostgresStore(pool)";
   }
-  if (!(requestTimeoutMs > 0 && Number.isFinite(requestTimeoutMs))) {
-    throw invalid("requestTimeoutMs", "above 0", requestTimeoutMs);
-  }
-  if (!(Number.isInteger(maxWaiting) && maxWaiting >= 1)) {
-    throw invalid("maxWaiting", "a whole number from 1", maxWaiting);
-  }
-  return { ttlMs, lockDelayMs, maxClockDrift, requestTimeoutMs, maxWaiting, onRetry };
-}
-
-const MIN_TTL_MS = 10;
-
-export function checkedTtl(ttlMs: number): number {
-  if (ttlMs >= MIN_TTL_MS && Number.isFinite(ttlMs)) return ttlMs;
-  throw invalid("ttlMs", `from ${MIN_TTL_MS}`, ttlMs);
-}
-
-export function checkedDelay(lockDelayMs: number): number {
-  if (lockDelayMs >= 0 && Number.isFinite(lockDelayMs)) return lockDelayMs;
-  throw invalid("lockDelayMs", "from 0", lockDelayMs);
-}
-
-/** Milliseconds to wait: from 0, and infinite is fine. */
-export function checkedWait(waitMs: number): number {
-  if (waitMs >= 0) return waitMs;
-  throw invalid("waitMs", "from 0", waitMs);
-}
-
-export function checkedCount(name: string, count: number, max: number): number {
-  if (Number.isInteger(count) && count >= 1 && count <= max) return count;
-  throw invalid(name, `a whole number from 1 to ${max}`, count);
+  if (has("then")) return "a promise; await it first";
+  if (has("openSession")) return "an object that is missing a method of CoordinationStore";
+  // A string is probably a URL, which may contain a password.
+  const actual = typeof value === "string" ? "a string" : describeValue(value);
+  return `${actual}; create one with a function such as createRedisStore or createMemoryStore`;
 }
 
 const MAX_NAME_BYTES = 255;
 const MAX_METADATA_BYTES = 4_096;
 
+/** `Cs` matches an unpaired surrogate, which has no UTF-8 encoding. */
+const NAME: Rule = {
+  expected: `a string of 1 to ${MAX_NAME_BYTES} bytes of UTF-8 without control characters`,
+  accepts: (value) =>
+    typeof value === "string" &&
+    value !== "" &&
+    !/[\p{Cc}\p{Cs}]/u.test(value) &&
+    Buffer.byteLength(value) <= MAX_NAME_BYTES,
+};
+
 export function checkedName(name: string): string {
-  checkWhole("a lock's name", name);
-  const hasControls = /\p{Cc}/u.test(name);
-  if (!hasControls && name !== "" && Buffer.byteLength(name) <= MAX_NAME_BYTES) return name;
-  const range = `1 to ${MAX_NAME_BYTES} bytes of UTF-8 without control characters`;
-  throw invalid("a lock's name", range, JSON.stringify(name));
+  validate.argument("the lock name", name, NAME);
+  return name;
 }
 
-export function checkedMetadata(metadata: string): string {
-  checkWhole("metadata", metadata);
+/** @param reservedBytes Length of the prefix that is stored in front of the metadata. */
+export function checkMetadata(metadata: string, reservedBytes: number): void {
+  const index = metadata.search(/\p{Cs}/u);
+  if (index !== -1) {
+    throw invalidOption(`metadata must be valid Unicode, but index ${index} is a lone surrogate`);
+  }
   const bytes = Buffer.byteLength(metadata);
-  if (bytes <= MAX_METADATA_BYTES) return metadata;
-  throw invalid("metadata", `at most ${MAX_METADATA_BYTES} bytes of UTF-8`, bytes);
+  const maxBytes = MAX_METADATA_BYTES - reservedBytes;
+  if (bytes > maxBytes) {
+    throw invalidOption(`metadata must be at most ${maxBytes} bytes of UTF-8, not ${bytes}`);
+  }
 }
 
-/** Half of a surrogate pair, as `slice` leaves of an emoji, has no bytes in UTF-8. */
-function checkWhole(name: string, text: string): void {
-  const at = text.search(/\p{Cs}/u);
-  if (at !== -1) throw invalid(name, "whole characters", `half of one at index ${at}`);
-}
-
-function invalid(name: string, range: string, is: unknown): LockError {
-  return new LockError("invalid-option", `${name} must be ${range}, not ${String(is)}`);
+function invalidOption(message: string): LockError {
+  return new LockError("invalid-option", message);
 }

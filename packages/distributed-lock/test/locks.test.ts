@@ -171,7 +171,10 @@ describe("a mutex", () => {
     [{ ttlMs: 1 }, "ttlMs"],
     [{ waitMs: -1 }, "waitMs"],
     [{ metadata: "é".repeat(2_500) }, "metadata must be at most 4096 bytes of UTF-8, not 5000"],
-    [{ metadata: "done \ud83d" }, "metadata must be whole characters, not half of one at index 5"],
+    [
+      { metadata: "done \ud83d" },
+      "metadata must be valid Unicode, but index 5 is a lone surrogate",
+    ],
   ])("refuses %o", async (options, named) => {
     const { locks } = new LockWorld().process();
     const refused = locks.mutex("m").acquire(options);

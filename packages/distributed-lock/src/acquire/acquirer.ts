@@ -1,9 +1,11 @@
 import type { SessionTimes } from "../core/session-core.ts";
-import { type Cancellation, sharedSignal } from "../ending.ts";
+import { Ending, sharedSignal } from "../ending.ts";
 import { LockError } from "../lock-error.ts";
-import { checkedDelay, checkedMetadata, checkedTtl, type LocksOptions } from "../options.ts";
-import { DrivenSession, type LockWorld } from "../session/driven-session.ts";
-import type { SessionPool } from "../session/session-pool.ts";
+import { checkMetadata, type LocksOptions, SESSION_RULES, validate } from "../options.ts";
+import type { LockEnv } from "../lock-env.ts";
+import { DrivenSession } from "../session/driven-session.ts";
+import type { LockSession } from "../session/lock-session.ts";
+import { SessionPool } from "../session/session-pool.ts";
 import type { Blockers, Role } from "../store/coordination-store.ts";
 import type { AcquireOptions } from "./acquire-options.ts";
 import { Acquisition, type Wanted } from "./acquisition.ts";
@@ -20,22 +22,25 @@ export interface QueueRule {
 
 /** Gets locks: under one session after the other, until it holds or gives up. */
 export class Acquirer {
-  readonly world: LockWorld;
-  readonly stopping: Cancellation;
+  readonly env: LockEnv;
+  readonly stopping: Ending = new Ending();
   readonly #options: Required<LocksOptions>;
   readonly #sessions: SessionPool;
   #waiting = 0;
 
-  constructor(
-    world: LockWorld,
-    options: Required<LocksOptions>,
-    sessions: SessionPool,
-    stopping: Cancellation,
-  ) {
-    this.world = world;
+  constructor(env: LockEnv, options: Required<LocksOptions>) {
+    this.env = env;
     this.#options = options;
-    this.#sessions = sessions;
-    this.stopping = stopping;
+    this.#sessions = new SessionPool(env);
+  }
+
+  openSession(options?: Pick<AcquireOptions, "ttlMs" | "lockDelayMs">): Promise<LockSession> {
+    return this.#sessions.open(this.times(validate.options("openSession", options, SESSION_RULES)));
+  }
+
+  async stop(): Promise<void> {
+    this.stopping.end(new LockError("stopped", "the locks were stopped"));
+    await this.#sessions.stop();
   }
 
   /** Undefined when it is busy and `waitMs` is 0. @throws {LockError} */
@@ -46,7 +51,8 @@ export class Acquirer {
   ): Promise<HeldLock | undefined> {
     const { maxWaiting } = this.#options;
     const times = this.times(options);
-    const metadata = checkedMetadata(options.metadata ?? "");
+    const metadata = options.metadata ?? "";
+    checkMetadata(metadata, 0);
     const mayWait = waitMs > 0;
     if (this.#waiting >= maxWaiting) {
       throw new LockError("overloaded", `${maxWaiting} callers wait for locks already`);
@@ -66,14 +72,14 @@ export class Acquirer {
 
   giveUp(name: string, waitMs: number, signal: AbortSignal | undefined): GiveUp {
     const shared = signal && sharedSignal(signal);
-    return new GiveUp(this.world.clock, name, waitMs, shared, this.stopping);
+    return new GiveUp(this.env.clock, name, waitMs, shared, this.stopping);
   }
 
   times(options: Pick<AcquireOptions, "ttlMs" | "lockDelayMs">): SessionTimes {
     const { ttlMs, lockDelayMs, maxClockDrift } = this.#options;
     return {
-      ttlMs: checkedTtl(options.ttlMs ?? ttlMs),
-      lockDelayMs: checkedDelay(options.lockDelayMs ?? lockDelayMs),
+      ttlMs: options.ttlMs ?? ttlMs,
+      lockDelayMs: options.lockDelayMs ?? lockDelayMs,
       maxClockDrift,
     };
   }
@@ -99,7 +105,7 @@ export class Acquirer {
           throw await afterLeaving(session, hold.release(), giveUp.reason);
         }
         case "busy":
-          await session.left(acquisition.leaving, this.world.requestTimeoutMs);
+          await session.left(acquisition.leaving, this.env.requestTimeoutMs);
           return undefined;
         case "given-up":
           throw await afterLeaving(session, acquisition.leaving, giveUp.reason);

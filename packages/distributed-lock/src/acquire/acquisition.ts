@@ -40,7 +40,7 @@ export class Acquisition {
     this.wanted = wanted;
     ({ place: this.place, number: this.number } = session.place(wanted.queue, wanted.role));
     this.#core = new AcquisitionCore(wanted.blockers, wanted.mayWait);
-    this.#backoff = new Backoff(STORE_BACKOFF, session.world.random);
+    this.#backoff = new Backoff(STORE_BACKOFF, session.env.random);
   }
 
   /** Once it has ended without a hold: resolves when its contender is out of the queue. */
@@ -92,11 +92,11 @@ export class Acquisition {
   }
 
   #join(): void {
-    const { store } = this.session.world;
+    const { store } = this.session.env;
     const { metadata, blockers } = this.wanted;
     const joining = { ...this.place, metadata, blockers };
     this.#request(
-      "joining",
+      "join",
       (call) => store.join(joining, call),
       (standing: Standing | "refused") =>
         standing === "refused" ? this.#core.lost("refused") : this.#core.joined(standing),
@@ -104,9 +104,9 @@ export class Acquisition {
   }
 
   #ask(): void {
-    const { store } = this.session.world;
+    const { store } = this.session.env;
     this.#request(
-      "asking",
+      "read",
       (call) => store.standing(this.place, this.wanted.blockers, call),
       (standing) =>
         standing === "gone" ? this.#core.lost("gone") : this.#core.standing(standing.ahead),
@@ -114,11 +114,11 @@ export class Acquisition {
   }
 
   #request<T>(
-    kind: "joining" | "asking",
+    kind: "join" | "read",
     ask: (call: { readonly signal: AbortSignal }) => Promise<T>,
     take: (answer: T) => readonly AcquisitionEffect[],
   ): void {
-    const { clock, requestTimeoutMs, limits } = this.session.world;
+    const { clock, requestTimeoutMs, limits } = this.session.env;
     const send = (): Promise<T> => request(clock, requestTimeoutMs, this.#over, ask);
     // Who does not wait asks once, and is to be answered in time.
     const answer = this.wanted.mayWait ? limits[kind].run(this.#over, send) : send();
@@ -138,15 +138,15 @@ export class Acquisition {
   }
 
   #retry(): void {
-    pause(this.session.world.clock, this.#backoff.next(), this.#over).then(
+    pause(this.session.env.clock, this.#backoff.next(), this.#over).then(
       () => this.#do(this.#core.retry()),
       () => {},
     );
-    this.session.world.onRetry(this.#giveUp.failure!, this.place.queue);
+    this.session.env.onRetry(this.#giveUp.failure!, this.place.queue);
   }
 
   #watch(refs: readonly string[]): void {
-    const { store, clock } = this.session.world;
+    const { store, clock } = this.session.env;
     const watching = new Ending();
     const stop = (): void => watching.end(OVER);
     const look = (): void => {

@@ -73,7 +73,7 @@ export class Hold {
   async check(): Promise<void> {
     this.session.isAlive();
     this.#throwIfLost();
-    const { store, clock, requestTimeoutMs } = this.session.world;
+    const { store, clock, requestTimeoutMs } = this.session.env;
     const { place } = this.#acquisition;
     const standing = await request(clock, requestTimeoutMs, this.#ended, (call) =>
       store.standing(place, NOBODY, call),
@@ -87,12 +87,12 @@ export class Hold {
   async release(): Promise<void> {
     if (--this.#handles > 0 || this.#state !== "held" || !this.session.isAlive()) return;
     this.#end("released");
-    await this.session.left(this.#leave(), this.session.world.requestTimeoutMs);
+    await this.session.left(this.#leave(), this.session.env.requestTimeoutMs);
   }
 
   /** Somebody may take it away. Not asked of the store for locks that are held shortly. */
   async #watch(): Promise<void> {
-    const { store, clock, random } = this.session.world;
+    const { store, clock, random } = this.session.env;
     const { queue } = this.#acquisition.place;
     const backoff = new Backoff(STORE_BACKOFF, random);
     const ended = this.#ended;
@@ -131,7 +131,7 @@ export class Hold {
   }
 
   #end(state: "released" | "lost"): void {
-    const nowMs = this.session.world.clock.now();
+    const nowMs = this.session.env.clock.now();
     this.#lostAtMs = Math.min(nowMs, this.session.validUntil);
     this.#state = state;
     this.#unsubscribe();

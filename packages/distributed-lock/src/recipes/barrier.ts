@@ -1,7 +1,6 @@
 import type { AcquireOptions, WaitOptions } from "../acquire/acquire-options.ts";
 import type { Acquirer } from "../acquire/acquirer.ts";
 import type { HeldLock } from "../acquire/held-lock.ts";
-import { checkedWait } from "../options.ts";
 import type { Lock } from "./lock.ts";
 import { QueueWatch } from "./queue-watch.ts";
 
@@ -47,7 +46,7 @@ export class QueueBarrier implements Barrier {
     waitMs = Infinity,
     signal,
   }: { waitMs?: number; signal?: AbortSignal } = {}): Promise<void> {
-    using giveUp = this.#acquirer.giveUp(this.name, checkedWait(waitMs), signal);
+    using giveUp = this.#acquirer.giveUp(this.name, waitMs, signal);
     const watch = new QueueWatch(this.#acquirer, this.name, giveUp);
     for (;;) {
       const [first] = await watch.first(1);

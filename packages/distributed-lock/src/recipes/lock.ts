@@ -2,73 +2,104 @@ import type { AcquireOptions, WaitOptions } from "../acquire/acquire-options.ts"
 import type { HeldLock } from "../acquire/held-lock.ts";
 import type { Role } from "../store/coordination-store.ts";
 
-/** Something that is held by one, or by few, at a time, whatever process they are in. */
+/** A lock that is shared by all processes that use the same store and name. */
 export interface Lock {
   readonly name: string;
 
   /**
-   * Waits in line, first come, first served, and resolves once it is held.
+   * Waits for the lock, in FIFO order, and resolves once it is held.
    *
-   * Whoever does not get it is out of the queue when this rejects, unless `mayBlockMs` of the error says
-   * otherwise.
+   * If it rejects, the lock was never held, and the caller has left the queue unless the error has
+   * `mayBlockMs`.
    *
-   * @throws {AcquireTimeout} `waitMs` has passed. Never held.
-   * @throws {Aborted} The signal has aborted. Never held.
-   * @throws {LockError} `refused`: the store does, for a reason that does not pass by itself;
-   *   `session-expired`, `overloaded`, `stopped`, `invalid-option`. Never held.
+   * @throws {AcquireTimeout} `waitMs` elapsed.
+   * @throws {Aborted} The signal aborted.
+   * @throws {LockError} `refused`, `session-expired`, `overloaded`, `stopped`, `invalid-option`.
    */
   acquire(options?: WaitOptions): Promise<HeldLock>;
 
   /**
-   * Takes it if it is free, and resolves to null when it is not, and this caller is out of the queue.
+   * Acquires the lock if it is free. Otherwise leaves the queue and resolves to `null`.
    *
-   * @throws {Aborted} The signal has aborted. Not held.
-   * @throws {LockError} `unreachable`: the store did not answer in time; and as `acquire`. Not held.
+   * @throws {Aborted} The signal aborted.
+   * @throws {LockError} `unreachable` if the store did not respond, and the codes of `acquire`.
    */
   tryAcquire(options?: AcquireOptions): Promise<HeldLock | null>;
 
   /**
-   * Runs `body` while it is held, and releases it. What `body` throws is thrown on, however the release
-   * goes. It must stop by itself when `held.signal` aborts.
+   * Acquires the lock, runs `body` and releases the lock. An error from `body` is rethrown, even if
+   * the release fails. `body` must stop its work when `held.signal` aborts.
    *
-   * @throws {LockLost} `body` succeeded, and the lock was lost meanwhile: it may not have been alone.
-   * @throws as `acquire`.
+   * @throws {LockLost} `body` succeeded, but the lock was lost first, so another holder may have
+   * run concurrently.
+   * @throws The errors of `acquire`.
    */
   run<R>(body: (held: HeldLock) => Promise<R> | R, options?: WaitOptions): Promise<R>;
 
   /**
-   * Who holds it and who waits, in order, at most the first 1,000: a linearizable read.
+   * Lists the first 1,000 holders and waiters in queue order. This is a linearizable read.
    *
    * @throws {LockError} `unreachable`, `refused`.
    */
   list(options?: ListOptions): Promise<readonly LockContender[]>;
 
   /**
-   * Takes it from whoever holds it, or from the holder with this token only. They learn of it as
-   * `LockLost` (`revoked`), if they can be reached; until then, only their tokens tell them from the next
-   * holder. Resolves to those who lost it.
+   * Revokes the lock from all holders, or from the one with `token`, and resolves to those holders.
+   * Each gets `LockLost` (`revoked`) if it can reach the store. Until then, only the fencing token
+   * distinguishes it from the next holder.
    *
-   * @throws {LockError} `unreachable`: any of them may have lost it.
+   * @throws {LockError} `unreachable`, `refused`. Any of the holders may have lost the lock.
    */
   forceRelease(options?: ForceOptions): Promise<readonly LockContender[]>;
 }
 
+/**
+ * A lock with a fixed number of permits. A caller takes all the permits it requests atomically.
+ * Callers are served in FIFO order, so a large request is never overtaken by smaller ones.
+ */
+export interface Semaphore extends Lock {
+  /** Same as `Lock.acquire`, for `permits` permits. */
+  acquire(options?: WaitOptions & PermitOptions): Promise<HeldLock>;
+  /** Same as `Lock.tryAcquire`, for `permits` permits. */
+  tryAcquire(options?: AcquireOptions & PermitOptions): Promise<HeldLock | null>;
+  /** Same as `Lock.run`, for `permits` permits. */
+  run<R>(
+    body: (held: HeldLock) => Promise<R> | R,
+    options?: WaitOptions & PermitOptions,
+  ): Promise<R>;
+}
+
+/** The additional option of a semaphore's `acquire`, `tryAcquire` and `run`. */
+export interface PermitOptions {
+  /**
+   * Number of permits to take, from 1 to the semaphore's total. They are released together.
+   *
+   * @default 1
+   */
+  readonly permits?: number;
+}
+
+/** Options for `Lock.list`. */
 export interface ListOptions {
+  /** Aborts the call, which then rejects with the signal's reason. */
   readonly signal?: AbortSignal;
 }
 
+/** Options for `Lock.forceRelease`. */
 export interface ForceOptions extends ListOptions {
-  /** Of the only holder that is to lose it. @default all holders */
+  /** Fencing token of the only holder to revoke. @default all holders */
   readonly token?: bigint;
 }
 
-/** One who holds a lock, or waits for it. */
+/** A holder of a lock, or a caller that waits for it. */
 export interface LockContender {
   readonly token: bigint;
   readonly ref: string;
   readonly sessionId: string;
   readonly role: Role;
   readonly metadata: string;
-  /** Whether it holds it, or will once it looks; else it waits. */
+  /** True if it holds the lock, or will when it next checks the queue. False if it must wait. */
   readonly holds: boolean;
+  /** Number of permits that it holds or waits for. Only semaphores set it. */
+  readonly permits?: number;
 }

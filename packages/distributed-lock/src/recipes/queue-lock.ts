@@ -4,7 +4,7 @@ import type { HeldLock } from "../acquire/held-lock.ts";
 import { whoHolds } from "../core/who-holds.ts";
 import { sharedSignal } from "../ending.ts";
 import { AcquireTimeout } from "../lock-error.ts";
-import { checkedWait } from "../options.ts";
+import { ACQUIRE_RULES, validate, WAIT_RULES } from "../options.ts";
 import { request } from "../request.ts";
 import type { Blockers, Contender, Role } from "../store/coordination-store.ts";
 import type { ForceOptions, ListOptions, Lock, LockContender } from "./lock.ts";
@@ -25,14 +25,21 @@ export class QueueLock implements Lock {
     this.#blockersOf = blockersOf;
   }
 
-  async acquire({ waitMs = Infinity, ...options }: WaitOptions = {}): Promise<HeldLock> {
-    const held = await this.#acquirer.acquire(this.#rule, checkedWait(waitMs), options);
+  async acquire(given?: WaitOptions): Promise<HeldLock> {
+    const { waitMs = Infinity, ...options } = validate.options("acquire", given, WAIT_RULES);
+    const held = await this.#acquirer.acquire(this.#rule, waitMs, options);
     if (held) return held;
     throw new AcquireTimeout(`${this.name} is not free`);
   }
 
   async tryAcquire(options: AcquireOptions = {}): Promise<HeldLock | null> {
-    return (await this.#acquirer.acquire(this.#rule, 0, options)) ?? null;
+    return (
+      (await this.#acquirer.acquire(
+        this.#rule,
+        0,
+        validate.options("tryAcquire", options, ACQUIRE_RULES),
+      )) ?? null
+    );
   }
 
   async run<R>(body: (held: HeldLock) => Promise<R> | R, options: WaitOptions = {}): Promise<R> {
@@ -54,7 +61,7 @@ export class QueueLock implements Lock {
     const losing = contenders.filter(
       (contender, at) => holds[at] && (token === undefined || contender.token === token),
     );
-    const { store, clock, requestTimeoutMs } = this.#acquirer.world;
+    const { store, clock, requestTimeoutMs } = this.#acquirer.env;
     await Promise.all(
       losing.map((contender) =>
         request(clock, requestTimeoutMs, signal && sharedSignal(signal), (call) =>
@@ -66,7 +73,7 @@ export class QueueLock implements Lock {
   }
 
   #contenders(signal: AbortSignal | undefined): Promise<readonly Contender[]> {
-    const { store, clock, requestTimeoutMs } = this.#acquirer.world;
+    const { store, clock, requestTimeoutMs } = this.#acquirer.env;
     return request(clock, requestTimeoutMs, signal && sharedSignal(signal), (call) =>
       store.contenders(this.name, MAX_LISTED, call),
     );

@@ -19,7 +19,7 @@ export class QueueWatch {
     this.#queue = queue;
     this.#giveUp = giveUp;
     giveUp.addEventListener("abort", () => this.#over.abort(giveUp.reason));
-    this.#backoff = new Backoff(STORE_BACKOFF, acquirer.world.random);
+    this.#backoff = new Backoff(STORE_BACKOFF, acquirer.env.random);
   }
 
   /**
@@ -28,7 +28,7 @@ export class QueueWatch {
    * @throws {LockError} `refused`; or the reason of `giveUp`.
    */
   async first(limit: number): Promise<readonly Contender[]> {
-    const { store, clock, requestTimeoutMs, onRetry } = this.#acquirer.world;
+    const { store, clock, requestTimeoutMs, onRetry } = this.#acquirer.env;
     for (;;) {
       try {
         const contenders = await request(clock, requestTimeoutMs, this.#giveUp, (call) =>
@@ -50,7 +50,7 @@ export class QueueWatch {
 
   /** Until `ref` may be gone, or, without one, until somebody may have joined. */
   async change(ref: string | undefined): Promise<void> {
-    const { store, clock } = this.#acquirer.world;
+    const { store, clock } = this.#acquirer.env;
     const call = { signal: this.#over.signal };
     try {
       await (ref === undefined

@@ -1,32 +1,17 @@
-import { Backoff, type Clock, Listeners, type Random, type Timer } from "@quorate/runtime";
+import { Backoff, Listeners, type Timer } from "@quorate/runtime";
 import { Ending, pause } from "../ending.ts";
 import { PlaceNumbers } from "../core/place-numbers.ts";
 import type { SessionCore, SessionEffect } from "../core/session-core.ts";
 import type { LockError, LossCause } from "../lock-error.ts";
 import { request, STORE_BACKOFF } from "../request.ts";
-import type { RequestLimit } from "../request-limit.ts";
-import type { CoordinationStore, Place, Role } from "../store/coordination-store.ts";
+import type { LockEnv } from "../lock-env.ts";
+import type { Place, Role } from "../store/coordination-store.ts";
 import type { LockSession, SessionEvent } from "./lock-session.ts";
-
-/** What sessions and what is held under them work with. */
-export interface LockWorld {
-  readonly store: CoordinationStore;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly requestTimeoutMs: number;
-  /** Tells the user that the store has failed, and is asked again about the lock of this name. */
-  readonly onRetry: (error: LockError, name: string) => void;
-  /**
-   * Of what is asked again until it is answered: each kind has its own, so that who is next, or releases,
-   * does not wait for those who join. Renewals are under no limit, and all others give way to them.
-   */
-  readonly limits: Readonly<Record<"joining" | "asking" | "leaving", RequestLimit>>;
-}
 
 /** Drives a session: renews it, and tells those who hold something under it when it has ended. */
 export class DrivenSession implements LockSession {
   readonly id: string;
-  readonly world: LockWorld;
+  readonly env: LockEnv;
   readonly #core: SessionCore;
   readonly #listeners = new Listeners<[event: SessionEvent]>();
   readonly #dependants = new Set<(cause: LossCause) => void>();
@@ -40,12 +25,12 @@ export class DrivenSession implements LockSession {
   #isClosed = false;
   #closing: Promise<void> | undefined;
 
-  constructor(id: string, core: SessionCore, world: LockWorld, maxIdleMs: number | undefined) {
+  constructor(id: string, core: SessionCore, env: LockEnv, maxIdleMs: number | undefined) {
     this.id = id;
-    this.world = world;
+    this.env = env;
     this.#core = core;
     this.#maxIdleMs = maxIdleMs;
-    this.#idleSinceMs = world.clock.now();
+    this.#idleSinceMs = env.clock.now();
     this.#drive();
   }
 
@@ -82,7 +67,7 @@ export class DrivenSession implements LockSession {
 
   /** Looks at the clock, which a timer may not have done for long: whether it lives now. */
   isAlive(): boolean {
-    if (this.world.clock.now() >= this.#core.nextMs) this.#drive();
+    if (this.env.clock.now() >= this.#core.nextMs) this.#drive();
     return this.state !== "ended";
   }
 
@@ -102,12 +87,12 @@ export class DrivenSession implements LockSession {
    * long as this session is renewed. Resolves once it is out, or the session has ended.
    */
   async leave(place: Place, number: number, token: bigint | undefined): Promise<void> {
-    const { store, clock, random, requestTimeoutMs, onRetry, limits } = this.world;
+    const { store, clock, random, requestTimeoutMs, onRetry, limits } = this.env;
     const backoff = new Backoff(STORE_BACKOFF, random);
     const over = this.#over;
     while (!over.aborted) {
       try {
-        await limits.leaving.run(over, () =>
+        await limits.leave.run(over, () =>
           request(clock, requestTimeoutMs, over, (call) => store.leave(place, token, call)),
         );
         if (token === undefined) this.#places.burn();
@@ -128,7 +113,7 @@ export class DrivenSession implements LockSession {
    */
   async left(leaving: Promise<void>, timeoutMs: number): Promise<void> {
     try {
-      await request(this.world.clock, timeoutMs, undefined, () => leaving);
+      await request(this.env.clock, timeoutMs, undefined, () => leaving);
     } catch (error) {
       throw Object.assign(error as LockError, { mayBlockMs: this.#core.grantedMs });
     }
@@ -145,7 +130,7 @@ export class DrivenSession implements LockSession {
   }
 
   async #close(): Promise<void> {
-    const { store, clock, requestTimeoutMs } = this.world;
+    const { store, clock, requestTimeoutMs } = this.env;
     this.#isClosed = true;
     this.#stop("revoked");
     const ask = request(clock, requestTimeoutMs, undefined, (call) =>
@@ -156,15 +141,15 @@ export class DrivenSession implements LockSession {
 
   #drive(): void {
     if (this.state === "ended") return;
-    this.#act(this.#core.tick(this.world.clock.now()));
+    this.#act(this.#core.tick(this.env.clock.now()));
     this.#setTimer();
   }
 
   #setTimer(): void {
     this.#timer?.cancel();
     if (this.state === "ended") return;
-    const waitMs = Math.max(0, this.#core.nextMs - this.world.clock.now());
-    this.#timer = this.world.clock.setTimer(waitMs, () => this.#drive());
+    const waitMs = Math.max(0, this.#core.nextMs - this.env.clock.now());
+    this.#timer = this.env.clock.setTimer(waitMs, () => this.#drive());
   }
 
   #act(effects: readonly SessionEffect[]): void {
@@ -176,10 +161,10 @@ export class DrivenSession implements LockSession {
   }
 
   #renew(): void {
-    const { store, clock } = this.world;
+    const { store, clock } = this.env;
     const sentAtMs = clock.now();
     if (this.#isIdle(sentAtMs)) return void this.close();
-    for (const limit of Object.values(this.world.limits)) limit.giveWay(this);
+    for (const limit of Object.values(this.env.limits)) limit.giveWay(this);
     const leftMs = this.#core.validUntilMs - sentAtMs; // after that no answer helps
     const ask = request(clock, leftMs, this.#over, (call) => store.keepAlive(this.id, call));
     ask.then(
@@ -197,7 +182,7 @@ export class DrivenSession implements LockSession {
   }
 
   #letOthersAsk(): void {
-    for (const limit of Object.values(this.world.limits)) limit.resume(this);
+    for (const limit of Object.values(this.env.limits)) limit.resume(this);
   }
 
   #isIdle(nowMs: number): boolean {

@@ -4,7 +4,8 @@ import { SessionCore, type SessionTimes } from "../core/session-core.ts";
 import { type Cancellation, Ending, pause } from "../ending.ts";
 import { LockError } from "../lock-error.ts";
 import { request, STORE_BACKOFF } from "../request.ts";
-import { DrivenSession, type LockWorld } from "./driven-session.ts";
+import type { LockEnv } from "../lock-env.ts";
+import { DrivenSession } from "./driven-session.ts";
 
 /** A session in which so many joins ended unknown gets no more: the store remembers each of them. */
 const MAX_BURNT_PLACES = 1_000;
@@ -13,13 +14,13 @@ const MAX_SHARED = 64;
 
 /** Opens sessions, and shares one among all locks that ask for the same times. */
 export class SessionPool {
-  readonly #world: LockWorld;
+  readonly #env: LockEnv;
   readonly #shared = new Map<string, Promise<DrivenSession>>();
   readonly #open = new Set<DrivenSession>();
   readonly #stopping = new Ending();
 
-  constructor(world: LockWorld) {
-    this.#world = world;
+  constructor(env: LockEnv) {
+    this.#env = env;
   }
 
   /**
@@ -33,7 +34,7 @@ export class SessionPool {
     giveUp: GiveUp,
     mayWait: boolean,
   ): Promise<DrivenSession> {
-    const backoff = new Backoff(STORE_BACKOFF, this.#world.random);
+    const backoff = new Backoff(STORE_BACKOFF, this.#env.random);
     for (;;) {
       const opening = this.#sharedOne(times);
       try {
@@ -43,10 +44,10 @@ export class SessionPool {
         giveUp.throwIfEnded();
         if (!(error instanceof LockError && error.code === "unreachable" && mayWait)) throw error;
         giveUp.failure = error;
-        this.#world.onRetry(error, name);
+        this.#env.onRetry(error, name);
       }
       this.#forget(times, opening);
-      await pause(this.#world.clock, backoff.next(), giveUp);
+      await pause(this.#env.clock, backoff.next(), giveUp);
     }
   }
 
@@ -56,7 +57,7 @@ export class SessionPool {
    * @throws {LockError} `unreachable`, `refused`, `stopped`, `invalid-option`.
    */
   async open(times: SessionTimes, maxIdleMs?: number): Promise<DrivenSession> {
-    const { store, clock, requestTimeoutMs } = this.#world;
+    const { store, clock, requestTimeoutMs } = this.#env;
     const stopping = this.#stopping;
     const sentAtMs = clock.now();
     const wholeMs = times.ttlMs + times.lockDelayMs;
@@ -68,7 +69,7 @@ export class SessionPool {
       throw new LockError("invalid-option", message);
     }
     const core = new SessionCore(times, sentAtMs, ttlMs);
-    const session = new DrivenSession(id, core, this.#world, maxIdleMs);
+    const session = new DrivenSession(id, core, this.#env, maxIdleMs);
     this.#open.add(session);
     session.onEnd(() => this.#open.delete(session));
     if (!stopping.aborted) return session;
