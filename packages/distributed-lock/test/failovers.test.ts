@@ -18,7 +18,7 @@ import { poolOf } from "./servers/postgres.ts";
 import { modeOf, startZooKeeper, ZOOKEEPER } from "./servers/zookeeper.ts";
 
 const TTL_MS = 3_000;
-/** Of ZooKeeper, which grants no timeout below two of them. */
+/** ZooKeeper's tick. The shortest session timeout is two ticks. */
 const TICK_MS = TTL_MS / 2;
 const SESSIONS = 25;
 
@@ -29,11 +29,11 @@ afterEach(async () => {
   closing = [];
 });
 
-const unless = (missing: string | undefined): string =>
-  missing === undefined ? "" : `: left out, ${missing}`;
+const skipNote = (missing: string | undefined): string =>
+  missing === undefined ? "" : `: skipped, ${missing}`;
 
-describe.skipIf(EtcdCluster.missing !== undefined)(`etcd${unless(EtcdCluster.missing)}`, () => {
-  it("a leader whose disk hangs: two hold at once only where `guarantees` says so", async () => {
+describe.skipIf(EtcdCluster.missing !== undefined)(`etcd${skipNote(EtcdCluster.missing)}`, () => {
+  it("if the leader's disk stalls, a lock has two holders only if `quorum` is false", async () => {
     const cluster = await EtcdCluster.start();
     closing.push(() => cluster.stop());
     const [leader, ...others] = await cluster.ports();
@@ -50,13 +50,13 @@ describe.skipIf(EtcdCluster.missing !== undefined)(`etcd${unless(EtcdCluster.mis
   });
 });
 
-describe.skipIf(ZOOKEEPER.missing !== undefined)(`ZooKeeper${unless(ZOOKEEPER.missing)}`, () => {
-  it("a follower that dies right after a renewal: nobody holds before the others' time is over", async () => {
+describe.skipIf(ZOOKEEPER.missing !== undefined)(`ZooKeeper${skipNote(ZOOKEEPER.missing)}`, () => {
+  it("if a follower dies right after a renewal, no lock is taken over while it is valid", async () => {
     const servers = await startEnsemble();
     const modes = await Promise.all(servers.map(({ port }) => modeOf(port)));
     const follower = servers[modes.indexOf("follower")]!;
     const others = servers.filter((server) => server !== follower);
-    // They renew at different moments, and the leader, which counts in ticks, rounds each time differently.
+    // Different TTLs spread the renewals over a tick, so the leader rounds each one differently.
     const held: HeldLock[] = [];
     for (let at = 0; at < SESSIONS; at++) {
       const { locks } = zooKeeperLocks([follower]);
@@ -78,8 +78,8 @@ describe.skipIf(ZOOKEEPER.missing !== undefined)(`ZooKeeper${unless(ZOOKEEPER.mi
   });
 });
 
-describe.skipIf(noPostgres !== undefined)(`PostgreSQL${unless(noPostgres)}`, () => {
-  it("synchronous_commit = local, and a standby that takes over: nobody holds what it does not know of", async () => {
+describe.skipIf(noPostgres !== undefined)(`PostgreSQL${skipNote(noPostgres)}`, () => {
+  it("with synchronous_commit = local, a promoted standby still knows every granted lock", async () => {
     const primary = await startPostgres();
     closing.push(() => primary.stop());
     const standby = await startStandbyOf(primary.port);
@@ -94,7 +94,7 @@ describe.skipIf(noPostgres !== undefined)(`PostgreSQL${unless(noPostgres)}`, () 
 
     standby.process.pause();
     const late: HeldLock[] = [];
-    const asked = ada
+    const acquiring = ada
       .mutex("late")
       .acquire()
       .then(
@@ -117,7 +117,7 @@ describe.skipIf(noPostgres !== undefined)(`PostgreSQL${unless(noPostgres)}`, () 
     expect(kept.isValid).toBe(false);
     expect(next.token).toBeGreaterThan(kept.token);
     await ada.stop();
-    await asked;
+    await acquiring;
     expect(late).toEqual([]);
   });
 });

@@ -7,20 +7,20 @@ import { onServer } from "./servers/on-server.ts";
 import { connectZooKeeper, ZOOKEEPER } from "./servers/zookeeper.ts";
 
 onServer(ZOOKEEPER, (bench) => {
-  it("asks the ensemble for a third more than it grants: a quarter of that its leader may hear late", async () => {
-    const asked: number[] = [];
+  it("requests a timeout of 4/3 of the TTL, because the leader learns of renewals late", async () => {
+    const requested: number[] = [];
     const store = createZooKeeperStore((sessionTimeoutMs) => {
-      asked.push(sessionTimeoutMs);
+      requested.push(sessionTimeoutMs);
       return connectZooKeeper(bench.server.port)(sessionTimeoutMs);
     });
     await expect(store.openSession(6_000)).resolves.toMatchObject({ ttlMs: 6_000 });
-    expect(asked).toEqual([8_000]);
+    expect(requested).toEqual([8_000]);
     const longest = await store.openSession(600_000);
     expect(longest.ttlMs).toBe(45_000);
     await store.close();
   });
 
-  it("what needs the session of another store is refused as `unsupported`", async () => {
+  it("rejects the use of another store's session with `unsupported`", async () => {
     const [ada, bob] = [(await bench.connect()).store, (await bench.connect()).store];
     const { id } = await ada.openSession(10_000);
     const place = { queue: "foreign", sessionId: id, id, role: "exclusive" } as const;
@@ -32,7 +32,7 @@ onServer(ZOOKEEPER, (bench) => {
     await expect(bob.join(request)).rejects.toMatchObject(unsupported);
   });
 
-  it("a missing chroot ends the wait with ZooKeeper's words", async () => {
+  it("rejects with ZooKeeper's message if the chroot does not exist", async () => {
     const store = createZooKeeperStore((sessionTimeout) =>
       createClient(`127.0.0.1:${bench.server.port}/missing`, { sessionTimeout }),
     );
@@ -43,7 +43,7 @@ onServer(ZOOKEEPER, (bench) => {
     await store.close();
   });
 
-  it("nobody stands in line under the last number, which ZooKeeper gives more than once", async () => {
+  it("recreates a queue whose sequence numbers ran out, and retains its record", async () => {
     let lastNumbers = 0;
     const store = createZooKeeperStore((sessionTimeoutMs) => {
       const client = connectZooKeeper(bench.server.port)(sessionTimeoutMs);
@@ -58,6 +58,8 @@ onServer(ZOOKEEPER, (bench) => {
     });
     const locks = createLocks(store);
     const held = await locks.mutex("numbers").acquire();
+    const [holder] = await store.contenders("numbers", 1);
+    await store.writeRecord!(holder!, held.token, "done");
     lastNumbers = 1;
     const busy = locks.mutex("numbers").tryAcquire();
     await expect(busy).rejects.toMatchObject({ code: "unreachable" });
@@ -67,11 +69,12 @@ onServer(ZOOKEEPER, (bench) => {
     const next = await locks.mutex("numbers").acquire();
     expect(next.ref).toMatch(/-0000000000$/);
     expect(next.token).toBeGreaterThan(held.token);
+    expect(await store.readRecord!("numbers")).toBe("done");
     await locks.stop();
     await store.close();
   });
 
-  it("a connection goes on after its request of the highest number", async () => {
+  it("continues after request IDs reach their maximum", async () => {
     const store = createZooKeeperStore((sessionTimeoutMs) => {
       const client = connectZooKeeper(bench.server.port)(sessionTimeoutMs);
       client.on("connected", () => (client.connectionManager!.xid = 2 ** 31 - 2));
@@ -84,7 +87,7 @@ onServer(ZOOKEEPER, (bench) => {
     await store.close();
   });
 
-  it("a connection takes no part of an answer from the one before", async () => {
+  it("discards a partial response from the previous connection", async () => {
     const store = createZooKeeperStore((sessionTimeoutMs) => {
       const client = connectZooKeeper(bench.server.port)(sessionTimeoutMs);
       client.connectionManager!.pendingBuffer = Buffer.from([0, 0, 0, 8, 1]);
@@ -94,7 +97,7 @@ onServer(ZOOKEEPER, (bench) => {
     await store.close();
   });
 
-  it("an error that the client does not know is told to who asked, and ends no process", async () => {
+  it("passes an unknown error code to the caller instead of crashing the process", async () => {
     const admin = createClient(`127.0.0.1:${bench.server.port}`);
     admin.connect();
     const create = (path: string, data: string): Promise<void> =>
@@ -114,10 +117,57 @@ onServer(ZOOKEEPER, (bench) => {
     await store.close();
   });
 
-  it("refuses a root that is no absolute path", () => {
-    for (const root of ["", "/", "a", "/a/", "/a//b"]) {
-      const connect = connectZooKeeper(bench.server.port);
-      expect(() => createZooKeeperStore(connect, { root })).toThrow(/root/);
+  it("writes records under a chroot, even for a lock named like their node", async () => {
+    await using parent = createZooKeeperStore(connectZooKeeper(bench.server.port), {
+      root: "/jail",
+    });
+    await parent.openSession(10_000); // Creates the chroot.
+    await using store = createZooKeeperStore((sessionTimeout) =>
+      createClient(`127.0.0.1:${bench.server.port}/jail`, { sessionTimeout }),
+    );
+    await using locks = createLocks(store);
+    await locks.mutex(".records").run(async ({ token }) => {
+      const [holder] = await store.contenders(".records", 1);
+      expect(await store.writeRecord!(holder!, token, "done")).toBe("written");
+    });
+    expect(await store.readRecord!(".records")).toBe("done");
+  });
+
+  it("registers one listener for a node, however many waiters time out on it", async () => {
+    const watchers = new Set<unknown>();
+    let onPoll = (): void => {};
+    await using store = createZooKeeperStore((sessionTimeoutMs) => {
+      const client = connectZooKeeper(bench.server.port)(sessionTimeoutMs);
+      const getData = client.getData.bind(client);
+      client.getData = (path, watcher: (() => void) | undefined, done) => {
+        if (watcher) watchers.add(watcher);
+        else onPoll();
+        getData(path, watcher!, done);
+      };
+      return client;
+    });
+    await using locks = createLocks(store);
+    const held = await locks.mutex("watched").acquire();
+    for (let waiter = 0; waiter < 3; waiter++) {
+      const controller = new AbortController();
+      onPoll = () => controller.abort(new Error("timed out"));
+      const waiting = store.whenGone("watched", held.ref, { signal: controller.signal });
+      await expect(waiting).rejects.toThrow("timed out");
+    }
+    expect(watchers.size).toBe(1);
+    await held.release();
+  });
+
+  it("stops even if the server hangs", async () => {
+    const store = createZooKeeperStore(connectZooKeeper(bench.server.port), {
+      requestTimeoutMs: 2_000,
+    });
+    await store.openSession(40_000);
+    bench.server.process.pause();
+    try {
+      await expect(store.stop()).resolves.toBeUndefined();
+    } finally {
+      bench.server.process.resume();
     }
   });
 });

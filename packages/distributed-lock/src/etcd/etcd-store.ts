@@ -1,7 +1,14 @@
 import { type Clock, systemClock } from "@quorate/runtime";
-import type { Etcd3, ICompare, IKeyValue, IRangeRequest, IRequestOp, ITxnResponse } from "etcd3";
+import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import type { ICompare, IKeyValue, IRangeRequest, IRequestOp, ITxnResponse } from "etcd3";
 import { BackendCalls } from "../store/backend-calls.ts";
-import { type BackendOptions, validatedBackend } from "../store/backend-options.ts";
+import {
+  BACKEND_DEPENDENCY_RULES,
+  BACKEND_OPTION_RULES,
+  type BackendOptions,
+  validate,
+  validatedBackend,
+} from "../store/backend-options.ts";
 import type {
   Blockers,
   Contender,
@@ -15,35 +22,47 @@ import type {
 } from "../store/coordination-store.ts";
 import type { Guarantees } from "../store/guarantees.ts";
 import { BatchedReads, SharedReads } from "../store/shared-reads.ts";
+import { checkClient, type EtcdClient, namespaceOf } from "./etcd-client.ts";
 import { endOf, leaseOf, QueueKeys, sessionOf } from "./queue-keys.ts";
 import { caveatOf } from "./server-version.ts";
 import { WatchStream } from "./watch-stream.ts";
 
+/** Options for `createEtcdStore`. */
 export interface EtcdStoreOptions extends BackendOptions {
   /**
-   * What all keys begin with; a client's own namespace is not used. Empty: a lock's keys are where
-   * `etcdctl lock` and Go's concurrency package have those of the same name.
+   * Prefix of all keys that the store writes. With an empty prefix, a lock uses the same keys as an
+   * `etcdctl lock` or a mutex of Go's concurrency package with the same name.
    *
    * @default ""
    */
   readonly prefix?: string;
+  /**
+   * Whether keys go into the client's namespace, if it comes from `client.namespace(name)`. The
+   * namespace then precedes `prefix`. Processes exclude each other only if they use the same keys,
+   * so do not change this option in a rolling deployment.
+   *
+   * @default false, with a process warning if the client has a namespace
+   */
+  readonly useNamespace?: boolean;
 }
 
-/** What the store needs from outside, beside its client. */
+/** Dependencies of `createEtcdStore`, for tests and simulation. */
 export interface EtcdStoreDependencies {
-  /** For timeouts only. @default systemClock */
+  /** Clock for timeouts and polling. @default systemClock */
   readonly clock?: Clock;
 }
 
-/** What the store uses of a client of npm `etcd3`: its plain calls. `maintenance` tells the version. */
-export type EtcdClient = Pick<Etcd3, "kv" | "leaseClient" | "watchClient"> &
-  Partial<Pick<Etcd3, "maintenance">>;
+const OPTION_RULES: OptionRules<EtcdStoreOptions> = {
+  ...BACKEND_OPTION_RULES,
+  prefix: critical(is.string, ["keyPrefix", "root"]),
+  useNamespace: critical(is.boolean, ["namespace"]),
+};
 
-/** What etcd, and npm `etcd3` before it asks, say of what does not pass by itself. */
+/** Messages of etcd and npm `etcd3` for errors that a retry cannot fix. */
 const REFUSALS =
   /permission denied|authentication failed|user name (is empty|not found)|database space exceeded|request is too large|duplicate key given|too large lease TTL|client was already closed|unknown service/;
 
-/** Keys in an etcd cluster. */
+/** Stores sessions as leases and contenders as keys in etcd. */
 export class EtcdStore implements CoordinationStore, AsyncDisposable {
   #guarantees: Guarantees = {
     fencing: true,
@@ -57,19 +76,22 @@ export class EtcdStore implements CoordinationStore, AsyncDisposable {
   readonly #keys: QueueKeys;
   readonly #watches: WatchStream;
   readonly #lists = new SharedReads();
-  /** The create revisions of single keys; undefined of those that are not there. */
-  readonly #looks: BatchedReads<Buffer, string | undefined>;
+  /** Reads the create revision of a key, or `undefined` if the key does not exist. */
+  readonly #createRevisions: BatchedReads<Buffer, string | undefined>;
 
-  constructor(
-    client: EtcdClient,
-    options: EtcdStoreOptions,
-    { clock = systemClock }: EtcdStoreDependencies,
-  ) {
+  constructor(client: EtcdClient, given: EtcdStoreOptions, dependencies: EtcdStoreDependencies) {
+    checkClient(client);
+    const options = validate.options("createEtcdStore", given, OPTION_RULES);
+    const { clock = systemClock } = validate.options(
+      "createEtcdStore",
+      dependencies,
+      BACKEND_DEPENDENCY_RULES,
+    );
     this.#client = client;
     this.#calls = new BackendCalls(clock, validatedBackend(options), isRefusal);
-    this.#keys = new QueueKeys(options.prefix ?? "");
+    this.#keys = new QueueKeys(namespaceOf(client, options.useNamespace) + (options.prefix ?? ""));
     this.#watches = new WatchStream(client);
-    this.#looks = new BatchedReads(MAX_LOOKS_AT_ONCE, async (keys) => {
+    this.#createRevisions = new BatchedReads(MAX_READS_PER_BATCH, async (keys) => {
       const reads = keys.map((key) => ({ request_range: { key, keys_only: true } }));
       const read = await this.#calls.run(undefined, () => this.#transact([], reads, []));
       return keys.map((_, at) => entriesOf(read, at)[0]?.create_revision);
@@ -80,12 +102,12 @@ export class EtcdStore implements CoordinationStore, AsyncDisposable {
     return this.#guarantees;
   }
 
-  /** etcd counts in whole seconds, and grants at least one and a half election timeouts. */
+  /** Rounds the TTL up to seconds. etcd grants at least 1.5 times its election timeout. */
   async openSession(ttlMs: number, call?: StoreCall): Promise<StoreSession> {
     const request = { TTL: Math.ceil(ttlMs / 1_000) };
     const [lease] = await Promise.all([
       this.#calls.run(call, () => this.#client.leaseClient.leaseGrant(request)),
-      this.#isVersionKnown || this.#learnVersion(),
+      this.#isVersionKnown || this.#checkVersion(),
     ]);
     return { id: sessionOf(lease.ID), ttlMs: Number(lease.TTL) * 1_000 };
   }
@@ -97,7 +119,7 @@ export class EtcdStore implements CoordinationStore, AsyncDisposable {
 
   async closeSession(sessionId: string, call?: StoreCall): Promise<void> {
     await this.#calls.run(call, () =>
-      this.#client.leaseClient.leaseRevoke({ ID: leaseOf(sessionId) }).catch(unlessLeaseIsGone),
+      this.#client.leaseClient.leaseRevoke({ ID: leaseOf(sessionId) }).catch(ignoreMissingLease),
     );
   }
 
@@ -105,15 +127,15 @@ export class EtcdStore implements CoordinationStore, AsyncDisposable {
     const { queue, sessionId, metadata, blockers } = request;
     const key = Buffer.from(this.#keys.keyOf(request));
     const put = { key, value: Buffer.from(metadata), lease: leaseOf(sessionId) };
-    // Only whether it is alone. Who is ahead, etcd finds by sorting all, and nothing else is written
-    // meanwhile, nor a lease renewed.
+    // The transaction only counts the contenders. To find those ahead, etcd would have to sort the
+    // whole queue, which inside a transaction blocks all other writes and lease renewals.
     const others = { ...this.#rangeOf(queue), count_only: true };
     const joined = await this.#calls.run(call, () =>
       this.#transact(
-        [isMissing(key), isMissing(Buffer.from(this.#keys.leftKeyOf(request)))],
+        [createdAt(key, ABSENT), createdAt(Buffer.from(this.#keys.leftKeyOf(request)), ABSENT)],
         [{ request_put: put }, { request_range: others }],
         [{ request_range: { key } }],
-      ).catch(unlessLeaseIsGone),
+      ).catch(ignoreMissingLease),
     );
     if (!joined) return "refused";
     const { revision } = joined.header;
@@ -122,7 +144,7 @@ export class EtcdStore implements CoordinationStore, AsyncDisposable {
     const isAlone = joined.succeeded && joined.responses[1]!.response_range.count === "1";
     const asOf = { revision, before: token };
     const ahead = isAlone ? [] : await this.#aheadOfLast(queue, asOf, blockers, call);
-    // Somebody took it out meanwhile: it is to be the last again.
+    // Another client removed the contender in the meantime, so join again at the end.
     if (!ahead) return this.join(request, call);
     return { token: BigInt(token), ref: this.#refOf(request, token), ahead };
   }
@@ -145,18 +167,12 @@ export class EtcdStore implements CoordinationStore, AsyncDisposable {
     const key = Buffer.from(this.#keys.keyOf(place));
     const remove = { request_delete_range: { key } };
     if (token !== undefined) {
-      const isThat: ICompare = {
-        key,
-        target: "Create",
-        result: "Equal",
-        create_revision: String(token),
-      };
-      await this.#calls.run(call, () => this.#transact([isThat], [remove], []));
+      await this.#calls.run(call, () => this.#transact([createdAt(key, token)], [remove], []));
       return;
     }
     const left = { key: Buffer.from(this.#keys.leftKeyOf(place)), lease: leaseOf(place.sessionId) };
     await this.#calls.run(call, () =>
-      this.#transact([], [remove, { request_put: left }], []).catch(unlessLeaseIsGone),
+      this.#transact([], [remove, { request_put: left }], []).catch(ignoreMissingLease),
     );
   }
 
@@ -166,12 +182,12 @@ export class EtcdStore implements CoordinationStore, AsyncDisposable {
   }
 
   async whenGone(queue: string, ref: string, call?: StoreCall): Promise<void> {
-    const { key: name, revision } = this.#keys.parsedRef(queue, ref);
+    const { key: name, revision } = this.#keys.parseRef(queue, ref);
     const key = Buffer.from(name);
     await this.#calls.wait(call, {
       listen: (wake) => this.#watches.listen({ key, filters: ["Noput"] }, wake),
       look: async () => {
-        const found = await this.#calls.run(call, () => this.#looks.read(key));
+        const found = await this.#calls.run(call, () => this.#createRevisions.read(key));
         return found === revision ? this.#calls.pollMs : "over";
       },
     });
@@ -191,18 +207,47 @@ export class EtcdStore implements CoordinationStore, AsyncDisposable {
     });
   }
 
-  /** Ends all waits and the watch stream. Sessions end by their own time. Idempotent. */
-  async close(): Promise<void> {
+  async readRecord(queue: string, call?: StoreCall): Promise<string | undefined> {
+    const { kvs } = await this.#range({ key: Buffer.from(this.#keys.recordKeyOf(queue)) }, call);
+    return kvs[0]?.value.toString();
+  }
+
+  async writeRecord(
+    place: Place,
+    token: bigint,
+    record: string,
+    call?: StoreCall,
+  ): Promise<"written" | "gone"> {
+    if (token === ABSENT) return "gone";
+    const isQueued = createdAt(Buffer.from(this.#keys.keyOf(place)), token);
+    const put = {
+      key: Buffer.from(this.#keys.recordKeyOf(place.queue)),
+      value: Buffer.from(record),
+    };
+    const { succeeded } = await this.#calls.run(call, () =>
+      this.#transact([isQueued], [{ request_put: put }], []),
+    );
+    return succeeded ? "written" : "gone";
+  }
+
+  async stop(): Promise<void> {
     this.#calls.close();
-    await this.#watches.close();
+    this.#watches.close();
+  }
+
+  async close(): Promise<void> {
+    await this.stop();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.close();
+    await this.stop();
   }
 
-  /** Where only etcd's root user may ask for it, it stays unknown. */
-  async #learnVersion(): Promise<void> {
+  /**
+   * Updates the guarantees from the server's version. The version stays unknown if the client has
+   * no `maintenance` API, or if only etcd's root user may call it.
+   */
+  async #checkVersion(): Promise<void> {
     const { maintenance } = this.#client;
     if (!maintenance) return;
     try {
@@ -211,11 +256,14 @@ export class EtcdStore implements CoordinationStore, AsyncDisposable {
       if (caveat) this.#guarantees = { ...this.#guarantees, quorum: false, caveat };
       this.#isVersionKnown = true;
     } catch {
-      // What is wrong with the server, the call that follows will say.
+      // If the server is down, the concurrent lease request reports the error.
     }
   }
 
-  /** As `#ahead`, of one that has just joined. Many may join at once: they share one look at the end. */
+  /**
+   * Same as `#ahead`, for a contender that has just joined. Concurrent joins share one read of the
+   * queue's tail.
+   */
   async #aheadOfLast(
     queue: string,
     asOf: AsOf,
@@ -224,7 +272,7 @@ export class EtcdStore implements CoordinationStore, AsyncDisposable {
   ): Promise<readonly string[] | undefined> {
     if (blockers.roles === "any" && blockers.limit > 0) {
       const { kvs, more, places } = await this.#calls.run(call, () =>
-        this.#lists.read(`last ${queue}`, () => this.#last(queue)),
+        this.#lists.read(`last ${queue}`, () => this.#readTail(queue)),
       );
       const place = places.get(asOf.before);
       if (place !== undefined) {
@@ -235,15 +283,18 @@ export class EtcdStore implements CoordinationStore, AsyncDisposable {
     return this.#ahead(queue, asOf, blockers, call);
   }
 
-  /** The last ones that joined, the last first, and the place of each by its create revision. */
-  async #last(queue: string) {
-    const last = { ...this.#nearest(queue, MAX_READ_AT_ONCE), keys_only: true };
+  /** Reads the newest contenders, newest first, and indexes them by create revision. */
+  async #readTail(queue: string) {
+    const last = { ...this.#nearest(queue, MAX_ENTRIES_PER_PAGE), keys_only: true };
     const { kvs, more } = await this.#range(last, undefined);
     const places = new Map(kvs.map(({ create_revision }, at) => [create_revision, at]));
     return { kvs, more, places };
   }
 
-  /** Those ahead of the one created at revision `before`; undefined when that is gone. */
+  /**
+   * Reads the refs of the blockers ahead of the contender created at the revision `before`. Returns
+   * `undefined` if that contender is found to be gone.
+   */
   async #ahead(
     queue: string,
     { revision, before }: AsOf,
@@ -259,20 +310,20 @@ export class EtcdStore implements CoordinationStore, AsyncDisposable {
       const near = this.#keys.aheadIn(queue, kvs, before, blockers);
       if (near.length === limit || !more) return near;
     }
-    // Many readers may ask at once: they share one list.
+    // Fall back to listing the whole queue. Concurrent callers share one listing.
     const all = await this.#calls.run(call, () =>
       this.#lists.read(`${roles} ${queue}`, async () => {
         const entries = await this.#entries(queue, { limit: Infinity, keys_only: true }, undefined);
-        const asked = entries.filter(({ key }) => this.#keys.isAsked(key, roles));
+        const matching = entries.filter(({ key }) => this.#keys.hasRole(key, roles));
         const created = new Set(entries.map(({ create_revision }) => create_revision));
-        return { created, lastFirst: asked.toReversed() };
+        return { created, newestFirst: matching.toReversed() };
       }),
     );
     if (!all.created.has(before)) return undefined;
-    return this.#keys.aheadIn(queue, all.lastFirst, before, blockers);
+    return this.#keys.aheadIn(queue, all.newestFirst, before, blockers);
   }
 
-  /** The first ones, in order, as of one revision. */
+  /** Reads the first `limit` contenders in order, in pages that all use the same revision. */
   async #entries(
     queue: string,
     { limit, keys_only }: { readonly limit: number; readonly keys_only: boolean },
@@ -282,8 +333,8 @@ export class EtcdStore implements CoordinationStore, AsyncDisposable {
     let revision = "0";
     let min_create_revision = "0";
     for (let isMore = true; isMore && found.length < limit;) {
-      const atOnce = Math.min(limit + 1, keys_only ? MAX_KEYS_AT_ONCE : MAX_READ_AT_ONCE);
-      const order = { sort_order: "Ascend", sort_target: "Create", limit: atOnce } as const;
+      const pageSize = Math.min(limit + 1, keys_only ? MAX_KEYS_PER_PAGE : MAX_ENTRIES_PER_PAGE);
+      const order = { sort_order: "Ascend", sort_target: "Create", limit: pageSize } as const;
       const page = { ...this.#rangeOf(queue), ...order, keys_only, min_create_revision, revision };
       const { kvs, more, header } = await this.#range(page, call);
       found.push(...kvs.filter(({ key }) => this.#keys.isIn(queue, key.toString())));
@@ -294,7 +345,7 @@ export class EtcdStore implements CoordinationStore, AsyncDisposable {
     return found.slice(0, limit);
   }
 
-  /** The last ones that joined, the last first. */
+  /** Builds a request for the newest `limit` keys of a queue, newest first. */
   #nearest(queue: string, limit: number) {
     const order = { sort_order: "Descend", sort_target: "Create", limit } as const;
     return { ...this.#rangeOf(queue), ...order };
@@ -318,14 +369,16 @@ export class EtcdStore implements CoordinationStore, AsyncDisposable {
     return this.#client.kv.txn({ compare, success, failure });
   }
 
-  /** One renewal on a stream of its own; the seconds that the lease has again, 0 when it is gone. */
+  /** Renews a lease on a new stream. Returns the TTL in seconds, or 0 if the lease has expired. */
   async #renew(leaseId: string): Promise<number> {
     const stream = await this.#client.leaseClient.leaseKeepAlive();
     try {
       return await new Promise<number>((resolve, reject) => {
         stream.on("data", ({ TTL }) => resolve(Number(TTL)));
         stream.on("error", reject);
-        stream.on("end", () => reject(new Error("etcd ended the stream before it answered")));
+        stream.on("end", () =>
+          reject(new Error("etcd closed the stream before it renewed the lease")),
+        );
         stream.write({ ID: leaseId });
       });
     } finally {
@@ -334,22 +387,27 @@ export class EtcdStore implements CoordinationStore, AsyncDisposable {
   }
 }
 
-/** With metadata and names of full length: a client takes answers of up to 4 MiB. */
-const MAX_READ_AT_ONCE = 500;
+/** Entries per page. With the longest names and metadata, a page fits the client's 4 MiB limit. */
+const MAX_ENTRIES_PER_PAGE = 500;
 
-/** etcd takes up to 128 in a transaction, unless it is told otherwise. */
-const MAX_LOOKS_AT_ONCE = 50;
+/** Reads per transaction. By default, etcd allows 128 operations in one. */
+const MAX_READS_PER_BATCH = 50;
 
-/** Of at most 300 bytes each. */
-const MAX_KEYS_AT_ONCE = 5_000;
+/** Entries per page without values. Each key has at most about 300 bytes. */
+const MAX_KEYS_PER_PAGE = 5_000;
 
 interface AsOf {
+  /** The revision to read at. */
   readonly revision: string;
+  /** The create revision of the contender whose blockers are read. */
   readonly before: string;
 }
 
-function isMissing(key: Buffer): ICompare {
-  return { key, target: "Create", result: "Equal", create_revision: 0 };
+/** The create revision that etcd compares for a key that does not exist. */
+const ABSENT = 0n;
+
+function createdAt(key: Buffer, revision: bigint): ICompare {
+  return { key, target: "Create", result: "Equal", create_revision: String(revision) };
 }
 
 function entriesOf({ responses }: ITxnResponse, at: number): readonly IKeyValue[] {
@@ -360,8 +418,8 @@ function isRefusal(error: unknown): boolean {
   return REFUSALS.test(String(error));
 }
 
-/** Surely not done: etcd refuses what names a lease that it does not have. */
-function unlessLeaseIsGone(error: unknown): undefined {
+/** Swallows the error for an unknown lease. Such a request definitely had no effect. */
+function ignoreMissingLease(error: unknown): undefined {
   if (String(error).includes("requested lease not found")) return undefined;
   throw error;
 }

@@ -4,9 +4,10 @@ import type { Blockers, Contender, Place } from "../store/coordination-store.ts"
 const SHARED = "~shared";
 
 /**
- * How contenders are laid out: `<queue>/<lease in hex>` as etcdctl and Go's concurrency package do, with
- * `.<number>` for others of one session, and `~shared` for readers. Ordered by create revision, which
- * is the token. Keys further below (`<queue>/…/…`) are of other queues.
+ * The key layout. A contender's key is `<queue>/<lease in hex>`, as in `etcdctl lock` and Go's
+ * concurrency package. Further contenders of one session append `.<number>`, and readers append
+ * `~shared`. Contenders are ordered by create revision, which is also the token. A key with more
+ * path segments, such as `<queue>/a/b`, belongs to another queue.
  */
 export class QueueKeys {
   readonly #root: string;
@@ -19,9 +20,17 @@ export class QueueKeys {
     return `${this.#root}${queue}/${id}${role === "shared" ? SHARED : ""}`;
   }
 
-  /** Marks a place that was left for good; goes with the session's lease. */
+  /** Key of the tombstone that makes later joins of this place fail. It has the session's lease. */
   leftKeyOf({ queue, sessionId, id }: Place): string {
     return `${this.#root}quorate-left/${sessionId}/${id}/${queue}`;
+  }
+
+  /**
+   * Key of a queue's record. Any key that contains a slash looks like a contender of some lock. The
+   * control character makes that lock's name invalid, so the record cannot block a real lock.
+   */
+  recordKeyOf(queue: string): string {
+    return `${this.#root}quorate-records\u001f/${encodeURIComponent(queue)}`;
   }
 
   prefixOf(queue: string): string {
@@ -37,7 +46,10 @@ export class QueueKeys {
     return `${key.toString().slice(this.prefixOf(queue).length)}@${create_revision}`;
   }
 
-  /** The refs of those in `entries`, the last first, that joined before the revision `before`. */
+  /**
+   * Returns the refs of the blockers in `entries` that joined before the revision `before`. Both
+   * `entries` and the result are ordered newest first.
+   */
   aheadIn(
     queue: string,
     entries: readonly IKeyValue[],
@@ -48,17 +60,17 @@ export class QueueKeys {
     for (const entry of entries) {
       if (ahead.length === limit) break;
       const isAhead = BigInt(entry.create_revision) < BigInt(before);
-      if (!isAhead || !this.isAsked(entry.key, roles)) continue;
+      if (!isAhead || !this.hasRole(entry.key, roles)) continue;
       if (this.isIn(queue, entry.key.toString())) ahead.push(this.refOf(queue, entry));
     }
     return ahead;
   }
 
-  isAsked(key: Buffer, roles: Blockers["roles"]): boolean {
+  hasRole(key: Buffer, roles: Blockers["roles"]): boolean {
     return roles === "any" || !key.toString().endsWith(SHARED);
   }
 
-  parsedRef(queue: string, ref: string): { readonly key: string; readonly revision: string } {
+  parseRef(queue: string, ref: string): { readonly key: string; readonly revision: string } {
     const at = ref.lastIndexOf("@");
     return { key: `${this.prefixOf(queue)}${ref.slice(0, at)}`, revision: ref.slice(at + 1) };
   }
@@ -86,7 +98,10 @@ export function leaseOf(sessionId: string): string {
   return BigInt(`0x${sessionId}`).toString();
 }
 
-/** Behind the last key that begins so. No prefix here ends in a byte 0xff: it is UTF-8. */
+/**
+ * Returns the exclusive end of the range with this prefix. UTF-8 has no byte 0xff, so incrementing
+ * the last byte cannot overflow.
+ */
 export function endOf(prefix: string): Buffer {
   const end = Buffer.from(prefix);
   end[end.length - 1]! += 1;

@@ -1,21 +1,21 @@
-/** The first patch releases of 3.4 and 3.5 in which a member makes sure that it leads before it renews. */
-const FIRST_SOUND: ReadonlyMap<number, number> = new Map([
+/**
+ * By minor version of etcd 3, the first patch release in which a member confirms that it is the
+ * leader before it renews a lease. The source is the change logs of 3.4.31 and 3.5.13.
+ */
+const FIRST_FIXED_PATCH: ReadonlyMap<number, number> = new Map([
   [4, 31],
   [5, 13],
 ]);
 
-/**
- * What an etcd of this version (`3.5.12`) takes from the guarantees, in words; undefined: nothing. Source:
- * etcd's change logs of 3.4.31 and 3.5.13.
- */
+/** Returns the caveat for an etcd version such as `3.5.12`, or `undefined` if it has none. */
 export function caveatOf(version: string): string | undefined {
   const [major = 0, minor = 0, patch = 0] = version
     .split(".")
     .map((part) => Number.parseInt(part, 10));
-  const isSound = major > 3 || minor > 5 || patch >= (FIRST_SOUND.get(minor) ?? Infinity);
-  if (isSound) return undefined;
+  const isFixed = major > 3 || minor > 5 || patch >= (FIRST_FIXED_PATCH.get(minor) ?? Infinity);
+  if (isFixed) return undefined;
   return (
-    `etcd ${version}: a leader whose disk hangs goes on renewing sessions that the next leader ends, ` +
-    "so two may hold a lock; 3.4.31 and 3.5.13 do not"
+    `etcd ${version}: a leader with a stalled disk keeps renewing sessions that the next leader ` +
+    "expires, so a lock can have two holders; upgrade to 3.4.31, 3.5.13 or later"
   );
 }

@@ -1,6 +1,6 @@
 import type { Etcd3, IDuplexStream, IWatchRequest, IWatchResponse } from "etcd3";
 
-/** What to watch, and which changes of it to leave out. */
+/** A key or range to watch, and the kinds of event to filter out. */
 export interface WatchedKeys {
   readonly key: Buffer;
   readonly range_end?: Buffer;
@@ -8,7 +8,7 @@ export interface WatchedKeys {
 }
 
 interface Watch {
-  /** With the keys that changed; with none when the stream broke. */
+  /** Called with the changed keys, or with an empty array if the watch was interrupted. */
   readonly wake: (changed: readonly string[]) => void;
   readonly created: () => void;
   readonly failed: (error: Error) => void;
@@ -17,8 +17,8 @@ interface Watch {
 type Stream = IDuplexStream<IWatchRequest, IWatchResponse>;
 
 /**
- * All watches of a store on one stream, opened when the first is asked for. When it breaks everybody
- * is woken: whoever waits looks again, and watches again on the next stream.
+ * Multiplexes all watches of a store on one gRPC stream, which is opened on first use. If the
+ * stream breaks, every waiter is woken, checks its condition, and watches again on a new stream.
  */
 export class WatchStream {
   readonly #client: Pick<Etcd3, "watchClient">;
@@ -30,7 +30,10 @@ export class WatchStream {
     this.#client = client;
   }
 
-  /** Resolves when the server watches: each change from then on calls `wake`. Returns what ends it. */
+  /**
+   * Calls `wake` for each change. Resolves with a function that cancels the watch, once the server
+   * has created it.
+   */
   async listen(keys: WatchedKeys, wake: (changed: readonly string[]) => void): Promise<() => void> {
     const stream = await this.#opened();
     const watchId = String(++this.#lastId);
@@ -44,9 +47,12 @@ export class WatchStream {
     };
   }
 
-  async close(): Promise<void> {
-    const stream = await this.#stream?.catch(() => undefined);
-    stream?.cancel();
+  /** Cancels the stream. Does not wait for one that is still connecting. */
+  close(): void {
+    this.#stream?.then(
+      (stream) => stream.cancel(),
+      () => {},
+    );
   }
 
   async #opened(): Promise<Stream> {
@@ -57,9 +63,15 @@ export class WatchStream {
   async #open(): Promise<Stream> {
     try {
       const stream = await this.#client.watchClient.watch();
+      let isBroken = false;
+      // A stream can emit both events. The second must not affect the stream that replaced it.
+      const onBroken = (error: Error): void => {
+        if (!isBroken) this.#break(error);
+        isBroken = true;
+      };
       stream.on("data", (response) => this.#receive(response));
-      stream.on("error", (error) => this.#break(error));
-      stream.on("end", () => this.#break(new Error("the watch stream ended")));
+      stream.on("error", onBroken);
+      stream.on("end", () => onBroken(new Error("etcd closed the watch stream")));
       return stream;
     } catch (error) {
       this.#stream = undefined;
@@ -72,7 +84,7 @@ export class WatchStream {
     if (!watch) return;
     if (canceled) {
       this.#watches.delete(watch_id);
-      watch.failed(new Error("etcd ended the watch"));
+      watch.failed(new Error("etcd canceled the watch"));
       watch.wake([]);
     } else if (created) {
       watch.created();

@@ -1,11 +1,11 @@
 /**
- * Locks kept by a store of `@quorate/kv`: no server beside your own processes.
+ * A lock store on `@quorate/kv`, which runs inside your own processes and needs no other server.
  *
  * @example
  * ```ts
  * import { createLocks } from "@quorate/distributed-lock";
  * import { createQuorateStore } from "@quorate/distributed-lock/quorate";
- * import { startLocalKv } from "@quorate/kv/local"; // in production: a client of your cluster
+ * import { startLocalKv } from "@quorate/kv/local"; // In production, use connectKv().
  *
  * await using kv = await startLocalKv();
  * await using locks = createLocks(createQuorateStore(await kv.client()));
@@ -29,20 +29,30 @@ export type {
 } from "./quorate-store.ts";
 export { StoreError, type StoreErrorCode } from "../store/store-error.ts";
 
-/** With what only this store can do. */
+/** A lock store on `@quorate/kv`. */
 export interface QuorateCoordinationStore extends CoordinationStore, AsyncDisposable {
-  /** The names of all queues that have contenders: one linearizable read for each. */
+  /** Returns the names of all queues that have contenders. Costs one linearizable read each. */
   queues(call?: StoreCall): Promise<readonly string[]>;
-  /** Ends all waits. Sessions end by their own time; the client is its owner's. Idempotent. */
+  /**
+   * Aborts all waits and rejects later calls. Does not stop the client, and leaves open sessions to
+   * expire. Idempotent.
+   */
+  stop(): Promise<void>;
+  /** Same as `stop`. */
   close(): Promise<void>;
 }
 
 /**
- * A store on a cluster of `@quorate/kv`. The client is stopped by its owner, after the store.
+ * Creates a lock store on a `@quorate/kv` cluster. Stop the store before you stop the client.
  *
- * `guarantees`: all of them. A token is the create revision of the contender's key, which no failover
- * takes back; sessions are leases, counted by the leader's monotonic clock in whole seconds, again in full
- * when the leader changes: so others may get a lock later than its ttl, never sooner.
+ * The store provides `fencing`, `fifo` and `quorum`, and does not depend on wall clocks. A token is
+ * the create revision of the contender's key, which never decreases in a failover. A session is a
+ * lease, which the leader times in whole seconds on its monotonic clock. A new leader restarts the
+ * TTL, so a dead holder's lock may be released later than its TTL, but never earlier.
+ *
+ * @param client A client from `connectKv`, `createKvClient` or the `client` method of a local
+ * store.
+ * @throws {StoreError} `invalid-option` if the client or an option is invalid.
  */
 export function createQuorateStore(
   client: QuorateClient,

@@ -4,9 +4,12 @@ import type { Contender, Place, Role } from "../store/coordination-store.ts";
 const ROLE_PARTS: Readonly<Record<Role, string>> = { exclusive: "x/", shared: "s/" };
 
 /**
- * How contenders are laid out: `<prefix><queue>/x/<id>`, readers under `s`, the queue's name escaped so
- * that no name is the beginning of another's keys. The value is the metadata, the create revision the
- * token, the session's lease in the id.
+ * The key layout. Queue names are percent-encoded, so no queue's keys are in another's range.
+ *
+ * - `<prefix>queues/<queue>/x/<id>`: a contender, with `s` instead of `x` for a reader. The value
+ *   is its metadata, the create revision is its token, and the lease is its session.
+ * - `<prefix>left/<queue>/x/<id>`: a tombstone, attached to the session's lease.
+ * - `<prefix>records/<queue>`: the queue's record, without a lease.
  */
 export class QueueKeys {
   readonly #prefix: string;
@@ -19,14 +22,18 @@ export class QueueKeys {
     return `${this.#rootOf(queue)}${ROLE_PARTS[role]}${id}`;
   }
 
-  /** Marks a place that was left for good. */
+  /** Key of the tombstone that makes later joins of this place fail. */
   leftKeyOf({ queue, id, role }: Place): string {
     return `${this.#prefix}left/${encodeURIComponent(queue)}/${ROLE_PARTS[role]}${id}`;
   }
 
-  /** All contenders of a queue, or those of the exclusive role. */
+  /** Range of a queue's contenders, or only of its exclusive ones. */
   rangeOf(queue: string, roles: "any" | "exclusive"): KeyRange {
     return withPrefix(this.#rootOf(queue) + (roles === "any" ? "" : ROLE_PARTS.exclusive));
+  }
+
+  recordKeyOf(queue: string): string {
+    return `${this.#prefix}records/${encodeURIComponent(queue)}`;
   }
 
   refOf(queue: string, { key, createRevision }: KeyValue): string {
@@ -51,7 +58,7 @@ export class QueueKeys {
     };
   }
 
-  /** All contenders of all queues. */
+  /** Range of the contenders of all queues. */
   get all(): KeyRange {
     return withPrefix(`${this.#prefix}queues/`);
   }

@@ -9,11 +9,19 @@ import {
   range,
   remove,
   type TransactionResult,
+  utf8,
   type WriteOutcome,
 } from "@quorate/kv";
 import { type Clock, systemClock } from "@quorate/runtime";
+import { critical, is, type OptionRules } from "@quorate/runtime/options";
 import { BackendCalls } from "../store/backend-calls.ts";
-import { type BackendOptions, validatedBackend } from "../store/backend-options.ts";
+import {
+  BACKEND_DEPENDENCY_RULES,
+  BACKEND_OPTION_RULES,
+  type BackendOptions,
+  validate,
+  validatedBackend,
+} from "../store/backend-options.ts";
 import type {
   Blockers,
   Contender,
@@ -27,33 +35,44 @@ import type {
 } from "../store/coordination-store.ts";
 import type { Guarantees } from "../store/guarantees.ts";
 import { StoreError } from "../store/store-error.ts";
+import { hasMethods, wrongClient } from "../store/wrong-client.ts";
 import { leaseOf, QueueKeys, sessionOf } from "./queue-keys.ts";
 
+/** Options for `createQuorateStore`. */
 export interface QuorateStoreOptions extends BackendOptions {
   /**
-   * What all its keys begin with; locks of different prefixes know nothing of each other.
+   * Prefix of all keys that the store writes. Locks with different prefixes are independent.
    *
    * @default "locks/"
    */
   readonly prefix?: string;
 }
 
-/** What the store needs from outside, beside its client. */
+/** Dependencies of `createQuorateStore`, for tests and simulation. */
 export interface QuorateStoreDependencies {
-  /** For timeouts only. @default systemClock */
+  /** Clock for timeouts and polling. @default systemClock */
   readonly clock?: Clock;
 }
 
-/** What the store uses of a client of `@quorate/kv`. */
+/** The methods of a `@quorate/kv` client that the store needs. */
 export type QuorateClient = Pick<
   KvClient,
   "grantLease" | "range" | "revokeLease" | "timeToLive" | "transaction" | "watch"
 >;
 
+const CLIENT_METHODS = ["grantLease", "range", "revokeLease", "transaction", "watch"];
+const CLIENT_REQUIREMENT =
+  "createQuorateStore takes a client of @quorate/kv, such as `await connectKv(address)`";
+
+const OPTION_RULES: OptionRules<QuorateStoreOptions> = {
+  ...BACKEND_OPTION_RULES,
+  prefix: critical(is.string, ["keyPrefix", "namespace", "root"]),
+};
+
 const DESCENDING = { target: "createRevision", order: "descending" } as const;
 const ASCENDING = { target: "createRevision", order: "ascending" } as const;
 
-/** Keys in a store of `@quorate/kv`. */
+/** Stores sessions as leases and contenders as keys in `@quorate/kv`. */
 export class QuorateStore implements CoordinationStore, AsyncDisposable {
   readonly guarantees: Guarantees = {
     fencing: true,
@@ -68,15 +87,22 @@ export class QuorateStore implements CoordinationStore, AsyncDisposable {
 
   constructor(
     client: QuorateClient,
-    options: QuorateStoreOptions,
-    { clock = systemClock }: QuorateStoreDependencies,
+    given: QuorateStoreOptions,
+    dependencies: QuorateStoreDependencies,
   ) {
+    if (!hasMethods(client, CLIENT_METHODS)) throw wrongClient(CLIENT_REQUIREMENT, client);
+    const options = validate.options("createQuorateStore", given, OPTION_RULES);
+    const { clock = systemClock } = validate.options(
+      "createQuorateStore",
+      dependencies,
+      BACKEND_DEPENDENCY_RULES,
+    );
     this.#client = client;
     this.#calls = new BackendCalls(clock, validatedBackend(options), isRefusal);
     this.#keys = new QueueKeys(options.prefix ?? "locks/");
   }
 
-  /** Leases are of whole seconds. */
+  /** Rounds the TTL up to seconds, the unit of leases. */
   async openSession(ttlMs: number, call?: StoreCall): Promise<StoreSession> {
     const options = { ttlSeconds: Math.ceil(ttlMs / 1_000), keepAlive: false, ...call };
     const lease = await this.#calls.run(call, () => this.#client.grantLease(options));
@@ -92,7 +118,7 @@ export class QuorateStore implements CoordinationStore, AsyncDisposable {
       const ttlSeconds = await this.#calls.run(call, () => lease.keepAliveOnce(call));
       return { ttlMs: ttlSeconds * 1_000 };
     } catch (error) {
-      // For all that this client knows its time is over. Nobody counts on it any more.
+      // A lease that the client reports as lost cannot be renewed, even if the server still has it.
       if (lease.lost.aborted || isGone(error)) return this.#ended(sessionId, call);
       throw error;
     }
@@ -104,7 +130,7 @@ export class QuorateStore implements CoordinationStore, AsyncDisposable {
       lease ? lease.revoke(call) : this.#client.revokeLease(leaseOf(sessionId), call),
     );
     if (outcome.kind !== "committed" && outcome.reason !== "lease-not-found") {
-      throw unknown(outcome);
+      throw writeError(outcome);
     }
     this.#leases.delete(sessionId);
   }
@@ -121,7 +147,7 @@ export class QuorateStore implements CoordinationStore, AsyncDisposable {
         success: [
           put(key, metadata, { lease: leaseOf(sessionId) }),
           range(key, { keysOnly: true }),
-          // Itself stands last, where it is of the roles that are asked for.
+          // One extra entry, because the range may include the new contender itself.
           this.#nearest(queue, blockers, blockers.limit + 1),
         ],
         failure: [range(key, { keysOnly: true })],
@@ -172,7 +198,6 @@ export class QuorateStore implements CoordinationStore, AsyncDisposable {
     return found.kvs.map((entry) => this.#keys.contenderOf(queue, entry));
   }
 
-  /** The names of all queues that have contenders: one linearizable read for each. */
   async queues(call?: StoreCall): Promise<readonly string[]> {
     const queues: string[] = [];
     for (let keys = this.#keys.all; ;) {
@@ -193,7 +218,9 @@ export class QuorateStore implements CoordinationStore, AsyncDisposable {
     await this.#calls.wait(call, {
       listen: (wake) => this.#listen(one, { noPuts: true }, wake),
       look: async () => {
-        const { kvs } = await this.#client.range(one, { keysOnly: true, ...call });
+        const { kvs } = await this.#calls.run(call, () =>
+          this.#client.range(one, { keysOnly: true, ...call }),
+        );
         return kvs[0]?.createRevision === revision ? this.#calls.pollMs : "over";
       },
     });
@@ -204,33 +231,61 @@ export class QuorateStore implements CoordinationStore, AsyncDisposable {
     await this.#calls.wait(call, {
       listen: (wake) => this.#listen(all, { noDeletes: true }, wake),
       look: async () => {
-        const { count } = await this.#client.range(all, { countOnly: true, ...call });
+        const { count } = await this.#calls.run(call, () =>
+          this.#client.range(all, { countOnly: true, ...call }),
+        );
         return count > 0 ? "over" : this.#calls.pollMs;
       },
     });
   }
 
-  /** Ends all waits. Sessions end by their own time; the client is its owner's. Idempotent. */
-  async close(): Promise<void> {
+  async readRecord(queue: string, call?: StoreCall): Promise<string | undefined> {
+    const key = { key: this.#keys.recordKeyOf(queue), rangeEnd: "" };
+    const { kvs } = await this.#calls.run(call, () => this.#client.range(key, { ...call }));
+    return kvs[0] && utf8(kvs[0].value);
+  }
+
+  async writeRecord(
+    place: Place,
+    token: bigint,
+    record: string,
+    call?: StoreCall,
+  ): Promise<"written" | "gone"> {
+    // An absent key has the create revision 0, so that token would match it.
+    if (token < 1n) return "gone";
+    const isQueued = createRevision(this.#keys.keyOf(place), "=", Number(token));
+    const write = put(this.#keys.recordKeyOf(place.queue), record);
+    const result = await this.#transact(
+      { compares: [isQueued], success: [write], failure: [] },
+      call,
+    );
+    return result !== "no-lease" && result.succeeded ? "written" : "gone";
+  }
+
+  async stop(): Promise<void> {
     this.#calls.close();
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.close();
+  async close(): Promise<void> {
+    await this.stop();
   }
 
-  /** Makes sure that a session nobody can renew any more has ended. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop();
+  }
+
+  /** Revokes a session that can no longer be renewed, so that `expired` is true on the server. */
   async #ended(sessionId: string, call: StoreCall | undefined): Promise<"expired"> {
     await this.closeSession(sessionId, call);
     return "expired";
   }
 
-  /** Those that one who joins now would wait for, the nearest first. */
+  /** Builds a read of the last `limit` contenders that match `roles`, newest first. */
   #nearest(queue: string, { roles }: Blockers, limit: number) {
     return range(this.#keys.rangeOf(queue, roles), { sort: DESCENDING, limit, keysOnly: true });
   }
 
-  /** Those ahead of `own`, as of `revision`. */
+  /** Reads the refs of the contenders ahead of `own` at `revision`, nearest first. */
   async #ahead(
     queue: string,
     own: KeyValue,
@@ -247,7 +302,10 @@ export class QuorateStore implements CoordinationStore, AsyncDisposable {
     return kvs.map((entry) => this.#keys.refOf(queue, entry));
   }
 
-  /** Rejects when the outcome is unknown, or was not taken; `no-lease`: surely not done. */
+  /**
+   * Runs a transaction, and rejects unless it commits. Returns `no-lease` if it had no effect
+   * because its lease does not exist.
+   */
   async #transact(
     transaction: Parameters<KvClient["transaction"]>[0],
     call: StoreCall | undefined,
@@ -255,7 +313,7 @@ export class QuorateStore implements CoordinationStore, AsyncDisposable {
     const outcome = await this.#calls.run(call, () => this.#client.transaction(transaction, call));
     if (outcome.kind === "committed") return outcome.result;
     if (outcome.reason === "lease-not-found") return "no-lease";
-    throw unknown(outcome);
+    throw writeError(outcome);
   }
 
   async #listen(
@@ -264,7 +322,7 @@ export class QuorateStore implements CoordinationStore, AsyncDisposable {
     wake: () => void,
   ): Promise<() => void> {
     const watch = this.#client.watch(keys, filter);
-    // However it ends, whoever waits looks again.
+    // A failed watch also wakes the waiter, which then checks again.
     watch.next().then(wake, wake);
     await watch.started;
     return () => void watch.return?.();
@@ -275,7 +333,7 @@ function entriesOf(result: OperationResult): readonly KeyValue[] {
   return result.kind === "range" ? result.kvs : [];
 }
 
-/** Reasons that do not pass by themselves. */
+/** Error codes of `@quorate/kv` for which a retry cannot succeed. */
 const REFUSALS: readonly string[] = [
   "invalid-option",
   "key-too-large",
@@ -296,9 +354,9 @@ function isGone(error: unknown): boolean {
   return cause instanceof KvError && cause.code === "lease-not-found";
 }
 
-function unknown(
+function writeError(
   outcome: Exclude<WriteOutcome<unknown>, { readonly kind: "committed" }>,
 ): StoreError {
   const code = REFUSALS.includes(outcome.reason) ? "refused" : "unreachable";
-  return new StoreError(code, `the write is ${outcome.kind}: ${outcome.reason}`);
+  return new StoreError(code, `the outcome of the write is ${outcome.kind}: ${outcome.reason}`);
 }

@@ -6,7 +6,9 @@ import type { StoreCall } from "./coordination-store.ts";
 import { StoreError } from "./store-error.ts";
 import { type ChangeWait, waitForChange } from "./wait-for-change.ts";
 
-/** How an external store talks to its server: each call bounded, all ended when it is closed. */
+/**
+ * Runs a store's requests and waits: applies the timeout, and aborts waits when the store closes.
+ */
 export class BackendCalls {
   readonly pollMs: number;
   readonly #clock: Clock;
@@ -23,11 +25,11 @@ export class BackendCalls {
     this.#isRefusal = isRefusal;
     this.#timeoutMs = requestTimeoutMs;
     this.pollMs = pollMs;
-    // As many as there are waits.
+    // Each pending wait adds a listener.
     setMaxListeners(0, this.#closing.signal);
   }
 
-  /** Rejects with `stopped` once closed. */
+  /** Throws `stopped` if the store is closed. */
   checkOpen(): void {
     this.#closing.signal.throwIfAborted();
   }
@@ -43,7 +45,7 @@ export class BackendCalls {
     await waitForChange(bounds, wait);
   }
 
-  /** Ends all waits, and refuses calls to come. */
+  /** Aborts all waits. Later calls reject with `stopped`. */
   close(): void {
     this.#closing.abort(new StoreError("stopped", "the store was closed"));
   }

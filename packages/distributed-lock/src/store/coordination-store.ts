@@ -1,52 +1,58 @@
 import type { Guarantees } from "./guarantees.ts";
 
 /**
- * What locks need of a store: sessions that end when nobody renews them, and ordered queues of
- * contenders that go with their session. All recipes are written over it, so an implementation
- * decides nothing about locks; `@quorate/distributed-lock/compliance` is the suite that it must pass.
+ * The storage interface that all locks are built on. It has two parts: sessions, which expire
+ * unless they are renewed, and ordered queues of contenders, which are removed when their session
+ * ends. A store makes no decisions about who holds a lock. Test an implementation with the suite in
+ * `@quorate/distributed-lock/compliance`.
  *
- * **Failures.** A rejection, of whatever error, means *unknown*: the call may have taken effect, may
- * yet, or not. What is certain is a result. Nothing is retried by the store beyond what is certain
- * to have failed; the locks do that. Only an error whose `code` is `refused`, `unsupported`,
- * `invalid-option` or `stopped` (as of `StoreError`) says that to ask again is in vain: it ends the
- * waits.
+ * **Failures.** Any rejection means that the outcome is unknown: the call may have taken effect,
+ * may still take effect, or may never. Only a result is certain. A store retries only requests that
+ * definitely failed, and leaves other retries to the locks. They stop retrying, and reject the
+ * waiting calls, only if the error's `code` is `refused`, `unsupported`, `invalid-option` or
+ * `stopped` (see `StoreError`).
  *
- * **Sessions** are used by the object that opened them: on some stores they are its connection. Of
- * another's, `contenders`, `standing`, and `leave` with a token are answered; the rest may reject.
+ * **Sessions** belong to the store object that opened them, because on some servers a session is a
+ * connection. For another object's session, `contenders`, `standing` and `leave` with a token must
+ * work. Other methods may reject.
  *
- * **Abort.** When `call.signal` aborts, the call should settle soon, either way; the locks do not wait
- * for it, and take an aborted call for unknown.
+ * **Cancellation.** When `call.signal` aborts, the call should resolve or reject soon. The locks do
+ * not wait for it, and treat its outcome as unknown.
  */
 export interface CoordinationStore {
   readonly guarantees: Guarantees;
 
   /**
-   * Opens a session that ends once it was not renewed for `ttlMs`. The store may grant another time,
-   * and says which: its own count must not end before that, counted from when it took the request.
+   * Opens a session that expires if it is not renewed within `ttlMs`. The store may grant a
+   * different TTL, and returns the one it granted. The session must last at least that long from
+   * the moment the store received the request.
    */
   openSession(ttlMs: number, call?: StoreCall): Promise<StoreSession>;
 
   /**
-   * Gives a session its full time again. `expired`: there is no such session (any more) and there will
-   * never be one; all its contenders are gone. A session that has expired is never revived.
+   * Renews a session for its full TTL. Returns `expired` if the session does not exist, in which
+   * case all its contenders have been removed. An expired session is never revived.
    */
   keepAlive(sessionId: string, call?: StoreCall): Promise<Renewal>;
 
-  /** Ends a session and removes its contenders. No error when there is none. */
+  /** Closes a session and removes its contenders. Succeeds if the session does not exist. */
   closeSession(sessionId: string, call?: StoreCall): Promise<void>;
 
   /**
-   * Puts a contender at the end of a queue, in the same atomic step in which its session is seen to
-   * live. Idempotent: one of this `id` and session that is in the queue keeps its place and its token.
+   * Appends a contender to a queue, atomically with a check that its session is alive. Idempotent:
+   * if a contender with this `id` and session is already queued, it retains its position and token.
    *
-   * `refused`: the session has ended, or the place was left (see `leave`): surely not done.
+   * Returns `refused`, and definitely has no effect, if the session has ended or the place was
+   * permanently left (see `leave`).
    */
   join(request: JoinRequest, call?: StoreCall): Promise<Standing | "refused">;
 
   /**
-   * Where a contender stands: a linearizable read. `gone`: it is not in the queue (its session ended,
-   * it left, it was removed), and this `id` with this token never will be again. Whether it is there
-   * and who is ahead must be read at one moment, or the first after the second.
+   * Returns the contenders that are ahead of this one. A linearizable read.
+   *
+   * Returns `gone` if the contender is not queued, because its session ended, it left or it was
+   * removed. That `id` then never reappears with the same token. The store must check that the
+   * contender is present either atomically with reading those ahead, or afterwards.
    */
   standing(
     place: Place,
@@ -55,24 +61,29 @@ export interface CoordinationStore {
   ): Promise<Pick<Standing, "ahead"> | "gone">;
 
   /**
-   * Takes a contender out of its queue. With a `token`: that one only, and not another that was given
-   * the same place since. Without (its join ended unknown): whatever is there, and for good: a join of
-   * this place that is still under way, or comes later in this session, must be `refused`. Idempotent.
+   * Removes a contender from its queue. Idempotent.
+   *
+   * With a `token`, removes only the contender with that token, never a later one in the same
+   * place. Without one, which means that the outcome of the join is unknown, removes any contender
+   * in this place permanently: a join of this place that is still in flight, or that is sent later
+   * in this session, must return `refused`.
    */
   leave(place: Place, token: bigint | undefined, call?: StoreCall): Promise<void>;
 
-  /** The first `limit` contenders of a queue, in order: a linearizable read. */
+  /** Returns the first `limit` contenders of a queue, in order. A linearizable read. */
   contenders(queue: string, limit: number, call?: StoreCall): Promise<readonly Contender[]>;
 
   /**
-   * Resolves once this contender is not in the queue: at once when it is not there, also when another
-   * has its `id` by now. May resolve early (the caller looks again), never not at all; rejects when the
-   * store can no longer tell. What it costs the store when the contender goes must not depend on how
-   * long the queue is.
+   * Resolves once the contender with this `ref` is not in the queue. Resolves immediately if it is
+   * already absent, even if another contender now has its `id`.
+   *
+   * May resolve early, because the caller checks again, but must not miss the removal. Rejects if
+   * the store can no longer observe the queue. The work that a removal causes in the store must not
+   * depend on the length of the queue.
    */
   whenGone(queue: string, ref: string, call?: StoreCall): Promise<void>;
 
-  /** Resolves once there is a contender in the queue; as `whenGone` in all else. */
+  /** Resolves once the queue has a contender. Otherwise the same as `whenGone`. */
   whenJoined(queue: string, call?: StoreCall): Promise<void>;
 
   /**
@@ -96,70 +107,88 @@ export interface CoordinationStore {
   ): Promise<"written" | "gone">;
 }
 
-/** What each call takes. */
+/** Options that every method of a store accepts. */
 export interface StoreCall {
   readonly signal?: AbortSignal;
 }
 
+/** A session that a store has opened. */
 export interface StoreSession {
   /**
-   * Unique for ever. Part of contenders' ids, and on some stores of keys: letters, digits, `-` and `_`,
-   * at most 64.
+   * Session ID, which is never reused. It becomes part of contender IDs and, on some stores, of
+   * keys, so it is limited to 64 letters, digits, `-` and `_`.
    */
   readonly id: string;
-  /** Milliseconds, as granted. */
+  /** The TTL that the store granted, in milliseconds. */
   readonly ttlMs: number;
 }
 
-/** A keep-alive was answered: with the milliseconds that it has again, or that it has ended. */
+/** The result of a renewal: the new TTL in milliseconds, or `expired`. */
 export type Renewal = { readonly ttlMs: number } | "expired";
 
 /**
- * - `exclusive`: whoever wants it alone: mutexes, writers, leaders; also those of other programs.
+ * The kind of access that a contender requests.
+ *
+ * - `exclusive`: mutexes, writers and leaders. Contenders that other programs create have this
+ *   role.
  * - `shared`: readers.
  */
 export type Role = "exclusive" | "shared";
 
-/** A contender's place, known to whoever joins before the store is asked. */
+/**
+ * Identifies a contender. The caller chooses it before joining, so it is known even if the response
+ * is lost.
+ */
 export interface Place {
   /** The lock's name: 1 to 255 bytes of UTF-8 without control characters. */
   readonly queue: string;
   readonly sessionId: string;
   /**
-   * Unique in the queue: the session's id, then, for others of that session at the same time,
-   * `<session>.<number>`. Used again only after a `leave` with its token has resolved.
+   * Contender ID, unique within the queue. It is the session ID, or `<session>.<number>` for
+   * further concurrent contenders of that session. It is reused only after a `leave` with its token
+   * has resolved.
    */
   readonly id: string;
   readonly role: Role;
 }
 
-/** Whom a contender must wait for: it is admitted while fewer than `limit` of them are ahead. */
+/**
+ * Selects the contenders that block another one. A contender is admitted when fewer than `limit`
+ * contenders with these roles are ahead of it.
+ */
 export interface Blockers {
   readonly roles: "any" | "exclusive";
-  /** From 0 (nobody is asked for) to 1,000. */
+  /** An integer from 0 to 1,000. With 0, the store returns no contenders ahead. */
   readonly limit: number;
 }
 
+/** The argument of `join`. */
 export interface JoinRequest extends Place {
-  /** For people, and for those who observe an election; at most 4,096 bytes of UTF-8. */
+  /** Describes the contender to operators and election observers. At most 4,096 bytes of UTF-8. */
   readonly metadata: string;
   readonly blockers: Blockers;
 }
 
-/** A contender's own view of the queue. */
+/** A contender's position in its queue. */
 export interface Standing {
   /**
-   * Larger than that of every contender that ever joined this queue before it: the fencing token.
-   * At least 1.
+   * The fencing token. It is at least 1, and greater than the token of every contender that joined
+   * this queue earlier.
    */
   readonly token: bigint;
-  /** Names this contender among all that ever were in this queue, also those of the same `id`. */
+  /**
+   * Distinguishes this contender from all others that were ever in this queue, including those with
+   * the same `id`.
+   */
   readonly ref: string;
-  /** The `ref`s of the nearest `blockers.limit` contenders ahead that are of its roles, nearest first. */
+  /**
+   * The `ref`s of up to `blockers.limit` contenders ahead of this one that match `blockers.roles`,
+   * nearest first.
+   */
   readonly ahead: readonly string[];
 }
 
-/** A contender as others see it. */
+/** An entry of a queue, as `contenders` returns it. */
 export interface Contender extends Place {
   readonly token: bigint;
   readonly ref: string;

@@ -1,22 +1,22 @@
-/** What a store promises to those who lock with it. Says nothing about how fast it is. */
+/** The safety and ordering guarantees of a store. */
 export interface Guarantees {
   /**
-   * Tokens strictly grow in each queue for as long as the store lives, failovers included: a resource
-   * that refuses old ones is safe whatever the clocks do.
+   * Whether the tokens of each queue strictly increase for the store's lifetime, including across
+   * failovers. If so, a resource that rejects old tokens is safe regardless of clocks.
    */
   readonly fencing: boolean;
-  /** Contenders are served in the order in which they joined. */
+  /** Whether contenders are served in the order in which they joined. */
   readonly fifo: boolean;
-  /** What was acknowledged survives the loss of any minority of the store's machines. */
+  /** Whether acknowledged writes survive the loss of any minority of the store's machines. */
   readonly quorum: boolean;
   /**
-   * Two may hold at once when the store's wall clock jumps. (That clocks must run at about the same
-   * rate for a lock to be exclusive without a fenced resource is so with any store.)
+   * Whether a jump of the store's wall clock can give a lock two holders. Even if this is false, a
+   * lock without a fenced resource is exclusive only while all clocks run at about the same rate.
    */
   readonly clockDependent: boolean;
   /**
-   * What the server's version or settings take from this, in words; known once a session was opened. Not
-   * set: nothing.
+   * Describes how the server's version or configuration weakens these guarantees. It is set once a
+   * session has been opened, and is absent if no problem is known.
    */
   readonly caveat?: string;
 }

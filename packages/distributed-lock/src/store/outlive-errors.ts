@@ -1,4 +1,4 @@
-/** What tells of errors by an event, which ends the process when nobody listens to it. */
+/** A client that emits `error` events, which crash the process if they have no listener. */
 export interface ErrorEmitter {
   on?(event: "error", listener: (error: Error) => void): unknown;
   listeners?(event: "error"): readonly unknown[];
@@ -7,8 +7,9 @@ export interface ErrorEmitter {
 const ignore = (): void => {};
 
 /**
- * The client connects again by itself, and calls that fail say so: that a server has ended a connection
- * must not end the process. The owner's own listeners hear of it as before.
+ * Adds a no-op `error` listener, so that a dropped connection does not crash the process. No error
+ * is lost: the client reconnects automatically, the affected calls reject, and the application's
+ * own listeners are still called.
  */
 export function outliveErrors(client: ErrorEmitter): void {
   if (!client.listeners?.("error").includes(ignore)) client.on?.("error", ignore);

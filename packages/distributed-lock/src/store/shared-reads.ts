@@ -1,78 +1,79 @@
 interface Read {
-  readonly underWay: Promise<unknown>;
+  readonly inFlight: Promise<unknown>;
   next?: Promise<unknown>;
 }
 
 /**
- * Reads that many ask for at once: one is under way, and whoever asks meanwhile shares the next one. So
- * each gets what was read after it had asked, and a thousand callers cost a few reads.
+ * Coalesces identical concurrent reads. At most one read per key is in flight, and callers that
+ * arrive in the meantime share the next one. Each caller therefore gets a result that was read
+ * after its call, and a thousand callers cost only a few reads.
  */
 export class SharedReads {
   readonly #reads = new Map<string, Read>();
 
-  /** `ask` reads `what`, for all who name it so; it must settle. */
-  read<T>(what: string, ask: () => Promise<T>): Promise<T> {
-    const read = this.#reads.get(what);
-    if (!read) return this.#start(what, ask);
-    const start = (): Promise<T> => this.#start(what, ask);
-    read.next ??= read.underWay.then(start, start);
+  /** Calls with the same `key` must pass equivalent `load` functions, which must always settle. */
+  read<T>(key: string, load: () => Promise<T>): Promise<T> {
+    const read = this.#reads.get(key);
+    if (!read) return this.#start(key, load);
+    const start = (): Promise<T> => this.#start(key, load);
+    read.next ??= read.inFlight.then(start, start);
     return read.next as Promise<T>;
   }
 
-  #start<T>(what: string, ask: () => Promise<T>): Promise<T> {
-    const underWay = ask();
-    const read: Read = { underWay };
-    this.#reads.set(what, read);
+  #start<T>(key: string, load: () => Promise<T>): Promise<T> {
+    const inFlight = load();
+    const read: Read = { inFlight };
+    this.#reads.set(key, read);
     const end = (): void => {
-      if (!read.next) this.#reads.delete(what);
+      if (!read.next) this.#reads.delete(key);
     };
-    underWay.then(end, end);
-    return underWay;
+    inFlight.then(end, end);
+    return inFlight;
   }
 }
 
-interface Asked<Question, Answer> {
-  readonly question: Question;
-  readonly resolve: (answer: Answer) => void;
+interface PendingRead<Key, Value> {
+  readonly key: Key;
+  readonly resolve: (value: Value) => void;
   readonly reject: (error: unknown) => void;
 }
 
 /**
- * Questions of many, each its own: one call is under way, and whoever asks meanwhile goes with the next
- * one, at most `most` together.
+ * Batches distinct concurrent reads. At most one batch is in flight, and reads that arrive in the
+ * meantime go into the next batches, each of at most `maxBatchSize` reads.
  */
-export class BatchedReads<Question, Answer> {
-  readonly #most: number;
-  readonly #ask: (questions: readonly Question[]) => Promise<readonly Answer[]>;
-  #waiting: Asked<Question, Answer>[] = [];
-  #isUnderWay = false;
+export class BatchedReads<Key, Value> {
+  readonly #maxBatchSize: number;
+  readonly #load: (keys: readonly Key[]) => Promise<readonly Value[]>;
+  #waiting: PendingRead<Key, Value>[] = [];
+  #isLoading = false;
 
-  /** `ask` answers in the order of the questions; it must settle. */
-  constructor(most: number, ask: (questions: readonly Question[]) => Promise<readonly Answer[]>) {
-    this.#most = most;
-    this.#ask = ask;
+  /** `load` must return its results in the order of the keys, and must always settle. */
+  constructor(maxBatchSize: number, load: (keys: readonly Key[]) => Promise<readonly Value[]>) {
+    this.#maxBatchSize = maxBatchSize;
+    this.#load = load;
   }
 
-  /** Rejects as the call does that it goes with, or waits for. */
-  read(question: Question): Promise<Answer> {
+  /** Rejects if this read's batch fails, or a batch that it is queued behind. */
+  read(key: Key): Promise<Value> {
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ question, resolve, reject });
-      if (!this.#isUnderWay) void this.#askAll();
+      this.#waiting.push({ key, resolve, reject });
+      if (!this.#isLoading) void this.#loadAll();
     });
   }
 
-  async #askAll(): Promise<void> {
-    this.#isUnderWay = true;
+  async #loadAll(): Promise<void> {
+    this.#isLoading = true;
     while (this.#waiting.length > 0) {
-      const together = this.#waiting.splice(0, this.#most);
+      const batch = this.#waiting.splice(0, this.#maxBatchSize);
       try {
-        const answers = await this.#ask(together.map(({ question }) => question));
-        for (const [at, { resolve }] of together.entries()) resolve(answers[at]!);
+        const values = await this.#load(batch.map(({ key }) => key));
+        for (const [at, { resolve }] of batch.entries()) resolve(values[at]!);
       } catch (error) {
-        // Those behind it would wait as long for the same; they must not grow in number.
-        for (const { reject } of [...together, ...this.#waiting.splice(0)]) reject(error);
+        // Fail the queued reads too. Otherwise they would pile up while the server is down.
+        for (const { reject } of [...batch, ...this.#waiting.splice(0)]) reject(error);
       }
     }
-    this.#isUnderWay = false;
+    this.#isLoading = false;
   }
 }

@@ -1,52 +1,61 @@
 import { boundedCall, type CallBounds } from "./bounded-call.ts";
 
-/** A wait for something that the server knows, and tells by notifications that may get lost. */
+/** A condition on the server to wait for. Its notifications may be lost, so it is also polled. */
 export interface ChangeWait {
-  /** Calls `wake` at each notification from when this resolves; returns what ends that. */
+  /**
+   * Subscribes `wake` to notifications. Resolves with a function that unsubscribes, once the
+   * subscription is active.
+   */
   listen(wake: () => void): Promise<() => void>;
-  /** `over`, or the milliseconds after which it may be over without a notification. */
+  /**
+   * Checks the condition. Returns `over` if it holds, and otherwise the number of milliseconds
+   * after which it may hold without a notification.
+   */
   look(): Promise<"over" | number>;
 }
 
 export interface ChangeWaitBounds extends CallBounds {
-  /** Milliseconds after which to look again in any case. */
+  /** Maximum time between two checks, in milliseconds. */
   readonly pollMs: number;
-  /** Ends the wait as `signal` does. */
+  /** Aborts the wait, like `signal`, when the store closes. */
   readonly closing: AbortSignal;
 }
 
 /**
- * Resolves once a look says that it is over, or a notification came: looks after it has begun to
- * listen, so that nothing is missed in between, and again when time may have ended it.
+ * Resolves when the condition holds or a notification arrives. Subscribes before the first check,
+ * so that no change is missed in between, and then polls.
  */
 export async function waitForChange(bounds: ChangeWaitBounds, wait: ChangeWait): Promise<void> {
   const { clock, signal, closing, pollMs } = bounds;
-  const woken = new Wake();
-  const wake = (): void => woken.call();
+  const latch = new Latch();
+  const wake = (): void => latch.notify();
   signal?.addEventListener("abort", wake);
   closing.addEventListener("abort", wake);
-  const stopped = (): void => [signal, closing].forEach((either) => either?.throwIfAborted());
+  const throwIfAborted = (): void => {
+    signal?.throwIfAborted();
+    closing.throwIfAborted();
+  };
   let listening: Promise<() => void> | undefined;
   try {
     await boundedCall(bounds, () => (listening = wait.listen(wake)));
     for (;;) {
-      stopped();
-      const lookAgainMs = await wait.look();
-      if (lookAgainMs === "over") return;
-      const timer = clock.setTimer(Math.min(lookAgainMs, pollMs), () => woken.timeIsUp());
-      const isWoken = await woken.next();
+      throwIfAborted();
+      const recheckMs = await wait.look();
+      if (recheckMs === "over") return;
+      const timer = clock.setTimer(Math.min(recheckMs, pollMs), () => latch.timeOut());
+      const isWoken = await latch.next();
       timer.cancel();
-      stopped();
+      throwIfAborted();
       if (isWoken) return;
     }
   } catch (error) {
-    // A call that was under way may have failed because of it.
-    stopped();
+    // The abort may be what made the request fail, so its reason takes precedence.
+    throwIfAborted();
     throw error;
   } finally {
     signal?.removeEventListener("abort", wake);
     closing.removeEventListener("abort", wake);
-    // Also when it began only after it was given up.
+    // Unsubscribe even if the subscription completes after the wait was aborted.
     listening?.then(
       (stopListening) => stopListening(),
       () => {},
@@ -54,22 +63,22 @@ export async function waitForChange(bounds: ChangeWaitBounds, wait: ChangeWait):
   }
 }
 
-/** Remembers a call that nobody has waited for yet. */
-class Wake {
-  #isCalled = false;
+/** Latches a notification, so that one that arrives during a check is not lost. */
+class Latch {
+  #isNotified = false;
   #resume: (isWoken: boolean) => void = () => {};
 
-  call(): void {
-    this.#isCalled = true;
+  notify(): void {
+    this.#isNotified = true;
     this.#resume(true);
   }
 
-  timeIsUp(): void {
+  timeOut(): void {
     this.#resume(false);
   }
 
   async next(): Promise<boolean> {
-    if (this.#isCalled) return true;
+    if (this.#isNotified) return true;
     return new Promise<boolean>((resolve) => (this.#resume = resolve));
   }
 }

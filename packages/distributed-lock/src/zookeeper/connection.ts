@@ -1,5 +1,6 @@
 import type { Clock, Timer } from "@quorate/runtime";
-import { mend } from "./mended-client.ts";
+import { StoreError } from "../store/store-error.ts";
+import { patchClient } from "./patch-client.ts";
 import {
   ANY_VERSION,
   EPHEMERAL_SEQUENTIAL,
@@ -9,14 +10,14 @@ import {
   type ZooKeeperClient,
 } from "./zookeeper-client.ts";
 
-/** A node as its creation left it; nothing here changes one. */
+/** A node's data and creation ID. */
 export interface CreatedNode {
   readonly data: Buffer;
-  /** The id of the transaction that created it: grows with each transaction of the ensemble. */
+  /** ID of the transaction that created the node. These IDs increase across the ensemble. */
   readonly createdBy: bigint;
 }
 
-/** One ZooKeeper session, with promises. */
+/** A promise-based wrapper for one ZooKeeper session. */
 export class Connection {
   readonly client: ZooKeeperClient;
   readonly #clock: Clock;
@@ -26,9 +27,9 @@ export class Connection {
   #isOver = false;
   #closed: () => void = () => {};
 
-  /** `connectTimeoutMs`: for a server to take the session; then another one is tried. */
+  /** If a server does not accept the session within `connectTimeoutMs`, the next one is tried. */
   constructor(client: ZooKeeperClient, clock: Clock, connectTimeoutMs: number) {
-    mend(client);
+    patchClient(client);
     this.client = client;
     this.#clock = clock;
     this.#connectTimeoutMs = connectTimeoutMs;
@@ -43,22 +44,22 @@ export class Connection {
     });
     client.on("disconnected", () => {
       this.#isConnected = false;
-      if (!this.#isOver) this.#limitConnecting();
+      if (!this.#isOver) this.#startConnectTimer();
       this.#closed();
     });
     client.connect();
-    this.#limitConnecting();
+    this.#startConnectTimer();
   }
 
-  /** It was closed here, or the ensemble has ended it. */
+  /** Whether the session was closed locally or has expired. */
   get isOver(): boolean {
     return this.#isOver;
   }
 
   /**
-   * Asks the ensemble to end the session; resolves when the connection is closed. Without one at the
-   * time it resolves at once, and the session is ended by its timeout, or at the next connection: the
-   * client cannot be closed before, it throws.
+   * Closes the session, and resolves when the connection has closed. The client throws if it is
+   * closed while disconnected. In that state this method resolves immediately, and the session is
+   * closed on reconnection or expires.
    */
   async close(): Promise<void> {
     if (this.#isOver) return;
@@ -70,19 +71,19 @@ export class Connection {
     await closed;
   }
 
-  /** An answer is overdue: gives up the connection. The session goes on at the next server. */
+  /** Drops the connection, for example after a timeout. The session resumes on the next server. */
   reconnect(): void {
     this.client.connectionManager?.socket?.destroy();
   }
 
-  /** Closes, and waits for nothing. */
+  /** Closes the session without waiting. */
   abandon(): void {
     void this.close();
   }
 
   /**
-   * A write that changes nothing. Reads that are sent after it, on this connection, see all that was
-   * committed before: a quorum agreed on it, which `sync` does not ask for.
+   * Sends a write that changes nothing, so that later reads on this connection see all earlier
+   * commits. Unlike `sync`, a write needs the agreement of a quorum.
    */
   async barrier(path: string): Promise<void> {
     await new Promise<void>((resolve, reject) => {
@@ -91,15 +92,15 @@ export class Connection {
     });
   }
 
-  /** Creates the node, and those above it, where they are missing. */
+  /** Creates the node and its ancestors, unless they exist. */
   async makePath(path: string): Promise<void> {
     for (let end = path.indexOf("/", 1); end !== -1; end = path.indexOf("/", end + 1)) {
-      await this.#make(path.slice(0, end));
+      await this.#createIfMissing(path.slice(0, end));
     }
-    await this.#make(path);
+    await this.#createIfMissing(path);
   }
 
-  /** Returns the path with its number. */
+  /** Creates an ephemeral sequential node, and returns its path including the sequence number. */
   async createEphemeral(path: string, data: Buffer): Promise<string> {
     return new Promise<string>((resolve, reject) => {
       this.client.create(path, data, EPHEMERAL_SEQUENTIAL, (error, created) =>
@@ -108,7 +109,7 @@ export class Connection {
     });
   }
 
-  /** No error when it is missing. */
+  /** Removes a node. Succeeds if it does not exist. */
   async remove(path: string): Promise<void> {
     await new Promise<void>((resolve, reject) => {
       this.client.remove(path, ANY_VERSION, (error) =>
@@ -117,10 +118,13 @@ export class Connection {
     });
   }
 
-  /** Undefined when it is missing. `watcher` is called once, when the node goes. */
+  /**
+   * Reads a node, or returns `undefined` if it does not exist. `watcher` is called once, when an
+   * existing node is changed or removed.
+   */
   async node(path: string, watcher?: () => void): Promise<CreatedNode | undefined> {
     return new Promise<CreatedNode | undefined>((resolve, reject) => {
-      // The client takes any value that is no function for no watcher.
+      // The client ignores a watcher that is not a function.
       this.client.getData(path, watcher as () => void, (error, data, stat) => {
         if (isNoNode(error)) resolve(undefined);
         else if (error) reject(error);
@@ -129,7 +133,10 @@ export class Connection {
     });
   }
 
-  /** None when the node is missing. `watcher` is called once, at the next change. */
+  /**
+   * Lists a node's children, or none if it does not exist. `watcher` is called once, at the next
+   * change.
+   */
   async children(path: string, watcher?: () => void): Promise<readonly string[]> {
     return new Promise<readonly string[]>((resolve, reject) => {
       this.client.getChildren(path, watcher as () => void, (error, children) => {
@@ -139,14 +146,29 @@ export class Connection {
     });
   }
 
-  #limitConnecting(): void {
-    this.#timer = this.#clock.setTimer(this.#connectTimeoutMs, () => {
-      this.reconnect();
-      this.#limitConnecting();
+  /** Atomically checks that `guardPath` exists and writes `path`. False if either is missing. */
+  async setDataIfExists(guardPath: string, path: string, data: Buffer): Promise<boolean> {
+    const guarded = this.client.transaction().check(guardPath, ANY_VERSION);
+    const transaction = guarded.setData?.(path, data, ANY_VERSION);
+    if (!transaction) {
+      throw new StoreError("unsupported", "locks.once needs a client with transaction().setData");
+    }
+    return new Promise<boolean>((resolve, reject) => {
+      transaction.commit((error) => {
+        if (isNoNode(error)) resolve(false);
+        else settle(error, () => resolve(true), reject);
+      });
     });
   }
 
-  async #make(path: string): Promise<void> {
+  #startConnectTimer(): void {
+    this.#timer = this.#clock.setTimer(this.#connectTimeoutMs, () => {
+      this.reconnect();
+      this.#startConnectTimer();
+    });
+  }
+
+  async #createIfMissing(path: string): Promise<void> {
     await new Promise<void>((resolve, reject) => {
       this.client.create(path, Buffer.alloc(0), PERSISTENT, (error) =>
         settle(isNodeExists(error) ? null : error, resolve, reject),

@@ -1,5 +1,5 @@
 /**
- * Locks kept by a ZooKeeper ensemble (3.5 or later), over npm `node-zookeeper-client`.
+ * A lock store on ZooKeeper 3.5 or later, using npm `node-zookeeper-client`.
  *
  * @packageDocumentation
  */
@@ -21,20 +21,26 @@ export type { ZooKeeperStoreDependencies, ZooKeeperStoreOptions } from "./zookee
 export { StoreError, type StoreErrorCode } from "../store/store-error.ts";
 
 /**
- * A store on a ZooKeeper ensemble. `connect` makes a client for each session, and one that reads and
- * watches; the store connects and closes them. With `retries: 0`, its default: the locks decide what
- * is tried again.
+ * Creates a lock store on a ZooKeeper ensemble. Its `stop` method, and the equivalent `close`,
+ * aborts all waits and closes all sessions and connections.
  *
- * `guarantees`: all of them. A token is the id of the transaction that created the contender's node.
+ * The store provides `fencing`, `fifo` and `quorum`, and does not depend on wall clocks. A token is
+ * the ID of the transaction (zxid) that created the contender's node. One empty node per lock name
+ * remains after use.
  *
- * Sessions cannot be renewed, joined in or closed by another store than the one that opened them, since
- * each is a ZooKeeper session of this process; they end, too, when the process has not renewed them in
- * time. One empty node for each name of a lock stays.
+ * Each lock session is a ZooKeeper session of this process, so only the store object that opened it
+ * can renew it, join with it or close it. The store closes a session that is not renewed in time.
+ *
+ * @param connect Creates a client that is not connected yet. The store calls it once per session
+ * and once for reads and watches, and connects and closes each client. Leave the client's `retries`
+ * at its default of 0, because the locks decide what to retry.
+ * @throws {StoreError} `invalid-option` if `connect` or an option is invalid. If `connect` returns
+ * an unsupported client, the store's methods reject with that code.
  */
 export function createZooKeeperStore(
   connect: ConnectZooKeeper,
   options: ZooKeeperStoreOptions = {},
   dependencies: ZooKeeperStoreDependencies = {},
-): CoordinationStore & AsyncDisposable & { close(): Promise<void> } {
+): CoordinationStore & AsyncDisposable & { stop(): Promise<void>; close(): Promise<void> } {
   return new ZooKeeperStore(connect, options, dependencies);
 }

@@ -1,48 +1,64 @@
 import type { Connection } from "./connection.ts";
 
+interface Watch {
+  readonly waiters: Set<() => void>;
+  /** The one listener that is passed to the client, which ignores duplicates. */
+  readonly fire: () => void;
+  /** Whether the client holds `fire`. If so, the watch is reused until it fires. */
+  isRegistered: boolean;
+}
+
 /**
- * Watches of one connection. ZooKeeper has none that can be taken back, so each path has one, for all
- * who wait, until it fires.
+ * The watches of one connection. The client cannot remove a watch, so all waiters on a path share
+ * one. Otherwise each waiter that times out would leak a listener until the node changes.
  */
 export class NodeWatches {
-  readonly #waiting = new Map<string, Set<() => void>>();
+  readonly #watches = new Map<string, Watch>();
 
-  /** Calls `wake` once the node is gone, or at once when it is missing. Returns what ends that. */
-  async onGone(connection: Connection, path: string, wake: () => void): Promise<() => void> {
-    const watch = this.#watch(`gone ${path}`, wake);
-    const node = await connection.node(path, watch.fire);
-    if (!node) wake();
-    return watch.stop;
+  /** Calls `wake` once the node does not exist. Resolves with a function that unsubscribes. */
+  onGone(connection: Connection, path: string, wake: () => void): Promise<() => void> {
+    return this.#subscribe(`gone ${path}`, wake, async (fire) => {
+      if (!(await connection.node(path, fire))) fire();
+    });
   }
 
-  /** Calls `wake` at the next change of the node's children. */
-  async onChildren(connection: Connection, path: string, wake: () => void): Promise<() => void> {
-    const watch = this.#watch(`children ${path}`, wake);
-    await connection.children(path, watch.fire);
-    return watch.stop;
+  /** Calls `wake` when the node's children change. Resolves with a function that unsubscribes. */
+  onChildren(connection: Connection, path: string, wake: () => void): Promise<() => void> {
+    return this.#subscribe(`children ${path}`, wake, (fire) => connection.children(path, fire));
   }
 
-  /** The connection's session has ended, and its watches with it: whoever waits looks again. */
+  /** Wakes all waiters. Called when the session expires, which removes its watches. */
   fireAll(): void {
-    for (const name of [...this.#waiting.keys()]) this.#fire(name);
+    for (const name of [...this.#watches.keys()]) this.#fire(name);
   }
 
-  #watch(name: string, wake: () => void): { readonly fire: () => void; readonly stop: () => void } {
-    const waiting = this.#waiting.get(name) ?? new Set();
-    waiting.add(wake);
-    this.#waiting.set(name, waiting);
-    return {
+  async #subscribe(
+    name: string,
+    wake: () => void,
+    register: (fire: () => void) => Promise<unknown>,
+  ): Promise<() => void> {
+    const watch = this.#watches.get(name) ?? {
+      waiters: new Set(),
       fire: () => this.#fire(name),
-      stop: () => {
-        waiting.delete(wake);
-        if (waiting.size === 0 && this.#waiting.get(name) === waiting) this.#waiting.delete(name);
-      },
+      isRegistered: false,
     };
+    this.#watches.set(name, watch);
+    watch.waiters.add(wake);
+    try {
+      await register(watch.fire);
+    } catch (error) {
+      watch.waiters.delete(wake);
+      const isUnused = !watch.isRegistered && watch.waiters.size === 0;
+      if (isUnused && this.#watches.get(name) === watch) this.#watches.delete(name);
+      throw error;
+    }
+    watch.isRegistered = true;
+    return () => void watch.waiters.delete(wake);
   }
 
   #fire(name: string): void {
-    const waiting = this.#waiting.get(name);
-    this.#waiting.delete(name);
-    for (const wake of waiting ?? []) wake();
+    const watch = this.#watches.get(name);
+    this.#watches.delete(name);
+    for (const wake of watch?.waiters ?? []) wake();
   }
 }

@@ -1,6 +1,6 @@
 import type { Blockers, Place, Role } from "../store/coordination-store.ts";
 
-/** A contender's node, by its name: `<id>:<x or s>:<nonce>-<number by ZooKeeper>`. */
+/** The parsed name of a contender's node: `<id>:<x or s>:<nonce>-<sequence number>`. */
 export interface ContenderNode {
   readonly name: string;
   readonly id: string;
@@ -9,7 +9,10 @@ export interface ContenderNode {
   readonly order: number;
 }
 
-/** Where queues and contenders are. A queue's name is one path element, percent-encoded. */
+/**
+ * The node layout. Each queue is a child of the root, named by percent-encoding, and its contenders
+ * are its children.
+ */
 export class QueuePaths {
   readonly root: string;
 
@@ -18,22 +21,33 @@ export class QueuePaths {
   }
 
   pathOf(queue: string): string {
-    return `${this.root}/${encodeURIComponent(queue).replaceAll(".", "%2E")}`;
+    return `${this.root}/${encodeName(queue)}`;
   }
 
-  /** The nonce: so that one who joins again is another, although ZooKeeper may count anew. */
+  /**
+   * Records are stored apart from the queues, because a queue's node must be removable when its
+   * sequence numbers run out. Encoded names contain no dot, so no queue is named `.records`.
+   */
+  recordPathOf(queue: string): string {
+    return `${this.root}/.records/${encodeName(queue)}`;
+  }
+
+  /**
+   * Returns the path prefix for a new contender. The nonce makes the path unique even if ZooKeeper
+   * restarts its sequence numbers.
+   */
   newNode({ queue, id, role }: Place): string {
     const nonce = globalThis.crypto.randomUUID().slice(0, 8);
     return `${this.pathOf(queue)}/${id}:${role === "shared" ? "s" : "x"}:${nonce}-`;
   }
 }
 
-/** Numbers are of 32 bits with a sign. */
+/** Whether a path has the highest sequence number, which is a signed 32-bit integer. */
 export function hasLastNumber(path: string): boolean {
   return path.endsWith("-2147483647");
 }
 
-/** Those of a queue, in their order. What others put there is left out. */
+/** Parses and sorts the children of a queue's node. Ignores nodes that other programs created. */
 export function contendersIn(children: readonly string[]): readonly ContenderNode[] {
   const contenders = children.flatMap((name) => {
     const [, id, role, order] = /^([\w.-]+):([xs]):\w+-(-?\d+)$/.exec(name) ?? [];
@@ -44,7 +58,10 @@ export function contendersIn(children: readonly string[]): readonly ContenderNod
   return contenders.sort((a, b) => a.order - b.order);
 }
 
-/** The refs of those ahead of the one that `isOwn` finds, nearest first; undefined without it. */
+/**
+ * Returns the refs of the blockers ahead of the contender that `isOwn` matches, nearest first, or
+ * `undefined` if none matches.
+ */
 export function aheadOf(
   contenders: readonly ContenderNode[],
   isOwn: (contender: ContenderNode) => boolean,
@@ -58,6 +75,10 @@ export function aheadOf(
     if (roles === "any" || role === "exclusive") ahead.push(name);
   }
   return ahead;
+}
+
+function encodeName(queue: string): string {
+  return encodeURIComponent(queue).replaceAll(".", "%2E");
 }
 
 function roleOf(letter: string | undefined): Role {

@@ -1,48 +1,53 @@
-import type { ConnectionManager } from "./mended-client.ts";
+import type { ConnectionManager } from "./patch-client.ts";
 
 /**
- * What the store uses of a client of npm `node-zookeeper-client`, which fits as it is. Results come by
- * callback, in the order of the requests.
+ * The part of a `node-zookeeper-client` client that the store needs. Callbacks are called in the
+ * order of the requests.
  */
 export interface ZooKeeperClient {
   connect(): void;
   close(): void;
   getSessionTimeout(): number;
   on(event: "connected" | "disconnected" | "expired", listener: () => void): unknown;
-  create(path: string, data: Buffer, mode: number, done: Answer<[path: string]>): void;
-  remove(path: string, version: number, done: Answer<[]>): void;
+  create(path: string, data: Buffer, mode: number, done: Callback<[path: string]>): void;
+  remove(path: string, version: number, done: Callback<[]>): void;
   getData(
     path: string,
     watcher: () => void,
-    done: Answer<[data: Buffer | undefined, stat: ZooKeeperStat]>,
+    done: Callback<[data: Buffer | undefined, stat: ZooKeeperStat]>,
   ): void;
-  getChildren(path: string, done: Answer<[children: string[]]>): void;
-  getChildren(path: string, watcher: () => void, done: Answer<[children: string[]]>): void;
+  getChildren(path: string, done: Callback<[children: string[]]>): void;
+  getChildren(path: string, watcher: () => void, done: Callback<[children: string[]]>): void;
   transaction(): ZooKeeperTransaction;
   /**
-   * Its insides, for want of another way to mend it, and to make it give up a connection: it waits for
-   * ever for a server that hangs, or that drops what comes while it starts.
+   * The client's internals. The store uses them to work around bugs and to drop a connection,
+   * because the client waits forever for a server that hangs or that discards requests during
+   * startup.
    */
   readonly connectionManager?: ConnectionManager;
 }
 
-/** Makes a client that is not connected yet, with a session timeout in milliseconds. */
+/** Creates a client with this session timeout, in milliseconds, without connecting it. */
 export type ConnectZooKeeper = (sessionTimeoutMs: number) => ZooKeeperClient;
 
+/** Builder for an atomic `multi` request. */
 export interface ZooKeeperTransaction {
   check(path: string, version?: number): ZooKeeperTransaction;
-  commit(done: Answer<[results: unknown]>): void;
+  /** Needed only for `locks.once`. */
+  setData?(path: string, data: Buffer, version?: number): ZooKeeperTransaction;
+  commit(done: Callback<[results: unknown]>): void;
 }
 
-/** `error`: null, or an error with ZooKeeper's `code`. */
-type Answer<R extends unknown[]> = (error: unknown, ...results: R) => void;
+/** `error` is null on success, and otherwise has ZooKeeper's numeric `code`. */
+type Callback<R extends unknown[]> = (error: unknown, ...results: R) => void;
 
+/** The part of a node's metadata that the store needs. */
 export interface ZooKeeperStat {
-  /** The transaction that created the node: 8 bytes, big-endian. */
+  /** ID of the transaction that created the node, as 8 big-endian bytes. */
   readonly czxid: Buffer;
 }
 
-/** ZooKeeper's own numbers, of its protocol. */
+// Constants of the ZooKeeper protocol.
 export const PERSISTENT = 0;
 export const EPHEMERAL_SEQUENTIAL = 3;
 export const ANY_VERSION = -1;
@@ -55,7 +60,10 @@ const SESSION_EXPIRED = -112;
 const INVALID_ACL = -114;
 const AUTH_FAILED = -115;
 
-/** They do not pass by themselves. `NO_NODE`: what is missing is above the root: the chroot. */
+/**
+ * Errors that a retry cannot fix. The store creates its own missing nodes, so an unhandled
+ * `NO_NODE` means that the chroot does not exist.
+ */
 const REFUSALS: readonly unknown[] = [
   UNIMPLEMENTED,
   BAD_ARGUMENTS,

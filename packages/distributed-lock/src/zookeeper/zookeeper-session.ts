@@ -4,25 +4,25 @@ import { Connection } from "./connection.ts";
 import type { ConnectZooKeeper } from "./zookeeper-client.ts";
 
 /**
- * What a session's timeout at the ensemble is to what is granted. A renewal is seen by the server that
- * the client is connected to; the leader, which ends sessions, hears of it within half a tick, and no
- * timeout is below two: so the leader counts from up to a quarter of it earlier, and three quarters are
- * sure.
+ * Ratio of the ZooKeeper session timeout to the TTL that the store grants. A renewal reaches the
+ * server that the client is connected to, but the leader expires sessions, and learns of the
+ * renewal up to half a tick later. A timeout is at least two ticks, so the leader may count from up
+ * to a quarter of it earlier. Only three quarters of the timeout are guaranteed.
  */
 const TIMEOUT_PER_TTL = 4 / 3;
 
-/** Several servers may be tried before the session's time is over. */
+/** Connect timeout as a fraction of the TTL, so that several servers can be tried within it. */
 const CONNECT_TIMEOUT_PER_TTL = 0.2;
 
-/** A place of this session, as far as it is known. */
+/** The node that a successful join created. */
 export interface KnownNode {
   readonly path: string;
   readonly token: bigint;
 }
 
 /**
- * A session is a ZooKeeper session of its own. The client renews it by itself while the process runs,
- * so it is closed here when the locks have not renewed it in time.
+ * A lock session, backed by its own ZooKeeper session. The client sends heartbeats for as long as
+ * the process runs, so this class closes the session if the locks do not renew it in time.
  */
 export class ZooKeeperSession {
   readonly connection: Connection;
@@ -30,7 +30,7 @@ export class ZooKeeperSession {
   readonly #nodes = new Map<string, KnownNode>();
   readonly #refused = new Set<string>();
   readonly #uncertain = new Set<string>();
-  readonly #underWay = new Map<string, Promise<void>>();
+  readonly #inFlight = new Map<string, Promise<void>>();
   #timer: Timer | undefined;
 
   constructor(connect: ConnectZooKeeper, ttlMs: number, connectTimeoutMs: number, clock: Clock) {
@@ -43,25 +43,25 @@ export class ZooKeeperSession {
     );
   }
 
-  /** Milliseconds, as granted; known once the ensemble has answered something. */
+  /** The granted TTL in milliseconds. Valid after the ensemble's first response. */
   get ttlMs(): number {
     return Math.floor(this.connection.client.getSessionTimeout() / TIMEOUT_PER_TTL);
   }
 
-  /** Its full time again, from now. */
+  /** Restarts the local expiry timer. */
   renewed(): void {
     this.#timer?.cancel();
     if (this.connection.isOver) return;
     this.#timer = this.#clock.setTimer(this.ttlMs, () => this.connection.abandon());
   }
 
-  /** Ended, whether or not the ensemble heard of it; all that it had. */
+  /** Closes the session locally. The ensemble may not have received the request. */
   async close(): Promise<void> {
     this.#timer?.cancel();
     await this.connection.close();
   }
 
-  /** Whatever comes later for this place is refused. */
+  /** Marks a place as permanently left, so that later joins return `refused`. */
   refuse(place: Place): void {
     this.#refused.add(nameOf(place));
   }
@@ -70,7 +70,7 @@ export class ZooKeeperSession {
     return this.#refused.has(nameOf(place));
   }
 
-  /** A join was sent whose answer did not come: there may be a node that is not known. */
+  /** Whether a join got no response, and so may have created a node whose path is unknown. */
   isUncertain(place: Place): boolean {
     return this.#uncertain.has(nameOf(place));
   }
@@ -83,25 +83,25 @@ export class ZooKeeperSession {
     return this.#nodes.get(nameOf(place));
   }
 
-  keep(place: Place, node: KnownNode): void {
+  setNode(place: Place, node: KnownNode): void {
     this.#nodes.set(nameOf(place), node);
     this.#uncertain.delete(nameOf(place));
   }
 
-  forget(place: Place): void {
+  clearNode(place: Place): void {
     this.#nodes.delete(nameOf(place));
     this.#uncertain.delete(nameOf(place));
   }
 
-  /** All nodes that it is known to have had, and not to have left. */
+  /** The nodes that this session created and has not removed. */
   get nodes(): readonly KnownNode[] {
     return [...this.#nodes.values()];
   }
 
-  /** What concerns one place, one after the other, also when nobody waits for the first any more. */
+  /** Serializes the operations on one place, including those whose caller has timed out. */
   async inOrder<T>(place: Place, operate: () => Promise<T>): Promise<T> {
     const name = nameOf(place);
-    const before = this.#underWay.get(name);
+    const before = this.#inFlight.get(name);
     const operation = (async () => {
       await before;
       return operate();
@@ -110,11 +110,11 @@ export class ZooKeeperSession {
       () => {},
       () => {},
     );
-    this.#underWay.set(name, settled);
+    this.#inFlight.set(name, settled);
     try {
       return await operation;
     } finally {
-      if (this.#underWay.get(name) === settled) this.#underWay.delete(name);
+      if (this.#inFlight.get(name) === settled) this.#inFlight.delete(name);
     }
   }
 }

@@ -1,6 +1,14 @@
 import { type Clock, systemClock } from "@quorate/runtime";
+import { critical, is, type OptionRules } from "@quorate/runtime/options";
 import { BackendCalls } from "../store/backend-calls.ts";
-import { type BackendOptions, validatedBackend } from "../store/backend-options.ts";
+import {
+  BACKEND_DEPENDENCY_RULES,
+  BACKEND_OPTION_RULES,
+  type BackendOptions,
+  validate,
+  validatedBackend,
+} from "../store/backend-options.ts";
+import { boundedCall, type CallBounds } from "../store/bounded-call.ts";
 import type {
   Blockers,
   Contender,
@@ -15,6 +23,7 @@ import type {
 import type { Guarantees } from "../store/guarantees.ts";
 import { SharedReads } from "../store/shared-reads.ts";
 import { StoreError } from "../store/store-error.ts";
+import { checkedConnect } from "./checked-connect.ts";
 import type { Connection } from "./connection.ts";
 import { aheadOf, contendersIn, hasLastNumber, QueuePaths } from "./queue-paths.ts";
 import { Reader } from "./reader.ts";
@@ -26,32 +35,49 @@ import {
 } from "./zookeeper-client.ts";
 import { ZooKeeperSession } from "./zookeeper-session.ts";
 
+/** Options for `createZooKeeperStore`. */
 export interface ZooKeeperStoreOptions extends BackendOptions {
   /**
-   * The node under which each lock has one: an absolute path, created where it is missing. Locks of
-   * different roots know nothing of each other.
+   * Absolute path of the parent node of all locks. It is created if it does not exist. Locks with
+   * different roots are independent.
    *
    * @default "/quorate-locks"
    */
   readonly root?: string;
   /**
-   * Milliseconds, above 0: the timeout of the store's own ZooKeeper session, which reads and watches.
+   * Timeout of the ZooKeeper session that the store uses for reads and watches, in milliseconds.
+   * Must be greater than 0.
    *
    * @default 10_000
    */
   readonly sessionTimeoutMs?: number;
 }
 
-/** What the store needs from outside, beside its connections. */
+/** Dependencies of `createZooKeeperStore`, for tests and simulation. */
 export interface ZooKeeperStoreDependencies {
-  /** For timeouts, and for sessions that nobody renews. @default systemClock */
+  /** Clock for timeouts, polling and the expiry of unrenewed sessions. @default systemClock */
   readonly clock?: Clock;
 }
 
-/** So many servers may be tried before a request is given up. */
+/** Number of servers that can be tried within one request timeout. */
 const CONNECTS_PER_REQUEST = 3;
 
-/** Nodes in a ZooKeeper ensemble. */
+/** ZooKeeper rejects empty segments, the segments `.` and `..`, and control characters. */
+const ABSOLUTE_PATH = /^(\/(?!\.\.?(\/|$))[^/\p{Cc}]+)+$/u;
+
+const OPTION_RULES: OptionRules<ZooKeeperStoreOptions> = {
+  ...BACKEND_OPTION_RULES,
+  root: critical(
+    {
+      expected: 'an absolute path such as "/locks"',
+      accepts: (value) => typeof value === "string" && ABSOLUTE_PATH.test(value),
+    },
+    ["prefix", "path", "namespace"],
+  ),
+  sessionTimeoutMs: is.positiveNumber,
+};
+
+/** Stores contenders as ephemeral sequential nodes in ZooKeeper. */
 export class ZooKeeperStore implements CoordinationStore, AsyncDisposable {
   readonly guarantees: Guarantees = {
     fencing: true,
@@ -63,26 +89,38 @@ export class ZooKeeperStore implements CoordinationStore, AsyncDisposable {
   readonly #clock: Clock;
   readonly #connectTimeoutMs: number;
   readonly #calls: BackendCalls;
+  readonly #stopBounds: CallBounds;
   readonly #paths: QueuePaths;
   readonly #sessions = new Map<string, ZooKeeperSession>();
   readonly #reader: Reader;
   readonly #reads = new SharedReads();
-  /** What this store's session ids begin with: those of others are not known to have ended. */
+  /**
+   * Prefix of this store's session IDs. It distinguishes its own ended sessions from the sessions
+   * of other stores.
+   */
   readonly #sessionPrefix = globalThis.crypto.randomUUID();
   #sessionsOpened = 0;
 
   constructor(
-    connect: ConnectZooKeeper,
-    options: ZooKeeperStoreOptions,
-    { clock = systemClock }: ZooKeeperStoreDependencies,
+    createClient: ConnectZooKeeper,
+    given: ZooKeeperStoreOptions,
+    dependencies: ZooKeeperStoreDependencies,
   ) {
+    const connect = checkedConnect(createClient);
+    const options = validate.options("createZooKeeperStore", given, OPTION_RULES);
+    const { clock = systemClock } = validate.options(
+      "createZooKeeperStore",
+      dependencies,
+      BACKEND_DEPENDENCY_RULES,
+    );
     const { root = "/quorate-locks", sessionTimeoutMs = 10_000 } = options;
     this.#connect = connect;
     this.#clock = clock;
     const backend = validatedBackend(options);
     this.#calls = new BackendCalls(clock, backend, isRefusal);
+    this.#stopBounds = { clock, timeoutMs: backend.requestTimeoutMs, signal: undefined, isRefusal };
     this.#connectTimeoutMs = backend.requestTimeoutMs / CONNECTS_PER_REQUEST;
-    this.#paths = new QueuePaths(validatedRoot(root));
+    this.#paths = new QueuePaths(root);
     this.#reader = new Reader(
       connect,
       sessionTimeoutMs,
@@ -96,7 +134,7 @@ export class ZooKeeperStore implements CoordinationStore, AsyncDisposable {
     this.#calls.checkOpen();
     const session = new ZooKeeperSession(this.#connect, ttlMs, this.#connectTimeoutMs, this.#clock);
     try {
-      await this.#ask(session.connection, call, () =>
+      await this.#request(session.connection, call, () =>
         session.connection.makePath(this.#paths.root),
       );
     } catch (error) {
@@ -112,10 +150,10 @@ export class ZooKeeperStore implements CoordinationStore, AsyncDisposable {
   async keepAlive(sessionId: string, call?: StoreCall): Promise<Renewal> {
     const session = this.#ownSession(sessionId);
     if (!session) return "expired";
-    const lives = await this.#ask(session.connection, call, () =>
-      ifSessionLives(session.connection.barrier(this.#paths.root)),
+    const result = await this.#request(session.connection, call, () =>
+      orExpired(session.connection.barrier(this.#paths.root)),
     );
-    if (lives === "expired" || session.connection.isOver) {
+    if (result === "expired" || session.connection.isOver) {
       this.#sessions.delete(sessionId);
       return "expired";
     }
@@ -136,8 +174,8 @@ export class ZooKeeperStore implements CoordinationStore, AsyncDisposable {
   async join(request: JoinRequest, call?: StoreCall): Promise<Standing | "refused"> {
     const session = this.#ownSession(request.sessionId);
     if (!session || session.refuses(request)) return "refused";
-    const standing = await this.#ask(session.connection, call, () =>
-      ifSessionLives(session.inOrder(request, () => this.#join(session, request))),
+    const standing = await this.#request(session.connection, call, () =>
+      orExpired(session.inOrder(request, () => this.#join(session, request))),
     );
     return standing === "expired" || session.refuses(request) ? "refused" : standing;
   }
@@ -147,7 +185,7 @@ export class ZooKeeperStore implements CoordinationStore, AsyncDisposable {
     { roles, limit }: Blockers,
     call?: StoreCall,
   ): Promise<Pick<Standing, "ahead"> | "gone"> {
-    const contenders = await this.#read(call, () => this.#reader.contenders(place.queue));
+    const contenders = await this.#viaReader(call, () => this.#reader.contenders(place.queue));
     const ahead = aheadOf(contenders, ({ id }) => id === place.id, { roles, limit });
     return ahead ? { ahead } : "gone";
   }
@@ -156,24 +194,24 @@ export class ZooKeeperStore implements CoordinationStore, AsyncDisposable {
     if (token !== undefined) {
       const session = this.#sessions.get(place.sessionId);
       const connection = session?.connection ?? this.#reader.connection;
-      await this.#ask(connection, call, () => this.#leave(place, token, session));
+      await this.#request(connection, call, () => this.#leave(place, token, session));
       return;
     }
     const session = this.#ownSession(place.sessionId);
     if (!session) return;
     session.refuse(place);
-    await this.#ask(session.connection, call, () =>
-      ifSessionLives(session.inOrder(place, () => this.#leaveForGood(session, place))),
+    await this.#request(session.connection, call, () =>
+      orExpired(session.inOrder(place, () => this.#leavePermanently(session, place))),
     );
   }
 
   async contenders(queue: string, limit: number, call?: StoreCall): Promise<readonly Contender[]> {
-    return this.#read(call, async () => {
+    return this.#viaReader(call, async () => {
       for (;;) {
         const first = (await this.#reader.contenders(queue)).slice(0, limit);
         const found = await Promise.all(first.map((node) => this.#reader.contender(queue, node)));
         const contenders = found.filter((contender) => contender !== undefined);
-        // Who left in between was there when these were read: so others may have come by now.
+        // If a contender left between the two reads, the listing is outdated, so start over.
         if (contenders.length === first.length) return contenders;
       }
     });
@@ -184,7 +222,7 @@ export class ZooKeeperStore implements CoordinationStore, AsyncDisposable {
     await this.#calls.wait(call, {
       listen: (wake) => this.#reader.onGone(path, wake),
       look: async () => {
-        const node = await this.#read(call, () => this.#reader.connection.node(path));
+        const node = await this.#viaReader(call, () => this.#reader.connection.node(path));
         return node ? this.#calls.pollMs : "over";
       },
     });
@@ -198,31 +236,63 @@ export class ZooKeeperStore implements CoordinationStore, AsyncDisposable {
         return this.#reader.onChildren(path, wake);
       },
       look: async () => {
-        const contenders = await this.#read(call, () => this.#reader.contenders(queue));
+        const contenders = await this.#viaReader(call, () => this.#reader.contenders(queue));
         return contenders.length > 0 ? "over" : this.#calls.pollMs;
       },
     });
   }
 
-  /** Ends all waits, and all sessions that this store opened. Idempotent. */
-  async close(): Promise<void> {
+  async readRecord(queue: string, call?: StoreCall): Promise<string | undefined> {
+    return this.#viaReader(call, () => this.#reader.record(queue));
+  }
+
+  async writeRecord(
+    place: Place,
+    token: bigint,
+    record: string,
+    call?: StoreCall,
+  ): Promise<"written" | "gone"> {
+    return this.#viaReader(call, async () => {
+      // A path is never reused, so a check of the path is also a check of the token.
+      const known = this.#sessions.get(place.sessionId)?.nodeOf(place);
+      const contender = known?.token === token ? known.path : await this.#reader.find(place, token);
+      if (contender === undefined) return "gone";
+      const { connection } = this.#reader;
+      const path = this.#paths.recordPathOf(place.queue);
+      const data = Buffer.from(record);
+      if (await connection.setDataIfExists(contender, path, data)) return "written";
+      // Either the contender is gone or this is the queue's first record.
+      await connection.makePath(path);
+      return (await connection.setDataIfExists(contender, path, data)) ? "written" : "gone";
+    });
+  }
+
+  async stop(): Promise<void> {
     const sessions = [...this.#sessions.values()];
     this.#sessions.clear();
     this.#calls.close();
     this.#reader.abandon();
-    for (const session of sessions) await session.close();
+    // An unresponsive server must not block shutdown. Its sessions expire on their own.
+    const closed = Promise.all(sessions.map((session) => session.close()));
+    await boundedCall(this.#stopBounds, () => closed).catch(() => {
+      for (const { connection } of sessions) connection.reconnect();
+    });
+  }
+
+  async close(): Promise<void> {
+    await this.stop();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.close();
+    await this.stop();
   }
 
-  async #read<T>(call: StoreCall | undefined, operate: () => Promise<T>): Promise<T> {
-    return this.#ask(this.#reader.connection, call, operate);
+  async #viaReader<T>(call: StoreCall | undefined, operate: () => Promise<T>): Promise<T> {
+    return this.#request(this.#reader.connection, call, operate);
   }
 
-  /** What hears no answer in time tries another server. */
-  async #ask<T>(
+  /** Runs a request. After a timeout, drops the connection so that another server is tried. */
+  async #request<T>(
     connection: Connection,
     call: StoreCall | undefined,
     operate: () => Promise<T>,
@@ -230,19 +300,20 @@ export class ZooKeeperStore implements CoordinationStore, AsyncDisposable {
     try {
       return await this.#calls.run(call, operate);
     } catch (error) {
-      const isOverdue = error instanceof StoreError && error.cause === undefined;
-      if (isOverdue && error.code === "unreachable") connection.reconnect();
+      const isTimeout = error instanceof StoreError && error.cause === undefined;
+      if (isTimeout && error.code === "unreachable") connection.reconnect();
       throw error;
     }
   }
 
-  /** Undefined when it has ended. Only who opened a session can do anything in it. */
+  /** Returns a session, or `undefined` if it has ended. Throws for a session of another store. */
   #ownSession(sessionId: string): ZooKeeperSession | undefined {
     this.#calls.checkOpen();
     const session = this.#sessions.get(sessionId);
-    if (session) return session.connection.isOver ? undefined : session;
+    if (session && !session.connection.isOver) return session;
+    this.#sessions.delete(sessionId);
     if (sessionId.startsWith(this.#sessionPrefix)) return undefined;
-    throw new StoreError("unsupported", `session ${sessionId} was opened by another store`);
+    throw new StoreError("unsupported", `session ${sessionId} belongs to another store object`);
   }
 
   async #join(session: ZooKeeperSession, request: JoinRequest): Promise<Standing | "refused"> {
@@ -253,7 +324,7 @@ export class ZooKeeperStore implements CoordinationStore, AsyncDisposable {
       if (session.refuses(request)) return "refused";
       path ??= await this.#create(connection, request);
       const [contenders, node] = await Promise.all([
-        // All that join at the same time share it: it is read after each has its node.
+        // Concurrent joins share a listing, which starts after each of them has created its node.
         this.#reads.read(`${request.sessionId} ${queuePath}`, async () =>
           contendersIn(await connection.children(queuePath)),
         ),
@@ -262,15 +333,18 @@ export class ZooKeeperStore implements CoordinationStore, AsyncDisposable {
       const ref = path.slice(queuePath.length + 1);
       const ahead = aheadOf(contenders, ({ name }) => name === ref, request.blockers);
       if (node && ahead) {
-        session.keep(request, { path, token: node.createdBy });
+        session.setNode(request, { path, token: node.createdBy });
         return { token: node.createdBy, ref, ahead };
       }
-      // Somebody took it out meanwhile.
+      // Another client removed the node in the meantime, so create a new one.
       path = undefined;
     }
   }
 
-  /** The node of a join before: its answer may have been lost, or somebody may have removed it. */
+  /**
+   * Finds the node of an earlier join of this place. The server is queried, because the response
+   * may have been lost or the node removed.
+   */
   async #ownNode(session: ZooKeeperSession, place: Place): Promise<string | undefined> {
     const isFirst = !session.nodeOf(place) && !session.isUncertain(place);
     session.setUncertain(place);
@@ -285,14 +359,15 @@ export class ZooKeeperStore implements CoordinationStore, AsyncDisposable {
   }
 
   /**
-   * ZooKeeper gives its last number again and again, which is no order: whoever gets that leaves, and has
-   * the queue's node made anew, from 0, as soon as nobody is in it.
+   * Creates a contender's node. Once a queue's sequence numbers run out, ZooKeeper repeats the
+   * highest one, which defines no order. A contender that gets it leaves, and recreates the queue's
+   * node to restart at 0. That succeeds once the queue is empty.
    */
   async #create(connection: Connection, request: JoinRequest): Promise<string> {
     const created = await this.#createNode(connection, request);
     if (!hasLastNumber(created)) return created;
     await connection.remove(created);
-    await connection.remove(this.#paths.pathOf(request.queue)); // rejects while others are there
+    await connection.remove(this.#paths.pathOf(request.queue)); // Rejects unless it is empty.
     return this.#createNode(connection, request);
   }
 
@@ -311,19 +386,15 @@ export class ZooKeeperStore implements CoordinationStore, AsyncDisposable {
   async #leave(place: Place, token: bigint, session: ZooKeeperSession | undefined): Promise<void> {
     const known = session?.nodeOf(place);
     if (session && known?.token === token) {
-      await ifSessionLives(session.connection.remove(known.path));
-      session.forget(place);
+      await orExpired(session.connection.remove(known.path));
+      session.clearNode(place);
       return;
     }
-    const reader = this.#reader.connection;
-    for (const { id, name } of await this.#reader.contenders(place.queue)) {
-      const path = `${this.#paths.pathOf(place.queue)}/${name}`;
-      const node = id === place.id ? await reader.node(path) : undefined;
-      if (node?.createdBy === token) await reader.remove(path);
-    }
+    const path = await this.#reader.find(place, token);
+    if (path !== undefined) await this.#reader.connection.remove(path);
   }
 
-  async #leaveForGood(session: ZooKeeperSession, place: Place): Promise<void> {
+  async #leavePermanently(session: ZooKeeperSession, place: Place): Promise<void> {
     const { connection } = session;
     const queuePath = this.#paths.pathOf(place.queue);
     const [, children] = await Promise.all([
@@ -332,29 +403,28 @@ export class ZooKeeperStore implements CoordinationStore, AsyncDisposable {
     ]);
     const own = contendersIn(children).filter(({ id }) => id === place.id);
     await Promise.all(own.map(({ name }) => connection.remove(`${queuePath}/${name}`)));
-    session.forget(place);
+    session.clearNode(place);
   }
 
-  /** The connection may have broken before the ensemble heard that the session is to end. */
+  /**
+   * Confirms that a closed session's nodes are gone. The connection may have broken before the
+   * ensemble received the close request.
+   */
   async #checkGone(session: ZooKeeperSession): Promise<void> {
     const [node] = session.nodes;
     if (!node) return;
     const reader = this.#reader.connection;
     const [, left] = await Promise.all([reader.barrier(this.#paths.root), reader.node(node.path)]);
-    if (left) throw new StoreError("unreachable", "whether the session has ended is not known");
+    if (left)
+      throw new StoreError("unreachable", "ZooKeeper did not confirm that the session closed");
   }
 }
 
-async function ifSessionLives<T>(operation: Promise<T>): Promise<T | "expired"> {
+async function orExpired<T>(operation: Promise<T>): Promise<T | "expired"> {
   try {
     return await operation;
   } catch (error) {
     if (isSessionExpired(error)) return "expired";
     throw error;
   }
-}
-
-function validatedRoot(root: string): string {
-  if (/^(\/[^/]+)+$/.test(root)) return root;
-  throw new StoreError("invalid-option", `root must be an absolute path, not "${root}"`);
 }

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 
-/** Stands between clients and a server, so that their connections can be cut. */
+/** A TCP proxy that can break the connections between clients and a server. */
 export class CuttableProxy {
   readonly port: number;
   readonly #sockets: Set<Socket>;
@@ -15,17 +15,17 @@ export class CuttableProxy {
 
   static async start(serverPort: number): Promise<CuttableProxy> {
     const sockets = new Set<Socket>();
-    const keep = (socket: Socket): Socket => {
+    const track = (socket: Socket): Socket => {
       sockets.add(socket);
       socket.on("error", () => {});
       socket.on("close", () => sockets.delete(socket));
       return socket;
     };
     const listener = createServer((socket) => {
-      const onward = connect(serverPort, "127.0.0.1");
-      keep(socket).pipe(keep(onward)).pipe(socket);
-      socket.on("close", () => onward.destroy());
-      onward.on("close", () => socket.destroy());
+      const upstream = connect(serverPort, "127.0.0.1");
+      track(socket).pipe(track(upstream)).pipe(socket);
+      socket.on("close", () => upstream.destroy());
+      upstream.on("close", () => socket.destroy());
     });
     listener.listen(0, "127.0.0.1");
     await once(listener, "listening");
@@ -33,17 +33,17 @@ export class CuttableProxy {
     return new CuttableProxy(port, sockets, () => listener.close());
   }
 
-  /** All connections break; new ones are let through. Returns how many there were. */
+  /** Destroys all sockets and returns their number. New connections are still accepted. */
   cut(): number {
     const count = this.#sockets.size;
     for (const socket of this.#sockets) socket.destroy();
     return count;
   }
 
-  /** The oldest connection stays open, and nothing comes through any more. */
+  /** Discards all further data on the oldest connection without closing it. */
   silenceOldest(): void {
-    const [socket, onward] = this.#sockets;
-    for (const end of [socket!, onward!]) end.unpipe().resume();
+    const [socket, upstream] = this.#sockets;
+    for (const end of [socket!, upstream!]) end.unpipe().resume();
   }
 
   stop(): void {

@@ -10,7 +10,7 @@ const DISK_CALLS = "fsync,fdatasync";
 /** Longer than any test. */
 const HANGS_MICROSECONDS = 600_000_000;
 
-/** Three nodes. */
+/** A three-node etcd cluster in which strace can stall the disk of a node. */
 export class EtcdCluster {
   readonly #servers: readonly StartedServer[];
   #strace: ChildProcess | undefined;
@@ -20,7 +20,7 @@ export class EtcdCluster {
     this.#servers = servers;
   }
 
-  /** Why there is none here, or none whose disk could hang; undefined when there is. */
+  /** The reason why this machine cannot run the cluster or strace, or `undefined` if it can. */
   static get missing(): string | undefined {
     if (ETCD.missing !== undefined) return ETCD.missing;
     if (!hasProgram("strace")) return "no strace (apt-get install strace)";
@@ -28,7 +28,7 @@ export class EtcdCluster {
       execFileSync("strace", ["-e", "trace=none", "true"], { stdio: "ignore" });
       return undefined;
     } catch {
-      return "strace may not trace";
+      return "strace has no permission to trace";
     }
   }
 
@@ -36,7 +36,7 @@ export class EtcdCluster {
     return new EtcdCluster(await startEtcdCluster());
   }
 
-  /** The leader first. */
+  /** Returns the client ports, with the leader's first. */
   async ports(): Promise<readonly number[]> {
     const ports = this.#servers.map(({ port }) => port);
     for (const port of ports) {
@@ -49,8 +49,8 @@ export class EtcdCluster {
   }
 
   /**
-   * Nothing that this node logs gets to its disk any more; all else of it goes on. To be called while it
-   * leads: its log hangs at the next write.
+   * Blocks all syncs of this node's write-ahead log while the rest of the node continues. Call it
+   * on the leader: it then sends a write that triggers the stall.
    */
   async hangLogOf(port: number): Promise<void> {
     const { pid } = this.#servers.find((server) => server.port === port)!.process;
@@ -59,7 +59,7 @@ export class EtcdCluster {
     this.#strace = spawn("strace", [...options, "-P", logOf(pid!), "-p", String(pid)], {
       stdio: ["ignore", "ignore", "pipe"],
     });
-    await once(this.#strace.stderr!, "data"); // that it is attached
+    await once(this.#strace.stderr!, "data"); // strace reports that it has attached.
     this.#writer = new Etcd3({ hosts: `http://127.0.0.1:${port}` });
     this.#writer
       .put("written")
@@ -75,9 +75,9 @@ export class EtcdCluster {
   }
 }
 
-/** The file that its log is written to. */
+/** Returns the path of the process's open write-ahead log. */
 function logOf(pid: number): string {
-  const folder = `/proc/${pid}/fd`;
-  const files = readdirSync(folder).map((fd) => readlinkSync(join(folder, fd)));
+  const directory = `/proc/${pid}/fd`;
+  const files = readdirSync(directory).map((fd) => readlinkSync(join(directory, fd)));
   return files.find((file) => file.endsWith(".wal"))!;
 }

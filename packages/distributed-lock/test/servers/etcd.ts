@@ -3,7 +3,7 @@ import { createEtcdStore } from "../../src/etcd/index.ts";
 import type { OpenedStore, ServerKind } from "./server.ts";
 import { freePort, hasProgram, startEtcd } from "@quorate/servers";
 
-/** One node, with elections fast enough for leases of a second. */
+/** One etcd node, with an election timeout short enough for one-second leases. */
 export const ETCD: ServerKind = {
   name: "etcd",
   missing: hasProgram("etcd") ? undefined : "no etcd (apt-get install etcd-server)",

@@ -4,57 +4,57 @@ import { type HeldLock, LockLost, type Standing } from "../../src/index.ts";
 import type { ServerKind } from "./server.ts";
 import type { Workbench } from "./workbench.ts";
 
-/** Long enough for a server to start again, and for etcd3 to try it again (5 s after it gave up). */
+/** Long enough for a server to restart and for etcd3 to reconnect, which takes 5 seconds. */
 const TTL_MS = 20_000;
 
-const NOBODY = { roles: "any", limit: 0 } as const;
+const NO_BLOCKERS = { roles: "any", limit: 0 } as const;
 
-/** What a server and a network do to locks; the server is up and running after each. */
+/** Declares tests of server and network failures. Each leaves the server running. */
 export function failureCases({ minTtlMs }: ServerKind, bench: Workbench): void {
-  describe("when something fails", { tags: "long" }, () => {
-    it("connections that are cut cost neither who holds nor who waits their place", async () => {
+  describe("under failures", { tags: "long" }, () => {
+    it("the holder and the waiter survive broken connections", async () => {
       const proxy = await bench.proxy();
       const ada = await bench.locks({ ttlMs: TTL_MS }, proxy.port);
       const bob = await bench.locks({ ttlMs: TTL_MS }, proxy.port);
       const held = await ada.mutex("cut").acquire();
       const waiting = bob.mutex("cut").acquire();
-      await untilWaiting(ada.mutex("cut"), 2);
+      await untilQueued(ada.mutex("cut"), 2);
       expect(proxy.cut()).toBeGreaterThan(0);
-      await checkedAgain(held);
+      await checkWithRetries(held);
       expect(held.signal.aborted).toBe(false);
-      await released(held);
+      await release(held);
       const next = await waiting;
       expect(next.token).toBeGreaterThan(held.token);
     });
 
-    it("a server that is killed and starts again forgot neither who holds nor who waits", async () => {
+    it("the holder and the waiter survive a crash and restart of the server", async () => {
       const ada = await bench.locks({ ttlMs: TTL_MS });
       const bob = await bench.locks({ ttlMs: TTL_MS });
       const held = await ada.mutex("killed").acquire();
       const waiting = bob.mutex("killed").acquire();
-      await untilWaiting(ada.mutex("killed"), 2);
+      await untilQueued(ada.mutex("killed"), 2);
       await bench.server.process.kill();
       await bench.server.process.start();
-      await checkedAgain(held);
+      await checkWithRetries(held);
       const waits = await Promise.race([waiting, Promise.resolve("waits")]);
       expect(waits).toBe("waits");
-      await released(held);
+      await release(held);
       const next = await waiting;
       expect(next.token).toBeGreaterThan(held.token);
     });
 
-    it("a store whose server hangs rejects as `unreachable`, in time, and waits for nothing", async () => {
+    it("every call and wait rejects with `unreachable` while the server hangs", async () => {
       const { store } = await bench.connect(bench.server.port, 1_000);
       const { id } = await store.openSession(TTL_MS);
       const place = { queue: "stuck", sessionId: id, id, role: "exclusive" } as const;
-      const joined = await store.join({ ...place, metadata: "", blockers: NOBODY });
+      const joined = await store.join({ ...place, metadata: "", blockers: NO_BLOCKERS });
       expect(joined).not.toBe("refused");
       bench.server.process.pause();
       try {
         const calls = [
           store.keepAlive(id),
           store.contenders("stuck", 1),
-          store.standing(place, NOBODY),
+          store.standing(place, NO_BLOCKERS),
           store.leave(place, (joined as Standing).token),
           store.whenGone("stuck", (joined as Standing).ref),
           store.whenJoined("never"),
@@ -70,12 +70,12 @@ export function failureCases({ minTtlMs }: ServerKind, bench: Workbench): void {
       }
     });
 
-    it("a store that is closed ends its waits, and refuses more, as `stopped`", async () => {
+    it("closing the store rejects pending waits and later calls with `stopped`", async () => {
       const opened = await bench.connect();
       const { store } = opened;
       const { id } = await store.openSession(TTL_MS);
       const place = { queue: "closed", sessionId: id, id, role: "exclusive" } as const;
-      const joined = await store.join({ ...place, metadata: "", blockers: NOBODY });
+      const joined = await store.join({ ...place, metadata: "", blockers: NO_BLOCKERS });
       const wait = store.whenGone("closed", (joined as Standing).ref);
       const stopped = { name: "StoreError", code: "stopped" };
       const outcome = expect(wait).rejects.toMatchObject(stopped);
@@ -86,13 +86,13 @@ export function failureCases({ minTtlMs }: ServerKind, bench: Workbench): void {
       await expect(store.whenJoined("closed")).rejects.toMatchObject(stopped);
     });
 
-    it("a server that hangs: its holder knows at its own deadline; later others go on", async () => {
+    it("if the server hangs, the holder loses the lock at its deadline and the waiter gets it", async () => {
       const ttlMs = 2 * minTtlMs;
       const ada = await bench.locks({ ttlMs });
       const bob = await bench.locks({ ttlMs: TTL_MS });
       const held = await ada.mutex("hangs").acquire();
       const waiting = bob.mutex("hangs").acquire();
-      await untilWaiting(bob.mutex("hangs"), 2);
+      await untilQueued(bob.mutex("hangs"), 2);
       bench.server.process.pause();
       try {
         await once(held.signal, "abort");
@@ -109,8 +109,8 @@ export function failureCases({ minTtlMs }: ServerKind, bench: Workbench): void {
   });
 }
 
-/** The server's own view, as soon as it answers again. */
-async function checkedAgain(held: HeldLock): Promise<void> {
+/** Retries `held.check()` until the server responds. */
+async function checkWithRetries(held: HeldLock): Promise<void> {
   for (;;) {
     try {
       return await held.check();
@@ -121,12 +121,12 @@ async function checkedAgain(held: HeldLock): Promise<void> {
   }
 }
 
-/** A release that is not confirmed is tried again by the locks. */
-async function released(held: HeldLock): Promise<void> {
+/** Ignores an unconfirmed release, which the locks retry in the background. */
+async function release(held: HeldLock): Promise<void> {
   await held.release().catch(() => {});
 }
 
-async function untilWaiting(
+async function untilQueued(
   lock: { list(): Promise<readonly unknown[]> },
   count: number,
 ): Promise<void> {

@@ -6,10 +6,13 @@ import { recipeCases } from "./recipe-cases.ts";
 import type { ServerKind } from "./server.ts";
 import { Workbench } from "./workbench.ts";
 
-/** All that a store must do on a real server, and `ownCases`; left out, with the reason, without one. */
+/**
+ * Declares the shared tests and `ownCases` against a real server. If the server is not installed,
+ * they are skipped with the reason.
+ */
 export function onServer(kind: ServerKind, ownCases: (bench: Workbench) => void): void {
-  const leftOut = kind.missing === undefined ? "" : `: left out, ${kind.missing}`;
-  describe.skipIf(kind.missing !== undefined)(`on a real ${kind.name}${leftOut}`, () => {
+  const skipNote = kind.missing === undefined ? "" : `: skipped, ${kind.missing}`;
+  describe.skipIf(kind.missing !== undefined)(`on a real ${kind.name}${skipNote}`, () => {
     const bench = new Workbench(kind);
     beforeAll(() => bench.start());
     afterEach(() => bench.closeAll());
@@ -23,7 +26,7 @@ export function onServer(kind: ServerKind, ownCases: (bench: Workbench) => void)
     recipeCases(bench);
     if (kind.hasExample !== false) exampleCase(kind, bench);
     ownCases(bench);
-    // Last: they kill the server.
+    // These run last because they kill the server.
     failureCases(kind, bench);
   });
 }

@@ -2,7 +2,7 @@ import { KvStateMachine, serveKv } from "@quorate/kv";
 import { createRaftNode } from "@quorate/raft";
 import { createTcpTransport } from "@quorate/transport/tcp";
 
-/** A cluster of one node, as a process that may be killed: `quorate-node.ts PORT DIRECTORY`. */
+/** A one-node cluster in a process that tests can kill: `quorate-node.ts PORT DIRECTORY`. */
 const [port, directory] = process.argv.slice(2) as [string, string];
 const options = { nodeId: "n1", clusterId: "locks", listen: { port: Number(port) }, peers: {} };
 const transport = createTcpTransport(options);

@@ -9,7 +9,7 @@ import { startServer } from "@quorate/servers";
 const PROGRAM = fileURLToPath(new URL("quorate-node.ts", import.meta.url));
 let clients = 0;
 
-/** One node of our own store, with its log on disk. */
+/** One node of `@quorate/kv`, with its log on disk. */
 export const QUORATE: ServerKind = {
   name: "node of @quorate/kv",
   missing: undefined,
@@ -17,12 +17,12 @@ export const QUORATE: ServerKind = {
   hasExample: false,
   open: openStore,
   start: () =>
-    startServer("locks", (folder, port) => {
+    startServer("locks", (directory, port) => {
       const source = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
       return {
-        command: [process.execPath, ...source, PROGRAM, String(port), join(folder, "data")],
+        command: [process.execPath, ...source, PROGRAM, String(port), join(directory, "data")],
         ready: { answers: () => isReady(port) },
-        cwd: process.cwd(), // where the loader is found
+        cwd: process.cwd(), // Node.js resolves the TypeScript loader from here.
       };
     }),
 };

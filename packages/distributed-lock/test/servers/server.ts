@@ -1,22 +1,22 @@
 import type { CoordinationStore } from "../../src/index.ts";
 import type { StartedServer } from "@quorate/servers";
 
-/** A store, and the client under it. */
+/** A store, with a function that closes both the store and its client. */
 export interface OpenedStore {
   readonly store: CoordinationStore;
   close(): Promise<void>;
 }
 
-/** A kind of real server that stores are tried against. */
+/** A type of real server that a store is tested against. */
 export interface ServerKind {
   readonly name: string;
-  /** Why there is none here; undefined when there is. */
+  /** The reason why this machine cannot run the server, or `undefined` if it can. */
   readonly missing: string | undefined;
-  /** Whether the reference page of stores has an example of that name. @default true */
+  /** Whether the reference has an example for this name. @default true */
   readonly hasExample?: boolean;
-  /** Milliseconds: the shortest that a session may ask for. */
+  /** The shortest TTL that a session may request, in milliseconds. */
   readonly minTtlMs: number;
-  /** Opens a store with a client of its own, which connects to `port` on this machine. By default it waits 5 seconds for answers. */
+  /** Opens a store with a new client for `port` on loopback. The default timeout is 5 seconds. */
   open(port: number, requestTimeoutMs?: number): Promise<OpenedStore>;
   start(): Promise<StartedServer>;
 }

@@ -3,7 +3,7 @@ import { CuttableProxy } from "./cuttable-proxy.ts";
 import type { OpenedStore, ServerKind } from "./server.ts";
 import type { StartedServer } from "@quorate/servers";
 
-/** The server of a test file, and whatever a case opened on it. */
+/** A test file's server, and the stores, locks and proxies that the current test has opened. */
 export class Workbench {
   readonly #kind: ServerKind;
   #server: StartedServer | undefined;
@@ -33,7 +33,7 @@ export class Workbench {
     return { store: opened.store, close };
   }
 
-  /** Locks as of a process of their own. */
+  /** Creates locks with their own store and client, like those of a separate process. */
   async locks(options: LocksOptions, port?: number): Promise<Locks> {
     const { store } = await this.connect(port);
     const locks = createLocks(store, options);
@@ -47,7 +47,7 @@ export class Workbench {
     return proxy;
   }
 
-  /** The last first. */
+  /** Closes everything that the test opened, in reverse order. */
   async closeAll(): Promise<void> {
     const closing = this.#closing.toReversed();
     this.#closing = [];

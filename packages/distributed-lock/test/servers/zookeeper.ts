@@ -8,10 +8,10 @@ import type { OpenedStore, ServerKind } from "./server.ts";
 import { hasProgram, type StartedServer, startServer } from "@quorate/servers";
 
 const JARS = "/usr/share/java";
-/** Its manifest names what else it needs; nothing is logged. */
+/** The manifest of zookeeper.jar lists its other dependencies. slf4j-nop disables logging. */
 const CLASSPATH = `${JARS}/zookeeper.jar:${JARS}/slf4j-nop.jar`;
 
-/** One server, with ticks short enough for sessions of half a second, which heeds quotas. */
+/** One server that enforces quotas, with ticks short enough for half-second sessions. */
 export const ZOOKEEPER: ServerKind = {
   name: "ZooKeeper",
   missing:
@@ -23,21 +23,30 @@ export const ZOOKEEPER: ServerKind = {
   start: () => startZooKeeper(["tickTime=200", "enforceQuota=true"]),
 };
 
-/** `id` is that of a server in an ensemble. */
+/** Starts a server. Pass `id` for a member of an ensemble. */
 export function startZooKeeper(settings: readonly string[], id?: number): Promise<StartedServer> {
-  return startServer("zookeeper", async (folder, port) => {
+  return startServer("zookeeper", async (directory, port) => {
     const configuration = [
-      ...["maxSessionTimeout=60000", "maxClientCnxns=0"],
-      ...["admin.enableServer=false", "4lw.commands.whitelist=srvr"],
-      ...[`dataDir=${folder}`, "clientPortAddress=127.0.0.1", `clientPort=${port}`],
+      "maxSessionTimeout=60000",
+      "maxClientCnxns=0",
+      "admin.enableServer=false",
+      "4lw.commands.whitelist=srvr",
+      `dataDir=${directory}`,
+      "clientPortAddress=127.0.0.1",
+      `clientPort=${port}`,
       ...settings,
     ];
-    const file = join(folder, "zoo.cfg");
+    const file = join(directory, "zoo.cfg");
     await writeFile(file, configuration.join("\n"));
-    if (id !== undefined) await writeFile(join(folder, "myid"), String(id));
+    if (id !== undefined) await writeFile(join(directory, "myid"), String(id));
     const command = [
-      ...["java", "-Xmx128m", "-XX:TieredStopAtLevel=1", "-cp", CLASSPATH],
-      ...["org.apache.zookeeper.server.quorum.QuorumPeerMain", file],
+      "java",
+      "-Xmx128m",
+      "-XX:TieredStopAtLevel=1",
+      "-cp",
+      CLASSPATH,
+      "org.apache.zookeeper.server.quorum.QuorumPeerMain",
+      file,
     ];
     return { command, ready: { answers: async () => (await modeOf(port)) !== undefined } };
   });
@@ -52,14 +61,19 @@ export function connectZooKeeper(port: number): ConnectZooKeeper {
   return (sessionTimeout) => createClient(`127.0.0.1:${port}`, { sessionTimeout, spinDelay: 50 });
 }
 
-const ANSWER_MS = 1_000;
+const RESPONSE_TIMEOUT_MS = 1_000;
 
-/** `standalone`, `leader` or `follower`, by ZooKeeper's own four-letter word; undefined: it does not serve. */
+/**
+ * Returns the mode that the `srvr` command reports: `standalone`, `leader` or `follower`, or
+ * `undefined` if the server is not serving requests.
+ */
 export async function modeOf(port: number): Promise<string | undefined> {
   const socket = connect(port, "127.0.0.1", () => socket.write("srvr"));
-  // A server that is starting may take the question and never answer.
-  socket.setTimeout(ANSWER_MS, () => socket.destroy(new Error("no answer")));
-  let answer = "";
-  for await (const chunk of socket) answer += String(chunk);
-  return /^Mode: (.*)$/m.exec(answer)?.[1];
+  // A server that is starting may accept the command and never respond.
+  socket.setTimeout(RESPONSE_TIMEOUT_MS, () =>
+    socket.destroy(new Error("ZooKeeper did not respond")),
+  );
+  let response = "";
+  for await (const chunk of socket) response += String(chunk);
+  return /^Mode: (.*)$/m.exec(response)?.[1];
 }

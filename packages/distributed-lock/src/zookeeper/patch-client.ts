@@ -1,6 +1,6 @@
 import type { ZooKeeperClient } from "./zookeeper-client.ts";
 
-/** The insides of npm `node-zookeeper-client`, which has no other way to do without its faults. */
+/** Internals of npm `node-zookeeper-client`, which the workarounds for its bugs need. */
 export interface ConnectionManager {
   readonly socket?: { destroy(): void } | undefined;
   xid: number;
@@ -13,13 +13,14 @@ export interface ConnectionManager {
 const MAX_XID = 2 ** 31 - 1;
 
 /**
- * Keeps what a server sends from being thrown where nobody catches it, which would end the process:
+ * Works around three bugs in the client, each of which crashes the process with an uncaught
+ * exception:
  *
- * - Requests are numbered beyond 32 bits. Here they go on with 1, as in ZooKeeper's own client.
- * - An error whose code the client does not know is thrown, and not given to who asked.
- * - Half an answer that came before a connection broke is put before the first one of the next.
+ * - Request IDs overflow 32 bits. Here they wrap around to 1, as in ZooKeeper's own client.
+ * - An unknown error code in a response is thrown instead of being passed to the callback.
+ * - A partial response from a broken connection is prepended to the next connection's data.
  */
-export function mend({ connectionManager: manager }: ZooKeeperClient): void {
+export function patchClient({ connectionManager: manager }: ZooKeeperClient): void {
   if (!manager) return;
   let xid = 1;
   Object.defineProperty(manager, "xid", {
@@ -35,12 +36,12 @@ export function mend({ connectionManager: manager }: ZooKeeperClient): void {
     connect();
   };
   manager.onSocketData = (data) => {
-    const [asked] = manager.pendingQueue;
+    const [request] = manager.pendingQueue;
     try {
       onSocketData(data);
     } catch (error) {
-      if (asked !== manager.pendingQueue[0]) asked?.callback?.(error);
-      manager.socket?.destroy(); // the session goes on at the next connection
+      if (request !== manager.pendingQueue[0]) request?.callback?.(error);
+      manager.socket?.destroy(); // The session resumes on the next connection.
     }
   };
 }

@@ -1,0 +1,44 @@
+import { isUtf8 } from "node:buffer";
+import { emitWarning } from "@quorate/runtime";
+import type { Etcd3 } from "etcd3";
+import { StoreError } from "../store/store-error.ts";
+import { hasMethods, wrongClient } from "../store/wrong-client.ts";
+
+/**
+ * The part of an `etcd3` client that the store needs: its gRPC services. `maintenance` is used to
+ * check the server's version, and a namespace does not have it.
+ */
+export type EtcdClient = Pick<Etcd3, "kv" | "leaseClient" | "watchClient"> &
+  Partial<Pick<Etcd3, "maintenance">>;
+
+/** Throws `invalid-option` unless `client` is an `etcd3` client or namespace. */
+export function checkClient(client: EtcdClient | undefined): void {
+  const isSupported =
+    hasMethods(client?.kv, ["range", "txn"]) &&
+    hasMethods(client?.leaseClient, ["leaseGrant", "leaseKeepAlive", "leaseRevoke"]) &&
+    hasMethods(client?.watchClient, ["watch"]);
+  if (isSupported) return;
+  const requirement = "createEtcdStore takes a client of npm etcd3, such as `new Etcd3({ hosts })`";
+  throw wrongClient(requirement, client);
+}
+
+/**
+ * Returns the namespace to prepend to keys. The gRPC services of a namespace do not apply it.
+ *
+ * Applying it is opt-in. Earlier versions of this package ignore the namespace, and processes that
+ * use different keys would not exclude each other during an upgrade.
+ */
+export function namespaceOf(client: EtcdClient, useNamespace: boolean | undefined): string {
+  const { prefix } = client as { readonly prefix?: unknown };
+  if (useNamespace === false || !Buffer.isBuffer(prefix) || prefix.length === 0) return "";
+  if (useNamespace === undefined) {
+    emitWarning(
+      "QUORATE_LOCK_ETCD_NAMESPACE",
+      `createEtcdStore ignores the client's namespace ${JSON.stringify(prefix.toString())}. Set ` +
+        "useNamespace: true to store locks in it, or false to keep the keys outside it",
+    );
+    return "";
+  }
+  if (isUtf8(prefix)) return prefix.toString();
+  throw new StoreError("invalid-option", "useNamespace requires a namespace that is valid UTF-8");
+}
