@@ -1,68 +1,78 @@
+import type { AsyncResource } from "node:async_hooks";
 import type { Duplex } from "node:stream";
 import { errors } from "undici";
 import { CANCELLED, type Outcome, SUCCESS } from "../outcome.ts";
 import type { Pick } from "../pick.ts";
 import type { BalancedRequest } from "./balanced-request.ts";
-import { errorOutcome } from "./error-outcome.ts";
+import { bodyErrorOutcome } from "./error-outcome.ts";
 import type { RawHandler, RawHeaders } from "./raw-handler.ts";
 
-/** Their Content-Length is that of another answer (RFC 9110 §8.6), or wrong: no body follows. */
+/** Responses with these statuses have no body, whatever their Content-Length (RFC 9110 §8.6). */
 const WITHOUT_BODY: ReadonlySet<number> = new Set([204, 304]);
 
 const UPGRADED: Outcome = { kind: "success", upgraded: true };
+const NO_HEADERS: RawHeaders = [];
 
 /**
- * - `waiting` for the answer. - `delivering` it to the caller. - `discarding` it, since another
- *   attempt follows. - `over`: whatever still comes is nobody's.
+ * - `waiting`: the response headers have not arrived.
+ * - `delivering`: the response is being passed to the caller.
+ * - `discarding`: the response is being dropped, because another attempt replaces it.
+ * - `finished`: further callbacks are ignored.
  */
-type Stage = "waiting" | "delivering" | "discarding" | "over";
+type Stage = "waiting" | "delivering" | "discarding" | "finished";
 
-/** One attempt of a request, as undici's handler: times it, judges it, tells the request. */
+/** The undici handler for one attempt. Reports its timing and outcome to the balancer. */
 export class AttemptHandler implements RawHandler {
   readonly pick: Pick;
-  /** 1 for the first. */
-  readonly number: number;
   readonly isHedge: boolean;
-  /** Some of the request may have been written to a connection. */
+  /** True once any part of the request may have been written to a connection. */
   sent = false;
   readonly #request: BalancedRequest;
-  readonly #to: RawHandler;
+  readonly #caller: RawHandler;
+  /** Only the first attempt reports upload progress and 1xx responses, so they are not repeated. */
+  readonly #isFirst: boolean;
   #stage: Stage = "waiting";
   #outcome: Outcome = SUCCESS;
   #abort: ((reason?: Error) => void) | undefined;
   #discardedBytes = 0;
   #status = 0;
+  #headers = NO_HEADERS;
 
   constructor(
     request: BalancedRequest,
-    to: RawHandler,
+    caller: RawHandler,
     pick: Pick,
     number: number,
     isHedge: boolean,
   ) {
     this.#request = request;
-    this.#to = to;
+    this.#caller = caller;
     this.pick = pick;
-    this.number = number;
+    this.#isFirst = number === 1;
     this.isHedge = isHedge;
   }
 
-  /** The caller or the request lost interest before the answer was delivered. */
+  /** The caller's async context. */
+  get scope(): AsyncResource {
+    return this.#request.scope;
+  }
+
+  /** Abandons the attempt if it has no response yet. The caller is not notified. */
   cancel(): void {
     if (this.#stage !== "waiting") return;
-    this.#stage = "over";
+    this.#stage = "finished";
     this.pick.done(CANCELLED);
     this.#abort?.(new errors.RequestAbortedError());
   }
 
-  /** The caller gave up in the middle of the answer: it gets `reason` as the error. */
+  /** Aborts the response that is being delivered. The caller receives `reason` as the error. */
   abortDelivery(reason: Error): void {
     this.pick.done(CANCELLED);
     this.#abort?.(reason);
   }
 
   onConnect(abort: (reason?: Error) => void): void {
-    if (this.#stage === "over") {
+    if (this.#stage === "finished") {
       abort(new errors.RequestAbortedError());
       return;
     }
@@ -76,27 +86,23 @@ export class AttemptHandler implements RawHandler {
     resume: () => void,
     statusText: string,
   ): boolean | void {
-    if (status < 200) return this.#onInformation(status, headers, resume, statusText);
     if (this.#stage !== "waiting") return true;
-    this.pick.firstByte?.();
-    if (this.#request.isFailure(status)) {
-      this.#outcome = { kind: "failure", reason: "status", status };
-      if (this.#request.retries(this)) {
-        this.#stage = "discarding";
-        this.pick.done(this.#outcome);
-        return true;
-      }
+    if (status < 200) {
+      if (this.#isFirst) this.#caller.onHeaders(status, headers, resume, statusText);
+      return true;
     }
-    this.#status = status;
-    this.#deliver();
-    this.#to.onResponseStarted?.();
-    return this.#to.onHeaders(status, headers, resume, statusText);
+    return this.scope.runInAsyncScope(() => {
+      if (!this.#shouldDeliver(status)) return true;
+      this.#startDelivery(status, headers);
+      this.#caller.onResponseStarted?.();
+      return this.#caller.onHeaders(status, headers, resume, statusText);
+    });
   }
 
   onData(chunk: Buffer): boolean | void {
-    if (this.#stage === "delivering") return this.#to.onData(chunk);
+    if (this.#stage === "delivering") return this.#caller.onData(chunk);
     this.#discardedBytes += chunk.length;
-    if (this.#discardedBytes > this.#request.maxDiscardedBytes) {
+    if (this.#discardedBytes > this.#request.settings.maxDiscardedBytes) {
       this.#abort?.(new errors.RequestAbortedError());
     }
     return true;
@@ -104,13 +110,13 @@ export class AttemptHandler implements RawHandler {
 
   onComplete(trailers: RawHeaders | null): void {
     if (this.#stage !== "delivering") return;
-    this.#stage = "over";
+    this.#stage = "finished";
     this.pick.done(this.#outcome);
-    this.#to.onComplete(trailers);
+    this.#caller.onComplete(trailers);
   }
 
   onError(error: Error): void {
-    // undici 7 waits for the body that Content-Length speaks of, and gives up the connection for it.
+    // undici 7 expects the body that Content-Length announces, and closes the connection without it.
     if (
       WITHOUT_BODY.has(this.#status) &&
       error instanceof errors.ResponseContentLengthMismatchError
@@ -119,52 +125,61 @@ export class AttemptHandler implements RawHandler {
       return;
     }
     const stage = this.#stage;
-    this.#stage = "over";
+    this.#stage = "finished";
     if (stage === "waiting") {
-      this.#request.failed(this, error);
+      this.#request.attemptFailed(this, error);
     } else if (stage === "delivering") {
-      this.pick.done(errorOutcome(error, true));
-      this.#to.onError(error);
+      const hasFailed = this.#outcome.kind === "failure";
+      this.pick.done(hasFailed ? this.#outcome : bodyErrorOutcome(error, this.#headers));
+      this.scope.runInAsyncScope(() => this.#caller.onError(error));
     }
   }
 
-  /** The connection is the caller's now; it counts as in flight until it closes. */
+  /** Passes the socket to the caller. The request counts as in flight until the socket closes. */
   onUpgrade(status: number, headers: RawHeaders | null, socket: Duplex): void {
     if (this.#stage !== "waiting") {
       socket.destroy();
       return;
     }
-    this.#deliver();
-    this.#stage = "over";
-    this.pick.firstByte?.();
-    socket.once("close", () => this.pick.done(UPGRADED));
-    this.#to.onUpgrade?.(status, headers, socket);
+    this.scope.runInAsyncScope(() => {
+      this.#startDelivery(status, NO_HEADERS);
+      this.#stage = "finished";
+      this.pick.firstByte?.();
+      socket.once("close", () => this.pick.done(UPGRADED));
+      this.#caller.onUpgrade?.(status, headers, socket);
+    });
   }
 
   onBodySent(chunk: unknown, total?: number): void {
-    if (this.number === 1) this.#to.onBodySent?.(chunk, total);
+    if (this.#isFirst) this.#caller.onBodySent?.(chunk, total);
   }
 
   onRequestSent(): void {
-    if (this.number === 1) this.#to.onRequestSent?.();
+    if (this.#isFirst) this.#caller.onRequestSent?.();
   }
 
-  #deliver(): void {
-    this.#stage = "delivering";
-    this.#request.won(this);
-    this.#to.onEndpoint?.(this.pick.endpoint);
-  }
-
-  /** Early hints of two attempts would mix. */
-  #onInformation(
-    status: number,
-    headers: RawHeaders,
-    resume: () => void,
-    statusText: string,
-  ): boolean {
-    if (this.#stage === "waiting" && this.number === 1) {
-      this.#to.onHeaders(status, headers, resume, statusText);
+  /** Classifies a response. Returns false if another attempt replaces it or `isFailure` threw. */
+  #shouldDeliver(status: number): boolean {
+    this.pick.firstByte?.();
+    try {
+      if (!this.#request.settings.isFailure(status)) return true;
+    } catch (cause) {
+      const error = cause instanceof Error ? cause : new Error("isFailure threw", { cause });
+      this.#request.abort(error);
+      return false;
     }
-    return true;
+    this.#outcome = { kind: "failure", reason: "status", status };
+    if (!this.#request.replaceAttempt(this)) return true;
+    this.#stage = "discarding";
+    this.pick.done(this.#outcome);
+    return false;
+  }
+
+  #startDelivery(status: number, headers: RawHeaders): void {
+    this.#stage = "delivering";
+    this.#status = status;
+    this.#headers = headers;
+    this.#request.attemptWon(this, status, headers);
+    this.#caller.onEndpoint?.(this.pick.endpoint);
   }
 }

@@ -1,40 +1,57 @@
 import { systemClock } from "@quorate/runtime";
 import type { Dispatcher } from "undici";
-import type { LoadBalancer } from "../load-balancer.ts";
-import { BalancedRequest, type Balancing } from "./balanced-request.ts";
 import { endpointOrigin, tlsServerName } from "../endpoint-origin.ts";
+import type { LoadBalancer } from "../load-balancer.ts";
+import type { Balancing } from "./balanced-request.ts";
 import { rawHandler } from "./modern-handler.ts";
-import { type BalanceDependencies, type BalanceOptions, validated } from "./options.ts";
+import {
+  BALANCE_RULES,
+  type BalanceDependencies,
+  type BalanceOptions,
+  BALANCER,
+  DEPENDENCY_RULES,
+  validate,
+  withDefaults,
+} from "./options.ts";
 import { rawDispatcher } from "./raw-handler.ts";
+import { routeRequest } from "./route-request.ts";
+import { ServiceOrigins } from "./service-origins.ts";
 
 /**
- * An interceptor: `new Agent().compose(balance(balancer))`. What it is composed with connects, so it
- * must be a dispatcher for any origin, such as an `Agent`; interceptors before it see each attempt,
- * those after it each request. An origin's connections stay open until the agent closes them.
+ * Creates an undici interceptor that balances requests: `new Agent().compose(balance(balancer))`.
+ *
+ * The underlying dispatcher opens the connections and decides when to close them, so it must accept
+ * any origin, as an `Agent` does. Interceptors listed before this one run once per attempt, and
+ * those listed after it run once per request. List the redirect interceptor after it.
  *
  * @throws {LoadBalancerError} `invalid-option`.
  */
 export function balance(
   balancer: LoadBalancer,
-  options: BalanceOptions = {},
-  { clock = systemClock }: BalanceDependencies = {},
+  options?: BalanceOptions,
+  dependencies?: BalanceDependencies,
 ): Dispatcher.DispatcherComposeInterceptor {
-  const settings = validated(options);
+  validate.argument("balancer", balancer, BALANCER);
+  const checked = validate.options("balance", options, BALANCE_RULES);
+  const { clock = systemClock } = validate.options("balance", dependencies, DEPENDENCY_RULES);
+  const settings = withDefaults(checked);
+  const origins = new ServiceOrigins(checked.origins);
   return (dispatch) => {
-    const raw = rawDispatcher({ dispatch });
+    const next = rawDispatcher({ dispatch });
     const balancing: Balancing = {
       balancer,
       settings,
+      origins,
       clock,
-      send: ({ endpoint }, request, handler) => {
-        const origin = endpointOrigin(endpoint);
-        // By itself undici takes the request's Host.
+      send: (request, attempt) => {
+        const origin = endpointOrigin(attempt.pick.endpoint);
+        // By default, undici takes the TLS server name from the request's Host header.
         const servername = origin.startsWith("https:") ? tlsServerName(origin) : undefined;
-        const placed = { ...request, origin, ...(servername !== undefined && { servername }) };
-        return raw.dispatch(placed, handler);
+        const routed = { ...request, origin, ...(servername !== undefined && { servername }) };
+        return next.dispatch(routed, attempt);
       },
+      sendExternal: (request, handler) => next.dispatch(request, handler),
     };
-    return (request, handler) =>
-      new BalancedRequest(balancing, request, rawHandler(handler)).start();
+    return (request, handler) => routeRequest(balancing, request, rawHandler(handler));
   };
 }

@@ -1,98 +1,139 @@
 import { systemClock } from "@quorate/runtime";
-import { Dispatcher, errors, Pool } from "undici";
+import { is, type OptionRules } from "@quorate/runtime/options";
+import { Agent, Dispatcher, errors, type Pool } from "undici";
 import type { Endpoint } from "../endpoint.ts";
+import { endpointOrigin } from "../endpoint-origin.ts";
 import type { LoadBalancer } from "../load-balancer.ts";
 import { LoadBalancerError } from "../load-balancer-error.ts";
-import { BalancedRequest, type Balancing, type Send } from "./balanced-request.ts";
-import { endpointOrigin, tlsServer } from "../endpoint-origin.ts";
+import type { AttemptHandler } from "./attempt-handler.ts";
+import type { Balancing, PendingWork } from "./balanced-request.ts";
+import { EndpointPool } from "./endpoint-pool.ts";
 import { rawHandler } from "./modern-handler.ts";
-import { type BalanceDependencies, type BalanceOptions, validated } from "./options.ts";
-import { EndpointClients } from "./endpoint-clients.ts";
-import { type RawDispatcher, rawDispatcher } from "./raw-handler.ts";
+import {
+  BALANCE_RULES,
+  type BalanceDependencies,
+  type BalanceOptions,
+  BALANCER,
+  DEPENDENCY_RULES,
+  validate,
+  withDefaults,
+} from "./options.ts";
+import { rawDispatcher, type RawHandler } from "./raw-handler.ts";
+import { routeRequest } from "./route-request.ts";
+import { ServiceOrigins } from "./service-origins.ts";
 
-/** How requests are balanced, and how each endpoint's connections behave. */
+/** Options for `createBalancedDispatcher`. */
 export interface BalancedDispatcherOptions extends BalanceOptions {
-  /** Of each endpoint's own undici `Pool`: connections, timeouts, TLS. */
+  /** Options for each endpoint's undici `Pool`: connections, timeouts and TLS. */
   readonly pool?: Pool.Options;
+  /**
+   * Dispatcher for requests to other hosts, such as the target of a redirect. `pool` does not apply
+   * to them. Closing the balanced dispatcher does not close this one.
+   *
+   * @default an undici `Agent` with default options, closed with the balanced dispatcher
+   */
+  readonly external?: Pick<Dispatcher, "dispatch">;
 }
 
+/** An undici dispatcher that sends each request to an endpoint of a load balancer. */
+export interface BalancedDispatcher extends Dispatcher {
+  /**
+   * Rejects new requests with `stopped` and waits for those in flight, including their retries.
+   * Requests still running after `timeoutMs` (default 10,000) are aborted. `close()` does the same
+   * without a timeout. Neither stops the balancer.
+   */
+  stop(options?: { readonly timeoutMs?: number }): Promise<void>;
+  /** Same as `stop()`. */
+  [Symbol.asyncDispose](): Promise<void>;
+}
+
+const DEFAULT_STOP_TIMEOUT_MS = 10_000;
+
+const RULES: OptionRules<BalancedDispatcherOptions> = {
+  ...BALANCE_RULES,
+  pool: is.object(),
+  external: is.object("an undici Dispatcher", ["dispatch"]),
+};
+
 /**
- * A dispatcher for undici's and Node's own `fetch`, and for all of undici's methods. The origin of a
- * request's URL is not connected to: the balancer says where each one goes, and the Host header is
- * the endpoint's unless the request has its own.
+ * Creates a dispatcher for Node's `fetch`, undici's `fetch` and all other undici methods.
  *
- * Each endpoint has a `Pool`, made for its first request; once the endpoint has left the fleet and
- * its last request is done, the pool is closed. Closing the dispatcher does not stop the balancer.
+ * The origin in a request's URL is a placeholder: the balancer chooses the endpoint, and the Host
+ * header is the endpoint's unless the request sets one. A redirect to another host goes to that
+ * host. Each endpoint gets a `Pool` on its first request, which is closed once the endpoint has
+ * been removed and its last request has finished.
  *
  * @throws {LoadBalancerError} `invalid-option`.
  */
 export function createBalancedDispatcher(
   balancer: LoadBalancer,
-  options: BalancedDispatcherOptions = {},
-  dependencies: BalanceDependencies = {},
-): Dispatcher {
-  return new BalancedDispatcher(balancer, options, dependencies);
+  options?: BalancedDispatcherOptions,
+  dependencies?: BalanceDependencies,
+): BalancedDispatcher {
+  validate.argument("balancer", balancer, BALANCER);
+  return new PooledDispatcher(
+    balancer,
+    validate.options("createBalancedDispatcher", options, RULES),
+    validate.options("createBalancedDispatcher", dependencies, DEPENDENCY_RULES),
+  );
 }
 
-interface EndpointPool {
-  /** As it was when last picked: to be compared by identity. */
-  endpoint: Endpoint;
-  readonly origin: string;
-  /** Of its TLS: a name, or the endpoint's address. Undefined without TLS. */
-  readonly servername: string | undefined;
-  readonly pool: Pool;
-  readonly clients: EndpointClients;
-  readonly raw: RawDispatcher;
-}
-
-class BalancedDispatcher extends Dispatcher {
+class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
   readonly #balancing: Balancing;
-  readonly #poolOptions: Pool.Options;
+  readonly #options: BalancedDispatcherOptions;
+  /** Pools that accept new requests, by endpoint ID. */
   readonly #pools = new Map<string, EndpointPool>();
-  readonly #closing = new Set<Promise<void>>();
+  /** Closing pools, and requests that have had to wait outside a pool. */
+  readonly #pending = new Set<PendingWork>();
   readonly #unsubscribe: () => void;
+  #defaultExternal: Agent | undefined;
   #closed = false;
   #destroyed = false;
 
   constructor(
     balancer: LoadBalancer,
-    { pool = {}, ...options }: BalancedDispatcherOptions,
+    options: BalancedDispatcherOptions,
     { clock = systemClock }: BalanceDependencies,
   ) {
     super();
-    this.#poolOptions = pool;
+    this.#options = options;
     this.#balancing = {
       balancer,
       clock,
-      settings: validated(options),
-      send: this.#send,
+      settings: withDefaults(options),
+      origins: new ServiceOrigins(options.origins),
+      send: (request, attempt) => this.#send(request, attempt),
+      sendExternal: (request, handler) => this.#sendExternal(request, handler),
+      track: (work) => this.#track(work),
     };
     this.#unsubscribe = balancer.onChange(({ type, endpoint }) => {
       if (type === "removed") this.#retire(endpoint.id);
     });
+    // `compose` returns a Proxy, and a method called on a Proxy cannot read private fields.
+    this.close = this.close.bind(this);
+    this.destroy = this.destroy.bind(this);
+    this.stop = this.stop.bind(this);
   }
 
   override dispatch(
     options: Dispatcher.DispatchOptions,
     handler: Dispatcher.DispatchHandler,
   ): boolean {
-    const to = rawHandler(handler);
-    if (this.#closed) {
-      to.onConnect(() => {});
-      to.onError(new LoadBalancerError("stopped", "the dispatcher was closed"));
-      return false;
-    }
-    return new BalancedRequest(this.#balancing, options, to).start();
+    const caller = rawHandler(handler);
+    if (!this.#closed) return routeRequest(this.#balancing, options, caller);
+    caller.onConnect(() => {});
+    caller.onError(new LoadBalancerError("stopped", "the dispatcher was closed"));
+    return false;
   }
 
-  /** Requests under way are finished; a new one gets `stopped`. */
+  /** Waits for requests in flight. New requests fail with `stopped`. */
   override close(): Promise<void>;
   override close(callback: () => void): void;
   override close(callback?: () => void): Promise<void> | void {
-    return answered(this.#shut(), callback);
+    return promiseOrCallback(this.#drain(), callback);
   }
 
-  /** Requests under way fail with `error`. */
+  /** Fails all requests in flight with `error`, even if `close` is already waiting for them. */
   override destroy(): Promise<void>;
   override destroy(error: Error | null): Promise<void>;
   override destroy(callback: () => void): void;
@@ -101,78 +142,95 @@ class BalancedDispatcher extends Dispatcher {
     error?: Error | null | (() => void),
     callback?: () => void,
   ): Promise<void> | void {
+    if (typeof error === "function") return this.destroy(null, error);
     this.#destroyed = true;
-    const [reason, then] = typeof error === "function" ? [null, error] : [error ?? null, callback];
-    const pools = [...this.#pools.values()].map(({ pool }) => pool.destroy(reason));
-    return answered(
-      Promise.all([...pools, this.#shut()]).then(() => {}),
-      then,
-    );
+    const drained = this.#drain();
+    for (const work of this.#pending) work.abort(error ?? new errors.ClientDestroyedError());
+    return promiseOrCallback(drained, callback);
   }
 
-  async #shut(): Promise<void> {
+  async stop(options?: { readonly timeoutMs?: number }): Promise<void> {
+    const { timeoutMs = DEFAULT_STOP_TIMEOUT_MS } = validate.options("stop", options, {
+      timeoutMs: is.number({ min: 0 }),
+    });
+    const timer = this.#balancing.clock.setTimer(timeoutMs, () => void this.destroy());
+    await this.#drain();
+    timer.cancel();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  async #drain(): Promise<void> {
     this.#closed = true;
     this.#unsubscribe();
-    for (const id of [...this.#pools.keys()]) this.#retire(id);
-    await Promise.all(this.#closing);
+    for (const id of this.#pools.keys()) this.#retire(id);
+    if (this.#defaultExternal) this.#close(this.#defaultExternal);
+    this.#defaultExternal = undefined;
+    // A retry can add work while this waits.
+    for (const work of this.#pending) await work.finished;
   }
 
-  readonly #send: Send = ({ endpoint }, request, handler) => {
-    if (this.#destroyed) {
-      handler.onError(new errors.ClientDestroyedError());
-      return false;
-    }
-    let to: EndpointPool;
+  #send(request: Dispatcher.DispatchOptions, attempt: AttemptHandler): boolean {
+    const { endpoint } = attempt.pick;
+    let pool: EndpointPool;
     try {
-      to = this.#poolOf(endpoint);
+      if (this.#destroyed) throw new errors.ClientDestroyedError();
+      pool = this.#poolOf(endpoint); // Throws if the endpoint's `url` or a pool option is invalid.
     } catch (error) {
-      handler.onError(error as Error); // the endpoint's `url` is none
+      attempt.onError(error as Error);
       return false;
     }
-    // By itself undici takes the request's Host, and connects anew whenever that is another one.
-    const { raw, servername, clients } = to;
-    if (request.body !== undefined && request.body !== null) clients.expectUpload();
-    const named = servername === undefined ? request : { ...request, servername };
-    const flowing = raw.dispatch(named, handler);
-    if (this.#closed) this.#retire(endpoint.id); // a retry of a request from before
-    return flowing;
-  };
+    const hasCapacity = pool.send(request, attempt);
+    // A request that started before `close` can still be retried, which opens a new pool.
+    if (this.#closed) this.#retire(endpoint.id);
+    return hasCapacity;
+  }
+
+  #sendExternal(request: Dispatcher.DispatchOptions, handler: RawHandler): boolean {
+    const external = this.#options.external ?? (this.#defaultExternal ??= new Agent());
+    return rawDispatcher(external).dispatch(request, handler);
+  }
 
   #poolOf(endpoint: Endpoint): EndpointPool {
-    const known = this.#pools.get(endpoint.id);
-    if (known?.endpoint === endpoint) return known;
     const origin = endpointOrigin(endpoint);
-    if (known?.origin === origin) {
-      known.endpoint = endpoint; // a new snapshot, the same place
-      return known;
-    }
+    const existing = this.#pools.get(endpoint.id);
+    if (existing?.origin === origin) return existing;
     this.#retire(endpoint.id);
-    const clients = new EndpointClients();
-    // HTTP/2 is the default of undici 8 only.
-    const defaults = { allowH2: false, factory: clients.factory };
-    const pool = new Pool(origin, { ...defaults, ...this.#poolOptions });
-    pool.on("drain", (url) => this.emit("drain", url));
-    const { connect } = this.#poolOptions;
-    const given =
-      typeof connect === "object" && "servername" in connect ? connect.servername : undefined;
-    const servername = given ?? tlsServer(origin);
-    const made = { endpoint, origin, servername, pool, clients, raw: rawDispatcher(pool) };
-    this.#pools.set(endpoint.id, made);
-    return made;
+    const created = new EndpointPool(origin, this.#options.pool ?? {});
+    created.pool.on("drain", (url) => this.emit("drain", url));
+    this.#pools.set(endpoint.id, created);
+    return created;
   }
 
-  /** New requests get a new pool; those of this one are finished. */
+  /** Closes an endpoint's pool once its requests finish. Later requests get a new pool. */
   #retire(id: string): void {
-    const known = this.#pools.get(id);
-    if (!known) return;
+    const existing = this.#pools.get(id);
     this.#pools.delete(id);
-    const closed = known.pool.close().catch(() => {}); // destroyed meanwhile: that is closed, too
-    this.#closing.add(closed);
-    void closed.then(() => this.#closing.delete(closed));
+    if (existing) this.#close(existing.pool);
+  }
+
+  #close(dispatcher: Dispatcher): void {
+    let abort: PendingWork["abort"] = () => {};
+    // A Pool with queued requests never finishes closing if it is destroyed in the meantime.
+    const finished = new Promise<void>((resolve) => {
+      abort = (error) => void dispatcher.destroy(error).then(resolve, resolve);
+      dispatcher.close().then(resolve, resolve);
+    });
+    this.#track({ finished, abort });
+  }
+
+  #track(work: PendingWork): void {
+    this.#pending.add(work);
+    void work.finished.then(() => this.#pending.delete(work));
   }
 }
 
-function answered(done: Promise<void>, callback: (() => void) | undefined): Promise<void> | void {
+function promiseOrCallback(
+  done: Promise<void>,
+  callback: (() => void) | undefined,
+): Promise<void> | void {
   if (!callback) return done;
   void done.then(callback);
 }

@@ -1,152 +1,183 @@
+import { AsyncResource } from "node:async_hooks";
 import type { Clock, Timer } from "@quorate/runtime";
 import { type Dispatcher, errors } from "undici";
 import type { LoadBalancer } from "../load-balancer.ts";
 import { LoadBalancerError } from "../load-balancer-error.ts";
+import { CANCELLED } from "../outcome.ts";
 import type { Pick, PickContext } from "../pick.ts";
 import { AttemptHandler } from "./attempt-handler.ts";
-import { errorOutcome, isCallersError } from "./error-outcome.ts";
+import { errorOutcome, isCallerError } from "./error-outcome.ts";
 import type { BalanceSettings } from "./options.ts";
-import type { RawHandler } from "./raw-handler.ts";
+import type { RawHandler, RawHeaders } from "./raw-handler.ts";
+import type { ServiceOrigins } from "./service-origins.ts";
 
-/** Sends one attempt to the endpoint of a pick, as `Dispatcher.dispatch` does. */
-export type Send = (
-  pick: Pick,
-  request: Dispatcher.DispatchOptions,
-  handler: RawHandler,
-) => boolean;
+/** Work that a dispatcher waits for when it is closed, and aborts when it is destroyed. */
+export interface PendingWork {
+  /** Never rejects. */
+  readonly finished: Promise<void>;
+  readonly abort: (error: Error) => void;
+}
 
-/** What all requests of a dispatcher have in common. */
+/** State and functions that all requests of one dispatcher share. */
 export interface Balancing {
   readonly balancer: LoadBalancer;
   readonly settings: BalanceSettings;
+  readonly origins: ServiceOrigins;
   readonly clock: Clock;
-  readonly send: Send;
+  /** Sends an attempt to its endpoint. Returns the result of `Dispatcher.dispatch`. */
+  readonly send: (request: Dispatcher.DispatchOptions, attempt: AttemptHandler) => boolean;
+  /** Sends a request to the host in its URL, without the balancer. */
+  readonly sendExternal: (request: Dispatcher.DispatchOptions, handler: RawHandler) => boolean;
+  /** Called when a request first waits outside any pool: for a retry, or in the pending queue. */
+  readonly track?: (request: PendingWork) => void;
 }
 
 /**
- * A request as its caller sees it: one answer, whatever attempts it takes. All is synchronous where
- * the first attempt succeeds; retries and hedges pay for themselves.
+ * Runs the attempts of one request, and gives the caller exactly one response or error. A request
+ * whose first attempt succeeds creates no promise, and no timer unless hedging is enabled.
  *
- * An attempt follows another one only if nothing of that was sent, or if the request is idempotent
- * and its body can be sent again; and only if the balancer's budget allows it.
+ * A request is retried only if nothing was sent, or if it is idempotent and its body can be sent
+ * again. Retries and hedges also need room in the balancer's retry budget.
  */
 export class BalancedRequest {
+  /**
+   * The caller's async context. undici runs callbacks in the context of the request that opened the
+   * connection, so an attempt that started from one would otherwise join that request's trace.
+   */
+  readonly scope: AsyncResource = new AsyncResource("QuorateBalancedRequest");
+  readonly settings: BalanceSettings;
   readonly #balancing: Balancing;
   readonly #options: Dispatcher.DispatchOptions;
   readonly #handler: RawHandler;
   readonly #context: PickContext | undefined;
-  #live: AttemptHandler | undefined;
-  /** Besides `#live`, while hedging. */
-  #others: AttemptHandler[] | undefined;
+  readonly #isRepeatable: boolean;
+  /** The oldest attempt that is still waiting for a response. */
+  #current: AttemptHandler | undefined;
+  /** Further attempts that are waiting, while the request is hedged. */
+  #hedges: AttemptHandler[] | undefined;
   #winner: AttemptHandler | undefined;
-  #tried: Set<string> | undefined;
-  #attempts = 0;
+  #triedEndpoints: Set<string> | undefined;
+  #attemptCount = 0;
   #hedgeTimer: Timer | undefined;
   #retryTimer: Timer | undefined;
-  #waiting: AbortController | undefined;
-  #over = false;
+  #queueWait: AbortController | undefined;
+  #onSettled: (() => void) | undefined;
+  /** True once the caller's response has been chosen, or the request has failed. */
+  #isSettled = false;
 
-  constructor(balancing: Balancing, options: Dispatcher.DispatchOptions, handler: RawHandler) {
+  /** @param affinity ID of the endpoint to prefer, if the request's URL names one. */
+  constructor(
+    balancing: Balancing,
+    options: Dispatcher.DispatchOptions,
+    handler: RawHandler,
+    affinity?: string,
+  ) {
+    const { settings } = balancing;
+    this.settings = settings;
     this.#balancing = balancing;
     this.#options = options;
     this.#handler = handler;
-    this.#context = balancing.settings.context?.(options);
+    // The application's callbacks run here, where an exception reaches the caller.
+    const context = settings.context?.(options);
+    this.#context = affinity === undefined ? context : { ...context, affinity };
+    this.#isRepeatable = isReplayable(options.body) && settings.isIdempotent(options);
   }
 
-  get maxDiscardedBytes(): number {
-    return this.#balancing.settings.maxDiscardedBytes;
-  }
-
-  isFailure(status: number): boolean {
-    return this.#balancing.settings.isFailure(status);
-  }
-
-  /** As `dispatch`: false when the endpoint's pool asks for a pause. Errors go to the handler. */
+  /** Sends the first attempt. Returns false if its pool is busy. Errors go to the handler. */
   start(): boolean {
-    this.#handler.onConnect((reason) => this.#abort(reason ?? new errors.RequestAbortedError()));
-    if (this.#over) return true;
-    const { attempts } = this.#balancing.balancer;
-    attempts.begin();
-    const flowing = this.#attempt(false);
-    if (!this.#over) this.#scheduleHedge();
-    return flowing;
+    this.#handler.onConnect((reason) => this.abort(reason ?? new errors.RequestAbortedError()));
+    if (this.#isSettled) return true;
+    this.#balancing.balancer.attempts.begin();
+    const hasCapacity = this.#attempt(false);
+    if (!this.#isSettled) this.#scheduleHedge();
+    return hasCapacity;
   }
 
-  /** Whether another attempt may still do better than one that answered with a failure. */
-  retries(failed: AttemptHandler): boolean {
-    this.#drop(failed);
-    return this.#othersMay() || (this.#mayRepeat() && this.#retry(failed));
+  /** Fails the request with `reason`, before or during its response. */
+  abort(reason: Error): void {
+    if (this.#winner) this.#winner.abortDelivery(reason);
+    else if (!this.#isSettled) this.#fail(reason);
   }
 
-  /** An attempt ended without an answer. */
-  failed(attempt: AttemptHandler, error: Error): void {
+  /**
+   * Called when an attempt receives a failure status. Returns true if a hedge or a retry will
+   * provide the response instead.
+   */
+  replaceAttempt(failed: AttemptHandler): boolean {
+    this.#remove(failed);
+    return this.#hasOtherAttempt() || (this.#isRepeatable && this.#scheduleRetry(failed));
+  }
+
+  /** Called when an attempt fails without a response. */
+  attemptFailed(attempt: AttemptHandler, error: Error): void {
     attempt.pick.done(errorOutcome(error, attempt.sent));
-    this.#drop(attempt);
-    if (this.#over || this.#othersMay()) return;
-    const mayFollow = !isCallersError(error) && (!attempt.sent || this.#mayRepeat());
-    if (!mayFollow || !this.#retry(attempt)) this.#fail(error);
+    this.#remove(attempt);
+    if (this.#isSettled || this.#hasOtherAttempt()) return;
+    const canRetry = !isCallerError(error) && (!attempt.sent || this.#isRepeatable);
+    if (!canRetry || !this.#scheduleRetry(attempt)) this.#fail(error);
   }
 
-  /** The answer of this attempt is the answer. */
-  won(attempt: AttemptHandler): void {
+  /** Called before an attempt's response is delivered to the caller. Cancels the other attempts. */
+  attemptWon(attempt: AttemptHandler, status: number, headers: RawHeaders): void {
     this.#winner = attempt;
-    this.#drop(attempt);
-    this.#end();
+    this.#remove(attempt);
+    this.#settle();
+    this.#balancing.origins.observe(this.#options, status, headers);
     if (attempt.isHedge) this.#balancing.balancer.attempts.hedgeWon();
   }
 
   #attempt(isHedge: boolean): boolean {
-    const { balancer, settings } = this.#balancing;
     let pick: Pick;
     try {
-      pick = balancer.pick(this.#pickContext());
+      pick = this.#balancing.balancer.pick(this.#pickContext());
     } catch (error) {
       if (isHedge) return true;
-      if (settings.waits && error instanceof LoadBalancerError && error.code === "overloaded") {
-        void this.#attemptLater();
-      } else {
-        this.#fail(error as Error);
-      }
+      const isOverloaded = error instanceof LoadBalancerError && error.code === "overloaded";
+      if (isOverloaded && this.settings.waits) void this.#waitInQueue();
+      else this.#fail(error as Error);
       return true;
     }
     return this.#send(pick, isHedge);
   }
 
-  async #attemptLater(): Promise<void> {
-    this.#waiting = new AbortController();
-    const { signal } = this.#waiting;
+  async #waitInQueue(): Promise<void> {
+    this.#track();
+    this.#queueWait = new AbortController();
+    const { signal } = this.#queueWait;
     try {
       const pick = await this.#balancing.balancer.acquire(this.#pickContext(), { signal });
-      this.#waiting = undefined;
-      if (this.#over) pick.done({ kind: "cancelled" });
+      this.#queueWait = undefined;
+      if (this.#isSettled) pick.done(CANCELLED);
       else this.#send(pick, false);
     } catch (error) {
-      if (!this.#over) this.#fail(error as Error);
+      if (!this.#isSettled) this.#fail(error as Error);
     }
   }
 
   #send(pick: Pick, isHedge: boolean): boolean {
-    const attempt = new AttemptHandler(this, this.#handler, pick, ++this.#attempts, isHedge);
-    if (this.#live === undefined) this.#live = attempt;
-    else (this.#others ??= []).push(attempt);
-    return this.#balancing.send(pick, this.#options, attempt);
+    const attempt = new AttemptHandler(this, this.#handler, pick, ++this.#attemptCount, isHedge);
+    if (this.#current === undefined) this.#current = attempt;
+    else (this.#hedges ??= []).push(attempt);
+    try {
+      return this.#balancing.send(this.#options, attempt);
+    } catch (error) {
+      // An interceptor threw. In a retry's timer, that would be an uncaught exception.
+      this.abort(error as Error);
+      return true;
+    }
   }
 
-  #othersMay(): boolean {
-    return this.#live !== undefined || this.#retryTimer !== undefined;
+  #hasOtherAttempt(): boolean {
+    return this.#current !== undefined || this.#retryTimer !== undefined;
   }
 
-  #mayRepeat(): boolean {
-    return isReplayable(this.#options.body) && this.#balancing.settings.isIdempotent(this.#options);
-  }
-
-  #retry(failed: AttemptHandler): boolean {
-    const { balancer, clock } = this.#balancing;
-    const delayMs = balancer.attempts.retry(this.#attempts + 1);
+  #scheduleRetry(failed: AttemptHandler): boolean {
+    const delayMs = this.#balancing.balancer.attempts.retry(this.#attemptCount + 1);
     if (delayMs === undefined) return false;
-    (this.#tried ??= new Set()).add(failed.pick.endpoint.id);
-    // Never from within undici's callback: its client is in the middle of its own clean-up.
-    this.#retryTimer = clock.setTimer(delayMs, () => {
+    (this.#triedEndpoints ??= new Set()).add(failed.pick.endpoint.id);
+    this.#track();
+    // Even a delay of 0 needs a timer, because undici's client is still cleaning up.
+    this.#retryTimer = this.#setTimer(delayMs, () => {
       this.#retryTimer = undefined;
       this.#attempt(false);
     });
@@ -154,48 +185,54 @@ export class BalancedRequest {
   }
 
   #scheduleHedge(): void {
-    const { balancer, clock } = this.#balancing;
-    const delayMs = balancer.attempts.hedgeDelayMs();
-    if (delayMs === undefined || !this.#mayRepeat()) return;
-    this.#hedgeTimer = clock.setTimer(delayMs, () => {
+    const { attempts } = this.#balancing.balancer;
+    const delayMs = attempts.hedgeDelayMs();
+    if (delayMs === undefined || !this.#isRepeatable) return;
+    this.#hedgeTimer = this.#setTimer(delayMs, () => {
       this.#hedgeTimer = undefined;
-      if (this.#live === undefined || !balancer.attempts.hedge(this.#attempts + 1)) return;
-      (this.#tried ??= new Set()).add(this.#live.pick.endpoint.id);
+      if (this.#current === undefined || !attempts.hedge(this.#attemptCount + 1)) return;
+      (this.#triedEndpoints ??= new Set()).add(this.#current.pick.endpoint.id);
       this.#attempt(true);
-      if (!this.#over) this.#scheduleHedge();
+      if (!this.#isSettled) this.#scheduleHedge();
+    });
+  }
+
+  #setTimer(delayMs: number, fire: () => void): Timer {
+    return this.#balancing.clock.setTimer(delayMs, () => this.scope.runInAsyncScope(fire));
+  }
+
+  #track(): void {
+    if (this.#onSettled) return;
+    this.#balancing.track?.({
+      finished: new Promise((resolve) => (this.#onSettled = resolve)),
+      abort: (error) => this.abort(error),
     });
   }
 
   #pickContext(): PickContext | undefined {
-    return this.#tried ? { ...this.#context, exclude: this.#tried } : this.#context;
-  }
-
-  #abort(reason: Error): void {
-    if (this.#winner) {
-      this.#winner.abortDelivery(reason);
-    } else if (!this.#over) {
-      this.#fail(reason);
-    }
+    const exclude = this.#triedEndpoints;
+    return exclude ? { ...this.#context, exclude } : this.#context;
   }
 
   #fail(error: Error): void {
-    this.#end();
-    this.#handler.onError(error);
+    this.#settle();
+    this.scope.runInAsyncScope(() => this.#handler.onError(error));
   }
 
-  /** Nothing is to be waited for any more. */
-  #end(): void {
-    this.#over = true;
+  /** Cancels all timers, the wait in the queue, and every attempt that has no response yet. */
+  #settle(): void {
+    this.#isSettled = true;
     this.#hedgeTimer?.cancel();
     this.#retryTimer?.cancel();
-    this.#waiting?.abort();
-    this.#live?.cancel();
-    if (this.#others) for (const attempt of this.#others) attempt.cancel();
+    this.#queueWait?.abort();
+    this.#current?.cancel();
+    if (this.#hedges) for (const attempt of this.#hedges) attempt.cancel();
+    this.#onSettled?.();
   }
 
-  #drop(attempt: AttemptHandler): void {
-    if (this.#live === attempt) this.#live = this.#others?.shift();
-    else if (this.#others) this.#others = this.#others.filter((other) => other !== attempt);
+  #remove(attempt: AttemptHandler): void {
+    if (this.#current === attempt) this.#current = this.#hedges?.shift();
+    else if (this.#hedges) this.#hedges = this.#hedges.filter((other) => other !== attempt);
   }
 }
 

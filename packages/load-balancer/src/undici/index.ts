@@ -1,12 +1,12 @@
 /**
- * Balanced requests by undici 7 or 8: a dispatcher for `fetch`, and an interceptor.
+ * Load balancing for `fetch` and undici 7 or 8, as a dispatcher or as an interceptor.
  *
  * @example
  * ```ts
  * import { createServer } from "node:http";
  * import { createLoadBalancer } from "@quorate/load-balancer";
  * import { createBalancedDispatcher } from "@quorate/load-balancer/undici";
- * import { fetch } from "undici"; // Node's own does as well
+ * import { fetch } from "undici"; // Node's global fetch works too
  *
  * const server = createServer((_, response) => response.end("hello")).listen(0, "127.0.0.1");
  * await new Promise((listening) => server.once("listening", listening));
@@ -17,13 +17,17 @@
  * const response = await fetch("http://orders/", { dispatcher });
  * console.log(await response.text());
  *
- * await dispatcher.close();
+ * await dispatcher.stop();
  * await balancer.stop();
  * server.close();
  * ```
  *
  * @packageDocumentation
  */
-export { createBalancedDispatcher, type BalancedDispatcherOptions } from "./balanced-dispatcher.ts";
+export {
+  type BalancedDispatcher,
+  createBalancedDispatcher,
+  type BalancedDispatcherOptions,
+} from "./balanced-dispatcher.ts";
 export { balance } from "./balance.ts";
 export type { BalanceDependencies, BalanceOptions } from "./options.ts";

@@ -3,8 +3,8 @@ import { type Dispatcher, util } from "undici";
 import type { RawHandler, RawHeaders } from "./raw-handler.ts";
 
 /**
- * The caller's handler as a `RawHandler`. undici's own wrapper, which `compose` puts around handlers,
- * speaks both forms; then the raw one is passed through as it is.
+ * Adapts the caller's handler to `RawHandler`. A handler that already implements it is returned
+ * unchanged. That includes the wrapper that `compose` adds, which implements both interfaces.
  */
 export function rawHandler(handler: Dispatcher.DispatchHandler): RawHandler {
   return handler.onConnect ? (handler as RawHandler) : new ModernHandler(handler);
@@ -24,37 +24,38 @@ class ModernHandler implements RawHandler {
   }
 
   onHeaders(status: number, headers: RawHeaders, resume: () => void, statusText: string): boolean {
-    const controller = this.#started();
-    controller.continueBy(resume);
+    const controller = this.#requireController();
+    controller.setResume(resume);
     controller.rawHeaders = headers as Buffer[];
-    this.#handler.onResponseStart?.(controller, status, parsed(headers), statusText);
+    this.#handler.onResponseStart?.(controller, status, parseHeaders(headers), statusText);
     return !controller.paused;
   }
 
   onData(chunk: Buffer): boolean {
-    const controller = this.#started();
+    const controller = this.#requireController();
     this.#handler.onResponseData?.(controller, chunk);
     return !controller.paused;
   }
 
   onComplete(trailers: RawHeaders | null): void {
-    const controller = this.#started();
+    const controller = this.#requireController();
     controller.rawTrailers = trailers as Buffer[] | null;
-    this.#handler.onResponseEnd?.(controller, parsed(trailers ?? []));
+    this.#handler.onResponseEnd?.(controller, parseHeaders(trailers ?? []));
   }
 
   onError(error: Error): void {
-    this.#handler.onResponseError?.(this.#started(), error);
+    // A request to an external host can fail before it has a connection.
+    this.#handler.onResponseError?.(this.#controller ?? new Controller(() => {}), error);
   }
 
   onUpgrade(status: number, headers: RawHeaders | null, socket: Duplex): void {
-    const controller = this.#started();
+    const controller = this.#requireController();
     controller.rawHeaders = headers as Buffer[] | null;
-    this.#handler.onRequestUpgrade?.(controller, status, parsed(headers ?? []), socket);
+    this.#handler.onRequestUpgrade?.(controller, status, parseHeaders(headers ?? []), socket);
   }
 
-  #started(): Controller {
-    if (!this.#controller) throw new Error("an answer came before the request was started");
+  #requireController(): Controller {
+    if (!this.#controller) throw new Error("a response arrived before the request started");
     return this.#controller;
   }
 }
@@ -72,7 +73,7 @@ class Controller implements Dispatcher.DispatchController {
     this.#abort = abort;
   }
 
-  continueBy(resume: () => void): void {
+  setResume(resume: () => void): void {
     this.#resume = resume;
   }
 
@@ -94,6 +95,6 @@ class Controller implements Dispatcher.DispatchController {
   }
 }
 
-function parsed(headers: RawHeaders): Record<string, string | string[]> {
+function parseHeaders(headers: RawHeaders): Record<string, string | string[]> {
   return util.parseHeaders(headers as Buffer[]);
 }

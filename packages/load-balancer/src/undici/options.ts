@@ -1,50 +1,87 @@
 import type { Clock } from "@quorate/runtime";
+import { critical, is, type OptionRules, type Rule, Validator } from "@quorate/runtime/options";
 import type { Dispatcher } from "undici";
 import { LoadBalancerError } from "../load-balancer-error.ts";
 import type { PickContext } from "../pick.ts";
 
-/** How requests are balanced, retried and judged. */
+/** Options for routing, retrying and classifying requests. */
 export interface BalanceOptions {
-  /** What the pick may go by: a hash key, a sticky session, a priority. */
+  /**
+   * The origins that stand for the balanced service, such as `["http://orders"]`. A request to any
+   * other origin goes to the host in its URL.
+   *
+   * @default every origin, except one that first appeared as the target of a redirect
+   */
+  readonly origins?: readonly string[];
+  /** Returns the hash key, session affinity or priority of a request. Called once per request. */
   readonly context?: (request: Dispatcher.DispatchOptions) => PickContext | undefined;
   /**
-   * Whether a request may be sent twice.
+   * Returns whether a request may be sent more than once. Called at most once per request.
    *
-   * @default what the request's own `idempotent` says, else its method (RFC 9110 §9.2.2: GET, HEAD,
-   * OPTIONS, TRACE, PUT, DELETE)
+   * @default the request's `idempotent` option, or else true for GET, HEAD, OPTIONS, TRACE, PUT and
+   * DELETE (RFC 9110 §9.2.2)
    */
   readonly isIdempotent?: (request: Dispatcher.DispatchOptions) => boolean;
   /**
-   * Whether a status says that the endpoint failed. Such an answer is retried where that is allowed,
-   * else delivered.
+   * Returns whether a response status counts as a failure of the endpoint. The request is then
+   * retried if that is allowed. Otherwise the caller receives the response.
    *
-   * @default 500 and above, but not 501 and 505
+   * @default true for 500 and above, except 501 and 505
    */
   readonly isFailure?: (status: number) => boolean;
   /**
-   * Whether a request waits in the balancer's pending queue when the concurrency limit is reached,
-   * or fails with `overloaded` at once.
+   * Whether a request waits in the balancer's pending queue at the concurrency limit. If false, it
+   * fails immediately with `overloaded`.
    *
    * @default true
    */
   readonly waits?: boolean;
   /**
-   * Most bytes read of an answer that is thrown away for a retry, so that its connection can be used
-   * again; a longer one costs its connection. A whole number from 0.
+   * Maximum number of body bytes to read from a response that is discarded for a retry. Reading the
+   * body lets the connection be reused. If the body is longer, the connection is closed.
    *
    * @default 65536
    */
   readonly maxDiscardedBytes?: number;
 }
 
-/** What the drivers of `./undici` need from outside; each has a default. */
+/** Dependencies of `createBalancedDispatcher` and `balance`. */
 export interface BalanceDependencies {
-  /** For pauses before retries and hedges. @default systemClock */
+  /**
+   * Clock for retry delays, hedge delays and the timeout of `stop`.
+   *
+   * @default systemClock
+   */
   readonly clock?: Clock;
 }
 
-export type BalanceSettings = Required<Omit<BalanceOptions, "context">> & {
+export type BalanceSettings = Required<Omit<BalanceOptions, "context" | "origins">> & {
   readonly context: BalanceOptions["context"] | undefined;
+};
+
+export const validate: Validator = new Validator(
+  (message) => new LoadBalancerError("invalid-option", message),
+);
+
+const ORIGIN: Rule = {
+  expected: 'an origin without a path, such as "http://orders"',
+  accepts: (value) =>
+    typeof value === "string" && /^https?:\/\/[^/?#@]+\/?$/i.test(value) && URL.canParse(value),
+};
+
+export const BALANCER: Rule = is.object("a LoadBalancer", ["pick", "acquire"]);
+
+export const BALANCE_RULES: OptionRules<BalanceOptions> = {
+  origins: critical(is.arrayOf(ORIGIN)),
+  context: is.function,
+  isIdempotent: critical(is.function, ["idempotent"]),
+  isFailure: is.function,
+  waits: is.boolean,
+  maxDiscardedBytes: is.integer({ min: 0 }),
+};
+
+export const DEPENDENCY_RULES: OptionRules<BalanceDependencies> = {
+  clock: is.object("a Clock", ["setTimer"]),
 };
 
 const IDEMPOTENT_METHODS: ReadonlySet<string> = new Set([
@@ -56,24 +93,21 @@ const IDEMPOTENT_METHODS: ReadonlySet<string> = new Set([
   "DELETE",
 ]);
 
-/** Every default filled in, every field checked. */
-export function validated(options: BalanceOptions): BalanceSettings {
-  const { context, waits = true, maxDiscardedBytes = 65_536 } = options;
-  if (!(Number.isInteger(maxDiscardedBytes) && maxDiscardedBytes >= 0)) {
-    throw new LoadBalancerError(
-      "invalid-option",
-      `maxDiscardedBytes must be a whole number from 0, not ${maxDiscardedBytes}`,
-    );
-  }
-  const { isIdempotent = idempotentByMethod, isFailure = serverFailed } = options;
-  return { context, waits, maxDiscardedBytes, isIdempotent, isFailure };
+export function withDefaults(options: BalanceOptions): BalanceSettings {
+  return {
+    context: options.context,
+    isIdempotent: options.isIdempotent ?? isIdempotentByMethod,
+    isFailure: options.isFailure ?? isServerFailure,
+    waits: options.waits ?? true,
+    maxDiscardedBytes: options.maxDiscardedBytes ?? 65_536,
+  };
 }
 
-function idempotentByMethod({ idempotent, method }: Dispatcher.DispatchOptions): boolean {
+function isIdempotentByMethod({ idempotent, method }: Dispatcher.DispatchOptions): boolean {
   return idempotent ?? IDEMPOTENT_METHODS.has(method);
 }
 
-/** Not implemented, and version not supported, are no illness of one endpoint. */
-function serverFailed(status: number): boolean {
+/** 501 and 505 reject a kind of request, so they do not indicate an unhealthy endpoint. */
+function isServerFailure(status: number): boolean {
   return status >= 500 && status !== 501 && status !== 505;
 }

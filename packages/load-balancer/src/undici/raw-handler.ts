@@ -2,19 +2,19 @@ import type { Duplex } from "node:stream";
 import * as undici from "undici";
 import type { Endpoint } from "../endpoint.ts";
 
-/** Header names and values in turn; several values of one name may come as an array. */
+/** Alternating header names and values. Several values of one name may come as an array. */
 export type RawHeaders = readonly (Buffer | string | readonly Buffer[])[];
 
 /**
- * The callbacks that undici 7 makes inside, and that its own `request` and `fetch` take, as those of
- * Node up to 25 do. Headers stay unparsed, which is why this package speaks it and not the newer form.
+ * The handler interface that undici 7 uses internally, as does `fetch` in Node.js up to 25. This
+ * package uses it instead of the newer controller interface because it leaves headers unparsed.
  */
 export interface RawHandler {
   onConnect(abort: (reason?: Error) => void, context?: unknown): void;
-  /** Ours, not undici's: before `onHeaders` or `onUpgrade`, whose answer this is. */
+  /** Our extension. Called with the responding endpoint, before `onHeaders` or `onUpgrade`. */
   onEndpoint?(endpoint: Endpoint): void;
   onResponseStarted?(): void;
-  /** Also for informational answers (1xx). False pauses until `resume` is called. */
+  /** Also called for 1xx responses. Returning false pauses the body until `resume` is called. */
   onHeaders(
     status: number,
     headers: RawHeaders,
@@ -29,19 +29,27 @@ export interface RawHandler {
   onRequestSent?(): void;
 }
 
-/** Sends requests whose answers a `RawHandler` takes. */
+/** A dispatcher that accepts a `RawHandler`. */
 export interface RawDispatcher {
   dispatch(request: undici.Dispatcher.DispatchOptions, handler: RawHandler): boolean;
 }
 
 type Dispatches = Pick<undici.Dispatcher, "dispatch">;
 
-/** undici 8 takes handlers of the newer form only, and brings what translates the others. */
-const { Dispatcher1Wrapper: Translator } = undici as {
-  readonly Dispatcher1Wrapper?: new (to: Dispatches) => Dispatches;
+/** undici 8 accepts only controller handlers, and exports this adapter for the older ones. */
+const { Dispatcher1Wrapper: Adapter } = undici as {
+  readonly Dispatcher1Wrapper?: new (target: Dispatches) => Dispatches;
 };
 
-/** A dispatcher of undici 7 or 8 for `RawHandler`s. */
-export function rawDispatcher(to: Dispatches): RawDispatcher {
-  return (Translator ? new Translator(to) : to) as RawDispatcher;
+/** Adapts a dispatcher of undici 7 or 8 to `RawHandler`. */
+export function rawDispatcher(target: Dispatches): RawDispatcher {
+  return (Adapter ? new Adapter(target) : target) as RawDispatcher;
+}
+
+/** Returns the first value of a header. `name` must be in lowercase. */
+export function headerValue(headers: RawHeaders, name: string): string | undefined {
+  for (let index = 0; index < headers.length; index += 2) {
+    if (String(headers[index]).toLowerCase() === name) return String(headers[index + 1]);
+  }
+  return undefined;
 }

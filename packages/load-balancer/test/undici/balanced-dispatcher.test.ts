@@ -1,7 +1,8 @@
 import { once } from "node:events";
+import type { Socket } from "node:net";
 import { Readable } from "node:stream";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { Agent, type Dispatcher, fetch, request } from "undici";
+import { Agent, buildConnector, type Dispatcher, errors, fetch, type Pool, request } from "undici";
 import { LoadBalancerError } from "../../src/index.ts";
 import {
   balance,
@@ -392,5 +393,78 @@ describe("balance, the interceptor", () => {
     });
     expect(bytes).toBe(500_000);
     expect(fake.outcomes).toEqual([{ kind: "success" }]);
+  });
+});
+
+describe("body timeouts", () => {
+  it.each([
+    ["an idle event stream", { "content-type": "text/event-stream" }, { kind: "cancelled" }],
+    ["an idle JSON stream", { "content-type": "application/json" }, { kind: "cancelled" }],
+    ["a stalled download", { "Content-Length": "100" }, { kind: "failure", reason: "timeout" }],
+  ])("only missing bytes count against the endpoint: %s", async (_, headers, outcome) => {
+    // undici's timers have a resolution of a second, so the test raises the error itself.
+    const server = await serve((_, response) => response.writeHead(200, headers).write("data"));
+    const fake = new FakeBalancer([server.port]);
+    const connect = buildConnector({});
+    let socket: Socket | null = null;
+    const pool: Pool.Options = {
+      connect: (target, callback) =>
+        connect(target, (...result) => {
+          socket = result[1];
+          callback(...result);
+        }),
+    };
+    const { body } = await request("http://orders/", { dispatcher: dispatcherOf(fake, { pool }) });
+    (socket as Socket | null)?.destroy(new errors.BodyTimeoutError());
+    await expect(body.text()).rejects.toMatchObject({ code: "UND_ERR_BODY_TIMEOUT" });
+    expect(fake.outcomes).toEqual([outcome]);
+  });
+});
+
+describe("mistakes in the application", () => {
+  it.each([
+    [{ waits: "no" }, "waits"],
+    [{ maxDiscardedBytes: -1 }, "maxDiscardedBytes"],
+    [{ origins: ["orders"] }, "origins[0]"],
+    [{ origin: ["http://orders"] }, "origins"],
+    [{ idempotent: () => false }, "isIdempotent"],
+    [{ external: {} }, "external"],
+  ])("the options %j are rejected by name", (options, name) => {
+    const { balancer } = new FakeBalancer([]);
+    expect(() => createBalancedDispatcher(balancer, options as never)).toThrow(name);
+  });
+
+  it.each(["context", "isIdempotent", "isFailure"])(
+    "whatever `%s` throws fails the request without a retry",
+    async (name) => {
+      const server = await serve((_, response) => response.writeHead(503).end());
+      for (const thrown of [new Error("bug"), "text", Object.create(null) as unknown]) {
+        const fake = new FakeBalancer([server.port]);
+        fake.retriesLeft = 5;
+        const fail = () => {
+          throw thrown;
+        };
+        const dispatcher = dispatcherOf(fake, { [name]: fail });
+        const response = request("http://orders/", { dispatcher });
+        expect(await response.catch(() => "rejected")).toBe("rejected");
+        expect([fake.retriesLeft, fake.inFlight]).toEqual([5, 0]);
+      }
+    },
+  );
+
+  it("an abort during the body may have a string as its reason", async () => {
+    const server = await serve((_, response) => response.write("some"));
+    const fake = new FakeBalancer([server.port]);
+    const error = await new Promise((resolve) => {
+      dispatcherOf(fake).dispatch(
+        { path: "/", method: "GET" },
+        {
+          onRequestStart() {},
+          onResponseData: (controller) => controller.abort("enough" as never),
+          onResponseError: (_, reason) => resolve(reason),
+        },
+      );
+    });
+    expect([error, fake.outcomes]).toEqual(["enough", [{ kind: "cancelled" }]]);
   });
 });

@@ -1,0 +1,107 @@
+import { Agent, type Dispatcher, fetch, interceptors, request } from "undici";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { balance, type BalanceOptions, createBalancedDispatcher } from "../../src/undici/index.ts";
+import { MAX_ORIGINS, ServiceOrigins } from "../../src/undici/service-origins.ts";
+import { FakeBalancer } from "./fake-balancer.ts";
+import { deadPort, serve } from "./test-server.ts";
+
+/** Starts a server that redirects `/?to=URL` to that URL, and otherwise responds with its name. */
+async function redirectingServer(name: string) {
+  const server = await serve((incoming, response) => {
+    const location = new URL(incoming.url ?? "", "http://any").searchParams.get("to");
+    if (location === null) response.end(name);
+    else response.writeHead(302, { location }).end();
+  });
+  return { ...server, origin: `http://127.0.0.1:${server.port}` };
+}
+
+const via = (origin: string, target: string) => `${origin}/?to=${encodeURIComponent(target)}`;
+
+const dispatchers: Record<string, (fake: FakeBalancer, options?: BalanceOptions) => Dispatcher> = {
+  createBalancedDispatcher: (fake, options) => createBalancedDispatcher(fake.balancer, options),
+  balance: (fake, options) => new Agent().compose(balance(fake.balancer, options)),
+};
+
+const clients: Record<string, (url: string, dispatcher: Dispatcher) => Promise<string>> = {
+  "undici's fetch": async (url, dispatcher) => (await fetch(url, { dispatcher })).text(),
+  "Node's fetch": async (url, dispatcher) =>
+    (await globalThis.fetch(url, { dispatcher } as unknown as RequestInit)).text(),
+  "the redirect interceptor": async (url, inner) => {
+    const dispatcher = inner.compose(interceptors.redirect({ maxRedirections: 5 }));
+    return (await request(url, { dispatcher })).body.text();
+  },
+};
+
+describe.each(Object.entries(dispatchers))("redirects with %s", (_, create) => {
+  async function setUp(options?: BalanceOptions) {
+    const a = await redirectingServer("a");
+    const b = await redirectingServer("b");
+    const storage = await redirectingServer("storage");
+    const fake = new FakeBalancer([a.port, b.port]);
+    const dispatcher = create(fake, options);
+    onTestFinished(() => dispatcher.destroy());
+    return { a, b, storage, fake, dispatcher };
+  }
+
+  it.for(Object.entries(clients))("%s reaches the host that each one names", async ([, get]) => {
+    const { b, storage, fake, dispatcher } = await setUp();
+    const cdn = await redirectingServer("cdn");
+    const follow = (target: string) => get(via("http://orders", target), dispatcher);
+    expect(await follow(`${storage.origin}/7.pdf`)).toBe("storage");
+    expect(await follow(via(storage.origin, cdn.origin.replace("http:", "")))).toBe("cdn");
+    expect(fake.picked).toHaveLength(2);
+    expect(await follow("/relative")).toBe("a");
+    expect(await follow(via(storage.origin, "http://orders/callback"))).toBe("a");
+    expect(await follow(b.origin)).toBe("b");
+    expect(fake.picked.at(-1)?.id).toBe("b");
+    await expect(follow(`http://127.0.0.1:${await deadPort()}`)).rejects.toBeInstanceOf(Error);
+    expect(fake.outcomes.every((outcome) => outcome?.kind === "success")).toBe(true);
+  });
+
+  it("any origin is a placeholder, even the origin of an endpoint or of a real host", async () => {
+    const { b, storage, dispatcher } = await setUp();
+    for (const origin of ["http://orders", "https://shop.test", b.origin, storage.origin]) {
+      expect(await (await fetch(origin, { dispatcher })).text()).toBe("a");
+    }
+  });
+
+  it("a redirect to the request's own Host header stays in the fleet", async () => {
+    const { storage, dispatcher } = await setUp();
+    const { body } = await request(via("http://orders", storage.origin), {
+      dispatcher: dispatcher.compose(interceptors.redirect({ maxRedirections: 1 })),
+      headers: { Host: `127.0.0.1:${storage.port}` },
+    });
+    expect(await body.text()).toBe("a");
+  });
+
+  it("with `origins`, only the listed origins are balanced", async () => {
+    const { storage, dispatcher } = await setUp({ origins: ["http://Orders:80/"] });
+    expect(await (await fetch("http://orders/", { dispatcher })).text()).toBe("a");
+    expect(await (await fetch(storage.origin, { dispatcher })).text()).toBe("storage");
+  });
+});
+
+it("requests to other hosts use the `external` dispatcher, which stays open", async () => {
+  const endpoint = await redirectingServer("a");
+  const storage = await redirectingServer("storage");
+  const external = new Agent();
+  onTestFinished(() => external.close());
+  const connected: string[] = [];
+  external.on("connect", (url) => connected.push(new URL(url).origin));
+  const { balancer } = new FakeBalancer([endpoint.port]);
+  const dispatcher = createBalancedDispatcher(balancer, { external });
+  await (await fetch(via("http://orders", storage.origin), { dispatcher })).text();
+  await dispatcher.close();
+  expect(connected).toEqual([storage.origin]);
+  expect(await (await fetch(storage.origin, { dispatcher: external })).text()).toBe("storage");
+});
+
+it("only the latest 10,000 redirect targets are remembered", () => {
+  const origins = new ServiceOrigins(undefined);
+  const sent = { origin: "http://orders", path: "/", method: "GET" };
+  for (let index = 0; index <= MAX_ORIGINS; index++) {
+    origins.observe(sent, 302, ["Location", `http://host-${index}.test/`]);
+  }
+  expect(origins.includes("http://host-1.test")).toBe(false);
+  expect(origins.includes("http://host-0.test")).toBe(true);
+});
