@@ -13,10 +13,10 @@ import { createBalancedDispatcher } from "../src/undici/index.ts";
 import { startChild } from "./support/child.ts";
 
 const CONNECTIONS = 32;
-/** Of a bare pool's throughput. */
+/** Target throughput, as a fraction of a bare pool's. */
 const GOAL = 0.95;
 
-/** What a balanced GET costs, against a bare pool to the same one server, in the same run. */
+/** Compares a balanced GET with a bare pool to the same server, in the same run. */
 export default defineBench(async (options) => {
   const server = await startChild("./bench-server.ts");
   const origin = `http://127.0.0.1:${server.port}`;
@@ -49,13 +49,13 @@ export default defineBench(async (options) => {
 
 async function compare(
   options: BenchOptions,
-  how: string,
+  client: string,
   balanced: Work,
   bare: Work,
 ): Promise<(Row | undefined)[]> {
   const slices = options.quick ? { count: 1, requests: 32 } : { count: 80, requests: 400 };
   const { runs, ratio, processorMicros } = alternating({ balanced, bare }, slices);
-  const name = `GET by undici's ${how}, one server, ${CONNECTIONS} connections`;
+  const name = `GET by undici's ${client}, one server, ${CONNECTIONS} connections`;
   const rate = await measured(options, {
     case: name,
     unit: "requests/s",

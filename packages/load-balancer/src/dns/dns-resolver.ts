@@ -4,13 +4,13 @@ import { Resolver } from "node:dns/promises";
 export interface SrvRecord {
   readonly name: string;
   readonly port: number;
-  /** 0 to 65535; the lowest is preferred. */
+  /** From 0 to 65535. Records with the lowest priority are preferred. */
   readonly priority: number;
-  /** 0 to 65535; 0 asks for a very small share. */
+  /** From 0 to 65535. A weight of 0 requests a very small share of the traffic. */
   readonly weight: number;
 }
 
-/** What polling needs of DNS. `Resolver` of `node:dns/promises` is one. */
+/** The DNS queries that polling uses. The `Resolver` of `node:dns/promises` implements them. */
 export interface DnsResolver {
   resolve4(name: string): Promise<readonly string[]>;
   resolve6(name: string): Promise<readonly string[]>;
@@ -18,9 +18,9 @@ export interface DnsResolver {
 }
 
 /**
- * Asks the servers of /etc/resolv.conf, past the hosts file and the thread pool of `dns.lookup`.
- * A query is given up after `timeoutMs`, tried at most twice.
+ * Queries the name servers in /etc/resolv.conf. Unlike `dns.lookup`, it uses neither the hosts file
+ * nor the thread pool. A query times out after `timeoutMs` and is sent at most twice.
  */
 export function systemResolver(timeoutMs: number): DnsResolver {
-  return new Resolver({ timeout: timeoutMs, tries: 2 });
+  return new Resolver({ timeout: Math.ceil(timeoutMs), tries: 2 });
 }

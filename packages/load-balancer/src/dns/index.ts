@@ -1,12 +1,12 @@
 /**
- * Endpoints from DNS: A, AAAA or SRV records, polled.
+ * Discovers endpoints by polling DNS for A, AAAA or SRV records.
  *
  * @example
  * ```ts
  * import { resolveEndpoints } from "@quorate/load-balancer/dns";
  *
  * const resolver = {
- *   resolve4: async () => ["10.0.0.1", "10.0.0.2"], // leave it out to ask the system's DNS
+ *   resolve4: async () => ["10.0.0.1", "10.0.0.2"], // omit `resolver` to use the system's DNS
  *   resolve6: async () => [],
  *   resolveSrv: async () => [],
  * };

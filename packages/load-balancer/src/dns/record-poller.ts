@@ -1,4 +1,5 @@
 import { CANCELLED, CONNREFUSED, NODATA, NOTFOUND, TIMEOUT } from "node:dns/promises";
+import { describeValue } from "@quorate/runtime/options";
 import type { Endpoint } from "../endpoint.ts";
 import type { DnsResolver, SrvRecord } from "./dns-resolver.ts";
 import type { PollingOptions } from "./options.ts";
@@ -7,37 +8,37 @@ import { snapshotOf } from "./snapshot.ts";
 
 type RecordType = "a" | "aaaa" | "srv";
 
-/** Of one record type. */
-type Answer =
+/** The result of a query for one record type. */
+type QueryResult =
   | { readonly records: readonly (string | SrvRecord)[]; readonly error?: never }
   | { readonly records?: never; readonly error: Error };
 
-/** What one poll found. */
+/** The result of one poll. */
 export interface Poll {
-  /** Undefined when no name has records: then there is an error. */
+  /** Undefined if no name has records, in which case `error` is set. */
   readonly snapshot?: readonly Endpoint[];
-  /** Also of one record type that failed while the other one answered. */
+  /** Also set if one record type failed and the other returned records. */
   readonly error?: Error | undefined;
 }
 
-/** No such name, or no record of this type: these are answers, all other errors are none. */
+/** Error codes which state that records do not exist. Other errors leave that unknown. */
 const ABSENT: ReadonlySet<unknown> = new Set([NOTFOUND, NODATA]);
 
-/** No name server was reached: none would be for another name. */
+/** Error codes for an unreachable name server. Queries for other names would fail too. */
 const UNREACHABLE: ReadonlySet<unknown> = new Set([CANCELLED, CONNREFUSED, TIMEOUT]);
 
 /**
- * Asks for the records of a name, and remembers what each record type told last, since a failure of
- * one type says nothing about its records.
+ * Queries the records of a name. It remembers the last records of each type, and continues to use
+ * them while queries for that type fail.
  */
 export class RecordPoller {
   readonly #resolver: DnsResolver;
   readonly #options: PollingOptions;
   readonly #types: readonly RecordType[];
-  /** The one of the search list that had records last. */
+  /** The name in the search list that most recently had records. */
   #name: string | undefined;
-  /** By type. */
-  #told: readonly (readonly (string | SrvRecord)[])[] = [];
+  /** The last known records, in the order of `#types`. */
+  #lastRecords: readonly (readonly (string | SrvRecord)[])[] = [];
 
   constructor(resolver: DnsResolver, options: PollingOptions) {
     this.#resolver = resolver;
@@ -46,17 +47,19 @@ export class RecordPoller {
   }
 
   /**
-   * The records of the first name in the search list that has any. When the name that had them last
-   * fails, the search ends there: the next one may be another service. Never rejects.
+   * Returns the records of the first name in the search list that has any. If the query for the name
+   * that last had records fails, the search stops, because the next name may belong to a different
+   * service. Never rejects.
    */
   async poll(): Promise<Poll> {
     let failure: Error | undefined;
     let empty: (() => Poll) | undefined;
     for (const name of searchList(this.#options.name, systemResolvConf())) {
-      const answers = await Promise.all(this.#types.map((type) => this.#ask(type, name)));
-      if (answers.some(({ records = [] }) => records.length > 0)) return this.#found(name, answers);
-      if (answers.some(({ records }) => records)) empty ??= () => this.#found(name, answers);
-      for (const { error } of answers) {
+      const results = await Promise.all(this.#types.map((type) => this.#query(type, name)));
+      if (results.some(({ records = [] }) => records.length > 0))
+        return this.#accept(name, results);
+      if (results.some(({ records }) => records)) empty ??= () => this.#accept(name, results);
+      for (const { error } of results) {
         if (!error) continue;
         if (UNREACHABLE.has(codeOf(error))) return { error };
         if (name === this.#name && !ABSENT.has(codeOf(error))) return { error };
@@ -66,24 +69,29 @@ export class RecordPoller {
     return empty ? empty() : { error: failure };
   }
 
-  async #ask(type: RecordType, name: string): Promise<Answer> {
+  async #query(type: RecordType, name: string): Promise<QueryResult> {
     const resolver = this.#resolver;
     try {
       if (type === "srv") return { records: await resolver.resolveSrv(name) };
       return { records: await (type === "a" ? resolver.resolve4(name) : resolver.resolve6(name)) };
     } catch (error) {
-      return { error: error instanceof Error ? error : new Error(String(error)) };
+      return {
+        error:
+          error instanceof Error ? error : new Error(`the resolver threw ${describeValue(error)}`),
+      };
     }
   }
 
-  #found(name: string, answers: readonly Answer[]): Poll {
-    const before = name === this.#name ? this.#told : [];
-    const failed = answers.map(({ error }) => error !== undefined && !ABSENT.has(codeOf(error)));
+  #accept(name: string, results: readonly QueryResult[]): Poll {
+    const before = name === this.#name ? this.#lastRecords : [];
+    const failed = results.map(({ error }) => error !== undefined && !ABSENT.has(codeOf(error)));
     this.#name = name;
-    this.#told = answers.map(({ records = [] }, at) => (failed[at] ? (before[at] ?? []) : records));
+    this.#lastRecords = results.map(({ records = [] }, at) =>
+      failed[at] ? (before[at] ?? []) : records,
+    );
     return {
-      snapshot: snapshotOf(this.#told.flat(), this.#options),
-      error: answers[failed.indexOf(true)]?.error,
+      snapshot: snapshotOf(this.#lastRecords.flat(), this.#options),
+      error: results[failed.indexOf(true)]?.error,
     };
   }
 }

@@ -1,14 +1,16 @@
 import { type Clock, pause, type Random, systemClock, systemRandom } from "@quorate/runtime";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import type { Endpoint } from "../endpoint.ts";
+import { validate } from "../load-balancer-error.ts";
 import type { SnapshotIterator } from "../options.ts";
 import { type DnsResolver, systemResolver } from "./dns-resolver.ts";
 import { type PollingOptions, type ResolveEndpointsOptions, validated } from "./options.ts";
 import { RecordPoller } from "./record-poller.ts";
 import { sameSnapshot } from "./snapshot.ts";
 
-/** What polling needs from outside; each has a default. */
+/** Dependencies of `resolveEndpoints`. */
 export interface ResolveEndpointsDependencies {
-  /** @default a `Resolver` of `node:dns/promises` */
+  /** @default a `Resolver` from `node:dns/promises` */
   readonly resolver?: DnsResolver;
   /** @default systemClock */
   readonly clock?: Clock;
@@ -16,56 +18,70 @@ export interface ResolveEndpointsDependencies {
   readonly random?: Random;
 }
 
+const DEPENDENCY_RULES: OptionRules<ResolveEndpointsDependencies> = {
+  resolver: is.object("a DNS resolver"),
+  clock: is.object("a Clock", ["setTimer"]),
+  random: is.object("a Random", ["next"]),
+};
+
 /**
- * The endpoints that DNS names, for a balancer's `endpoints`: the first snapshot as soon as there is
- * one, then one whenever the records change. A name is completed as the system's resolver does it, by
- * the search domains of /etc/resolv.conf. What fails (also "no such name") changes nothing: what its
- * record type told last stays in force, `onError` is told, and the balancer's `explain()` repeats it.
+ * Polls DNS and yields lists of endpoints, for use as a balancer's `endpoints`. It yields the first
+ * list as soon as records exist, and another whenever they change. Short names are completed with
+ * the search domains in /etc/resolv.conf.
  *
- * Each iteration polls for itself, only while its consumer waits, and holds no timer after it ended
- * (by `signal`, or by leaving the loop).
+ * A failed query, including "no such name", does not remove endpoints: the last records of that
+ * type stay in use. The error is passed to `onError` and shown by the balancer's `explain()`.
+ *
+ * Each iterator polls independently, and only while its consumer is waiting for a value. It stops
+ * when `signal` aborts or the consumer leaves the loop.
  *
  * @throws {LoadBalancerError} `invalid-option`.
  */
 export function resolveEndpoints(
   options: ResolveEndpointsOptions,
-  dependencies: ResolveEndpointsDependencies = {},
+  dependencies?: ResolveEndpointsDependencies,
 ): AsyncIterable<readonly Endpoint[]> {
   const polling = validated(options);
-  const { clock = systemClock, random = systemRandom } = dependencies;
-  const resolver = dependencies.resolver ?? systemResolver(polling.timeoutMs);
+  const {
+    clock = systemClock,
+    random = systemRandom,
+    resolver = systemResolver(polling.timeoutMs),
+  } = validate.options("resolveEndpoints", dependencies, DEPENDENCY_RULES);
   return {
     [Symbol.asyncIterator]: (): SnapshotIterator => {
-      // A generator does not hear that it is left while it waits.
-      const left = new AbortController();
-      const signal = AbortSignal.any([left.signal, ...(polling.signal ? [polling.signal] : [])]);
-      let trouble: string | undefined;
-      const polled: Polled = (failures, error) => {
+      // A generator's `return` does not interrupt a pending `next`, so abort that explicitly.
+      const returned = new AbortController();
+      const signal = AbortSignal.any([
+        returned.signal,
+        ...(polling.signal ? [polling.signal] : []),
+      ]);
+      let problem: string | undefined;
+      const onPoll: PollListener = (failures, error) => {
         const polls = failures === 1 ? "latest poll" : `latest ${failures} polls`;
-        trouble = error && `DNS failed in the ${polls}: ${error.message}`;
+        problem = error && `DNS failed in the ${polls}: ${error.message}`;
         if (error) polling.onError(error, failures);
       };
       const poller = new RecordPoller(resolver, polling);
-      const all = snapshots({ ...polling, signal }, poller, polled, clock, random);
+      const generator = snapshots({ ...polling, signal }, poller, onPoll, clock, random);
       return {
-        explain: () => trouble,
-        next: () => all.next(),
+        explain: () => problem,
+        next: () => generator.next(),
         return: () => {
-          left.abort();
-          return all.return();
+          returned.abort();
+          return generator.return();
         },
       };
     },
   };
 }
 
-/** Told of each poll; `failures` are those in a row. */
-type Polled = (failures: number, error: Error | undefined) => void;
+/** Called after each poll. `failures` is the number of consecutive failed polls. */
+type PollListener = (failures: number, error: Error | undefined) => void;
 
 async function* snapshots(
   options: PollingOptions & { readonly signal: AbortSignal },
   poller: RecordPoller,
-  polled: Polled,
+  onPoll: PollListener,
   clock: Clock,
   random: Random,
 ): AsyncGenerator<readonly Endpoint[], void, void> {
@@ -77,7 +93,7 @@ async function* snapshots(
     if (poll === undefined) return;
     const { snapshot, error } = poll;
     failures = error ? failures + 1 : 0;
-    polled(failures, error);
+    onPoll(failures, error);
     if (snapshot && !(last && sameSnapshot(last, snapshot))) {
       last = snapshot;
       yield last;
@@ -87,7 +103,7 @@ async function* snapshots(
   }
 }
 
-/** Undefined once the signal aborts, whatever becomes of `poll`, which never rejects. */
+/** Resolves with the result of `poll`, or with undefined on abort. `poll` must not reject. */
 function untilAborted<T>(poll: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
   return new Promise((resolve) => {
     const abort = (): void => resolve(undefined);

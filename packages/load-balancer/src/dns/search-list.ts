@@ -1,13 +1,14 @@
 import { readFileSync } from "node:fs";
 import { hostname } from "node:os";
 
-/** A greater `ndots` counts as this one. */
-const MOST_NDOTS = 15;
+/** resolv.conf(5) caps `ndots` at this value. */
+const MAX_NDOTS = 15;
 
 /**
- * The names to ask for, in order, as the system's resolver would (resolv.conf(5)): one with fewer
- * dots than `ndots` is tried in each search domain first, another one as it is first. A dot at the end
- * means that the name is whole. The environment's LOCALDOMAIN and RES_OPTIONS win over the file.
+ * Returns the names to query, in the order that the system's resolver uses (resolv.conf(5)). A name
+ * with fewer dots than `ndots` is tried in each search domain first. Any other name is tried
+ * unchanged first. A name with a trailing dot is fully qualified. The environment variables
+ * LOCALDOMAIN and RES_OPTIONS override the file.
  */
 export function searchList(name: string, resolvConf: string): readonly string[] {
   if (name.endsWith(".")) return [name];
@@ -27,10 +28,10 @@ export function searchList(name: string, resolvConf: string): readonly string[] 
     .filter((domain) => domain !== "")
     .map((domain) => `${name}.${domain}`);
   const dots = name.split(".").length - 1;
-  return dots >= Math.min(ndots, MOST_NDOTS) ? [name, ...inDomains] : [...inDomains, name];
+  return dots >= Math.min(ndots, MAX_NDOTS) ? [name, ...inDomains] : [...inDomains, name];
 }
 
-/** Empty where there is none, as on Windows. */
+/** Returns the contents of /etc/resolv.conf, or "" if it cannot be read, as on Windows. */
 export function systemResolvConf(): string {
   try {
     return readFileSync("/etc/resolv.conf", "utf8");

@@ -3,12 +3,12 @@ import type { Endpoint } from "../endpoint.ts";
 import type { SrvRecord } from "./dns-resolver.ts";
 import type { PollingOptions } from "./options.ts";
 
-/** How many times the share of an SRV record of weight 0 goes into one of weight 1. */
-const ZERO_WEIGHT_DIVISOR = 100;
+/** RFC 2782 gives a record of weight 0 a very small share. An endpoint of weight 0 would drain. */
+const SMALLEST_WEIGHT = 0.01;
 
 /**
- * The endpoints of these records: addresses, or SRV. Sorted by id and without duplicates, so that two
- * answers with the same records are the same snapshot, in whatever order a name server rotates them.
+ * Converts addresses or SRV records to endpoints. The result is deduplicated and sorted by ID, so
+ * it does not change when a name server rotates its records.
  */
 export function snapshotOf(
   records: readonly (string | SrvRecord)[],
@@ -25,7 +25,7 @@ export function snapshotOf(
   return [...unique.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
 }
 
-/** Whether anything that a balancer sees differs. Both must come from `snapshotOf`. */
+/** Returns whether two results of `snapshotOf` have the same endpoints, weights and priorities. */
 export function sameSnapshot(a: readonly Endpoint[], b: readonly Endpoint[]): boolean {
   return (
     a.length === b.length &&
@@ -41,8 +41,8 @@ export function sameSnapshot(a: readonly Endpoint[], b: readonly Endpoint[]): bo
 }
 
 /**
- * RFC 2782: the target "." says that the service is decidedly not available here. Priorities become
- * ranks from 0, since only their order means anything.
+ * Skips the target ".", which means that the service is not available (RFC 2782). Priorities become
+ * ranks from 0, because only their order matters.
  */
 function fromServices(
   records: readonly SrvRecord[],
@@ -57,11 +57,12 @@ function fromServices(
   }));
 }
 
-/** RFC 2782 gives weight 0 a very small share, where an endpoint's drains: a hundredth of a 1. */
 function weightOf(record: SrvRecord, records: readonly SrvRecord[]): number {
   if (record.weight > 0) return record.weight;
-  const rivals = records.some((other) => other.priority === record.priority && other.weight > 0);
-  return rivals ? 1 / ZERO_WEIGHT_DIVISOR : 1;
+  const hasWeightedPeer = records.some(
+    (other) => other.priority === record.priority && other.weight > 0,
+  );
+  return hasWeightedPeer ? SMALLEST_WEIGHT : 1;
 }
 
 function endpointAt(host: string, port: number, protocol: PollingOptions["protocol"]): Endpoint {

@@ -2,6 +2,7 @@ import { systemClock } from "@quorate/runtime";
 import type { Dispatcher } from "undici";
 import { endpointOrigin, tlsServerName } from "../endpoint-origin.ts";
 import type { LoadBalancer } from "../load-balancer.ts";
+import { validate } from "../load-balancer-error.ts";
 import type { Balancing } from "./balanced-request.ts";
 import { rawHandler } from "./modern-handler.ts";
 import {
@@ -10,7 +11,6 @@ import {
   type BalanceOptions,
   BALANCER,
   DEPENDENCY_RULES,
-  validate,
   withDefaults,
 } from "./options.ts";
 import { rawDispatcher } from "./raw-handler.ts";

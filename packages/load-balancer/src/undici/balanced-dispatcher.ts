@@ -4,7 +4,7 @@ import { Agent, Dispatcher, errors, type Pool } from "undici";
 import type { Endpoint } from "../endpoint.ts";
 import { endpointOrigin } from "../endpoint-origin.ts";
 import type { LoadBalancer } from "../load-balancer.ts";
-import { LoadBalancerError } from "../load-balancer-error.ts";
+import { LoadBalancerError, validate } from "../load-balancer-error.ts";
 import type { AttemptHandler } from "./attempt-handler.ts";
 import type { Balancing, PendingWork } from "./balanced-request.ts";
 import { EndpointPool } from "./endpoint-pool.ts";
@@ -15,7 +15,6 @@ import {
   type BalanceOptions,
   BALANCER,
   DEPENDENCY_RULES,
-  validate,
   withDefaults,
 } from "./options.ts";
 import { rawDispatcher, type RawHandler } from "./raw-handler.ts";

@@ -37,7 +37,7 @@ export interface Balancing {
  * whose first attempt succeeds creates no promise, and no timer unless hedging is enabled.
  *
  * A request is retried only if nothing was sent, or if it is idempotent and its body can be sent
- * again. Retries and hedges also need room in the balancer's retry budget.
+ * again. The balancer also limits the number of failovers, retries and hedges.
  */
 export class BalancedRequest {
   /**
@@ -58,6 +58,8 @@ export class BalancedRequest {
   #winner: AttemptHandler | undefined;
   #triedEndpoints: Set<string> | undefined;
   #attemptCount = 0;
+  /** Attempts that followed a refused or reset connection. They do not count as retries. */
+  #failoverCount = 0;
   #hedgeTimer: Timer | undefined;
   #retryTimer: Timer | undefined;
   #queueWait: AbortController | undefined;
@@ -172,9 +174,12 @@ export class BalancedRequest {
   }
 
   #scheduleRetry(failed: AttemptHandler): boolean {
-    const delayMs = this.#balancing.balancer.attempts.retry(this.#attemptCount + 1);
+    const { attempts } = this.#balancing.balancer;
+    const tried = this.#markTried(failed);
+    const isFailover = attempts.failover?.(failed.pick, tried, this.#failoverCount + 1) === true;
+    if (isFailover) this.#failoverCount++;
+    const delayMs = isFailover ? 0 : attempts.retry(this.#attemptCount + 1 - this.#failoverCount);
     if (delayMs === undefined) return false;
-    (this.#triedEndpoints ??= new Set()).add(failed.pick.endpoint.id);
     this.#track();
     // Even a delay of 0 needs a timer, because undici's client is still cleaning up.
     this.#retryTimer = this.#setTimer(delayMs, () => {
@@ -191,10 +196,14 @@ export class BalancedRequest {
     this.#hedgeTimer = this.#setTimer(delayMs, () => {
       this.#hedgeTimer = undefined;
       if (this.#current === undefined || !attempts.hedge(this.#attemptCount + 1)) return;
-      (this.#triedEndpoints ??= new Set()).add(this.#current.pick.endpoint.id);
+      this.#markTried(this.#current);
       this.#attempt(true);
       if (!this.#isSettled) this.#scheduleHedge();
     });
+  }
+
+  #markTried({ pick }: AttemptHandler): ReadonlySet<string> {
+    return (this.#triedEndpoints ??= new Set(this.#context?.exclude)).add(pick.endpoint.id);
   }
 
   #setTimer(delayMs: number, fire: () => void): Timer {

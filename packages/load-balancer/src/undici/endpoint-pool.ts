@@ -31,7 +31,7 @@ export class EndpointPool {
   #unpatchedSockets: Set<Socket> | undefined = new Set();
 
   constructor(origin: string, options: Pool.Options) {
-    const { connect, connections, factory } = options;
+    const { connect, connections } = options;
     const configuredName =
       typeof connect === "object" && "servername" in connect ? connect.servername : undefined;
     this.origin = origin;
@@ -40,7 +40,8 @@ export class EndpointPool {
       allowH2: false, // undici 8 enables HTTP/2 by default, and undici 7 does not.
       ...options,
       factory: (url, clientOptions) => {
-        const client = factory?.(url, clientOptions) ?? this.#createClient(url, clientOptions);
+        const client =
+          options.factory?.(url, clientOptions) ?? this.#createClient(url, clientOptions);
         if (this.#canQueue) dispatchInCallerScope(client);
         return client;
       },

@@ -1,7 +1,6 @@
 import type { Clock } from "@quorate/runtime";
-import { critical, is, type OptionRules, type Rule, Validator } from "@quorate/runtime/options";
+import { critical, is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import type { Dispatcher } from "undici";
-import { LoadBalancerError } from "../load-balancer-error.ts";
 import type { PickContext } from "../pick.ts";
 
 /** Options for routing, retrying and classifying requests. */
@@ -58,10 +57,6 @@ export interface BalanceDependencies {
 export type BalanceSettings = Required<Omit<BalanceOptions, "context" | "origins">> & {
   readonly context: BalanceOptions["context"] | undefined;
 };
-
-export const validate: Validator = new Validator(
-  (message) => new LoadBalancerError("invalid-option", message),
-);
 
 const ORIGIN: Rule = {
   expected: 'an origin without a path, such as "http://orders"',

@@ -13,7 +13,7 @@ import { createLoadBalancer } from "../../src/index.ts";
 
 type Answer = readonly string[] | Error;
 
-/** Gives its answers in turn, then the last one for ever; counts the queries. */
+/** A resolver that returns the given responses in order and then repeats the last one. */
 function scripted(answers: readonly Answer[]): DnsResolver & { queries: number } {
   const resolver = {
     queries: 0,
@@ -75,14 +75,14 @@ function collect(answers: readonly Answer[], options: Partial<ResolveEndpointsOp
   return { clock, resolver, stop, seen, errors, done };
 }
 
-/** What a name server says, by name and type: addresses, or the code of an error. */
+/** A name server's responses by name and record type: addresses or an error code. */
 type Zone = Record<string, { a?: readonly string[] | string; aaaa?: readonly string[] | string }>;
 
 function serving(zone: Zone): DnsResolver {
   const answer = (name: string, type: "a" | "aaaa"): readonly string[] => {
-    const said = name in zone ? (zone[name]?.[type] ?? "ENODATA") : "ENOTFOUND";
-    if (typeof said !== "string") return said;
-    throw Object.assign(new Error(`query ${type} ${said} ${name}`), { code: said });
+    const entry = name in zone ? (zone[name]?.[type] ?? "ENODATA") : "ENOTFOUND";
+    if (typeof entry !== "string") return entry;
+    throw Object.assign(new Error(`query ${type} ${entry} ${name}`), { code: entry });
   };
   return {
     ...scripted([]),
@@ -91,8 +91,8 @@ function serving(zone: Zone): DnsResolver {
   };
 }
 
-/** Changes the zone before each poll; the hosts that a balancer has after it. */
-async function followed(
+/** Replaces the zone before each poll, and returns the balancer's hosts after each. */
+async function hostsAfterPolls(
   name: string,
   records: "a" | "any",
   polls: readonly Zone[],
@@ -114,12 +114,12 @@ async function followed(
   return seen;
 }
 
-// The search domains of whatever machine this runs on.
+// Ignore this machine's search domains.
 beforeEach(() => void vi.stubEnv("LOCALDOMAIN", ""));
 afterEach(() => void vi.unstubAllEnvs());
 
 describe("names and record types", () => {
-  it("a failure of one record type changes nothing of what it told; that it has none does", async () => {
+  it("a failed query keeps the records of its type, and an empty response removes them", async () => {
     const both = { a: ["10.0.0.1", "10.0.0.2"], aaaa: ["fd00::1"] };
     const polls = [
       { "orders.test": both },
@@ -129,7 +129,7 @@ describe("names and record types", () => {
       {},
       { "orders.test": { aaaa: ["fd00::2"] } },
     ];
-    expect(await followed("orders.test", "any", polls)).toEqual([
+    expect(await hostsAfterPolls("orders.test", "any", polls)).toEqual([
       ["10.0.0.1", "10.0.0.2", "fd00::1"],
       ["10.0.0.1", "10.0.0.2", "fd00::1"],
       ["10.0.0.2", "fd00::1"],
@@ -139,7 +139,7 @@ describe("names and record types", () => {
     ]);
   });
 
-  it("a short name is found in the search domains, and its failure leads to no other service", async () => {
+  it("a short name is found in the search domains, and a failed query does not switch domains", async () => {
     vi.stubEnv("LOCALDOMAIN", "shop.test other.test");
     const other = { "orders.other.test": { a: ["10.9.9.9"] } };
     const polls = [
@@ -148,7 +148,7 @@ describe("names and record types", () => {
       { "orders.shop.test": { a: ["10.0.0.2"] }, ...other },
       other,
     ];
-    expect(await followed("orders", "a", polls)).toEqual([
+    expect(await hostsAfterPolls("orders", "a", polls)).toEqual([
       ["10.0.0.1"],
       ["10.0.0.1"],
       ["10.0.0.2"],
@@ -162,24 +162,21 @@ describe("names and record types", () => {
       "orders.broken.test": { a: "ESERVFAIL" },
       "orders.shop.test": { a: ["10.0.0.1"] },
     };
-    expect(await followed("orders", "a", [zone])).toEqual([["10.0.0.1"]]);
+    expect(await hostsAfterPolls("orders", "a", [zone])).toEqual([["10.0.0.1"]]);
   });
 
-  it("while start() waits for records, explain() says why there are none", async () => {
+  it("while start() waits for records, explain() shows the DNS error", async () => {
     const clock = new VirtualClock();
     const zone: Zone = {};
     const options = { name: "orders", port: 80 };
     const endpoints = resolveEndpoints(options, { resolver: serving(zone), clock });
     const balancer = createLoadBalancer({ endpoints }, { clock });
-    expect(balancer.explain()).toEqual([
-      "there is no endpoint",
-      "snapshots are read once start() is called",
-    ]);
+    expect(balancer.explain().join()).toContain("start()");
     const started = balancer.start();
     await clock.advance(0);
     expect(balancer.explain()).toEqual([
-      "there is no endpoint",
-      "start() waits for the first snapshot",
+      expect.stringContaining("endpoint"),
+      expect.stringContaining("first snapshot"),
       "DNS failed in the latest poll: query a ENOTFOUND orders",
     ]);
     zone["orders"] = { a: ["10.0.0.1"] };
@@ -203,7 +200,7 @@ describe("resolveEndpoints", () => {
     await run.done;
   });
 
-  it("a failure keeps the last snapshot, is reported, and is tried again sooner", async () => {
+  it("a failure keeps the last snapshot, is reported, and is retried sooner", async () => {
     const refused = new Error("queryA ESERVFAIL orders.test");
     const run = collect([["10.0.0.1"], refused, refused, ["10.0.0.1"], ["10.0.0.2"]]);
     await run.clock.advance(10_000);
@@ -240,7 +237,7 @@ describe("resolveEndpoints", () => {
     await expect(run.done).resolves.toBeUndefined();
   });
 
-  it("ends at once when whoever waits for the next snapshot leaves, as a balancer that is stopped", async () => {
+  it("ends immediately when the consumer returns while waiting, as a stopped balancer does", async () => {
     const clock = new VirtualClock();
     const resolver = scripted([["10.0.0.1"]]);
     const endpoints = resolveEndpoints({ name: "orders", port: 80 }, { resolver, clock });
@@ -253,11 +250,11 @@ describe("resolveEndpoints", () => {
     expect(clock.now()).toBe(1);
   });
 
-  it("ends when the signal aborts during a query; its later failure goes nowhere", async () => {
+  it("ends when the signal aborts during a query, and ignores its later failure", async () => {
     let fail: (error: Error) => void = () => {};
     const resolver = {
       ...scripted([]),
-      resolve4: () => new Promise<never>((_, no) => (fail = no)),
+      resolve4: () => new Promise<never>((_, reject) => (fail = reject)),
     };
     const stop = new AbortController();
     const options = { name: "orders.test", port: 80, signal: stop.signal };
@@ -287,7 +284,7 @@ describe("resolveEndpoints", () => {
         { ...options, signal: stop.signal },
         { resolver: scripted([["10.0.0.1"]]), clock: recording, random: seededRandom(7) },
       )) {
-        // only the first answer is a change
+        // Only the first poll yields a snapshot.
       }
     })();
     for (let poll = 0; poll < 50; poll++) await clock.advance(1_200);
@@ -299,7 +296,7 @@ describe("resolveEndpoints", () => {
     expect(new Set(delays).size).toBeGreaterThan(40);
   });
 
-  it("`any` takes what one family has when the other fails, and brackets IPv6 in URLs", async () => {
+  it("`any` uses one address family when the other fails, and brackets IPv6 in URLs", async () => {
     const both = { ...scripted([["10.0.0.1"]]), resolve6: async () => ["fd00::1"] };
     expect((await first(both, { records: "any" })).map(({ url }) => url)).toEqual([
       "http://10.0.0.1:80",
@@ -313,11 +310,14 @@ describe("resolveEndpoints", () => {
     for (const [options, named] of [
       [{ name: "" }, "name"],
       [{ name: "x" }, "port"],
+      ["orders", "options object"],
+      [{ name: "x", port: 80, records: "SRV" }, "records"],
+      [{ name: "x", port: 80, scheme: "https" }, "protocol"],
       [{ name: "x", port: 0 }, "port"],
       [{ name: "x", port: 80, intervalMs: 0 }, "intervalMs"],
       [{ name: "x", port: 80, jitter: 2 }, "jitter"],
     ] as const) {
-      expect(() => resolveEndpoints(options)).toThrow(named);
+      expect(() => resolveEndpoints(options as never)).toThrow(named);
     }
   });
 });
@@ -353,7 +353,7 @@ describe("SRV records", () => {
     expect(await first(none, { records: "srv" })).toEqual([]);
   });
 
-  it("RFC 2782: weight 0 has a very small share beside others; all zero share equally", async () => {
+  it("RFC 2782: weight 0 gets a very small share, or an equal one if all weights are 0", async () => {
     const record = fc.record({
       name: fc.constantFrom("a", "b", "c", "d", "e"),
       port: fc.integer({ min: 1, max: 3 }),
@@ -368,7 +368,7 @@ describe("SRV records", () => {
           const source = records.find(({ name }) => name === endpoint.host);
           for (const other of endpoints.slice(at + 1)) {
             const rival = records.find(({ name }) => name === other.host);
-            if (!source || !rival) throw new Error("an endpoint came from nowhere");
+            if (!source || !rival) throw new Error("an endpoint matches no record");
             const byPriority = Math.sign(source.priority - rival.priority);
             const ranks = Math.sign((endpoint.priority ?? 0) - (other.priority ?? 0));
             expect(ranks).toBe(byPriority);

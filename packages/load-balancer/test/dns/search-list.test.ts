@@ -14,7 +14,7 @@ describe("resolv.conf(5): the search list", () => {
   });
   afterEach(() => void vi.unstubAllEnvs());
 
-  it("a name of fewer dots than ndots is looked for in each search domain, then as it is", () => {
+  it("a name with fewer dots than ndots is tried in each search domain, then unchanged", () => {
     expect(searchList("orders", KUBERNETES)).toEqual([
       "orders.shop.svc.cluster.local",
       "orders.svc.cluster.local",
@@ -26,27 +26,27 @@ describe("resolv.conf(5): the search list", () => {
     );
   });
 
-  it("a name of ndots dots or more is tried as it is first", () => {
+  it("a name with at least ndots dots is tried unchanged first", () => {
     const names = ["orders.internal", "orders.internal.example.com"];
     expect(searchList("orders.internal", "search example.com")).toEqual(names);
   });
 
-  it("a dot at the end: the name is whole", () => {
+  it("a name with a trailing dot is fully qualified", () => {
     expect(searchList("orders.", KUBERNETES)).toEqual(["orders."]);
   });
 
-  it("the last of domain and search wins; comments and the root domain say nothing", () => {
+  it("the last domain or search line applies; comments and the root domain are ignored", () => {
     const file = "domain old.test\n# search no.test\n; search no.test\nsearch a.test. .\toptions\n";
     expect(searchList("orders", file)).toEqual(["orders.a.test", "orders.options", "orders"]);
   });
 
-  it("without any, the domain of the host's own name is searched", () => {
+  it("without search domains, the domain of the host name is used", () => {
     const [, ...domain] = hostname().split(".");
     const inDomain = domain.length > 0 ? [`orders.${domain.join(".")}`] : [];
     expect(searchList("orders", "nameserver 127.0.0.1\n")).toEqual([...inDomain, "orders"]);
   });
 
-  it("LOCALDOMAIN and RES_OPTIONS win over the file", () => {
+  it("LOCALDOMAIN and RES_OPTIONS override the file", () => {
     vi.stubEnv("LOCALDOMAIN", "mine.test");
     vi.stubEnv("RES_OPTIONS", "timeout:1 ndots:1");
     expect(searchList("a.b", KUBERNETES)).toEqual(["a.b", "a.b.mine.test"]);

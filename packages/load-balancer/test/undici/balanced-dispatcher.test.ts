@@ -21,22 +21,22 @@ function dispatcherOf(fake: FakeBalancer, options?: BalancedDispatcherOptions): 
 const hello = (text: string) => () => serve((_, response) => response.end(text));
 
 describe("createBalancedDispatcher", () => {
-  it("`fetch(url, { dispatcher })` goes where the balancer says, undici's and Node's own", async () => {
+  it("undici's and Node's `fetch` send requests to the endpoint that the balancer picks", async () => {
     const server = await hello("hello")();
     const fake = new FakeBalancer([server.port]);
     const dispatcher = dispatcherOf(fake);
     const own = await fetch("http://orders/x?y=1", { dispatcher });
     expect(await own.text()).toBe("hello");
-    const ofNode = await globalThis.fetch("http://orders/z", {
+    const fromNode = await globalThis.fetch("http://orders/z", {
       dispatcher,
     } as unknown as RequestInit);
-    expect(await ofNode.text()).toBe("hello");
+    expect(await fromNode.text()).toBe("hello");
     expect(server.requests).toEqual(["GET /x?y=1", "GET /z"]);
     expect(fake.outcomes).toEqual([{ kind: "success" }, { kind: "success" }]);
     expect(fake.begun).toBe(2);
   });
 
-  it("tells first byte before done, and done only once the body has ended", async () => {
+  it("reports the first byte with the headers, and the outcome when the body ends", async () => {
     let finish = (): void => {};
     const server = await serve((_, response) => {
       response.write("first");
@@ -50,15 +50,15 @@ describe("createBalancedDispatcher", () => {
     expect(fake.picked[0]?.outcomes).toEqual([{ kind: "success" }]);
   });
 
-  it("a failure status is an outcome, and is delivered when no retry is allowed", async () => {
+  it("a failure status is reported, and delivered when no retry is allowed", async () => {
     const server = await serve((_, response) => response.writeHead(503).end("sorry"));
     const fake = new FakeBalancer([server.port]);
-    const answer = await request("http://orders/", { dispatcher: dispatcherOf(fake) });
-    expect([answer.statusCode, await answer.body.text()]).toEqual([503, "sorry"]);
+    const result = await request("http://orders/", { dispatcher: dispatcherOf(fake) });
+    expect([result.statusCode, await result.body.text()]).toEqual([503, "sorry"]);
     expect(fake.outcomes).toEqual([{ kind: "failure", reason: "status", status: 503 }]);
   });
 
-  it("retries a failure status elsewhere, and keeps the connection of the discarded answer", async () => {
+  it("retries a failure status elsewhere, and keeps the connection of the discarded response", async () => {
     const bad = await serve((_, response) => response.writeHead(500).end("x".repeat(10_000)));
     const good = await hello("good")();
     const fake = new FakeBalancer([bad.port, good.port]);
@@ -73,7 +73,7 @@ describe("createBalancedDispatcher", () => {
     expect(fake.inFlight).toBe(0);
   });
 
-  it("an answer to discard that is too long costs its connection", async () => {
+  it("closes the connection of a discarded response that is too long", async () => {
     const bad = await serve((_, response) => response.writeHead(500).end("x".repeat(200_000)));
     const good = await hello("good")();
     const fake = new FakeBalancer([bad.port, good.port]);
@@ -86,14 +86,14 @@ describe("createBalancedDispatcher", () => {
     expect(bad.connections).toBeGreaterThanOrEqual(2);
   });
 
-  it("a refused connection is retried whatever the method: nothing was sent", async () => {
+  it("a refused connection is retried for any method, because nothing was sent", async () => {
     const good = await serve((incoming, response) => incoming.pipe(response));
     const fake = new FakeBalancer([await deadPort(), good.port]);
     const dispatcher = dispatcherOf(fake);
     for (const body of ["text", Readable.from(["st", "ream"])]) {
       fake.retriesLeft = 1;
-      const answer = await request("http://orders/", { dispatcher, method: "POST", body });
-      expect(await answer.body.text()).toBe(typeof body === "string" ? "text" : "stream");
+      const result = await request("http://orders/", { dispatcher, method: "POST", body });
+      expect(await result.body.text()).toBe(typeof body === "string" ? "text" : "stream");
     }
     expect(fake.outcomes.filter((outcome) => outcome?.kind === "failure")).toEqual([
       { kind: "failure", reason: "connect" },
@@ -112,10 +112,10 @@ describe("createBalancedDispatcher", () => {
       const fake = new FakeBalancer([server.port, other.port]);
       fake.retriesLeft = 5;
       const dispatcher = dispatcherOf(fake);
-      const answer = request("http://orders/", { dispatcher, method: "POST", body: "pay" });
+      const result = request("http://orders/", { dispatcher, method: "POST", body: "pay" });
       if (expected === undefined)
-        await expect(answer).rejects.toMatchObject({ code: "UND_ERR_SOCKET" });
-      else expect((await answer).statusCode).toBe(expected);
+        await expect(result).rejects.toMatchObject({ code: "UND_ERR_SOCKET" });
+      else expect((await result).statusCode).toBe(expected);
       expect(server.requests).toHaveLength(1);
     }
     expect(other.requests).toEqual([]);
@@ -127,12 +127,12 @@ describe("createBalancedDispatcher", () => {
     fake.retriesLeft = 5;
     const put = { method: "PUT", body: Readable.from(["once"]) } as const;
     const dispatcher = dispatcherOf(fake);
-    const answer = request("http://orders/", { dispatcher, ...put });
-    await expect(answer).rejects.toBeInstanceOf(Error);
+    const result = request("http://orders/", { dispatcher, ...put });
+    await expect(result).rejects.toBeInstanceOf(Error);
     expect(resets.requests).toHaveLength(1);
   });
 
-  it("a POST is retried if the caller says that it is idempotent", async () => {
+  it("a POST is retried if the caller marks it as idempotent", async () => {
     const resets = await serve((incoming) => incoming.socket.destroy());
     const good = await hello("good")();
     const fake = new FakeBalancer([resets.port, good.port]);
@@ -144,17 +144,17 @@ describe("createBalancedDispatcher", () => {
     expect(fake.outcomes[0]).toEqual({ kind: "failure", reason: "reset" });
   });
 
-  it("retries end with the budget: the caller gets the last failure", async () => {
+  it("when the retry budget is used up, the caller gets the last failure", async () => {
     const bad = await serve((_, response) => response.writeHead(500).end());
     const fake = new FakeBalancer([bad.port, bad.port, bad.port]);
     fake.retriesLeft = 2;
-    const answer = await request("http://orders/", { dispatcher: dispatcherOf(fake) });
-    expect(answer.statusCode).toBe(500);
+    const result = await request("http://orders/", { dispatcher: dispatcherOf(fake) });
+    expect(result.statusCode).toBe(500);
     expect(bad.requests).toHaveLength(3);
     expect(fake.begun).toBe(1);
   });
 
-  it("a server that never answers is a timeout, and is retried", async () => {
+  it("a server that never responds causes a timeout and a retry", async () => {
     const silent = await serve(() => {});
     const good = await hello("good")();
     const fake = new FakeBalancer([silent.port, good.port]);
@@ -179,7 +179,7 @@ describe("createBalancedDispatcher", () => {
 });
 
 describe("requests that the caller aborts", () => {
-  it("are cancelled, not failures: before the answer, and within it", async () => {
+  it("count as cancelled, both before and during the response", async () => {
     const reached: (() => void)[] = [];
     const server = await serve((incoming, response) => {
       if (incoming.url === "/body") response.write("some");
@@ -191,19 +191,19 @@ describe("requests that the caller aborts", () => {
     for (const path of ["/headers", "/body"]) {
       const abort = new AbortController();
       const arrived = new Promise<void>((resolve) => reached.push(resolve));
-      const answer = fetch(`http://orders${path}`, { dispatcher, signal: abort.signal });
-      answer.catch(() => {}); // asserted below; aborting comes first
+      const result = fetch(`http://orders${path}`, { dispatcher, signal: abort.signal });
+      result.catch(() => {}); // asserted below; aborting comes first
       await arrived;
-      if (path === "/body") await answer;
+      if (path === "/body") await result;
       abort.abort();
-      const read = answer.then((response) => response.text());
+      const read = result.then((response) => response.text());
       await expect(read).rejects.toThrow("aborted");
     }
     expect(fake.outcomes).toEqual([{ kind: "cancelled" }, { kind: "cancelled" }]);
     expect(server.requests).toHaveLength(2);
   });
 
-  it("leave at once while they wait for a connection, and are never sent", async () => {
+  it("fail immediately while they wait for a connection, and are never sent", async () => {
     const server = await serve(() => {});
     const fake = new FakeBalancer([server.port]);
     const dispatcher = dispatcherOf(fake, { pool: { connections: 1 } });
@@ -218,24 +218,24 @@ describe("requests that the caller aborts", () => {
     expect(server.requests).toEqual(["GET /first"]);
   });
 
-  it("leave no listener at the signal", async () => {
+  it("leave no listener on the signal", async () => {
     const server = await hello("hello")();
     const dispatcher = dispatcherOf(new FakeBalancer([server.port]));
     const { signal } = new AbortController();
     const warnings: Error[] = [];
-    const note = (warning: Error): void => void warnings.push(warning);
-    process.on("warning", note);
+    const record = (warning: Error): void => void warnings.push(warning);
+    process.on("warning", record);
     for (let round = 0; round < 30; round++) {
       await (await request("http://orders/", { dispatcher, signal })).body.text();
     }
     await new Promise(setImmediate);
-    process.off("warning", note);
+    process.off("warning", record);
     expect(warnings).toEqual([]);
   });
 });
 
 describe("waiting, hedging, closing", () => {
-  it("waits in the balancer's queue at the concurrency limit, unless told otherwise", async () => {
+  it("waits in the balancer's queue at the concurrency limit, unless `waits` is false", async () => {
     const server = await hello("hello")();
     const fake = new FakeBalancer([server.port]);
     fake.refusal = new LoadBalancerError("overloaded", "limit reached");
@@ -259,7 +259,7 @@ describe("waiting, hedging, closing", () => {
     expect(fake.picked).toEqual([]);
   });
 
-  it("a hedge that answers first wins; the slow attempt is cancelled", async () => {
+  it("a hedge that responds first wins; the slow attempt is cancelled", async () => {
     let cut = (): void => {};
     const wasCut = new Promise<void>((resolve) => (cut = resolve));
     const slow = await serve((incoming) => void incoming.socket.once("close", cut));
@@ -282,8 +282,8 @@ describe("waiting, hedging, closing", () => {
     fake.hedgeDelayMs = 1;
     fake.hedgesLeft = 1;
     const dispatcher = dispatcherOf(fake);
-    const answer = await request("http://orders/", { dispatcher, method: "POST", body: "x" });
-    expect(await answer.body.text()).toBe("once");
+    const result = await request("http://orders/", { dispatcher, method: "POST", body: "x" });
+    expect(await result.body.text()).toBe("once");
     expect(server.requests).toHaveLength(1);
   });
 
@@ -301,7 +301,7 @@ describe("waiting, hedging, closing", () => {
     expect(fake.inFlight).toBe(0);
   });
 
-  it("close lets requests finish, turns new ones away, and unsubscribes", async () => {
+  it("close lets requests finish, rejects new ones, and unsubscribes", async () => {
     let finish = (): void => {};
     const server = await serve((_, response) => {
       response.write("first ");
@@ -321,13 +321,13 @@ describe("waiting, hedging, closing", () => {
   });
 });
 
-describe("attempts side by side", () => {
-  it("while a hedge is under way, a failure is neither retried nor delivered", async () => {
-    let answer = (): void => {};
-    const late = await serve((_, response) => (answer = () => response.end("late")));
+describe("concurrent attempts", () => {
+  it("while a hedge is in flight, a failure is neither retried nor delivered", async () => {
+    let respond = (): void => {};
+    const late = await serve((_, response) => (respond = () => response.end("late")));
     const bad = await serve((_, response) => {
       response.writeHead(500).end();
-      setImmediate(() => answer());
+      setImmediate(() => respond());
     });
     const fake = new FakeBalancer([late.port, bad.port]);
     fake.hedgeDelayMs = 1;
@@ -340,13 +340,13 @@ describe("attempts side by side", () => {
     expect(fake.hedgeWins).toBe(0);
   });
 
-  it("destroy fails what is under way, with no retry, and is no failure of the endpoint", async () => {
+  it("destroy fails requests in flight, without a retry or a failure of the endpoint", async () => {
     const silent = await serve(() => {});
     const fake = new FakeBalancer([silent.port, silent.port]);
     fake.retriesLeft = 5;
     const dispatcher = dispatcherOf(fake);
-    const answer = request("http://orders/", { dispatcher });
-    const failed = expect(answer).rejects.toMatchObject({ code: "UND_ERR_DESTROYED" });
+    const result = request("http://orders/", { dispatcher });
+    const failed = expect(result).rejects.toMatchObject({ code: "UND_ERR_DESTROYED" });
     await once(silent.server, "request");
     await dispatcher.destroy();
     await failed;
@@ -355,7 +355,7 @@ describe("attempts side by side", () => {
 });
 
 describe("balance, the interceptor", () => {
-  it("balances what an Agent sends, and retries", async () => {
+  it("balances and retries an Agent's requests", async () => {
     const good = await hello("good")();
     const fake = new FakeBalancer([await deadPort(), good.port]);
     fake.retriesLeft = 2;
@@ -369,7 +369,7 @@ describe("balance, the interceptor", () => {
     expect(fake.inFlight).toBe(0);
   });
 
-  it("speaks to handlers of the newer form: they may pause, resume and abort", async () => {
+  it("supports controller handlers, which can pause and resume the response", async () => {
     const server = await serve((_, response) => response.end("x".repeat(500_000)));
     const fake = new FakeBalancer([server.port]);
     const dispatcher = dispatcherOf(fake);
@@ -401,7 +401,7 @@ describe("body timeouts", () => {
     ["an idle event stream", { "content-type": "text/event-stream" }, { kind: "cancelled" }],
     ["an idle JSON stream", { "content-type": "application/json" }, { kind: "cancelled" }],
     ["a stalled download", { "Content-Length": "100" }, { kind: "failure", reason: "timeout" }],
-  ])("only missing bytes count against the endpoint: %s", async (_, headers, outcome) => {
+  ])("only missing bytes count against the endpoint: %s", async (_name, headers, outcome) => {
     // undici's timers have a resolution of a second, so the test raises the error itself.
     const server = await serve((_, response) => response.writeHead(200, headers).write("data"));
     const fake = new FakeBalancer([server.port]);

@@ -9,7 +9,7 @@ import {
   type PickContext,
 } from "../../src/index.ts";
 
-/** One pick and what became of it. */
+/** One pick and its reported outcomes. */
 export interface Picked {
   readonly id: string;
   readonly context: PickContext | undefined;
@@ -18,8 +18,8 @@ export interface Picked {
 }
 
 /**
- * Picks in the order of its endpoints, the first one that is not excluded; writes down everything;
- * allows as many retries and hedges as it is told.
+ * A balancer that picks the first endpoint that is not excluded and records every pick. It allows
+ * `retriesLeft` retries and `hedgesLeft` hedges.
  */
 export class FakeBalancer {
   readonly picked: Picked[] = [];
@@ -30,7 +30,7 @@ export class FakeBalancer {
   hedgeWins = 0;
   begun = 0;
   refusal: LoadBalancerError | undefined;
-  /** Those who wait in `acquire`. */
+  /** Functions that resolve the pending `acquire` calls. */
   readonly waiting: (() => void)[] = [];
   readonly #listeners = new Set<(event: HealthEvent) => void>();
 
@@ -72,7 +72,7 @@ export class FakeBalancer {
       this.endpointsNow.find(({ id }) => id === context?.affinity) ??
       this.endpointsNow.find(({ id }) => !context?.exclude?.has(id)) ??
       this.endpointsNow[0];
-    if (!endpoint) throw new LoadBalancerError("no-endpoints", "there is no endpoint");
+    if (!endpoint) throw new LoadBalancerError("no-endpoints", "the endpoint list is empty");
     const picked: Picked = { id: endpoint.id, context, firstByte: false, outcomes: [] };
     this.picked.push(picked);
     return {

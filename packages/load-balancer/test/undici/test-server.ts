@@ -3,7 +3,7 @@ import { createServer, type RequestListener, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { onTestFinished } from "vitest";
 
-/** A real server on a free port of 127.0.0.1 that remembers what it got. */
+/** A real server on a free port of 127.0.0.1 that records its requests. */
 export interface TestServer {
   readonly server: Server;
   readonly port: number;
@@ -37,14 +37,14 @@ export async function testServer(listener: RequestListener): Promise<TestServer>
   };
 }
 
-/** A server that is closed when the test is over. */
+/** Starts a server that is closed when the test finishes. */
 export async function serve(listener: RequestListener): Promise<TestServer> {
   const server = await testServer(listener);
   onTestFinished(() => server.close());
   return server;
 }
 
-/** A port of 127.0.0.1 on which nobody listens. */
+/** Returns a port on 127.0.0.1 that refuses connections. */
 export async function deadPort(): Promise<number> {
   const gone = await testServer(() => {});
   await gone.close();

@@ -6,19 +6,19 @@ import { onTestFinished } from "vitest";
 import type { Endpoint } from "../../src/index.ts";
 
 /**
- * An endpoint of https that proves to be `name`, speaks HTTP/1.1 and 2, and answers with the Host that
- * it is asked for.
+ * Starts an HTTPS endpoint with a certificate for `name`. It supports HTTP/1.1 and HTTP/2, and
+ * responds with the request's Host header.
  */
 export async function tlsEndpoint(
   name = "localhost",
   authority = createAuthority(),
 ): Promise<{
   readonly endpoint: Endpoint;
-  /** By the name that the client asked for, one for each connection. */
+  /** The TLS server name that the client sent on each connection. */
   readonly connections: readonly unknown[];
   /** The HTTP version of each request. */
   readonly versions: readonly string[];
-  /** Who vouches for it. */
+  /** The certificate of the endpoint's CA. */
   readonly ca: string;
 }> {
   const { ca, cert, key } = await (await authority).issue(name);

@@ -6,11 +6,11 @@ import { balance, createBalancedDispatcher } from "../../src/undici/index.ts";
 import { FakeBalancer } from "./fake-balancer.ts";
 import { tlsEndpoint } from "./tls-endpoint.ts";
 
-describe("endpoints of https", () => {
+describe("HTTPS endpoints", () => {
   it.each([
     ["the endpoint's", "localhost", {}],
     ["the one in pool.connect", "127.0.0.1", { servername: "localhost" }],
-  ])("the server's name is %s, and one connection serves all Hosts", async (_, host, more) => {
+  ])("the TLS server name is %s, and one connection serves all Hosts", async (_, host, more) => {
     const { endpoint, connections, ca } = await tlsEndpoint();
     const fake = new FakeBalancer([]);
     fake.endpointsNow = [{ ...endpoint, url: `https://${host}:${endpoint.port}` }];
@@ -24,7 +24,7 @@ describe("endpoints of https", () => {
     expect(connections).toEqual(["localhost"]);
   });
 
-  it("an address is asked for no name and proves itself, whatever Host a request has", async () => {
+  it("an IP address is verified against the certificate and not sent as a server name", async () => {
     const { endpoint, connections, ca } = await tlsEndpoint("127.0.0.1");
     const fake = new FakeBalancer([]);
     fake.endpointsNow = [endpoint];
@@ -38,17 +38,17 @@ describe("endpoints of https", () => {
     expect(connections).toEqual([false]);
   });
 
-  it("a certificate for the request's Host is none for the endpoint's address", async () => {
+  it("a certificate for the request's Host is not valid for the endpoint's address", async () => {
     const { endpoint, ca } = await tlsEndpoint("shop.test");
     const fake = new FakeBalancer([]);
     fake.endpointsNow = [{ ...endpoint, url: `https://127.0.0.1:${endpoint.port}` }];
     const dispatcher = createBalancedDispatcher(fake.balancer, { pool: { connect: { ca } } });
     onTestFinished(() => dispatcher.close());
-    const asked = request("http://any/", { dispatcher, headers: { host: "shop.test" } });
-    await expect(asked).rejects.toMatchObject({ code: "ERR_TLS_CERT_ALTNAME_INVALID" });
+    const response = request("http://any/", { dispatcher, headers: { host: "shop.test" } });
+    await expect(response).rejects.toMatchObject({ code: "ERR_TLS_CERT_ALTNAME_INVALID" });
   });
 
-  it("with `balance` they prove the name of the endpoint, too", async () => {
+  it("with `balance` the certificate is also verified against the endpoint's name", async () => {
     const { endpoint, connections, ca } = await tlsEndpoint();
     const fake = new FakeBalancer([]);
     fake.endpointsNow = [endpoint];
@@ -62,7 +62,7 @@ describe("endpoints of https", () => {
     expect(connections).toEqual(["localhost"]);
   });
 
-  it("each is asked for by its own name, and with its own Host", async () => {
+  it("each endpoint receives its own server name and Host header", async () => {
     const authority = createAuthority();
     const all = [
       await tlsEndpoint("one.test", authority),
@@ -83,9 +83,9 @@ describe("endpoints of https", () => {
   });
 
   it.each([
-    ["1.1, whatever undici's default is", {}, "1.1"],
-    ["2 if `pool.allowH2` says so", { allowH2: true }, "2.0"],
-  ])("they are asked by HTTP/%s", async (_, more, version) => {
+    ["1.1, by default", {}, "1.1"],
+    ["2 with `pool.allowH2`", { allowH2: true }, "2.0"],
+  ])("requests use HTTP/%s", async (_, more, version) => {
     const { endpoint, versions, ca } = await tlsEndpoint();
     const fake = new FakeBalancer([]);
     fake.endpointsNow = [endpoint];

@@ -6,7 +6,7 @@ import { describe, expect, it } from "vitest";
 const ROOT = fileURLToPath(new URL("../../../..", import.meta.url));
 const run = promisify(execFile);
 
-/** A command that runs Node 22.19 or later, which undici 8 needs: this one, or npm's. */
+/** Finds Node.js 22.19 or later, which undici 8 needs: this process's, or one from npm. */
 async function newerNode(): Promise<readonly string[] | undefined> {
   const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
   if (major > 22 || (major === 22 && minor >= 19)) return [process.execPath];
@@ -21,7 +21,7 @@ describe("undici 8", () => {
     { tags: "long" },
     async ({ skip }) => {
       const node = await newerNode();
-      if (!node) return skip("undici 8 needs Node 22.19, which is not here");
+      if (!node) return skip("undici 8 needs Node 22.19, which is not available");
       const [program = "", ...args] = node;
       const directory = "packages/load-balancer/test";
       const { stdout } = await run(

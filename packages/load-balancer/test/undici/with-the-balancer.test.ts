@@ -20,8 +20,8 @@ function balanced(ports: readonly number[], options: Partial<LoadBalancerOptions
   return { balancer, dispatcher };
 }
 
-describe("the dispatcher with the balancer itself", () => {
-  it("spreads requests, and counts the three parts of each one's latency", async () => {
+describe("the dispatcher with a real balancer", () => {
+  it("spreads requests, and records their outcomes and latencies", async () => {
     const servers = [
       await serve((_, response) => response.end("a")),
       await serve((_, response) => response.end("b")),
@@ -36,7 +36,7 @@ describe("the dispatcher with the balancer itself", () => {
     }
   });
 
-  it("an endpoint that leaves the fleet has its connections closed after its last answer", async () => {
+  it("an endpoint that leaves the fleet has its connections closed after its last response", async () => {
     let finish = (): void => {};
     const server = await serve((_, response) => {
       response.write("first ");
@@ -57,7 +57,7 @@ describe("the dispatcher with the balancer itself", () => {
     expect(balancer.endpoints).toEqual([]);
   });
 
-  it("retries within the budget, and ejects who fails", async () => {
+  it("retries within the budget, and ejects a failing endpoint", async () => {
     const good = await serve((_, response) => response.end("good"));
     const { balancer, dispatcher } = balanced([await deadPort(), good.port], {
       policy: "round-robin",
@@ -71,8 +71,8 @@ describe("the dispatcher with the balancer itself", () => {
   });
 
   it("waits at the concurrency limit, and no longer than the queue's deadline", async () => {
-    let answer = (): void => {};
-    const server = await serve((_, response) => (answer = () => response.end("done")));
+    let respond = (): void => {};
+    const server = await serve((_, response) => (respond = () => response.end("done")));
     const { balancer, dispatcher } = balanced([server.port], {
       concurrency: { limit: 1 },
       pending: { max: 10, timeoutMs: 20 },
@@ -82,7 +82,7 @@ describe("the dispatcher with the balancer itself", () => {
     await expect(request("http://orders/2", { dispatcher })).rejects.toMatchObject({
       code: "deadline",
     });
-    answer();
+    respond();
     expect(await (await first).text()).toBe("done");
     expect(server.requests).toEqual(["GET /1"]);
     expect(balancer.metrics()).toMatchObject({ deadlines: 1, inFlight: 0 });
