@@ -26,7 +26,7 @@ function lookups(options: BenchOptions, make: Make, nodes: number): () => Promis
   };
 }
 
-function mementoWithLosses(nodes: readonly string[]): ReturnType<Make> {
+function mementoWithRemovals(nodes: readonly string[]): ReturnType<Make> {
   const memento = OURS.memento(nodes);
   for (let index = 0; index < nodes.length; index += 10) memento.remove(nodes[index] as string);
   return memento;
@@ -38,7 +38,7 @@ const bench: Bench = defineBench(async (options) => {
     for (const [name, make] of Object.entries<Make>(OURS)) {
       const against: readonly (keyof typeof PEERS)[] =
         PEERS_OF[name as keyof typeof PEERS_OF] ?? [];
-      const least = GOALS[name];
+      const minimum = GOALS[name];
       rows.push(
         await measured<string>(options, {
           case: `lookups, ${name}, ${nodes.toLocaleString("en-US")} nodes`,
@@ -47,9 +47,9 @@ const bench: Bench = defineBench(async (options) => {
           peers: Object.fromEntries(
             against.map((peer) => [peer, lookups(options, PEERS[peer], nodes)]),
           ),
-          ...(least !== undefined && {
+          ...(minimum !== undefined && {
             goal: ({ ours, peers }) => {
-              const goal = Math.max(least, TIMES_HASHRING * (peers["hashring"] ?? 0));
+              const goal = Math.max(minimum, TIMES_HASHRING * (peers["hashring"] ?? 0));
               return { goal, met: ours >= goal };
             },
           }),
@@ -61,7 +61,7 @@ const bench: Bench = defineBench(async (options) => {
     await measured(options, {
       case: "lookups, memento, 1,000 nodes of which 100 have left",
       unit: "M/s",
-      ours: lookups(options, mementoWithLosses, 1_000),
+      ours: lookups(options, mementoWithRemovals, 1_000),
     }),
   );
   return rows;

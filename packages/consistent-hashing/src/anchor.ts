@@ -1,9 +1,12 @@
+import { is, type OptionRules, required, critical } from "@quorate/runtime/options";
 import type { SavedBuckets } from "./bucket-history.ts";
 import { AnchorBuckets } from "./core/anchor.ts";
 import { BucketPlacement, MAX_BUCKETS } from "./core/buckets.ts";
 import type { Locator } from "./locator.ts";
-import { type HashOptions, locatorParts, sortedByName, wholeNumber } from "./options.ts";
+import { compareNames, nodeInfos } from "./node.ts";
+import { HASH_RULES, type HashOptions, locatorParts } from "./options.ts";
 import { PlacedLocator } from "./placed-locator.ts";
+import { validate } from "./validate.ts";
 
 export interface AnchorOptions extends HashOptions {
   /**
@@ -12,6 +15,11 @@ export interface AnchorOptions extends HashOptions {
    */
   readonly capacity: number;
 }
+
+const RULES: OptionRules<AnchorOptions> = {
+  capacity: required(critical(is.integer({ min: 1, max: MAX_BUCKETS }), ["size", "maxNodes"])),
+  ...HASH_RULES,
+};
 
 /**
  * AnchorHash: any node may leave, nothing moves needlessly, perfect balance, and lookups that do
@@ -28,8 +36,12 @@ export function createAnchor(options: AnchorOptions): Locator {
 
 /** `createAnchor`, or with saved buckets. */
 export function anchorLocator(options: AnchorOptions, saved?: SavedBuckets): Locator {
-  const { nodes = [], hash = "murmur3", seed = 0, capacity } = options;
-  wholeNumber("capacity", capacity, 1, MAX_BUCKETS);
+  const {
+    nodes = [],
+    hash = "murmur3",
+    seed = 0,
+    capacity,
+  } = validate.options("createAnchor", options, RULES);
   const parts = locatorParts(
     "anchor",
     hash,
@@ -37,5 +49,5 @@ export function anchorLocator(options: AnchorOptions, saved?: SavedBuckets): Loc
     { capacity },
     (members) => new BucketPlacement(members, new AnchorBuckets(capacity)),
   );
-  return new PlacedLocator(parts, sortedByName(nodes), saved);
+  return new PlacedLocator(parts, nodeInfos(nodes).sort(compareNames), saved);
 }

@@ -1,9 +1,14 @@
+import { critical, describeValue, is, type OptionRules, required } from "@quorate/runtime/options";
 import { ConsistentHashingError } from "./consistent-hashing-error.ts";
 import type { Key } from "./key.ts";
 import type { Locator } from "./locator.ts";
+import { unknownNode } from "./node.ts";
 import { noNodes } from "./placed-locator.ts";
+import { validate } from "./validate.ts";
 
-const LEAST_EPSILON = 1e-6;
+const MIN_EPSILON = 1e-6;
+/** Number of removed nodes whose unreleased load is remembered. The oldest is evicted first. */
+const MAX_REMOVED_NODES = 1_024;
 
 export interface BoundedLoadOptions {
   /**
@@ -41,6 +46,10 @@ export interface BoundedLoads {
   capacity(name: string): number;
 }
 
+const RULES: OptionRules<BoundedLoadOptions> = {
+  epsilon: required(critical(is.number({ min: MIN_EPSILON }), ["eps"])),
+};
+
 /**
  * Consistent hashing with bounded loads (Mirrokni, Thorup, Zadimoghaddam, 2016) over any set of
  * nodes. Nodes join and leave through `locator`; the order in which a key tries nodes is its
@@ -48,13 +57,9 @@ export interface BoundedLoads {
  *
  * @throws {ConsistentHashingError} `invalid-option`
  */
-export function boundLoads(locator: Locator, { epsilon }: BoundedLoadOptions): BoundedLoads {
-  if (!(epsilon >= LEAST_EPSILON && Number.isFinite(epsilon))) {
-    throw new ConsistentHashingError(
-      "invalid-option",
-      `epsilon must be ${LEAST_EPSILON} or more, not ${epsilon}`,
-    );
-  }
+export function boundLoads(locator: Locator, options: BoundedLoadOptions): BoundedLoads {
+  validate.argument("locator", locator, is.object("a Locator", ["locateWhere", "nodes"]));
+  const { epsilon } = validate.options("boundLoads", options, RULES);
   return new LocatorWithLoads(locator, epsilon);
 }
 
@@ -66,8 +71,10 @@ interface Member {
 class LocatorWithLoads implements BoundedLoads {
   readonly #locator: Locator;
   readonly #factor: number;
-  readonly #hasRoom: (name: string) => boolean;
+  readonly #hasCapacity: (name: string) => boolean;
   #members = new Map<string, Member>();
+  /** Load that nodes had when they were removed. It may still be released after they return. */
+  readonly #loadAtRemoval = new Map<string, number>();
   #totalWeight = 0;
   #total = 0;
   #seenVersion = -1;
@@ -77,7 +84,7 @@ class LocatorWithLoads implements BoundedLoads {
   constructor(locator: Locator, epsilon: number) {
     this.#locator = locator;
     this.#factor = 1 + epsilon;
-    this.#hasRoom = (name) => {
+    this.#hasCapacity = (name) => {
       const { load, weight } = this.#members.get(name) as Member;
       return load < Math.ceil(this.#limit * weight);
     };
@@ -91,7 +98,7 @@ class LocatorWithLoads implements BoundedLoads {
   acquire(key: Key): string {
     this.#refresh();
     this.#limit = (this.#factor * (this.#total + 1)) / this.#totalWeight;
-    const name = this.#locator.locateWhere(key, this.#hasRoom);
+    const name = this.#locator.locateWhere(key, this.#hasCapacity);
     // The limits sum up to more than all load, so a node that has room is always found.
     if (name === undefined) throw noNodes();
     this.#member(name).load++;
@@ -100,14 +107,23 @@ class LocatorWithLoads implements BoundedLoads {
   }
 
   release(name: string): void {
+    validate.argument("name", name, is.string);
     this.#refresh();
     const member = this.#members.get(name);
-    if (member === undefined) return;
-    if (member.load === 0) {
-      throw new ConsistentHashingError("not-acquired", `${name} has no load to release`);
+    if (member !== undefined && member.load > 0) {
+      member.load--;
+      this.#total--;
+      return;
     }
-    member.load--;
-    this.#total--;
+    const earlier = this.#loadAtRemoval.get(name) ?? 0;
+    if (earlier > 1) this.#loadAtRemoval.set(name, earlier - 1);
+    else this.#loadAtRemoval.delete(name);
+    if (member !== undefined && earlier === 0) {
+      throw new ConsistentHashingError(
+        "not-acquired",
+        `node ${describeValue(name)} has no load to release; call release once for each acquire`,
+      );
+    }
   }
 
   load(name: string): number {
@@ -124,10 +140,7 @@ class LocatorWithLoads implements BoundedLoads {
   #member(name: string): Member {
     const member = this.#members.get(name);
     if (member !== undefined) return member;
-    throw new ConsistentHashingError(
-      "unknown-node",
-      `there is no node named ${JSON.stringify(name)}`,
-    );
+    throw unknownNode(name);
   }
 
   /** Takes over joins, leaves and weights since the last call. */
@@ -144,5 +157,14 @@ class LocatorWithLoads implements BoundedLoads {
       this.#totalWeight += weight;
       this.#total += load;
     }
+    for (const [name, { load }] of before) {
+      if (load > 0 && !this.#members.has(name)) this.#rememberLoad(name, load);
+    }
+  }
+
+  #rememberLoad(name: string, load: number): void {
+    const loads = this.#loadAtRemoval;
+    loads.set(name, (loads.get(name) ?? 0) + load);
+    if (loads.size > MAX_REMOVED_NODES) loads.delete(loads.keys().next().value as string);
   }
 }

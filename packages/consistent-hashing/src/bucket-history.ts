@@ -1,47 +1,46 @@
-import { ConsistentHashingError } from "./consistent-hashing-error.ts";
+import { describeValue } from "@quorate/runtime/options";
 import type { Membership } from "./core/membership.ts";
 import type { BucketHistory } from "./core/placement.ts";
+import { invalidState } from "./state.ts";
 
-/** The part of a state that says which node has which bucket. */
+/** The part of a `LocatorState` that assigns buckets to nodes. */
 export interface SavedBuckets {
   readonly buckets: readonly (string | null)[];
   readonly removed: readonly number[];
 }
 
 /**
- * The same by slots, after checking that it can have come from a set with these nodes.
+ * Validates saved buckets against the members, and replaces node names with slots.
  *
  * @throws {ConsistentHashingError} `invalid-state`
  */
 export function bucketHistory(saved: SavedBuckets, members: Membership): BucketHistory {
-  const { buckets, removed } = saved;
-  if (!Array.isArray(buckets) || !Array.isArray(removed)) {
-    throw invalid("buckets and removed must be arrays");
+  if (!Array.isArray(saved.buckets) || !Array.isArray(saved.removed)) {
+    throw invalidState("buckets and removed must be arrays");
   }
-  const counts = new Map<string, number>();
-  for (const name of saved.buckets) {
-    if (name === null) continue;
-    if (!members.has(name)) throw invalid(`a bucket belongs to ${name}, which is no node`);
+  const { buckets, removed }: SavedBuckets = saved;
+  const counts = new Map<string | null, number>();
+  for (const name of buckets) {
+    if (name !== null && !members.has(name)) {
+      throw invalidState(`a bucket belongs to the unknown node ${describeValue(name)}`);
+    }
     counts.set(name, (counts.get(name) ?? 0) + 1);
   }
   for (const slot of members.byName) {
     const { name, weight } = members.node(slot);
-    if (counts.get(name) !== weight) throw invalid(`${name} has not as many buckets as weight`);
+    const count = counts.get(name) ?? 0;
+    if (count !== weight) {
+      throw invalidState(`node ${describeValue(name)} has weight ${weight} but ${count} buckets`);
+    }
   }
-  const gone = new Set(saved.removed);
-  const empty = saved.buckets.filter((name) => name === null).length;
-  if (gone.size !== removed.length || gone.size !== empty) {
-    throw invalid("removed must name each bucket without a node once");
+  const distinct = new Set(removed);
+  if (distinct.size !== removed.length || distinct.size !== (counts.get(null) ?? 0)) {
+    throw invalidState("removed must list each empty bucket exactly once");
   }
-  for (const bucket of gone) {
-    if (saved.buckets[bucket] !== null) throw invalid(`bucket ${bucket} was not removed`);
+  for (const bucket of removed) {
+    if (!Number.isInteger(bucket) || buckets[bucket] !== null) {
+      throw invalidState(`removed lists ${describeValue(bucket)}, which is not an empty bucket`);
+    }
   }
-  return {
-    buckets: saved.buckets.map((name) => (name === null ? null : members.slot(name))),
-    removed: saved.removed,
-  };
-}
-
-function invalid(message: string): ConsistentHashingError {
-  return new ConsistentHashingError("invalid-state", `not a state of a set of nodes: ${message}`);
+  return { buckets: buckets.map((name) => (name === null ? null : members.slot(name))), removed };
 }

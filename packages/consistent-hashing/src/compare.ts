@@ -1,16 +1,19 @@
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import { createAnchor } from "./anchor.ts";
 import { ConsistentHashingError } from "./consistent-hashing-error.ts";
+import { MAX_BUCKETS } from "./core/buckets.ts";
 import { createJump } from "./jump.ts";
 import type { Key } from "./key.ts";
 import type { Locator } from "./locator.ts";
 import { createMaglev } from "./maglev.ts";
 import { createMemento } from "./memento.ts";
 import { createMultiProbe } from "./multi-probe.ts";
-import type { NodeInfo, NodeSpec } from "./node.ts";
+import { type NodeInfo, nodeInfos, type NodeSpec } from "./node.ts";
 import { type Profile, PROFILES } from "./profiles.ts";
 import { createRendezvous } from "./rendezvous.ts";
 import { createRing } from "./ring.ts";
 import { textTable } from "./text-table.ts";
+import { validate } from "./validate.ts";
 
 declare const performance: { now(): number };
 
@@ -54,7 +57,7 @@ export interface Comparison {
   toString(): string;
 }
 
-type Create = (nodes: readonly (string | NodeSpec)[]) => Locator;
+type Create = (nodes: readonly NodeInfo[]) => Locator;
 
 const CREATE: Readonly<Record<keyof typeof PROFILES, Create>> = {
   ring: (nodes) => createRing({ nodes }),
@@ -65,25 +68,34 @@ const CREATE: Readonly<Record<keyof typeof PROFILES, Create>> = {
   anchor: (nodes) => createAnchor({ nodes, capacity: anchorCapacity(nodes) }),
   memento: (nodes) => createMemento({ nodes }),
 };
-const LARGEST_CAPACITY = 2 ** 20;
+const RULES: OptionRules<CompareOptions> = {
+  nodes: required({
+    expected: "an array of at least two nodes",
+    accepts: (nodes) => Array.isArray(nodes) && nodes.length >= 2,
+  }),
+  keys: required({
+    expected: "an array of at least one key",
+    accepts: (keys) => Array.isArray(keys) && keys.length >= 1,
+  }),
+  now: is.function,
+};
 
 /**
  * Tries every algorithm, with its defaults, on your own nodes and keys; `String(compare(…))` is the
  * table. Takes some lookups of each key with each algorithm.
  *
- * @throws {ConsistentHashingError} `invalid-option`, `invalid-node`, `invalid-key`,
- * `duplicate-node`
+ * @throws {ConsistentHashingError} `invalid-option`, `invalid-node`, `invalid-weight`,
+ * `invalid-key`, `duplicate-node`
  */
 export function compare(options: CompareOptions): Comparison {
-  const { nodes, keys, now = () => performance.now() } = options;
-  if (nodes.length < 2 || keys.length === 0) {
-    throw new ConsistentHashingError("invalid-option", "compare needs two nodes and a key");
-  }
+  const checked = validate.options("compare", options, RULES);
+  const { keys, now = () => performance.now() } = checked;
+  const nodes = nodeInfos(checked.nodes);
   const rows: ComparisonRow[] = [];
   const skipped: { algorithm: string; reason: string }[] = [];
   for (const algorithm of Object.keys(CREATE) as (keyof typeof PROFILES)[]) {
     try {
-      rows.push(row(algorithm, nodes, keys, now));
+      rows.push(measureAlgorithm(algorithm, nodes, keys, now));
     } catch (error) {
       if (!(error instanceof ConsistentHashingError)) throw error;
       if (error.code !== "invalid-weight" && error.code !== "full") throw error;
@@ -93,9 +105,9 @@ export function compare(options: CompareOptions): Comparison {
   return { rows, skipped, toString: () => comparisonTable(rows, skipped) };
 }
 
-function row(
+function measureAlgorithm(
   algorithm: keyof typeof PROFILES,
-  nodes: readonly (string | NodeSpec)[],
+  nodes: readonly NodeInfo[],
   keys: readonly Key[],
   now: () => number,
 ): ComparisonRow {
@@ -110,16 +122,15 @@ function row(
   const infos = locator.nodes();
   const memoryBytes = locator.memoryBytes();
 
-  const leaving = nameOf(nodes.at(-1) as string | NodeSpec);
-  const leavingWeight = (infos.find(({ name }) => name === leaving) as NodeInfo).weight;
+  const { name: leaving, weight: leavingWeight } = nodes.at(-1) as NodeInfo;
   const total = infos.reduce((sum, { weight }) => sum + weight, 0);
   locator.remove(leaving);
   const movedAtLeave = movedShare(locator, keys, before);
   locator.add({ name: leaving, weight: leavingWeight });
-  const again = keys.map((key) => locator.locate(key));
+  const restored = keys.map((key) => locator.locate(key));
   const { weight } = infos[0] as NodeInfo;
   locator.add({ name: newName(infos), weight });
-  const movedAtJoin = movedShare(locator, keys, again);
+  const movedAtJoin = movedShare(locator, keys, restored);
   return {
     algorithm,
     lookupsPerSecond,
@@ -151,13 +162,9 @@ function balance(
   );
   const variance = loads.reduce((sum, load) => sum + (load - 1) ** 2, 0) / loads.length;
   return {
-    maxOverMean: loads.reduce((most, load) => Math.max(most, load), 0),
+    maxOverMean: loads.reduce((max, load) => Math.max(max, load), 0),
     deviation: Math.sqrt(variance),
   };
-}
-
-function nameOf(node: string | NodeSpec): string {
-  return typeof node === "string" ? node : node.name;
 }
 
 function newName(nodes: readonly NodeInfo[]): string {
@@ -166,28 +173,27 @@ function newName(nodes: readonly NodeInfo[]): string {
 }
 
 /** Twice what there is, and the node that `compare` lets join. */
-function anchorCapacity(nodes: readonly (string | NodeSpec)[]): number {
-  const weights = nodes.map((node) => (typeof node === "string" ? 1 : (node.weight ?? 1)));
-  const total = weights.reduce((sum, weight) => sum + weight, 0);
-  return Math.min(LARGEST_CAPACITY, Math.ceil(2 * total));
+function anchorCapacity(nodes: readonly NodeInfo[]): number {
+  const total = nodes.reduce((sum, { weight }) => sum + weight, 0);
+  return Math.min(MAX_BUCKETS, Math.ceil(2 * total));
 }
 
 function comparisonTable(rows: readonly ComparisonRow[], skipped: Comparison["skipped"]): string {
   const percent = (share: number): string => `${(100 * share).toFixed(2)} %`;
   const figures = textTable(
     ["", "M lookups/s", "build ms", "max/mean", "deviation", "leave", "join", "KiB"],
-    rows.map((one) => [
-      one.algorithm,
-      (one.lookupsPerSecond / 1e6).toFixed(1),
-      one.buildMs.toFixed(1),
-      one.maxOverMean.toFixed(3),
-      percent(one.deviation),
-      `${percent(one.movedAtLeave)} of ${percent(one.idealAtLeave)}`,
-      `${percent(one.movedAtJoin)} of ${percent(one.idealAtJoin)}`,
-      (one.memoryBytes / 1_024).toFixed(0),
+    rows.map((result) => [
+      result.algorithm,
+      (result.lookupsPerSecond / 1e6).toFixed(1),
+      result.buildMs.toFixed(1),
+      result.maxOverMean.toFixed(3),
+      percent(result.deviation),
+      `${percent(result.movedAtLeave)} of ${percent(result.idealAtLeave)}`,
+      `${percent(result.movedAtJoin)} of ${percent(result.idealAtJoin)}`,
+      (result.memoryBytes / 1_024).toFixed(0),
     ]),
   );
-  const advice = rows.map((one) => `${one.algorithm}: ${one.profile.takeWhen}`);
-  const left = skipped.map(({ algorithm, reason }) => `${algorithm}: left out, ${reason}`);
-  return [figures, "", ...advice, ...left].join("\n");
+  const advice = rows.map((result) => `${result.algorithm}: ${result.profile.takeWhen}`);
+  const omissions = skipped.map(({ algorithm, reason }) => `${algorithm}: skipped, ${reason}`);
+  return [figures, "", ...advice, ...omissions].join("\n");
 }

@@ -1,11 +1,13 @@
+import { critical, is, type OptionRules } from "@quorate/runtime/options";
 import { ConsistentHashingError } from "./consistent-hashing-error.ts";
 import { EnvoyRingPlacement } from "./core/envoy-ring.ts";
 import { byRemainder, MaglevPlacement } from "./core/maglev.ts";
 import type { Locator } from "./locator.ts";
-import { checkTableSize } from "./maglev.ts";
-import { checkWholeWeight } from "./node.ts";
-import { locatorParts, type SetOptions, wholeNumber } from "./options.ts";
+import { TABLE_SIZE_RULE } from "./maglev.ts";
+import { checkIntegerWeight, nodeInfos } from "./node.ts";
+import { locatorParts, SET_RULES, type SetOptions } from "./options.ts";
 import { PlacedLocator } from "./placed-locator.ts";
+import { validate } from "./validate.ts";
 
 /** Envoy's own limit on both ring sizes. */
 const MAX_RING_SIZE = 8_388_608;
@@ -25,6 +27,13 @@ export interface EnvoyRingOptions extends SetOptions {
   readonly maximumRingSize?: number;
 }
 
+const RING_SIZE = is.integer({ min: 1, max: MAX_RING_SIZE });
+const RING_RULES: OptionRules<EnvoyRingOptions> = {
+  ...SET_RULES,
+  minimumRingSize: critical(RING_SIZE, ["minRingSize", "ringSize"]),
+  maximumRingSize: critical(RING_SIZE, ["maxRingSize"]),
+};
+
 /**
  * Envoy's ring hash (`ring_hash`, hash function XX_HASH), bit by bit. A name is what Envoy hashes
  * of a host: its address (`10.0.0.1:80`), its hostname, or its `hash_key`; list the hosts in
@@ -35,13 +44,15 @@ export interface EnvoyRingOptions extends SetOptions {
  * `duplicate-node`, `full`
  */
 export function createEnvoyRing(options: EnvoyRingOptions = {}): Locator {
-  const { nodes = [], minimumRingSize = 1_024, maximumRingSize = MAX_RING_SIZE } = options;
-  wholeNumber("minimumRingSize", minimumRingSize, 1, MAX_RING_SIZE);
-  wholeNumber("maximumRingSize", maximumRingSize, 1, MAX_RING_SIZE);
+  const {
+    nodes = [],
+    minimumRingSize = 1_024,
+    maximumRingSize = MAX_RING_SIZE,
+  } = validate.options("createEnvoyRing", options, RING_RULES);
   if (minimumRingSize > maximumRingSize) {
     throw new ConsistentHashingError(
       "invalid-option",
-      `minimumRingSize (${minimumRingSize}) is above maximumRingSize (${maximumRingSize})`,
+      `minimumRingSize (${minimumRingSize}) must not exceed maximumRingSize (${maximumRingSize})`,
     );
   }
   const parts = locatorParts(
@@ -51,7 +62,7 @@ export function createEnvoyRing(options: EnvoyRingOptions = {}): Locator {
     { minimumRingSize, maximumRingSize },
     (members) => new EnvoyRingPlacement(members, minimumRingSize, maximumRingSize),
   );
-  return new PlacedLocator(parts, nodes);
+  return new PlacedLocator(parts, nodeInfos(nodes));
 }
 
 export interface EnvoyMaglevOptions extends SetOptions {
@@ -63,6 +74,8 @@ export interface EnvoyMaglevOptions extends SetOptions {
   readonly tableSize?: number;
 }
 
+const MAGLEV_RULES: OptionRules<EnvoyMaglevOptions> = { ...SET_RULES, tableSize: TABLE_SIZE_RULE };
+
 /**
  * Envoy's Maglev, bit by bit; names and hashes as with `createEnvoyRing`, in any order. Without an
  * Envoy to match, `createMaglev` is faster, and its moves are ranges.
@@ -71,15 +84,18 @@ export interface EnvoyMaglevOptions extends SetOptions {
  * `duplicate-node`, `full`
  */
 export function createEnvoyMaglev(options: EnvoyMaglevOptions = {}): Locator {
-  const { nodes = [], tableSize = 65_537 } = options;
-  checkTableSize(tableSize);
-  const checkNode = (weight: number): void => checkWholeWeight(weight, "Envoy's Maglev");
+  const { nodes = [], tableSize = 65_537 } = validate.options(
+    "createEnvoyMaglev",
+    options,
+    MAGLEV_RULES,
+  );
+  const checkWeight = (weight: number): void => checkIntegerWeight(weight, "Envoy's Maglev");
   const parts = locatorParts(
     "envoy-maglev",
     "xxh64",
     0,
     { tableSize },
-    (members) => new MaglevPlacement(members, tableSize, byRemainder, checkNode),
+    (members) => new MaglevPlacement(members, tableSize, byRemainder, checkWeight),
   );
-  return new PlacedLocator(parts, nodes);
+  return new PlacedLocator(parts, nodeInfos(nodes));
 }

@@ -1,3 +1,4 @@
+import { describeValue } from "@quorate/runtime/options";
 import { anchorLocator } from "./anchor.ts";
 import type { SavedBuckets } from "./bucket-history.ts";
 import { ConsistentHashingError } from "./consistent-hashing-error.ts";
@@ -11,10 +12,9 @@ import type { Locator } from "./locator.ts";
 import { createMaglev } from "./maglev.ts";
 import { mementoLocator } from "./memento.ts";
 import { createMultiProbe } from "./multi-probe.ts";
-import type { NodeSpec } from "./node.ts";
 import { createRendezvous } from "./rendezvous.ts";
 import { createRing } from "./ring.ts";
-import { type LocatorState, STATE_VERSION } from "./state.ts";
+import { checkFormat, invalidState, type LocatorState, STATE_VERSION } from "./state.ts";
 
 /**
  * The set of nodes of which `toJSON` gave this state: each lookup has the same answer, and each
@@ -23,38 +23,57 @@ import { type LocatorState, STATE_VERSION } from "./state.ts";
  * @throws {ConsistentHashingError} `invalid-state`; with `cause` where a part of it is not valid
  */
 export function fromJSON(state: LocatorState): Locator {
-  checkEnvelope(state);
+  checkFormat(state, "quorate-consistent-hashing", STATE_VERSION);
+  checkShape(state);
+  let locator: Locator;
   try {
-    return restored(state);
+    locator = restore(state);
   } catch (error) {
     if (!(error instanceof ConsistentHashingError) || error.code === "invalid-state") throw error;
-    throw new ConsistentHashingError("invalid-state", `not a valid state: ${error.message}`, {
-      cause: error,
-    });
+    throw invalidState(error.message, { cause: error });
   }
+  checkSettings(state, locator.toJSON());
+  return locator;
 }
 
-function checkEnvelope(state: LocatorState): void {
-  const isState = typeof state === "object" && state?.format === "quorate-consistent-hashing";
-  const hasParts = isState && Array.isArray(state.nodes) && typeof state.options === "object";
-  if (!hasParts || state.options === null) {
-    throw new ConsistentHashingError("invalid-state", "not a state of a set of nodes");
+function checkShape({ nodes, options }: LocatorState): void {
+  if (typeof options !== "object" || options === null) {
+    throw invalidState(`options must be an object, not ${describeValue(options)}`);
   }
-  if (state.version !== STATE_VERSION) {
-    throw new ConsistentHashingError(
-      "invalid-state",
-      `the state has version ${String(state.version)}; this package knows ${STATE_VERSION}`,
+  if (!Array.isArray(nodes)) {
+    throw invalidState(`nodes must be an array, not ${describeValue(nodes)}`);
+  }
+  const index = (nodes as LocatorState["nodes"]).findIndex((node) => node?.weight === undefined);
+  if (index >= 0) throw invalidState(`nodes[${index}] must have a name and a weight`);
+}
+
+/**
+ * Rejects a state with a setting that was missing or ignored. Continuing with a default would place
+ * keys differently from the process that saved the state.
+ */
+function checkSettings(saved: LocatorState, actual: LocatorState): void {
+  const check = (name: string, savedValue: unknown, actualValue: unknown): void => {
+    if (savedValue === actualValue) return;
+    throw invalidState(
+      savedValue === undefined
+        ? `${name} is missing`
+        : `${saved.algorithm} does not support ${name} = ${describeValue(savedValue)}`,
     );
+  };
+  check("hash", saved.hash, actual.hash);
+  check("seed", saved.seed, actual.seed);
+  for (const name of Object.keys({ ...saved.options, ...actual.options })) {
+    check(`options.${name}`, saved.options[name], actual.options[name]);
   }
 }
 
-function restored(state: LocatorState): Locator {
+function restore(state: LocatorState): Locator {
   const { algorithm, nodes, seed, options } = state;
-  const common = { nodes: nodes as readonly NodeSpec[], hash: state.hash as HashName, seed };
-  const whole = (name: string): number => options[name] as number;
+  const common = { nodes, hash: state.hash as HashName, seed };
+  const numeric = (name: string): number => options[name] as number;
   switch (algorithm) {
     case "ring":
-      return createRing({ ...common, pointsPerWeight: whole("pointsPerWeight") });
+      return createRing({ ...common, pointsPerWeight: numeric("pointsPerWeight") });
     case "rendezvous":
       return createRendezvous(common);
     case "jump": {
@@ -62,11 +81,11 @@ function restored(state: LocatorState): Locator {
       return jumpLocator({ ...common, rounding }, savedBuckets(state));
     }
     case "maglev":
-      return createMaglev({ ...common, tableSize: whole("tableSize") });
+      return createMaglev({ ...common, tableSize: numeric("tableSize") });
     case "multi-probe":
-      return createMultiProbe({ ...common, probes: whole("probes") });
+      return createMultiProbe({ ...common, probes: numeric("probes") });
     case "anchor":
-      return anchorLocator({ ...common, capacity: whole("capacity") }, savedBuckets(state));
+      return anchorLocator({ ...common, capacity: numeric("capacity") }, savedBuckets(state));
     case "memento":
       return mementoLocator(common, savedBuckets(state));
     case "ketama":
@@ -74,16 +93,13 @@ function restored(state: LocatorState): Locator {
     case "envoy-ring":
       return createEnvoyRing({
         nodes,
-        minimumRingSize: whole("minimumRingSize"),
-        maximumRingSize: whole("maximumRingSize"),
+        minimumRingSize: numeric("minimumRingSize"),
+        maximumRingSize: numeric("maximumRingSize"),
       });
     case "envoy-maglev":
-      return createEnvoyMaglev({ nodes, tableSize: whole("tableSize") });
+      return createEnvoyMaglev({ nodes, tableSize: numeric("tableSize") });
     default:
-      throw new ConsistentHashingError(
-        "invalid-state",
-        `there is no algorithm named ${String(algorithm satisfies never)}`,
-      );
+      throw invalidState(`unknown algorithm ${describeValue(algorithm satisfies never)}`);
   }
 }
 

@@ -1,12 +1,14 @@
+import { critical, is, type OptionRules } from "@quorate/runtime/options";
 import type { SavedBuckets } from "./bucket-history.ts";
-import { ConsistentHashingError } from "./consistent-hashing-error.ts";
 import { BucketPlacement } from "./core/buckets.ts";
 import { jump, type JumpRounding } from "./core/jump.ts";
 import { JumpBuckets } from "./core/jump-buckets.ts";
 import type { HashName } from "./key-hash.ts";
 import type { Locator } from "./locator.ts";
-import { locatorParts, type SetOptions, wholeNumber } from "./options.ts";
+import { nodeInfos } from "./node.ts";
+import { HASH_RULES, locatorParts, type SetOptions } from "./options.ts";
 import { PlacedLocator } from "./placed-locator.ts";
+import { validate } from "./validate.ts";
 
 const MAX_JUMP_BUCKETS = 2 ** 31 - 1;
 
@@ -31,6 +33,17 @@ export interface JumpOptions extends SetOptions {
   readonly rounding?: JumpRounding;
 }
 
+const ROUNDING = is.oneOf("google", "guava");
+const BUCKET_COUNT = is.integer({ min: 1, max: MAX_JUMP_BUCKETS });
+const JUMP_KEY = {
+  expected: "a safe integer or a bigint (hash a string first, for example with xxh64)",
+  accepts: (key: unknown) => typeof key === "bigint" || Number.isSafeInteger(key),
+};
+const RULES: OptionRules<JumpOptions> = {
+  ...HASH_RULES,
+  rounding: critical(ROUNDING, ["compatibility", "mode"]),
+};
+
 /**
  * Jump consistent hash: nodes are numbered in the order of joining (the one in which `nodes` lists
  * them), and only the one added last can leave. Lookup O(ln nodes), no memory, perfect balance and
@@ -46,8 +59,12 @@ export function createJump(options: JumpOptions = {}): Locator {
 
 /** `createJump`, or with saved buckets. */
 export function jumpLocator(options: JumpOptions, saved?: SavedBuckets): Locator {
-  const { nodes = [], hash = "murmur3", seed = 0, rounding = "google" } = options;
-  checkRounding(rounding);
+  const {
+    nodes = [],
+    hash = "murmur3",
+    seed = 0,
+    rounding = "google",
+  } = validate.options("createJump", options, RULES);
   const parts = locatorParts(
     "jump",
     hash,
@@ -55,7 +72,7 @@ export function jumpLocator(options: JumpOptions, saved?: SavedBuckets): Locator
     { rounding },
     (members) => new BucketPlacement(members, new JumpBuckets(rounding)),
   );
-  return new PlacedLocator(parts, nodes, saved);
+  return new PlacedLocator(parts, nodeInfos(nodes), saved);
 }
 
 /**
@@ -70,20 +87,12 @@ export function jumpHash(
   buckets: number,
   rounding: JumpRounding = "google",
 ): number {
-  wholeNumber("buckets", buckets, 1, MAX_JUMP_BUCKETS);
-  checkRounding(rounding);
+  validate.argument("key", key, JUMP_KEY);
+  validate.argument("buckets", buckets, BUCKET_COUNT);
+  validate.argument("rounding", rounding, ROUNDING);
   if (typeof key === "number") {
-    wholeNumber("key", key, -Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
     return jump(key | 0, Math.floor(key / 2 ** 32) | 0, buckets, rounding);
   }
   const low = Number(BigInt.asIntN(32, key));
   return jump(low, Number(BigInt.asIntN(32, key >> 32n)), buckets, rounding);
-}
-
-function checkRounding(rounding: JumpRounding): void {
-  if (rounding === "google" || rounding === "guava") return;
-  throw new ConsistentHashingError(
-    "invalid-option",
-    `rounding must be "google" or "guava", not ${String(rounding)}`,
-  );
 }

@@ -1,8 +1,10 @@
-import { ConsistentHashingError } from "./consistent-hashing-error.ts";
+import { critical, is, type OptionRules } from "@quorate/runtime/options";
 import { type KetamaClient, KetamaPlacement } from "./core/ketama.ts";
 import type { Locator } from "./locator.ts";
-import { locatorParts, type SetOptions } from "./options.ts";
+import { nodeInfos } from "./node.ts";
+import { locatorParts, SET_RULES, type SetOptions } from "./options.ts";
 import { PlacedLocator } from "./placed-locator.ts";
+import { validate } from "./validate.ts";
 
 export interface KetamaOptions extends SetOptions {
   /**
@@ -19,6 +21,11 @@ export interface KetamaOptions extends SetOptions {
   readonly client?: KetamaClient;
 }
 
+const RULES: OptionRules<KetamaOptions> = {
+  ...SET_RULES,
+  client: critical(is.oneOf("libmemcached", "libketama"), ["compatibility", "mode"]),
+};
+
 /**
  * The ring of memcached's clients, bit by bit, so that they and this one find each other's keys.
  * Weights are whole numbers. A node's points depend on all weights, so that a change may move keys
@@ -28,13 +35,7 @@ export interface KetamaOptions extends SetOptions {
  * `duplicate-node`, `full`
  */
 export function createKetama(options: KetamaOptions = {}): Locator {
-  const { nodes = [], client = "libmemcached" } = options;
-  if (client !== "libketama" && client !== "libmemcached") {
-    throw new ConsistentHashingError(
-      "invalid-option",
-      `client must be "libketama" or "libmemcached", not ${String(client)}`,
-    );
-  }
+  const { nodes = [], client = "libmemcached" } = validate.options("createKetama", options, RULES);
   const parts = locatorParts(
     "ketama",
     "md5",
@@ -42,5 +43,5 @@ export function createKetama(options: KetamaOptions = {}): Locator {
     { client },
     (members) => new KetamaPlacement(members, client),
   );
-  return new PlacedLocator(parts, nodes);
+  return new PlacedLocator(parts, nodeInfos(nodes));
 }

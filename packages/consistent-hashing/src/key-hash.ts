@@ -1,4 +1,3 @@
-import { ConsistentHashingError } from "./consistent-hashing-error.ts";
 import { fnv1aBits } from "./hash/fnv1a.ts";
 import { md5 } from "./hash/md5.ts";
 import { murmur3Bits } from "./hash/murmur3.ts";
@@ -25,12 +24,6 @@ const md5Words = new Uint32Array(4);
 
 /** Each hash is a closure of its own, so that a program which uses one has it inlined. */
 export function keyHash(name: KeyHashName, seed: number): KeyHash {
-  if (!(Number.isInteger(seed) && seed >= 0 && seed < 2 ** 32)) {
-    throw new ConsistentHashingError(
-      "invalid-option",
-      `seed must be a whole number from 0 to 2^32-1, not ${seed}`,
-    );
-  }
   switch (name) {
     case "murmur3":
       return { name, seed, wide: false, low: (key) => murmur3Bits(key, seed) };
@@ -50,7 +43,5 @@ export function keyHash(name: KeyHashName, seed: number): KeyHash {
           return (md5Words[0] as number) | 0;
         },
       };
-    default:
-      throw new ConsistentHashingError("invalid-option", `there is no hash named ${String(name)}`);
   }
 }

@@ -1,3 +1,4 @@
+import { describeValue, is } from "@quorate/runtime/options";
 import { ConsistentHashingError } from "./consistent-hashing-error.ts";
 import { encodeUtf8, scratchBytes } from "./hash/utf8.ts";
 
@@ -29,13 +30,15 @@ export function keyBytes(key: Key): number {
     bytesOfKey = scratchBytes;
     return length;
   }
-  if (key instanceof Uint8Array) {
-    bytesOfKey = key;
-    return key.length;
+  if (is.bytes.accepts(key)) {
+    bytesOfKey = key as Uint8Array;
+    return bytesOfKey.length;
   }
   return integerBytes(key);
 }
 
+const MIN_BIGINT_KEY = -(2n ** 63n);
+const MAX_BIGINT_KEY = 2n ** 64n - 1n;
 const INTEGER_BYTES = 8;
 const integer = new DataView(new ArrayBuffer(INTEGER_BYTES));
 const integerAsBytes = new Uint8Array(integer.buffer);
@@ -44,8 +47,8 @@ function integerBytes(key: unknown): number {
   if (typeof key === "number" && Number.isSafeInteger(key)) {
     integer.setUint32(0, key >>> 0, true);
     integer.setUint32(4, Math.floor(key / 2 ** 32) >>> 0, true);
-  } else if (typeof key === "bigint" && key >= -(2n ** 63n) && key < 2n ** 64n) {
-    integer.setBigUint64(0, BigInt.asUintN(64, key), true);
+  } else if (typeof key === "bigint" && key >= MIN_BIGINT_KEY && key <= MAX_BIGINT_KEY) {
+    integer.setBigUint64(0, key, true);
   } else {
     throw invalidKey(key);
   }
@@ -54,9 +57,9 @@ function integerBytes(key: unknown): number {
 }
 
 function invalidKey(key: unknown): ConsistentHashingError {
-  const what = typeof key === "number" || typeof key === "bigint" ? String(key) : typeof key;
   return new ConsistentHashingError(
     "invalid-key",
-    `a key must be a string, a Uint8Array, a safe integer or a 64-bit bigint, not ${what}`,
+    "a key must be a string, a Uint8Array, a safe integer or a 64-bit bigint, " +
+      `not ${describeValue(key)}`,
   );
 }

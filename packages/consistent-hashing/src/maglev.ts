@@ -1,10 +1,11 @@
+import { critical, type OptionRules } from "@quorate/runtime/options";
 import { byMultiplication, MaglevPlacement } from "./core/maglev.ts";
-import { ConsistentHashingError } from "./consistent-hashing-error.ts";
 import type { Locator } from "./locator.ts";
-import { checkWeight } from "./node.ts";
-import { type HashOptions, locatorParts, wholeNumber } from "./options.ts";
+import { nodeInfos } from "./node.ts";
+import { HASH_RULES, type HashOptions, locatorParts } from "./options.ts";
 import type { Key } from "./key.ts";
 import { noNodes, PlacedLocator } from "./placed-locator.ts";
+import { validate, type ValueRule } from "./validate.ts";
 
 /** The largest table, as in Envoy. */
 const MAX_TABLE_SIZE = 5_000_011;
@@ -19,6 +20,16 @@ export interface MaglevOptions extends HashOptions {
   readonly tableSize?: number;
 }
 
+export const TABLE_SIZE_RULE: ValueRule = critical(
+  {
+    expected: `a prime number of at most ${MAX_TABLE_SIZE}, such as 65537`,
+    accepts: (value) => isTableSize(value as number),
+  },
+  ["size", "m", "lookupTableSize"],
+);
+
+const RULES: OptionRules<MaglevOptions> = { ...HASH_RULES, tableSize: TABLE_SIZE_RULE };
+
 /**
  * Maglev hashing: one look into a table in which each node has as many places as its weight says,
  * to within one in a hundred. A change moves a few keys (under 1 % with the default) between nodes
@@ -29,29 +40,28 @@ export interface MaglevOptions extends HashOptions {
  * `duplicate-node`, `full`
  */
 export function createMaglev(options: MaglevOptions = {}): Locator {
-  const { nodes = [], hash = "murmur3", seed = 0, tableSize = 65_537 } = options;
-  checkTableSize(tableSize);
+  const {
+    nodes = [],
+    hash = "murmur3",
+    seed = 0,
+    tableSize = 65_537,
+  } = validate.options("createMaglev", options, RULES);
   const parts = locatorParts(
     "maglev",
     hash,
     seed,
     { tableSize },
-    (members) => new MaglevPlacement(members, tableSize, byMultiplication, checkWeight),
+    (members) => new MaglevPlacement(members, tableSize, byMultiplication),
   );
-  return new MaglevLocator(parts, nodes);
+  return new MaglevLocator(parts, nodeInfos(nodes));
 }
 
-/** @throws {ConsistentHashingError} `invalid-option` */
-export function checkTableSize(size: number): void {
-  wholeNumber("tableSize", size, 2, MAX_TABLE_SIZE);
+function isTableSize(size: number): boolean {
+  if (!Number.isInteger(size) || size < 2 || size > MAX_TABLE_SIZE) return false;
   for (let divisor = 2; divisor * divisor <= size; divisor++) {
-    if (size % divisor === 0) {
-      throw new ConsistentHashingError(
-        "invalid-option",
-        `tableSize must be a prime number, and ${size} is divisible by ${divisor}`,
-      );
-    }
+    if (size % divisor === 0) return false;
   }
+  return true;
 }
 
 class MaglevLocator extends PlacedLocator<MaglevPlacement> {

@@ -2,8 +2,10 @@ import type { SavedBuckets } from "./bucket-history.ts";
 import { BucketPlacement } from "./core/buckets.ts";
 import { MementoBuckets } from "./core/memento.ts";
 import type { Locator } from "./locator.ts";
-import { type HashOptions, locatorParts, sortedByName } from "./options.ts";
+import { compareNames, nodeInfos } from "./node.ts";
+import { HASH_RULES, type HashOptions, locatorParts } from "./options.ts";
 import { PlacedLocator } from "./placed-locator.ts";
+import { validate } from "./validate.ts";
 
 export type MementoOptions = HashOptions;
 
@@ -22,7 +24,11 @@ export function createMemento(options: MementoOptions = {}): Locator {
 
 /** `createMemento`, or with saved buckets. */
 export function mementoLocator(options: MementoOptions, saved?: SavedBuckets): Locator {
-  const { nodes = [], hash = "murmur3", seed = 0 } = options;
+  const {
+    nodes = [],
+    hash = "murmur3",
+    seed = 0,
+  } = validate.options("createMemento", options, HASH_RULES);
   const parts = locatorParts(
     "memento",
     hash,
@@ -30,5 +36,5 @@ export function mementoLocator(options: MementoOptions, saved?: SavedBuckets): L
     {},
     (members) => new BucketPlacement(members, new MementoBuckets()),
   );
-  return new PlacedLocator(parts, sortedByName(nodes), saved);
+  return new PlacedLocator(parts, nodeInfos(nodes).sort(compareNames), saved);
 }

@@ -1,7 +1,10 @@
+import { critical, is, type OptionRules } from "@quorate/runtime/options";
 import { MultiProbePlacement } from "./core/multi-probe.ts";
 import type { Locator } from "./locator.ts";
-import { type HashOptions, locatorParts, wholeNumber } from "./options.ts";
+import { nodeInfos } from "./node.ts";
+import { HASH_RULES, type HashOptions, locatorParts } from "./options.ts";
 import { PlacedLocator } from "./placed-locator.ts";
+import { validate } from "./validate.ts";
 
 const MAX_PROBES = 1_024;
 
@@ -15,6 +18,11 @@ export interface MultiProbeOptions extends HashOptions {
   readonly probes?: number;
 }
 
+const RULES: OptionRules<MultiProbeOptions> = {
+  ...HASH_RULES,
+  probes: critical(is.integer({ min: 1, max: MAX_PROBES }), ["k", "probeCount", "numProbes"]),
+};
+
 /**
  * Multi-probe consistent hashing: a ring with one point a node (as many as its weight, a whole
  * number), and the nearest point to any of several positions of the key. Lookup O(probes), about 12
@@ -26,8 +34,12 @@ export interface MultiProbeOptions extends HashOptions {
  * `duplicate-node`, `full`
  */
 export function createMultiProbe(options: MultiProbeOptions = {}): Locator {
-  const { nodes = [], hash = "murmur3", seed = 0, probes = 21 } = options;
-  wholeNumber("probes", probes, 1, MAX_PROBES);
+  const {
+    nodes = [],
+    hash = "murmur3",
+    seed = 0,
+    probes = 21,
+  } = validate.options("createMultiProbe", options, RULES);
   const parts = locatorParts(
     "multi-probe",
     hash,
@@ -35,5 +47,5 @@ export function createMultiProbe(options: MultiProbeOptions = {}): Locator {
     { probes },
     (members) => new MultiProbePlacement(members, probes, seed),
   );
-  return new PlacedLocator(parts, nodes);
+  return new PlacedLocator(parts, nodeInfos(nodes));
 }

@@ -1,77 +1,158 @@
+import { critical, describeValue, is, type OptionRules, Validator } from "@quorate/runtime/options";
 import { ConsistentHashingError } from "./consistent-hashing-error.ts";
 
-/** The longest name of a node, in UTF-16 code units. */
+/** Maximum length of a node name, in UTF-16 code units. */
 const MAX_NAME_LENGTH = 1_024;
-/** The largest weight. */
 const MAX_WEIGHT = 2 ** 32 - 1;
+const MAX_NODES = 2 ** 20;
 
-/** A node to be added. */
+/** A node to add to a locator. Other properties are not stored, and cause a process warning. */
 export interface NodeSpec {
   /**
-   * What the node is known by, and what its place is computed from: unique in its set, well-formed
-   * Unicode, 1 to 1,024 UTF-16 code units.
+   * A unique name: well-formed Unicode of 1 to 1,024 UTF-16 code units. Placement is computed from
+   * the name, so every process must spell it the same way.
    */
   readonly name: string;
   /**
-   * The share of the keys that it takes, relative to the others' weights: above 0, up to 2^32-1.
-   * Jump, multi-probe, AnchorHash and MementoHash take whole numbers only, ketama and Envoy's two
-   * from 1.
+   * The node's share of the keys, relative to the other weights: greater than 0 and at most 2^32-1.
+   * Only `createRing`, `createRendezvous` and `createMaglev` accept fractions.
    *
    * @default 1
    */
   readonly weight?: number;
-  /** Where it stands: a zone, a rack, a machine. Has no bearing on `locate`; see `locateAll`. */
+  /**
+   * The node's failure domain, such as an availability zone, rack or machine. It does not affect
+   * `locate`. Use it with the `distinctBy` option of `locateAll`.
+   */
   readonly zone?: string;
 }
 
-/** A node of a set. */
+/** A member of a locator, with the default weight filled in. */
 export interface NodeInfo {
   readonly name: string;
   readonly weight: number;
   readonly zone?: string;
 }
 
-const SURROGATE = /\p{Surrogate}/u;
+const LONE_SURROGATE = /\p{Surrogate}/u;
 
-/** @throws {ConsistentHashingError} `invalid-node`, `invalid-weight` */
+/** These rules only detect misspelled keys. `nodeInfo` checks the values, with distinct codes. */
+const NODE_KEYS: OptionRules<Partial<NodeSpec>> = {
+  name: critical(is.anything, ["id", "host", "address", "server", "url"]),
+  weight: critical(is.anything, ["vnodes"]),
+  zone: critical(is.anything, ["az", "availabilityZone"]),
+};
+const nodeValidator = new Validator(invalidNode);
+
+/**
+ * Validates a node and fills in its default weight.
+ *
+ * @throws {ConsistentHashingError} `invalid-node`, `invalid-weight`
+ */
 export function nodeInfo(spec: string | NodeSpec): NodeInfo {
-  const { name, weight = 1, zone } = typeof spec === "string" ? { name: spec } : (spec ?? {});
-  if (typeof name !== "string" || name.length === 0 || name.length > MAX_NAME_LENGTH) {
-    throw new ConsistentHashingError(
-      "invalid-node",
-      `a node's name must be a string of 1 to ${MAX_NAME_LENGTH} code units`,
+  if (typeof spec === "string") return { name: checkedName(spec), weight: 1 };
+  if (typeof spec !== "object" || spec === null || Array.isArray(spec)) {
+    throw invalidNode(
+      `a node must be a name or { name, weight, zone }, not ${describeValue(spec)}`,
     );
   }
-  if (SURROGATE.test(name)) {
-    throw new ConsistentHashingError("invalid-node", "a node's name must be well-formed Unicode");
+  if (Object.keys(spec).some((key) => !Object.hasOwn(NODE_KEYS, key))) {
+    nodeValidator.options<Partial<NodeSpec>>("a hashing node", spec, NODE_KEYS);
   }
+  const { name, weight = 1, zone } = spec;
+  checkedName(name);
   if (zone !== undefined && typeof zone !== "string") {
-    throw new ConsistentHashingError("invalid-node", "a node's zone must be a string");
-  }
-  checkWeight(weight);
-  return { name, weight, ...(zone !== undefined && { zone }) };
-}
-
-/** @throws {ConsistentHashingError} `invalid-weight` */
-export function checkWeight(weight: number): void {
-  if (!(typeof weight === "number" && weight > 0 && weight <= MAX_WEIGHT)) {
-    throw new ConsistentHashingError(
-      "invalid-weight",
-      `a weight must be above 0 and at most ${MAX_WEIGHT}, not ${weight}`,
+    throw invalidNode(
+      `the zone of node ${describeValue(name)} must be a string, not ${describeValue(zone)}`,
     );
   }
+  checkWeight(name, weight);
+  return zone === undefined ? { name, weight } : { name, weight, zone };
+}
+
+/**
+ * Validates a list of nodes.
+ *
+ * @throws {ConsistentHashingError} `invalid-node`, `invalid-weight`, `duplicate-node`, `full`
+ */
+export function nodeInfos(specs: readonly (string | NodeSpec)[]): NodeInfo[] {
+  checkNodeCount(specs.length);
+  const names = new Set<string>();
+  return Array.from(specs, (spec) => {
+    const node = nodeInfo(spec);
+    if (names.has(node.name)) throw duplicateNode(node.name);
+    names.add(node.name);
+    return node;
+  });
+}
+
+/** Orders nodes with distinct names by UTF-16 code units, which does not depend on the locale. */
+export function compareNames(a: NodeInfo, b: NodeInfo): number {
+  return a.name < b.name ? -1 : 1;
+}
+
+/** @throws {ConsistentHashingError} `invalid-node` */
+export function checkedName(name: unknown): string {
+  if (typeof name !== "string" || name.length === 0 || name.length > MAX_NAME_LENGTH) {
+    throw invalidNode(
+      `a node name must be a string of 1 to ${MAX_NAME_LENGTH} characters, ` +
+        `not ${describeValue(name)}`,
+    );
+  }
+  if (LONE_SURROGATE.test(name)) {
+    throw invalidNode(`a node name must be well-formed Unicode, not ${describeValue(name)}`);
+  }
+  return name;
 }
 
 /** @throws {ConsistentHashingError} `invalid-weight` */
-export function checkWholeWeight(
+export function checkWeight(name: string, weight: number): void {
+  if (typeof weight === "number" && weight > 0 && weight <= MAX_WEIGHT) return;
+  const hint = weight === 0 ? "; to stop using a node, remove it" : "";
+  throw new ConsistentHashingError(
+    "invalid-weight",
+    `the weight of node ${describeValue(name)} must be a number greater than 0 ` +
+      `and at most ${MAX_WEIGHT}, not ${describeValue(weight)}${hint}`,
+  );
+}
+
+/** @throws {ConsistentHashingError} `invalid-weight` */
+export function checkIntegerWeight(
   weight: number,
   algorithm: string,
-  most: number = MAX_WEIGHT,
+  max: number = MAX_WEIGHT,
 ): void {
-  if (!(Number.isInteger(weight) && weight >= 1 && weight <= most)) {
-    throw new ConsistentHashingError(
-      "invalid-weight",
-      `with ${algorithm} a weight must be a whole number from 1 to ${most}, not ${weight}`,
-    );
-  }
+  if (Number.isInteger(weight) && weight >= 1 && weight <= max) return;
+  throw new ConsistentHashingError(
+    "invalid-weight",
+    `a weight for ${algorithm} must be an integer from 1 to ${max}, not ${weight}`,
+  );
+}
+
+/** @throws {ConsistentHashingError} `full` */
+export function checkNodeCount(count: number): void {
+  if (count <= MAX_NODES) return;
+  throw new ConsistentHashingError(
+    "full",
+    `a locator can have at most ${MAX_NODES} nodes, not ${count}`,
+  );
+}
+
+export function duplicateNode(name: string): ConsistentHashingError {
+  return new ConsistentHashingError(
+    "duplicate-node",
+    `duplicate node ${describeValue(name)}; to give a node more keys, increase its weight`,
+  );
+}
+
+export function unknownNode(name: unknown): ConsistentHashingError {
+  const message =
+    typeof name === "string"
+      ? `unknown node ${describeValue(name)}`
+      : `expected the name of a node, not ${describeValue(name)}`;
+  return new ConsistentHashingError("unknown-node", message);
+}
+
+function invalidNode(message: string): ConsistentHashingError {
+  return new ConsistentHashingError("invalid-node", message);
 }

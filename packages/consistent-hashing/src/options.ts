@@ -1,70 +1,79 @@
-import { ConsistentHashingError } from "./consistent-hashing-error.ts";
+import { critical, is, type Rule } from "@quorate/runtime/options";
 import { Membership } from "./core/membership.ts";
 import type { Placement } from "./core/placement.ts";
-import type { HashName, KeyHashName } from "./key-hash.ts";
-import { keyHash } from "./key-hash.ts";
+import { type HashName, keyHash, type KeyHashName } from "./key-hash.ts";
 import type { Algorithm } from "./locator.ts";
 import type { NodeSpec } from "./node.ts";
 import type { LocatorParts } from "./placed-locator.ts";
+import type { ValueRule } from "./validate.ts";
 
-/** What every set of nodes takes. */
+/** Options that every algorithm accepts. */
 export interface SetOptions {
   /**
-   * The nodes to begin with; a string stands for a node of weight 1. Many at once cost far less
-   * than `add` for each.
+   * The initial nodes, at most 1,048,576. A string is the name of a node with weight 1. Passing all
+   * nodes here is much faster than calling `add` for each.
    *
    * @default []
    */
   readonly nodes?: readonly (string | NodeSpec)[];
 }
 
-/** What all algorithms take that hash keys to 32 bits. */
+/** Options of the algorithms that hash keys to 32 bits. */
 export interface HashOptions extends SetOptions {
   /**
-   * How keys are hashed. MurmurHash3 is the fastest here; XXH32 is for long keys that
-   * xxhash-wasm hashes for `locateHash`; FNV-1a spreads badly and is for compatibility only.
+   * The hash function for keys. MurmurHash3 is the fastest of the built-in functions. Choose XXH32
+   * to hash long keys with xxhash-wasm and pass the result to `locateHash`. FNV-1a distributes keys
+   * poorly and exists only for compatibility.
    *
    * @default "murmur3"
    */
   readonly hash?: HashName;
   /**
-   * Another seed gives another placement. A whole number from 0 to 2^32-1.
+   * The hash seed, an integer from 0 to 2^32-1. Changing it changes the placement of every key.
    *
    * @default 0
    */
   readonly seed?: number;
 }
 
-/** @throws {ConsistentHashingError} `invalid-option` */
-export function wholeNumber(name: string, value: number, least: number, most: number): number {
-  if (Number.isInteger(value) && value >= least && value <= most) return value;
-  throw new ConsistentHashingError(
-    "invalid-option",
-    `${name} must be a whole number from ${least} to ${most}, not ${value}`,
-  );
-}
+/** Other libraries take a separate list of weights. Ignoring it would silently misplace keys. */
+const REJECTED_OPTIONS = {
+  weights: { expected: "set on each node, as in { name, weight }", accepts: () => false },
+};
 
-/** Puts a locator's parts together; `place` makes the placement for the members. */
+/** Every option affects placement, so all are `critical`: a misspelled one throws. */
+export const SET_RULES: Readonly<Record<keyof SetOptions, ValueRule>> = {
+  nodes: critical({ expected: "an array", accepts: Array.isArray }, [
+    "servers",
+    "hosts",
+    "members",
+    "shards",
+    "backends",
+    "endpoints",
+    "buckets",
+  ]),
+  ...REJECTED_OPTIONS,
+};
+
+/** Every algorithm accepts all five functions, because stored states may name any of them. */
+const HASH_NAME: Rule = is.oneOf("murmur3", "xxh32", "fnv1a", "xxh64", "md5");
+
+export const HASH_RULES: Readonly<Record<keyof HashOptions, ValueRule>> = {
+  ...SET_RULES,
+  hash: critical(HASH_NAME, ["algorithm", "hasher", "hashFn", "hashFunction", "hashAlgorithm"]),
+  seed: critical(is.integer({ min: 0, max: 2 ** 32 - 1 }), ["salt", "hashSeed"]),
+};
+
+/** Assembles the parts of a locator from validated options. */
 export function locatorParts<P extends Placement>(
   algorithm: Algorithm,
   hash: KeyHashName,
   seed: number,
   options: Readonly<Record<string, number | string>>,
-  place: (members: Membership) => P,
+  createPlacement: (members: Membership) => P,
 ): LocatorParts<P> {
   const key = keyHash(hash, seed);
   const members = new Membership();
   const wide = key.wide || algorithm === "jump";
-  return { algorithm, members, placement: place(members), keyHash: key, wide, options };
-}
-
-/** So that the order in which nodes are listed does not matter. */
-export function sortedByName<Node extends string | NodeSpec>(nodes: readonly Node[]): Node[] {
-  const nameOf = (node: string | NodeSpec): string =>
-    typeof node === "string" ? node : node?.name;
-  if (!Array.isArray(nodes)) return nodes as Node[];
-  return (nodes as Node[]).toSorted((a, b) => {
-    const [left, right] = [nameOf(a), nameOf(b)];
-    return left < right ? -1 : left > right ? 1 : 0;
-  });
+  return { algorithm, members, placement: createPlacement(members), keyHash: key, wide, options };
 }

@@ -1,17 +1,26 @@
+import { critical, describeValue, is, type OptionRules } from "@quorate/runtime/options";
 import { ConsistentHashingError } from "./consistent-hashing-error.ts";
 import { bucketHistory, type SavedBuckets } from "./bucket-history.ts";
-import { checkDistinct, MAX_NODES, type Membership } from "./core/membership.ts";
+import type { Membership } from "./core/membership.ts";
 import type { Placement, Segments } from "./core/placement.ts";
 import { high64 } from "./hash/xxh64.ts";
 import type { Key } from "./key.ts";
 import type { KeyHash } from "./key-hash.ts";
 import type { Algorithm, LocateAllOptions, Locator } from "./locator.ts";
-import { checkWeight, type NodeInfo, nodeInfo, type NodeSpec } from "./node.ts";
+import { checkWeight, type NodeInfo, type NodeSpec } from "./node.ts";
 import { sampleHigh, sampleLow, SAMPLES } from "./samples.ts";
 import { type LocatorState, STATE_VERSION } from "./state.ts";
+import { validate } from "./validate.ts";
 
-const LAST_32 = 2n ** 32n - 1n;
-const LAST_64 = 2n ** 64n - 1n;
+const MAX_HASH_32 = 2n ** 32n - 1n;
+const MAX_HASH_64 = 2n ** 64n - 1n;
+const COUNT = {
+  expected: "an integer of at least 0",
+  accepts: (count: unknown) => Number.isInteger(count) && (count as number) >= 0,
+};
+const LOCATE_ALL_RULES: OptionRules<LocateAllOptions> = {
+  distinctBy: critical(is.function, ["distinct", "uniqueBy", "groupBy", "by", "zone", "zones"]),
+};
 
 /** What makes up a locator. */
 export interface LocatorParts<P extends Placement = Placement> {
@@ -45,15 +54,18 @@ export class PlacedLocator<P extends Placement = Placement> implements Locator {
   #version = 0;
   /** Of the `locateWhere` in progress. */
   #accept: ((name: string, index: number) => boolean) | undefined;
-  readonly #acceptSlot = (slot: number): boolean =>
-    this.#accept?.(this.names[slot] as string, slot) ?? false;
+  /** Set when the `accept` callback removed a node, which invalidates the iteration. */
+  #mustRestart = false;
+  readonly #acceptSlot = (slot: number): boolean => {
+    const size = this.count;
+    const accepted: unknown = this.#accept?.(this.names[slot] as string, slot);
+    if (typeof accepted === "object") rejectPromise("accept", accepted);
+    this.#mustRestart = !accepted && this.count < size;
+    return Boolean(accepted) || this.#mustRestart;
+  };
 
   /** With `buckets` what was saved of them is restored, else nodes join in the order given. */
-  constructor(
-    parts: LocatorParts<P>,
-    nodes: readonly (string | NodeSpec)[],
-    buckets?: SavedBuckets,
-  ) {
+  constructor(parts: LocatorParts<P>, nodes: readonly NodeInfo[], buckets?: SavedBuckets) {
     this.algorithm = parts.algorithm;
     this.#members = parts.members;
     this.placement = parts.placement;
@@ -62,12 +74,13 @@ export class PlacedLocator<P extends Placement = Placement> implements Locator {
     this.#hashIsWide = parts.keyHash.wide;
     this.#wide = parts.wide;
     this.#options = parts.options;
-    const infos = checkedNodes(nodes);
     this.placement.checkWeights(
-      infos.map(({ weight }) => weight),
+      nodes.map(({ weight }) => weight),
       0,
     );
-    const slots = infos.map((info) => this.#join(info));
+    const slots = this.#members.initialize(nodes);
+    for (const { name } of nodes) this.names.push(name);
+    this.count = nodes.length;
     if (buckets === undefined) this.placement.add(slots);
     else this.placement.restore?.(bucketHistory(buckets, this.#members));
   }
@@ -93,33 +106,36 @@ export class PlacedLocator<P extends Placement = Placement> implements Locator {
   }
 
   locateWhere(key: Key, accept: (name: string, index: number) => boolean): string | undefined {
+    validate.argument("accept", accept, is.function);
     const low = this.low(key);
     const high = this.#hashIsWide ? high64 : 0;
-    if (this.count === 0) return undefined;
     // One closure for all calls; `accept` may call this method itself.
     const outer = this.#accept;
     this.#accept = accept;
     try {
-      const slot = this.placement.visit(low, high, this.#acceptSlot);
-      return slot < 0 ? undefined : this.names[slot];
+      while (this.count > 0) {
+        const slot = this.placement.visit(low, high, this.#acceptSlot);
+        if (!this.#mustRestart) return slot < 0 ? undefined : this.names[slot];
+      }
+      return undefined;
     } finally {
       this.#accept = outer;
     }
   }
 
-  locateAll(key: Key, count: number, { distinctBy }: LocateAllOptions = {}): string[] {
-    if (!(Number.isInteger(count) && count >= 0)) {
-      throw new ConsistentHashingError(
-        "invalid-option",
-        `count must be a whole number from 0, not ${count}`,
-      );
-    }
+  locateAll(key: Key, count: number, options?: LocateAllOptions): string[] {
+    validate.argument("count", count, COUNT);
+    const distinctBy =
+      options === undefined
+        ? undefined
+        : validate.options("locateAll", options, LOCATE_ALL_RULES).distinctBy;
     const wanted = Math.min(count, this.count);
     const found: string[] = [];
     const seen = new Set<unknown>();
     this.locateWhere(key, (name, slot) => {
       if (found.length >= wanted) return true;
       const identity = distinctBy === undefined ? slot : distinctBy(this.#members.node(slot));
+      if (typeof identity === "object") rejectPromise("distinctBy", identity);
       if (!seen.has(identity)) {
         seen.add(identity);
         found.push(name);
@@ -137,7 +153,10 @@ export class PlacedLocator<P extends Placement = Placement> implements Locator {
   add(node: string | NodeSpec): void {
     const info = this.#members.checked(node);
     this.placement.checkWeights([info.weight], 0);
-    this.placement.add([this.#join(info)]);
+    const slot = this.#members.add(info);
+    this.names[slot] = info.name;
+    this.count++;
+    this.placement.add([slot]);
     this.#version++;
   }
 
@@ -153,12 +172,12 @@ export class PlacedLocator<P extends Placement = Placement> implements Locator {
   setWeight(name: string, weight: number): void {
     const slot = this.#members.slot(name);
     const before = this.#members.weight(slot);
-    checkWeight(weight);
+    checkWeight(name, weight);
     this.placement.checkWeights([weight], before);
     if (weight === before) return;
     if (weight < before) this.placement.checkShrink?.(slot, before - weight);
     this.#members.setWeight(slot, weight);
-    this.placement.reweigh(slot, before);
+    this.placement.updateWeight(slot, before);
     this.#version++;
   }
 
@@ -167,7 +186,7 @@ export class PlacedLocator<P extends Placement = Placement> implements Locator {
   }
 
   nodes(): readonly NodeInfo[] {
-    return this.#members.byName.map((slot) => this.#members.node(slot));
+    return this.#members.byName.map((slot) => ({ ...this.#members.node(slot) }));
   }
 
   shares(): ReadonlyMap<string, number> {
@@ -193,8 +212,8 @@ export class PlacedLocator<P extends Placement = Placement> implements Locator {
       algorithm: this.algorithm,
       hash: this.#keyHash.name,
       seed: this.#keyHash.seed,
-      options: this.#options,
-      nodes: order.map((slot) => this.#members.node(slot)),
+      options: { ...this.#options },
+      nodes: order.map((slot) => ({ ...this.#members.node(slot) })),
       ...(history && {
         buckets: history.buckets.map((slot) => (slot === null ? null : this.#members.name(slot))),
         removed: history.removed,
@@ -204,7 +223,7 @@ export class PlacedLocator<P extends Placement = Placement> implements Locator {
 
   /** For `plan`: undefined where nodes do not have ranges of hashes, or there are none. */
   segments(): Segments | undefined {
-    return this.count === 0 ? undefined : this.placement.segments?.();
+    return this.count === 0 || this.#hashIsWide ? undefined : this.placement.segments?.();
   }
 
   /** For `plan`: the name of a slot in use. */
@@ -220,17 +239,17 @@ export class PlacedLocator<P extends Placement = Placement> implements Locator {
 
   /** For `plan`: equal for two sets that hash every key alike. */
   hashIdentity(): string {
-    return `${this.#keyHash.name}/${this.#keyHash.seed}`;
+    return `${this.#keyHash.name} with seed ${this.#keyHash.seed}`;
   }
 
   #slotOfHash(hash: number | bigint): number {
-    const most = this.#wide ? LAST_64 : LAST_32;
-    const whole = typeof hash === "bigint" || Number.isSafeInteger(hash);
+    const max = this.#wide ? MAX_HASH_64 : MAX_HASH_32;
+    const isInteger = typeof hash === "bigint" || Number.isSafeInteger(hash);
     // A comparison with a bigint is exact, and slow for a number.
-    if (!(whole && hash >= 0 && (hash < 2 ** 32 || hash <= most))) {
+    if (!(isInteger && hash >= 0 && (hash < 2 ** 32 || hash <= max))) {
       throw new ConsistentHashingError(
         "invalid-option",
-        `a hash must be a whole number from 0 to ${most}, not ${hash}`,
+        `hash must be an integer from 0 to ${max}, not ${describeValue(hash)}`,
       );
     }
     if (typeof hash === "number") {
@@ -238,13 +257,6 @@ export class PlacedLocator<P extends Placement = Placement> implements Locator {
     }
     const high = Number(BigInt.asIntN(32, hash >> 32n));
     return this.placement.find(Number(BigInt.asIntN(32, hash)), high);
-  }
-
-  #join(info: NodeInfo): number {
-    const slot = this.#members.add(info);
-    this.names[slot] = info.name;
-    this.count++;
-    return slot;
   }
 
   #countSamples(bySlot: Float64Array): void {
@@ -256,17 +268,13 @@ export class PlacedLocator<P extends Placement = Placement> implements Locator {
   }
 }
 
-/** @throws {ConsistentHashingError} `invalid-node`, `invalid-weight`, `duplicate-node`, `full` */
-function checkedNodes(nodes: readonly (string | NodeSpec)[]): readonly NodeInfo[] {
-  if (!Array.isArray(nodes)) {
-    throw new ConsistentHashingError("invalid-option", "nodes must be an array");
-  }
-  if (nodes.length > MAX_NODES) {
-    throw new ConsistentHashingError("full", `a set has at most ${MAX_NODES} nodes`);
-  }
-  const infos = (nodes as readonly (string | NodeSpec)[]).map((node) => nodeInfo(node));
-  checkDistinct(infos);
-  return infos;
+/** A promise is truthy and unique, so an async callback would silently accept every node. */
+function rejectPromise(callback: string, result: { readonly then?: unknown } | null): void {
+  if (typeof result?.then !== "function") return;
+  throw new ConsistentHashingError(
+    "invalid-option",
+    `${callback} must be synchronous, but it returned a promise`,
+  );
 }
 
 function addLengths({ starts, slots }: Segments, bySlot: Float64Array): void {
@@ -277,5 +285,5 @@ function addLengths({ starts, slots }: Segments, bySlot: Float64Array): void {
 }
 
 export function noNodes(): ConsistentHashingError {
-  return new ConsistentHashingError("no-nodes", "there is no node that could hold the key");
+  return new ConsistentHashingError("no-nodes", "cannot locate a key: the locator has no nodes");
 }

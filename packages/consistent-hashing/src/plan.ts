@@ -1,3 +1,4 @@
+import { describeValue } from "@quorate/runtime/options";
 import { ConsistentHashingError } from "./consistent-hashing-error.ts";
 import type { Segments } from "./core/placement.ts";
 import type { Locator } from "./locator.ts";
@@ -47,21 +48,28 @@ export interface Plan {
  * @throws {ConsistentHashingError} `incompatible` when the sets hash keys differently
  */
 export function plan(before: Locator, after: Locator): Plan {
-  const [old, now] = [placed(before), placed(after)];
-  if (old.hashIdentity() !== now.hashIdentity()) {
+  const source = placed("before", before);
+  const target = placed("after", after);
+  if (source.hashIdentity() !== target.hashIdentity()) {
     throw new ConsistentHashingError(
       "incompatible",
-      `one set hashes keys by ${old.hashIdentity()}, the other by ${now.hashIdentity()}`,
+      "cannot compare locators that hash keys differently: " +
+        `${source.hashIdentity()} and ${target.hashIdentity()}`,
     );
   }
-  const [oldSegments, newSegments] = [segmentsOf(old), segmentsOf(now)];
-  if (oldSegments === undefined || newSegments === undefined) return sampled(old, now);
-  return exact(movedRanges(old, oldSegments, now, newSegments));
+  const oldSegments = segmentsOf(source);
+  const newSegments = segmentsOf(target);
+  if (oldSegments === undefined || newSegments === undefined) return sampled(source, target);
+  return exact(movedRanges(source, oldSegments, target, newSegments));
 }
 
-function placed(locator: Locator): PlacedLocator {
+function placed(name: string, locator: Locator): PlacedLocator {
   if (locator instanceof PlacedLocator) return locator;
-  throw new ConsistentHashingError("incompatible", "not a set of nodes of this package");
+  throw new ConsistentHashingError(
+    "incompatible",
+    `${name} must be a locator created by this copy of the package, ` +
+      `not ${describeValue(locator)}; use fromJSON to create one from a state`,
+  );
 }
 
 /** Of an empty set one segment that nobody has, as far as the algorithm has segments at all. */
@@ -71,9 +79,9 @@ function segmentsOf(locator: PlacedLocator): Segments | undefined {
 }
 
 function movedRanges(
-  old: PlacedLocator,
+  source: PlacedLocator,
   oldSegments: Segments,
-  now: PlacedLocator,
+  target: PlacedLocator,
   newSegments: Segments,
 ): readonly MovedRange[] {
   const ranges: MovedRange[] = [];
@@ -83,8 +91,8 @@ function movedRanges(
     const oldEnd = oldSegments.starts[oldIndex + 1] ?? 2 ** 32;
     const newEnd = newSegments.starts[newIndex + 1] ?? 2 ** 32;
     const end = Math.min(oldEnd, newEnd);
-    const from = nameOf(old, oldSegments.slots[oldIndex] as number);
-    const to = nameOf(now, newSegments.slots[newIndex] as number);
+    const from = nameOf(source, oldSegments.slots[oldIndex] as number);
+    const to = nameOf(target, newSegments.slots[newIndex] as number);
     if (from !== to) append(ranges, { start, end, from, to });
     if (oldEnd === end) oldIndex++;
     if (newEnd === end) newIndex++;
@@ -112,11 +120,11 @@ function exact(ranges: readonly MovedRange[]): Plan {
   return { exact: true, ...tally.result(), ranges };
 }
 
-function sampled(old: PlacedLocator, now: PlacedLocator): Plan {
+function sampled(source: PlacedLocator, target: PlacedLocator): Plan {
   const tally = new Tally();
   for (let sample = 0; sample < SAMPLES; sample++) {
-    const from = nameOf(old, old.slotOfSample(sample));
-    const to = nameOf(now, now.slotOfSample(sample));
+    const from = nameOf(source, source.slotOfSample(sample));
+    const to = nameOf(target, target.slotOfSample(sample));
     if (from !== to) tally.add(from, to, 1 / SAMPLES);
   }
   return { exact: false, ...tally.result(), ranges: [] };

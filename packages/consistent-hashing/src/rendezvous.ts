@@ -1,7 +1,9 @@
 import { RendezvousPlacement } from "./core/rendezvous.ts";
 import type { Locator } from "./locator.ts";
-import { type HashOptions, locatorParts } from "./options.ts";
+import { nodeInfos } from "./node.ts";
+import { HASH_RULES, type HashOptions, locatorParts } from "./options.ts";
 import { PlacedLocator } from "./placed-locator.ts";
+import { validate } from "./validate.ts";
 
 export type RendezvousOptions = HashOptions;
 
@@ -14,7 +16,11 @@ export type RendezvousOptions = HashOptions;
  * `duplicate-node`, `full`
  */
 export function createRendezvous(options: RendezvousOptions = {}): Locator {
-  const { nodes = [], hash = "murmur3", seed = 0 } = options;
+  const {
+    nodes = [],
+    hash = "murmur3",
+    seed = 0,
+  } = validate.options("createRendezvous", options, HASH_RULES);
   const parts = locatorParts(
     "rendezvous",
     hash,
@@ -22,5 +28,5 @@ export function createRendezvous(options: RendezvousOptions = {}): Locator {
     {},
     (members) => new RendezvousPlacement(members, seed),
   );
-  return new PlacedLocator(parts, nodes);
+  return new PlacedLocator(parts, nodeInfos(nodes));
 }

@@ -1,8 +1,11 @@
+import { critical, is, type OptionRules } from "@quorate/runtime/options";
 import { RingPlacement } from "./core/ring.ts";
 import type { Locator } from "./locator.ts";
-import { type HashOptions, locatorParts, wholeNumber } from "./options.ts";
+import { nodeInfos } from "./node.ts";
+import { HASH_RULES, type HashOptions, locatorParts } from "./options.ts";
 import type { Key } from "./key.ts";
 import { noNodes, PlacedLocator } from "./placed-locator.ts";
+import { validate } from "./validate.ts";
 
 const MAX_POINTS_PER_WEIGHT = 65_536;
 
@@ -17,6 +20,18 @@ export interface RingOptions extends HashOptions {
   readonly pointsPerWeight?: number;
 }
 
+const RULES: OptionRules<RingOptions> = {
+  ...HASH_RULES,
+  pointsPerWeight: critical(is.integer({ min: 1, max: MAX_POINTS_PER_WEIGHT }), [
+    "points",
+    "pointsPerNode",
+    "replicas",
+    "vnodes",
+    "vnodeCount",
+    "virtualNodes",
+  ]),
+};
+
 /**
  * A hash ring with virtual points and an index to them: any node may leave, replicas are the next
  * nodes around the ring, and what moves at a change are ranges that `plan` lists. Lookup O(1);
@@ -27,8 +42,12 @@ export interface RingOptions extends HashOptions {
  * `duplicate-node`, `full`
  */
 export function createRing(options: RingOptions = {}): Locator {
-  const { nodes = [], hash = "murmur3", seed = 0, pointsPerWeight = 160 } = options;
-  wholeNumber("pointsPerWeight", pointsPerWeight, 1, MAX_POINTS_PER_WEIGHT);
+  const {
+    nodes = [],
+    hash = "murmur3",
+    seed = 0,
+    pointsPerWeight = 160,
+  } = validate.options("createRing", options, RULES);
   const parts = locatorParts(
     "ring",
     hash,
@@ -36,7 +55,7 @@ export function createRing(options: RingOptions = {}): Locator {
     { pointsPerWeight },
     (members) => new RingPlacement(members, pointsPerWeight, seed),
   );
-  return new RingLocator(parts, nodes);
+  return new RingLocator(parts, nodeInfos(nodes));
 }
 
 class RingLocator extends PlacedLocator<RingPlacement> {

@@ -1,3 +1,5 @@
+import { describeValue } from "@quorate/runtime/options";
+import { ConsistentHashingError } from "./consistent-hashing-error.ts";
 import type { KeyHashName } from "./key-hash.ts";
 import type { Algorithm } from "./locator.ts";
 import type { NodeInfo } from "./node.ts";
@@ -21,4 +23,29 @@ export interface LocatorState {
   /** With jump, AnchorHash and MementoHash: which node has which bucket, and what was removed. */
   readonly buckets?: readonly (string | null)[];
   readonly removed?: readonly number[];
+}
+
+export function invalidState(problem: string, options?: ErrorOptions): ConsistentHashingError {
+  return new ConsistentHashingError("invalid-state", `invalid state: ${problem}`, options);
+}
+
+/**
+ * Checks the `format` and `version` fields that every saved state has.
+ *
+ * @throws {ConsistentHashingError} `invalid-state`
+ */
+export function checkFormat(state: unknown, format: string, version: number): void {
+  if (typeof state !== "object" || state === null) {
+    const hint = typeof state === "string" ? "; call JSON.parse first" : "";
+    throw invalidState(`expected the object from toJSON(), not ${describeValue(state)}${hint}`);
+  }
+  const found = state as { readonly format?: unknown; readonly version?: unknown };
+  if (found.format !== format) {
+    throw invalidState(`format must be "${format}", not ${describeValue(found.format)}`);
+  }
+  if (found.version !== version) {
+    throw invalidState(
+      `this package reads version ${version}, not version ${describeValue(found.version)}`,
+    );
+  }
 }

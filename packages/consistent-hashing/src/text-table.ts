@@ -2,7 +2,7 @@
 export function textTable(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const lines = [head, ...rows];
   const widths = head.map((_, column) =>
-    lines.reduce((most, line) => Math.max(most, line[column]?.length ?? 0), 0),
+    lines.reduce((max, line) => Math.max(max, line[column]?.length ?? 0), 0),
   );
   return lines
     .map((line) =>

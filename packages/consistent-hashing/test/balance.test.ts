@@ -36,8 +36,8 @@ function deviation(values: Iterable<number>): number {
 }
 
 /** Of a perfect algorithm with so many keys a node: chance alone (binomial). */
-function chance(keysANode: number): number {
-  return 1 / Math.sqrt(keysANode);
+function samplingNoise(keysPerNode: number): number {
+  return 1 / Math.sqrt(keysPerNode);
 }
 
 describe("balance within the theory's bound", () => {
@@ -45,7 +45,7 @@ describe("balance within the theory's bound", () => {
     "ring of %i nodes: a deviation of 1/√points, and of chance",
     (count) => {
       const actual = deviation(loads(createRing({ nodes: names(count) })).values());
-      const theory = Math.hypot(1 / Math.sqrt(160), chance(KEYS.length / count));
+      const theory = Math.hypot(1 / Math.sqrt(160), samplingNoise(KEYS.length / count));
       // Of few nodes the deviation itself deviates: by 1/√(2n), here three times that.
       expect(actual).toBeLessThan(theory * (1 + 3 / Math.sqrt(2 * count)));
     },
@@ -69,14 +69,14 @@ describe("balance within the theory's bound", () => {
 
   it.each(Object.entries(perfect))("%s: only chance deviates", (_name, create) => {
     const actual = deviation(loads(create(names(50))).values());
-    expect(actual).toBeLessThan(1.3 * chance(KEYS.length / 50));
+    expect(actual).toBeLessThan(1.3 * samplingNoise(KEYS.length / 50));
   });
 
   it.each(["anchor", "memento"])("%s: also after half of the nodes have left", (name) => {
     const locator = (perfect[name] as (nodes: string[]) => Locator)(names(100));
     for (let index = 0; index < 100; index += 2) locator.remove(`node-${index}`);
     const actual = deviation(loads(locator).values());
-    expect(actual).toBeLessThan(1.3 * chance(KEYS.length / 50));
+    expect(actual).toBeLessThan(1.3 * samplingNoise(KEYS.length / 50));
   });
 
   it("Maglev: places differ by at most one in a hundred when they are a hundred a node", () => {
@@ -85,8 +85,8 @@ describe("balance within the theory's bound", () => {
   });
 
   it("multi-probe: with k probes no node has more than 1 + 1/(k - 1), but for chance", () => {
-    const most = Math.max(...loads(createMultiProbe({ nodes: names(40) })).values());
-    expect(most).toBeLessThan(1 + 1 / 20 + 4 * chance(KEYS.length / 40));
+    const max = Math.max(...loads(createMultiProbe({ nodes: names(40) })).values());
+    expect(max).toBeLessThan(1 + 1 / 20 + 4 * samplingNoise(KEYS.length / 40));
   });
 });
 

@@ -78,6 +78,9 @@ describe("bounded loads", () => {
     expect(bounded.total).toBe(8);
     ring.add("a");
     expect(bounded.load("a")).toBe(0);
+    // Nine requests from before the removal are still in flight.
+    for (let request = 0; request < 9; request++) bounded.release("a");
+    expect(bounded.total).toBe(8);
     expect(() => bounded.release("a")).toThrow(code("not-acquired"));
   });
 

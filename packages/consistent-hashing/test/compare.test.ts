@@ -50,7 +50,7 @@ describe("compare", () => {
       "anchor",
       "memento",
     ]);
-    expect(skipped[0]?.reason).toMatch(/whole number/);
+    expect(skipped[0]?.reason).toMatch(/must be an integer/);
   });
 
   it("has a clock of its own", () => {

@@ -18,12 +18,12 @@ function moves(before: readonly string[], after: readonly string[]): [string, st
 }
 
 /** Moves from nodes that had no reason to give. */
-function givers(before: readonly string[], after: readonly string[], allowed: string) {
+function movesNotFrom(before: readonly string[], after: readonly string[], allowed: string) {
   return moves(before, after).filter(([from]) => from !== allowed);
 }
 
 /** Moves to nodes that had no reason to take. */
-function takers(before: readonly string[], after: readonly string[], allowed: string) {
+function movesNotTo(before: readonly string[], after: readonly string[], allowed: string) {
   return moves(before, after).filter(([, to]) => to !== allowed);
 }
 
@@ -51,7 +51,7 @@ describe.each(REMOVABLE)("%s, minimal disruption", (_name, create) => {
         const before = located(locator);
         locator.remove(leaving.name);
         const without = located(locator);
-        expect(givers(before, without, leaving.name)).toEqual([]);
+        expect(movesNotFrom(before, without, leaving.name)).toEqual([]);
         expect(without).not.toContain(leaving.name);
         locator.add(leaving);
         expect(located(locator)).toEqual(before);
@@ -68,14 +68,14 @@ describe.each(REMOVABLE)("%s, minimal disruption", (_name, create) => {
         let next = 5;
         let before = located(locator);
         for (const { join, pick } of list) {
-          const there = locator.nodes();
-          const gone = there[pick % there.length]?.name as string;
+          const members = locator.nodes();
+          const gone = members[pick % members.length]?.name as string;
           if (join) locator.add(`node-${next++}`);
-          else if (there.length > 1) locator.remove(gone);
+          else if (members.length > 1) locator.remove(gone);
           else continue;
           const after = located(locator);
-          if (join) expect(takers(before, after, `node-${next - 1}`)).toEqual([]);
-          else expect(givers(before, after, gone)).toEqual([]);
+          if (join) expect(movesNotTo(before, after, `node-${next - 1}`)).toEqual([]);
+          else expect(movesNotFrom(before, after, gone)).toEqual([]);
           before = after;
         }
       }),
@@ -90,10 +90,10 @@ describe.each(REMOVABLE)("%s, minimal disruption", (_name, create) => {
         const before = located(locator);
         locator.setWeight("node-3", low + more);
         const heavier = located(locator);
-        expect(takers(before, heavier, "node-3")).toEqual([]);
+        expect(movesNotTo(before, heavier, "node-3")).toEqual([]);
         locator.setWeight("node-3", low);
         const again = located(locator);
-        expect(givers(heavier, again, "node-3")).toEqual([]);
+        expect(movesNotFrom(heavier, again, "node-3")).toEqual([]);
       }),
       { numRuns: 20 },
     );
@@ -108,7 +108,7 @@ describe("jump, minimal disruption", () => {
       const before = located(locator);
       locator.add(`node-${next}`);
       const after = located(locator);
-      expect(takers(before, after, `node-${next}`)).toEqual([]);
+      expect(movesNotTo(before, after, `node-${next}`)).toEqual([]);
       locator.remove(`node-${next}`);
       expect(located(locator)).toEqual(before);
       locator.add(`node-${next}`);
@@ -162,13 +162,13 @@ describe.each(Object.entries(ALL))("%s", (name, create) => {
 
   it("locateWhere asks every node before it gives up", () => {
     const locator = create(names(20));
-    const asked = new Set<string>();
+    const offered = new Set<string>();
     const found = locator.locateWhere("key", (node) => {
-      asked.add(node);
+      offered.add(node);
       return false;
     });
     expect(found).toBeUndefined();
-    expect(asked.size).toBe(20);
+    expect(offered.size).toBe(20);
     expect(locator.locateWhere("key", (node) => node === "node-7")).toBe("node-7");
   });
 
@@ -278,7 +278,7 @@ describe("peers' faults", () => {
     for (let count = 1; count < 80; count++) {
       ring.add(`node-${count}`);
       const after = located(ring);
-      expect(takers(before, after, `node-${count}`)).toEqual([]);
+      expect(movesNotTo(before, after, `node-${count}`)).toEqual([]);
       before = after;
     }
   });

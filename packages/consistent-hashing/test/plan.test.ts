@@ -51,7 +51,8 @@ describe.each(EXACT)("plan of %s", (name) => {
         const wrong = KEYS.slice(0, 1_000).filter((key) => {
           const hash = before.hashOf(key) as number;
           const range = rangeOf(ranges, hash);
-          const [from, to] = [before.locate(key), after.locate(key)];
+          const from = before.locate(key);
+          const to = after.locate(key);
           return (range?.from ?? from) !== from || (range?.to ?? from) !== to;
         });
         expect(wrong).toEqual([]);

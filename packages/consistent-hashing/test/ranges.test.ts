@@ -43,7 +43,8 @@ class NaiveRangeMap {
 
   merge(key: string): boolean {
     const index = this.ranges.findIndex(({ start }) => start === key);
-    const [left, right] = [this.ranges[index - 1], this.ranges[index]];
+    const left = this.ranges[index - 1];
+    const right = this.ranges[index];
     if (left === undefined || right === undefined || left.node !== right.node) return false;
     left.epoch = Math.max(left.epoch, right.epoch) + 1;
     this.ranges.splice(index, 1);
@@ -138,7 +139,8 @@ describe("range map, against an array", () => {
         const map = createRangeMap("n0");
         const naive = new NaiveRangeMap();
         apply(map, naive, list);
-        const [low, high] = [hex(from), to === undefined ? undefined : hex(to)];
+        const low = hex(from);
+        const high = to === undefined ? undefined : hex(to);
         const expected = naive.ranges.filter(({ start }, index) => {
           const end = naive.ranges[index + 1]?.start;
           const overlaps = (end === undefined || low < end) && (high === undefined || start < high);

@@ -24,11 +24,11 @@ import {
 
 const hashes = fc.array(fc.nat(2 ** 32 - 1), { minLength: 1, maxLength: 30 });
 const edges = [0, 1, 2 ** 31 - 1, 2 ** 31, 2 ** 32 - 2, 2 ** 32 - 1];
-const nodes = (most: number) =>
+const nodes = (max: number) =>
   fc.uniqueArray(
     fc.record({
       name: fc.string({ minLength: 1, maxLength: 8 }),
-      weight: fc.integer({ min: 1, max: most }),
+      weight: fc.integer({ min: 1, max: max }),
     }),
     { selector: ({ name }) => name, minLength: 1, maxLength: 12 },
   );
@@ -36,19 +36,26 @@ const nodes = (most: number) =>
 describe("against naive second implementations", () => {
   it("ring: with joins, leaves and weights in between", () => {
     fc.assert(
-      fc.property(nodes(5), fc.nat(40), fc.nat(2 ** 32 - 1), hashes, (set, points, seed, some) => {
-        const pointsPerWeight = points + 1;
-        const [first, ...rest] = set;
-        const ring = createRing({ nodes: rest, pointsPerWeight, seed });
-        ring.add({ ...first, weight: 2 } as (typeof set)[number]);
-        ring.setWeight(first?.name as string, first?.weight as number);
-        const naive = naiveRing(set, pointsPerWeight, seed);
-        for (const hash of [...some, ...edges]) expect(ring.locateHash(hash)).toBe(naive(hash));
-        if (rest.length === 0) return;
-        ring.remove(first?.name as string);
-        const without = naiveRing(rest, pointsPerWeight, seed);
-        for (const hash of some) expect(ring.locateHash(hash)).toBe(without(hash));
-      }),
+      fc.property(
+        nodes(5),
+        fc.nat(40),
+        fc.nat(2 ** 32 - 1),
+        hashes,
+        (set, points, seed, samples) => {
+          const pointsPerWeight = points + 1;
+          const [first, ...rest] = set;
+          const ring = createRing({ nodes: rest, pointsPerWeight, seed });
+          ring.add({ ...first, weight: 2 } as (typeof set)[number]);
+          ring.setWeight(first?.name as string, first?.weight as number);
+          const naive = naiveRing(set, pointsPerWeight, seed);
+          for (const hash of [...samples, ...edges])
+            expect(ring.locateHash(hash)).toBe(naive(hash));
+          if (rest.length === 0) return;
+          ring.remove(first?.name as string);
+          const without = naiveRing(rest, pointsPerWeight, seed);
+          for (const hash of samples) expect(ring.locateHash(hash)).toBe(without(hash));
+        },
+      ),
     );
   });
 
@@ -63,10 +70,11 @@ describe("against naive second implementations", () => {
 
   it("multi-probe", () => {
     fc.assert(
-      fc.property(nodes(4), fc.integer({ min: 1, max: 25 }), hashes, (set, probes, some) => {
+      fc.property(nodes(4), fc.integer({ min: 1, max: 25 }), hashes, (set, probes, samples) => {
         const locator = createMultiProbe({ nodes: set, probes });
         const naive = naiveMultiProbe(set, probes);
-        for (const hash of [...some, ...edges]) expect(locator.locateHash(hash)).toBe(naive(hash));
+        for (const hash of [...samples, ...edges])
+          expect(locator.locateHash(hash)).toBe(naive(hash));
       }),
     );
   });
@@ -112,9 +120,9 @@ describe("against naive second implementations", () => {
 
   it("Maglev: the paper's listing 1", () => {
     const primes = fc.constantFrom(13, 53, 251, 509);
-    const some = fc.uniqueArray(fc.string({ minLength: 1 }), { minLength: 1, maxLength: 12 });
+    const samples = fc.uniqueArray(fc.string({ minLength: 1 }), { minLength: 1, maxLength: 12 });
     fc.assert(
-      fc.property(some, primes, (set, tableSize) => {
+      fc.property(samples, primes, (set, tableSize) => {
         const maglev = createMaglev({ nodes: set, tableSize });
         const table = naiveMaglev(set, tableSize);
         const places = table.map((_, place) =>
@@ -128,7 +136,7 @@ describe("against naive second implementations", () => {
 
   const changes = fc.array(fc.record({ remove: fc.boolean(), pick: fc.nat() }), { maxLength: 40 });
 
-  function follows(ours: BucketAlgorithm, naive: NaiveAnchor | NaiveMemento, most: number) {
+  function matchesNaive(ours: BucketAlgorithm, naive: NaiveAnchor | NaiveMemento, max: number) {
     return (
       list: readonly { readonly remove: boolean; readonly pick: number }[],
       keys: number[],
@@ -139,7 +147,7 @@ describe("against naive second implementations", () => {
           const [bucket = 0] = inUse.splice(pick % inUse.length, 1);
           ours.remove(bucket);
           naive.remove(bucket);
-        } else if (inUse.length < most) {
+        } else if (inUse.length < max) {
           const bucket = ours.add();
           expect(naive.add()).toBe(bucket);
           inUse.push(bucket);
@@ -153,7 +161,7 @@ describe("against naive second implementations", () => {
   it("AnchorHash: the paper's algorithms 1 and 2, which keep whole sets", () => {
     fc.assert(
       fc.property(changes, hashes, (list, keys) => {
-        follows(new AnchorBuckets(20), new NaiveAnchor(20), 20)(list, keys);
+        matchesNaive(new AnchorBuckets(20), new NaiveAnchor(20), 20)(list, keys);
       }),
     );
   });
@@ -161,7 +169,7 @@ describe("against naive second implementations", () => {
   it("MementoHash: whole sets after each removal", () => {
     fc.assert(
       fc.property(changes, hashes, (list, keys) => {
-        follows(new MementoBuckets(), new NaiveMemento(), 30)(list, keys);
+        matchesNaive(new MementoBuckets(), new NaiveMemento(), 30)(list, keys);
       }),
     );
   });

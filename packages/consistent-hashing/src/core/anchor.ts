@@ -13,72 +13,72 @@ export class AnchorBuckets implements BucketAlgorithm {
   readonly capacity: number;
   readonly lastOnly = false;
   /** A: of a removed bucket, how many were left after its removal; 0 of one in use. */
-  readonly #left: Int32Array;
+  readonly #remaining: Int32Array;
   /** K: of a removed bucket, its successor. */
   readonly #successor: Int32Array;
   /** W: the buckets in use, in the first N places; L: at which place a bucket is. */
   readonly #inUse: Int32Array;
-  readonly #place: Int32Array;
+  readonly #position: Int32Array;
   /** R: the removed ones; those never in use are at the bottom. */
   readonly #stack: Int32Array;
-  #stacked: number;
+  #stackSize: number;
   /** The buckets that were ever in use are those below. */
-  #begun = 0;
+  #bucketCount = 0;
 
   constructor(capacity: number) {
     this.capacity = capacity;
-    this.#left = Int32Array.from({ length: capacity }, (_, bucket) => bucket);
-    this.#successor = Int32Array.from(this.#left);
-    this.#inUse = Int32Array.from(this.#left);
-    this.#place = Int32Array.from(this.#left);
-    this.#stack = Int32Array.from(this.#left).toReversed();
-    this.#stacked = capacity;
+    this.#remaining = Int32Array.from({ length: capacity }, (_, bucket) => bucket);
+    this.#successor = Int32Array.from(this.#remaining);
+    this.#inUse = Int32Array.from(this.#remaining);
+    this.#position = Int32Array.from(this.#remaining);
+    this.#stack = Int32Array.from(this.#remaining).toReversed();
+    this.#stackSize = capacity;
   }
 
-  get begun(): number {
-    return this.#begun;
+  get bucketCount(): number {
+    return this.#bucketCount;
   }
 
   find(low: number, high: number): number {
-    const left = this.#left;
+    const remaining = this.#remaining;
     const key = low ^ high;
     let bucket = scaled(key, this.capacity);
     // Bucket 0 has 0 left in both senses: it is the last one to be removed.
-    while ((left[bucket] as number) > 0) {
-      const limit = left[bucket] as number;
+    while ((remaining[bucket] as number) > 0) {
+      const limit = remaining[bucket] as number;
       let next = scaled(mix32(key + Math.imul(bucket + 1, GOLDEN)), limit);
-      while ((left[next] as number) >= limit) next = this.#successor[next] as number;
+      while ((remaining[next] as number) >= limit) next = this.#successor[next] as number;
       bucket = next;
     }
     return bucket;
   }
 
   add(): number {
-    const bucket = this.#stack[--this.#stacked] as number;
-    const count = this.capacity - this.#stacked - 1;
-    this.#left[bucket] = 0;
-    this.#place[this.#inUse[count] as number] = count;
-    this.#inUse[this.#place[bucket] as number] = bucket;
+    const bucket = this.#stack[--this.#stackSize] as number;
+    const count = this.capacity - this.#stackSize - 1;
+    this.#remaining[bucket] = 0;
+    this.#position[this.#inUse[count] as number] = count;
+    this.#inUse[this.#position[bucket] as number] = bucket;
     this.#successor[bucket] = bucket;
-    this.#begun = Math.max(this.#begun, bucket + 1);
+    this.#bucketCount = Math.max(this.#bucketCount, bucket + 1);
     return bucket;
   }
 
   remove(bucket: number): void {
-    this.#stack[this.#stacked++] = bucket;
-    const count = this.capacity - this.#stacked;
+    this.#stack[this.#stackSize++] = bucket;
+    const count = this.capacity - this.#stackSize;
     const last = this.#inUse[count] as number;
-    this.#left[bucket] = count;
-    this.#inUse[this.#place[bucket] as number] = last;
+    this.#remaining[bucket] = count;
+    this.#inUse[this.#position[bucket] as number] = last;
     this.#successor[bucket] = last;
-    this.#place[last] = this.#place[bucket] as number;
+    this.#position[last] = this.#position[bucket] as number;
   }
 
   removed(): readonly number[] {
-    return Array.from(this.#stack.subarray(this.capacity - this.#begun, this.#stacked));
+    return Array.from(this.#stack.subarray(this.capacity - this.#bucketCount, this.#stackSize));
   }
 
   memoryBytes(): number {
-    return 5 * this.#left.byteLength;
+    return 5 * this.#remaining.byteLength;
   }
 }

@@ -1,5 +1,6 @@
 import { ConsistentHashingError } from "../consistent-hashing-error.ts";
-import { checkWholeWeight } from "../node.ts";
+import { checkIntegerWeight } from "../node.ts";
+import { invalidState } from "../state.ts";
 import type { Membership } from "./membership.ts";
 import type { BucketHistory, Placement } from "./placement.ts";
 import { visitByRehash } from "./rehash.ts";
@@ -20,7 +21,7 @@ export interface BucketAlgorithm {
   add(): number;
   remove(bucket: number): void;
   /** How many buckets have been begun: those in use, and removed ones that are still known. */
-  readonly begun: number;
+  readonly bucketCount: number;
   /** The removed ones of them, the earliest first. */
   removed(): readonly number[];
   memoryBytes(): number;
@@ -56,12 +57,12 @@ export class BucketPlacement implements Placement {
 
   checkWeights(weights: readonly number[], freed: number): void {
     const { name, capacity } = this.#algorithm;
-    for (const weight of weights) checkWholeWeight(weight, name, capacity);
+    for (const weight of weights) checkIntegerWeight(weight, name, capacity);
     const buckets = this.#inUse + weights.reduce((sum, weight) => sum + weight, 0) - freed;
     if (buckets <= capacity) return;
     throw new ConsistentHashingError(
       "full",
-      `${name} has a capacity of ${capacity} (the sum of all weights), not ${buckets}`,
+      `the weights would add up to ${buckets}, but ${name} has a capacity of ${capacity}`,
     );
   }
 
@@ -72,13 +73,15 @@ export class BucketPlacement implements Placement {
     }
   }
 
-  checkShrink(slot: number, fewer: number): void {
+  checkShrink(slot: number, amount: number): void {
     if (!this.#algorithm.lastOnly) return;
-    const last = this.#bucketsOf[slot]?.at(-fewer);
-    if (last === this.#algorithm.begun - fewer) return;
+    const last = this.#bucketsOf[slot]?.at(-amount);
+    if (last === this.#algorithm.bucketCount - amount) return;
     throw new ConsistentHashingError(
       "not-last",
-      `${this.#algorithm.name} can only take from the node that was added last`,
+      `cannot remove or shrink node ${JSON.stringify(this.#members.name(slot))}: ` +
+        `${this.#algorithm.name} can only remove the buckets that were added last; ` +
+        "use createMemento to remove any node",
     );
   }
 
@@ -86,10 +89,10 @@ export class BucketPlacement implements Placement {
     this.#shrink(slot, this.#members.weight(slot));
   }
 
-  reweigh(slot: number, before: number): void {
-    const more = this.#members.weight(slot) - before;
-    if (more > 0) this.#extend(slot, more);
-    else this.#shrink(slot, -more);
+  updateWeight(slot: number, before: number): void {
+    const extra = this.#members.weight(slot) - before;
+    if (extra > 0) this.#extend(slot, extra);
+    else this.#shrink(slot, -extra);
   }
 
   memoryBytes(): number {
@@ -97,7 +100,7 @@ export class BucketPlacement implements Placement {
   }
 
   history(): BucketHistory {
-    const buckets = Array.from(this.#owners.subarray(0, this.#algorithm.begun), (slot) =>
+    const buckets = Array.from(this.#owners.subarray(0, this.#algorithm.bucketCount), (slot) =>
       slot < 0 ? null : slot,
     );
     return { buckets, removed: this.#algorithm.removed() };
@@ -105,27 +108,35 @@ export class BucketPlacement implements Placement {
 
   /** Takes over what `history` gave, of a set with the same nodes, in place of `add`. */
   restore({ buckets, removed }: BucketHistory): void {
+    const { name, capacity } = this.#algorithm;
+    if (buckets.length > capacity) {
+      throw invalidState(`${buckets.length} buckets exceed the capacity of ${capacity}`);
+    }
     for (const slot of this.#members.byName) this.#bucketsOf[slot] = [];
     for (const slot of buckets) {
       const bucket = this.#algorithm.add();
-      this.#own(bucket, slot ?? -1);
+      this.#assign(bucket, slot ?? -1);
       if (slot !== null) this.#bucketsOf[slot]?.push(bucket);
     }
     for (const bucket of removed) this.#algorithm.remove(bucket);
+    // Jump hashing never records a removal, and MementoHash does not record one from the end.
+    if (this.#algorithm.removed().length !== removed.length) {
+      throw invalidState(`${name} cannot have produced this list of removed buckets`);
+    }
     this.#inUse = buckets.length - removed.length;
   }
 
-  #extend(slot: number, more: number): void {
-    for (let added = 0; added < more; added++) {
+  #extend(slot: number, extra: number): void {
+    for (let added = 0; added < extra; added++) {
       const bucket = this.#algorithm.add();
-      this.#own(bucket, slot);
+      this.#assign(bucket, slot);
       this.#bucketsOf[slot]?.push(bucket);
     }
     this.#bucketsOf[slot]?.sort((a, b) => a - b);
-    this.#inUse += more;
+    this.#inUse += extra;
   }
 
-  #own(bucket: number, slot: number): void {
+  #assign(bucket: number, slot: number): void {
     if (bucket >= this.#owners.length) {
       const owners = new Int32Array(2 * bucket);
       owners.set(this.#owners);
@@ -134,12 +145,12 @@ export class BucketPlacement implements Placement {
     this.#owners[bucket] = slot;
   }
 
-  #shrink(slot: number, fewer: number): void {
-    for (let removed = 0; removed < fewer; removed++) {
+  #shrink(slot: number, amount: number): void {
+    for (let removed = 0; removed < amount; removed++) {
       const bucket = this.#bucketsOf[slot]?.pop() as number;
       this.#algorithm.remove(bucket);
       this.#owners[bucket] = -1;
     }
-    this.#inUse -= fewer;
+    this.#inUse -= amount;
   }
 }

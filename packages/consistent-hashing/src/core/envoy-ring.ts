@@ -1,6 +1,6 @@
 import { ConsistentHashingError } from "../consistent-hashing-error.ts";
 import { high64, xxh64Low } from "../hash/xxh64.ts";
-import { checkWholeWeight } from "../node.ts";
+import { checkIntegerWeight } from "../node.ts";
 import type { Membership } from "./membership.ts";
 import type { Placement } from "./placement.ts";
 
@@ -42,13 +42,16 @@ export class EnvoyRingPlacement implements Placement {
   }
 
   checkWeights(weights: readonly number[], freed: number): void {
-    for (const weight of weights) checkWholeWeight(weight, "Envoy's ring hash");
+    for (const weight of weights) checkIntegerWeight(weight, "Envoy's ring hash");
     if (this.#members.size + weights.length - (freed === 0 ? 0 : 1) <= this.#maximum) return;
-    throw new ConsistentHashingError("full", `a ring has at most ${this.#maximum} points`);
+    throw new ConsistentHashingError(
+      "full",
+      `the ring cannot have more nodes than maximumRingSize, which is ${this.#maximum}`,
+    );
   }
 
   add(slots: readonly number[]): void {
-    this.#joined.push(...slots);
+    for (const slot of slots) this.#joined.push(slot);
     this.#stale = true;
   }
 
@@ -57,7 +60,7 @@ export class EnvoyRingPlacement implements Placement {
     this.#stale = true;
   }
 
-  reweigh(): void {
+  updateWeight(): void {
     this.#stale = true;
   }
 
@@ -78,8 +81,8 @@ export class EnvoyRingPlacement implements Placement {
     let to = highs.length;
     while (from < to) {
       const middle = (from + to) >>> 1;
-      const above = highs[middle] as number;
-      if (above < high || (above === high && (this.#lows[middle] as number) < low)) {
+      const pointHigh = highs[middle] as number;
+      if (pointHigh < high || (pointHigh === high && (this.#lows[middle] as number) < low)) {
         from = middle + 1;
       } else {
         to = middle;
@@ -91,8 +94,8 @@ export class EnvoyRingPlacement implements Placement {
   #build(): void {
     const total = this.#joined.reduce((sum, slot) => sum + this.#members.weight(slot), 0);
     const shares = this.#joined.map((slot) => this.#members.weight(slot) / total);
-    const least = shares.reduce((minimum, share) => Math.min(minimum, share), 1);
-    const scale = Math.min(Math.ceil(least * this.#minimum) / least, this.#maximum);
+    const minShare = shares.reduce((minimum, share) => Math.min(minimum, share), 1);
+    const scale = Math.min(Math.ceil(minShare * this.#minimum) / minShare, this.#maximum);
     const highs: number[] = [];
     const lows: number[] = [];
     const owners: number[] = [];

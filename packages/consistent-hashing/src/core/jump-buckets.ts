@@ -8,26 +8,26 @@ export class JumpBuckets implements BucketAlgorithm {
   readonly capacity: number = MAX_BUCKETS;
   readonly lastOnly = true;
   readonly #rounding: JumpRounding;
-  #begun = 0;
+  #bucketCount = 0;
 
   constructor(rounding: JumpRounding) {
     this.#rounding = rounding;
   }
 
-  get begun(): number {
-    return this.#begun;
+  get bucketCount(): number {
+    return this.#bucketCount;
   }
 
   find(low: number, high: number): number {
-    return jump(low, high, this.#begun, this.#rounding);
+    return jump(low, high, this.#bucketCount, this.#rounding);
   }
 
   add(): number {
-    return this.#begun++;
+    return this.#bucketCount++;
   }
 
   remove(): void {
-    this.#begun--;
+    this.#bucketCount--;
   }
 
   removed(): readonly number[] {

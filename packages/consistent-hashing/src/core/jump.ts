@@ -35,8 +35,8 @@ export function jump(low: number, high: number, buckets: number, rounding: JumpR
       0;
     low = (Math.imul(low, MULTIPLIER_LOW) + 1) | 0;
     if (low === 0) high = (high + 1) | 0;
-    const draw = (high >>> 1) + 1;
-    const next = divides ? (bucket + 1) / (draw / TWO_31) : (bucket + 1) * (TWO_31 / draw);
+    const random = (high >>> 1) + 1;
+    const next = divides ? (bucket + 1) / (random / TWO_31) : (bucket + 1) * (TWO_31 / random);
     if (next >= buckets) return bucket;
     bucket = next | 0;
   }

@@ -1,5 +1,5 @@
 import { md5 } from "../hash/md5.ts";
-import { checkWholeWeight } from "../node.ts";
+import { checkIntegerWeight } from "../node.ts";
 import type { Membership } from "./membership.ts";
 import type { Placement, Segments } from "./placement.ts";
 import { PointRing } from "./point-ring.ts";
@@ -8,11 +8,11 @@ import { checkPoints, ringSegments, visitRing } from "./ring.ts";
 /** Whose ring it is: see `KetamaOptions.client`. */
 export type KetamaClient = "libketama" | "libmemcached";
 
-const HASHES_A_NODE = 40;
-const POINTS_A_HASH = 4;
-const POINTS_A_NODE = HASHES_A_NODE * POINTS_A_HASH;
+const HASHES_PER_NODE = 40;
+const POINTS_PER_HASH = 4;
+const POINTS_PER_NODE = HASHES_PER_NODE * POINTS_PER_HASH;
 const DEFAULT_PORT = /:11211$/;
-const digest = new Uint32Array(POINTS_A_HASH);
+const digest = new Uint32Array(POINTS_PER_HASH);
 
 /**
  * Ketama (R. Jones, Last.fm, 2007): a ring whose points are the four words of MD5 sums. A node's
@@ -45,13 +45,14 @@ export class KetamaPlacement implements Placement {
     return -1;
   }
 
-  checkWeights(weights: readonly number[]): void {
-    for (const weight of weights) checkWholeWeight(weight, "ketama");
-    checkPoints((this.#members.size + weights.length) * POINTS_A_NODE);
+  checkWeights(weights: readonly number[], freed: number): void {
+    for (const weight of weights) checkIntegerWeight(weight, "ketama");
+    const nodes = this.#members.size + weights.length - (freed === 0 ? 0 : 1);
+    checkPoints(nodes * POINTS_PER_NODE);
   }
 
   add(slots: readonly number[]): void {
-    this.#joined.push(...slots);
+    for (const slot of slots) this.#joined.push(slot);
     this.#stale = true;
   }
 
@@ -60,7 +61,7 @@ export class KetamaPlacement implements Placement {
     this.#stale = true;
   }
 
-  reweigh(): void {
+  updateWeight(): void {
     this.#stale = true;
   }
 
@@ -104,8 +105,10 @@ export class KetamaPlacement implements Placement {
     const { fround } = Math;
     const count = this.#joined.length;
     const share = fround(fround(weight) / fround(total));
-    if (this.#client === "libketama") return Math.floor(fround(share * HASHES_A_NODE * count));
-    const points = fround(fround(fround(share * POINTS_A_NODE) / POINTS_A_HASH) * fround(count));
+    if (this.#client === "libketama") return Math.floor(fround(share * HASHES_PER_NODE * count));
+    const points = fround(
+      fround(fround(share * POINTS_PER_NODE) / POINTS_PER_HASH) * fround(count),
+    );
     return Math.floor(fround(points + fround(1e-10)));
   }
 

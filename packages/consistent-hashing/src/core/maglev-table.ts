@@ -21,22 +21,22 @@ export function maglevTable(entries: readonly Entry[], size: number): Int32Array
     entries,
     ({ name }) => Number(xxh64(name, 1n) % BigInt(size - 1)) + 1,
   );
-  const greatest = entries.reduce((most, { share }) => Math.max(most, share), 0);
+  const maxShare = entries.reduce((max, { share }) => Math.max(max, share), 0);
   const shares = Float64Array.from(entries, ({ share }) => share);
   const due = new Float64Array(entries.length);
   let filled = 0;
   for (let turn = 1; filled < size; turn++) {
     for (let index = 0; index < shares.length && filled < size; index++) {
       if (turn * (shares[index] as number) < (due[index] as number)) continue;
-      due[index] = (due[index] as number) + greatest;
+      due[index] = (due[index] as number) + maxShare;
       const skip = skips[index] as number;
-      let place = offsets[index] as number;
-      while ((table[place] as number) >= 0) {
-        place += skip;
-        if (place >= size) place -= size;
+      let position = offsets[index] as number;
+      while ((table[position] as number) >= 0) {
+        position += skip;
+        if (position >= size) position -= size;
       }
-      table[place] = index;
-      offsets[index] = place;
+      table[position] = index;
+      offsets[index] = position;
       filled++;
     }
   }

@@ -6,20 +6,20 @@ import { visitByRehash } from "./rehash.ts";
 
 /** How the place of a hash in the table is found. */
 export interface MaglevIndex {
-  placeOf(low: number, high: number, size: number): number;
+  entryOf(low: number, high: number, size: number): number;
   /** Whether a place has the hashes of one range, in order. */
   readonly inOrder: boolean;
 }
 
 /** By multiplication: four times as fast as a remainder, and each place is one range of hashes. */
 export const byMultiplication: MaglevIndex = {
-  placeOf: (low, _high, size) => Math.floor(((low >>> 0) * size) / 2 ** 32),
+  entryOf: (low, _high, size) => Math.floor(((low >>> 0) * size) / 2 ** 32),
   inOrder: true,
 };
 
 /** Envoy's: the remainder of the 64-bit hash. */
 export const byRemainder: MaglevIndex = {
-  placeOf: (low, high, size) => {
+  entryOf: (low, high, size) => {
     // (high × 2^32 + low) mod size, 16 bits at a time, as a product must stay below 2^53.
     const upper = (((high >>> 0) % size) * 2 ** 16 + (low >>> 16)) % size;
     return (upper * 2 ** 16 + (low & 0xffff)) % size;
@@ -32,7 +32,7 @@ export class MaglevPlacement implements Placement {
   readonly #members: Membership;
   readonly #size: number;
   readonly #index: MaglevIndex;
-  readonly #checkNode: (weight: number) => void;
+  readonly #checkWeight: ((weight: number) => void) | undefined;
   readonly #find: (low: number, high: number) => number;
   #table: Int32Array = new Int32Array(0);
   #stale = true;
@@ -41,18 +41,18 @@ export class MaglevPlacement implements Placement {
     members: Membership,
     size: number,
     index: MaglevIndex,
-    checkNode: (weight: number) => void,
+    checkWeight?: (weight: number) => void,
   ) {
     this.#members = members;
     this.#size = size;
     this.#index = index;
-    this.#checkNode = checkNode;
+    this.#checkWeight = checkWeight;
     this.#find = (low, high) => this.find(low, high);
   }
 
   find(low: number, high: number): number {
     if (this.#stale) this.#build();
-    return this.#table[this.#index.placeOf(low, high, this.#size)] as number;
+    return this.#table[this.#index.entryOf(low, high, this.#size)] as number;
   }
 
   visit(low: number, high: number, accept: (slot: number) => boolean): number {
@@ -60,11 +60,11 @@ export class MaglevPlacement implements Placement {
   }
 
   checkWeights(weights: readonly number[], freed: number): void {
-    for (const weight of weights) this.#checkNode(weight);
+    for (const weight of weights) this.#checkWeight?.(weight);
     if (this.#members.size + weights.length - (freed === 0 ? 0 : 1) > this.#size) {
       throw new ConsistentHashingError(
         "full",
-        `a Maglev table of ${this.#size} places has no place for more nodes`,
+        `a Maglev table cannot have more nodes than tableSize, which is ${this.#size}`,
       );
     }
   }
@@ -77,7 +77,7 @@ export class MaglevPlacement implements Placement {
     this.#stale = true;
   }
 
-  reweigh(): void {
+  updateWeight(): void {
     this.#stale = true;
   }
 
@@ -91,20 +91,20 @@ export class MaglevPlacement implements Placement {
     if (this.#stale) this.#build();
     const starts: number[] = [];
     const slots: number[] = [];
-    for (let place = 0; place < this.#size; place++) {
-      const slot = this.#table[place] as number;
+    for (let entry = 0; entry < this.#size; entry++) {
+      const slot = this.#table[entry] as number;
       if (slot === slots.at(-1)) continue;
-      starts.push(this.#startOf(place));
+      starts.push(this.#startOf(entry));
       slots.push(slot);
     }
     return { starts: Float64Array.from(starts), slots: Int32Array.from(slots) };
   }
 
   /** The first hash of a place: the division's result may be off by one where it was rounded. */
-  #startOf(place: number): number {
-    let start = Math.ceil((place * 2 ** 32) / this.#size);
-    while (start > 0 && this.#index.placeOf(start - 1, 0, this.#size) >= place) start--;
-    while (this.#index.placeOf(start, 0, this.#size) < place) start++;
+  #startOf(entry: number): number {
+    let start = Math.ceil((entry * 2 ** 32) / this.#size);
+    while (start > 0 && this.#index.entryOf(start - 1, 0, this.#size) >= entry) start--;
+    while (this.#index.entryOf(start, 0, this.#size) < entry) start++;
     return start;
   }
 
@@ -116,8 +116,8 @@ export class MaglevPlacement implements Placement {
       share: this.#members.weight(slot) / total,
     }));
     const table = maglevTable(entries, this.#size);
-    for (let place = 0; place < table.length; place++) {
-      table[place] = slots[table[place] as number] as number;
+    for (let entry = 0; entry < table.length; entry++) {
+      table[entry] = slots[table[entry] as number] as number;
     }
     this.#table = table;
     this.#stale = false;

@@ -1,9 +1,12 @@
-import { ConsistentHashingError } from "../consistent-hashing-error.ts";
-import type { NodeInfo, NodeSpec } from "../node.ts";
-import { nodeInfo } from "../node.ts";
-
-/** The most nodes that a set can have. */
-export const MAX_NODES: number = 2 ** 20;
+import {
+  checkNodeCount,
+  compareNames,
+  duplicateNode,
+  type NodeInfo,
+  nodeInfo,
+  type NodeSpec,
+  unknownNode,
+} from "../node.ts";
 
 /**
  * The nodes of a set, each at a slot: a small integer that is its own as long as it is a member. A
@@ -45,9 +48,7 @@ export class Membership {
   /** @throws {ConsistentHashingError} `unknown-node` */
   slot(name: string): number {
     const slot = this.#slots.get(name);
-    if (slot === undefined) {
-      throw new ConsistentHashingError("unknown-node", `there is no node named ${quoted(name)}`);
-    }
+    if (slot === undefined) throw unknownNode(name);
     return slot;
   }
 
@@ -58,11 +59,20 @@ export class Membership {
   /** @throws {ConsistentHashingError} `invalid-node`, `invalid-weight`, `duplicate-node`, `full` */
   checked(spec: string | NodeSpec): NodeInfo {
     const node = nodeInfo(spec);
-    if (this.#slots.has(node.name)) throw duplicate(node.name);
-    if (this.size >= MAX_NODES) {
-      throw new ConsistentHashingError("full", `a set has at most ${MAX_NODES} nodes`);
-    }
+    if (this.#slots.has(node.name)) throw duplicateNode(node.name);
+    checkNodeCount(this.size + 1);
     return node;
+  }
+
+  /** Adds the first nodes and returns their slots. Sorts once, where `add` would be quadratic. */
+  initialize(nodes: readonly NodeInfo[]): number[] {
+    for (const [slot, node] of nodes.entries()) {
+      this.#nodes.push(node);
+      this.#slots.set(node.name, slot);
+      this.#byName.push(slot);
+    }
+    this.#byName.sort((a, b) => compareNames(this.node(a), this.node(b)));
+    return Array.from(nodes.keys());
   }
 
   add(node: NodeInfo): number {
@@ -103,21 +113,4 @@ export class Membership {
     for (const [rank, slot] of this.#byName.entries()) ranks[slot] = rank;
     return ranks;
   }
-}
-
-/** @throws {ConsistentHashingError} `duplicate-node` when two have one name. */
-export function checkDistinct(nodes: readonly NodeInfo[]): void {
-  const names = new Set<string>();
-  for (const { name } of nodes) {
-    if (names.has(name)) throw duplicate(name);
-    names.add(name);
-  }
-}
-
-function duplicate(name: string): ConsistentHashingError {
-  return new ConsistentHashingError("duplicate-node", `there are two nodes named ${quoted(name)}`);
-}
-
-function quoted(name: unknown): string {
-  return typeof name === "string" ? JSON.stringify(name) : `a ${typeof name}`;
 }

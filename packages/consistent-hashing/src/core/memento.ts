@@ -19,7 +19,7 @@ export class MementoBuckets implements BucketAlgorithm {
   readonly #replacers = new Map<number, number>();
   readonly #removed: number[] = [];
 
-  get begun(): number {
+  get bucketCount(): number {
     return this.#size;
   }
 
@@ -27,15 +27,15 @@ export class MementoBuckets implements BucketAlgorithm {
     let bucket = jump(low, high, this.#size, "google");
     if (this.#replacers.size === 0) return bucket;
     for (
-      let left = this.#replacers.get(bucket);
-      left !== undefined;
-      left = this.#replacers.get(bucket)
+      let remaining = this.#replacers.get(bucket);
+      remaining !== undefined;
+      remaining = this.#replacers.get(bucket)
     ) {
-      let next = scaled(mix32((low ^ high) + Math.imul(bucket + 1, GOLDEN)), left);
+      let next = scaled(mix32((low ^ high) + Math.imul(bucket + 1, GOLDEN)), remaining);
       // Of those left then, one may have gone earlier: then whichever replaced it is meant.
       for (
         let replacer = this.#replacers.get(next);
-        replacer !== undefined && replacer >= left;
+        replacer !== undefined && replacer >= remaining;
         replacer = this.#replacers.get(next)
       ) {
         next = replacer;

@@ -1,5 +1,5 @@
 import { mix32 } from "../hash/murmur3.ts";
-import { checkWholeWeight } from "../node.ts";
+import { checkIntegerWeight } from "../node.ts";
 import type { Membership } from "./membership.ts";
 import type { Placement } from "./placement.ts";
 import { PointRing } from "./point-ring.ts";
@@ -49,7 +49,8 @@ export class MultiProbePlacement implements Placement {
   }
 
   checkWeights(weights: readonly number[], freed: number): void {
-    for (const weight of weights) checkWholeWeight(weight, "multi-probe hashing", MAX_NODE_POINTS);
+    for (const weight of weights)
+      checkIntegerWeight(weight, "multi-probe hashing", MAX_NODE_POINTS);
     checkPoints(this.#ring.count + weights.reduce((sum, weight) => sum + weight, 0) - freed);
   }
 
@@ -61,7 +62,7 @@ export class MultiProbePlacement implements Placement {
     this.#ring.remove(slot);
   }
 
-  reweigh(slot: number): void {
+  updateWeight(slot: number): void {
     this.#ring.remove(slot);
     this.#ring.insert(this.#points(slot).sort(), slot);
   }

@@ -26,9 +26,9 @@ export interface Placement {
    *
    * @throws {ConsistentHashingError} `not-last`
    */
-  checkShrink?(slot: number, fewer: number): void;
+  checkShrink?(slot: number, amount: number): void;
   /** The weight of a slot is now another. */
-  reweigh(slot: number, before: number): void;
+  updateWeight(slot: number, before: number): void;
   /** Bytes of the tables that lookups use. */
   memoryBytes(): number;
   /** The hash space in order, where a node has whole ranges of it. */

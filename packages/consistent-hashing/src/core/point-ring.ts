@@ -1,9 +1,9 @@
 /** The most points on a ring: 192 MiB of tables. */
 export const MAX_POINTS: number = 2 ** 24;
-const LEAST_BUCKET_BITS = 4;
-const MOST_BUCKET_BITS = 22;
+const MIN_BUCKET_BITS = 4;
+const MAX_BUCKET_BITS = 22;
 const RANK_LIMIT = 2 ** 21;
-const LAST_POSITION = 0xffffffff;
+const MAX_POSITION = 0xffffffff;
 
 /**
  * Points at positions from 0 to 2^32-1, each owned by a slot; a position belongs to the first point
@@ -20,8 +20,8 @@ export class PointRing {
    * with a point at the last position, owned by the first point's slot: the way around.
    */
   #points = new Uint32Array(2);
-  #starts = new Uint32Array(1 << LEAST_BUCKET_BITS);
-  #shift = 32 - LEAST_BUCKET_BITS;
+  #starts = new Uint32Array(1 << MIN_BUCKET_BITS);
+  #shift = 32 - MIN_BUCKET_BITS;
   #count = 0;
 
   /**
@@ -87,53 +87,53 @@ export class PointRing {
       this.#points[2 * at] = position;
       this.#points[2 * at + 1] = slotOfRank[key - position * RANK_LIMIT] as number;
     }
-    this.#close();
-    this.#index();
+    this.#writeSentinel();
+    this.#rebuildIndex();
   }
 
   /**
    * Adds points of one slot, sorted, in time linear in the points there are: each stretch between
    * two new points is moved once, the last one first.
    */
-  insert(fresh: Uint32Array, slot: number): void {
+  insert(added: Uint32Array, slot: number): void {
     if (this.#count === 0) {
-      this.replace(fresh, new Int32Array(fresh.length).fill(slot), new Int32Array(slot + 1));
+      this.replace(added, new Int32Array(added.length).fill(slot), new Int32Array(slot + 1));
       return;
     }
-    this.#reserve(this.#count + fresh.length);
+    this.#reserve(this.#count + added.length);
     const points = this.#points;
     let end = this.#count;
-    for (let index = fresh.length - 1; index >= 0; index--) {
-      const position = fresh[index] as number;
-      const at = this.#placeFor(position, slot, end);
+    for (let index = added.length - 1; index >= 0; index--) {
+      const position = added[index] as number;
+      const at = this.#insertionIndex(position, slot, end);
       points.copyWithin(2 * (at + index + 1), 2 * at, 2 * end);
       points[2 * (at + index)] = position;
       points[2 * (at + index) + 1] = slot;
       end = at;
     }
-    this.#count += fresh.length;
-    this.#close();
-    if (this.#bucketBits() === 32 - this.#shift) this.#indexMore(fresh);
-    else this.#index();
+    this.#count += added.length;
+    this.#writeSentinel();
+    if (this.#bucketBits() === 32 - this.#shift) this.#updateIndex(added);
+    else this.#rebuildIndex();
   }
 
   /** Removes all points of a slot, in time linear in the points there are. */
   remove(slot: number): void {
     const points = this.#points;
-    let kept = 0;
+    let retained = 0;
     for (let at = 0; at < this.#count; at++) {
       if (points[2 * at + 1] === slot) continue;
-      points[2 * kept] = points[2 * at] as number;
-      points[2 * kept + 1] = points[2 * at + 1] as number;
-      kept++;
+      points[2 * retained] = points[2 * at] as number;
+      points[2 * retained + 1] = points[2 * at + 1] as number;
+      retained++;
     }
-    this.#count = kept;
-    this.#close();
-    this.#index();
+    this.#count = retained;
+    this.#writeSentinel();
+    this.#rebuildIndex();
   }
 
   /** Where, below `end`, a new point goes; what is from `end` on may have been moved already. */
-  #placeFor(position: number, slot: number, end: number): number {
+  #insertionIndex(position: number, slot: number, end: number): number {
     let at = this.#starts[position >>> this.#shift] as number;
     while (at < end && this.positionAt(at) < position) at++;
     while (at < end && this.positionAt(at) === position && this.#precedes(this.ownerAt(at), slot)) {
@@ -150,17 +150,17 @@ export class PointRing {
     this.#points = points;
   }
 
-  #close(): void {
-    this.#points[2 * this.#count] = LAST_POSITION;
+  #writeSentinel(): void {
+    this.#points[2 * this.#count] = MAX_POSITION;
     this.#points[2 * this.#count + 1] = this.ownerAt(0);
   }
 
   #bucketBits(): number {
     const bits = 32 - Math.clz32(this.#count);
-    return Math.max(LEAST_BUCKET_BITS, Math.min(MOST_BUCKET_BITS, bits));
+    return Math.max(MIN_BUCKET_BITS, Math.min(MAX_BUCKET_BITS, bits));
   }
 
-  #index(): void {
+  #rebuildIndex(): void {
     const bits = this.#bucketBits();
     this.#shift = 32 - bits;
     if (this.#starts.length !== 1 << bits) this.#starts = new Uint32Array(1 << bits);
@@ -172,13 +172,15 @@ export class PointRing {
     }
   }
 
-  #indexMore(fresh: Uint32Array): void {
+  #updateIndex(added: Uint32Array): void {
     const starts = this.#starts;
     let bucket = 0;
-    for (let more = 0; more <= fresh.length; more++) {
+    for (let addedBefore = 0; addedBefore <= added.length; addedBefore++) {
       const end =
-        more === fresh.length ? starts.length - 1 : (fresh[more] as number) >>> this.#shift;
-      for (; bucket <= end; bucket++) starts[bucket] = (starts[bucket] as number) + more;
+        addedBefore === added.length
+          ? starts.length - 1
+          : (added[addedBefore] as number) >>> this.#shift;
+      for (; bucket <= end; bucket++) starts[bucket] = (starts[bucket] as number) + addedBefore;
     }
   }
 }

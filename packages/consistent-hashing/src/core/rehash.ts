@@ -4,7 +4,7 @@ import type { Membership } from "./membership.ts";
 /** 2^32 divided by the golden ratio: successive multiples are spread evenly. */
 export const GOLDEN = 0x9e3779b9;
 const EXTRA_ATTEMPTS = 32;
-const ATTEMPTS_A_NODE = 4;
+const ATTEMPTS_PER_NODE = 4;
 
 /**
  * `Placement.visit` for an algorithm without an order of its own: the key is hashed again and
@@ -20,10 +20,10 @@ export function visitByRehash(
 ): number {
   const first = find(low, high);
   if (accept(first)) return first;
-  const attempts = EXTRA_ATTEMPTS + ATTEMPTS_A_NODE * members.size;
+  const attempts = EXTRA_ATTEMPTS + ATTEMPTS_PER_NODE * members.size;
   for (let attempt = 1; attempt < attempts; attempt++) {
-    const again = mix32(low + Math.imul(attempt, GOLDEN));
-    const slot = find(again, high === 0 ? 0 : mix32(high ^ again));
+    const rehashed = mix32(low + Math.imul(attempt, GOLDEN));
+    const slot = find(rehashed, high === 0 ? 0 : mix32(high ^ rehashed));
     if (accept(slot)) return slot;
   }
   const from = members.rank(members.name(first));

@@ -24,7 +24,7 @@ export class RendezvousPlacement implements Placement {
   }
 
   find(low: number): number {
-    return this.#slots[this.#weighted ? this.#leastCost(low) : this.#greatest(low)] as number;
+    return this.#slots[this.#weighted ? this.#lowestCost(low) : this.#highestScore(low)] as number;
   }
 
   /** Each next slot takes a pass over all nodes, and no memory. */
@@ -52,7 +52,7 @@ export class RendezvousPlacement implements Placement {
     this.#rebuild(this.#members.byName.filter((other) => other !== slot));
   }
 
-  reweigh(): void {
+  updateWeight(): void {
     this.#rebuild(this.#members.byName);
   }
 
@@ -74,28 +74,28 @@ export class RendezvousPlacement implements Placement {
     this.#weighted = this.#weights.some((weight) => weight !== this.#weights[0]);
   }
 
-  #greatest(low: number): number {
+  #highestScore(low: number): number {
     const first = this.#first;
     const second = this.#second;
-    let greatest = -1;
+    let highest = -1;
     let index = 0;
     for (let at = 0; at < first.length; at++) {
-      const draw = drawn(low, first[at] as number, second[at] as number) >>> 0;
-      if (draw > greatest) {
-        greatest = draw;
+      const nodeScore = score(low, first[at] as number, second[at] as number) >>> 0;
+      if (nodeScore > highest) {
+        highest = nodeScore;
         index = at;
       }
     }
     return index;
   }
 
-  #leastCost(low: number): number {
-    let least = Infinity;
+  #lowestCost(low: number): number {
+    let lowest = Infinity;
     let index = 0;
     for (let at = 0; at < this.#slots.length; at++) {
       const cost = this.#cost(low, at);
-      if (cost < least) {
-        least = cost;
+      if (cost < lowest) {
+        lowest = cost;
         index = at;
       }
     }
@@ -104,12 +104,12 @@ export class RendezvousPlacement implements Placement {
 
   /** The index with the least (cost, index) above the given one. */
   #nextAfter(low: number, cost: number, index: number): number {
-    let least = Infinity;
+    let lowest = Infinity;
     let next = 0;
     for (let at = 0; at < this.#slots.length; at++) {
-      const own = this.#cost(low, at);
-      if (own < least && (own > cost || (own === cost && at > index))) {
-        least = own;
+      const nodeCost = this.#cost(low, at);
+      if (nodeCost < lowest && (nodeCost > cost || (nodeCost === cost && at > index))) {
+        lowest = nodeCost;
         next = at;
       }
     }
@@ -117,13 +117,13 @@ export class RendezvousPlacement implements Placement {
   }
 
   #cost(low: number, at: number): number {
-    const bits = drawn(low, this.#first[at] as number, this.#second[at] as number);
+    const bits = score(low, this.#first[at] as number, this.#second[at] as number);
     return negativeLog(bits) / (this.#weights[at] as number);
   }
 }
 
 /** Two hashes of the name: nodes that have one in common still draw differently. */
-function drawn(key: number, first: number, second: number): number {
+function score(key: number, first: number, second: number): number {
   const mixed = Math.imul(key ^ first, 0x9e3779b1);
   return mix32((mixed ^ (mixed >>> 15)) + second);
 }

@@ -44,11 +44,11 @@ export class RingPlacement implements Placement {
     this.#ring.remove(slot);
   }
 
-  reweigh(slot: number, before: number): void {
+  updateWeight(slot: number, before: number): void {
     const count = this.#pointCount(before);
-    const more = this.#points(slot, count);
-    if (more.length > 0) {
-      this.#ring.insert(more.sort(), slot);
+    const added = this.#points(slot, count);
+    if (added.length > 0) {
+      this.#ring.insert(added.sort(), slot);
     } else if (this.#pointCount(this.#members.weight(slot)) < count) {
       this.#ring.remove(slot);
       this.#ring.insert(this.#points(slot, 0).sort(), slot);
@@ -106,10 +106,10 @@ export function addPoints(
   const owners = new Int32Array(count);
   let at = 0;
   for (const [index, slot] of slots.entries()) {
-    const own = points[index] as Uint32Array;
-    positions.set(own, at);
-    owners.fill(slot, at, at + own.length);
-    at += own.length;
+    const slotPoints = points[index] as Uint32Array;
+    positions.set(slotPoints, at);
+    owners.fill(slot, at, at + slotPoints.length);
+    at += slotPoints.length;
   }
   ring.replace(positions, owners, members.ranks());
 }
@@ -117,7 +117,10 @@ export function addPoints(
 /** @throws {ConsistentHashingError} `full` */
 export function checkPoints(count: number): void {
   if (count <= MAX_POINTS) return;
-  throw new ConsistentHashingError("full", `a ring has at most ${MAX_POINTS} points, not ${count}`);
+  throw new ConsistentHashingError(
+    "full",
+    `a ring can have at most ${MAX_POINTS} points, but these nodes and weights need ${count}`,
+  );
 }
 
 /** The owners of the points from a position on, once around. */

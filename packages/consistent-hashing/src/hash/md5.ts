@@ -85,11 +85,11 @@ export function md5(key: Key, into: Uint32Array): void {
   const length = keyBytes(key);
   const bytes = bytesOfKey;
   state.set(INITIAL);
-  const whole = length - (length % BLOCK_BYTES);
-  for (let at = 0; at < whole; at += BLOCK_BYTES) block(bytes, at);
-  const rest = length - whole;
+  const fullBlockBytes = length - (length % BLOCK_BYTES);
+  for (let at = 0; at < fullBlockBytes; at += BLOCK_BYTES) block(bytes, at);
+  const rest = length - fullBlockBytes;
   lastBlocks.fill(0);
-  for (let at = 0; at < rest; at++) lastBlocks[at] = bytes[whole + at] as number;
+  for (let at = 0; at < rest; at++) lastBlocks[at] = bytes[fullBlockBytes + at] as number;
   lastBlocks[rest] = 0x80;
   const padded = rest + 1 + LENGTH_BYTES <= BLOCK_BYTES ? BLOCK_BYTES : 2 * BLOCK_BYTES;
   lastView.setUint32(padded - LENGTH_BYTES, (length * 8) >>> 0, true);
@@ -114,7 +114,7 @@ function block(bytes: Uint8Array, from: number): void {
   for (let step = 0; step < 64; step++) {
     const round = step >>> 4;
     const mixed =
-      (a + selected(round, b, c, d) + (SINES[step] as number) + wordOf(round, step)) | 0;
+      (a + roundFunction(round, b, c, d) + (SINES[step] as number) + wordOf(round, step)) | 0;
     const shift = SHIFTS[(round << 2) | (step & 3)] as number;
     a = d;
     d = c;
@@ -127,7 +127,7 @@ function block(bytes: Uint8Array, from: number): void {
   state[3] = (state[3] as number) + d;
 }
 
-function selected(round: number, b: number, c: number, d: number): number {
+function roundFunction(round: number, b: number, c: number, d: number): number {
   if (round === 0) return (b & c) | (~b & d);
   if (round === 1) return (b & d) | (c & ~d);
   if (round === 2) return b ^ c ^ d;

@@ -1,4 +1,5 @@
 import { bytesOfKey, type Key, keyBytes } from "../key.ts";
+import { seed32 } from "./seed.ts";
 
 const C1 = 0xcc9e2d51;
 const C2 = 0x1b873593;
@@ -7,10 +8,10 @@ const N = 0xe6546b64;
 /**
  * MurmurHash3_x86_32 (A. Appleby): 0 to 2^32-1. `seed` is taken modulo 2^32.
  *
- * @throws {ConsistentHashingError} `invalid-key`
+ * @throws {ConsistentHashingError} `invalid-key`, `invalid-option`
  */
 export function murmur3(key: Key, seed = 0): number {
-  return murmur3Bits(key, seed) >>> 0;
+  return murmur3Bits(key, seed32(seed)) >>> 0;
 }
 
 /**
@@ -18,22 +19,22 @@ export function murmur3(key: Key, seed = 0): number {
  * 2^31 on is an object unless the call is inlined.
  */
 export function murmur3Bits(key: Key, seed: number): number {
-  return typeof key === "string" ? ofText(key, seed) : ofEncoded(key, seed);
+  return typeof key === "string" ? hashString(key, seed) : hashEncoded(key, seed);
 }
 
-function ofEncoded(key: Key, seed: number): number {
+function hashEncoded(key: Key, seed: number): number {
   const length = keyBytes(key);
-  return ofBytes(bytesOfKey, length, seed);
+  return hashBytes(bytesOfKey, length, seed);
 }
 
 /** Reads ASCII straight from the string: twice as fast as encoding it first. */
-function ofText(text: string, seed: number): number {
+function hashString(text: string, seed: number): number {
   const length = text.length;
-  const whole = length & ~3;
+  const fullBlockBytes = length & ~3;
   let h = seed | 0;
   let seen = 0;
   let at = 0;
-  for (; at < whole; at += 4) {
+  for (; at < fullBlockBytes; at += 4) {
     const a = text.charCodeAt(at);
     const b = text.charCodeAt(at + 1);
     const c = text.charCodeAt(at + 2);
@@ -48,15 +49,15 @@ function ofText(text: string, seed: number): number {
     tail |= unit << shift;
   }
   // Beyond ASCII a code unit is not a byte: what was computed is void.
-  if (seen >= 0x80) return ofEncoded(text, seed);
+  if (seen >= 0x80) return hashEncoded(text, seed);
   return finish(h, tail, length);
 }
 
-function ofBytes(bytes: Uint8Array, length: number, seed: number): number {
-  const whole = length & ~3;
+function hashBytes(bytes: Uint8Array, length: number, seed: number): number {
+  const fullBlockBytes = length & ~3;
   let h = seed | 0;
   let at = 0;
-  for (; at < whole; at += 4) h = mixBlock(h, word(bytes, at));
+  for (; at < fullBlockBytes; at += 4) h = mixBlock(h, word(bytes, at));
   let tail = 0;
   for (let shift = 0; at < length; at++, shift += 8) tail |= (bytes[at] as number) << shift;
   return finish(h, tail, length);

@@ -1,12 +1,12 @@
 /** Bytes that stay allocated between calls: keys of up to a third of it in code units. */
-const KEPT_BYTES = 65_536;
-const MOST_BYTES_A_UNIT = 3;
+const SHARED_BUFFER_BYTES = 65_536;
+const MAX_BYTES_PER_UNIT = 3;
 const REPLACEMENT = 0xfffd;
 
-const kept = new Uint8Array(KEPT_BYTES);
+const sharedBuffer = new Uint8Array(SHARED_BUFFER_BYTES);
 
 /** The bytes of the last text given to `encodeUtf8`: good until the next call. */
-export let scratchBytes: Uint8Array = kept;
+export let scratchBytes: Uint8Array = sharedBuffer;
 
 /**
  * Writes `text` as UTF-8 to `scratchBytes` and returns the length. A lone surrogate becomes U+FFFD,
@@ -14,9 +14,9 @@ export let scratchBytes: Uint8Array = kept;
  * `TextEncoder` is not a part of the language.
  */
 export function encodeUtf8(text: string): number {
-  const most = text.length * MOST_BYTES_A_UNIT;
+  const maxBytes = text.length * MAX_BYTES_PER_UNIT;
   // A buffer for a huge key is not kept: one such key must not hold its memory for ever.
-  const bytes = most <= KEPT_BYTES ? kept : new Uint8Array(most);
+  const bytes = maxBytes <= SHARED_BUFFER_BYTES ? sharedBuffer : new Uint8Array(maxBytes);
   scratchBytes = bytes;
   const units = text.length;
   for (let at = 0; at < units; at++) {

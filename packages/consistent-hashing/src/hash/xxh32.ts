@@ -1,4 +1,5 @@
 import { bytesOfKey, type Key, keyBytes } from "../key.ts";
+import { seed32 } from "./seed.ts";
 
 const P1 = 0x9e3779b1;
 const P2 = 0x85ebca77;
@@ -10,10 +11,10 @@ const STRIPE_BYTES = 16;
 /**
  * XXH32 (Y. Collet): 0 to 2^32-1. `seed` is taken modulo 2^32.
  *
- * @throws {ConsistentHashingError} `invalid-key`
+ * @throws {ConsistentHashingError} `invalid-key`, `invalid-option`
  */
 export function xxh32(key: Key, seed = 0): number {
-  return xxh32Bits(key, seed) >>> 0;
+  return xxh32Bits(key, seed32(seed)) >>> 0;
 }
 
 /** The same bits as a signed number. */

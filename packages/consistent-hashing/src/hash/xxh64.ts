@@ -1,4 +1,5 @@
 import { bytesOfKey, type Key, keyBytes } from "../key.ts";
+import { validate, type ValueRule } from "../validate.ts";
 
 // 64-bit numbers are pairs of 32-bit halves: bigint arithmetic allocates at each step. A function that results in one returns the low half and leaves the high half in `high64`.
 const P1_HIGH = 0x9e3779b1;
@@ -12,6 +13,7 @@ const P4_LOW = 0xc2b2ae63;
 const P5_HIGH = 0x27d4eb2f;
 const P5_LOW = 0x165667c5;
 const STRIPE_BYTES = 32;
+const SEED: ValueRule = { expected: "a bigint", accepts: (seed) => typeof seed === "bigint" };
 
 /** The high half of the last result of `xxh64Low`, signed. */
 export let high64 = 0;
@@ -19,9 +21,10 @@ export let high64 = 0;
 /**
  * XXH64 (Y. Collet): 0 to 2^64-1. `seed` is taken modulo 2^64.
  *
- * @throws {ConsistentHashingError} `invalid-key`
+ * @throws {ConsistentHashingError} `invalid-key`, `invalid-option`
  */
 export function xxh64(key: Key, seed = 0n): bigint {
+  validate.argument("seed", seed, SEED);
   const low = xxh64Low(key, Number(BigInt.asUintN(32, seed)), Number((seed >> 32n) & 0xffffffffn));
   return (BigInt(high64 >>> 0) << 32n) | BigInt(low >>> 0);
 }

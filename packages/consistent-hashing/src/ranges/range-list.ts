@@ -4,7 +4,7 @@ import { compareKeys, type KeyRange } from "./key-range.ts";
 const MAX_LEAF = 256;
 
 /** Where a range is. */
-export interface Place {
+export interface Position {
   leaf: number;
   index: number;
 }
@@ -36,37 +36,37 @@ export class RangeList {
     return leaf[indexIn(leaf, bytes, length)] as KeyRange;
   }
 
-  place(bytes: Uint8Array, length: number): Place {
+  positionOf(bytes: Uint8Array, length: number): Position {
     const leaf = this.#leafOf(bytes, length);
     return { leaf, index: indexIn(this.#leaves[leaf] as KeyRange[], bytes, length) };
   }
 
-  at({ leaf, index }: Place): KeyRange {
+  at({ leaf, index }: Position): KeyRange {
     return this.#leaves[leaf]?.[index] as KeyRange;
   }
 
   /** The next place, undefined after the last one. */
-  next({ leaf, index }: Place): Place | undefined {
+  next({ leaf, index }: Position): Position | undefined {
     if (index + 1 < (this.#leaves[leaf] as KeyRange[]).length) return { leaf, index: index + 1 };
     return leaf + 1 < this.#leaves.length ? { leaf: leaf + 1, index: 0 } : undefined;
   }
 
-  lastOf(leaf: number): Place {
+  lastOf(leaf: number): Position {
     return { leaf, index: (this.#leaves[leaf] as KeyRange[]).length - 1 };
   }
 
-  replace({ leaf, index }: Place, range: KeyRange): void {
+  replace({ leaf, index }: Position, range: KeyRange): void {
     (this.#leaves[leaf] as KeyRange[])[index] = range;
   }
 
-  insertAfter({ leaf, index }: Place, range: KeyRange): void {
+  insertAfter({ leaf, index }: Position, range: KeyRange): void {
     const ranges = this.#leaves[leaf] as KeyRange[];
     ranges.splice(index + 1, 0, range);
     this.#size++;
     if (ranges.length > MAX_LEAF) this.#leaves.splice(leaf + 1, 0, ranges.splice(MAX_LEAF / 2));
   }
 
-  remove({ leaf, index }: Place): void {
+  remove({ leaf, index }: Position): void {
     const ranges = this.#leaves[leaf] as KeyRange[];
     ranges.splice(index, 1);
     this.#size--;
@@ -78,8 +78,8 @@ export class RangeList {
     let high = this.#leaves.length - 1;
     while (low < high) {
       const middle = (low + high + 1) >>> 1;
-      const [first] = this.#leaves[middle] as KeyRange[];
-      if (compareKeys(bytes, length, (first as KeyRange).start) >= 0) low = middle;
+      const first = (this.#leaves[middle] as KeyRange[])[0] as KeyRange;
+      if (compareKeys(bytes, length, first.start) >= 0) low = middle;
       else high = middle - 1;
     }
     return low;

@@ -1,9 +1,10 @@
-import { ConsistentHashingError } from "../consistent-hashing-error.ts";
-import { nodeInfo } from "../node.ts";
+import { describeValue } from "@quorate/runtime/options";
+import { checkedName } from "../node.ts";
+import { checkFormat, invalidState } from "../state.ts";
 import { compareKeys, type KeyRange } from "./key-range.ts";
 
 const STATE_VERSION = 1;
-const HEX = /^(?:[0-9a-f]{2})*$/;
+const HEX = /^[0-9a-f]*$/;
 
 /** A range map as plain data. */
 export interface RangeMapState {
@@ -27,32 +28,36 @@ export function stateOf(ranges: Iterable<KeyRange>): RangeMapState {
 }
 
 /** @throws {ConsistentHashingError} `invalid-state` */
-export function checkedRanges(state: RangeMapState, most: number): readonly KeyRange[] {
-  if (state?.format !== "quorate-range-map" || state.version !== STATE_VERSION) {
-    throw invalid(`not the state of a range map of version ${STATE_VERSION}`);
-  }
+export function checkedRanges(state: RangeMapState, maxRanges: number): readonly KeyRange[] {
+  checkFormat(state, "quorate-range-map", STATE_VERSION);
   const { ranges } = state;
-  if (!Array.isArray(ranges) || ranges.length === 0 || ranges.length > most) {
-    throw invalid(`there must be 1 to ${most} ranges`);
+  if (!Array.isArray(ranges) || ranges.length === 0 || ranges.length > maxRanges) {
+    throw invalidState(
+      `ranges must be an array of 1 to ${maxRanges} ranges, not ${describeValue(ranges)}`,
+    );
   }
-  const starts = state.ranges.map(({ start }) => bytes(start));
-  if ((starts[0] as Uint8Array).length > 0) throw invalid("the first range must start at no byte");
+  const starts = Array.from(state.ranges, (range, index) => parseStart(range?.start, index));
+  if ((starts[0] as Uint8Array).length > 0) throw invalidState('ranges[0].start must be ""');
   return state.ranges.map(({ node, epoch }, index) => {
     const start = starts[index] as Uint8Array;
     const end = starts[index + 1];
     if (end !== undefined && compareKeys(start, start.length, end) >= 0) {
-      throw invalid("ranges must be in order");
+      throw invalidState(`ranges[${index + 1}] must start after ranges[${index}]`);
     }
-    if (!(Number.isSafeInteger(epoch) && epoch >= 1)) throw invalid("an epoch is whole, from 1");
-    return { start, end, node: nodeName(node), epoch };
+    if (!(Number.isSafeInteger(epoch) && epoch >= 1)) {
+      throw invalidState(
+        `ranges[${index}].epoch must be an integer of at least 1, not ${describeValue(epoch)}`,
+      );
+    }
+    return { start, end, node: parseNode(node, index), epoch };
   });
 }
 
-function nodeName(node: string): string {
+function parseNode(node: unknown, index: number): string {
   try {
-    return nodeInfo({ name: node }).name;
-  } catch (error) {
-    throw invalid("a range has no valid node", { cause: error });
+    return checkedName(node);
+  } catch (cause) {
+    throw invalidState(`ranges[${index}].node is not a valid node name`, { cause });
   }
 }
 
@@ -60,13 +65,13 @@ function hex(key: Uint8Array): string {
   return Array.from(key, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
-function bytes(digits: unknown): Uint8Array {
-  if (typeof digits !== "string" || !HEX.test(digits)) throw invalid("a start is not hexadecimal");
+function parseStart(digits: unknown, index: number): Uint8Array {
+  if (typeof digits !== "string" || digits.length % 2 !== 0 || !HEX.test(digits)) {
+    throw invalidState(
+      `ranges[${index}].start must be bytes in lowercase hexadecimal, not ${describeValue(digits)}`,
+    );
+  }
   return Uint8Array.from({ length: digits.length / 2 }, (_, at) =>
     Number.parseInt(digits.slice(2 * at, 2 * at + 2), 16),
   );
-}
-
-function invalid(message: string, options?: ErrorOptions): ConsistentHashingError {
-  return new ConsistentHashingError("invalid-state", message, options);
 }

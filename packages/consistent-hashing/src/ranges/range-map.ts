@@ -1,8 +1,10 @@
+import { critical, describeValue, is, type OptionRules } from "@quorate/runtime/options";
 import { ConsistentHashingError } from "../consistent-hashing-error.ts";
 import { bytesOfKey, keyBytes } from "../key.ts";
-import { nodeInfo } from "../node.ts";
+import { checkedName } from "../node.ts";
+import { validate } from "../validate.ts";
 import { compareKeys, type KeyRange } from "./key-range.ts";
-import { type Place, RangeList } from "./range-list.ts";
+import { type Position, RangeList } from "./range-list.ts";
 import { checkedRanges, type RangeMapState, stateOf } from "./range-map-state.ts";
 
 /** The most ranges of a map. */
@@ -16,6 +18,14 @@ export interface IfEpoch {
   /** The range's epoch as the caller knows it. */
   readonly epoch?: number;
 }
+
+/** A `KeyRange` is a valid `IfEpoch`, so its other keys cause no warning. */
+const EPOCH_RULES: OptionRules<Partial<KeyRange>> = {
+  start: is.anything,
+  end: is.anything,
+  node: is.anything,
+  epoch: critical(is.integer(), ["ifEpoch", "expectedEpoch", "version"]),
+};
 
 /**
  * All keys, cut into half-open ranges that nodes hold. Every key is in exactly one. Lookups take
@@ -64,7 +74,7 @@ export interface RangeMap extends Iterable<KeyRange> {
 
 /** One range of all keys, held by `node`. @throws {ConsistentHashingError} `invalid-node` */
 export function createRangeMap(node: string): RangeMap {
-  const { name } = nodeInfo({ name: node });
+  const name = checkedName(node);
   return new ListedRangeMap([{ start: new Uint8Array(), end: undefined, node: name, epoch: 1 }]);
 }
 
@@ -95,20 +105,25 @@ class ListedRangeMap implements RangeMap {
     return this.#list.find(bytesOfKey, length);
   }
 
-  *scan(from: RangeKey = "", to?: RangeKey): IterableIterator<KeyRange> {
-    const end = to === undefined ? undefined : copied(to);
-    let key = copied(from);
+  scan(from: RangeKey = "", to?: RangeKey): IterableIterator<KeyRange> {
+    return this.#scan(copyKey(from), to === undefined ? undefined : copyKey(to));
+  }
+
+  *#scan(from: Uint8Array, end: Uint8Array | undefined): IterableIterator<KeyRange> {
+    let key = from;
     if (end !== undefined && compareKeys(key, key.length, end) >= 0) return;
-    let place: Place | undefined = this.#list.place(key, key.length);
+    let position: Position | undefined = this.#list.positionOf(key, key.length);
     let version = this.#version;
-    while (place !== undefined) {
-      const range = this.#list.at(place);
+    while (position !== undefined) {
+      const range = this.#list.at(position);
       if (end !== undefined && compareKeys(end, end.length, range.start) <= 0) return;
       yield range;
       if (range.end === undefined) return;
       key = range.end;
-      place =
-        version === this.#version ? this.#list.next(place) : this.#list.place(key, key.length);
+      position =
+        version === this.#version
+          ? this.#list.next(position)
+          : this.#list.positionOf(key, key.length);
       version = this.#version;
     }
   }
@@ -117,41 +132,50 @@ class ListedRangeMap implements RangeMap {
     return this.scan();
   }
 
-  split(at: RangeKey, { epoch }: IfEpoch = {}): readonly [KeyRange, KeyRange] {
-    const key = copied(at);
-    const place = this.#list.place(key, key.length);
-    const range = this.#list.at(place);
+  split(at: RangeKey, options?: IfEpoch): readonly [KeyRange, KeyRange] {
+    const epoch = expectedEpoch("split", options);
+    const key = copyKey(at);
+    const position = this.#list.positionOf(key, key.length);
+    const range = this.#list.at(position);
     checkEpoch(range.epoch, epoch);
     if (compareKeys(key, key.length, range.start) === 0) {
-      throw new ConsistentHashingError("invalid-option", "a range begins at this key already");
+      throw new ConsistentHashingError(
+        "invalid-option",
+        "cannot split: a range already starts at this key",
+      );
     }
     if (this.size >= MAX_RANGES) {
-      throw new ConsistentHashingError("full", `a map has at most ${MAX_RANGES} ranges`);
+      throw new ConsistentHashingError("full", `a range map can have at most ${MAX_RANGES} ranges`);
     }
     const next = { node: range.node, epoch: range.epoch + 1 };
     const left: KeyRange = { start: range.start, end: key, ...next };
     const right: KeyRange = { start: key, end: range.end, ...next };
-    this.#list.replace(place, left);
-    this.#list.insertAfter(place, right);
+    this.#list.replace(position, left);
+    this.#list.insertAfter(position, right);
     this.#version++;
     return [left, right];
   }
 
-  merge(at: RangeKey, { epoch }: IfEpoch = {}): KeyRange {
-    const key = copied(at);
-    const place = this.#list.place(key, key.length);
-    const right = this.#list.at(place);
+  merge(at: RangeKey, options?: IfEpoch): KeyRange {
+    const epoch = expectedEpoch("merge", options);
+    const key = copyKey(at);
+    const position = this.#list.positionOf(key, key.length);
+    const right = this.#list.at(position);
     if (key.length === 0 || compareKeys(key, key.length, right.start) !== 0) {
-      throw new ConsistentHashingError("no-boundary", "no range ends at this key");
+      throw new ConsistentHashingError(
+        "no-boundary",
+        "cannot merge: this key is not the boundary between two ranges",
+      );
     }
-    const before = this.#placeBefore(place);
+    const before = this.#positionBefore(position);
     const left = this.#list.at(before);
     const greater = Math.max(left.epoch, right.epoch);
     checkEpoch(greater, epoch);
     if (left.node !== right.node) {
       throw new ConsistentHashingError(
         "different-nodes",
-        `the ranges are held by ${left.node} and ${right.node}; move one first`,
+        `cannot merge ranges of the different nodes ${describeValue(left.node)} ` +
+          `and ${describeValue(right.node)}; move one of them first`,
       );
     }
     const merged: KeyRange = {
@@ -161,19 +185,20 @@ class ListedRangeMap implements RangeMap {
       epoch: greater + 1,
     };
     this.#list.replace(before, merged);
-    this.#list.remove(place);
+    this.#list.remove(position);
     this.#version++;
     return merged;
   }
 
-  move(key: RangeKey, node: string, { epoch }: IfEpoch = {}): KeyRange {
-    const { name } = nodeInfo({ name: node });
+  move(key: RangeKey, node: string, options?: IfEpoch): KeyRange {
+    const epoch = expectedEpoch("move", options);
+    const name = checkedName(node);
     const length = rangeKeyBytes(key);
-    const place = this.#list.place(bytesOfKey, length);
-    const range = this.#list.at(place);
+    const position = this.#list.positionOf(bytesOfKey, length);
+    const range = this.#list.at(position);
     checkEpoch(range.epoch, epoch);
     const moved: KeyRange = { ...range, node: name, epoch: range.epoch + 1 };
-    this.#list.replace(place, moved);
+    this.#list.replace(position, moved);
     this.#version++;
     return moved;
   }
@@ -186,26 +211,34 @@ class ListedRangeMap implements RangeMap {
     return stateOf(this);
   }
 
-  #placeBefore({ leaf, index }: Place): Place {
+  #positionBefore({ leaf, index }: Position): Position {
     return index > 0 ? { leaf, index: index - 1 } : this.#list.lastOf(leaf - 1);
   }
 }
 
 /** Leaves the bytes in `bytesOfKey`. Integers are no keys here: their bytes are not in order. */
 function rangeKeyBytes(key: RangeKey): number {
-  if (typeof key === "string" || key instanceof Uint8Array) return keyBytes(key);
-  throw new ConsistentHashingError("invalid-key", "a key must be a string or a Uint8Array");
+  if (typeof key === "string" || is.bytes.accepts(key)) return keyBytes(key);
+  throw new ConsistentHashingError(
+    "invalid-key",
+    `a range key must be a string or a Uint8Array, not ${describeValue(key)}`,
+  );
 }
 
-function copied(key: RangeKey): Uint8Array {
+function copyKey(key: RangeKey): Uint8Array {
   const length = rangeKeyBytes(key);
-  return bytesOfKey.slice(0, length);
+  // `Buffer.prototype.slice` would return a view of the caller's memory.
+  return new Uint8Array(bytesOfKey.subarray(0, length));
 }
 
-function checkEpoch(actual: number, known: number | undefined): void {
-  if (known === undefined || known === actual) return;
+function expectedEpoch(method: string, options: IfEpoch | undefined): number | undefined {
+  return options === undefined ? undefined : validate.options(method, options, EPOCH_RULES).epoch;
+}
+
+function checkEpoch(actual: number, expected: number | undefined): void {
+  if (expected === undefined || expected === actual) return;
   throw new ConsistentHashingError(
     "stale-epoch",
-    `the range has epoch ${actual}, the caller knows ${known}`,
+    `the range has epoch ${actual}, not ${expected}; read the range again and retry`,
   );
 }

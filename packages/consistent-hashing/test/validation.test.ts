@@ -1,0 +1,211 @@
+import { runInNewContext } from "node:vm";
+import { afterEach, describe, expect, it, vi } from "vitest";
+import * as hashing from "../src/index.ts";
+import { createRangeMap, rangeMapFromJSON } from "../src/ranges/index.ts";
+import { ALL, keys, names } from "./all-algorithms.ts";
+
+const { boundLoads, compare, createAnchor, createJump, createMemento, createRing } = hashing;
+const { fromJSON } = hashing;
+const nodes = names(3);
+
+/** Passes a value that only a JavaScript caller could pass. */
+const untyped = (value: unknown): never => value as never;
+
+function error(code: string, text: string): unknown {
+  return expect.objectContaining({ code, message: expect.stringContaining(text) as unknown });
+}
+
+afterEach(() => void vi.restoreAllMocks());
+
+describe("options", () => {
+  it.each([
+    ["createRing", "servers", "nodes"],
+    ["createRing", "vnodes", "pointsPerWeight"],
+    ["createRing", "replicas", "pointsPerWeight"],
+    ["createRing", "pointPerWeight", "pointsPerWeight"],
+    ["createRing", "algorithm", "hash"],
+    ["createRendezvous", "sead", "seed"],
+    ["createMemento", "hashFunction", "hash"],
+    ["createJump", "roundng", "rounding"],
+    ["createMaglev", "size", "tableSize"],
+    ["createMultiProbe", "probe", "probes"],
+    ["createAnchor", "capcity", "capacity"],
+    ["createKetama", "compatibility", "client"],
+    ["createEnvoyRing", "minimum_ring_size", "minimumRingSize"],
+    ["createEnvoyMaglev", "table_size", "tableSize"],
+  ] as const)("%s rejects %s and suggests %s", (factory, wrong, right) => {
+    const exported = { ...hashing };
+    const options = right === "nodes" ? { [wrong]: nodes } : { nodes, [wrong]: 7 };
+    expect(() => exported[factory](untyped(options))).toThrow(
+      error("invalid-option", `did you mean "${right}"`),
+    );
+  });
+
+  it.each<[string, () => unknown]>([
+    ["takes an options object such as { nodes", () => createRing(untyped(nodes))],
+    ["takes an options object", () => createRing(untyped(null))],
+    ["weights must be set on each node", () => createRing(untyped({ nodes, weights: [1, 2, 3] }))],
+    ['not "160"', () => createRing({ pointsPerWeight: untyped("160") })],
+    ["capacity must be", () => createAnchor(untyped(undefined))],
+    ['not "0.25"', () => boundLoads(createRing(), { epsilon: untyped("0.25") })],
+    ["locator must be", () => boundLoads(untyped(nodes), { epsilon: 1 })],
+    ["name must be", () => boundLoads(createRing(), { epsilon: 1 }).release(untyped(undefined))],
+    ["keys must be", () => compare(untyped({ nodes }))],
+    ["key must be", () => hashing.jumpHash(untyped("5"), 10)],
+    ["seed must be an integer", () => hashing.xxh32("key", untyped("1"))],
+    ["seed must be an integer", () => hashing.murmur3("key", NaN)],
+    ["seed must be an integer", () => hashing.fnv1a("key", untyped(1n))],
+    ["seed must be a bigint", () => hashing.xxh64("key", untyped(1))],
+    ["hash must be", () => createRing({ nodes }).locateHash(untyped(Object.create(null)))],
+  ])("invalid-option names the cause: %s", (text, call) => {
+    expect(call).toThrow(error("invalid-option", text));
+  });
+
+  it("an unrelated key causes a warning and does not change placement", () => {
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    const ring = createRing(untyped({ nodes: [{ name: "a", port: 1 }], label: "x" }));
+    expect(ring.toJSON()).toEqual(createRing({ nodes: ["a"] }).toJSON());
+    expect(warn).toHaveBeenCalledTimes(2);
+  });
+
+  it("undefined selects the default", () => {
+    const ring = createRing(untyped({ nodes, hash: undefined, pointsPerWeight: undefined }));
+    expect(ring.toJSON()).toEqual(createRing({ nodes }).toJSON());
+  });
+
+  it("compare rejects an invalid weight instead of skipping every algorithm", () => {
+    expect(() => compare({ nodes: ["a", { name: "b", weight: 0 }], keys: ["k"] })).toThrow(
+      error("invalid-weight", 'node "b"'),
+    );
+  });
+});
+
+describe.each(Object.entries(ALL))("%s", (name, create) => {
+  it("rejects misspelled node properties and holes in the list of nodes", () => {
+    expect(() => create([untyped({ name: "a", wieght: 2 })])).toThrow(
+      error("invalid-node", 'did you mean "weight"'),
+    );
+    expect(() => create([]).add(untyped({ host: "a" }))).toThrow(
+      error("invalid-node", 'did you mean "name"'),
+    );
+    const sparse = ["a"];
+    sparse[2] = "b";
+    expect(() => create(sparse)).toThrow(error("invalid-node", "not undefined"));
+  });
+
+  it("rejects callbacks that are missing, misspelled or asynchronous", () => {
+    const locator = create(nodes);
+    const asynchronous = untyped(async () => false);
+    expect(() => locator.locateWhere("k", untyped(undefined))).toThrow("accept must be a function");
+    expect(() => locator.locateWhere("k", asynchronous)).toThrow("must be synchronous");
+    expect(() => locator.locateAll("k", 2, { distinctBy: asynchronous })).toThrow("synchronous");
+    expect(() => locator.locateAll("k", 2, untyped({ distinct: () => 1 }))).toThrow("distinctBy");
+    expect(() =>
+      locator.locateAll(
+        "k",
+        2,
+        untyped(() => 1),
+      ),
+    ).toThrow("options object");
+  });
+
+  it("accepts a Uint8Array from another realm, as in Jest", () => {
+    const locator = create(nodes);
+    expect(locator.hashOf(untyped(runInNewContext("Uint8Array.of(97)")))).toBe(locator.hashOf("a"));
+  });
+
+  it("is not affected by changes to the results of nodes and toJSON", () => {
+    const locator = create(nodes);
+    const before = JSON.stringify(locator);
+    const state = locator.toJSON();
+    for (const result of [state.options, ...state.nodes, ...locator.nodes()]) {
+      Object.assign(result, { weight: 9 });
+    }
+    expect(JSON.stringify(locator)).toBe(before);
+  });
+
+  // Jump hashing cannot remove arbitrary nodes.
+  if (name === "jump") return;
+  it("locateWhere lets the callback remove the nodes that it rejects", () => {
+    for (const healthy of [...nodes, undefined]) {
+      const locator = create(nodes);
+      const found = locator.locateWhere("key", (node) => {
+        if (node !== healthy) locator.remove(node);
+        return node === healthy;
+      });
+      expect(found).toBe(healthy);
+    }
+  });
+});
+
+describe("corrupt states", () => {
+  const ring = createRing({ nodes, seed: 7, pointsPerWeight: 10 }).toJSON();
+  const one = { nodes: ["a"] };
+  const emptyLast = { buckets: ["a", null], removed: [1] };
+  const emptyFirst = { buckets: [null, "a"], removed: [0] };
+
+  it.each<[string, unknown]>([
+    ["call JSON.parse", JSON.stringify(ring)],
+    ["seed is missing", { ...ring, seed: undefined }],
+    ["hash is missing", { ...ring, hash: undefined }],
+    ["options.pointsPerWeight is missing", { ...ring, options: {} }],
+    ["does not support options.probes", { ...ring, options: { ...ring.options, probes: 3 } }],
+    ["nodes[0] must have a name and a weight", { ...ring, nodes: [{ name: "a" }] }],
+    ["does not support seed", { ...hashing.createKetama(one).toJSON(), seed: 1 }],
+    ["exceed the capacity", { ...createAnchor({ ...one, capacity: 1 }).toJSON(), ...emptyFirst }],
+    ["jump hashing cannot", { ...createJump(one).toJSON(), ...emptyFirst }],
+    ["MementoHash cannot", { ...createMemento(one).toJSON(), ...emptyLast }],
+    ["not an empty bucket", { ...createMemento(one).toJSON(), ...emptyFirst, removed: ["0"] }],
+  ])("fromJSON names the cause: %s", (text, state) => {
+    expect(() => fromJSON(untyped(state))).toThrow(error("invalid-state", text));
+  });
+
+  it("rangeMapFromJSON rejects a range that is not an object", () => {
+    const state = { ...createRangeMap("a").toJSON(), ranges: [null] };
+    expect(() => rangeMapFromJSON(untyped(state))).toThrow(error("invalid-state", "ranges[0]"));
+  });
+});
+
+describe("range map", () => {
+  it.each([[1], [{ epoh: 1 }], [{ ifEpoch: 1 }], [{ epoch: "1" }]])(
+    "rejects %j instead of skipping the epoch check",
+    (options) => {
+      const map = createRangeMap("a");
+      expect(() => map.move("k", "b", untyped(options))).toThrow(error("invalid-option", "epoch"));
+      expect(() => map.split("k", untyped(options))).toThrow(error("invalid-option", "epoch"));
+      expect(() => map.merge("k", untyped(options))).toThrow(error("invalid-option", "epoch"));
+    },
+  );
+
+  it("copies a Buffer key, so that the caller can reuse it", () => {
+    const map = createRangeMap("a");
+    const key = Buffer.from("m");
+    map.split(key);
+    map.move(key, "b");
+    key.write("c");
+    expect(map.locate("d")).toBe("a");
+  });
+
+  it("scan rejects an invalid key before the first iteration", () => {
+    expect(() => createRangeMap("a").scan(untyped(5))).toThrow(error("invalid-key", "not 5"));
+  });
+});
+
+describe("documented limits", { tags: "long" }, () => {
+  it("a locator holds 1,048,576 nodes and rejects one more", () => {
+    const locator = createJump({ nodes: names(2 ** 20).toReversed() });
+    expect(locator.has(locator.locate("key"))).toBe(true);
+    expect(() => locator.add("extra")).toThrow(error("full", "1048576 nodes"));
+  });
+
+  it("Envoy's ring holds more nodes than a function call can have arguments", () => {
+    const locator = hashing.createEnvoyRing({ nodes: names(200_000) });
+    expect(new Set(keys(10).map((key) => locator.locate(key))).size).toBe(10);
+  });
+
+  it("ketama can change a weight at its limit of 104,857 nodes", () => {
+    const locator = hashing.createKetama({ nodes: names(104_857) });
+    locator.setWeight("node-0", 2);
+    expect(() => locator.add("extra")).toThrow(error("full", "points"));
+  });
+});
