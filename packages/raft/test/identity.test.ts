@@ -144,3 +144,64 @@ it("a wiped voter is recognized even after both other voters were replaced", asy
   expect(failures).toEqual(["data-lost"]);
   await cluster.stop();
 });
+
+it("a node that reuses the name of the former sole voter does not elect itself", async () => {
+  const options = { bootstrap: true, snapshotAfterBytes: 2_000, catchUpEntries: 0 };
+  const cluster = await new VirtualRaftCluster(1, () => new Ledger(), options).start();
+  const first = await cluster.leader();
+  const second = await cluster.boot("n2");
+  await cluster.settled(first.log.reconfigure({ addLearner: "n2" }));
+  await cluster.settled(first.log.propose(new Uint8Array(3_000)));
+  await cluster.until(() => second.log.status().snapshotIndex > 0);
+  await cluster.settled(first.log.reconfigure({ voters: ["n2"] }));
+  await first.stop();
+  await cluster.until(() => second.log.status().role === "leader");
+
+  const back = await cluster.boot("n1", undefined, undefined, ["n2"]);
+  // The snapshot lists n1 as the only voter. No entry after it arrives.
+  const send = second.transport.send.bind(second.transport);
+  second.transport.send = (...message) => back.log.status().lastIndex === 0 && send(...message);
+  await cluster.settled(second.log.reconfigure({ addLearner: "n1" }));
+  await cluster.pass(2_000);
+  expect(back.log.status()).toMatchObject({ role: "follower", voters: ["n1"] });
+
+  cluster.isolate("n1");
+  await back.stop();
+  const restarted = await cluster.boot("n1", back.disk, undefined, ["n2"]);
+  await cluster.pass(2_000);
+  expect(restarted.log.status()).toMatchObject({ role: "follower", voters: ["n1"] });
+  await cluster.stop();
+});
+
+it("voters that return after a node was replaced do not accuse it of losing its data", async () => {
+  const cluster = await new VirtualRaftCluster(3, () => new Ledger(), { bootstrap: true }).start();
+  const leader = await cluster.leader();
+  await cluster.pass(1_000);
+  const [absent, wiped] = cluster.members.filter((member) => member !== leader);
+  const change = async (to: Parameters<typeof leader.log.reconfigure>[0]): Promise<void> => {
+    expect((await cluster.settled(leader.log.reconfigure(to))).kind).toBe("committed");
+    await cluster.pass(300);
+  };
+  await change({ voters: [leader.name] });
+  await wiped!.stop();
+  const back = await cluster.boot(wiped!.name, undefined, undefined, [leader.name]);
+  await change({ add: back.name });
+  cluster.network.partition(back.name, absent!.name);
+  await change({ add: absent!.name });
+  await back.stop();
+  cluster.heal();
+  cluster.network.partition(back.name, leader.name);
+  const restarted = await cluster.boot(back.name, back.disk, undefined, [leader.name]);
+  await cluster.pass(300);
+  expect(restarted.log.status().role).not.toBe("stopped");
+
+  // The returned voter has recorded the new ID, so it still detects a wipe.
+  await restarted.stop();
+  const failures: string[] = [];
+  await cluster.boot(back.name, undefined, (log) =>
+    log.onFailure(({ code }) => failures.push(code)),
+  );
+  await cluster.pass(300);
+  expect(failures).toEqual(["data-lost"]);
+  await cluster.stop();
+});

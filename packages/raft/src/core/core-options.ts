@@ -1,4 +1,4 @@
-import type { FlowLimits } from "@quorate/replication/driver";
+import type { FlowLimits, LogPosition } from "@quorate/replication/driver";
 
 /** Options of a `RaftCore`. The caller must validate them, and must not change them later. */
 export interface CoreOptions extends FlowLimits {
@@ -6,6 +6,11 @@ export interface CoreOptions extends FlowLimits {
   readonly id: string;
   /** The initial voters. They apply until the log contains a configuration. */
   readonly voters: readonly string[];
+  /**
+   * Returns the position that this node's log must reach before it votes or campaigns. Earlier
+   * configurations may list a removed node with the same name. @default the start of the log
+   */
+  readonly joinedAt?: () => LogPosition;
   /** A follower without a leader campaigns after a random time of one to two times this, in ms. */
   readonly electionTimeoutMs: number;
   /** Interval between a leader's heartbeats, in ms. */

@@ -55,7 +55,8 @@ export class Follower implements Role {
    * and is then needed "until the C_new entry is committed" (dissertation, §4.2.2).
    */
   get #mayCampaign(): boolean {
-    const { isVoter, diskHangs, isRestoring } = this.#server;
+    const { isVoter, diskHangs, isRestoring, isBeforeJoin } = this.#server;
+    if (isBeforeJoin) return false;
     return (isVoter || this.#isBeingRemoved) && !diskHangs && !isRestoring;
   }
 

@@ -375,7 +375,8 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
    * other voter, which needs this vote to readmit a node that lost its data.
    */
   #mayVoteFor(candidateLast: LogPosition): boolean {
-    const { log, options, id } = this.#server;
+    const { log, options, id, isBeforeJoin } = this.#server;
+    if (isBeforeJoin) return false;
     const isJoining = log.lastIndex === 0 && !options.voters.includes(id);
     if (isJoining && options.voters.length > 1) return false;
     return isAtLeastAsUpToDate(candidateLast, log.last);

@@ -5,6 +5,7 @@ import type { CoreOptions } from "./core-options.ts";
 import type { FreeMessage, PromisingMessage, Received } from "./message.ts";
 import { type HardState, Persistence } from "./persistence.ts";
 import type { RaftLog } from "./raft-log.ts";
+import { isAtLeastAsUpToDate } from "./up-to-date.ts";
 
 /** A server state of figure 4. It handles messages of the current term and the passing of time. */
 export interface Role {
@@ -93,6 +94,12 @@ export class Server {
 
   get isVoter(): boolean {
     return this.voters.has(this.id);
+  }
+
+  /** Whether the log still ends before the point at which this node joined the cluster. */
+  get isBeforeJoin(): boolean {
+    const position = this.options.joinedAt?.();
+    return position !== undefined && !isAtLeastAsUpToDate(this.log.last, position);
   }
 
   get isLearner(): boolean {

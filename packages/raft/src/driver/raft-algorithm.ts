@@ -25,8 +25,13 @@ export function raftAlgorithm(
     },
     hasLeases: options.readLeases,
     votersOf: ({ server }) => server.voters.ids,
+    configuredAt: ({ server: { log } }) => {
+      const index = Math.max(log.configured?.index ?? 0, log.base.index);
+      return { index, term: log.termAt(index)! };
+    },
     logOf: ({ log }) => log,
-    createCore: (recovered, random) => new RaftCore({ ...options, id: nodeId }, recovered, random),
+    createCore: (recovered, random, joinedAt) =>
+      new RaftCore({ ...options, id: nodeId, joinedAt }, recovered, random),
     status: statusOf,
     stoppedStatus: () => ({ ...stoppedStatus(nodeId, options.voters), votedFor: undefined }),
     explain: ({ diskPendingMs }, { status, isRestoring }) =>

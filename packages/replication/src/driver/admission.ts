@@ -3,7 +3,7 @@
  * longer remembers.
  *
  * Each data directory has a random storage ID (a "birth" in stored and public names). A node sends
- * its ID to the other voters, which record it permanently. A node without data participates only
+ * its ID to the other voters, which record it durably. A node without data participates only
  * after enough voters have accepted its ID:
  *
  * - enough voters with data that every majority it could have voted in includes one of them, or
@@ -17,9 +17,11 @@ import type { Random } from "@quorate/runtime";
 import { type Transport, TransportError, type Unsubscribe } from "@quorate/transport";
 import { ByteReader } from "../core/byte-reader.ts";
 import { ByteWriter } from "../core/byte-writer.ts";
+import type { LogPosition } from "../core/entry.ts";
 import { isOfLaterEra, outlived } from "../core/era.ts";
 import { randomId } from "../core/random-id.ts";
 import { ReplicationError } from "../replication-error.ts";
+import { JOIN_POSITION_KEYS, recordJoinPosition } from "./join-position.ts";
 
 /**
  * The storage IDs that a node has recorded: its own, and those of the other voters. A storage ID is
@@ -79,6 +81,8 @@ interface Parts {
   readonly protocol: string;
   /** The current voters, as far as this node knows. */
   readonly voters: () => readonly string[];
+  /** The position of the configuration that `voters` comes from, if the algorithm reports it. */
+  readonly configuredAt: () => LogPosition | undefined;
   readonly timeoutMs: number;
   /** Whether this node has promised anything yet. */
   readonly hasData: () => boolean;
@@ -118,11 +122,13 @@ export class Admission {
   #isConfirmed = false;
   #isStopped = false;
   #isDisowned = false;
+  #wasVoter: boolean;
 
   constructor(parts: Parts, own: OwnData) {
     const { transport, protocol } = parts;
     this.#parts = parts;
     this.#own = own;
+    this.#wasVoter = parts.voters().includes(transport.nodeId);
     this.#unsubscribe = transport.onRequest(protocol, (from, bytes) => this.#respond(from, bytes));
     this.#evaluate();
     this.ask();
@@ -142,6 +148,7 @@ export class Admission {
   /** Sends the storage ID to the voters that have not accepted it yet. Call it periodically. */
   ask(): void {
     if (this.#isDisowned || !this.#own.isAnnounced) return;
+    this.#dropOutdatedIds();
     for (const other of this.#isJoining ? [...this.#others, ...this.#contacts] : this.#others) {
       const response = this.#responses.get(other);
       // A blank voter may have received data since, which matters while this node is waiting.
@@ -196,6 +203,25 @@ export class Admission {
     });
   }
 
+  /**
+   * A node that becomes a voter again may have missed the replacement of other voters, and would
+   * accuse them of having lost their data. It drops their IDs and requests them again.
+   */
+  #dropOutdatedIds(): void {
+    const { births, voters, transport, failed } = this.#parts;
+    const isVoter = voters().includes(transport.nodeId);
+    const hasReturned = isVoter && !this.#wasVoter;
+    this.#wasVoter = isVoter;
+    if (!hasReturned) return;
+    const ownKeys = [transport.nodeId, CLUSTER_ID_KEY, ...JOIN_POSITION_KEYS];
+    for (const [node, storageId] of [...births.known]) {
+      if (ownKeys.includes(node) || storageId === NO_STORAGE_ID) continue;
+      this.#responses.delete(node);
+      this.#recorded = births.note(node, NO_STORAGE_ID);
+      this.#recorded.catch(failed);
+    }
+  }
+
   #contact(peers: readonly string[]): void {
     const { size } = this.#contacts;
     for (const peer of peers) if (this.#contacts.size < MAX_CONTACTS) this.#contacts.add(peer);
@@ -213,7 +239,7 @@ export class Admission {
 
   async #announce(other: string): Promise<void> {
     const { transport, protocol, timeoutMs, clusterId, births, withoutVote, failed } = this.#parts;
-    const request = new ByteWriter(4 * 8 + 2)
+    const request = new ByteWriter(4 * 8 + 3)
       .number(this.#own.storageId)
       .number(this.#own.term)
       .number(clusterId() ?? 0)
@@ -221,13 +247,16 @@ export class Admission {
       .byte(this.#isJoining ? 1 : 0)
       // `term()` is 0 during the first call, while the node is still starting.
       .number(Math.max(this.#own.term, this.#parts.term()))
+      .byte(births.known.get(other) === NO_STORAGE_ID ? 1 : 0)
       .finish();
     let response: Response | undefined;
+    let configuredAt: LogPosition | undefined;
     const voters: string[] = [];
     try {
       const reply = await transport.request(other, protocol, request, { timeoutMs });
       const reader = new ByteReader(reply);
       response = RESPONSES[reader.byte()];
+      if (!reader.isAtEnd) configuredAt = { term: reader.number(), index: reader.number() };
       while (!reader.isAtEnd) voters.push(reader.text());
     } catch (error) {
       // A node that sends consensus messages but has no handler does not record storage IDs.
@@ -236,6 +265,13 @@ export class Admission {
       if (this.#isStopped || !isSender || !hasNoHandler) return; // `ask` retries.
       this.#reportedVoters.set(other, []);
       return this.#evaluate();
+    }
+    if (configuredAt && !this.#isStopped && !this.#parts.hasData()) {
+      try {
+        await recordJoinPosition(births, configuredAt);
+      } catch (error) {
+        return failed(error);
+      }
     }
     if (this.#isStopped || response === undefined) return;
     if (response === "outlived") return failed(outlived(transport.nodeId, other));
@@ -288,11 +324,13 @@ export class Admission {
     const reader = new ByteReader(bytes);
     const storageId = reader.number();
     // Earlier releases omit the later fields.
-    const term = reader.isAtEnd ? 0 : reader.number();
+    const isEarlierRelease = reader.isAtEnd;
+    const term = isEarlierRelease ? 0 : reader.number();
     const clusterId = reader.isAtEnd ? 0 : reader.number();
     const isConfirmed = !reader.isAtEnd && reader.byte() === 1;
     const isJoining = !reader.isAtEnd && reader.byte() === 1;
     const currentTerm = reader.isAtEnd ? term : reader.number();
+    const needsOurId = !reader.isAtEnd && reader.byte() === 1;
     if (clusterId !== 0 && clusterId !== (this.#parts.clusterId() ?? clusterId)) {
       const message = `${from} belongs to another cluster than ${transport.nodeId}`;
       throw new ReplicationError("wrong-directory", message);
@@ -303,6 +341,8 @@ export class Admission {
     if (this.#parts.term() > 0 && isOfLaterEra(currentTerm, this.#parts.term())) {
       throw outlived(transport.nodeId, from);
     }
+    this.#dropOutdatedIds();
+    if (needsOurId) this.#responses.delete(from);
     const known = births.known.get(from) ?? NO_STORAGE_ID;
     if (known !== storageId) {
       // The promises of a node that was removed no longer count, so it may return with new data.
@@ -313,14 +353,22 @@ export class Admission {
       this.#recorded = births.note(from, storageId);
     }
     await this.#recorded;
-    const reported = isJoining && !voters().includes(from) ? voters() : [];
-    return encode(hasData() ? "has-data" : "blank", reported);
+    const response = hasData() ? "has-data" : "blank";
+    if (isEarlierRelease || voters().includes(from)) return encode(response);
+    const configuredAt = this.#parts.configuredAt() ?? { term: 0, index: 0 };
+    return encode(response, { configuredAt, voters: isJoining ? voters() : [] });
   }
 }
 
-function encode(response: Response, voters: readonly string[] = []): Uint8Array {
+/** @param cluster Sent only to a node that is not a voter. */
+function encode(
+  response: Response,
+  cluster?: { readonly configuredAt: LogPosition; readonly voters: readonly string[] },
+): Uint8Array {
   const writer = new ByteWriter().byte(RESPONSES.indexOf(response));
-  for (const voter of voters) writer.text(voter);
+  if (!cluster) return writer.finish();
+  writer.number(cluster.configuredAt.term).number(cluster.configuredAt.index);
+  for (const voter of cluster.voters) writer.text(voter);
   return writer.finish();
 }
 

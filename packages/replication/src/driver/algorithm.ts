@@ -1,5 +1,6 @@
 import type { Clock, Random } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
+import type { LogPosition } from "../core/entry.ts";
 import type { StateMachine } from "../state-machine.ts";
 import type { FirstStart } from "./admission.ts";
 import type { MessageCodec } from "./consensus-core.ts";
@@ -27,6 +28,8 @@ export interface Algorithm<Recovered, Core, Message, Status> {
   readonly firstStart?: FirstStart<Recovered>;
   /** Returns the current voters, which may differ from the initial ones. */
   readonly votersOf?: (core: Core) => readonly string[];
+  /** Returns the position of the configuration that `votersOf` reads. */
+  readonly configuredAt?: (core: Core) => LogPosition;
   /**
    * Lets a node that lost its data continue without a vote. If absent, it stops with `data-lost`.
    */
@@ -37,9 +40,9 @@ export interface Algorithm<Recovered, Core, Message, Status> {
   readonly logOf?: (recovered: Recovered) => StoredLog;
   /**
    * `random` is a stream for this member only. It repeats across restarts, so do not use it for
-   * IDs.
+   * IDs. `joinedAt` returns what the voters reported as `configuredAt` when this node joined.
    */
-  createCore(recovered: Recovered, random: Random): Core;
+  createCore(recovered: Recovered, random: Random, joinedAt: () => LogPosition): Core;
   status(core: Core, appliedIndex: number): Status;
   /** Returns the status of a node that is not running. */
   stoppedStatus(): Status;

@@ -1,5 +1,6 @@
 import { Listeners, type Random } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options";
+import type { LogPosition } from "../core/entry.ts";
 import { formatClusterId } from "../core/random-id.ts";
 import { LogClock } from "../log-clock.ts";
 import type { Outcome } from "../outcome.ts";
@@ -22,6 +23,7 @@ import type { ConsensusCore, EntriesToRead, Ready, Standing } from "./consensus-
 import { Counters } from "./counters.ts";
 import type { DrivenNode, NodeMetrics } from "./driven-node.ts";
 import { failureOf, warnOfFailure } from "./failure.ts";
+import { joinPositionIn } from "./join-position.ts";
 import { LeaderWatch } from "./leader-watch.ts";
 import { transferLeadership } from "./leadership-transfer.ts";
 import type { ValidatedNodeOptions } from "./node-options.ts";
@@ -247,7 +249,7 @@ export class DrivenLog<
   }
 
   async #prepareAdmission(recovered: Recovered): Promise<(() => Admission) | undefined> {
-    const { firstStart, withoutVote, votersOf } = this.#algorithm;
+    const { firstStart, withoutVote, votersOf, configuredAt } = this.#algorithm;
     if (!firstStart) return undefined;
     const { storage, transport } = this.#dependencies;
     const storedId = this.#storedClusterId(recovered);
@@ -256,6 +258,7 @@ export class DrivenLog<
       transport,
       protocol: this.#protocols.birth,
       voters: () => (this.#running && votersOf?.(this.#running.core)) ?? firstStart.voters,
+      configuredAt: () => this.#running && configuredAt?.(this.#running.core),
       random: this.#idRandom,
       timeoutMs: this.#options.electionTimeoutMs,
       term: () => this.#running?.core.server.term ?? 0,
@@ -308,7 +311,8 @@ export class DrivenLog<
     const { group } = this.#options;
     const member = group === undefined ? transport.nodeId : `${group}/${transport.nodeId}`;
     const coreRandom = random.fork(`${this.#algorithm.name}/${member}`);
-    return assemble(this.#algorithm.createCore(recovered, coreRandom), {
+    const joinedAt = (): LogPosition => joinPositionIn(this.#dependencies.storage.births);
+    return assemble(this.#algorithm.createCore(recovered, coreRandom, joinedAt), {
       options: this.#options,
       dependencies: this.#dependencies,
       random: this.#idRandom,
