@@ -6,10 +6,10 @@ import { createLockEnv, type LockEnv } from "./lock-env.ts";
 import type { Locks, ReadWriteLock } from "./locks.ts";
 import { checkedName, checkStore, type LocksOptions, resolveOptions, validate } from "./options.ts";
 import { type Barrier, QueueBarrier } from "./recipes/barrier.ts";
-import { permits, readersAndWriters } from "./recipes/blockers.ts";
 import { type Election, QueueElection } from "./recipes/election.ts";
 import type { Lock, Semaphore } from "./recipes/lock.ts";
 import { QueueLock } from "./recipes/queue-lock.ts";
+import { QueueSemaphore } from "./recipes/queue-semaphore.ts";
 import type { LockSession } from "./session/lock-session.ts";
 import type { CoordinationStore, Role } from "./store/coordination-store.ts";
 import type { Guarantees } from "./store/guarantees.ts";
@@ -68,7 +68,7 @@ class StoreLocks implements Locks {
 
   semaphore(name: string, total: number): Semaphore {
     validate.argument("permits", total, TOTAL_PERMITS);
-    return new QueueLock(this.#acquirer, checkedName(name), "exclusive", permits(total));
+    return new QueueSemaphore(this.#acquirer, checkedName(name), total);
   }
 
   election(name: string): Election {
@@ -92,6 +92,6 @@ class StoreLocks implements Locks {
   }
 
   #lock(name: string, role: Role): Lock {
-    return new QueueLock(this.#acquirer, checkedName(name), role, readersAndWriters);
+    return new QueueLock(this.#acquirer, checkedName(name), role);
   }
 }

@@ -1,68 +1,112 @@
+import { is, type Rule } from "@quorate/runtime/options";
 import { LockError } from "./lock-error.ts";
+import { validate } from "./options.ts";
 import type { Role } from "./store/coordination-store.ts";
 
-/** What a holder shows to a resource: `HeldLock` has it. */
+/** The credentials that a lock holder sends to a resource. A `HeldLock` has these fields. */
 export interface Pass {
+  /** The fencing token. */
   readonly token: bigint;
   /** `shared` for a reader. @default "exclusive" */
   readonly role?: Role;
-  /** Needed where several may hold at once: a semaphore. */
+  /** `HeldLock.ref`. Required for a semaphore. */
   readonly ref?: string;
+  /** `HeldLock.alongside`. Required for a semaphore. */
   readonly alongside?: readonly string[];
 }
 
-/** What a resource remembers: keep it with its data, in the same transaction. */
+/** The state of a `FencedResource`. Persist it in the same transaction as the protected data. */
 export interface FenceState {
-  /** The largest token that was accepted. */
+  /** The largest accepted token. */
   readonly largestSeen: bigint;
-  /** The largest one that was no reader's. */
+  /** The largest accepted token that did not belong to a reader. */
   readonly largestExclusive: bigint;
 }
 
+/** Tokens that were sent as JSON or read from a database are often numbers or strings. */
+const TOKEN: Rule = {
+  expected: "a fencing token (a bigint)",
+  accepts: (value) =>
+    typeof value === "bigint" ||
+    Number.isSafeInteger(value) ||
+    (typeof value === "string" && /^\d+$/.test(value)),
+};
+const PASS = is.object("a held lock or an object with a token");
+const STATE = is.object("a FenceState");
+const ROLE = is.oneOf("exclusive", "shared");
+const REFS = is.arrayOf(is.string);
+
 /**
- * The resource's side of a lock: refuses whoever shows an older token than one that it has seen. With
- * it a holder that was paused, or cut off, and does not know yet that it lost the lock, does no harm,
- * whatever the clocks do.
+ * The resource's side of a lock: rejects requests with an outdated fencing token. A holder that was
+ * paused or partitioned, and has not noticed that it lost the lock, can then do no harm. This does
+ * not depend on clocks.
  *
- * - A mutex, a leader, a writer: accepted unless a newer token was.
- * - A reader: unless a newer writer was.
- * - One of a semaphore: unless newer holders, as many as there are permits, hold without it: it must be
- *   among those that held alongside the newest one when that began.
+ * - A mutex holder, leader or writer is accepted unless a newer token has been accepted.
+ * - A reader is accepted unless a newer writer has been accepted.
+ * - A semaphore holder is accepted if it is the newest, or was still in the queue when the newest
+ *   accepted holder acquired its permits.
  *
- * Source: M. Kleppmann, "How to do distributed locking", 2016; Chubby's sequencers, OSDI 2006, §2.4.
+ * Sources: M. Kleppmann, "How to do distributed locking", 2016; the sequencers in M. Burrows, "The
+ * Chubby lock service", OSDI 2006, §2.4.
  */
 export class FencedResource {
   #state: FenceState;
-  /** Who held with the newest one when that began. */
-  #together: ReadonlySet<string> = new Set();
+  /** The `alongside` of the newest accepted holder. */
+  #alongsideNewest: ReadonlySet<string> = new Set();
 
-  /** `state`: as kept from an earlier life. */
+  /**
+   * @param state The `state` that was persisted before a restart.
+   * @throws {LockError} `invalid-option`
+   */
   constructor(state: FenceState = { largestSeen: 0n, largestExclusive: 0n }) {
-    this.#state = state;
+    validate.argument("state", state, STATE);
+    this.#state = {
+      largestSeen: checkedToken("state.largestSeen", state.largestSeen),
+      largestExclusive: checkedToken("state.largestExclusive", state.largestExclusive),
+    };
   }
 
   get state(): FenceState {
     return this.#state;
   }
 
-  /** Whether this holder may act; if so, nobody may any more who cannot hold beside it. */
-  accepts({ token, role = "exclusive", ref, alongside = [] }: Pass): boolean {
+  /**
+   * Returns whether the holder may use the resource. Once it is accepted, older holders that cannot
+   * hold the lock together with it are rejected.
+   *
+   * @throws {LockError} `invalid-option`
+   */
+  accepts(pass: Pass): boolean {
+    validate.argument("pass", pass, PASS);
+    const { role = "exclusive", ref, alongside = [] } = pass;
+    const token = checkedToken("token", pass.token);
+    validate.argument("role", role, ROLE);
+    validate.argument("alongside", alongside, REFS);
     const { largestSeen, largestExclusive } = this.#state;
     if (role === "shared") {
       if (token < largestExclusive) return false;
       this.#state = { largestSeen: token > largestSeen ? token : largestSeen, largestExclusive };
       return true;
     }
-    if (token < largestSeen) return ref !== undefined && this.#together.has(ref);
-    if (token > largestSeen) this.#together = new Set(alongside);
+    if (token < largestSeen) return ref !== undefined && this.#alongsideNewest.has(ref);
+    if (token > largestSeen) this.#alongsideNewest = new Set(alongside);
     this.#state = { largestSeen: token, largestExclusive: token };
     return true;
   }
 
-  /** As `accepts`. @throws {LockError} `stale-token`. */
+  /**
+   * Same as `accepts`, but throws instead of returning false.
+   *
+   * @throws {LockError} `stale-token`, `invalid-option`.
+   */
   assertAccepts(pass: Pass): void {
     if (this.accepts(pass)) return;
     const { largestSeen } = this.#state;
     throw new LockError("stale-token", `token ${pass.token} is older than ${largestSeen}`);
   }
+}
+
+function checkedToken(name: string, token: bigint | number | string): bigint {
+  validate.argument(name, token, TOKEN);
+  return BigInt(token);
 }

@@ -1,5 +1,5 @@
 /**
- * Distributed locks with fencing tokens, over any store that has sessions and ordered queues.
+ * Distributed locks with fencing tokens, on any store that provides sessions and ordered queues.
  *
  * @example
  * ```ts
@@ -9,7 +9,7 @@
  * await using locks = createLocks(createMemoryStore());
  * {
  *   await using held = await locks.mutex("orders/7").acquire({ waitMs: 1_000 });
- *   console.log(`held under token ${held.token}: hand it to the resource`);
+ *   console.log(`send fencing token ${held.token} with each write`);
  * }
  * ```
  *

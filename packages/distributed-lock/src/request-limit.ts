@@ -1,67 +1,68 @@
-import type { Cancellation } from "./ending.ts";
+import type { Cancellation } from "./cancellation.ts";
 
-/** Few enough for each to be answered in time, also by a slow store; more would make none faster. */
-const MAX_UNDER_WAY = 100;
+/** Low enough for a slow store to respond to all in time. More would not raise throughput. */
+const MAX_IN_FLIGHT = 100;
 
-/** As long as a renewal waits for its answer: the store gets to it behind so many others. */
-const MAX_BESIDE_RENEWALS = 10;
+/** The limit while a renewal is unacknowledged, so that few requests are ahead of its retry. */
+const MAX_IN_FLIGHT_DURING_RENEWAL = 10;
 
 /**
- * Lets some requests be under way at once; the others follow in the order in which they came. A store
- * that is asked by thousands at once answers most too late, and all of those would ask it again.
+ * Limits concurrent store requests, and starts the others in FIFO order. A store that receives
+ * thousands of requests concurrently responds to most after their timeout, and all are retried.
  */
 export class RequestLimit {
-  #underWay = 0;
-  readonly #waiting = new Set<() => void>();
+  #inFlight = 0;
+  readonly #queued = new Set<() => void>();
   readonly #renewing = new Set<object>();
 
-  /** Rejects with the signal's reason when that aborts before its turn. */
-  async run<T>(signal: Cancellation, ask: () => Promise<T>): Promise<T> {
-    if (this.#hasRoom()) this.#underWay++;
-    else await this.#turn(signal);
+  /** Rejects with the signal's reason if the signal aborts while the request is queued. */
+  async run<T>(signal: Cancellation, send: () => Promise<T>): Promise<T> {
+    if (this.#hasCapacity()) this.#inFlight++;
+    else await this.#enqueue(signal);
     try {
-      return await ask();
+      return await send();
     } finally {
-      this.#underWay--;
-      this.#next();
+      this.#inFlight--;
+      this.#startQueued();
     }
   }
 
-  /** A renewal of `session` is sent: few begin from now on, until one of its is acknowledged. */
-  giveWay(session: object): void {
+  /** Lowers the limit until a renewal of `session` is acknowledged. */
+  throttle(session: object): void {
     this.#renewing.add(session);
   }
 
-  /** `session` was renewed, or has ended. */
+  /** Called when `session` has been renewed or has ended. */
   resume(session: object): void {
     this.#renewing.delete(session);
-    this.#next();
+    this.#startQueued();
   }
 
-  #hasRoom(): boolean {
-    return this.#underWay < (this.#renewing.size > 0 ? MAX_BESIDE_RENEWALS : MAX_UNDER_WAY);
+  #hasCapacity(): boolean {
+    const limit = this.#renewing.size > 0 ? MAX_IN_FLIGHT_DURING_RENEWAL : MAX_IN_FLIGHT;
+    return this.#inFlight < limit;
   }
 
-  #next(): void {
-    for (const begin of this.#waiting) {
-      if (!this.#hasRoom()) return;
-      this.#underWay++;
-      begin();
+  #startQueued(): void {
+    for (const start of this.#queued) {
+      if (!this.#hasCapacity()) return;
+      this.#inFlight++;
+      start();
     }
   }
 
-  #turn(signal: Cancellation): Promise<void> {
+  #enqueue(signal: Cancellation): Promise<void> {
     return new Promise((resolve, reject) => {
-      const begin = (): void => {
-        this.#waiting.delete(begin);
+      const start = (): void => {
+        this.#queued.delete(start);
         signal.removeEventListener("abort", abort);
         resolve();
       };
       const abort = (): void => {
-        this.#waiting.delete(begin);
+        this.#queued.delete(start);
         reject(signal.reason as Error);
       };
-      this.#waiting.add(begin);
+      this.#queued.add(start);
       signal.addEventListener("abort", abort);
     });
   }

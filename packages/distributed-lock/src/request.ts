@@ -1,63 +1,118 @@
 import type { BackoffOptions, Clock } from "@quorate/runtime";
-import type { Cancellation } from "./ending.ts";
+import { describeValue } from "@quorate/runtime/options";
+import type { Cancellation } from "./cancellation.ts";
 import { LockError } from "./lock-error.ts";
 import type { StoreCall } from "./store/coordination-store.ts";
 
-/** Between requests to a store that does not answer. */
+/** Delays between retries of a failed store request. */
 export const STORE_BACKOFF: BackoffOptions = {
   minBackoffMs: 20,
   maxBackoffMs: 1_000,
   jitter: 0.5,
 };
 
+/** Delay between a failed watch and the next read of the queue, which starts a new watch. */
+export const REWATCH_DELAY_MS = 250;
+
+/** A programming error in a store, or in the way its client was set up. */
+export class StoreBug extends LockError {
+  constructor(cause: unknown) {
+    const error = cause instanceof Error ? `${cause.name}: ${cause.message}` : describeValue(cause);
+    super("refused", `the lock store threw ${error}; check the store and its client`, { cause });
+  }
+}
+
 /**
- * Asks the store, and waits no longer than `timeoutMs`, nor beyond `signal`, whether the store heeds
- * that or not.
+ * Sends one request to the store. Settles when `timeoutMs` elapses or `signal` aborts, even if the
+ * store ignores its own signal.
  *
- * @throws {LockError} `unreachable` or `refused`, with what the store said.
- * @throws the signal's reason.
+ * @throws {LockError} `unreachable` if a retry may succeed, otherwise `refused`.
+ * @throws The signal's reason.
  */
 export function request<T>(
   clock: Clock,
   timeoutMs: number,
   signal: Cancellation | undefined,
-  ask: (call: Required<StoreCall>) => Promise<T>,
+  send: (call: Required<StoreCall>) => Promise<T>,
 ): Promise<T> {
   if (signal?.aborted) return Promise.reject(signal.reason as Error);
   return new Promise<T>((resolve, reject) => {
     const call = new LazyCall();
-    const settle = (outcome: () => void): void => {
+    const cleanUp = (): void => {
       timer.cancel();
-      signal?.removeEventListener("abort", abort);
-      outcome();
+      signal?.removeEventListener("abort", onAbort);
+    };
+    const fail = (error: Error): void => {
+      cleanUp();
+      reject(error);
     };
     const abandon = (error: Error): void => {
-      settle(() => reject(error));
+      fail(error);
       call.abort(error);
     };
-    const abort = (): void => abandon(signal!.reason as Error);
-    const timer = clock.setTimer(timeoutMs, () => {
-      abandon(new LockError("unreachable", `the store did not answer within ${timeoutMs} ms`));
-    });
-    signal?.addEventListener("abort", abort);
-    ask(call).then(
-      (answer) => settle(() => resolve(answer)),
-      (cause: unknown) => settle(() => reject(failureOf(cause))),
-    );
+    const onAbort = (): void => abandon(signal?.reason as Error);
+    const timer = clock.setTimer(timeoutMs, () => abandon(timeoutError(timeoutMs)));
+    signal?.addEventListener("abort", onAbort);
+    try {
+      send(call).then(
+        (response) => {
+          cleanUp();
+          resolve(response);
+        },
+        (cause: unknown) => fail(classify(cause)),
+      );
+    } catch (cause) {
+      fail(new StoreBug(cause));
+    }
   });
 }
 
-/** Codes of a `StoreError`, or of another store's own error, that say: to ask again is in vain. */
-const FINAL: readonly unknown[] = ["refused", "unsupported", "invalid-option", "stopped"];
-
-function failureOf(cause: unknown): LockError {
-  if (!(cause instanceof Error && "code" in cause && FINAL.includes(cause.code))) {
-    return new LockError("unreachable", "the store did not answer", { cause });
+/**
+ * Runs a `whenGone` or `whenJoined` call. A watch is only a hint to read the queue again, so its
+ * failure is a result and not an error.
+ *
+ * @throws {StoreBug}
+ */
+export async function watch(start: () => Promise<void>): Promise<"fired" | "failed"> {
+  let started = false;
+  try {
+    const watching = start();
+    started = true;
+    await watching;
+    return "fired";
+  } catch (cause) {
+    if (!started || isProgrammingError(cause)) throw new StoreBug(cause);
+    return "failed";
   }
-  return new LockError("refused", `the store refuses: ${cause.message}`, { cause });
 }
 
-/** A signal costs more than the rest of a request: it is made for stores that look at it. */
+/** Converts an error from code that sends requests. Any other error means a malformed response. */
+export function asLockError(error: unknown): LockError {
+  return error instanceof LockError ? error : new StoreBug(error);
+}
+
+export function timeoutError(timeoutMs: number): LockError {
+  return new LockError("unreachable", `the lock store did not respond within ${timeoutMs} ms`);
+}
+
+/** Error codes with which a store reports that a retry cannot succeed. */
+const PERMANENT_CODES: readonly unknown[] = ["refused", "unsupported", "invalid-option", "stopped"];
+
+function classify(cause: unknown): LockError {
+  if (isProgrammingError(cause)) return new StoreBug(cause);
+  const detail = cause instanceof Error ? cause.message : describeValue(cause);
+  if (cause instanceof Error && "code" in cause && PERMANENT_CODES.includes(cause.code)) {
+    return new LockError("refused", `the lock store rejected the request: ${detail}`, { cause });
+  }
+  return new LockError("unreachable", `the lock store is unreachable: ${detail}`, { cause });
+}
+
+/** `fetch` reports network failures as a `TypeError` with a `cause`. Those are retried. */
+function isProgrammingError(error: unknown): boolean {
+  return error instanceof ReferenceError || (error instanceof TypeError && !("cause" in error));
+}
+
+/** An `AbortSignal` costs more than the rest of a request, so it is created on first use. */
 class LazyCall implements Required<StoreCall> {
   #controller: AbortController | undefined;
   #reason: Error | undefined;

@@ -1,21 +1,29 @@
 import type { LockSession } from "../session/lock-session.ts";
 
-/** How one caller gets a lock. */
+/** Options for one acquisition. */
 export interface AcquireOptions {
-  /** Gives up waiting: at once, or after half a second when the store does not answer. */
+  /**
+   * Aborts the wait. The call rejects as soon as the caller has left the queue, or after half a
+   * second if the store does not respond. It has no effect once the lock is held.
+   */
   readonly signal?: AbortSignal;
-  /** Milliseconds, as of `LocksOptions`. Locks of the same times share a session. @default the locks' */
+  /** Overrides `LocksOptions.ttlMs`. Locks with equal `ttlMs` and `lockDelayMs` share a session. */
   readonly ttlMs?: number;
-  /** Milliseconds, as of `LocksOptions`. @default the locks' */
+  /** Overrides `LocksOptions.lockDelayMs`. */
   readonly lockDelayMs?: number;
-  /** Shown by `list`, and to those who observe an election: at most 4,096 bytes. @default "" */
+  /**
+   * A string that `list` and an election's observers can read. At most 4,096 bytes of UTF-8, or
+   * 4,075 if the caller takes several permits.
+   *
+   * @default ""
+   */
   readonly metadata?: string;
-  /** Held under this session, of `openSession`, and not under one that locks share. */
+  /** A session from `openSession` to use instead of a shared one. Its own TTL and delay apply. */
   readonly session?: LockSession;
 }
 
-/** How one caller gets a lock, and how long it waits. */
+/** Options for an acquisition that waits. */
 export interface WaitOptions extends AcquireOptions {
-  /** Milliseconds, from 0, that it waits at most; 0 takes what is free. @default forever */
+  /** Maximum time to wait, in ms. With 0, the lock is acquired only if free. @default Infinity */
   readonly waitMs?: number;
 }

@@ -1,136 +1,128 @@
+import { Canceller, sharedSignal } from "../cancellation.ts";
 import type { SessionTimes } from "../core/session-core.ts";
-import { Ending, sharedSignal } from "../ending.ts";
-import { LockError } from "../lock-error.ts";
-import { checkMetadata, type LocksOptions, SESSION_RULES, validate } from "../options.ts";
 import type { LockEnv } from "../lock-env.ts";
+import { LockError } from "../lock-error.ts";
+import { type LocksOptions, SESSION_RULES, validate } from "../options.ts";
 import { DrivenSession } from "../session/driven-session.ts";
 import type { LockSession } from "../session/lock-session.ts";
 import { SessionPool } from "../session/session-pool.ts";
-import type { Blockers, Role } from "../store/coordination-store.ts";
 import type { AcquireOptions } from "./acquire-options.ts";
-import { Acquisition, type Wanted } from "./acquisition.ts";
-import { GiveUp } from "./give-up.ts";
-import type { HeldLock } from "./held-lock.ts";
+import { Acquisition, type LockRequest } from "./acquisition.ts";
+import { ActiveRuns } from "./active-runs.ts";
 import { Hold } from "./hold.ts";
+import { PermitWatchers } from "./permit-watcher.ts";
+import { Wait } from "./wait.ts";
 
-/** What a kind of lock asks of its queue. */
-export interface QueueRule {
-  readonly queue: string;
-  readonly role: Role;
-  readonly blockers: Blockers;
-}
+type SessionOptions = Pick<AcquireOptions, "ttlMs" | "lockDelayMs">;
 
-/** Gets locks: under one session after the other, until it holds or gives up. */
+/** Time that a caller whose wait failed waits for the store to remove it from the queue. */
+const LEAVE_TIMEOUT_MS = 500;
+
+/** Acquires the locks of one `Locks`, and owns the state that they share. */
 export class Acquirer {
   readonly env: LockEnv;
-  readonly stopping: Ending = new Ending();
+  readonly runs: ActiveRuns;
   readonly #options: Required<LocksOptions>;
+  readonly #stopping = new Canceller();
   readonly #sessions: SessionPool;
+  readonly #watchers: PermitWatchers;
   #waiting = 0;
+  #stopped: Promise<void> | undefined;
 
   constructor(env: LockEnv, options: Required<LocksOptions>) {
     this.env = env;
+    this.runs = new ActiveRuns(env.clock);
     this.#options = options;
-    this.#sessions = new SessionPool(env);
+    this.#sessions = new SessionPool(env, this.#stopping);
+    this.#watchers = new PermitWatchers(env);
   }
 
-  openSession(options?: Pick<AcquireOptions, "ttlMs" | "lockDelayMs">): Promise<LockSession> {
-    return this.#sessions.open(this.times(validate.options("openSession", options, SESSION_RULES)));
-  }
-
-  async stop(): Promise<void> {
-    this.stopping.end(new LockError("stopped", "the locks were stopped"));
-    await this.#sessions.stop();
-  }
-
-  /** Undefined when it is busy and `waitMs` is 0. @throws {LockError} */
-  async acquire(
-    rule: QueueRule,
-    waitMs: number,
-    options: AcquireOptions,
-  ): Promise<HeldLock | undefined> {
-    const { maxWaiting } = this.#options;
-    const times = this.times(options);
-    const metadata = options.metadata ?? "";
-    checkMetadata(metadata, 0);
-    const mayWait = waitMs > 0;
+  /**
+   * Resolves to `undefined` if the lock is busy and `waitMs` is 0. A caller that loses its place,
+   * for example because its session expired, joins the end of the queue again.
+   *
+   * @throws {LockError}
+   */
+  async acquire(wanted: LockRequest, options: AcquireOptions): Promise<Hold | undefined> {
+    const { maxWaiting, requestTimeoutMs } = this.#options;
     if (this.#waiting >= maxWaiting) {
-      throw new LockError("overloaded", `${maxWaiting} callers wait for locks already`);
+      const message = `too many callers are waiting for locks (maxWaiting is ${maxWaiting})`;
+      throw new LockError("overloaded", message);
     }
+    const times = this.#sessionTimes(options);
+    const mayWait = wanted.waitMs > 0;
+    // A caller that does not wait is bounded by the request timeout instead.
+    const wait = this.startWait(wanted.queue, mayWait ? wanted.waitMs : Infinity, options.signal);
     this.#waiting++;
-    // Who would not wait is given the time that an answer may take.
-    const limitMs = mayWait ? waitMs : Infinity;
-    using giveUp = this.giveUp(rule.queue, limitMs, options.signal);
     try {
-      giveUp.throwIfEnded();
-      const wanted = { ...rule, metadata, mayWait };
-      return await this.#acquire(wanted, times, giveUp, options.session);
+      for (;;) {
+        wait.throwIfAborted();
+        const session = options.session
+          ? checkedSession(options.session)
+          : (this.#sessions.current(times) ?? (await this.#sessions.get(times, wait, mayWait)));
+        const acquisition = new Acquisition(session, wanted, wait, this.#watchers);
+        const result = await acquisition.run();
+        // A grant is void if the session has ended since the store sent it.
+        if (result.kind === "admitted" && session.isAlive()) {
+          if (!wait.aborted) return new Hold(session, acquisition.numbered, result);
+          const token = result.hasUnknownJoin ? undefined : result.token;
+          throw await afterLeaving(session, session.leave(acquisition.numbered, token), wait.reason);
+        }
+        if (result.kind === "busy") {
+          await session.confirmLeave(acquisition.leaving, requestTimeoutMs);
+          return undefined;
+        }
+        if (result.kind === "cancelled" || result.kind === "failed") {
+          const error = result.kind === "failed" ? wait.failure : wait.reason;
+          throw await afterLeaving(session, acquisition.leaving, error);
+        }
+      }
     } finally {
       this.#waiting--;
+      wait[Symbol.dispose]();
     }
   }
 
-  giveUp(name: string, waitMs: number, signal: AbortSignal | undefined): GiveUp {
-    const shared = signal && sharedSignal(signal);
-    return new GiveUp(this.env.clock, name, waitMs, shared, this.stopping);
+  startWait(name: string, waitMs: number, signal: AbortSignal | undefined): Wait {
+    return new Wait(this.env.clock, name, waitMs, signal && sharedSignal(signal), this.#stopping);
   }
 
-  times(options: Pick<AcquireOptions, "ttlMs" | "lockDelayMs">): SessionTimes {
-    const { ttlMs, lockDelayMs, maxClockDrift } = this.#options;
+  async openSession(options: SessionOptions | undefined): Promise<LockSession> {
+    const times = this.#sessionTimes(validate.options("openSession", options, SESSION_RULES));
+    return this.#sessions.open(times, Infinity);
+  }
+
+  /** See `Locks.stop`. */
+  stop(): Promise<void> {
+    this.#stopped ??= this.#stop();
+    return this.#stopped;
+  }
+
+  async #stop(): Promise<void> {
+    this.#stopping.abort(new LockError("stopped", "stop() was called on these locks"));
+    this.#watchers.stop();
+    if (!this.runs.isEmpty) await this.runs.drain(this.#options.drainTimeoutMs);
+    await Promise.all(this.#sessions.sessions.map((session) => this.runs.closeSession(session)));
+  }
+
+  #sessionTimes({ ttlMs, lockDelayMs }: SessionOptions): SessionTimes {
+    const defaults = this.#options;
     return {
-      ttlMs: options.ttlMs ?? ttlMs,
-      lockDelayMs: options.lockDelayMs ?? lockDelayMs,
-      maxClockDrift,
+      ttlMs: ttlMs ?? defaults.ttlMs,
+      lockDelayMs: lockDelayMs ?? defaults.lockDelayMs,
+      maxClockDrift: defaults.maxClockDrift,
     };
-  }
-
-  async #acquire(
-    wanted: Wanted,
-    times: SessionTimes,
-    giveUp: GiveUp,
-    chosen: AcquireOptions["session"],
-  ): Promise<HeldLock | undefined> {
-    for (;;) {
-      const session = chosen
-        ? checkedSession(chosen)
-        : await this.#sessions.get(times, wanted.queue, giveUp, wanted.mayWait);
-      const acquisition = new Acquisition(session, wanted, giveUp);
-      const end = await acquisition.run();
-      switch (end.kind) {
-        case "admitted": {
-          // However good the answer: whose session is over by now holds nothing.
-          if (!session.isAlive()) break;
-          const hold = new Hold(acquisition, end).handle();
-          if (!giveUp.aborted) return hold;
-          throw await afterLeaving(session, hold.release(), giveUp.reason);
-        }
-        case "busy":
-          await session.left(acquisition.leaving, this.env.requestTimeoutMs);
-          return undefined;
-        case "given-up":
-          throw await afterLeaving(session, acquisition.leaving, giveUp.reason);
-        case "unanswered":
-          throw await afterLeaving(session, acquisition.leaving, giveUp.failure);
-        case "gone":
-        case "refused":
-        case "session-ended":
-        // its place is lost: at the end of the queue again, under another session if need be
-      }
-    }
   }
 }
 
-/** Milliseconds that whoever gives up waits at most for the store to take it out of the queue. */
-const LEAVING_MS = 500;
-
-/** The error to throw, which says so when the caller may still be in others' way. */
+/** Returns `error` once the caller has left the queue. Sets `mayBlockMs` if that is unconfirmed. */
 async function afterLeaving(
   session: DrivenSession,
-  leaving: Promise<void>,
+  leaving: Acquisition["leaving"],
   error: unknown,
 ): Promise<unknown> {
   try {
-    await session.left(leaving, LEAVING_MS);
+    await session.confirmLeave(leaving, LEAVE_TIMEOUT_MS);
     return error;
   } catch (unconfirmed) {
     const { mayBlockMs } = unconfirmed as LockError;
@@ -138,10 +130,10 @@ async function afterLeaving(
   }
 }
 
-function checkedSession(session: object): DrivenSession {
+function checkedSession(session: LockSession): DrivenSession {
   if (!(session instanceof DrivenSession)) {
-    throw new LockError("invalid-option", "session must be one of openSession");
+    throw new LockError("invalid-option", "session must be a session from openSession()");
   }
   if (session.isAlive()) return session;
-  throw new LockError("session-expired", `session ${session.id} has ended`);
+  throw new LockError("session-expired", `session ${session.id} has ended; open a new one`);
 }

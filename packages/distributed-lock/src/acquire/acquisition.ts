@@ -1,175 +1,197 @@
 import { Backoff } from "@quorate/runtime";
+import { Canceller, NOT_NEEDED, pause } from "../cancellation.ts";
 import {
   AcquisitionCore,
   type AcquisitionEffect,
-  type AcquisitionEnd,
+  type AcquisitionResult,
 } from "../core/acquisition-core.ts";
-import { Ending, pause } from "../ending.ts";
-import type { LockError } from "../lock-error.ts";
-import { request, STORE_BACKOFF } from "../request.ts";
-import type { DrivenSession } from "../session/driven-session.ts";
-import type { GiveUp } from "./give-up.ts";
-import type { Blockers, Place, Role, Standing } from "../store/coordination-store.ts";
+import { blockersOf } from "../core/admission.ts";
+import {
+  asLockError,
+  request,
+  REWATCH_DELAY_MS,
+  STORE_BACKOFF,
+  type StoreBug,
+  watch,
+} from "../request.ts";
+import type { DrivenSession, NumberedPlace, SessionMember } from "../session/driven-session.ts";
+import type { Role, StoreCall } from "../store/coordination-store.ts";
+import type { PermitWatchers } from "./permit-watcher.ts";
+import type { Wait } from "./wait.ts";
 
-/** What is wanted of a queue. */
-export interface Wanted {
+/** A caller's request for a lock. */
+export interface LockRequest {
   readonly queue: string;
   readonly role: Role;
-  readonly blockers: Blockers;
+  /** The semaphore's total number of permits, or 1 for any other lock. */
+  readonly totalPermits: number;
+  /** The metadata to store, including the permits prefix. */
   readonly metadata: string;
-  readonly mayWait: boolean;
+  readonly waitMs: number;
 }
 
-/** Drives one attempt to get a lock under one session. */
-export class Acquisition {
-  readonly session: DrivenSession;
-  readonly wanted: Wanted;
-  readonly place: Place;
-  readonly number: number;
+/** Runs an `AcquisitionCore`: one attempt to acquire a lock in one session. */
+export class Acquisition implements SessionMember {
+  readonly numbered: NumberedPlace;
+  /** After an unsuccessful attempt, the pending removal of the contender. */
+  leaving: Promise<StoreBug | undefined> = NOTHING_TO_LEAVE;
+  readonly #session: DrivenSession;
+  readonly #request: LockRequest;
+  readonly #wait: Wait;
+  readonly #watchers: PermitWatchers;
   readonly #core: AcquisitionCore;
-  readonly #backoff: Backoff;
-  /** Aborts when it is over: of what it asked, nothing is awaited any more. */
-  readonly #over = new Ending();
-  readonly #giveUp: GiveUp;
-  #leaving: Promise<void> = Promise.resolve();
-  #settle!: (end: AcquisitionEnd) => void;
+  /** Cancels pending requests and watches when the attempt finishes. */
+  readonly #finished = new Canceller();
+  readonly #cancel = (): void => this.#perform(this.#core.cancel());
+  #backoff: Backoff | undefined;
+  #resolve: ((result: AcquisitionResult) => void) | undefined;
 
-  constructor(session: DrivenSession, wanted: Wanted, giveUp: GiveUp) {
-    this.session = session;
-    this.#giveUp = giveUp;
-    this.wanted = wanted;
-    ({ place: this.place, number: this.number } = session.place(wanted.queue, wanted.role));
-    this.#core = new AcquisitionCore(wanted.blockers, wanted.mayWait);
-    this.#backoff = new Backoff(STORE_BACKOFF, session.env.random);
+  constructor(session: DrivenSession, wanted: LockRequest, wait: Wait, watchers: PermitWatchers) {
+    this.numbered = session.takePlace(wanted.queue, wanted.role);
+    this.#session = session;
+    this.#request = wanted;
+    this.#wait = wait;
+    this.#watchers = watchers;
+    this.#core = new AcquisitionCore(wanted.totalPermits > 1, wanted.waitMs > 0);
   }
 
-  /** Once it has ended without a hold: resolves when its contender is out of the queue. */
-  get leaving(): Promise<void> {
-    return this.#leaving;
+  /** Never rejects. Resolves immediately when the wait is aborted. */
+  run(): Promise<AcquisitionResult> {
+    return new Promise((resolve) => {
+      this.#resolve = resolve;
+      this.#wait.addEventListener("abort", this.#cancel);
+      this.#session.addMember(this);
+      if (this.#wait.aborted) this.#cancel();
+      else if (this.#session.state === "ended") this.sessionEnded();
+      else this.#perform(this.#core.start());
+    });
   }
 
-  /** Resolves once it is known how it ended; at once when its caller gives up. Never rejects. */
-  async run(): Promise<AcquisitionEnd> {
-    const core = this.#core;
-    const giveUp = this.#giveUp;
-    const ended = new Promise<AcquisitionEnd>((resolve) => (this.#settle = resolve));
-    const stop = (): void => this.#do(core.giveUp());
-    giveUp.addEventListener("abort", stop);
-    const unsubscribe = this.session.onEnd(() => this.#do(core.sessionEnded()));
-    this.#do(giveUp.aborted ? core.giveUp() : core.begin());
-    const end = await ended;
-    giveUp.removeEventListener("abort", stop);
-    unsubscribe();
-    return end;
+  sessionEnded(): void {
+    this.#perform(this.#core.sessionEnded());
   }
 
-  #do(effects: readonly AcquisitionEffect[]): void {
-    for (const effect of effects) this.#perform(effect);
+  #perform(effects: readonly AcquisitionEffect[]): void {
+    for (const effect of effects) this.#performOne(effect);
   }
 
-  #perform(effect: AcquisitionEffect): void {
+  #performOne(effect: AcquisitionEffect): void {
     switch (effect.kind) {
       case "join":
-        return this.#join();
-      case "ask":
-        return this.#ask();
-      case "retry":
-        return this.#retry();
+        return void this.#join();
+      case "read":
+        return void this.#read();
+      case "backoff":
+        return this.#retryLater();
       case "watch":
-        return this.#watch(effect.refs);
+        return void this.#watch(effect.ref);
+      case "await-permits":
+        return this.#awaitPermits(effect.token, effect.ref);
       case "leave":
-        this.#leaving = this.session.leave(this.place, this.number, effect.token);
+        this.leaving = this.#session.leave(this.numbered, effect.token);
         return;
-      case "ended":
-        return this.#end(effect.end);
+      case "finish":
+        return this.#finish(effect.result);
     }
   }
 
-  #end(end: AcquisitionEnd): void {
-    if (end.kind === "refused") this.session.refused();
-    this.#settle(end);
-    this.#over.end(OVER);
+  #finish(result: AcquisitionResult): void {
+    this.#wait.removeEventListener("abort", this.#cancel);
+    this.#session.removeMember(this);
+    if (result.kind === "refused") this.#session.refused();
+    this.#resolve?.(result);
+    this.#finished.abort(NOT_NEEDED);
   }
 
-  #join(): void {
-    const { store } = this.session.env;
-    const { metadata, blockers } = this.wanted;
-    const joining = { ...this.place, metadata, blockers };
-    this.#request(
-      "join",
-      (call) => store.join(joining, call),
-      (standing: Standing | "refused") =>
+  async #join(): Promise<void> {
+    const { store } = this.#session.env;
+    const { queue, sessionId, id, role } = this.numbered.place;
+    const { metadata } = this.#request;
+    const joining = { queue, sessionId, id, role, metadata, blockers: blockersOf(role) };
+    try {
+      const standing = await this.#send("join", (call) => store.join(joining, call));
+      this.#succeeded(
         standing === "refused" ? this.#core.lost("refused") : this.#core.joined(standing),
-    );
+      );
+    } catch (error) {
+      this.#failed(error);
+    }
   }
 
-  #ask(): void {
-    const { store } = this.session.env;
-    this.#request(
-      "read",
-      (call) => store.standing(this.place, this.wanted.blockers, call),
-      (standing) =>
+  async #read(): Promise<void> {
+    const { store } = this.#session.env;
+    const { place } = this.numbered;
+    const blockers = blockersOf(place.role);
+    try {
+      const standing = await this.#send("read", (call) => store.standing(place, blockers, call));
+      this.#succeeded(
         standing === "gone" ? this.#core.lost("gone") : this.#core.standing(standing.ahead),
-    );
+      );
+    } catch (error) {
+      this.#failed(error);
+    }
   }
 
-  #request<T>(
-    kind: "join" | "read",
-    ask: (call: { readonly signal: AbortSignal }) => Promise<T>,
-    take: (answer: T) => readonly AcquisitionEffect[],
-  ): void {
-    const { clock, requestTimeoutMs, limits } = this.session.env;
-    const send = (): Promise<T> => request(clock, requestTimeoutMs, this.#over, ask);
-    // Who does not wait asks once, and is to be answered in time.
-    const answer = this.wanted.mayWait ? limits[kind].run(this.#over, send) : send();
-    answer.then(
-      (taken) => {
-        this.#backoff.reset();
-        this.#giveUp.failure = undefined;
-        this.#do(take(taken));
-      },
-      (error: unknown) => {
-        if (this.#core.isOver) return;
-        const failure = error as LockError;
-        this.#giveUp.failure = failure;
-        this.#do(this.#core.unanswered(failure.code === "unreachable"));
-      },
-    );
+  #send<T>(kind: "join" | "read", call: (call: StoreCall) => Promise<T>): Promise<T> {
+    const { clock, requestTimeoutMs, limits } = this.#session.env;
+    const send = (): Promise<T> => request(clock, requestTimeoutMs, this.#finished, call);
+    // A caller that does not wait makes only one attempt, and must not queue behind the waiters.
+    return this.#request.waitMs > 0 ? limits[kind].run(this.#finished, send) : send();
   }
 
-  #retry(): void {
-    pause(this.session.env.clock, this.#backoff.next(), this.#over).then(
-      () => this.#do(this.#core.retry()),
+  #succeeded(effects: readonly AcquisitionEffect[]): void {
+    this.#backoff?.reset();
+    this.#wait.failure = undefined;
+    this.#perform(effects);
+  }
+
+  #failed(error: unknown): void {
+    if (this.#core.isFinished) return;
+    const failure = asLockError(error);
+    this.#wait.failure = failure;
+    const effects = this.#core.failed(failure.code === "unreachable");
+    if (effects[0]?.kind === "backoff") this.#session.env.onRetry(failure, this.#request.queue);
+    this.#perform(effects);
+  }
+
+  #retryLater(): void {
+    const { clock, random } = this.#session.env;
+    this.#backoff ??= new Backoff(STORE_BACKOFF, random);
+    pause(clock, this.#backoff.next(), this.#finished).then(
+      () => this.#perform(this.#core.retry()),
       () => {},
     );
-    this.session.env.onRetry(this.#giveUp.failure!, this.place.queue);
   }
 
-  #watch(refs: readonly string[]): void {
-    const { store, clock } = this.session.env;
-    const watching = new Ending();
-    const stop = (): void => watching.end(OVER);
-    const look = (): void => {
-      if (watching.aborted) return;
-      this.#over.removeEventListener("abort", stop);
-      stop();
-      this.#do(this.#core.woken());
-    };
-    const failed = (): void => {
-      if (!watching.aborted) pause(clock, WATCH_AGAIN_MS, watching).then(look, () => {});
-    };
-    this.#over.addEventListener("abort", stop);
-    for (const ref of refs) {
-      const one = new AbortController();
-      watching.addEventListener("abort", () => one.abort(watching.reason));
-      const call = { signal: one.signal };
-      store.whenGone(this.place.queue, ref, call).then(look, failed);
+  async #watch(ref: string): Promise<void> {
+    const { store, clock } = this.#session.env;
+    const controller = new AbortController();
+    const abort = (): void => controller.abort(NOT_NEEDED);
+    this.#finished.addEventListener("abort", abort);
+    try {
+      const call = { signal: controller.signal };
+      const result = await watch(() => store.whenGone(this.#request.queue, ref, call));
+      if (result === "failed") await pause(clock, REWATCH_DELAY_MS, this.#finished);
+      this.#perform(this.#core.woken());
+    } catch (error) {
+      this.#failed(error);
+    } finally {
+      this.#finished.removeEventListener("abort", abort);
     }
+  }
+
+  #awaitPermits(token: bigint, ref: string): void {
+    const { queue, totalPermits, waitMs } = this.#request;
+    const remove = this.#watchers.get(queue, totalPermits).add({
+      place: this.numbered.place,
+      token,
+      ref,
+      mayWait: waitMs > 0,
+      wait: this.#wait,
+      decide: (verdict) => this.#perform(this.#core.permitsDecided(verdict)),
+    });
+    this.#finished.addEventListener("abort", remove);
   }
 }
 
-/** Nobody sees it: what was asked is of no interest any more. */
-const OVER = new Error("the acquisition is over");
-
-/** A watch that the store has given up tells nothing: it is taken for a wake-up, after a while. */
-const WATCH_AGAIN_MS = 250;
+const NOTHING_TO_LEAVE = Promise.resolve(undefined);

@@ -1,57 +1,56 @@
 import type { Role } from "../store/coordination-store.ts";
 
 /**
- * A lock that is held, or was. Give `token` to the resource with each request, and stop when `signal`
- * aborts.
+ * A handle to an acquired lock. Send `token` with each request to the protected resource, and stop
+ * working when `signal` aborts.
  *
- * `await using held = …` releases it when the block ends, however it ends; that never throws, and does
- * not wait for a lock that is lost.
+ * `await using` releases the lock at the end of the block. That release never throws, and does not
+ * wait for the store if the lock was lost.
  */
 export interface HeldLock extends AsyncDisposable {
   readonly name: string;
-  /** The fencing token: larger than that of whoever held this lock before. At least 1. */
+  /** The fencing token: at least 1, and larger than that of every earlier holder of this lock. */
   readonly token: bigint;
-  /** `shared`: a reader's. */
+  /** `shared` for a reader, otherwise `exclusive`. */
   readonly role: Role;
-  /** Names this holder among all that ever contended for the lock; for `FencedResource`. */
+  /** Identifies this holder among all past and future contenders. Used by `FencedResource`. */
   readonly ref: string;
-  /** `ref`s of those who came earlier and may hold it too: readers with readers, permits. */
+  /** For a semaphore, the `ref`s of the earlier holders at the time of acquisition. */
   readonly alongside: readonly string[];
   /**
-   * Aborts when the lock is lost, with a `LockLost` as its reason: also when nothing but time passes.
-   * Does not abort when it is released.
+   * Aborts with a `LockLost` when the lock is lost, even if the store is unreachable. It does not
+   * abort on release.
    */
   readonly signal: AbortSignal;
   /**
-   * On the monotonic clock (`performance.now()`, unless another was given), in milliseconds: until then
-   * it is held, unless somebody revokes it. Moves on with each renewal that is acknowledged. A process
-   * that was paused should compare it with the clock before it acts: its timers, and so `signal`, may be
-   * late.
+   * The time until which the lock is held unless it is revoked, in ms on the monotonic clock
+   * (`performance.now()` by default). Each acknowledged renewal extends it. Timers, and therefore
+   * `signal`, fire late in a process that was paused, so check this or `isValid` before acting.
    */
   readonly validUntil: number;
   /**
-   * Whether it is held at this moment, as far as this process can know without asking. Looks at the
-   * clock: where timers are late, `signal` aborts now.
+   * Whether the lock is still held, as far as this process knows without contacting the store. It
+   * checks the clock, and aborts `signal` if the deadline has passed.
    */
   readonly isValid: boolean;
 
   /**
-   * Asks the store, in a linearizable read, whether it is held still: if so, nobody else did until now.
+   * Confirms with a linearizable read that the lock has been held without interruption.
    *
-   * @throws {LockLost} It is not.
-   * @throws {LockError} `unreachable`: the store did not answer in time.
+   * @throws {LockLost} The lock was lost.
+   * @throws {LockError} `unreachable`, `refused`; `invalid-option` if it was already released.
    */
   check(): Promise<void>;
 
-  /** Another handle to the same hold: the lock is released once all of them are. */
+  /** Returns another handle to the same lock, which is released when all its handles are. */
   reenter(): HeldLock;
 
   /**
-   * Releases it; resolves once the store has confirmed that, at once when the lock was lost or this
-   * handle released before.
+   * Releases the lock and resolves when the store confirms. Resolves immediately if the lock was
+   * lost or this handle was already released.
    *
-   * @throws {LockError} `unreachable`: not confirmed in time; it is tried again until the session ends,
-   *   which `mayBlockMs` says.
+   * @throws {LockError} `unreachable` or `refused`, with `mayBlockMs`. The release is retried in the
+   * background until the session ends.
    */
   release(): Promise<void>;
 }

@@ -1,52 +1,43 @@
 import { Backoff } from "@quorate/runtime";
-import { Ending, pause } from "../ending.ts";
-import { type LossCause, LockError, LockLost } from "../lock-error.ts";
-import { request, STORE_BACKOFF } from "../request.ts";
-import type { DrivenSession } from "../session/driven-session.ts";
+import { Canceller, NOT_NEEDED, pause, toAbortSignal } from "../cancellation.ts";
+import type { Admitted } from "../core/acquisition-core.ts";
+import { LockError, LockLost, type LossCause } from "../lock-error.ts";
+import { request, STORE_BACKOFF, type StoreBug, watch } from "../request.ts";
+import type { DrivenSession, NumberedPlace, SessionMember } from "../session/driven-session.ts";
 import type { Blockers, Role } from "../store/coordination-store.ts";
-import type { Acquisition } from "./acquisition.ts";
 import type { HeldLock } from "./held-lock.ts";
 
-/** What was found out when the lock was got. */
-export interface Admitted {
-  readonly token: bigint;
-  readonly ref: string;
-  readonly alongside: readonly string[];
-  readonly isUncertain: boolean;
-}
+/** Makes `standing` check only that the contender exists. */
+const NO_BLOCKERS: Blockers = { roles: "any", limit: 0 };
 
-/** Whether a contender is there is asked without asking for its neighbours. */
-const NOBODY: Blockers = { roles: "any", limit: 0 };
+const LOSS_REASONS: Readonly<Record<LossCause, string>> = {
+  expired: "the store expired its session",
+  revoked: "it was revoked by forceRelease(), stop() or close()",
+  unreachable: "no renewal was acknowledged in time",
+};
 
-/** A lock that this process holds, for all its handles. */
-export class Hold {
+/** A lock that this process holds. All handles of the lock share it. */
+export class Hold implements SessionMember {
   readonly admitted: Admitted;
   readonly session: DrivenSession;
-  readonly #acquisition: Acquisition;
-  /** Made when somebody asks for its signal: most locks are released before. */
+  readonly numbered: NumberedPlace;
+  /** The handle for the caller that acquired the lock. */
+  readonly handle: HeldLock = new Handle(this);
+  /** Aborts when the lock is released or lost. */
+  readonly #ended = new Canceller();
+  /** Created on first use, because most holders never read `signal`. */
   #controller: AbortController | undefined;
   #loss: LockLost | undefined;
-  /** It is held no more, for either reason. */
-  readonly #ended = new Ending();
-  readonly #unsubscribe: () => void;
-  #state: "held" | "released" | "lost" = "held";
-  #lostAtMs = 0;
-  #handles = 0;
+  #endedAtMs = 0;
+  #openHandles = 1;
+  #hasLeft = false;
+  #isWatching = false;
 
-  constructor(acquisition: Acquisition, admitted: Admitted) {
+  constructor(session: DrivenSession, numbered: NumberedPlace, admitted: Admitted) {
     this.admitted = admitted;
-    this.session = acquisition.session;
-    this.#acquisition = acquisition;
-    this.#unsubscribe = this.session.onEnd((cause) => this.#lose(cause));
-    void this.#watch();
-  }
-
-  get name(): string {
-    return this.#acquisition.place.queue;
-  }
-
-  get role(): Role {
-    return this.#acquisition.place.role;
+    this.session = session;
+    this.numbered = numbered;
+    session.addMember(this);
   }
 
   get signal(): AbortSignal {
@@ -56,104 +47,94 @@ export class Hold {
   }
 
   get validUntil(): number {
-    return this.#state === "held" ? this.session.validUntil : this.#lostAtMs;
+    return this.#ended.aborted ? this.#endedAtMs : this.session.validUntil;
   }
 
   get isValid(): boolean {
-    // Looks at the clock: where timers are late, this is where the loss is noticed.
-    return this.#state === "held" && this.session.isAlive();
+    return !this.#ended.aborted && this.session.isAlive();
   }
 
-  handle(): HeldLock {
-    this.#throwIfLost();
-    this.#handles++;
+  reenter(): HeldLock {
+    this.#throwUnlessHeld();
+    this.#openHandles++;
     return new Handle(this);
   }
 
   async check(): Promise<void> {
-    this.session.isAlive();
-    this.#throwIfLost();
+    this.#throwUnlessHeld();
     const { store, clock, requestTimeoutMs } = this.session.env;
-    const { place } = this.#acquisition;
-    const standing = await request(clock, requestTimeoutMs, this.#ended, (call) =>
-      store.standing(place, NOBODY, call),
-    );
-    if (standing === "gone") this.#revoked();
-    this.session.isAlive(); // the answer may have been long in coming
-    this.#throwIfLost();
-  }
-
-  /** A handle was released; with the last one the lock is. */
-  async release(): Promise<void> {
-    if (--this.#handles > 0 || this.#state !== "held" || !this.session.isAlive()) return;
-    this.#end("released");
-    await this.session.left(this.#leave(), this.session.env.requestTimeoutMs);
-  }
-
-  /** Somebody may take it away. Not asked of the store for locks that are held shortly. */
-  async #watch(): Promise<void> {
-    const { store, clock, random } = this.session.env;
-    const { queue } = this.#acquisition.place;
-    const backoff = new Backoff(STORE_BACKOFF, random);
-    const ended = this.#ended;
     try {
-      await pause(clock, this.session.heartbeatMs, ended);
-      const over = new AbortController();
-      ended.addEventListener("abort", () => over.abort(ended.reason));
-      const { signal } = over;
-      while (this.#state === "held") {
-        await store.whenGone(queue, this.admitted.ref, { signal }).catch(() => {});
-        await this.check().catch(() => {});
-        await pause(clock, backoff.next(), ended);
+      const standing = await request(clock, requestTimeoutMs, this.#ended, (call) =>
+        store.standing(this.numbered.place, NO_BLOCKERS, call),
+      );
+      if (standing === "gone" && !this.#ended.aborted) {
+        this.lose("revoked");
+        void this.#leave(); // Frees the place for reuse.
       }
-    } catch {
-      // it is held no more
+    } finally {
+      // The lock may have expired or been released while the request was in flight.
+      this.#throwUnlessHeld();
     }
   }
 
-  #revoked(): void {
-    if (this.#state !== "held") return;
-    this.#lose("revoked");
-    void this.#leave(); // it is out; its place is to be used again
+  /** Releases one handle. The last one releases the lock. */
+  releaseHandle(): Promise<void> | undefined {
+    if (--this.#openHandles > 0 || this.#hasLeft || !this.session.isAlive()) return undefined;
+    this.#end();
+    return this.session.confirmLeave(this.#leave(), this.session.env.requestTimeoutMs);
   }
 
-  #leave(): Promise<void> {
-    const { place, number } = this.#acquisition;
-    const { token, isUncertain } = this.admitted;
-    return this.session.leave(place, number, isUncertain ? undefined : token);
-  }
-
-  #lose(cause: LossCause): void {
-    if (this.#state !== "held") return;
-    this.#loss = new LockLost(cause, `${this.name} was lost: ${REASONS[cause]}`);
-    this.#end("lost");
+  /** Marks the lock as lost and aborts its signal. The contender stays in the queue. */
+  lose(cause: LossCause): void {
+    if (this.#ended.aborted) return;
+    const { queue } = this.numbered.place;
+    this.#loss = new LockLost(cause, `lock "${queue}" was lost: ${LOSS_REASONS[cause]}`);
+    this.#end();
     this.#controller?.abort(this.#loss);
   }
 
-  #end(state: "released" | "lost"): void {
-    const nowMs = this.session.env.clock.now();
-    this.#lostAtMs = Math.min(nowMs, this.session.validUntil);
-    this.#state = state;
-    this.#unsubscribe();
-    this.#ended.end(this.#loss ?? RELEASED);
+  sessionEnded(cause: LossCause): void {
+    this.lose(cause);
   }
 
-  #throwIfLost(): void {
-    if (this.#loss) throw this.#loss;
-    if (this.#state === "released") {
-      throw new LockError("invalid-option", `${this.name} was released before`);
+  /** Watching starts at the first renewal, so a lock that is held briefly costs no watch. */
+  sessionRenewed(): void {
+    if (this.#isWatching) return;
+    this.#isWatching = true;
+    this.#watchForRevocation().catch(() => {}); // Rejects when the hold ends.
+  }
+
+  async #watchForRevocation(): Promise<void> {
+    const { store, clock, random } = this.session.env;
+    const { queue } = this.numbered.place;
+    const backoff = new Backoff(STORE_BACKOFF, random);
+    const call = { signal: toAbortSignal(this.#ended) };
+    while (!this.#ended.aborted) {
+      await watch(() => store.whenGone(queue, this.admitted.ref, call)).catch(() => {});
+      if (this.isValid) await this.check().catch(() => {});
+      await pause(clock, backoff.next(), this.#ended);
     }
   }
+
+  #leave(): Promise<StoreBug | undefined> {
+    const { token, hasUnknownJoin } = this.admitted;
+    this.#hasLeft = true;
+    return this.session.leave(this.numbered, hasUnknownJoin ? undefined : token);
+  }
+
+  #end(): void {
+    if (this.#ended.aborted) return;
+    this.#endedAtMs = Math.min(this.session.env.clock.now(), this.session.validUntil);
+    this.session.removeMember(this);
+    this.#ended.abort(NOT_NEEDED);
+  }
+
+  #throwUnlessHeld(): void {
+    if (this.isValid) return;
+    const { queue } = this.numbered.place;
+    throw this.#loss ?? new LockError("invalid-option", `lock "${queue}" was already released`);
+  }
 }
-
-/** Nobody sees it: what was asked of the store is of no interest any more. */
-const RELEASED = new Error("the lock was released");
-
-const REASONS: Readonly<Record<LossCause, string>> = {
-  expired: "the store ended its session",
-  revoked: "it was taken away",
-  unreachable: "no renewal was acknowledged in time",
-};
 
 class Handle implements HeldLock {
   readonly #hold: Hold;
@@ -164,7 +145,7 @@ class Handle implements HeldLock {
   }
 
   get name(): string {
-    return this.#hold.name;
+    return this.#hold.numbered.place.queue;
   }
 
   get token(): bigint {
@@ -172,7 +153,7 @@ class Handle implements HeldLock {
   }
 
   get role(): Role {
-    return this.#hold.role;
+    return this.#hold.numbered.place.role;
   }
 
   get ref(): string {
@@ -200,16 +181,17 @@ class Handle implements HeldLock {
   }
 
   reenter(): HeldLock {
-    return this.#hold.handle();
+    return this.#hold.reenter();
   }
 
   async release(): Promise<void> {
     if (this.#isReleased) return;
     this.#isReleased = true;
-    await this.#hold.release();
+    await this.#hold.releaseHandle();
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.release().catch(() => {}); // what the body threw is what counts
+  [Symbol.asyncDispose](): Promise<void> {
+    // A failed release is retried in the background, and must not hide the block's own error.
+    return this.release().catch(() => {});
   }
 }

@@ -1,133 +1,155 @@
-import type { Blockers, Standing } from "../store/coordination-store.ts";
+import type { Standing } from "../store/coordination-store.ts";
 
-/** What the driver is to do. */
+/** An action for the driver. */
 export type AcquisitionEffect =
-  | { readonly kind: "join" | "ask" }
-  /** Do the same again after a while: the store did not answer. */
-  | { readonly kind: "retry" }
-  /** Wait until any of them is gone. */
-  | { readonly kind: "watch"; readonly refs: readonly string[] }
-  /** Take the contender out; without a token, whatever became of its join. */
+  | { readonly kind: "join" }
+  /** Read which contenders are ahead. */
+  | { readonly kind: "read" }
+  /** Call `retry` after a backoff delay. */
+  | { readonly kind: "backoff" }
+  /** Call `woken` when this contender may have left. */
+  | { readonly kind: "watch"; readonly ref: string }
+  /** Hand this contender to the semaphore's watcher, and call `permitsDecided` with the verdict. */
+  | { readonly kind: "await-permits"; readonly token: bigint; readonly ref: string }
+  /** Remove the contender. Without a token, also block any join that is still in flight. */
   | { readonly kind: "leave"; readonly token: bigint | undefined }
-  | { readonly kind: "ended"; readonly end: AcquisitionEnd };
+  | { readonly kind: "finish"; readonly result: AcquisitionResult };
+
+/** The result of a successful acquisition. */
+export interface Admitted {
+  readonly kind: "admitted";
+  readonly token: bigint;
+  readonly ref: string;
+  /** The contenders ahead that share the lock, nearest first. */
+  readonly alongside: readonly string[];
+  /** True if a join had an unknown outcome. The place must then be left without a token. */
+  readonly hasUnknownJoin: boolean;
+}
 
 /**
- * - `admitted`: the lock is held. `alongside`: who else may hold it, of those who came before.
- * - `busy`: it is not free, and the caller would not wait.
- * - `unanswered`: the store did not answer, and the caller would not wait, or the store refuses for good.
- * - `gone`: the contender is in the queue no more, though nobody here took it out.
- * - `refused`: the store knows no such session.
- * - `given-up`, `session-ended`: as the driver was told.
+ * - `busy`: the lock is not free, and the caller does not wait.
+ * - `failed`: a request failed permanently, or failed while the caller does not wait.
+ * - `gone`: the contender is no longer in the queue, although this process did not remove it.
+ * - `refused`: the store does not know the session.
+ * - `cancelled`: the caller timed out, aborted or stopped.
+ * - `session-ended`: the session ended locally.
  */
-export type AcquisitionEnd =
-  | {
-      readonly kind: "admitted";
-      readonly token: bigint;
-      readonly ref: string;
-      readonly alongside: readonly string[];
-      /** Whether some join of it was not answered: it must be left for good. */
-      readonly isUncertain: boolean;
-    }
-  | {
-      readonly kind: "busy" | "unanswered" | "gone" | "refused" | "given-up" | "session-ended";
-    };
+export type AcquisitionResult =
+  | Admitted
+  | { readonly kind: "busy" | "failed" | "gone" | "refused" | "cancelled" | "session-ended" };
 
-type State = "joining" | "asking" | "waiting" | "ended";
+/** The decision of a semaphore's watcher about one waiter. */
+export type PermitVerdict = Pick<Admitted, "alongside"> | "busy" | "failed" | "gone";
+
+type State = "joining" | "reading" | "waiting" | "finished";
 
 const NOTHING: readonly AcquisitionEffect[] = [];
 
 /**
- * One attempt to get a lock: joins the queue, and as long as too many are ahead, waits for one of them
- * to go and *asks again* where it stands. What it is told by a wake-up is only that it should look:
- * its own place may be lost by then ("Jepsen: etcd 3.4.3", K. Kingsbury 2020: a waiter that does not look
- * holds a lock that it has lost already).
+ * The state machine of one attempt to acquire a lock. It joins the queue, watches the nearest
+ * blocking contender, and reads its own position again each time it is woken.
  *
- * Source of the queue without a herd: ZooKeeper's lock recipe (P. Hunt et al., USENIX ATC 2010, §2.4).
+ * A wake-up alone never grants the lock, because the waiter's own entry may have expired by then.
+ * K. Kingsbury, "Jepsen: etcd 3.4.3", 2020, found that bug. Watching only the predecessor avoids a
+ * thundering herd, as in ZooKeeper's lock recipe (P. Hunt et al., USENIX ATC 2010, §2.4).
  */
 export class AcquisitionCore {
-  readonly #blockers: Blockers;
+  readonly #isSemaphore: boolean;
   readonly #mayWait: boolean;
   #state: State = "joining";
   #joined: Pick<Standing, "token" | "ref"> | undefined;
-  /** A join that was not answered may arrive yet, after one that was, and after it was left again. */
-  #isUncertain = false;
+  /** A failed join can still arrive, even after its retry has succeeded and the lock is released. */
+  #hasUnknownJoin = false;
 
-  constructor(blockers: Blockers, mayWait: boolean) {
-    this.#blockers = blockers;
+  constructor(isSemaphore: boolean, mayWait: boolean) {
+    this.#isSemaphore = isSemaphore;
     this.#mayWait = mayWait;
   }
 
-  get isOver(): boolean {
-    return this.#state === "ended";
+  get isFinished(): boolean {
+    return this.#state === "finished";
   }
 
-  begin(): readonly AcquisitionEffect[] {
+  start(): readonly AcquisitionEffect[] {
     return [{ kind: "join" }];
   }
 
   joined({ token, ref, ahead }: Standing): readonly AcquisitionEffect[] {
-    if (this.#state !== "joining") return NOTHING; // given up: its leaving is final
+    if (this.#state !== "joining") return NOTHING;
     this.#joined = { token, ref };
-    return this.#consider(ahead);
+    if (!this.#isSemaphore || ahead.length === 0) return this.#decide(ahead);
+    this.#state = "waiting";
+    return [{ kind: "await-permits", token, ref }];
   }
 
+  /** A read returned the blocking contenders ahead. */
   standing(ahead: readonly string[]): readonly AcquisitionEffect[] {
-    return this.#state === "asking" ? this.#consider(ahead) : NOTHING;
+    return this.#state === "reading" ? this.#decide(ahead) : NOTHING;
   }
 
-  /** The store has no such contender, or no such session. */
-  lost(how: "gone" | "refused"): readonly AcquisitionEffect[] {
-    if (this.#state === "ended") return NOTHING;
-    return how === "gone" ? this.#leave({ kind: how }) : this.#end({ kind: how });
+  permitsDecided(verdict: PermitVerdict): readonly AcquisitionEffect[] {
+    if (this.#state !== "waiting") return NOTHING;
+    if (typeof verdict === "string") return this.#leave({ kind: verdict });
+    return this.#admit(verdict.alongside);
   }
 
-  /** One of those ahead may be gone. */
+  /** The store does not know the contender (`gone`) or the session (`refused`). */
+  lost(kind: "gone" | "refused"): readonly AcquisitionEffect[] {
+    if (this.#state === "finished") return NOTHING;
+    return kind === "gone" ? this.#leave({ kind }) : this.#finish({ kind });
+  }
+
+  /** The watched contender may have left. */
   woken(): readonly AcquisitionEffect[] {
     if (this.#state !== "waiting") return NOTHING;
-    this.#state = "asking";
-    return [{ kind: "ask" }];
+    this.#state = "reading";
+    return [{ kind: "read" }];
   }
 
-  /** The store did not answer a join or a question; `mayPass`: it may, when it is asked again. */
-  unanswered(mayPass: boolean): readonly AcquisitionEffect[] {
-    if (this.#state !== "joining" && this.#state !== "asking") return NOTHING;
-    if (this.#state === "joining") this.#isUncertain = true;
-    return this.#mayWait && mayPass ? [{ kind: "retry" }] : this.#leave({ kind: "unanswered" });
+  /** A store call failed. */
+  failed(isRetryable: boolean): readonly AcquisitionEffect[] {
+    if (this.#state === "finished") return NOTHING;
+    if (this.#state === "joining") this.#hasUnknownJoin = true;
+    return this.#mayWait && isRetryable ? [{ kind: "backoff" }] : this.#leave({ kind: "failed" });
   }
 
-  /** What was not answered is to be tried again. */
+  /** The backoff delay has elapsed. */
   retry(): readonly AcquisitionEffect[] {
     if (this.#state === "joining") return [{ kind: "join" }];
-    return this.#state === "asking" ? [{ kind: "ask" }] : NOTHING;
+    return this.#state === "reading" ? [{ kind: "read" }] : NOTHING;
   }
 
-  giveUp(): readonly AcquisitionEffect[] {
-    if (this.#state === "joining") this.#isUncertain = true;
-    return this.#state === "ended" ? NOTHING : this.#leave({ kind: "given-up" });
+  cancel(): readonly AcquisitionEffect[] {
+    if (this.#state === "joining") this.#hasUnknownJoin = true;
+    return this.#state === "finished" ? NOTHING : this.#leave({ kind: "cancelled" });
   }
 
-  /** Its contender goes with the session, or lingers with it: no leave would be heard. */
+  /** No leave is sent, because the store removes the contender together with its session. */
   sessionEnded(): readonly AcquisitionEffect[] {
-    return this.#state === "ended" ? NOTHING : this.#end({ kind: "session-ended" });
+    return this.#state === "finished" ? NOTHING : this.#finish({ kind: "session-ended" });
   }
 
-  #consider(ahead: readonly string[]): readonly AcquisitionEffect[] {
-    if (ahead.length < this.#blockers.limit) {
-      const isUncertain = this.#isUncertain;
-      return this.#end({ kind: "admitted", ...this.#joined!, alongside: ahead, isUncertain });
-    }
+  #decide([blocker]: readonly string[]): readonly AcquisitionEffect[] {
+    if (blocker === undefined) return this.#admit([]);
     if (!this.#mayWait) return this.#leave({ kind: "busy" });
     this.#state = "waiting";
-    return [{ kind: "watch", refs: ahead }];
+    return [{ kind: "watch", ref: blocker }];
   }
 
-  #leave(end: AcquisitionEnd): readonly AcquisitionEffect[] {
-    const token = this.#isUncertain ? undefined : this.#joined?.token;
-    return [{ kind: "leave", token }, ...this.#end(end)];
+  #admit(alongside: readonly string[]): readonly AcquisitionEffect[] {
+    if (!this.#joined) throw new Error("a contender cannot be admitted before it has joined");
+    const { token, ref } = this.#joined;
+    const hasUnknownJoin = this.#hasUnknownJoin;
+    return this.#finish({ kind: "admitted", token, ref, alongside, hasUnknownJoin });
   }
 
-  #end(end: AcquisitionEnd): readonly AcquisitionEffect[] {
-    this.#state = "ended";
-    return [{ kind: "ended", end }];
+  #leave(result: AcquisitionResult): readonly AcquisitionEffect[] {
+    const token = this.#hasUnknownJoin ? undefined : this.#joined?.token;
+    return [{ kind: "leave", token }, ...this.#finish(result)];
+  }
+
+  #finish(result: AcquisitionResult): readonly AcquisitionEffect[] {
+    this.#state = "finished";
+    return [{ kind: "finish", result }];
   }
 }

@@ -1,43 +1,47 @@
+interface QueueNumbers {
+  /** All numbers below this have been handed out. */
+  next: number;
+  readonly free: number[];
+}
+
 /**
- * Numbers for the places of one session in its queues: the smallest that is free, so that whoever uses a
- * lock again and again has the same id each time (on etcd: the key that etcdctl would use).
+ * Numbers the places that one session has in each queue. A session's only place in a queue gets
+ * number 0, so its ID is the same each time. On etcd, that is the key that `etcdctl` would use.
  */
 export class PlaceNumbers {
-  readonly #taken = new Map<string, Set<number>>();
-  #count = 0;
-  #burnt = 0;
+  readonly #queues = new Map<string, QueueNumbers>();
+  #inUse = 0;
+  #retired = 0;
 
-  /** Places that are taken; those that were burnt are not among them. */
-  get count(): number {
-    return this.#count;
+  /** Number of places in use, not counting retired ones. */
+  get inUse(): number {
+    return this.#inUse;
   }
 
-  /** Places that were left without knowing whether they had been joined, and are used no more. */
-  get burnt(): number {
-    return this.#burnt;
+  /** Number of places that can never be reused, because a join for them may still be in flight. */
+  get retired(): number {
+    return this.#retired;
   }
 
   take(queue: string): number {
-    const taken = this.#taken.get(queue) ?? new Set();
-    this.#taken.set(queue, taken);
-    let number = 0;
-    while (taken.has(number)) number++;
-    taken.add(number);
-    this.#count++;
-    return number;
+    const numbers = this.#queues.get(queue) ?? { next: 0, free: [] };
+    this.#queues.set(queue, numbers);
+    this.#inUse++;
+    return numbers.free.pop() ?? numbers.next++;
   }
 
-  /** Its contender has surely left: the next one may have it. */
+  /** Makes a number reusable. Its contender must be known to have left. */
   free(queue: string, number: number): void {
-    const taken = this.#taken.get(queue)!;
-    taken.delete(number);
-    if (taken.size === 0) this.#taken.delete(queue);
-    this.#count--;
+    const numbers = this.#queues.get(queue);
+    if (!numbers) throw new Error(`place ${number} of queue ${queue} is not in use`);
+    numbers.free.push(number);
+    if (numbers.free.length === numbers.next) this.#queues.delete(queue);
+    this.#inUse--;
   }
 
-  /** Its contender has left for good. */
-  burn(): void {
-    this.#count--;
-    this.#burnt++;
+  /** Records that a place was left permanently. Its number is not handed out again. */
+  retire(): void {
+    this.#inUse--;
+    this.#retired++;
   }
 }

@@ -1,34 +1,34 @@
-/** A session's times, all in milliseconds but the last. */
+/** The timing parameters of a session. */
 export interface SessionTimes {
-  /** How long locks stay valid after a renewal was sent. */
+  /** Time for which locks stay valid after a renewal was sent, in ms. */
   readonly ttlMs: number;
-  /** How much longer the store keeps a contender whose session is not renewed. */
+  /** Additional time for which the store retains a session that is not renewed, in ms. */
   readonly lockDelayMs: number;
-  /** By what share two clocks may differ in their rates, 0 to below 1. */
+  /** Maximum difference between the rates of two clocks, as a fraction from 0 to below 1. */
   readonly maxClockDrift: number;
 }
 
 /**
- * - `safe`: renewals are acknowledged.
- * - `jeopardy`: none was for two heartbeats; the locks are still held, for one heartbeat more.
- * - `ended`: over, for good.
+ * - `safe`: renewals are being acknowledged.
+ * - `jeopardy`: none was acknowledged for two heartbeats. Locks stay valid for one more.
+ * - `ended`: the session has ended permanently.
  */
 export type SessionState = "safe" | "jeopardy" | "ended";
 
-/** What the driver is to do, or to tell. */
+/** An action for the driver: send a renewal, or report a new state. */
 export type SessionEffect = "renew" | "jeopardy" | "safe" | "ended";
 
-const HEARTBEATS_A_LIFE = 3;
-/** In jeopardy, and after a renewal that failed, the next one comes after this part of a heartbeat. */
-const RETRY_SHARE = 0.25;
+const HEARTBEATS_PER_TTL = 3;
+/** Renewal interval in jeopardy and after a failed renewal, as a fraction of a heartbeat. */
+const RETRY_FRACTION = 0.25;
 
 /**
- * A session as its client sees it. Whether it lives is decided here, by a deadline that needs no answer
- * to pass: its life counts from when the renewal that was acknowledged last was *sent*, since the store
- * counts from some time after that. Once it has ended, no answer brings it back.
+ * The client's view of a session. A local deadline decides whether it is alive, so it also ends
+ * when the store never responds. The deadline counts from when the last acknowledged renewal was
+ * sent, because the store starts counting later than that. No response revives an ended session.
  *
- * Sources: C. Gray, D. Cheriton, "Leases", SOSP 1989, §2; jeopardy: M. Burrows, "The Chubby lock service",
- * OSDI 2006, §2.8 (there after the deadline; here before it, so that it is a warning).
+ * Sources: C. Gray, D. Cheriton, "Leases", SOSP 1989, §2; M. Burrows, "The Chubby lock service",
+ * OSDI 2006, §2.8. Chubby's jeopardy starts at the deadline. Ours starts earlier, as a warning.
  */
 export class SessionCore {
   readonly #times: SessionTimes;
@@ -40,7 +40,7 @@ export class SessionCore {
   #validUntilMs = -Infinity;
   #renewAtMs = 0;
 
-  /** A session that the store has granted: asked for at `sentAtMs`, for `grantedMs`. */
+  /** The session was requested at `sentAtMs`, and the store granted it for `grantedMs`. */
   constructor(times: SessionTimes, sentAtMs: number, grantedMs: number) {
     this.#times = times;
     this.#acknowledge(sentAtMs, grantedMs);
@@ -50,27 +50,22 @@ export class SessionCore {
     return this.#state;
   }
 
-  /** Why it has ended. */
+  /** The reason the session ended. */
   get cause(): "expired" | "unreachable" {
     return this.#cause;
   }
 
-  /** From this moment on, nothing that is held under it may be counted on. */
+  /** The time at which the session's locks stop being valid. */
   get validUntilMs(): number {
     return this.#validUntilMs;
   }
 
-  /** How long the store keeps it after a renewal, lock-delay included. */
+  /** Time for which the store retains the session after a renewal, including the lock-delay. */
   get grantedMs(): number {
     return this.#grantedMs;
   }
 
-  /** From one renewal to the next. */
-  get heartbeatMs(): number {
-    return this.#heartbeatMs;
-  }
-
-  /** When to call `tick` the next time. */
+  /** The time at which `tick` must be called next. */
   get nextMs(): number {
     if (this.#state === "ended") return Infinity;
     const jeopardyMs = this.#state === "safe" ? this.#jeopardyAtMs : Infinity;
@@ -78,10 +73,10 @@ export class SessionCore {
   }
 
   get #jeopardyAtMs(): number {
-    return this.#acknowledgedMs + (HEARTBEATS_A_LIFE - 1) * this.#heartbeatMs;
+    return this.#acknowledgedMs + (HEARTBEATS_PER_TTL - 1) * this.#heartbeatMs;
   }
 
-  /** Time has passed. To be called before any answer of the store is acted upon, too. */
+  /** Advances the time. Also call it before acting on any response from the store. */
   tick(nowMs: number): readonly SessionEffect[] {
     if (this.#state === "ended") return [];
     if (nowMs >= this.#validUntilMs) return this.#end("unreachable");
@@ -91,9 +86,9 @@ export class SessionCore {
       effects.push("jeopardy");
     }
     if (nowMs >= this.#renewAtMs) {
-      // One that is not answered by then is followed by another; an answer to any of them counts.
-      const share = this.#state === "safe" ? 1 : RETRY_SHARE;
-      this.#renewAtMs = nowMs + share * this.#heartbeatMs;
+      // Renewals may overlap. An acknowledgement of any of them extends the session.
+      const fraction = this.#state === "safe" ? 1 : RETRY_FRACTION;
+      this.#renewAtMs = nowMs + fraction * this.#heartbeatMs;
       effects.push("renew");
     }
     return effects;
@@ -109,13 +104,13 @@ export class SessionCore {
     return effects.includes("jeopardy") ? [] : ["safe"];
   }
 
-  /** A renewal failed, and whether it took effect is not known. */
+  /** A renewal failed with an unknown outcome. */
   failed(nowMs: number): void {
-    const retryAtMs = nowMs + RETRY_SHARE * this.#heartbeatMs;
+    const retryAtMs = nowMs + RETRY_FRACTION * this.#heartbeatMs;
     this.#renewAtMs = Math.min(this.#renewAtMs, retryAtMs);
   }
 
-  /** The store says that there is no such session. */
+  /** The store reported that the session does not exist. */
   refused(): readonly SessionEffect[] {
     return this.#state === "ended" ? [] : this.#end("expired");
   }
@@ -128,11 +123,11 @@ export class SessionCore {
 
   #acknowledge(sentAtMs: number, grantedMs: number): void {
     const { ttlMs, lockDelayMs, maxClockDrift } = this.#times;
-    const lifeMs = Math.min(ttlMs, grantedMs - lockDelayMs) * (1 - maxClockDrift);
+    const validForMs = Math.min(ttlMs, grantedMs - lockDelayMs) * (1 - maxClockDrift);
     this.#grantedMs = grantedMs;
-    this.#heartbeatMs = lifeMs / HEARTBEATS_A_LIFE;
+    this.#heartbeatMs = validForMs / HEARTBEATS_PER_TTL;
     this.#acknowledgedMs = Math.max(this.#acknowledgedMs, sentAtMs);
     this.#renewAtMs = this.#acknowledgedMs + this.#heartbeatMs;
-    this.#validUntilMs = Math.max(this.#validUntilMs, sentAtMs + lifeMs);
+    this.#validUntilMs = Math.max(this.#validUntilMs, sentAtMs + validForMs);
   }
 }

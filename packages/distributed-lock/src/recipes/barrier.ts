@@ -1,57 +1,58 @@
 import type { AcquireOptions, WaitOptions } from "../acquire/acquire-options.ts";
 import type { Acquirer } from "../acquire/acquirer.ts";
 import type { HeldLock } from "../acquire/held-lock.ts";
+import { SIGNAL_RULES, validate, WAIT_RULES } from "../options.ts";
 import type { Lock } from "./lock.ts";
 import { QueueWatch } from "./queue-watch.ts";
 
-/** Holds everybody up who comes to it, as long as anybody keeps it up. */
+/** A gate that blocks its waiters for as long as any process has it raised. */
 export interface Barrier {
   readonly name: string;
 
   /**
-   * Raises it; it is up until what this resolves to is released, or lost with its holder. Several may
-   * raise it: it is up until the last of them is gone.
+   * Raises the barrier until the returned handle is released or lost. If several callers raise it,
+   * it stays raised until the last of them is gone.
    *
-   * @throws as `Lock.tryAcquire`.
+   * @throws The errors of `Lock.acquire`.
    */
   raise(options?: AcquireOptions): Promise<HeldLock>;
 
   /**
-   * Resolves once it is not up.
+   * Resolves once the barrier is not raised.
    *
-   * @throws {AcquireTimeout} `waitMs` has passed.
-   * @throws {Aborted} The signal has aborted.
-   * @throws {LockError} `refused`, `stopped`.
+   * @throws {AcquireTimeout} `waitMs` elapsed.
+   * @throws {Aborted} The signal aborted.
+   * @throws {LockError} `refused`, `stopped`, `invalid-option`.
    */
   wait(options?: Pick<WaitOptions, "waitMs" | "signal">): Promise<void>;
 }
 
+const RULES = { ...SIGNAL_RULES, waitMs: WAIT_RULES.waitMs };
+
+/** Raising the barrier takes a read lock, which never waits because the queue has no writers. */
 export class QueueBarrier implements Barrier {
   readonly name: string;
   readonly #acquirer: Acquirer;
-  readonly #lock: Lock;
+  readonly #readLock: Lock;
 
-  constructor(acquirer: Acquirer, lock: Lock) {
-    this.name = lock.name;
+  constructor(acquirer: Acquirer, readLock: Lock) {
+    this.name = readLock.name;
     this.#acquirer = acquirer;
-    this.#lock = lock;
+    this.#readLock = readLock;
   }
 
-  /** In the queue as one of those who share it: nobody is waited for. */
   raise(options?: AcquireOptions): Promise<HeldLock> {
-    return this.#lock.acquire(options);
+    return this.#readLock.acquire(options);
   }
 
-  async wait({
-    waitMs = Infinity,
-    signal,
-  }: { waitMs?: number; signal?: AbortSignal } = {}): Promise<void> {
-    using giveUp = this.#acquirer.giveUp(this.name, waitMs, signal);
-    const watch = new QueueWatch(this.#acquirer, this.name, giveUp);
+  async wait(options?: Pick<WaitOptions, "waitMs" | "signal">): Promise<void> {
+    const { waitMs = Infinity, signal } = validate.options("wait", options, RULES);
+    using wait = this.#acquirer.startWait(this.name, waitMs, signal);
+    const queue = new QueueWatch(this.#acquirer.env, wait);
     for (;;) {
-      const [first] = await watch.first(1);
+      const first = await queue.first();
       if (!first) return;
-      await watch.change(first.ref);
+      await queue.change(first.ref);
     }
   }
 }

@@ -1,73 +1,88 @@
+import { is } from "@quorate/runtime/options";
 import type { WaitOptions } from "../acquire/acquire-options.ts";
 import type { Acquirer } from "../acquire/acquirer.ts";
 import type { HeldLock } from "../acquire/held-lock.ts";
+import { SIGNAL_RULES, validate } from "../options.ts";
 import type { Lock, LockContender } from "./lock.ts";
 import { QueueWatch } from "./queue-watch.ts";
 
-/** One of many is in charge, and everybody can see who. */
+/** A leader election. One candidate is the leader, and any process can see which. */
 export interface Election {
   readonly name: string;
 
   /**
-   * Resolves once this candidate leads: until the leadership is released (it resigns), or lost. Those
-   * who observe see its `metadata`, such as its address.
+   * Resolves once this candidate is the leader. It stays leader until the handle is released or
+   * lost. Observers see its `metadata`, for example its address.
    *
-   * @throws as `Lock.acquire`.
+   * @throws The errors of `Lock.acquire`.
    */
   campaign(options?: WaitOptions): Promise<HeldLock>;
 
-  /** Gives up a leadership, as its `release` does. */
+  /** Same as `leadership.release()`. */
   resign(leadership: HeldLock): Promise<void>;
 
-  /** Who leads now: a linearizable read. @throws {LockError} `unreachable`, `refused`. */
+  /**
+   * Returns the current leader, if any. This is a linearizable read.
+   *
+   * @throws {LockError} `unreachable`, `refused`.
+   */
   leader(): Promise<LockContender | undefined>;
 
   /**
-   * Who leads, now and after each change; undefined while nobody does. Whoever is slow is told the latest
-   * only. Waits for a store that does not answer, and throws when it refuses (`refused`). Ends when the signal aborts or the locks stop.
+   * Yields the current leader and then each new one, or `undefined` while there is none. A slow
+   * consumer skips to the latest leader. Retries while the store is unreachable, and finishes when
+   * the signal aborts or the locks stop.
+   *
+   * @throws {LockError} `refused`, `invalid-option`.
    */
   observe(options?: { readonly signal?: AbortSignal }): AsyncIterable<LockContender | undefined>;
 }
 
+const LEADERSHIP = is.object("the result of campaign()", ["release"]);
+
+/** The leader is the holder of a mutex. */
 export class QueueElection implements Election {
   readonly name: string;
   readonly #acquirer: Acquirer;
-  readonly #lock: Lock;
+  readonly #mutex: Lock;
 
-  constructor(acquirer: Acquirer, lock: Lock) {
-    this.name = lock.name;
+  constructor(acquirer: Acquirer, mutex: Lock) {
+    this.name = mutex.name;
     this.#acquirer = acquirer;
-    this.#lock = lock;
+    this.#mutex = mutex;
   }
 
   campaign(options?: WaitOptions): Promise<HeldLock> {
-    return this.#lock.acquire(options);
+    return this.#mutex.acquire(options);
   }
 
-  resign(leadership: HeldLock): Promise<void> {
-    return leadership.release();
+  async resign(leadership: HeldLock): Promise<void> {
+    validate.argument("leadership", leadership, LEADERSHIP);
+    await leadership.release();
   }
 
   async leader(): Promise<LockContender | undefined> {
-    return (await this.#lock.list())[0];
+    return (await this.#mutex.list())[0];
   }
 
-  async *observe({ signal }: { readonly signal?: AbortSignal } = {}): AsyncGenerator<
-    LockContender | undefined
-  > {
-    using giveUp = this.#acquirer.giveUp(this.name, Infinity, signal);
-    const watch = new QueueWatch(this.#acquirer, this.name, giveUp);
-    let told: string | undefined | null = null;
-    while (!giveUp.aborted) {
+  async *observe(options?: {
+    readonly signal?: AbortSignal;
+  }): AsyncGenerator<LockContender | undefined> {
+    const { signal } = validate.options("observe", options, SIGNAL_RULES);
+    using wait = this.#acquirer.startWait(this.name, Infinity, signal);
+    const queue = new QueueWatch(this.#acquirer.env, wait);
+    // `null` until the first value has been yielded.
+    let yieldedRef: string | undefined | null = null;
+    while (!wait.aborted) {
       try {
-        const [first] = await watch.first(1);
-        if (first?.ref !== told) {
-          told = first?.ref;
+        const first = await queue.first();
+        if (first?.ref !== yieldedRef) {
+          yieldedRef = first?.ref;
           yield first && { ...first, holds: true };
         }
-        await watch.change(told);
+        await queue.change(yieldedRef);
       } catch (error) {
-        if (!giveUp.aborted) throw error;
+        if (!wait.aborted) throw error;
       }
     }
   }

@@ -1,86 +1,122 @@
+import { critical, is, type OptionRules } from "@quorate/runtime/options";
 import type { AcquireOptions, WaitOptions } from "../acquire/acquire-options.ts";
-import type { Acquirer, QueueRule } from "../acquire/acquirer.ts";
+import type { Acquirer } from "../acquire/acquirer.ts";
+import type { LockRequest } from "../acquire/acquisition.ts";
 import type { HeldLock } from "../acquire/held-lock.ts";
-import { whoHolds } from "../core/who-holds.ts";
-import { sharedSignal } from "../ending.ts";
+import type { Hold } from "../acquire/hold.ts";
+import { sharedSignal } from "../cancellation.ts";
+import { countHolders } from "../core/admission.ts";
 import { AcquireTimeout } from "../lock-error.ts";
-import { ACQUIRE_RULES, validate, WAIT_RULES } from "../options.ts";
+import { ACQUIRE_RULES, checkMetadata, SIGNAL_RULES, validate, WAIT_RULES } from "../options.ts";
 import { request } from "../request.ts";
-import type { Blockers, Contender, Role } from "../store/coordination-store.ts";
+import type { Contender, Role, StoreCall } from "../store/coordination-store.ts";
 import type { ForceOptions, ListOptions, Lock, LockContender } from "./lock.ts";
 
 const MAX_LISTED = 1_000;
 
-/** Every kind of lock: they differ in whom they wait for. */
+const FORCE_RULES: OptionRules<ForceOptions> = {
+  ...SIGNAL_RULES,
+  // Without a token, every holder is revoked.
+  token: critical({ expected: "a bigint", accepts: (value) => typeof value === "bigint" }, [
+    "fencingToken",
+  ]),
+};
+
+/** A mutex, or one side of a read-write lock. `QueueSemaphore` overrides the protected members. */
 export class QueueLock implements Lock {
   readonly name: string;
+  protected readonly tryRules: OptionRules<AcquireOptions> = ACQUIRE_RULES;
+  protected readonly waitRules: OptionRules<WaitOptions> = WAIT_RULES;
   readonly #acquirer: Acquirer;
-  readonly #rule: QueueRule;
-  readonly #blockersOf: (role: Role) => Blockers;
+  readonly #role: Role;
 
-  constructor(acquirer: Acquirer, name: string, role: Role, blockersOf: (role: Role) => Blockers) {
+  constructor(acquirer: Acquirer, name: string, role: Role) {
     this.name = name;
     this.#acquirer = acquirer;
-    this.#rule = { queue: name, role, blockers: blockersOf(role) };
-    this.#blockersOf = blockersOf;
+    this.#role = role;
   }
 
-  async acquire(given?: WaitOptions): Promise<HeldLock> {
-    const { waitMs = Infinity, ...options } = validate.options("acquire", given, WAIT_RULES);
-    const held = await this.#acquirer.acquire(this.#rule, waitMs, options);
-    if (held) return held;
-    throw new AcquireTimeout(`${this.name} is not free`);
+  async acquire(options?: WaitOptions): Promise<HeldLock> {
+    return this.#orTimeout(await this.#wait("acquire", options)).handle;
   }
 
-  async tryAcquire(options: AcquireOptions = {}): Promise<HeldLock | null> {
-    return (
-      (await this.#acquirer.acquire(
-        this.#rule,
-        0,
-        validate.options("tryAcquire", options, ACQUIRE_RULES),
-      )) ?? null
-    );
+  async tryAcquire(given?: AcquireOptions): Promise<HeldLock | null> {
+    const options = given === undefined ? {} : validate.options("tryAcquire", given, this.tryRules);
+    const hold = await this.#acquirer.acquire(this.toRequest(options, 0), options);
+    return hold?.handle ?? null;
   }
 
-  async run<R>(body: (held: HeldLock) => Promise<R> | R, options: WaitOptions = {}): Promise<R> {
-    await using held = await this.acquire(options);
-    const result = await body(held);
-    if (!held.isValid) held.signal.throwIfAborted();
-    return result;
+  async run<R>(body: (held: HeldLock) => Promise<R> | R, options?: WaitOptions): Promise<R> {
+    validate.argument("body", body, is.function);
+    const { runs } = this.#acquirer;
+    const run = runs.start();
+    try {
+      run.hold = this.#orTimeout(await this.#wait("run", options));
+      const held = run.hold.handle;
+      const result = await body(held);
+      if (!held.isValid) held.signal.throwIfAborted();
+      return result;
+    } finally {
+      const held = run.hold?.handle;
+      run.hold = undefined;
+      await held?.[Symbol.asyncDispose]();
+      runs.finish(run);
+    }
   }
 
-  async list({ signal }: ListOptions = {}): Promise<readonly LockContender[]> {
+  async list(options?: ListOptions): Promise<readonly LockContender[]> {
+    const { signal } = validate.options("list", options, SIGNAL_RULES);
     const contenders = await this.#contenders(signal);
-    const holds = whoHolds(contenders, this.#blockersOf);
-    return contenders.map((contender, at) => asSeen(contender, holds[at]!));
+    const holders = this.countHolders(contenders);
+    return contenders.map((contender, index) => this.describe(contender, index < holders));
   }
 
-  async forceRelease({ token, signal }: ForceOptions = {}): Promise<readonly LockContender[]> {
+  async forceRelease(options?: ForceOptions): Promise<readonly LockContender[]> {
+    const { token, signal } = validate.options("forceRelease", options, FORCE_RULES);
+    const { store } = this.#acquirer.env;
     const contenders = await this.#contenders(signal);
-    const holds = whoHolds(contenders, this.#blockersOf);
-    const losing = contenders.filter(
-      (contender, at) => holds[at] && (token === undefined || contender.token === token),
-    );
-    const { store, clock, requestTimeoutMs } = this.#acquirer.env;
+    const revoked = contenders
+      .slice(0, this.countHolders(contenders))
+      .filter((holder) => token === undefined || holder.token === token);
     await Promise.all(
-      losing.map((contender) =>
-        request(clock, requestTimeoutMs, signal && sharedSignal(signal), (call) =>
-          store.leave(contender, contender.token, call),
-        ),
+      revoked.map((holder) =>
+        this.#send(signal, (call) => store.leave(holder, holder.token, call)),
       ),
     );
-    return losing.map((contender) => asSeen(contender, true));
+    return revoked.map((holder) => this.describe(holder, true));
+  }
+
+  protected toRequest({ metadata = "" }: AcquireOptions, waitMs: number): LockRequest {
+    if (metadata !== "") checkMetadata(metadata, 0);
+    return { queue: this.name, role: this.#role, totalPermits: 1, metadata, waitMs };
+  }
+
+  protected countHolders(contenders: readonly Contender[]): number {
+    return countHolders(contenders);
+  }
+
+  protected describe(contender: Contender, holds: boolean): LockContender {
+    const { token, ref, sessionId, role, metadata } = contender;
+    return { token, ref, sessionId, role, metadata, holds };
+  }
+
+  #wait(method: string, given: WaitOptions | undefined): Promise<Hold | undefined> {
+    const options = given === undefined ? {} : validate.options(method, given, this.waitRules);
+    return this.#acquirer.acquire(this.toRequest(options, options.waitMs ?? Infinity), options);
+  }
+
+  #orTimeout(hold: Hold | undefined): Hold {
+    if (hold) return hold;
+    throw new AcquireTimeout(`lock "${this.name}" is not free, and waitMs is 0`);
   }
 
   #contenders(signal: AbortSignal | undefined): Promise<readonly Contender[]> {
-    const { store, clock, requestTimeoutMs } = this.#acquirer.env;
-    return request(clock, requestTimeoutMs, signal && sharedSignal(signal), (call) =>
-      store.contenders(this.name, MAX_LISTED, call),
-    );
+    const { store } = this.#acquirer.env;
+    return this.#send(signal, (call) => store.contenders(this.name, MAX_LISTED, call));
   }
-}
 
-function asSeen(contender: Contender, holds: boolean): LockContender {
-  const { token, ref, sessionId, role, metadata } = contender;
-  return { token, ref, sessionId, role, metadata, holds };
+  #send<T>(signal: AbortSignal | undefined, send: (call: StoreCall) => Promise<T>): Promise<T> {
+    const { clock, requestTimeoutMs } = this.#acquirer.env;
+    return request(clock, requestTimeoutMs, signal && sharedSignal(signal), send);
+  }
 }

@@ -1,63 +1,58 @@
 import { Backoff } from "@quorate/runtime";
-import type { Acquirer } from "../acquire/acquirer.ts";
-import type { GiveUp } from "../acquire/give-up.ts";
-import { pause } from "../ending.ts";
-import type { LockError } from "../lock-error.ts";
-import { request, STORE_BACKOFF } from "../request.ts";
+import type { Wait } from "../acquire/wait.ts";
+import { pause, toAbortSignal } from "../cancellation.ts";
+import type { LockEnv } from "../lock-env.ts";
+import { asLockError, request, STORE_BACKOFF, watch } from "../request.ts";
 import type { Contender } from "../store/coordination-store.ts";
 
-/** Watches who is first in a queue, from outside of it. */
+/**
+ * Follows the first contender of a queue without joining it. Both methods throw a `LockError` with
+ * `refused`, or the reason that the wait was aborted with.
+ */
 export class QueueWatch {
-  readonly #acquirer: Acquirer;
-  readonly #queue: string;
-  readonly #giveUp: GiveUp;
-  readonly #over = new AbortController();
+  readonly #env: LockEnv;
+  readonly #wait: Wait;
+  readonly #signal: AbortSignal;
   readonly #backoff: Backoff;
 
-  constructor(acquirer: Acquirer, queue: string, giveUp: GiveUp) {
-    this.#acquirer = acquirer;
-    this.#queue = queue;
-    this.#giveUp = giveUp;
-    giveUp.addEventListener("abort", () => this.#over.abort(giveUp.reason));
-    this.#backoff = new Backoff(STORE_BACKOFF, acquirer.env.random);
+  constructor(env: LockEnv, wait: Wait) {
+    this.#env = env;
+    this.#wait = wait;
+    this.#signal = toAbortSignal(wait);
+    this.#backoff = new Backoff(STORE_BACKOFF, env.random);
   }
 
-  /**
-   * The first `limit` contenders; waits for the store.
-   *
-   * @throws {LockError} `refused`; or the reason of `giveUp`.
-   */
-  async first(limit: number): Promise<readonly Contender[]> {
-    const { store, clock, requestTimeoutMs, onRetry } = this.#acquirer.env;
+  /** Reads the first contender. Retries while the store is unreachable. */
+  async first(): Promise<Contender | undefined> {
+    const { store, clock, requestTimeoutMs, onRetry } = this.#env;
+    const wait = this.#wait;
     for (;;) {
       try {
-        const contenders = await request(clock, requestTimeoutMs, this.#giveUp, (call) =>
-          store.contenders(this.#queue, limit, call),
+        const [first] = await request(clock, requestTimeoutMs, wait, (call) =>
+          store.contenders(wait.name, 1, call),
         );
         this.#backoff.reset();
-        this.#giveUp.failure = undefined;
-        return contenders;
+        wait.failure = undefined;
+        return first;
       } catch (error) {
-        this.#giveUp.throwIfEnded();
-        const failure = error as LockError;
+        wait.throwIfAborted();
+        const failure = asLockError(error);
         if (failure.code !== "unreachable") throw failure;
-        this.#giveUp.failure = failure;
-        onRetry(failure, this.#queue);
-        await pause(clock, this.#backoff.next(), this.#giveUp);
+        wait.failure = failure;
+        onRetry(failure, wait.name);
+        await pause(clock, this.#backoff.next(), wait);
       }
     }
   }
 
-  /** Until `ref` may be gone, or, without one, until somebody may have joined. */
+  /** Resolves when `ref` may have left or, without a `ref`, when a contender may have joined. */
   async change(ref: string | undefined): Promise<void> {
-    const { store, clock } = this.#acquirer.env;
-    const call = { signal: this.#over.signal };
-    try {
-      await (ref === undefined
-        ? store.whenJoined(this.#queue, call)
-        : store.whenGone(this.#queue, ref, call));
-    } catch {
-      await pause(clock, this.#backoff.next(), this.#giveUp);
-    }
+    const { store, clock } = this.#env;
+    const { name } = this.#wait;
+    const call = { signal: this.#signal };
+    const result = await watch(() =>
+      ref === undefined ? store.whenJoined(name, call) : store.whenGone(name, ref, call),
+    );
+    if (result === "failed") await pause(clock, this.#backoff.next(), this.#wait);
   }
 }

@@ -1,37 +1,52 @@
-import { Backoff, Listeners, type Timer } from "@quorate/runtime";
-import { Ending, pause } from "../ending.ts";
+import { Backoff, emitWarning, Listeners, type Timer } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
+import { Canceller, NOT_NEEDED, pause } from "../cancellation.ts";
 import { PlaceNumbers } from "../core/place-numbers.ts";
 import type { SessionCore, SessionEffect } from "../core/session-core.ts";
-import type { LockError, LossCause } from "../lock-error.ts";
-import { request, STORE_BACKOFF } from "../request.ts";
 import type { LockEnv } from "../lock-env.ts";
+import type { LockError, LossCause } from "../lock-error.ts";
+import { validate } from "../options.ts";
+import { request, STORE_BACKOFF, StoreBug, timeoutError } from "../request.ts";
 import type { Place, Role } from "../store/coordination-store.ts";
 import type { LockSession, SessionEvent } from "./lock-session.ts";
 
-/** Drives a session: renews it, and tells those who hold something under it when it has ended. */
+/** A waiter or holder that depends on a session. */
+export interface SessionMember {
+  sessionEnded(cause: LossCause): void;
+  sessionRenewed?(): void;
+}
+
+/** A place in a queue, with the number that makes its ID unique within the session. */
+export interface NumberedPlace {
+  readonly place: Place;
+  readonly number: number;
+}
+
+/** Runs a `SessionCore`: sends its renewals, and notifies its members when it ends. */
 export class DrivenSession implements LockSession {
   readonly id: string;
   readonly env: LockEnv;
   readonly #core: SessionCore;
   readonly #listeners = new Listeners<[event: SessionEvent]>();
-  readonly #dependants = new Set<(cause: LossCause) => void>();
+  readonly #members = new Set<SessionMember>();
   readonly #places = new PlaceNumbers();
-  /** Aborts when it has ended: nothing needs to be asked about it any more. */
-  readonly #over = new Ending();
-  /** After so long without a place it is closed; undefined when its owner closes it. */
-  readonly #maxIdleMs: number | undefined;
+  /** Cancels the session's pending requests when it ends. */
+  readonly #ended = new Canceller();
+  /** The session closes itself after this long without a place. */
+  readonly #maxIdleMs: number;
   #idleSinceMs: number;
   #timer: Timer | undefined;
   #isClosed = false;
   #closing: Promise<void> | undefined;
+  #hasWarned = false;
 
-  constructor(id: string, core: SessionCore, env: LockEnv, maxIdleMs: number | undefined) {
+  constructor(id: string, core: SessionCore, env: LockEnv, maxIdleMs: number) {
     this.id = id;
     this.env = env;
     this.#core = core;
     this.#maxIdleMs = maxIdleMs;
     this.#idleSinceMs = env.clock.now();
-    this.#drive();
+    this.#tick();
   }
 
   get state(): "safe" | "jeopardy" | "ended" {
@@ -42,81 +57,73 @@ export class DrivenSession implements LockSession {
     return this.#core.validUntilMs;
   }
 
-  get heartbeatMs(): number {
-    return this.#core.heartbeatMs;
-  }
-
-  /** Places that were burnt: a session with many of them is better replaced. */
-  get burntPlaces(): number {
-    return this.#places.burnt;
-  }
-
-  get cause(): LossCause {
-    return this.#isClosed ? "revoked" : this.#core.cause;
+  get retiredPlaces(): number {
+    return this.#places.retired;
   }
 
   onEvent(listener: (event: SessionEvent) => void): () => void {
+    validate.argument("listener", listener, is.function);
     return this.#listeners.add(listener);
   }
 
-  /** Told once, when it ends; those who contend or hold under it. */
-  onEnd(dependant: (cause: LossCause) => void): () => void {
-    this.#dependants.add(dependant);
-    return () => void this.#dependants.delete(dependant);
+  addMember(member: SessionMember): void {
+    this.#members.add(member);
   }
 
-  /** Looks at the clock, which a timer may not have done for long: whether it lives now. */
+  removeMember(member: SessionMember): void {
+    this.#members.delete(member);
+  }
+
+  /** Checks the clock first, because timers fire late in a process that was paused. */
   isAlive(): boolean {
-    if (this.env.clock.now() >= this.#core.nextMs) this.#drive();
+    if (this.env.clock.now() >= this.#core.nextMs) this.#tick();
     return this.state !== "ended";
   }
 
-  /** The store knows it no more. */
+  /** Called when the store reports that the session does not exist. */
   refused(): void {
-    this.#act(this.#core.refused());
+    this.#perform(this.#core.refused());
   }
 
-  place(queue: string, role: Role): { readonly place: Place; readonly number: number } {
+  takePlace(queue: string, role: Role): NumberedPlace {
     const number = this.#places.take(queue);
     const id = number === 0 ? this.id : `${this.id}.${number}`;
     return { place: { queue, sessionId: this.id, id, role }, number };
   }
 
   /**
-   * Takes a contender out, however long the store does not answer: it would be in others' way for as
-   * long as this session is renewed. Resolves once it is out, or the session has ended.
+   * Removes a contender from its queue. Retries until the store confirms or the session ends,
+   * because the contender would block others for as long as the session is renewed.
+   *
+   * Resolves to `undefined` at that point. If the store has a programming error, it resolves
+   * immediately to that error, and the retries continue in the background.
    */
-  async leave(place: Place, number: number, token: bigint | undefined): Promise<void> {
-    const { store, clock, random, requestTimeoutMs, onRetry, limits } = this.env;
-    const backoff = new Backoff(STORE_BACKOFF, random);
-    const over = this.#over;
-    while (!over.aborted) {
-      try {
-        await limits.leave.run(over, () =>
-          request(clock, requestTimeoutMs, over, (call) => store.leave(place, token, call)),
-        );
-        if (token === undefined) this.#places.burn();
-        else this.#places.free(place.queue, number);
-        this.#idleSinceMs = clock.now();
-        return;
-      } catch (error) {
-        if (!over.aborted) onRetry(error as LockError, place.queue);
-        await pause(clock, backoff.next(), over).catch(() => {});
-      }
-    }
+  leave(numbered: NumberedPlace, token: bigint | undefined): Promise<StoreBug | undefined> {
+    return new Promise((resolve) => void this.#retryLeave(numbered, token, resolve));
   }
 
   /**
-   * Waits until what `leave` has returned resolves.
+   * Waits up to `timeoutMs` for the result of `leave`.
    *
-   * @throws {LockError} `unreachable`, with `mayBlockMs`: not within `timeoutMs`.
+   * @throws {LockError} `unreachable` or `refused`, with `mayBlockMs`.
    */
-  async left(leaving: Promise<void>, timeoutMs: number): Promise<void> {
-    try {
-      await request(this.env.clock, timeoutMs, undefined, () => leaving);
-    } catch (error) {
-      throw Object.assign(error as LockError, { mayBlockMs: this.#core.grantedMs });
-    }
+  confirmLeave(leaving: Promise<StoreBug | undefined>, timeoutMs: number): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const settle = (error: LockError | undefined): void => {
+        timer.cancel();
+        if (error) reject(Object.assign(error, { mayBlockMs: this.#core.grantedMs }));
+        else resolve();
+      };
+      const timer = this.env.clock.setTimer(timeoutMs, () => settle(timeoutError(timeoutMs)));
+      void leaving.then(settle);
+    });
+  }
+
+  /** Ends the session locally only. Its locks stay taken in the store until it expires there. */
+  abandon(): void {
+    if (this.state === "ended") return;
+    this.#isClosed = true;
+    this.#end("revoked");
   }
 
   close(): Promise<void> {
@@ -125,81 +132,124 @@ export class DrivenSession implements LockSession {
     return this.#closing;
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.close();
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 
   async #close(): Promise<void> {
     const { store, clock, requestTimeoutMs } = this.env;
-    this.#isClosed = true;
-    this.#stop("revoked");
-    const ask = request(clock, requestTimeoutMs, undefined, (call) =>
-      store.closeSession(this.id, call),
-    );
-    await ask.catch(() => {}); // it ends by itself, then
+    this.abandon();
+    try {
+      await request(clock, requestTimeoutMs, undefined, (call) =>
+        store.closeSession(this.id, call),
+      );
+    } catch {
+      // The session is no longer renewed, so the store will expire it.
+    }
   }
 
-  #drive(): void {
+  async #retryLeave(
+    { place, number }: NumberedPlace,
+    token: bigint | undefined,
+    report: (bug: StoreBug | undefined) => void,
+  ): Promise<void> {
+    const { store, clock, random, requestTimeoutMs, onRetry, limits } = this.env;
+    const ended = this.#ended;
+    let backoff: Backoff | undefined;
+    while (!ended.aborted) {
+      try {
+        await limits.leave.run(ended, () =>
+          request(clock, requestTimeoutMs, ended, (call) => store.leave(place, token, call)),
+        );
+        if (token === undefined) this.#places.retire();
+        else this.#places.free(place.queue, number);
+        this.#idleSinceMs = clock.now();
+        break;
+      } catch (error) {
+        if (error instanceof StoreBug) report(error);
+        if (error !== NOT_NEEDED) onRetry(error as LockError, place.queue);
+        backoff ??= new Backoff(STORE_BACKOFF, random);
+        await pause(clock, backoff.next(), ended).catch(() => {});
+      }
+    }
+    report(undefined);
+  }
+
+  #tick(): void {
     if (this.state === "ended") return;
-    this.#act(this.#core.tick(this.env.clock.now()));
+    this.#perform(this.#core.tick(this.env.clock.now()));
     this.#setTimer();
   }
 
   #setTimer(): void {
     this.#timer?.cancel();
     if (this.state === "ended") return;
-    const waitMs = Math.max(0, this.#core.nextMs - this.env.clock.now());
-    this.#timer = this.env.clock.setTimer(waitMs, () => this.#drive());
+    const delayMs = Math.max(0, this.#core.nextMs - this.env.clock.now());
+    this.#timer = this.env.clock.setTimer(delayMs, () => this.#tick());
   }
 
-  #act(effects: readonly SessionEffect[]): void {
+  #perform(effects: readonly SessionEffect[]): void {
     for (const effect of effects) {
-      if (effect === "renew") this.#renew();
-      else if (effect === "ended") this.#stop(this.#core.cause);
-      else this.#tell({ kind: effect });
+      if (effect === "renew") void this.#renew();
+      else if (effect === "ended") this.#end(this.#core.cause);
+      else this.#emit({ kind: effect });
     }
   }
 
-  #renew(): void {
-    const { store, clock } = this.env;
+  async #renew(): Promise<void> {
+    const { store, clock, limits } = this.env;
     const sentAtMs = clock.now();
-    if (this.#isIdle(sentAtMs)) return void this.close();
-    for (const limit of Object.values(this.env.limits)) limit.giveWay(this);
-    const leftMs = this.#core.validUntilMs - sentAtMs; // after that no answer helps
-    const ask = request(clock, leftMs, this.#over, (call) => store.keepAlive(this.id, call));
-    ask.then(
-      (renewal) => {
-        this.#letOthersAsk();
-        if (renewal === "expired") this.#act(this.#core.refused());
-        else this.#act(this.#core.renewed(sentAtMs, renewal.ttlMs, clock.now()));
-        this.#setTimer();
-      },
-      () => {
-        this.#core.failed(clock.now());
-        this.#setTimer();
-      },
-    );
+    if (this.#isIdle(sentAtMs)) return this.close();
+    for (const limit of Object.values(limits)) limit.throttle(this);
+    // A response after the deadline could not save the session.
+    const timeoutMs = this.#core.validUntilMs - sentAtMs;
+    try {
+      const renewal = await request(clock, timeoutMs, this.#ended, (call) =>
+        store.keepAlive(this.id, call),
+      );
+      this.#resumeRequests();
+      if (renewal === "expired") this.refused();
+      else this.#perform(this.#core.renewed(sentAtMs, renewal.ttlMs, clock.now()));
+      for (const member of this.#members) member.sessionRenewed?.();
+    } catch (error) {
+      this.#core.failed(clock.now());
+      if (error instanceof StoreBug) this.#warnOnce(error);
+    }
+    this.#setTimer();
   }
 
-  #letOthersAsk(): void {
+  /** A renewal has no caller to throw to. */
+  #warnOnce(bug: StoreBug): void {
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
+    emitWarning("QUORATE_LOCK_RENEWAL", `cannot renew lock session ${this.id}: ${bug.message}`);
+  }
+
+  #resumeRequests(): void {
     for (const limit of Object.values(this.env.limits)) limit.resume(this);
   }
 
   #isIdle(nowMs: number): boolean {
-    const maxIdleMs = this.#maxIdleMs ?? Infinity;
-    return this.#places.count === 0 && nowMs - this.#idleSinceMs >= maxIdleMs;
+    return this.#places.inUse === 0 && nowMs - this.#idleSinceMs >= this.#maxIdleMs;
   }
 
-  #stop(cause: LossCause): void {
+  #end(cause: LossCause): void {
     this.#timer?.cancel();
-    this.#letOthersAsk();
-    if (cause !== "revoked") this.#tell({ kind: "expired", cause });
-    for (const dependant of [...this.#dependants]) dependant(cause);
-    this.#dependants.clear();
-    this.#over.end(new Error("the session has ended"));
+    this.#resumeRequests();
+    if (cause !== "revoked") this.#emit({ kind: "expired", cause });
+    for (const member of [...this.#members]) member.sessionEnded(cause);
+    this.#members.clear();
+    this.#ended.abort(NOT_NEEDED);
   }
 
-  #tell(event: SessionEvent): void {
-    this.#listeners.emit(event);
+  #emit(event: SessionEvent): void {
+    try {
+      this.#listeners.emit(event);
+    } catch (error) {
+      // A listener's exception must not stop renewals, or keep holders from learning of a loss.
+      queueMicrotask(() => {
+        throw error;
+      });
+    }
   }
 }

@@ -1,29 +1,35 @@
 import type { LossCause } from "../lock-error.ts";
 
 /**
- * What many locks are held under: one renewal for all of them, and one fate.
+ * A lease in the store that any number of locks share. One renewal extends all of them, and all of
+ * them are lost when the session ends.
  *
- * Its time counts from when the renewal that was acknowledged last was *sent*, on this process's
- * monotonic clock, so that it ends here before it ends in the store, also when nothing is heard from
- * there any more.
+ * Its deadline counts from when the last acknowledged renewal was sent, on this process's monotonic
+ * clock. It therefore ends here before it ends in the store, even if the store stops responding.
  */
 export interface LockSession extends AsyncDisposable {
   readonly id: string;
-  /** `safe`; `jeopardy` while renewals go unanswered and locks are still held; `ended`, for good. */
+  /** `jeopardy` means that renewals are failing but the locks are still held. `ended` is final. */
   readonly state: "safe" | "jeopardy" | "ended";
-  /** On the monotonic clock, in milliseconds: from then on its locks may not be counted on. */
+  /** The time at which its locks stop being valid, in ms on the monotonic clock. */
   readonly validUntil: number;
-  /** Told from now on, of each change of `state`, before the locks' own signals abort. */
+  /**
+   * Subscribes to changes of `state`, and returns a function that unsubscribes. Listeners are
+   * called before the locks' signals abort. `close` emits no event.
+   */
   onEvent(listener: (event: SessionEvent) => void): () => void;
-  /** Ends it: what was held under it is released at once. Never rejects; waits a limited time. */
+  /**
+   * Ends the session and releases its locks immediately, even those of running `run` bodies. Never
+   * rejects, and waits at most `requestTimeoutMs` for the store.
+   */
   close(): Promise<void>;
 }
 
 /**
- * - `jeopardy`: no renewal was acknowledged for two thirds of the session's time: stop what must not
- *   go on without the locks, or hope.
- * - `safe`: one was.
- * - `expired`: its locks are lost, with this cause.
+ * - `jeopardy`: no renewal was acknowledged for two thirds of the TTL. This is the time to stop
+ *   work that must not continue without the locks.
+ * - `safe`: a renewal was acknowledged again.
+ * - `expired`: the session's locks are lost.
  */
 export type SessionEvent =
   | { readonly kind: "jeopardy" | "safe" }

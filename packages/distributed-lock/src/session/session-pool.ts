@@ -1,120 +1,136 @@
 import { Backoff } from "@quorate/runtime";
-import type { GiveUp } from "../acquire/give-up.ts";
+import type { Wait } from "../acquire/wait.ts";
+import { type Cancellation, pause } from "../cancellation.ts";
 import { SessionCore, type SessionTimes } from "../core/session-core.ts";
-import { type Cancellation, Ending, pause } from "../ending.ts";
-import { LockError } from "../lock-error.ts";
-import { request, STORE_BACKOFF } from "../request.ts";
 import type { LockEnv } from "../lock-env.ts";
+import { LockError } from "../lock-error.ts";
+import { asLockError, request, STORE_BACKOFF } from "../request.ts";
 import { DrivenSession } from "./driven-session.ts";
 
-/** A session in which so many joins ended unknown gets no more: the store remembers each of them. */
-const MAX_BURNT_PLACES = 1_000;
-/** Different times that sessions are kept open for at once; those beyond share nothing. */
-const MAX_SHARED = 64;
+/** The store retains a marker for each retired place, so a session with this many is replaced. */
+const MAX_RETIRED_PLACES = 1_000;
+/** Maximum number of shared sessions. Beyond it, each acquisition opens a session of its own. */
+const MAX_SHARED_SESSIONS = 64;
 
-/** Opens sessions, and shares one among all locks that ask for the same times. */
+interface SharedSession {
+  readonly opening: Promise<DrivenSession>;
+  /** Set once `opening` has resolved. */
+  session?: DrivenSession;
+}
+
+/** Opens sessions, and shares one among all locks with the same `ttlMs` and `lockDelayMs`. */
 export class SessionPool {
   readonly #env: LockEnv;
-  readonly #shared = new Map<string, Promise<DrivenSession>>();
-  readonly #open = new Set<DrivenSession>();
-  readonly #stopping = new Ending();
+  readonly #stopping: Cancellation;
+  readonly #shared = new Map<string, SharedSession>();
+  readonly #sessions = new Set<DrivenSession>();
 
-  constructor(env: LockEnv) {
+  constructor(env: LockEnv, stopping: Cancellation) {
     this.#env = env;
+    this.#stopping = stopping;
+  }
+
+  /** All sessions that have not ended. */
+  get sessions(): readonly DrivenSession[] {
+    return [...this.#sessions];
+  }
+
+  /** Returns the shared session if it is already open and usable. */
+  current(times: SessionTimes): DrivenSession | undefined {
+    const session = this.#shared.get(keyOf(times))?.session;
+    return session && isUsable(session) ? session : undefined;
   }
 
   /**
-   * One that lives, opened now if there is none, for the lock `name`. Waits for the store until `giveUp` when `mayWait`.
+   * Returns the shared session, and opens one if necessary. Retries an unreachable store if
+   * `mayWait` is true.
    *
-   * @throws {LockError} `unreachable`, `refused`, `stopped`; or the reason of `giveUp`.
+   * @throws {LockError} The errors of `open`, or the reason that `wait` was aborted with.
    */
-  async get(
-    times: SessionTimes,
-    name: string,
-    giveUp: GiveUp,
-    mayWait: boolean,
-  ): Promise<DrivenSession> {
+  async get(times: SessionTimes, wait: Wait, mayWait: boolean): Promise<DrivenSession> {
     const backoff = new Backoff(STORE_BACKOFF, this.#env.random);
     for (;;) {
-      const opening = this.#sharedOne(times);
+      wait.throwIfAborted();
+      const shared = this.#share(times);
       try {
-        const session = await until(giveUp, opening);
-        if (session.isAlive() && session.burntPlaces < MAX_BURNT_PLACES) return session;
+        const session = await unlessAborted(wait, shared.opening);
+        if (isUsable(session)) return session;
       } catch (error) {
-        giveUp.throwIfEnded();
-        if (!(error instanceof LockError && error.code === "unreachable" && mayWait)) throw error;
-        giveUp.failure = error;
-        this.#env.onRetry(error, name);
+        wait.throwIfAborted();
+        const failure = asLockError(error);
+        if (failure.code !== "unreachable" || !mayWait) throw failure;
+        wait.failure = failure;
+        this.#env.onRetry(failure, wait.name);
       }
-      this.#forget(times, opening);
-      await pause(this.#env.clock, backoff.next(), giveUp);
+      this.#unshare(times, shared);
+      await pause(this.#env.clock, backoff.next(), wait);
     }
   }
 
   /**
-   * A session of its owner's own.
+   * Opens a new session.
    *
    * @throws {LockError} `unreachable`, `refused`, `stopped`, `invalid-option`.
    */
-  async open(times: SessionTimes, maxIdleMs?: number): Promise<DrivenSession> {
+  async open(times: SessionTimes, maxIdleMs: number): Promise<DrivenSession> {
     const { store, clock, requestTimeoutMs } = this.#env;
     const stopping = this.#stopping;
     const sentAtMs = clock.now();
-    const wholeMs = times.ttlMs + times.lockDelayMs;
+    const requestedMs = times.ttlMs + times.lockDelayMs;
     const { id, ttlMs } = await request(clock, requestTimeoutMs, stopping, (call) =>
-      store.openSession(wholeMs, call),
+      store.openSession(requestedMs, call),
     );
-    if (ttlMs <= times.lockDelayMs) {
-      const message = `the store grants sessions of ${ttlMs} ms, which is all lock-delay`;
+    if (!(ttlMs > times.lockDelayMs)) {
+      const limit = `the session timeout that the store grants (${ttlMs} ms)`;
+      const message = `lockDelayMs (${times.lockDelayMs}) must be less than ${limit}`;
       throw new LockError("invalid-option", message);
     }
     const core = new SessionCore(times, sentAtMs, ttlMs);
     const session = new DrivenSession(id, core, this.#env, maxIdleMs);
-    this.#open.add(session);
-    session.onEnd(() => this.#open.delete(session));
+    if (session.state === "ended") {
+      const tookMs = Math.round(clock.now() - sentAtMs);
+      const message = `opening a session took ${tookMs} ms, so it has already expired; raise ttlMs`;
+      throw new LockError("unreachable", message);
+    }
+    this.#sessions.add(session);
+    session.addMember({ sessionEnded: () => this.#sessions.delete(session) });
     if (!stopping.aborted) return session;
     await session.close();
     throw stopping.reason;
   }
 
-  async stop(): Promise<void> {
-    this.#stopping.end(new LockError("stopped", "the locks were stopped"));
-    await Promise.all([...this.#open].map((session) => session.close()));
+  #share(times: SessionTimes): SharedSession {
+    const existing = this.#shared.get(keyOf(times));
+    if (existing) return existing;
+    const shared: SharedSession = { opening: this.open(times, times.ttlMs) };
+    if (this.#shared.size >= MAX_SHARED_SESSIONS) return shared;
+    this.#shared.set(keyOf(times), shared);
+    const unshare = (): void => this.#unshare(times, shared);
+    shared.opening.then((session) => {
+      shared.session = session;
+      session.addMember({ sessionEnded: unshare });
+    }, unshare);
+    return shared;
   }
 
-  #sharedOne(times: SessionTimes): Promise<DrivenSession> {
-    const known = this.#shared.get(keyOf(times));
-    if (known) return known;
-    const opening = this.open(times, times.ttlMs);
-    if (this.#shared.size >= MAX_SHARED) return opening;
-    this.#shared.set(keyOf(times), opening);
-    const forget = (): void => this.#forget(times, opening);
-    opening.then((session) => session.onEnd(forget), forget);
-    return opening;
+  #unshare(times: SessionTimes, shared: SharedSession): void {
+    if (this.#shared.get(keyOf(times)) === shared) this.#shared.delete(keyOf(times));
   }
+}
 
-  #forget(times: SessionTimes, opening: Promise<DrivenSession>): void {
-    if (this.#shared.get(keyOf(times)) === opening) this.#shared.delete(keyOf(times));
-  }
+function isUsable(session: DrivenSession): boolean {
+  return session.isAlive() && session.retiredPlaces < MAX_RETIRED_PLACES;
 }
 
 function keyOf({ ttlMs, lockDelayMs }: SessionTimes): string {
   return `${ttlMs}/${lockDelayMs}`;
 }
 
-/** What `promise` resolves to, unless the signal aborts first: then its reason. */
-function until<T>(signal: Cancellation, promise: Promise<T>): Promise<T> {
-  if (signal.aborted) return Promise.reject(signal.reason as Error);
+/** Settles like `promise`, or rejects with the signal's reason if the signal aborts first. */
+function unlessAborted<T>(signal: Cancellation, promise: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     const abort = (): void => reject(signal.reason as Error);
-    const settle = (outcome: () => void): void => {
-      signal.removeEventListener("abort", abort);
-      outcome();
-    };
     signal.addEventListener("abort", abort);
-    promise.then(
-      (value) => settle(() => resolve(value)),
-      (error: unknown) => settle(() => reject(error)),
-    );
+    void promise.then(resolve, reject).then(() => signal.removeEventListener("abort", abort));
   });
 }

@@ -1,0 +1,76 @@
+import { type Clock, emitWarning, pause } from "@quorate/runtime";
+import type { DrivenSession } from "../session/driven-session.ts";
+import type { Hold } from "./hold.ts";
+
+/** Time that a body gets to return after `stop` has aborted its signal. */
+const ABORT_GRACE_MS = 1_000;
+
+/** A call of `Lock.run`, from the start of its wait to the end of its release. */
+export interface Run {
+  /** Set while the body is executing. */
+  hold: Hold | undefined;
+}
+
+/** Tracks the `run` calls in progress, so that `stop` never releases a lock under its body. */
+export class ActiveRuns {
+  readonly #clock: Clock;
+  readonly #runs = new Set<Run>();
+  readonly #onFinish = new Set<() => void>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  get isEmpty(): boolean {
+    return this.#runs.size === 0;
+  }
+
+  start(): Run {
+    const run: Run = { hold: undefined };
+    this.#runs.add(run);
+    return run;
+  }
+
+  finish(run: Run): void {
+    this.#runs.delete(run);
+    for (const listener of this.#onFinish) listener();
+  }
+
+  /** Waits up to `timeoutMs` for all runs, then aborts the remaining bodies and waits for them. */
+  async drain(timeoutMs: number): Promise<void> {
+    const drained = this.#until(() => this.isEmpty);
+    await pause(this.#clock, timeoutMs, [], drained);
+    for (const { hold } of this.#runs) hold?.lose("revoked");
+    await pause(this.#clock, ABORT_GRACE_MS, [], drained);
+  }
+
+  /**
+   * Closes the session now if no body is executing in it. Otherwise stops renewing it, so that the
+   * process can exit, and closes it in the background when those bodies have returned.
+   */
+  async closeSession(session: DrivenSession): Promise<void> {
+    const running = (): Hold | undefined =>
+      [...this.#runs].find(({ hold }) => hold?.session === session)?.hold;
+    const hold = running();
+    if (!hold) return session.close();
+    session.abandon();
+    void this.#until(() => !running()).then(() => session.close());
+    emitWarning(
+      "QUORATE_LOCK_STILL_RUNNING",
+      `the body of lock "${hold.handle.name}" is still running after stop() aborted its signal. ` +
+        "The lock stays taken until the body returns or the session expires.",
+    );
+  }
+
+  #until(condition: () => boolean): Promise<void> {
+    return new Promise((resolve) => {
+      const check = (): void => {
+        if (!condition()) return;
+        this.#onFinish.delete(check);
+        resolve();
+      };
+      this.#onFinish.add(check);
+      check();
+    });
+  }
+}

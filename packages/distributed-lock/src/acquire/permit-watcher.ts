@@ -1,0 +1,227 @@
+/**
+ * Waiting for a semaphore. A contender holds its permits once they and the permits of all
+ * contenders ahead fit into the total, so the departure of any contender ahead can admit it.
+ *
+ * If each waiter watched all of those, the cost would be waiters times permits. Instead, all
+ * waiters of one process share a watcher. It watches each contender once, and one read of the front
+ * of the queue decides for all of them. Only the first local waiter determines what is watched,
+ * because the others cannot be admitted before it.
+ */
+import { Backoff, type Timer } from "@quorate/runtime";
+import { Canceller, NOT_NEEDED, pause } from "../cancellation.ts";
+import type { PermitVerdict } from "../core/acquisition-core.ts";
+import { countPermitHolders } from "../core/admission.ts";
+import type { LockEnv } from "../lock-env.ts";
+import type { LockError } from "../lock-error.ts";
+import { asLockError, request, REWATCH_DELAY_MS, STORE_BACKOFF, watch } from "../request.ts";
+import type { Contender, Place, StoreCall } from "../store/coordination-store.ts";
+import type { Wait } from "./wait.ts";
+
+/** A local contender that has joined a semaphore's queue. */
+export interface PermitWaiter {
+  readonly place: Place;
+  readonly token: bigint;
+  readonly ref: string;
+  /** If false, the waiter gets a verdict from the first read after it was added. */
+  readonly mayWait: boolean;
+  readonly wait: Pick<Wait, "failure">;
+  /** Called at most once. The waiter must remove itself from the watcher during the call. */
+  readonly decide: (verdict: PermitVerdict) => void;
+}
+
+/**
+ * Time for which a watcher without waiters retains its watches. Without it, a process with one
+ * waiter at a time would subscribe to every holder again for each acquisition.
+ */
+const MAX_IDLE_MS = 5_000;
+
+/** The watchers of one `Locks`, one for each semaphore in use. */
+export class PermitWatchers {
+  readonly #env: LockEnv;
+  readonly #watchers = new Map<string, PermitWatcher>();
+
+  constructor(env: LockEnv) {
+    this.#env = env;
+  }
+
+  get(queue: string, total: number): PermitWatcher {
+    const key = `${total}/${queue}`;
+    const watcher =
+      this.#watchers.get(key) ??
+      new PermitWatcher(this.#env, queue, total, () => this.#watchers.delete(key));
+    this.#watchers.set(key, watcher);
+    return watcher;
+  }
+
+  stop(): void {
+    for (const watcher of this.#watchers.values()) watcher.close();
+  }
+}
+
+class PermitWatcher {
+  readonly #env: LockEnv;
+  readonly #queue: string;
+  readonly #total: number;
+  readonly #closed = new Canceller();
+  readonly #waiters = new Map<string, PermitWaiter>();
+  /** The waiters with `mayWait`, in queue order. */
+  readonly #line: PermitWaiter[] = [];
+  /** The waiters without `mayWait`. */
+  readonly #triers = new Set<PermitWaiter>();
+  readonly #watches = new Map<string, AbortController>();
+  /** True if the queue may have changed since the last read started. */
+  #isStale = false;
+  #isRefreshing = false;
+  /** Set while reads are failing. */
+  #backoff: Backoff | undefined;
+  #idleTimer: Timer | undefined;
+
+  constructor(env: LockEnv, queue: string, total: number, onClose: () => void) {
+    this.#env = env;
+    this.#queue = queue;
+    this.#total = total;
+    this.#closed.addEventListener("abort", onClose);
+  }
+
+  /** Adds a waiter, and returns a function that removes it. */
+  add(waiter: PermitWaiter): () => void {
+    this.#idleTimer?.cancel();
+    this.#waiters.set(waiter.ref, waiter);
+    if (waiter.mayWait) {
+      const index = this.#line.findLastIndex(({ token }) => token < waiter.token) + 1;
+      this.#line.splice(index, 0, waiter);
+      if (index === 0) this.#invalidate();
+    } else {
+      this.#triers.add(waiter);
+      this.#invalidate();
+    }
+    return () => this.#remove(waiter);
+  }
+
+  close(): void {
+    this.#idleTimer?.cancel();
+    this.#closed.abort(NOT_NEEDED);
+    for (const controller of this.#watches.values()) controller.abort(NOT_NEEDED);
+  }
+
+  #remove(waiter: PermitWaiter): void {
+    this.#waiters.delete(waiter.ref);
+    if (!this.#triers.delete(waiter)) {
+      const index = this.#line.indexOf(waiter);
+      this.#line.splice(index, 1);
+      if (index === 0) this.#invalidate();
+    }
+    if (this.#waiters.size > 0) return;
+    if (this.#watches.size === 0) this.close();
+    else this.#idleTimer = this.#env.clock.setTimer(MAX_IDLE_MS, () => this.close());
+  }
+
+  #invalidate(): void {
+    this.#isStale = true;
+    if (!this.#isRefreshing) void this.#refreshWhileStale();
+  }
+
+  /** At most one read is in flight. All changes during it are covered by the next one. */
+  async #refreshWhileStale(): Promise<void> {
+    this.#isRefreshing = true;
+    await Promise.resolve(); // Lets the events of the current tick share the first read.
+    while (this.#isStale && this.#waiters.size > 0 && !this.#closed.aborted) {
+      try {
+        await this.#refresh();
+        this.#backoff = undefined;
+      } catch (error) {
+        await this.#handleFailure(asLockError(error));
+      }
+    }
+    this.#isRefreshing = false;
+  }
+
+  async #refresh(): Promise<void> {
+    const { store } = this.#env;
+    const triers = [...this.#triers];
+    this.#isStale = false;
+    // There are at most `total` holders. One more entry usually includes the first waiter.
+    const front = await this.#read((call) => store.contenders(this.#queue, this.#total + 1, call));
+    const refs = front.map(({ ref }) => ref);
+    // Admitting the first waiter invalidates the watcher, but this read also covers its successor.
+    const wasStale = this.#isStale;
+    this.#admit(front, refs);
+    this.#isStale = wasStale;
+    for (const trier of triers) if (this.#triers.has(trier)) trier.decide("busy");
+    const first = this.#line[0];
+    if (!first) return;
+    const index = refs.indexOf(first.ref);
+    if (index === -1) await this.#locate(first);
+    else this.#watchAll(refs.slice(0, index));
+  }
+
+  #admit(front: readonly Contender[], refs: readonly string[]): void {
+    const holders = refs.slice(0, countPermitHolders(front, this.#total));
+    for (const [index, ref] of holders.entries()) {
+      this.#waiters.get(ref)?.decide({ alongside: holders.slice(0, index).reverse() });
+    }
+  }
+
+  /**
+   * Handles a first waiter that is not near the front. While the `total` nearest contenders ahead
+   * are all present it cannot be admitted, so it watches those. A release therefore wakes at most
+   * `total` processes, however many are waiting.
+   */
+  async #locate(waiter: PermitWaiter): Promise<void> {
+    const blockers = { roles: "any", limit: this.#total } as const;
+    const { store } = this.#env;
+    const standing = await this.#read((call) => store.standing(waiter.place, blockers, call));
+    if (this.#line[0] !== waiter) return; // The change has already invalidated the watcher.
+    if (standing === "gone") waiter.decide("gone");
+    else if (standing.ahead.length < this.#total) this.#invalidate();
+    else this.#watchAll(standing.ahead);
+  }
+
+  async #read<T>(send: (call: StoreCall) => Promise<T>): Promise<T> {
+    const { clock, requestTimeoutMs, limits } = this.#env;
+    const response = await limits.read.run(this.#closed, () =>
+      request(clock, requestTimeoutMs, this.#closed, send),
+    );
+    if (this.#backoff) for (const { wait } of this.#line) wait.failure = undefined;
+    return response;
+  }
+
+  async #handleFailure(failure: LockError): Promise<void> {
+    const { clock, random, onRetry } = this.#env;
+    if (this.#closed.aborted) return;
+    this.#fail(failure);
+    if (this.#waiters.size === 0) return;
+    onRetry(failure, this.#queue);
+    this.#isStale = true;
+    this.#backoff ??= new Backoff(STORE_BACKOFF, random);
+    await pause(clock, this.#backoff.next(), this.#closed).catch(() => {});
+  }
+
+  /** Records a failure, and rejects the waiters that will not wait for a retry. */
+  #fail(failure: LockError): void {
+    for (const waiter of this.#waiters.values()) {
+      waiter.wait.failure = failure;
+      if (!waiter.mayWait || failure.code !== "unreachable") waiter.decide("failed");
+    }
+  }
+
+  #watchAll(refs: readonly string[]): void {
+    if (this.#closed.aborted) return;
+    for (const ref of refs) if (!this.#watches.has(ref)) void this.#watch(ref);
+  }
+
+  async #watch(ref: string): Promise<void> {
+    const { store, clock } = this.#env;
+    const controller = new AbortController();
+    const call = { signal: controller.signal };
+    this.#watches.set(ref, controller);
+    try {
+      const result = await watch(() => store.whenGone(this.#queue, ref, call));
+      if (result === "failed") await pause(clock, REWATCH_DELAY_MS, this.#closed);
+    } catch (error) {
+      if (!this.#closed.aborted) this.#fail(asLockError(error));
+    }
+    this.#watches.delete(ref);
+    this.#invalidate();
+  }
+}

@@ -1,0 +1,59 @@
+import type { Clock, Timer } from "@quorate/runtime";
+import { type Cancellation, Canceller } from "../cancellation.ts";
+import { Aborted, AcquireTimeout, LockError } from "../lock-error.ts";
+
+/**
+ * One caller's wait for a lock. It aborts when `waitMs` elapses, the caller's signal aborts or the
+ * locks stop, and its reason is the error to throw. Dispose of it when the wait is finished.
+ */
+export class Wait extends Canceller {
+  readonly name: string;
+  /** The store's last error, unless a request has succeeded since. */
+  failure: LockError | undefined;
+  readonly #signal: Cancellation | undefined;
+  readonly #stopping: Cancellation;
+  readonly #timer: Timer | undefined;
+
+  constructor(
+    clock: Clock,
+    name: string,
+    waitMs: number,
+    signal: Cancellation | undefined,
+    stopping: Cancellation,
+  ) {
+    super();
+    this.name = name;
+    this.#signal = signal;
+    this.#stopping = stopping;
+    if (waitMs < Infinity) this.#timer = clock.setTimer(waitMs, () => this.#timeOut(waitMs));
+    signal?.addEventListener("abort", this.#checkSignals);
+    stopping.addEventListener("abort", this.#checkSignals);
+    this.#checkSignals();
+  }
+
+  [Symbol.dispose](): void {
+    this.#timer?.cancel();
+    this.#signal?.removeEventListener("abort", this.#checkSignals);
+    this.#stopping.removeEventListener("abort", this.#checkSignals);
+  }
+
+  readonly #checkSignals = (): void => {
+    if (this.#stopping.aborted) {
+      const message = `cannot wait for lock "${this.name}": stop() was called on these locks`;
+      this.abort(new LockError("stopped", message));
+    } else if (this.#signal?.aborted) {
+      const cause: unknown = this.#signal.reason;
+      this.abort(new Aborted(`the wait for lock "${this.name}" was aborted`, { cause }));
+    }
+  };
+
+  #timeOut(waitMs: number): void {
+    const { failure } = this;
+    const message = `timed out after ${waitMs} ms waiting for lock "${this.name}"`;
+    this.abort(
+      failure
+        ? new AcquireTimeout(`${message}: ${failure.message}`, { cause: failure.cause ?? failure })
+        : new AcquireTimeout(message),
+    );
+  }
+}
