@@ -66,7 +66,11 @@ export class Acquirer {
         if (result.kind === "admitted" && session.isAlive()) {
           if (!wait.aborted) return new Hold(session, acquisition.numbered, result);
           const token = result.hasUnknownJoin ? undefined : result.token;
-          throw await afterLeaving(session, session.leave(acquisition.numbered, token), wait.reason);
+          throw await afterLeaving(
+            session,
+            session.leave(acquisition.numbered, token),
+            wait.reason,
+          );
         }
         if (result.kind === "busy") {
           await session.confirmLeave(acquisition.leaving, requestTimeoutMs);

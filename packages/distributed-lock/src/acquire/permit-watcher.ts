@@ -158,7 +158,7 @@ class PermitWatcher {
   #admit(front: readonly Contender[], refs: readonly string[]): void {
     const holders = refs.slice(0, countPermitHolders(front, this.#total));
     for (const [index, ref] of holders.entries()) {
-      this.#waiters.get(ref)?.decide({ alongside: holders.slice(0, index).reverse() });
+      this.#waiters.get(ref)?.decide({ alongside: holders.slice(0, index).toReversed() });
     }
   }
 
