@@ -98,6 +98,7 @@ export class LockRun implements SwarmRun<object> {
         ttlMs: 1_000,
         requestTimeoutMs: pick(random, this.#backing.requestTimeoutsMs),
         maxClockDrift: this.#maxClockDrift,
+        onRetry: () => {},
       },
       { clock, random },
     );
