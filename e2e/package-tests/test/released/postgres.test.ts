@@ -77,6 +77,18 @@ describe.each(releases("postgres"))("PostgreSQL databases written by $release", 
     const store = createPostgresStore(await load("locks"));
     onTestFinished(() => store.close());
     await expectLocksToHold(store, await storedData(recording));
+
+    // The upgraded schema also stores records.
+    const { id } = await store.openSession(60_000);
+    const place = { queue: "nightly", sessionId: id, id, role: "exclusive" } as const;
+    const joined = await store.join({
+      ...place,
+      metadata: "",
+      blockers: { roles: "any", limit: 0 },
+    });
+    if (joined === "refused") throw new Error("the join was refused");
+    expect(await store.writeRecord?.(place, joined.token, "done")).toBe("written");
+    expect(await store.readRecord?.("nightly")).toBe("done");
   });
 
   it("the stream sink commits its backlog, and writes each record once", async () => {

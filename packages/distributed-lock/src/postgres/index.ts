@@ -1,42 +1,61 @@
 /**
- * Locks kept by a PostgreSQL database (13 or later), over npm `pg`: for those who have one already.
+ * Stores locks in PostgreSQL 13 or later, through `pg` or postgres.js. Works behind PgBouncer.
  *
  * @packageDocumentation
  */
+import { validate } from "../store/backend-options.ts";
 import type { CoordinationStore } from "../store/coordination-store.ts";
-import type { PostgresPool } from "./postgres-pool.ts";
+import type { PostgresJsSql, PostgresPool } from "./clients.ts";
 import {
-  PostgresStore,
+  DEFAULT_SCHEMA,
+  DEPENDENCY_RULES,
+  OPTION_RULES,
   type PostgresStoreDependencies,
   type PostgresStoreOptions,
-} from "./postgres-store.ts";
+  SCHEMA_RULE,
+} from "./options.ts";
+import { PostgresStore } from "./postgres-store.ts";
+import { schemaOf } from "./schema.ts";
+import { selectDriver } from "./select-driver.ts";
 
 export type {
   PostgresClient,
+  PostgresJs,
+  PostgresJsSql,
   PostgresNotification,
   PostgresPool,
   PostgresResult,
-} from "./postgres-pool.ts";
-export {
-  postgresSchema,
-  type PostgresStoreDependencies,
-  type PostgresStoreOptions,
-} from "./postgres-store.ts";
+} from "./clients.ts";
+export type { PostgresStoreDependencies, PostgresStoreOptions } from "./options.ts";
 export { StoreError, type StoreErrorCode } from "../store/store-error.ts";
 
 /**
- * A store in a PostgreSQL database. Keeps one connection of the pool, which listens, from the first
- * call to `close`; the pool must have at least two. Connections must reach the primary, and not through
- * a pooler that gives each transaction another one (PgBouncer's `transaction` and `statement` modes):
- * calls reject with `unsupported` when that is seen.
+ * Creates a store in a PostgreSQL database. `client` must connect to the primary. The store opens
+ * its own connections with the same settings, so renewals never wait behind your queries. `stop()`,
+ * or its alias `close()`, closes those connections and leaves `client` open.
  *
- * `guarantees`: contenders are served in order (`fifo`). `clockDependent`: sessions end by the server's
- * wall clock. `fencing` and `quorum` as the option `failover` says.
+ * Waiters are served in order of arrival, and sessions expire by the server's wall clock. The
+ * option `failover` determines `guarantees.fencing` and `guarantees.quorum`.
+ *
+ * @param client A `pg.Pool`, or the `sql` function of postgres.js.
+ * @throws StoreError `invalid-option` for any other client, or an invalid option.
  */
 export function createPostgresStore(
-  pool: PostgresPool,
-  options: PostgresStoreOptions = {},
-  dependencies: PostgresStoreDependencies = {},
-): CoordinationStore & AsyncDisposable & { close(): Promise<void> } {
-  return new PostgresStore(pool, options, dependencies);
+  client: PostgresPool | PostgresJsSql,
+  options?: PostgresStoreOptions,
+  dependencies?: PostgresStoreDependencies,
+): CoordinationStore & AsyncDisposable & { close(): Promise<void>; stop(): Promise<void> } {
+  const owner = "createPostgresStore";
+  const settings = validate.options(owner, options, OPTION_RULES);
+  const { clock, postgres } = validate.options(owner, dependencies, DEPENDENCY_RULES);
+  return new PostgresStore(selectDriver(client, postgres), settings, clock);
+}
+
+/**
+ * Returns the SQL that creates or upgrades the schema, for use in your own migrations. Run it as
+ * one query or in one transaction. It is idempotent, and safe to run concurrently.
+ */
+export function postgresSchema(schema: string = DEFAULT_SCHEMA): string {
+  validate.argument("schema", schema, SCHEMA_RULE);
+  return schemaOf(schema);
 }

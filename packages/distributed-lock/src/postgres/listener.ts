@@ -1,139 +1,90 @@
-import type { Clock, Timer } from "@quorate/runtime";
-import { StoreError } from "../store/store-error.ts";
-import type { PostgresClient, PostgresPool } from "./postgres-pool.ts";
+import type { Timer } from "@quorate/runtime";
+import { Connection, type ConnectionSettings } from "./connection.ts";
 
-/** How a connection is seen to be alive on which nothing may be heard for hours. */
-export interface Heartbeat {
-  readonly clock: Clock;
-  /** Milliseconds between two questions, and for each answer. */
-  readonly timeoutMs: number;
-}
-
-/** Listens to channels on one connection of the pool, for as long as it is open. */
+/**
+ * Receives notifications on a dedicated connection. The listener closes when that connection breaks
+ * or has no subscribers at a heartbeat; the store then creates another when it needs one.
+ */
 export class Listener {
-  readonly #client: PostgresClient;
-  readonly #heartbeat: Heartbeat;
-  readonly #waiting = new Map<string, Set<() => void>>();
-  #timer: Timer | undefined;
-  #isLost = false;
-  #pending: string[] = [];
-  #batch: Promise<void> = Promise.resolve();
+  readonly #settings: ConnectionSettings;
+  readonly #connection: Connection;
+  readonly #subscribers = new Map<string, Set<() => void>>();
+  #heartbeat: Timer | undefined;
+  #pendingStatements: string[] = [];
+  #lastBatch: Promise<void> = Promise.resolve();
 
-  private constructor(client: PostgresClient, heartbeat: Heartbeat) {
-    this.#client = client;
-    this.#heartbeat = heartbeat;
-    client.on("notification", ({ channel }) => this.#wake(channel));
-    client.on("error", () => this.#lose());
-    client.on("end", () => this.#lose());
+  constructor(settings: ConnectionSettings) {
+    this.#settings = settings;
+    this.#connection = new Connection(settings, {
+      onNotification: (channel) => this.#wake(channel),
+      onClose: () => {
+        this.#heartbeat?.cancel();
+        for (const channel of [...this.#subscribers.keys()]) this.#wake(channel);
+      },
+    });
+    this.#scheduleHeartbeat();
   }
 
-  /** Rejects with `unsupported` when connections are not what they seem. */
-  static async open(pool: PostgresPool, heartbeat: Heartbeat): Promise<Listener> {
-    if (pool.options?.max === 1) {
-      const message = "the pool has one connection (max: 1): one listens, so it needs two at least";
-      throw new StoreError("unsupported", message);
-    }
-    const client = await pool.connect();
-    const listener = new Listener(client, heartbeat);
-    try {
-      await refusePooler(client, pool);
-      listener.#beat();
-      return listener;
-    } catch (error) {
-      listener.close();
-      throw error;
-    }
+  get isClosed(): boolean {
+    return this.#connection.isClosed;
   }
 
-  /** The connection broke: everybody was woken, and another listener is needed. */
-  get isLost(): boolean {
-    return this.#isLost;
-  }
-
-  /** Calls `wake` at each notification, and when the connection breaks; returns what ends that. */
+  /**
+   * Calls `wake` for each notification on `channel`, and when the listener closes. Resolves with a
+   * function that unsubscribes, once the server has executed `LISTEN`.
+   */
   async listen(channel: string, wake: () => void): Promise<() => void> {
-    const known = this.#waiting.get(channel);
-    const waiting = known ?? new Set();
-    waiting.add(wake);
-    this.#waiting.set(channel, waiting);
-    const stop = (): void => this.#stop(channel, wake);
+    const subscribers = this.#subscribers.get(channel) ?? new Set();
+    this.#subscribers.set(channel, subscribers.add(wake));
+    const unsubscribe = (): void => this.#unsubscribe(channel, wake);
     try {
-      // Also when it is known: its LISTEN may be under way yet.
-      await this.#run(`LISTEN "${channel}"`);
+      // Sent even if the channel has other subscribers, because their LISTEN may be in flight.
+      await this.#send(`LISTEN "${channel}"`);
     } catch (error) {
-      stop();
+      unsubscribe();
       throw error;
     }
-    return stop;
+    return unsubscribe;
   }
 
   close(): void {
-    if (this.#isLost) return;
-    this.#lose();
+    this.#connection.close();
   }
 
-  #stop(channel: string, wake: () => void): void {
-    const waiting = this.#waiting.get(channel);
-    if (!waiting?.delete(wake) || waiting.size > 0) return;
-    this.#waiting.delete(channel);
-    // Nobody waits for the end of it: a notification too many wakes nobody.
-    if (!this.#isLost) void this.#run(`UNLISTEN "${channel}"`).catch(() => {});
+  #unsubscribe(channel: string, wake: () => void): void {
+    const subscribers = this.#subscribers.get(channel);
+    if (!subscribers?.delete(wake) || subscribers.size > 0) return;
+    this.#subscribers.delete(channel);
+    // A failure is harmless: notifications without a subscriber are ignored.
+    this.#send(`UNLISTEN "${channel}"`).catch(() => {});
   }
 
-  /** All that came while the one before was under way go as one query; in their order. */
-  async #run(statement: string): Promise<void> {
-    this.#pending.push(statement);
-    if (this.#pending.length === 1) {
-      const before = this.#batch;
-      this.#batch = (async () => {
-        await before.catch(() => {});
-        const statements = this.#pending.join(";");
-        this.#pending = [];
-        await this.#client.query(statements);
+  /** Statements that arrive while a query is in flight are sent in order as the next query. */
+  async #send(statement: string): Promise<void> {
+    this.#pendingStatements.push(statement);
+    if (this.#pendingStatements.length === 1) {
+      const previous = this.#lastBatch;
+      this.#lastBatch = (async () => {
+        await previous.catch(() => {});
+        await this.#connection.query(this.#pendingStatements.splice(0).join(";"));
       })();
     }
-    await this.#batch;
+    await this.#lastBatch;
   }
 
-  /** What lies between may drop a connection that is silent, and tells nobody. */
-  #beat(): void {
-    if (this.#isLost) return;
-    const { clock, timeoutMs } = this.#heartbeat;
-    this.#timer = clock.setTimer(timeoutMs, () => {
-      this.#timer = clock.setTimer(timeoutMs, () => this.#lose());
-      this.#client.query("SELECT 1").then(
-        () => {
-          this.#timer?.cancel();
-          this.#beat();
-        },
-        () => this.#lose(),
+  /** A firewall or NAT can drop an idle connection silently. Only a query detects that. */
+  #scheduleHeartbeat(): void {
+    if (this.isClosed) return;
+    this.#heartbeat = this.#settings.clock.setTimer(this.#settings.timeoutMs, () => {
+      if (this.#subscribers.size === 0) return this.close();
+      this.#send("SELECT 1").then(
+        () => this.#scheduleHeartbeat(),
+        () => this.close(),
       );
     });
   }
 
   #wake(channel: string): void {
-    for (const wake of [...(this.#waiting.get(channel) ?? [])]) wake();
+    for (const wake of [...(this.#subscribers.get(channel) ?? [])]) wake();
   }
-
-  #lose(): void {
-    if (this.#isLost) return;
-    this.#isLost = true;
-    this.#timer?.cancel();
-    this.#client.release(true);
-    for (const channel of [...this.#waiting.keys()]) this.#wake(channel);
-  }
-}
-
-/**
- * Behind PgBouncer with transaction pooling, two connections that are open at once are served by one
- * and the same process of the server; what one of them listens to would be told to nobody.
- */
-async function refusePooler(client: PostgresClient, pool: PostgresPool): Promise<void> {
-  const ours = await client.query("SELECT pg_backend_pid() AS pid");
-  const theirs = await pool.query("SELECT pg_backend_pid() AS pid");
-  if (ours.rows[0]!["pid"] !== theirs.rows[0]!["pid"]) return;
-  throw new StoreError(
-    "unsupported",
-    "a pooler gives each transaction another connection: connect directly, or by session pooling",
-  );
 }

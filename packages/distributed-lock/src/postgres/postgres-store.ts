@@ -1,7 +1,7 @@
-import { createHash } from "node:crypto";
+import { createHash, randomUUID } from "node:crypto";
 import { type Clock, systemClock } from "@quorate/runtime";
-import { type BackendOptions, validatedBackend } from "../store/backend-options.ts";
 import { BackendCalls } from "../store/backend-calls.ts";
+import { validatedBackend } from "../store/backend-options.ts";
 import type {
   Blockers,
   Contender,
@@ -15,72 +15,47 @@ import type {
   StoreSession,
 } from "../store/coordination-store.ts";
 import type { Guarantees } from "../store/guarantees.ts";
-import { outliveErrors } from "../store/outlive-errors.ts";
 import { StoreError } from "../store/store-error.ts";
-import { type Heartbeat, Listener } from "./listener.ts";
-import { isRefusal, type PostgresPool } from "./postgres-pool.ts";
+import { ConnectionPool } from "./connection-pool.ts";
+import type { Connection, ConnectionSettings, Driver } from "./connection.ts";
+import { Listener } from "./listener.ts";
+import { DEFAULT_SCHEMA, type PostgresStoreOptions } from "./options.ts";
+import { Poller, type QueueEvent } from "./poller.ts";
+import { isMissingOrForbidden, isRefusal } from "./refusals.ts";
 import { schemaOf } from "./schema.ts";
+import { readServerState } from "./server-state.ts";
+import { hasStrings, literal, parseJson, selectJson, type SqlValue } from "./sql.ts";
 
-export interface PostgresStoreOptions extends BackendOptions {
-  /**
-   * The schema for the tables and functions: a lower-case letter, then up to 25 letters, digits and
-   * `_`. Locks of different schemas know nothing of each other.
-   *
-   * @default "quorate_locks"
-   */
-  readonly schema?: string;
-  /**
-   * Whether the first call creates the schema, and brings its functions up to date; needs the right to.
-   * Otherwise run `postgresSchema()` yourself.
-   *
-   * @default true
-   */
-  readonly createSchema?: boolean;
-  /**
-   * What may take over when the server fails. Said by you, not found out; `guarantees` follows it.
-   *
-   * - `none`: nothing but the same disk.
-   * - `synchronous`: only a standby that has every commit (`synchronous_standby_names` is set).
-   * - `asynchronous`: a standby that may lack the last ones: two may hold, and tokens go back.
-   *
-   * @default "asynchronous"
-   */
-  readonly failover?: "none" | "synchronous" | "asynchronous";
-}
+const DEFAULT_MAX_CONNECTIONS = 4;
 
-/** What the store needs from outside, beside its pool. */
-export interface PostgresStoreDependencies {
-  /** For timeouts only. @default systemClock */
-  readonly clock?: Clock;
-}
-
-const DEFAULT_SCHEMA = "quorate_locks";
-
-/** Rows in a PostgreSQL database. */
+/** Implements each operation as one call of a function in `schema.ts`. */
 export class PostgresStore implements CoordinationStore, AsyncDisposable {
-  #guarantees: Guarantees;
-  readonly #pool: PostgresPool;
+  readonly #settings: ConnectionSettings;
   readonly #calls: BackendCalls;
+  readonly #pool: ConnectionPool;
+  readonly #poller: Poller;
   readonly #schema: string;
   readonly #createSchema: boolean;
-  readonly #needsStandby: boolean;
-  readonly #heartbeat: Heartbeat;
-  #listener: Promise<Listener> | undefined;
+  readonly #maxConnections: number;
+  #guarantees: Guarantees;
+  #listener: Listener | undefined;
+  /** Whether to use `LISTEN`. Unless it is configured, the first connection decides. */
+  #listens: boolean | undefined;
+  #isUpgradeRefused = false;
 
-  constructor(
-    pool: PostgresPool,
-    options: PostgresStoreOptions,
-    { clock = systemClock }: PostgresStoreDependencies,
-  ) {
+  constructor(driver: Driver, options: PostgresStoreOptions, clock: Clock = systemClock) {
     const { schema = DEFAULT_SCHEMA, createSchema = true, failover = "asynchronous" } = options;
-    outliveErrors(pool);
-    this.#pool = pool;
+    const { maxConnections = driver.isBorrowing ? 1 : DEFAULT_MAX_CONNECTIONS } = options;
     const backend = validatedBackend(options);
+    const label = `/* quorate-locks ${randomUUID()} */`;
+    this.#settings = { driver, clock, timeoutMs: backend.requestTimeoutMs, label };
     this.#calls = new BackendCalls(clock, backend, isRefusal);
-    this.#heartbeat = { clock, timeoutMs: backend.requestTimeoutMs };
-    this.#schema = validatedSchema(schema);
+    this.#pool = new ConnectionPool(this.#settings, maxConnections, (it) => this.#initialize(it));
+    this.#poller = new Poller(this.#pool, schema, clock);
+    this.#schema = schema;
     this.#createSchema = createSchema;
-    this.#needsStandby = failover === "synchronous";
+    this.#maxConnections = maxConnections;
+    this.#listens = options.listen;
     this.#guarantees = {
       fencing: failover !== "asynchronous",
       fifo: true,
@@ -94,28 +69,28 @@ export class PostgresStore implements CoordinationStore, AsyncDisposable {
   }
 
   async openSession(ttlMs: number, call?: StoreCall): Promise<StoreSession> {
-    const id = globalThis.crypto.randomUUID();
-    await this.#run("open_session($1, $2)", [id, ttlMs], call);
+    const id = randomUUID();
+    await this.#call("open_session", [id, ttlMs], isAnything, call);
+    this.#pool.keepOpenFor(ttlMs);
     return { id, ttlMs };
   }
 
   async keepAlive(sessionId: string, call?: StoreCall): Promise<Renewal> {
-    const [row] = await this.#run("keep_alive($1) AS ttl_ms", [sessionId], call);
-    const ttlMs = row!["ttl_ms"];
-    return ttlMs === null ? "expired" : { ttlMs: Number(ttlMs) };
+    const [ttlMs] = await this.#call("keep_alive", [sessionId], isNumberOrNull, call);
+    if (typeof ttlMs !== "number") return "expired";
+    this.#pool.keepOpenFor(ttlMs);
+    return { ttlMs };
   }
 
   async closeSession(sessionId: string, call?: StoreCall): Promise<void> {
-    await this.#run("close_session($1)", [sessionId], call);
+    await this.#call("close_session", [sessionId], isAnything, call);
   }
 
   async join(request: JoinRequest, call?: StoreCall): Promise<Standing | "refused"> {
     const { queue, sessionId, id, role, metadata, blockers } = request;
     const values = [queue, sessionId, id, role, metadata, blockers.roles, blockers.limit];
-    const [row] = await this.#run("join_queue($1, $2, $3, $4, $5, $6, $7)", values, call);
-    if (!row) return "refused";
-    const { ref, ahead } = row as unknown as StandingRow;
-    return { token: BigInt(ref), ref, ahead };
+    const [row] = await this.#call("join_queue", values, isStanding, call);
+    return row ? { token: BigInt(row.ref), ref: row.ref, ahead: row.ahead } : "refused";
   }
 
   async standing(
@@ -124,42 +99,41 @@ export class PostgresStore implements CoordinationStore, AsyncDisposable {
     call?: StoreCall,
   ): Promise<Pick<Standing, "ahead"> | "gone"> {
     const values = [queue, sessionId, id, roles, limit];
-    const [row] = await this.#run("standing($1, $2, $3, $4, $5)", values, call);
-    return row ? { ahead: (row as unknown as StandingRow).ahead } : "gone";
+    const [row] = await this.#call("standing", values, isStanding, call);
+    return row ? { ahead: row.ahead } : "gone";
   }
 
   async leave(place: Place, token: bigint | undefined, call?: StoreCall): Promise<void> {
-    const { queue, sessionId, id } = place;
-    const values = [queue, sessionId, id, token === undefined ? null : String(token)];
-    await this.#run("leave_queue($1, $2, $3, $4)", values, call);
+    const values = [place.queue, place.sessionId, place.id, token ?? null];
+    await this.#call("leave_queue", values, isAnything, call);
   }
 
   async contenders(queue: string, limit: number, call?: StoreCall): Promise<readonly Contender[]> {
-    const rows = await this.#run("contenders_of($1, $2)", [queue, limit], call);
-    return (rows as unknown as ContenderRow[]).map(({ ref, id, session_id, role, metadata }) => {
-      return { queue, sessionId: session_id, id, role, token: BigInt(ref), ref, metadata };
+    const rows = await this.#call("contenders_of", [queue, limit], isContender, call);
+    return rows.map(({ ref, id, session_id: sessionId, role, metadata }) => {
+      return { queue, sessionId, id, role: role as Role, token: BigInt(ref), ref, metadata };
     });
   }
 
   async whenGone(queue: string, ref: string, call?: StoreCall): Promise<void> {
-    await this.#wait(`${this.#schema}_g_${ref}`, call, async () => {
-      const [row] = await this.#run("time_left($1, $2) AS left_ms", [queue, ref], call);
-      const leftMs = row!["left_ms"];
-      return leftMs === null ? "over" : Math.max(0, Number(leftMs)) + 1;
+    await this.#wait({ kind: "gone", key: ref }, call, async () => {
+      const [leftMs] = await this.#call("time_left", [queue, ref], isNumberOrNull, call);
+      return typeof leftMs === "number" ? Math.max(0, leftMs) + 1 : "over";
     });
   }
 
   async whenJoined(queue: string, call?: StoreCall): Promise<void> {
-    const hash = createHash("sha256").update(queue).digest("hex").slice(0, 32);
-    await this.#wait(`${this.#schema}_j_${hash}`, call, async () => {
+    await this.#wait({ kind: "joined", key: queue }, call, async () => {
       const contenders = await this.contenders(queue, 1, call);
       return contenders.length > 0 ? "over" : this.#calls.pollMs;
     });
   }
 
   async readRecord(queue: string, call?: StoreCall): Promise<string | undefined> {
-    const [row] = await this.#run("read_record($1) AS record", [queue], call);
-    return (row!["record"] as string | null) ?? undefined;
+    const [record] = await this.#call("read_record", [queue], isStringOrNull, call).catch(
+      (error: unknown) => this.#rethrowRecordError(error),
+    );
+    return record ?? undefined;
   }
 
   async writeRecord(
@@ -168,108 +142,126 @@ export class PostgresStore implements CoordinationStore, AsyncDisposable {
     record: string,
     call?: StoreCall,
   ): Promise<"written" | "gone"> {
-    const values = [queue, sessionId, id, String(token), record];
-    const [row] = await this.#run("write_record($1, $2, $3, $4, $5) AS written", values, call);
-    return row!["written"] ? "written" : "gone";
+    const values = [queue, sessionId, id, token, record];
+    const [isWritten] = await this.#call("write_record", values, isBoolean, call).catch(
+      (error: unknown) => this.#rethrowRecordError(error),
+    );
+    return isWritten ? "written" : "gone";
   }
 
-  /** Ends all waits, and gives the connection back. Sessions end by their own time. Idempotent. */
-  async close(): Promise<void> {
+  /**
+   * Aborts all waits, lets queries in flight finish, and closes the store's connections. Open
+   * sessions are left to expire. Idempotent.
+   */
+  async stop(): Promise<void> {
     this.#calls.close();
-    const listener = await this.#listener?.catch(() => undefined);
-    listener?.close();
+    this.#listener?.close();
+    await this.#pool.close();
+  }
+
+  /** Same as `stop`. */
+  async close(): Promise<void> {
+    await this.stop();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.close();
+    await this.stop();
+  }
+
+  async #call<Item>(
+    name: string,
+    values: readonly SqlValue[],
+    isItem: (item: unknown) => item is Item,
+    call: StoreCall | undefined,
+  ): Promise<Item[]> {
+    return this.#calls.run(call, async () => {
+      const query = selectJson(`${this.#schema}.${name}(${values.map(literal).join(", ")})`);
+      const row = await this.#pool.query(query, name === "keep_alive" ? "renewal" : "normal");
+      return parseJson(row, isItem);
+    });
   }
 
   async #wait(
-    channel: string,
+    event: QueueEvent,
     call: StoreCall | undefined,
-    look: () => Promise<"over" | number>,
+    check: () => Promise<"over" | number>,
   ): Promise<void> {
-    await this.#calls.wait(call, {
-      listen: async (wake) => (await this.#opened()).listen(channel, wake),
-      look,
-    });
+    await this.#calls.wait(call, { listen: (wake) => this.#subscribe(event, wake), look: check });
   }
 
-  async #run(
-    call: string,
-    values: unknown[],
-    storeCall: StoreCall | undefined,
-  ): Promise<readonly Record<string, unknown>[]> {
-    return this.#calls.run(storeCall, async () => {
-      await this.#opened();
-      const result = await this.#pool.query(`SELECT * FROM ${this.#schema}.${call}`, values);
-      return result.rows;
-    });
-  }
-
-  /** Once, and again after its connection was lost. */
-  async #opened(): Promise<Listener> {
-    const known = this.#listener;
-    if (known) {
-      const listener = await known.catch(() => undefined);
-      if (listener && !listener.isLost) return listener;
-      if (this.#listener === known) this.#listener = undefined;
-    }
+  async #subscribe(event: QueueEvent, wake: () => void): Promise<() => void> {
+    if (this.#listens === undefined) await this.#pool.query("SELECT 1");
     this.#calls.checkOpen();
-    this.#listener ??= this.#open();
-    return this.#listener;
+    if (!this.#listens) return this.#poller.subscribe(event, wake);
+    if (!this.#listener || this.#listener.isClosed) this.#listener = new Listener(this.#settings);
+    return this.#listener.listen(channelOf(this.#schema, event), wake);
   }
 
-  async #open(): Promise<Listener> {
-    const listener = await Listener.open(this.#pool, this.#heartbeat);
+  /** Runs on every new connection, because it may lead to another server after a failover. */
+  async #initialize(connection: Connection): Promise<void> {
+    const server = await readServerState(connection, this.#schema, this.#settings.label);
+    // A blocked backend, such as one that waits for a standby, outlives its closed connection.
+    // Replacing such connections without limit would use up the server's `max_connections`.
+    if (server.activeQueries >= 2 * this.#maxConnections) {
+      const message = `${server.activeQueries} earlier queries are still blocked in PostgreSQL`;
+      throw new StoreError("unreachable", `${message}; check its locks and synchronous standbys`);
+    }
+    this.#listens ??= server.isDirect;
+    if (this.#guarantees.quorum && !server.hasSynchronousStandby) {
+      const caveat = 'failover is "synchronous", but synchronous_standby_names is empty';
+      this.#guarantees = { ...this.#guarantees, fencing: false, quorum: false, caveat };
+    }
+    if (!this.#createSchema) return;
+    if (server.schema === "missing") await connection.query(schemaOf(this.#schema));
+    if (server.schema === "outdated" && !this.#isUpgradeRefused) await this.#upgrade(connection);
+  }
+
+  /** Locks work on an outdated schema, so a missing privilege must not stop them. */
+  async #upgrade(connection: Connection): Promise<void> {
     try {
-      this.#calls.checkOpen();
-      if (this.#needsStandby) await this.#checkStandby();
-      if (this.#createSchema) await this.#pool.query(schemaOf(this.#schema));
-      return listener;
+      await connection.query(schemaOf(this.#schema));
     } catch (error) {
-      listener.close();
-      throw error;
+      if (!isMissingOrForbidden(error)) throw error;
+      this.#isUpgradeRefused = true;
     }
   }
 
-  /** Without one that is waited for, a failover loses what was acknowledged last. */
-  async #checkStandby(): Promise<void> {
-    const { rows } = await this.#pool.query(
-      "SELECT current_setting('synchronous_standby_names') AS names",
-    );
-    if (rows[0]!["names"] !== "") return;
-    const caveat = 'synchronous_standby_names is empty: failover is not "synchronous" here';
-    this.#guarantees = { ...this.#guarantees, fencing: false, quorum: false, caveat };
+  #rethrowRecordError(error: unknown): never {
+    if (!(error instanceof StoreError) || !isMissingOrForbidden(error.cause)) throw error;
+    const schema = this.#schema;
+    const message =
+      `cannot use the records that locks.once needs: ${error.message}. Run the SQL from ` +
+      `postgresSchema("${schema}") as the schema's owner, and grant this role SELECT, INSERT, ` +
+      `UPDATE and DELETE on all tables in ${schema}`;
+    throw new StoreError("refused", message, { cause: error.cause });
   }
 }
 
-interface StandingRow {
-  readonly ref: string;
-  readonly ahead: readonly string[];
+/** Must match the channel names that `tell_gone` and `join_queue` notify. */
+function channelOf(schema: string, { kind, key }: QueueEvent): string {
+  if (kind === "gone") return `${schema}_g_${BigInt(key)}`;
+  return `${schema}_j_${createHash("sha256").update(key).digest("hex").slice(0, 32)}`;
 }
 
-interface ContenderRow {
-  readonly ref: string;
-  readonly id: string;
-  readonly session_id: string;
-  readonly role: Role;
-  readonly metadata: string;
+const hasRef = hasStrings("ref");
+const isContender = hasStrings("ref", "id", "session_id", "role", "metadata");
+
+function isStanding(item: unknown): item is { ref: string; ahead: string[] } {
+  return hasRef(item) && Array.isArray(Reflect.get(item, "ahead"));
 }
 
-/**
- * The SQL that creates the schema, its tables and functions, or brings them up to date: for those who
- * run their migrations themselves. May be run again, and by several at once; as one statement.
- */
-export function postgresSchema(schema: string = DEFAULT_SCHEMA): string {
-  return schemaOf(validatedSchema(schema));
+function isNumberOrNull(item: unknown): item is number | null {
+  return item === null || typeof item === "number";
 }
 
-/** It becomes part of SQL and of channels, which have 63 bytes. */
-function validatedSchema(schema: string): string {
-  if (/^[a-z][a-z0-9_]{0,25}$/.test(schema)) return schema;
-  throw new StoreError(
-    "invalid-option",
-    `schema must be a lower-case letter, then up to 25 letters, digits and _, not "${schema}"`,
-  );
+function isStringOrNull(item: unknown): item is string | null {
+  return item === null || typeof item === "string";
+}
+
+function isBoolean(item: unknown): item is boolean {
+  return typeof item === "boolean";
+}
+
+function isAnything(_item: unknown): _item is unknown {
+  return true;
 }

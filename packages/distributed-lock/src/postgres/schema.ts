@@ -2,9 +2,9 @@
  * Returns the SQL that creates or upgrades the store's tables and functions. It is idempotent, and
  * several processes may run it concurrently. The functions maintain three invariants:
  *
- * - A session exists until its row is deleted, which also deletes its contenders. Any call deletes
- *   sessions that have expired by the server's clock (`reap`). No client can therefore see a session
- *   as expired and later as alive.
+ * - A session exists until its row is deleted, which also deletes its contenders. Calls delete
+ *   sessions that have expired by the server's clock (`reap`). No client can therefore see a
+ *   session as expired and later as alive.
  * - Joins of one queue are serialized by an advisory lock, held until the commit is visible. A
  *   smaller token therefore never appears after a larger one.
  * - Each statement in a function sees everything committed before it started. That holds only for
@@ -170,7 +170,8 @@ BEGIN
   PERFORM SCHEMA.reap();
   PERFORM FROM SCHEMA.contenders c WHERE c.queue = p_queue LIMIT 1;
   IF NOT FOUND THEN
-    PERFORM pg_notify('SCHEMA_j_' || left(encode(sha256(convert_to(p_queue, 'UTF8')), 'hex'), 32), '');
+    PERFORM pg_notify(
+      'SCHEMA_j_' || left(encode(sha256(convert_to(p_queue, 'UTF8')), 'hex'), 32), '');
   END IF;
   PERFORM FROM SCHEMA.contenders c WHERE c.queue = p_queue AND c.id = p_id;
   IF NOT FOUND THEN
