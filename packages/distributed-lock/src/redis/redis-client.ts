@@ -1,37 +1,82 @@
 import type { ErrorEmitter } from "../store/outlive-errors.ts";
 
 /**
- * What the store uses of a client or a cluster client of npm `redis` (node-redis, 5 or later), which
- * fits as it is.
+ * The methods that the store uses of a node-redis client (npm `redis`). The results of
+ * `createClient()`, `createSentinel()` and `createCluster()` all have them.
  */
 export interface RedisClient extends ErrorEmitter {
   evalSha(sha: string, options: RedisScriptArguments): Promise<unknown>;
   eval(script: string, options: RedisScriptArguments): Promise<unknown>;
-  /** Another client of the same options, not connected yet. */
+  /** Returns a new, unconnected client with the same options. */
   duplicate(): RedisSubscriber;
+  /** `false` before `connect()` is called and after the client is closed. */
+  readonly isOpen?: boolean;
 }
 
-/** A connection that only listens. */
+/** A node-redis client that the store uses only for subscriptions. */
 export interface RedisSubscriber extends ErrorEmitter {
   connect(): Promise<unknown>;
   subscribe(channel: string, listener: () => void): Promise<unknown>;
   unsubscribe(channel: string, listener: () => void): Promise<unknown>;
   destroy(): void;
+  /** `false` once the client has stopped reconnecting. */
+  readonly isOpen?: boolean;
 }
 
+/** The `KEYS` and `ARGV` of a script, in the form that node-redis takes. */
 export interface RedisScriptArguments {
   keys: string[];
   arguments: string[];
 }
 
+/** The methods that the store uses of an ioredis client, either a `Redis` or a `Cluster`. */
+export interface IoredisClient extends ErrorEmitter {
+  readonly status: string;
+  readonly isCluster: boolean;
+  evalsha(sha: string, keyCount: number, ...keysAndArguments: string[]): Promise<unknown>;
+  eval(script: string, keyCount: number, ...keysAndArguments: string[]): Promise<unknown>;
+  /** Returns a new client with the same options. */
+  duplicate(): unknown;
+}
+
+/** The store's view of a client, which is the same for every library. */
+export interface ClientAdapter {
+  evalSha(sha: string, keys: string[], values: string[]): Promise<unknown>;
+  eval(source: string, keys: string[], values: string[]): Promise<unknown>;
+  /** Explains how to open the client if it is closed and will not reconnect on its own. */
+  closedAdvice(): string | undefined;
+  /** Creates an unconnected subscriber that calls `onMessage` for every message. */
+  createSubscriber(onMessage: (channel: string) => void): SubscriberAdapter;
+}
+
+/** A connection that the store owns and uses only for subscriptions. Its errors are ignored. */
+export interface SubscriberAdapter {
+  /** Calls `listener` after every successful connect or reconnect. */
+  onReady(listener: () => void): void;
+  connect(): Promise<unknown>;
+  /** Whether the connection is closed and will not reconnect. Valid once `connect` has resolved. */
+  isClosed(): boolean;
+  subscribe(channel: string): Promise<unknown>;
+  unsubscribe(channel: string): Promise<unknown>;
+  /** Closes the connection without waiting for replies. May reject if it is already closed. */
+  destroy(): Promise<void>;
+}
+
 /**
- * Redis begins its errors with a code, also those of a script. These do not pass by
- * themselves; others do (`LOADING`, `BUSY`, `OOM`, `MISCONF`, `CLUSTERDOWN`, …). `MOVED`: a client of one
- * server asked a cluster.
+ * Matches errors that a retry cannot fix. Redis starts every error with a code, including errors
+ * from scripts. Codes that are not listed, such as `LOADING`, `BUSY`, `OOM`, `MISCONF`, `TRYAGAIN`
+ * and `CLUSTERDOWN`, are temporary. `MOVED` means that a standalone client is connected to a
+ * cluster. "Can't execute" and "subscriber mode" mean that the application subscribed on the client.
  */
-const REFUSALS =
-  /^(NOPERM|NOAUTH|WRONGPASS|READONLY|NOPROTO|WRONGTYPE|MOVED|CROSSSLOT|ERR unknown command|(ERR |NOPERM )?(ACL failure|The user executing the script can't)|The client is closed)/;
+const PERMANENT_ERROR =
+  /^(NOPERM|NOAUTH|WRONGPASS|READONLY|NOPROTO|WRONGTYPE|MOVED|CROSSSLOT|ERR unknown command|ERR Can't execute|(ERR |NOPERM )?(ACL failure|The user executing the script can't)|The client is closed|Connection in subscriber mode)/;
 
 export function isRefusal(error: unknown): boolean {
-  return error instanceof Error && REFUSALS.test(error.message);
+  return PERMANENT_ERROR.test(messageOf(error));
+}
+
+/** Avoids `instanceof`, because a client's errors can come from another realm, as under Jest. */
+export function messageOf(error: unknown): string {
+  const { message } = (error ?? {}) as Partial<Error>;
+  return typeof message === "string" ? message : "";
 }

@@ -1,6 +1,13 @@
 import { type Clock, systemClock } from "@quorate/runtime";
-import { type BackendOptions, validatedBackend } from "../store/backend-options.ts";
+import { critical, is, type OptionRules } from "@quorate/runtime/options";
 import { BackendCalls } from "../store/backend-calls.ts";
+import {
+  BACKEND_DEPENDENCY_RULES,
+  BACKEND_OPTION_RULES,
+  type BackendOptions,
+  validate,
+  validatedBackend,
+} from "../store/backend-options.ts";
 import type {
   Blockers,
   Contender,
@@ -16,7 +23,17 @@ import type {
 import type { Guarantees } from "../store/guarantees.ts";
 import { outliveErrors } from "../store/outlive-errors.ts";
 import { StoreError } from "../store/store-error.ts";
-import { isRefusal, type RedisClient } from "./redis-client.ts";
+import { adaptClient } from "./adapt-client.ts";
+import { EvictionCheck } from "./eviction-check.ts";
+import {
+  type ClientAdapter,
+  type IoredisClient,
+  isRefusal,
+  messageOf,
+  type RedisClient,
+} from "./redis-client.ts";
+import { RedisKeys } from "./redis-keys.ts";
+import { parseInteger, parsePair, parseRef, parseString, parseStrings } from "./replies.ts";
 import {
   CONTENDERS,
   END_SESSION,
@@ -24,8 +41,9 @@ import {
   KEEP_ALIVE,
   LEAVE,
   OPEN_SESSION,
+  READ_CHANNEL_PREFIX,
   READ_RECORD,
-  RedisKeys,
+  RELEASE,
   type Script,
   STANDING,
   TIME_LEFT,
@@ -33,101 +51,117 @@ import {
 } from "./scripts.ts";
 import { Subscriptions } from "./subscriptions.ts";
 
+/** Options for `createRedisStore`. */
 export interface RedisStoreOptions extends BackendOptions {
   /**
-   * What the names of all keys and channels begin with; it becomes the hash tag, so that one shard of
-   * a cluster has them all. No braces, not empty. Locks of different prefixes know nothing of each
-   * other.
+   * Namespace of the store's keys and channels: a non-empty string without braces. It becomes their
+   * hash tag, so one shard of a cluster holds them all. Stores share locks only if they have the
+   * same `prefix` and their clients have the same `keyPrefix` and database.
    *
    * @default "quorate:locks"
    */
   readonly prefix?: string;
+  /**
+   * The reaction to a server that can evict keys, or whose policy cannot be read. Evicting a held
+   * lock lets a second holder in. The policy is checked each time a session is opened, and
+   * `guarantees.caveat` describes the risk in every mode.
+   *
+   * - `warn`: emit a process warning with the code `QUORATE_REDIS_EVICTION`.
+   * - `reject`: open no session, so that acquiring a lock rejects.
+   * - `allow`: continue without a warning.
+   *
+   * @default "warn"
+   */
+  readonly eviction?: "warn" | "reject" | "allow";
 }
 
-/** What the store needs from outside, beside its client. */
+/** Dependencies of the Redis store that tests can replace. */
 export interface RedisStoreDependencies {
-  /** For timeouts only. @default systemClock */
+  /** Used for timeouts and polling. Sessions expire by the server's clock. @default systemClock */
   readonly clock?: Clock;
 }
 
-const GUARANTEES: Guarantees = {
-  fencing: false,
-  fifo: true,
-  quorum: false,
-  clockDependent: true,
+const OPTION_RULES: OptionRules<RedisStoreOptions> = {
+  ...BACKEND_OPTION_RULES,
+  prefix: {
+    expected: "a non-empty string without braces",
+    accepts: (value) => typeof value === "string" && /^[^{}]+$/.test(value),
+  },
+  eviction: critical(is.oneOf("warn", "reject", "allow"), ["strict", "evictionPolicy"]),
 };
 
-/** One Redis, or one shard of a cluster. */
+const ROLE_LETTERS: Readonly<Record<Role, string>> = { exclusive: "x", shared: "s" };
+
+/** A `CoordinationStore` on one Redis primary, or on one shard of a cluster. */
 export class RedisStore implements CoordinationStore, AsyncDisposable {
-  #guarantees: Guarantees = GUARANTEES;
-  readonly #client: RedisClient;
+  readonly #client: ClientAdapter;
   readonly #calls: BackendCalls;
-  readonly #base: string;
   readonly #keys: RedisKeys;
+  readonly #eviction: EvictionCheck;
   readonly #subscriptions: Subscriptions;
 
   constructor(
-    client: RedisClient,
+    client: RedisClient | IoredisClient,
     options: RedisStoreOptions,
-    { clock = systemClock }: RedisStoreDependencies,
+    dependencies: RedisStoreDependencies,
   ) {
+    this.#client = adaptClient(client);
+    const checked = validate.options("createRedisStore", options, OPTION_RULES);
+    const { clock = systemClock } = validate.options(
+      "createRedisStore",
+      dependencies,
+      BACKEND_DEPENDENCY_RULES,
+    );
     outliveErrors(client);
-    this.#client = client;
-    this.#calls = new BackendCalls(clock, validatedBackend(options), isRefusal);
-    this.#base = `{${validatedPrefix(options.prefix ?? "quorate:locks")}}`;
-    this.#keys = new RedisKeys(this.#base);
-    this.#subscriptions = new Subscriptions(client);
+    this.#calls = new BackendCalls(clock, validatedBackend(checked), isRefusal);
+    this.#keys = new RedisKeys(checked.prefix ?? "quorate:locks");
+    this.#eviction = new EvictionCheck(checked.eviction ?? "warn");
+    this.#subscriptions = new Subscriptions(this.#client, async () =>
+      parseString(await this.#run(READ_CHANNEL_PREFIX, [this.#keys.deadlines], [], undefined)),
+    );
   }
 
   get guarantees(): Guarantees {
-    return this.#guarantees;
+    return this.#eviction.guarantees;
   }
 
   async openSession(ttlMs: number, call?: StoreCall): Promise<StoreSession> {
     const id = globalThis.crypto.randomUUID();
-    const wholeMs = Math.ceil(ttlMs);
-    const answer = await this.#run(
-      OPEN_SESSION,
-      this.#keys.ofSession(id),
-      [id, String(wholeMs)],
-      call,
-    );
-    const [eviction, ...ended] = answer as [string, ...string[]];
-    this.#guarantees =
-      eviction === "none" ? GUARANTEES : { ...GUARANTEES, caveat: evictionCaveat(eviction) };
-    // Nobody waits for it: what it does not get done is left to the next session.
-    for (const other of ended) void this.closeSession(other).catch(() => {});
-    return { id, ttlMs: wholeMs };
+    const grantedMs = Math.ceil(ttlMs);
+    const values = [id, String(grantedMs), this.#eviction.mode];
+    const reply = await this.#run(OPEN_SESSION, this.#keys.forSession(id), values, call);
+    const [policy = "unknown", ...expired] = parseStrings(reply);
+    this.#eviction.observe(policy);
+    // Cleanup runs in the background. If it fails, the next session that is opened repeats it.
+    for (const sessionId of expired) void this.closeSession(sessionId).catch(() => {});
+    return { id, ttlMs: grantedMs };
   }
 
   async keepAlive(sessionId: string, call?: StoreCall): Promise<Renewal> {
-    const keys = this.#keys.ofSession(sessionId).slice(0, 2);
-    const ttlMs = (await this.#run(KEEP_ALIVE, keys, [sessionId], call)) as number;
+    const keys = this.#keys.forRenewal(sessionId);
+    const ttlMs = parseInteger(await this.#run(KEEP_ALIVE, keys, [sessionId], call));
     return ttlMs < 0 ? "expired" : { ttlMs };
   }
 
-  /** Its contenders count no more from the first script on; the others take them out. */
+  /** The first script makes all contenders of the session count as gone. The rest delete them. */
   async closeSession(sessionId: string, call?: StoreCall): Promise<void> {
-    const keys = this.#keys.ofSession(sessionId);
+    const keys = this.#keys.forSession(sessionId);
     for (;;) {
-      const places = (await this.#run(END_SESSION, keys, [sessionId], call)) as string[];
+      const places = parseStrings(await this.#run(END_SESSION, keys, [sessionId], call));
       if (places.length === 0) return;
-      await Promise.all(
-        places.map((place) => {
-          const endOfId = place.indexOf("\n");
-          const [id, queue] = [place.slice(0, endOfId), place.slice(endOfId + 1)];
-          return this.#run(LEAVE, this.#keys.ofPlace(queue, sessionId), [queue, id, ""], call);
-        }),
-      );
+      const removals = places.map(parsePair).map(([id, queue]) => {
+        return this.#run(LEAVE, this.#keys.forPlace(queue, sessionId), [queue, id, ""], call);
+      });
+      await Promise.all(removals);
     }
   }
 
   async join(request: JoinRequest, call?: StoreCall): Promise<Standing | "refused"> {
     const { queue, sessionId, id, role, metadata, blockers } = request;
-    const values = [queue, id, role === "shared" ? "s" : "x", metadata, ...asArguments(blockers)];
-    const answer = await this.#run(JOIN, this.#keys.ofPlace(queue, sessionId), values, call);
-    const [ref, ...ahead] = answer as string[];
-    return ref === undefined ? "refused" : { token: parsedRef(ref).token, ref, ahead };
+    const values = [queue, id, ROLE_LETTERS[role], metadata, blockers.roles, `${blockers.limit}`];
+    const reply = await this.#run(JOIN, this.#keys.forPlace(queue, sessionId), values, call);
+    const [ref, ...ahead] = parseStrings(reply);
+    return ref === undefined ? "refused" : { token: parseRef(ref).token, ref, ahead };
   }
 
   async standing(
@@ -135,49 +169,55 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
     blockers: Blockers,
     call?: StoreCall,
   ): Promise<Pick<Standing, "ahead"> | "gone"> {
-    const values = [id, ...asArguments(blockers)];
-    const answer = await this.#run(STANDING, this.#keys.ofQueue(queue), values, call);
-    const [ref, ...ahead] = answer as string[];
+    const values = [id, blockers.roles, `${blockers.limit}`];
+    const reply = await this.#run(STANDING, this.#keys.forQueue(queue), values, call);
+    const [ref, ...ahead] = parseStrings(reply);
     return ref === undefined ? "gone" : { ahead };
   }
 
   async leave(place: Place, token: bigint | undefined, call?: StoreCall): Promise<void> {
-    const { queue, sessionId, id } = place;
+    const { queue, sessionId, id, role } = place;
+    if (token !== undefined) {
+      const keys = this.#keys.forRelease(queue, sessionId);
+      const ref = `${token}:${ROLE_LETTERS[role]}:${id}`;
+      if (parseInteger(await this.#run(RELEASE, keys, [queue, id, ref], call)) === 1) return;
+    }
     const values = [queue, id, token === undefined ? "" : String(token)];
-    await this.#run(LEAVE, this.#keys.ofPlace(queue, sessionId), values, call);
+    await this.#run(LEAVE, this.#keys.forPlace(queue, sessionId), values, call);
   }
 
   async contenders(queue: string, limit: number, call?: StoreCall): Promise<readonly Contender[]> {
-    const answer = await this.#run(CONTENDERS, this.#keys.ofQueue(queue), [String(limit)], call);
-    return (answer as string[]).map((entry) => {
-      const endOfRef = entry.indexOf("\n");
-      const ref = entry.slice(0, endOfRef);
-      return { queue, ...parsedRef(ref), ref, metadata: entry.slice(endOfRef + 1) };
-    });
+    const reply = await this.#run(CONTENDERS, this.#keys.forQueue(queue), [String(limit)], call);
+    return parseStrings(reply)
+      .map(parsePair)
+      .map(([ref, metadata]) => ({ queue, ...parseRef(ref), ref, metadata }));
   }
 
   async whenGone(queue: string, ref: string, call?: StoreCall): Promise<void> {
-    await this.#wait(`${this.#base}:gone:${ref}`, call, async (lookCall) => {
-      const leftMs = (await this.#run(
-        TIME_LEFT,
-        this.#keys.ofQueue(queue),
-        [ref],
-        lookCall,
-      )) as number;
-      return leftMs < 0 ? "over" : leftMs + 1;
+    await this.#calls.wait(call, {
+      listen: (wake) => this.#subscriptions.listen(`gone:${ref}`, wake),
+      // Nothing is published when a session expires, so poll again just after its deadline.
+      look: async () => {
+        const reply = await this.#run(TIME_LEFT, this.#keys.forQueue(queue), [ref], call);
+        const remainingMs = parseInteger(reply);
+        return remainingMs < 0 ? "over" : remainingMs + 1;
+      },
     });
   }
 
   async whenJoined(queue: string, call?: StoreCall): Promise<void> {
-    await this.#wait(`${this.#base}:joined:${queue}`, call, async (lookCall) => {
-      const contenders = await this.contenders(queue, 1, lookCall);
-      return contenders.length > 0 ? "over" : this.#calls.pollMs;
+    await this.#calls.wait(call, {
+      listen: (wake) => this.#subscriptions.listen(`joined:${queue}`, wake),
+      look: async () => {
+        const contenders = await this.contenders(queue, 1, call);
+        return contenders.length > 0 ? "over" : this.#calls.pollMs;
+      },
     });
   }
 
   async readRecord(queue: string, call?: StoreCall): Promise<string | undefined> {
-    const record = await this.#run(READ_RECORD, [this.#keys.ofRecord(queue)], [], call);
-    return typeof record === "string" ? record : undefined;
+    const reply = await this.#run(READ_RECORD, [this.#keys.record(queue)], [], call);
+    return reply === null ? undefined : parseString(reply);
   }
 
   async writeRecord(
@@ -186,78 +226,41 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
     record: string,
     call?: StoreCall,
   ): Promise<"written" | "gone"> {
-    const keys = [...this.#keys.ofQueue(queue), this.#keys.ofRecord(queue)];
-    const written = await this.#run(WRITE_RECORD, keys, [id, String(token), record], call);
-    return written === 1 ? "written" : "gone";
+    const keys = [...this.#keys.forQueue(queue), this.#keys.record(queue)];
+    const reply = await this.#run(WRITE_RECORD, keys, [id, String(token), record], call);
+    return parseInteger(reply) === 1 ? "written" : "gone";
   }
 
-  /** Ends all waits and the connection that listens. Sessions end by their own time. Idempotent. */
   async close(): Promise<void> {
     this.#calls.close();
-    await this.#subscriptions.close();
+    this.#subscriptions.close();
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.close();
+  stop(): Promise<void> {
+    return this.close();
   }
 
-  async #wait(
-    channel: string,
-    call: StoreCall | undefined,
-    look: (call: StoreCall | undefined) => Promise<"over" | number>,
-  ): Promise<void> {
-    await this.#calls.wait(call, {
-      listen: (wake) => this.#subscriptions.listen(channel, wake),
-      look: () => look(call),
-    });
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 
-  async #run(
+  /** Runs a script within the request timeout. */
+  #run(
     script: Script,
     keys: string[],
     values: string[],
     call: StoreCall | undefined,
   ): Promise<unknown> {
-    const options = { keys, arguments: values };
-    return this.#calls.run(call, async () => {
-      try {
-        return await this.#client.evalSha(script.sha, options);
-      } catch (error) {
-        // The server was restarted, or sees this script for the first time: surely nothing was done.
-        if (!String(error).includes("NOSCRIPT")) throw error;
-        return this.#client.eval(script.text, options);
-      }
-    });
+    return this.#calls.run(call, () =>
+      this.#client.evalSha(script.sha, keys, values).catch((error: unknown) => {
+        // NOSCRIPT means that the server has not cached the script, so it did not run.
+        if (messageOf(error).includes("NOSCRIPT")) {
+          return this.#client.eval(script.source, keys, values);
+        }
+        const advice = this.#client.closedAdvice();
+        if (advice === undefined) throw error;
+        throw new StoreError("refused", `The client is closed: ${advice}`, { cause: error });
+      }),
+    );
   }
-}
-
-function validatedPrefix(prefix: string): string {
-  if (prefix !== "" && !/[{}]/.test(prefix)) return prefix;
-  throw new StoreError("invalid-option", "prefix must not be empty nor have braces");
-}
-
-function asArguments({ roles, limit }: Blockers): string[] {
-  return [roles, String(limit)];
-}
-
-function parsedRef(ref: string): {
-  readonly token: bigint;
-  readonly role: Role;
-  readonly id: string;
-  readonly sessionId: string;
-} {
-  const [token, role, id] = ref.split(":") as [string, string, string];
-  return {
-    token: BigInt(token),
-    role: role === "s" ? "shared" : "exclusive",
-    id,
-    sessionId: id.split(".", 1)[0]!,
-  };
-}
-
-function evictionCaveat(policy: string): string {
-  return (
-    "the server may remove locks that are held to free memory, and then two may hold one: its " +
-    `maxmemory-policy is ${policy}, and should be noeviction`
-  );
 }

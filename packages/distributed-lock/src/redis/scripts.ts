@@ -1,71 +1,53 @@
+/**
+ * The Lua scripts of the Redis store. Each runs atomically on the server. All of them tolerate
+ * being run twice, because ioredis resends unanswered commands after a reconnect.
+ *
+ * A contender is identified by its ref, `<token>:<x or s>:<id>`, where the letter is its role and
+ * the id starts with the id of its session. A place is `<id>\n<queue>`.
+ *
+ * Channel names are derived from a key, so they include any `keyPrefix` that the client has added.
+ */
 import { createHash } from "node:crypto";
 
-/** A Lua script, by its text and by the SHA-1 that the server knows it by. */
+/** A Lua script and the SHA-1 under which the server caches it. */
 export interface Script {
-  readonly text: string;
+  readonly source: string;
   readonly sha: string;
 }
 
-/**
- * The names of all keys, which begin with `base`: a hash tag, so that all are in one slot of a cluster.
- * A script touches none but those that it is given. So while the slot moves, the servers see when they
- * do not have all of them, and refuse (`TRYAGAIN`), where a script would else take the missing half for
- * locks that are free.
- *
- * - `:deadlines`: sessions by when they end, in milliseconds of the server's clock; 0: ended for good.
- * - `:session:<id>`: its ttl. Expires with the session: stores of earlier versions go by that.
- * - `:places:<session>`, `:refused:<session>`: its places in queues, and those it may not take.
- * - `:order:<queue>`: the contenders' refs (`<token>:<x or s>:<id>`), by token.
- * - `:entries:<queue>`: by id, the ref, a line break, the metadata.
- * - `:writers:<queue>`: which of them are exclusive, up to the token that `seen` has, negated.
- * - `:token`: the last token.
- */
-export class RedisKeys {
-  readonly #base: string;
+/** The most expired sessions that are cleaned up each time a session is opened. */
+const MAX_EXPIRED_SESSIONS = 16;
+/** The most places that one call of `END_SESSION` returns. */
+const MAX_PLACES_PER_CALL = 1_000;
+/** The number of refs that a script reads from a sorted set with one command. */
+const SCAN_BATCH = 16;
+/** The index of writers is a cache. It expires when no reader has used it for this long. */
+const WRITER_INDEX_TTL_MS = 60_000;
 
-  constructor(base: string) {
-    this.#base = base;
-  }
-
-  ofSession(id: string): string[] {
-    return [`${this.#base}:deadlines`, `${this.#base}:session:${id}`, ...this.#placesOf(id)];
-  }
-
-  ofQueue(queue: string): string[] {
-    const names = [`order:${queue}`, `entries:${queue}`, `writers:${queue}`];
-    return [`${this.#base}:deadlines`, ...names.map((name) => `${this.#base}:${name}`)];
-  }
-
-  ofPlace(queue: string, sessionId: string): string[] {
-    return [...this.ofQueue(queue), ...this.#placesOf(sessionId), `${this.#base}:token`];
-  }
-
-  ofRecord(queue: string): string {
-    return `${this.#base}:record:${queue}`;
-  }
-
-  #placesOf(sessionId: string): string[] {
-    return [`${this.#base}:places:${sessionId}`, `${this.#base}:refused:${sessionId}`];
-  }
-}
-
-const SESSIONS = `
+/** Reads the server's clock. `now` and all deadlines are in milliseconds since the epoch. */
+const CLOCK = `
 local deadlines = KEYS[1]
-local base = string.match(deadlines, '^(.*):deadlines$')
 local time = redis.call('TIME')
 local nowMicros = time[1] * 1000000 + time[2]
 local now = nowMicros / 1000
+`;
 
-local function leftOf(session)
+const SESSION_FUNCTIONS = `
+local function remainingMs(session)
   return tonumber(redis.call('ZSCORE', deadlines, session) or '0') - now
 end
 `;
 
+const CHANNEL_PREFIX = `string.sub(KEYS[1], 1, -${"deadlines".length + 1})`;
+
 /**
- * Whose session is over is taken out by the first script that comes across it, and the session is marked:
- * it stays over, also when the clock is set back.
+ * Functions for scripts whose keys start with `RedisKeys.forQueue`.
+ *
+ * Redis does not remove the contenders of an expired session. The first script that encounters one
+ * removes it in `isAlive`, and sets the session's deadline to 0 so that the session stays expired
+ * even if the clock is set back.
  */
-const QUEUE = `${SESSIONS}
+const QUEUE_FUNCTIONS = `${SESSION_FUNCTIONS}
 local order, entries, writers = KEYS[2], KEYS[3], KEYS[4]
 local function tokenOf(ref) return string.match(ref, '^%d+') end
 local function idOf(ref) return string.match(ref, '^%d+:%a:(.*)$') end
@@ -79,54 +61,62 @@ end
 local function remove(ref)
   redis.call('ZREM', order, ref)
   redis.call('HDEL', entries, idOf(ref))
-  redis.call('PUBLISH', base .. ':gone:' .. ref, '')
+  redis.call('PUBLISH', ${CHANNEL_PREFIX} .. 'gone:' .. ref, '')
 end
 
-local function lives(ref)
+local function isAlive(ref)
   local session = sessionOf(idOf(ref))
-  if leftOf(session) > 0 then return true end
+  if remainingMs(session) > 0 then return true end
   redis.call('ZADD', deadlines, 'XX', 0, session)
   remove(ref)
   return false
 end
+`;
 
-local CHUNK = 16
-local function nearest(key, token, limit, isThere)
-  local found, above = {}, token
+/**
+ * Defines `standingOf`, which returns a ref followed by the nearest contenders that block it.
+ *
+ * A reader is blocked only by writers. `indexWriters` copies them to their own sorted set, and
+ * stores the last token that it scanned, negated, as the score of `seen`. Each contender is thus
+ * scanned once, instead of once for every reader behind it.
+ */
+const STANDING_FUNCTIONS = `${QUEUE_FUNCTIONS}
+local function nearest(key, token, limit, isPresent)
+  local found, before = {}, token
   while #found < limit do
-    local chunk = redis.call('ZREVRANGEBYSCORE', key, '(' .. above, '0', 'LIMIT', 0, CHUNK)
-    if #chunk == 0 then break end
-    for _, ref in ipairs(chunk) do
-      above = tokenOf(ref)
-      if #found < limit and isThere(ref) then found[#found + 1] = ref end
+    local batch = redis.call('ZREVRANGEBYSCORE', key, '(' .. before, '0', 'LIMIT', 0, ${SCAN_BATCH})
+    if #batch == 0 then break end
+    for _, ref in ipairs(batch) do
+      before = tokenOf(ref)
+      if #found < limit and isPresent(ref) then found[#found + 1] = ref end
     end
   end
   return found
 end
 
--- Each contender is looked at once, so that a thousand readers do not pass each other a thousand times.
-local function findWriters()
+local function indexWriters()
   local seen = -(redis.call('ZSCORE', writers, 'seen') or 0)
   while true do
-    local chunk = redis.call('ZRANGEBYSCORE', order, string.format('(%.0f', seen), '+inf', 'LIMIT', 0, CHUNK)
-    if #chunk == 0 then break end
-    for _, ref in ipairs(chunk) do
+    local after = string.format('(%.0f', seen)
+    local batch = redis.call('ZRANGEBYSCORE', order, after, '+inf', 'LIMIT', 0, ${SCAN_BATCH})
+    if #batch == 0 then break end
+    for _, ref in ipairs(batch) do
       seen = tonumber(tokenOf(ref))
       if string.match(ref, '^%d+:x') then redis.call('ZADD', writers, seen, ref) end
     end
   end
   redis.call('ZADD', writers, string.format('%.0f', -seen), 'seen')
-  redis.call('PEXPIRE', writers, 60000)
+  redis.call('PEXPIRE', writers, ${WRITER_INDEX_TTL_MS})
 end
 
-local function withThoseAhead(ref, roles, limit)
+local function standingOf(ref, roles, limit)
   local ahead = {}
   if limit > 0 and roles == 'any' then
-    ahead = nearest(order, tokenOf(ref), limit, lives)
+    ahead = nearest(order, tokenOf(ref), limit, isAlive)
   elseif limit > 0 then
-    findWriters()
+    indexWriters()
     ahead = nearest(writers, tokenOf(ref), limit, function(writer)
-      if redis.call('ZSCORE', order, writer) and lives(writer) then return true end
+      if redis.call('ZSCORE', order, writer) and isAlive(writer) then return true end
       redis.call('ZREM', writers, writer)
       return false
     end)
@@ -136,168 +126,172 @@ local function withThoseAhead(ref, roles, limit)
 end
 `;
 
-function script(prelude: string, body: string): Script {
-  const text = `${prelude}${body}`;
-  return { text, sha: createHash("sha1").update(text).digest("hex") };
+function script(source: string): Script {
+  return { source, sha: createHash("sha1").update(source).digest("hex") };
 }
 
-/** Each session that is opened has at most so many collected that have ended. */
-const COLLECTED_AT_ONCE = 16;
+/** Returns the prefix of all channels. Only the server sees the client's `keyPrefix` applied. */
+export const READ_CHANNEL_PREFIX: Script = script(`return ${CHANNEL_PREFIX}`);
 
 /**
- * Answers by which policy the server may remove keys of living sessions to free memory, or `none`, and
- * with sessions that have ended and left something behind. Who may not ask for its settings is not told.
+ * Returns the server's eviction policy, followed by expired sessions that need cleaning up. The
+ * policy is `noeviction` if there is no memory limit, and `unknown` if `INFO` is not allowed.
+ * In strict mode, the session is opened only under `noeviction`.
  */
-export const OPEN_SESSION: Script = script(
-  SESSIONS,
-  `
-local session, ttl = ARGV[1], ARGV[2]
-local eviction = 'none'
+export const OPEN_SESSION: Script = script(`${CLOCK}
+local session, ttl, isStrict = ARGV[1], ARGV[2], ARGV[3] == 'reject'
+local policy = 'unknown'
 local memory = redis.pcall('INFO', 'memory')
 if type(memory) == 'string' then
-  local policy = string.match(memory, 'maxmemory_policy:([%w-]+)')
-  if policy ~= 'noeviction' and not string.match(memory, 'maxmemory:0%s') then
-    eviction = tostring(policy)
-  end
+  policy = string.match(memory, 'maxmemory_policy:([%w-]+)') or policy
+  if string.match(memory, '%smaxmemory:0%s') then policy = 'noeviction' end
 end
-local answer = redis.call('ZRANGEBYSCORE', deadlines, '-inf', now, 'LIMIT', 0, ${COLLECTED_AT_ONCE})
+if isStrict and policy ~= 'noeviction' then return { policy } end
+local reply = redis.call('ZRANGEBYSCORE', deadlines, '-inf', now, 'LIMIT', 0, ${MAX_EXPIRED_SESSIONS})
 redis.call('SET', KEYS[2], ttl, 'PX', ttl)
 redis.call('ZADD', deadlines, now + ttl, session)
-table.insert(answer, 1, eviction)
-return answer
-`,
-);
+table.insert(reply, 1, policy)
+return reply
+`);
 
-/** The ttl again, or -1. */
-export const KEEP_ALIVE: Script = script(
-  SESSIONS,
-  `
+/** Renews a session and returns its TTL, or returns -1 if it has expired. */
+export const KEEP_ALIVE: Script = script(`${CLOCK}${SESSION_FUNCTIONS}
 local session = ARGV[1]
 local ttl = redis.call('GET', KEYS[2])
-if not ttl or leftOf(session) <= 0 then
+if not ttl or remainingMs(session) <= 0 then
   redis.call('ZADD', deadlines, 'XX', 0, session)
   return -1
 end
 redis.call('PEXPIRE', KEYS[2], ttl)
 redis.call('ZADD', deadlines, now + ttl, session)
 return tonumber(ttl)
-`,
-);
-
-/** Places that an ended session is told to leave at once. */
-const PLACES_AT_ONCE = 1_000;
+`);
 
 /**
- * Ends a session for good and answers with places (`<id>`, a line break, `<queue>`) that it has yet; once
- * it has none, nothing is left of it.
+ * Expires a session permanently and returns places that it still occupies. Once there are none, it
+ * deletes the session's remaining keys.
  */
-export const END_SESSION: Script = script(
-  SESSIONS,
-  `
-local session = ARGV[1]
-local places = redis.call('SRANDMEMBER', KEYS[3], ${PLACES_AT_ONCE})
+export const END_SESSION: Script = script(`
+local deadlines, places, refused, session = KEYS[1], KEYS[3], KEYS[4], ARGV[1]
+local occupied = redis.call('SRANDMEMBER', places, ${MAX_PLACES_PER_CALL})
 redis.call('DEL', KEYS[2])
-if #places > 0 then
+if #occupied > 0 then
   redis.call('ZADD', deadlines, 0, session)
 else
-  redis.call('DEL', KEYS[4])
+  redis.call('DEL', refused)
   redis.call('ZREM', deadlines, session)
 end
-return places
-`,
-);
+return occupied
+`);
 
 /**
- * The ref and those ahead, or nothing: refused. A token is the server's time in microseconds, but
- * always above the last one: so that what a failover lost is made up for by the time that it took.
+ * Appends a contender to a queue. Returns its ref followed by the contenders that block it, or an
+ * empty array if the join is refused.
+ *
+ * The token is the server's time in microseconds, or the last token plus one if that is larger.
+ * Tokens therefore keep increasing after a failover that lost the last one.
+ *
+ * This is the hot path. Lua creates a script's functions on every call, so a join to an empty queue
+ * returns before they are defined. PUBLISH comes last, so that a user who lacks the permission
+ * leaves a complete entry, which LEAVE can remove.
  */
-export const JOIN: Script = script(
-  QUEUE,
-  `
+export const JOIN: Script = script(`${CLOCK}
+local call = redis.call
 local places, refused, lastToken = KEYS[5], KEYS[6], KEYS[7]
-local queue, id, role, metadata = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+local queue, id = ARGV[1], ARGV[2]
 local place = id .. '\\n' .. queue
-if leftOf(sessionOf(id)) <= 0 then return {} end
-if redis.call('SISMEMBER', refused, place) == 1 then return {} end
-local ref = refOf(id)
-if not ref then
-  local last = tonumber(redis.call('GET', lastToken) or '0')
-  local token = string.format('%.0f', math.max(last + 1, nowMicros))
-  redis.call('SET', lastToken, token)
-  ref = token .. ':' .. role .. ':' .. id
-  local isFirst = redis.call('ZADD', order, token, ref) == redis.call('ZCARD', order)
-  redis.call('HSET', entries, id, ref .. '\\n' .. metadata)
-  redis.call('SADD', places, place)
-  -- Last: who may not publish is refused here, and what was written can be taken out again.
-  if isFirst then redis.call('PUBLISH', base .. ':joined:' .. queue, '') end
+local deadline = call('ZSCORE', deadlines, string.match(id, '^[^.]*'))
+if not deadline or tonumber(deadline) <= now then return {} end
+if call('SISMEMBER', refused, place) == 1 then return {} end
+
+local token = time[1] .. string.sub('00000' .. time[2], -6)
+local last = tonumber(call('SET', lastToken, token, 'GET') or '0')
+if last >= nowMicros then
+  token = string.format('%.0f', last + 1)
+  call('SET', lastToken, token)
 end
-return withThoseAhead(ref, ARGV[5], tonumber(ARGV[6]))
-`,
-);
+local ref = token .. ':' .. ARGV[3] .. ':' .. id
+local isNew = call('HSETNX', KEYS[3], id, ref .. '\\n' .. ARGV[4]) == 1
+if isNew then
+  call('ZADD', KEYS[2], token, ref)
+  call('SADD', places, place)
+  if call('ZCARD', KEYS[2]) == 1 then
+    call('PUBLISH', ${CHANNEL_PREFIX} .. 'joined:' .. queue, '')
+    return { ref }
+  end
+end
+${STANDING_FUNCTIONS}
+return standingOf(isNew and ref or refOf(id), ARGV[5], tonumber(ARGV[6]))
+`);
 
-/** The ref and those ahead, or nothing: gone. */
-export const STANDING: Script = script(
-  QUEUE,
-  `
+/** Returns a contender's ref followed by those that block it, or an empty array if it is gone. */
+export const STANDING: Script = script(`${CLOCK}${STANDING_FUNCTIONS}
 local ref = refOf(ARGV[1])
-if not ref or not lives(ref) then return {} end
-return withThoseAhead(ref, ARGV[2], tonumber(ARGV[3]))
-`,
-);
+if not ref or not isAlive(ref) then return {} end
+return standingOf(ref, ARGV[2], tonumber(ARGV[3]))
+`);
 
-export const LEAVE: Script = script(
-  QUEUE,
-  `
+/**
+ * The fast path of LEAVE for a caller that knows the ref. Returns 0 and changes nothing if that ref
+ * is not in the queue. Takes the keys of `RedisKeys.forRelease`.
+ */
+export const RELEASE: Script = script(`
+local call = redis.call
+local order, queue, id, ref = KEYS[1], ARGV[1], ARGV[2], ARGV[3]
+if call('ZREM', order, ref) == 0 then return 0 end
+call('HDEL', KEYS[2], id)
+call('SREM', KEYS[3], id .. '\\n' .. queue)
+call('PUBLISH', string.sub(order, 1, -#queue - ${"order:".length + 1}) .. 'gone:' .. ref, '')
+return 1
+`);
+
+/**
+ * Removes the contender at a place if it has the given token. With an empty token, removes any
+ * contender there and refuses later joins of that place.
+ */
+export const LEAVE: Script = script(`${CLOCK}${QUEUE_FUNCTIONS}
 local places, refused = KEYS[5], KEYS[6]
 local queue, id, token = ARGV[1], ARGV[2], ARGV[3]
 local place = id .. '\\n' .. queue
 local ref = refOf(id)
-if ref and token ~= '' and token ~= tokenOf(ref) then return 'ok' end
-if token == '' and leftOf(sessionOf(id)) > 0 then redis.call('SADD', refused, place) end
+if ref and token ~= '' and token ~= tokenOf(ref) then return 0 end
+if token == '' and remainingMs(sessionOf(id)) > 0 then redis.call('SADD', refused, place) end
 redis.call('SREM', places, place)
 if ref then remove(ref) end
-return 'ok'
-`,
-);
+return 1
+`);
 
-/** The first entries. */
-export const CONTENDERS: Script = script(
-  QUEUE,
-  `
+/** Returns the first entries of a queue, each as `<ref>\n<metadata>`. */
+export const CONTENDERS: Script = script(`${CLOCK}${QUEUE_FUNCTIONS}
 local limit = tonumber(ARGV[1])
-local found, below = {}, '0'
+local found, after = {}, '0'
 while #found < limit do
-  local chunk = redis.call('ZRANGEBYSCORE', order, '(' .. below, '+inf', 'LIMIT', 0, CHUNK)
-  if #chunk == 0 then break end
-  for _, ref in ipairs(chunk) do
-    below = tokenOf(ref)
-    if #found < limit and lives(ref) then
+  local batch = redis.call('ZRANGEBYSCORE', order, '(' .. after, '+inf', 'LIMIT', 0, ${SCAN_BATCH})
+  if #batch == 0 then break end
+  for _, ref in ipairs(batch) do
+    after = tokenOf(ref)
+    if #found < limit and isAlive(ref) then
       found[#found + 1] = redis.call('HGET', entries, idOf(ref))
     end
   end
 end
 return found
-`,
-);
+`);
 
-/** The milliseconds that the contender's session has left, or -1: gone. */
-export const TIME_LEFT: Script = script(
-  QUEUE,
-  `
+/** Returns the milliseconds until a contender's session expires, or -1 if the contender is gone. */
+export const TIME_LEFT: Script = script(`${CLOCK}${QUEUE_FUNCTIONS}
 local ref = ARGV[1]
-if not redis.call('ZSCORE', order, ref) or not lives(ref) then return -1 end
-return math.ceil(leftOf(sessionOf(idOf(ref))))
-`,
-);
+if not redis.call('ZSCORE', order, ref) or not isAlive(ref) then return -1 end
+return math.ceil(remainingMs(sessionOf(idOf(ref))))
+`);
 
-export const READ_RECORD: Script = script("", `return redis.call('GET', KEYS[1])`);
+/** Returns a queue's record, or nil. */
+export const READ_RECORD: Script = script(`return redis.call('GET', KEYS[1])`);
 
-export const WRITE_RECORD: Script = script(
-  QUEUE,
-  `
+/** Writes a queue's record and returns 1, or returns 0 if the contender is gone. */
+export const WRITE_RECORD: Script = script(`${CLOCK}${QUEUE_FUNCTIONS}
 local ref = refOf(ARGV[1])
-if not ref or tokenOf(ref) ~= ARGV[2] or not lives(ref) then return 0 end
+if not ref or tokenOf(ref) ~= ARGV[2] or not isAlive(ref) then return 0 end
 redis.call('SET', KEYS[5], ARGV[3])
 return 1
-`,
-);
+`);
