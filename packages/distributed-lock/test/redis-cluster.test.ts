@@ -6,30 +6,30 @@ import { createLocks, type Locks } from "../src/index.ts";
 import { createRedisStore } from "../src/redis/index.ts";
 import { REDIS } from "./servers/redis.ts";
 
-const leftOut = REDIS.missing === undefined ? "" : `: left out, ${REDIS.missing}`;
+const skipReason = REDIS.missing === undefined ? "" : `: skipped, ${REDIS.missing}`;
 
-describe.skipIf(leftOut !== "")(`a Redis Cluster of three nodes${leftOut}`, () => {
+describe.skipIf(skipReason !== "")(`a Redis Cluster of three nodes${skipReason}`, () => {
   let cluster: RedisCluster;
-  let closing: (() => Promise<void>)[] = [];
+  let cleanups: (() => Promise<void>)[] = [];
 
   beforeAll(async () => {
     cluster = await RedisCluster.start();
   });
   afterEach(async () => {
-    for (const close of closing) await close();
-    closing = [];
+    for (const close of cleanups) await close();
+    cleanups = [];
   });
   afterAll(() => cluster.stop());
 
-  /** As of a process of their own. */
-  async function locksOfOne(): Promise<Locks> {
+  /** Opens locks with their own client, as a separate process would. */
+  async function openLocks(): Promise<Locks> {
     const client = createCluster({
       rootNodes: cluster.ports.map((port) => ({ url: `redis://127.0.0.1:${port}` })),
     });
     await client.connect();
     const store = createRedisStore(client);
     const locks = createLocks(store, { ttlMs: 60_000 });
-    closing.push(async () => {
+    cleanups.push(async () => {
       await locks.stop();
       await store.close();
       client.destroy();
@@ -40,10 +40,11 @@ describe.skipIf(leftOut !== "")(`a Redis Cluster of three nodes${leftOut}`, () =
   it.each([
     ["first to last", (keys: string[]) => keys.toSorted()],
     ["last to first", (keys: string[]) => keys.toSorted().toReversed()],
-  ])("nobody gets a lock that is held while its slot moves, keys %s", async (_, sorted) => {
-    const [ada, bob] = [await locksOfOne(), await locksOfOne()];
-    const newcomers = [await locksOfOne(), await locksOfOne()];
-    await newcomers[0]!.mutex("other").run(() => {}); // it has a session already
+  ])("a held lock is never granted twice while its slot migrates, keys %s", async (_, sorted) => {
+    const ada = await openLocks();
+    const bob = await openLocks();
+    const newcomers = [await openLocks(), await openLocks()];
+    await newcomers[0]!.mutex("other").run(() => {}); // Opens its session before the migration.
     const held = await ada.mutex("m").acquire();
     const waiting = bob.mutex("m").acquire();
     while ((await ada.mutex("m").list()).length < 2);
@@ -57,11 +58,11 @@ describe.skipIf(leftOut !== "")(`a Redis Cluster of three nodes${leftOut}`, () =
     await cluster.moveSlotOf("{quorate:locks}", sorted, async () => {
       steps++;
       for (const locks of newcomers) {
-        const got = await locks
+        const granted = await locks
           .mutex("m")
           .tryAcquire()
           .catch(() => null);
-        expect(got).toBeNull();
+        expect(granted).toBeNull();
       }
       expect(isHeldByOthers).toBe(false);
     });

@@ -1,4 +1,3 @@
-import type { EventEmitter } from "node:events";
 import { outliveErrors } from "../store/outlive-errors.ts";
 import { StoreError } from "../store/store-error.ts";
 import type { ClientAdapter, IoredisClient, RedisClient } from "./redis-client.ts";
@@ -13,6 +12,11 @@ interface IoredisSubscriber extends IoredisClient {
   subscribe(channel: string): Promise<unknown>;
   unsubscribe(channel: string): Promise<unknown>;
   disconnect(): void;
+}
+
+/** Not part of `RedisSubscriber`, so that existing implementations of it still compile. */
+interface ReadyEmitter {
+  on?(event: "ready" | "error", listener: () => void): unknown;
 }
 
 /** Replaces those options of the application's client that would break a subscriber. */
@@ -85,7 +89,7 @@ function adaptNodeRedis(client: RedisClient): ClientAdapter {
       // node-redis identifies a subscription by its channel and its listener.
       const listeners = new Map<string, () => void>();
       return {
-        onReady: (listener) => void (subscriber as Partial<EventEmitter>).on?.("ready", listener),
+        onReady: (listener) => void (subscriber as ReadyEmitter).on?.("ready", listener),
         connect: () => subscriber.connect(),
         isClosed: () => subscriber.isOpen === false,
         subscribe: (channel) => {
@@ -116,7 +120,8 @@ function describeUnsupported(value: unknown): string {
   if (has(value, "evalsha", "createScript")) {
     return "an Upstash REST client; connect to the database's rediss:// URL instead";
   }
-  if (has(value, "query", "connect")) return "a SQL pool or client; for pg, use createPostgresStore";
+  if (has(value, "query", "connect"))
+    return "a SQL pool or client; for pg, use createPostgresStore";
   if (isLegacyMode(value)) return "a node-redis client in legacy mode; pass the promise-based one";
   if (has(value, "evalSha", "execute")) return "a node-redis pool; pass a single client";
   if (has(value, "exec")) return "a pipeline or transaction; pass the client itself";

@@ -251,16 +251,14 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
     values: string[],
     call: StoreCall | undefined,
   ): Promise<unknown> {
-    return this.#calls.run(call, () =>
-      this.#client.evalSha(script.sha, keys, values).catch((error: unknown) => {
+    return this.#calls.run(call, () => {
+      const advice = this.#client.closedAdvice();
+      if (advice !== undefined) throw new StoreError("refused", `The client is closed: ${advice}`);
+      return this.#client.evalSha(script.sha, keys, values).catch((error: unknown) => {
         // NOSCRIPT means that the server has not cached the script, so it did not run.
-        if (messageOf(error).includes("NOSCRIPT")) {
-          return this.#client.eval(script.source, keys, values);
-        }
-        const advice = this.#client.closedAdvice();
-        if (advice === undefined) throw error;
-        throw new StoreError("refused", `The client is closed: ${advice}`, { cause: error });
-      }),
-    );
+        if (!messageOf(error).includes("NOSCRIPT")) throw error;
+        return this.#client.eval(script.source, keys, values);
+      });
+    });
   }
 }
