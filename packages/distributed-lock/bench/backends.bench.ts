@@ -7,10 +7,9 @@ import {
   reportMissingPeer,
   type Row,
 } from "@quorate/bench";
-import { Redis } from "ioredis";
 import { Etcd3 } from "etcd3";
+import { createClient as createRedisClient } from "redis";
 import { createClient } from "node-zookeeper-client";
-import Redlock from "redlock";
 import { createLocks, type Locks } from "../src/index.ts";
 import { ETCD } from "../test/servers/etcd.ts";
 import { POSTGRES, poolOf } from "../test/servers/postgres.ts";
@@ -24,52 +23,52 @@ import { HolderProcess } from "./holder-process.ts";
 import { eachTime, p50 } from "./latencies.ts";
 
 const TTL_MS = 10_000;
-/** Acquire is a write, and so is release: each may wait for the disk once. */
-const WRITES_AT_MOST = 2.5;
-/** A thousand that come at once to a small machine. */
-const PATIENCE_MS = 30_000;
+/** The goal for an acquire and a release, in plain writes. Each may wait for the disk once. */
+const MAX_WRITES = 2.5;
+/** Long enough for a small machine to serve all waiters when they arrive together. */
+const REQUEST_TIMEOUT_MS = 30_000;
 const WAITERS = 1_000;
 const CLIENTS = 10;
-/** Short enough for renewals while they wait. */
-const CROWD_TTL_MS = 60_000;
-/** Of a ttl: how often a session is renewed. */
-const HEARTBEAT = 1 / 3;
+/** The TTL in the contended case. */
+const CONTENDED_TTL_MS = 60_000;
+/** The interval between a session's renewals, as a fraction of its TTL. */
+const RENEWAL_INTERVAL = 1 / 3;
+const PLAIN_WRITE = "one write by the plain client";
 
-/** What others do on the same server: each acquires and releases once. */
-type Peers = Readonly<Record<string, () => Promise<void>>>;
-
-interface Beside {
-  /** One write that is acknowledged, by the plain client. */
+/** The operations on the same server that the locks are compared with. */
+interface Baseline {
+  /** One acknowledged write with the server's usual client. */
   readonly write: () => Promise<unknown>;
-  readonly peers: Peers;
+  /** Other lock libraries by name. Each function acquires and releases once. */
+  readonly peers: Readonly<Record<string, () => Promise<void>>>;
   close(): Promise<void>;
 }
 
-const BESIDE: readonly (readonly [ServerKind, (server: StartedServer) => Promise<Beside>])[] = [
-  [QUORATE, besideQuorate],
-  [REDIS, besideRedis],
-  [ETCD, besideEtcd],
-  [POSTGRES, besidePostgres],
-  [ZOOKEEPER, besideZooKeeper],
+const SERVERS: readonly (readonly [ServerKind, (server: StartedServer) => Promise<Baseline>])[] = [
+  [QUORATE, quorateBaseline],
+  [REDIS, redisBaseline],
+  [ETCD, etcdBaseline],
+  [POSTGRES, postgresBaseline],
+  [ZOOKEEPER, zooKeeperBaseline],
 ];
 
 const bench: Bench = defineBench(async (options) => {
   const rows: (Row | undefined)[] = [];
-  for (const [kind, openBeside] of BESIDE) {
+  for (const [kind, openBaseline] of SERVERS) {
     if (kind.missing !== undefined) {
       reportMissingPeer(kind.name, kind.missing);
       continue;
     }
     const server = await kind.start();
-    const beside = await openBeside(server);
+    const baseline = await openBaseline(server);
     try {
       rows.push(
-        await uncontended(options, kind, server, beside),
+        await uncontended(options, kind, server, baseline),
         await contended(options, kind, server),
-        await handOver(options, kind, server),
+        await takeover(options, kind, server),
       );
     } finally {
-      await beside.close();
+      await baseline.close();
       await server.stop();
     }
   }
@@ -82,11 +81,11 @@ function uncontended(
   options: BenchOptions,
   kind: ServerKind,
   server: StartedServer,
-  { write, peers }: Beside,
+  { write, peers }: Baseline,
 ): Promise<Row | undefined> {
   const count = options.quick ? 10 : 1_000;
   return measured(options, {
-    case: `${kind.name}: acquire and release, nobody else`,
+    case: `${kind.name}: uncontended acquire and release`,
     unit: "ms",
     ours: () =>
       withLocks(kind, server, async (locks) => {
@@ -98,33 +97,33 @@ function uncontended(
         peer,
         async () => p50(await eachTime(count, acquireAndRelease)),
       ]),
-      ["one write by the plain client", async () => p50(await eachTime(count, write))],
+      [PLAIN_WRITE, async () => p50(await eachTime(count, write))],
     ]) as Record<string, () => Promise<{ value: number }>>,
     goal: ({ ours, peers: medians }) => {
-      const goal = WRITES_AT_MOST * medians["one write by the plain client"]!;
+      const goal = MAX_WRITES * medians[PLAIN_WRITE]!;
       return { goal, met: ours <= goal };
     },
   });
 }
 
-/** What a release wakes, and costs, with a thousand in line, in ten processes as far as the store knows. */
+/** Measures the wake-ups and store calls per release while many callers on several clients wait. */
 async function contended(
   options: BenchOptions,
   kind: ServerKind,
   server: StartedServer,
 ): Promise<Row | undefined> {
   const waiters = options.quick ? 20 : WAITERS;
-  let last: HandedThrough | undefined;
+  let last: ContentionResult | undefined;
   return measured(options, {
-    case: `${kind.name}: ${waiters} wait; how many wake at a release (calls a release as a peer)`,
+    case: `${kind.name}: waiters woken per release, of ${waiters}`,
     unit: "waiters",
     ours: async () => {
-      last = await handedThrough(kind, server, waiters);
+      last = await drainQueue(kind, server, waiters);
       return { value: last.wokenPerRelease };
     },
     peers: {
-      "calls to the store": async () => ({ value: last!.callsPerRelease }),
-      "ms a hand-over": async () => ({ value: last!.msPerRelease }),
+      "store calls per release": async () => ({ value: last!.callsPerRelease }),
+      "ms per handover": async () => ({ value: last!.msPerRelease }),
       "renewals sent": async () => ({ value: last!.renewals }),
       "renewals lost": async () => ({ value: last!.renewalsLost }),
     },
@@ -132,7 +131,7 @@ async function contended(
   });
 }
 
-interface HandedThrough {
+interface ContentionResult {
   readonly wokenPerRelease: number;
   readonly callsPerRelease: number;
   readonly msPerRelease: number;
@@ -140,32 +139,34 @@ interface HandedThrough {
   readonly renewalsLost: number;
 }
 
-async function handedThrough(
+async function drainQueue(
   kind: ServerKind,
   server: StartedServer,
   waiters: number,
-): Promise<HandedThrough> {
+): Promise<ContentionResult> {
   const opened = await Promise.all(
-    Array.from({ length: CLIENTS }, () => kind.open(server.port, PATIENCE_MS)),
+    Array.from({ length: CLIENTS }, () => kind.open(server.port, REQUEST_TIMEOUT_MS)),
   );
   const stores = opened.map(({ store }) => new CountingStore(store));
   const all = stores.map((store) =>
-    createLocks(store, { ttlMs: CROWD_TTL_MS, requestTimeoutMs: PATIENCE_MS }),
+    createLocks(store, { ttlMs: CONTENDED_TTL_MS, requestTimeoutMs: REQUEST_TIMEOUT_MS }),
   );
   try {
     const held = await all[0]!.mutex("crowd").acquire();
     const waiting = Array.from({ length: waiters }, (_, at) =>
       all[at % CLIENTS]!.mutex("crowd").run(() => {}),
     );
-    const sum = (of: (store: CountingStore) => number): number =>
-      stores.reduce((total, store) => total + of(store), 0);
+    const sum = (read: (store: CountingStore) => number): number =>
+      stores.reduce((total, store) => total + read(store), 0);
     while (sum(({ waits }) => waits) < waiters) await new Promise((next) => setTimeout(next, 20));
-    const [woken, calls, startedAt] = [sum((s) => s.woken), sum((s) => s.calls), performance.now()];
+    const woken = sum((store) => store.woken);
+    const calls = sum((store) => store.calls);
+    const startedAt = performance.now();
     await held.release();
     await Promise.all(waiting);
     return {
-      wokenPerRelease: (sum((s) => s.woken) - woken) / waiters,
-      callsPerRelease: (sum((s) => s.calls) - calls) / waiters,
+      wokenPerRelease: (sum((store) => store.woken) - woken) / waiters,
+      callsPerRelease: (sum((store) => store.calls) - calls) / waiters,
       msPerRelease: (performance.now() - startedAt) / waiters,
       renewals: sum(({ renewals }) => renewals),
       renewalsLost: sum(({ renewalsLost }) => renewalsLost),
@@ -176,14 +177,14 @@ async function handedThrough(
   }
 }
 
-async function handOver(
+async function takeover(
   options: BenchOptions,
   kind: ServerKind,
   server: StartedServer,
 ): Promise<Row | undefined> {
   const ttlMs = options.quick ? 2_000 : 3_000;
   return measured(options, {
-    case: `${kind.name}: from the holder's SIGKILL until the next one holds, ttl ${ttlMs} ms`,
+    case: `${kind.name}: takeover after the holder is killed, TTL ${ttlMs} ms`,
     unit: "ms",
     ours: () =>
       withLocks(kind, server, async (locks) => {
@@ -198,7 +199,7 @@ async function handOver(
         return { value };
       }),
     goal: ({ ours }) => {
-      const goal = ttlMs * (1 + 2 * HEARTBEAT);
+      const goal = ttlMs * (1 + 2 * RENEWAL_INTERVAL);
       return { goal, met: ours <= goal };
     },
   });
@@ -209,7 +210,7 @@ async function withLocks<R>(
   server: StartedServer,
   run: (locks: Locks) => Promise<R>,
 ): Promise<R> {
-  const opened = await kind.open(server.port, PATIENCE_MS);
+  const opened = await kind.open(server.port, REQUEST_TIMEOUT_MS);
   const locks = createLocks(opened.store, { ttlMs: TTL_MS });
   try {
     return await run(locks);
@@ -219,7 +220,7 @@ async function withLocks<R>(
   }
 }
 
-async function besideQuorate({ port }: StartedServer): Promise<Beside> {
+async function quorateBaseline({ port }: StartedServer): Promise<Baseline> {
   const { client, transport } = await connectQuorate(port);
   return {
     write: () => client.put("written", "1"),
@@ -231,22 +232,17 @@ async function besideQuorate({ port }: StartedServer): Promise<Beside> {
   };
 }
 
-async function besideRedis({ port }: StartedServer): Promise<Beside> {
-  const client = new Redis(port, "127.0.0.1");
-  const redlock = new Redlock([client]);
+/** redlock.bench.ts has the comparison with another Redis lock. */
+async function redisBaseline({ port }: StartedServer): Promise<Baseline> {
+  const client = await createRedisClient({ url: `redis://127.0.0.1:${port}` }).connect();
   return {
     write: () => client.set("written", "1"),
-    peers: {
-      "npm redlock 5.0.0-beta.2": async () => {
-        const lock = await redlock.acquire(["redlock"], TTL_MS);
-        await lock.release();
-      },
-    },
-    close: async () => client.disconnect(),
+    peers: {},
+    close: async () => client.destroy(),
   };
 }
 
-async function besideEtcd({ port }: StartedServer): Promise<Beside> {
+async function etcdBaseline({ port }: StartedServer): Promise<Baseline> {
   const client = new Etcd3({ hosts: `http://127.0.0.1:${port}` });
   return {
     write: () => client.put("written").value("1").exec(),
@@ -263,7 +259,7 @@ async function besideEtcd({ port }: StartedServer): Promise<Beside> {
   };
 }
 
-async function besidePostgres({ port }: StartedServer): Promise<Beside> {
+async function postgresBaseline({ port }: StartedServer): Promise<Baseline> {
   const pool = poolOf(port);
   await pool.query("CREATE TABLE written (id int PRIMARY KEY, count int)");
   await pool.query("INSERT INTO written VALUES (1, 0)");
@@ -274,7 +270,7 @@ async function besidePostgres({ port }: StartedServer): Promise<Beside> {
   };
 }
 
-async function besideZooKeeper({ port }: StartedServer): Promise<Beside> {
+async function zooKeeperBaseline({ port }: StartedServer): Promise<Baseline> {
   const client = createClient(`127.0.0.1:${port}`, { sessionTimeout: TTL_MS });
   const connected = once(client, "connected");
   client.connect();

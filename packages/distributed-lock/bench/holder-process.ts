@@ -23,7 +23,7 @@ export class HolderProcess {
     this.#child = child;
   }
 
-  /** Resolves once it holds. */
+  /** Resolves once the process holds the lock. */
   static async start(
     kind: string,
     port: number,

@@ -1,21 +1,22 @@
 import type { Sample } from "@quorate/bench";
 
-const WARM_UP = 50;
+/** Untimed calls before each measurement, so that the JIT has compiled the code. */
+const MAX_WARM_UP_CALLS = 200;
 
-/** Milliseconds of each of `count` calls, one after the other. */
+/** Returns the sorted durations of `count` sequential calls, in milliseconds. */
 export async function eachTime(count: number, call: () => Promise<unknown>): Promise<number[]> {
-  for (let at = 0; at < Math.min(WARM_UP, count); at++) await call();
-  const times: number[] = [];
-  for (let at = 0; at < count; at++) {
+  for (let done = 0; done < Math.min(MAX_WARM_UP_CALLS, count); done++) await call();
+  const durations: number[] = [];
+  for (let done = 0; done < count; done++) {
     const startedAt = performance.now();
     await call();
-    times.push(performance.now() - startedAt);
+    durations.push(performance.now() - startedAt);
   }
-  return times.sort((a, b) => a - b);
+  return durations.sort((a, b) => a - b);
 }
 
-/** The median is the value. */
+/** Summarizes sorted durations as a sample whose value is the median. */
 export function p50(sorted: readonly number[]): Sample {
-  const at = (share: number): number => sorted[Math.floor(share * (sorted.length - 1))]!;
-  return { value: at(0.5), p50Ms: at(0.5), p99Ms: at(0.99) };
+  const quantile = (share: number): number => sorted[Math.floor(share * (sorted.length - 1))]!;
+  return { value: quantile(0.5), p50Ms: quantile(0.5), p99Ms: quantile(0.99) };
 }

@@ -1,4 +1,4 @@
-/** Its package names no types that an ES module could find. */
+/** The `exports` of redlock's package.json omit its types, so they are declared here. */
 declare module "redlock" {
   import type { Redis } from "ioredis";
 

@@ -1,5 +1,6 @@
 import { outliveErrors } from "../store/outlive-errors.ts";
 import { StoreError } from "../store/store-error.ts";
+import { hasMethods } from "../store/wrong-client.ts";
 import type { ClientAdapter, IoredisClient, RedisClient } from "./redis-client.ts";
 
 /** The ioredis methods that only the store's own subscriber needs. */
@@ -37,10 +38,10 @@ const SUPPORTED_CLIENTS =
  * Throws `invalid-option` for anything else.
  */
 export function adaptClient(client: unknown): ClientAdapter {
-  if (has(client, "evalsha", "eval", "duplicate", "defineCommand")) {
+  if (hasMethods(client, ["evalsha", "eval", "duplicate", "defineCommand"])) {
     return adaptIoredis(client as IoredisSubscriber);
   }
-  if (has(client, "evalSha", "eval", "duplicate") && !isLegacyMode(client)) {
+  if (hasMethods(client, ["evalSha", "eval", "duplicate"]) && !isLegacyMode(client)) {
     return adaptNodeRedis(client as RedisClient);
   }
   throw new StoreError(
@@ -113,20 +114,22 @@ function describeUnsupported(value: unknown): string {
   if (value === undefined || value === null) return String(value);
   if (typeof value === "string" || value instanceof URL) return "a URL; create a client from it";
   if (Array.isArray(value)) return "an array; pass one client, because this is not Redlock";
-  if (has(value, "unsafe", "listen")) return "a postgres.js client; use createPostgresStore";
+  if (hasMethods(value, ["unsafe", "listen"]))
+    return "a postgres.js client; use createPostgresStore";
   if (typeof value === "function") return "a function; pass the client that it creates";
   if (typeof value !== "object") return `a ${typeof value}`;
-  if (has(value, "then")) return "a promise; await it first";
-  if (has(value, "evalsha", "createScript")) {
+  if (hasMethods(value, ["then"])) return "a promise; await it first";
+  if (hasMethods(value, ["evalsha", "createScript"])) {
     return "an Upstash REST client; connect to the database's rediss:// URL instead";
   }
-  if (has(value, "query", "connect"))
+  if (hasMethods(value, ["query", "connect"]))
     return "a SQL pool or client; for pg, use createPostgresStore";
   if (isLegacyMode(value)) return "a node-redis client in legacy mode; pass the promise-based one";
-  if (has(value, "evalSha", "execute")) return "a node-redis pool; pass a single client";
-  if (has(value, "exec")) return "a pipeline or transaction; pass the client itself";
-  if (has(value, "evalSha")) return "a node-redis client without duplicate(); upgrade node-redis";
-  if (has(value, "evalsha")) return "a client of an unsupported Redis library or version";
+  if (hasMethods(value, ["evalSha", "execute"])) return "a node-redis pool; pass a single client";
+  if (hasMethods(value, ["exec"])) return "a pipeline or transaction; pass the client itself";
+  if (hasMethods(value, ["evalSha"]))
+    return "a node-redis client without duplicate(); upgrade node-redis";
+  if (hasMethods(value, ["evalsha"])) return "a client of an unsupported Redis library or version";
   if ("url" in value || "host" in value || "port" in value) {
     return "connection options; create a client from them";
   }
@@ -140,9 +143,4 @@ function isLegacyMode(client: unknown): boolean {
     readonly constructor?: { readonly name: string };
   };
   return options?.legacyMode === true || constructor?.name === "RedisLegacyClient";
-}
-
-function has(value: unknown, ...methods: readonly string[]): boolean {
-  const members = value as Readonly<Record<string, unknown>> | null | undefined;
-  return methods.every((method) => typeof members?.[method] === "function");
 }
