@@ -1,9 +1,12 @@
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options";
-import type { AcquireOptions } from "./acquire/acquire-options.ts";
+import type { AcquireOptions, WaitOptions } from "./acquire/acquire-options.ts";
 import { Acquirer } from "./acquire/acquirer.ts";
+import type { HeldLock } from "./acquire/held-lock.ts";
 import { createLockEnv, type LockEnv } from "./lock-env.ts";
 import type { Locks, ReadWriteLock } from "./locks.ts";
+import { type OnceResult, runOnce } from "./once/run-once.ts";
+import { resolveTick, type Tick } from "./once/tick.ts";
 import { checkedName, checkStore, type LocksOptions, resolveOptions, validate } from "./options.ts";
 import { type Barrier, QueueBarrier } from "./recipes/barrier.ts";
 import { type Election, QueueElection } from "./recipes/election.ts";
@@ -77,6 +80,19 @@ class StoreLocks implements Locks {
 
   barrier(name: string): Barrier {
     return new QueueBarrier(this.#acquirer, this.#lock(name, "shared"));
+  }
+
+  async once<R>(
+    name: string,
+    tick: Tick,
+    body: (held: HeldLock) => Promise<R> | R,
+    options?: WaitOptions,
+  ): Promise<OnceResult<R>> {
+    const { env } = this.#acquirer;
+    const mutex = this.mutex(name);
+    const resolved = resolveTick(tick, env.clock);
+    validate.argument("body", body, is.function);
+    return runOnce(env, mutex, resolved, body, options);
   }
 
   openSession(options?: Pick<AcquireOptions, "ttlMs" | "lockDelayMs">): Promise<LockSession> {

@@ -1,4 +1,7 @@
-import type { AcquireOptions } from "./acquire/acquire-options.ts";
+import type { AcquireOptions, WaitOptions } from "./acquire/acquire-options.ts";
+import type { HeldLock } from "./acquire/held-lock.ts";
+import type { OnceResult } from "./once/run-once.ts";
+import type { Tick } from "./once/tick.ts";
 import type { Barrier } from "./recipes/barrier.ts";
 import type { Election } from "./recipes/election.ts";
 import type { Lock, Semaphore } from "./recipes/lock.ts";
@@ -23,6 +26,26 @@ export interface Locks extends AsyncDisposable {
   election(name: string): Election;
   /** Returns a barrier, which blocks its waiters while any process has it raised. */
   barrier(name: string): Barrier;
+
+  /**
+   * Runs one tick of a scheduled job on exactly one instance. Every instance calls this with the
+   * same `name` and `tick`. One runs `body` under `mutex(name)` and records the tick in the store.
+   * The others wait for it and resolve to `skipped`.
+   *
+   * If `body` throws, or its process crashes or loses the lock, the tick is not recorded and the
+   * next waiting instance runs it. A body can therefore start more than once.
+   *
+   * @throws {LockLost} The lock was lost before the tick was confirmed. It may run again.
+   * @throws {LockError} `invalid-option` if the tick is older than the last 40 completed ticks;
+   * `unreachable` if the tick may or may not be recorded; the errors of `Lock.acquire`.
+   * @throws Whatever `body` throws.
+   */
+  once<R>(
+    name: string,
+    tick: Tick,
+    body: (held: HeldLock) => Promise<R> | R,
+    options?: WaitOptions,
+  ): Promise<OnceResult<R>>;
 
   /**
    * Opens a dedicated session to pass as `AcquireOptions.session`. Use it to receive `jeopardy`
