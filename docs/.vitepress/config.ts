@@ -85,6 +85,7 @@ export default defineConfig({
           { text: "Several machines", link: "/several-machines" },
           { text: "From the demo to three machines", link: "/three-machines" },
           { text: "Operations", link: "/operations" },
+          { text: "Shard a cache", link: "/shard-a-cache" },
           { text: "Raft or Paxos?", link: "/raft-or-paxos" },
           { text: "Test your own system", link: "/test-your-own-system" },
           { text: "Troubleshooting", link: "/troubleshooting" },

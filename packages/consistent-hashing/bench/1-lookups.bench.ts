@@ -9,7 +9,7 @@ import {
 import { type Make, nodeNames, OURS, PEERS } from "./contenders.ts";
 import { rate } from "./timing.ts";
 
-/** M lookups/s, at 10 and at 1,000 nodes; against hashring the ring is to be 40 times as fast. */
+/** Goals in millions of lookups per second. The ring must also be 40 times as fast as hashring. */
 const GOALS: Readonly<Record<string, number>> = { ring: 12, maglev: 15, jump: 6, memento: 5 };
 const TIMES_HASHRING = 40;
 const PEERS_OF = {
@@ -59,7 +59,7 @@ const bench: Bench = defineBench(async (options) => {
   }
   rows.push(
     await measured(options, {
-      case: "lookups, memento, 1,000 nodes of which 100 have left",
+      case: "lookups, memento, 1,000 nodes with 100 removed",
       unit: "M/s",
       ours: lookups(options, mementoWithRemovals, 1_000),
     }),

@@ -12,7 +12,7 @@ const bench: Bench = defineBench(async (options) => {
   const size = nodes.length.toLocaleString("en-US");
   return [
     await measured(options, {
-      case: `a node joins ${size}, ring`,
+      case: `add a node to ${size} nodes, ring`,
       unit: "ms",
       ours: async () => {
         const ring = OURS.ring(nodes);
@@ -46,7 +46,7 @@ const bench: Bench = defineBench(async (options) => {
       goal: ({ ours }) => ({ goal: 1, met: ours <= 1 }),
     }),
     await measured(options, {
-      case: `a node joins ${size}, Maglev (the table is built anew)`,
+      case: `add a node to ${size} nodes, Maglev (includes rebuilding the table)`,
       unit: "ms",
       ours: async () => {
         const maglev = OURS.maglev(nodes);
@@ -63,7 +63,7 @@ const bench: Bench = defineBench(async (options) => {
       goal: ({ ours }) => ({ goal: 8, met: ours <= 8 }),
     }),
     await measured(options, {
-      case: `building ${size} nodes, ring`,
+      case: `create a ring of ${size} nodes`,
       unit: "ms",
       ours: async () => fastestMs(TIMES, () => nodes, OURS.ring),
       peers: {

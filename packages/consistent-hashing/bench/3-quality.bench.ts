@@ -8,7 +8,7 @@ import { sixteenByteKeys } from "./timing.ts";
 const NODES = nodeNames(100);
 const NEW = "10.1.0.0:11211";
 
-/** The greatest load over the mean. */
+/** Returns the highest node load divided by the mean load. */
 function maxOverMean(make: Make, keys: readonly string[]): number {
   const locator = make(NODES);
   const counts = new Map<string, number>();
@@ -20,7 +20,8 @@ function maxOverMean(make: Make, keys: readonly string[]): number {
 }
 
 /**
- * The share of the keys, in per cent, that moves for nothing when a node joins and when one leaves.
+ * Returns the percentage of keys that move unnecessarily, averaged over one addition and
+ * one removal.
  */
 function needless(make: Make, keys: readonly string[]): number {
   const locator = make(NODES);
@@ -36,7 +37,7 @@ function needless(make: Make, keys: readonly string[]): number {
   return (50 * (atJoin + atLeave.length)) / keys.length;
 }
 
-/** The share that moves when a node joins, over the one that must. */
+/** Returns the number of keys that move when a node is added, divided by the ideal number. */
 function movedOverIdeal(make: Make, keys: readonly string[]): number {
   const locator = make(NODES);
   const before = keys.map((key) => locator.locate(key));
@@ -49,7 +50,7 @@ type Measure = (make: Make, keys: readonly string[]) => number;
 
 const bench: Bench = defineBench(async (options) => {
   const keys = sixteenByteKeys(options.quick ? 1_000 : 400_000, "q");
-  // These do not vary from run to run.
+  // These results are deterministic, so one run is enough.
   const once = { ...options, runs: 1 };
   const sample = (measure: Measure, make: Make) => async (): Promise<Sample> => ({
     value: measure(make, keys),
@@ -61,8 +62,8 @@ const bench: Bench = defineBench(async (options) => {
   const rows: (Row | undefined)[] = [];
   const measures = [
     ["max/mean", "", maxOverMean],
-    ["needless moves at a change", "%", needless],
-    ["moved at a join over the ideal", "", movedOverIdeal],
+    ["unnecessary moves per change", "%", needless],
+    ["moved/ideal when adding a node", "", movedOverIdeal],
   ] as const;
   for (const [title, unit, measure] of measures) {
     for (const [name, make] of Object.entries<Make>(OURS)) {
@@ -106,12 +107,12 @@ function plot(rows: readonly (Row | undefined)[]): string {
     });
   return barCharts([
     {
-      title: "Balance: greatest load over the mean, 100 nodes (1 is perfect)",
+      title: "Balance: highest load / mean load, 100 nodes (1 is perfect)",
       bars: bars("max/mean"),
     },
     {
-      title: "Disruption: keys that move for nothing at a change, % (0 is perfect)",
-      bars: bars("needless"),
+      title: "Disruption: % of keys moved unnecessarily per change (0 is perfect)",
+      bars: bars("unnecessary"),
     },
   ]);
 }

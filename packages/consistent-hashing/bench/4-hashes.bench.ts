@@ -37,7 +37,7 @@ const bench: Bench = defineBench(async (options) => {
         peers: { "xxhash-wasm h32": of((key) => wasm.h32(key)) },
       }),
       await measured(options, {
-        case: `xxh64 of ${bytes}, as locate uses it`,
+        case: `xxh64 of ${bytes}, as two 32-bit halves`,
         unit: "M/s",
         ours: of((key) => xxh64Low(key)),
         peers: { "xxhash-wasm h64": of((key) => wasm.h64(key)) },

@@ -17,7 +17,7 @@ const ROW = 26;
 const HEAD = 44;
 const GAP = 24;
 
-/** Horizontal bars, one chart below the other, as one SVG that reads on light and on dark. */
+/** Draws stacked horizontal bar charts as one SVG that is readable on light and dark pages. */
 export function barCharts(charts: readonly Chart[]): string {
   const parts: string[] = [];
   let top = 0;

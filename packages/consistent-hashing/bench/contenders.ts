@@ -11,7 +11,7 @@ import {
   createRing,
 } from "../src/index.ts";
 
-/** A set of nodes, ours or a peer's. */
+/** The operations that our locators and the peer libraries have in common. */
 export interface Contender {
   locate(key: string): string;
   add(node: string): void;

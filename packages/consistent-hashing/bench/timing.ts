@@ -4,7 +4,7 @@ const KEYS = 16_384;
 const MAX_WINDOWS = 100;
 const BUDGET_US = 500_000;
 
-/** Distinct keys of 16 bytes, each in one piece, as a parser makes them of what came in. */
+/** Creates distinct 16-byte keys as flat strings, like those that a parser returns. */
 export function sixteenByteKeys(count: number, salt = ""): string[] {
   return Array.from({ length: count }, (_, index) => {
     const text = `${salt}${(index * 2_654_435_761) % 2 ** 32}`;
@@ -12,7 +12,7 @@ export function sixteenByteKeys(count: number, salt = ""): string[] {
   });
 }
 
-/** The same text, copied: `+` and `padStart` make strings that are trees of their parts. */
+/** Flattens a string. In V8, `+` and `padStart` return ropes, which are slower to read. */
 export function flat(text: string): string {
   return Buffer.from(text, "latin1").toString("latin1");
 }
@@ -20,8 +20,9 @@ export function flat(text: string): string {
 const LOOKUP_KEYS = sixteenByteKeys(KEYS);
 
 /**
- * Millions of calls a second of processor time, by the fastest of up to 100 passes over 16,384
- * keys: on a shared machine the slower ones measure the neighbours. A quick run makes one pass.
+ * Measures millions of calls per second of CPU time. It reports the fastest of up to 100 passes
+ * over 16,384 keys, because slower passes reflect other load on the machine. A quick run makes
+ * one pass.
  */
 export function rate(
   { quick }: BenchOptions,
@@ -41,10 +42,10 @@ export function rate(
   return { value: keys.length / fastest };
 }
 
-/** What was called last: so that no call can be left out. */
+/** Stores the last result, so that the compiler cannot eliminate the calls. */
 export let sink: unknown;
 
-/** Milliseconds of processor time of the fastest of `times` calls, each after `setUp`. */
+/** Returns the CPU time in ms of the fastest of `times` calls. `setUp` runs before each call. */
 export function fastestMs<T>(times: number, setUp: () => T, work: (subject: T) => void): Sample {
   let fastest = Infinity;
   for (let time = 0; time < times; time++) {

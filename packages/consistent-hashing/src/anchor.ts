@@ -10,8 +10,9 @@ import { validate } from "./validate.ts";
 
 export interface AnchorOptions extends HashOptions {
   /**
-   * The most nodes (the greatest sum of weights) that there will ever be at a time: a whole number
-   * from 1 to 1,048,576; 20 bytes each. Lookups take 1 + ln(capacity / nodes) steps.
+   * The maximum sum of all weights, which is the maximum number of nodes if every weight is 1. An
+   * integer from 1 to 1,048,576 that cannot be changed later. Each unit uses 20 bytes. A lookup
+   * takes about 1 + ln(capacity / nodes) steps.
    */
   readonly capacity: number;
 }
@@ -22,10 +23,12 @@ const RULES: OptionRules<AnchorOptions> = {
 };
 
 /**
- * AnchorHash: any node may leave, nothing moves needlessly, perfect balance, and lookups that do
- * not slow down with the number of nodes, for a capacity that is fixed at first. Which node has
- * which keys depends on the order of changes: processes must make the same ones in the same order,
- * or share the state (`toJSON`). Weights are whole numbers.
+ * Creates an AnchorHash locator with a fixed capacity. Any node can be removed, keys are spread
+ * evenly, and only the keys that must move do. Lookups do not slow down as nodes are added. Weights
+ * must be integers.
+ *
+ * Placement depends on the order of changes. Every process must apply the same changes in the same
+ * order, or share the state from `toJSON`.
  *
  * @throws {ConsistentHashingError} `invalid-option`, `invalid-node`, `invalid-weight`,
  * `duplicate-node`, `full`
@@ -34,7 +37,7 @@ export function createAnchor(options: AnchorOptions): Locator {
   return anchorLocator(options);
 }
 
-/** `createAnchor`, or with saved buckets. */
+/** Implements `createAnchor`. `fromJSON` also passes the saved buckets. */
 export function anchorLocator(options: AnchorOptions, saved?: SavedBuckets): Locator {
   const {
     nodes = [],

@@ -12,34 +12,44 @@ const MAX_REMOVED_NODES = 1_024;
 
 export interface BoundedLoadOptions {
   /**
-   * How far above its share of the load a node may be: 0.25 is a quarter. The less, the more keys
-   * go to another than their own node, O(1/ε²) nodes being tried. 0.000001 or more.
+   * How far a node may exceed its fair share of the load: 0.25 allows 25% more. At least
+   * 0.000001. A smaller value sends more keys away from their primary node, and `acquire` checks
+   * O(1/ε²) nodes.
    */
   readonly epsilon: number;
 }
 
-/** Keys go to their own node as long as that one has room, else to the next in their order. */
+/**
+ * Tracks the load on each node. A key goes to its primary node if that node is below capacity, and
+ * otherwise to the next node in the key's preference order.
+ */
 export interface BoundedLoads {
-  /** How much is acquired and not released, of nodes that are members. */
+  /** Units of load that current members have acquired and not released. */
   readonly total: number;
   /**
-   * The node that takes one more unit of load for `key`, which is then counted. At this moment the
-   * node has no more than `capacity`.
+   * Chooses a node for `key`, adds one unit to its load and returns its name. The node's new load
+   * does not exceed its `capacity`. Call `release` when the work finishes.
    *
    * @throws {ConsistentHashingError} `no-nodes`, `invalid-key`
    */
   acquire(key: Key): string;
   /**
-   * Gives back one unit. Of a node that has left it does nothing: its load left with it.
+   * Releases one unit of load. A removed node's load is no longer counted, but it can still be
+   * released, even after the node was added again. Does nothing if `name` is not a member.
    *
-   * @throws {ConsistentHashingError} `not-acquired` when the node has no load
+   * @throws {ConsistentHashingError} `not-acquired` if a member has no load to release;
+   * `invalid-option` if `name` is not a string
    */
   release(name: string): void;
-  /** @throws {ConsistentHashingError} `unknown-node` */
+  /**
+   * Returns the units of load that a node currently has.
+   *
+   * @throws {ConsistentHashingError} `unknown-node`
+   */
   load(name: string): number;
   /**
-   * The most that a node may have: ⌈(1 + ε) × total × weight / sum of weights⌉. When loads are
-   * released it shrinks, and a node may be above it until enough of its own are.
+   * Returns the node's load limit: ⌈(1 + ε) × total × weight / sum of weights⌉. The limit falls as
+   * load is released, so a node can exceed it until enough of its own load is released.
    *
    * @throws {ConsistentHashingError} `unknown-node`
    */
@@ -51,9 +61,9 @@ const RULES: OptionRules<BoundedLoadOptions> = {
 };
 
 /**
- * Consistent hashing with bounded loads (Mirrokni, Thorup, Zadimoghaddam, 2016) over any set of
- * nodes. Nodes join and leave through `locator`; the order in which a key tries nodes is its
- * `locateWhere`'s.
+ * Adds load limits to any locator, following "Consistent hashing with bounded loads" (Mirrokni,
+ * Thorup and Zadimoghaddam, 2016). Add and remove nodes through `locator`. A key tries nodes in the
+ * same order as `locateWhere`. Loads are counted in this process only.
  *
  * @throws {ConsistentHashingError} `invalid-option`
  */
@@ -78,7 +88,7 @@ class LocatorWithLoads implements BoundedLoads {
   #totalWeight = 0;
   #total = 0;
   #seenVersion = -1;
-  /** Of a node of weight 1, for the call under way. */
+  /** Load limit per unit of weight, for the `acquire` in progress. */
   #limit = 0;
 
   constructor(locator: Locator, epsilon: number) {
@@ -99,7 +109,7 @@ class LocatorWithLoads implements BoundedLoads {
     this.#refresh();
     this.#limit = (this.#factor * (this.#total + 1)) / this.#totalWeight;
     const name = this.#locator.locateWhere(key, this.#hasCapacity);
-    // The limits sum up to more than all load, so a node that has room is always found.
+    // The limits add up to more than the total load, so only an empty locator returns no node.
     if (name === undefined) throw noNodes();
     this.#member(name).load++;
     this.#total++;
@@ -143,7 +153,7 @@ class LocatorWithLoads implements BoundedLoads {
     throw unknownNode(name);
   }
 
-  /** Takes over joins, leaves and weights since the last call. */
+  /** Applies the membership and weight changes made since the last call. */
   #refresh(): void {
     if (this.#seenVersion === this.#locator.version) return;
     this.#seenVersion = this.#locator.version;

@@ -18,31 +18,37 @@ import { validate } from "./validate.ts";
 declare const performance: { now(): number };
 
 export interface CompareOptions {
-  /** At least two. */
+  /** The nodes to measure with, at least two. */
   readonly nodes: readonly (string | NodeSpec)[];
-  /** A sample of the keys that will be used: at least one, better 100,000. */
+  /** A sample of your keys. One is the minimum, and about 100,000 give reliable results. */
   readonly keys: readonly Key[];
   /**
-   * Milliseconds of a monotonic clock.
+   * Reads a monotonic clock, in ms.
    *
    * @default performance.now
    */
   readonly now?: () => number;
 }
 
-/** How an algorithm does with the nodes and keys given. */
+/** Measurements of one algorithm with the given nodes and keys. */
 export interface ComparisonRow {
   readonly algorithm: keyof typeof PROFILES;
   readonly lookupsPerSecond: number;
   readonly buildMs: number;
-  /** The greatest load of a node over its fair one by weight: 1 is perfect. */
+  /** The highest ratio of a node's keys to its fair share by weight. 1 is a perfect balance. */
   readonly maxOverMean: number;
-  /** The standard deviation of loads over fair ones. */
+  /** The standard deviation of that ratio across all nodes. */
   readonly deviation: number;
-  /** Of all keys, those that move when the node listed last leaves, and those that must. */
+  /**
+   * Fraction of keys that moved when the last listed node was removed. `idealAtLeave` is the
+   * fraction that the node owned.
+   */
   readonly movedAtLeave: number;
   readonly idealAtLeave: number;
-  /** Of all keys, those that move when a node like the first one joins; the expected share. */
+  /**
+   * Fraction of keys that moved when a node was added, with the weight of the first node by name.
+   * `idealAtJoin` is the new node's fair share.
+   */
   readonly movedAtJoin: number;
   readonly idealAtJoin: number;
   readonly memoryBytes: number;
@@ -51,9 +57,9 @@ export interface ComparisonRow {
 
 export interface Comparison {
   readonly rows: readonly ComparisonRow[];
-  /** Algorithms that cannot have these nodes, and why. */
+  /** Algorithms that do not support these nodes or weights, with the reason. */
   readonly skipped: readonly { readonly algorithm: string; readonly reason: string }[];
-  /** The rows as a table for people. */
+  /** Formats the rows as a human-readable table. */
   toString(): string;
 }
 
@@ -81,8 +87,8 @@ const RULES: OptionRules<CompareOptions> = {
 };
 
 /**
- * Tries every algorithm, with its defaults, on your own nodes and keys; `String(compare(…))` is the
- * table. Takes some lookups of each key with each algorithm.
+ * Measures the seven general-purpose algorithms with their default options on your nodes and keys.
+ * Each algorithm looks up every key five times. `String(compare(options))` returns a table.
  *
  * @throws {ConsistentHashingError} `invalid-option`, `invalid-node`, `invalid-weight`,
  * `invalid-key`, `duplicate-node`
@@ -172,7 +178,7 @@ function newName(nodes: readonly NodeInfo[]): string {
   for (let suffix = 0; ; suffix++) if (!names.has(`new-${suffix}`)) return `new-${suffix}`;
 }
 
-/** Twice what there is, and the node that `compare` lets join. */
+/** Doubles the total weight, which leaves capacity for the node that `compare` adds. */
 function anchorCapacity(nodes: readonly NodeInfo[]): number {
   const total = nodes.reduce((sum, { weight }) => sum + weight, 0);
   return Math.min(MAX_BUCKETS, Math.ceil(2 * total));

@@ -1,25 +1,26 @@
 import { brandError, QuorateError } from "@quorate/runtime/errors";
 
 /**
- * Why a call failed. A closed list: callers may switch on it exhaustively. Whatever fails changes
- * nothing.
+ * The reason that a call failed. The list is closed, so callers can switch on it exhaustively. A
+ * call that throws leaves the locator or range map unchanged.
  *
- * - `invalid-option`: an option or argument is out of its range; the message names it.
- * - `invalid-node`: a node's name is empty, too long, not well-formed Unicode, or not a string.
- * - `invalid-weight`: a weight is 0, negative, NaN, infinite, too large, or not whole where the
- *   algorithm needs a whole number.
- * - `invalid-key`: a key is not a string, bytes, a safe integer or a 64-bit bigint.
- * - `duplicate-node`: a node of that name is there already.
- * - `unknown-node`: there is no node of that name.
- * - `no-nodes`: a key was looked up in an empty set.
- * - `full`: the algorithm's bound on nodes or points would be passed; the message names it.
- * - `not-last`: jump hashing can lose or change only the node that was added last.
- * - `incompatible`: two sets of nodes that do not hash keys alike cannot be compared.
- * - `not-acquired`: a load was released that was not acquired.
- * - `invalid-state`: what was given to `fromJSON` is not such a state, or of another version.
- * - `no-boundary`: ranges can only be merged at a key where one ends and another begins.
- * - `different-nodes`: ranges can only be merged when one node holds both.
- * - `stale-epoch`: the range has changed since the epoch that the caller knew.
+ * - `invalid-option`: an option or argument has the wrong type, is out of range or is misspelled.
+ * - `invalid-node`: a node's name is empty, too long, not well-formed Unicode or not a string, its
+ *   zone is not a string, or one of its properties is misspelled.
+ * - `invalid-weight`: a weight is not a positive finite number, is too large, or is a fraction
+ *   where the algorithm requires an integer.
+ * - `invalid-key`: a key is not a string, a `Uint8Array`, a safe integer or a 64-bit bigint.
+ * - `duplicate-node`: a node with this name already exists.
+ * - `unknown-node`: no node has this name.
+ * - `no-nodes`: a key was looked up in an empty locator.
+ * - `full`: the change would exceed a limit on nodes, points, buckets or ranges.
+ * - `not-last`: jump hashing can only remove the buckets that were added last.
+ * - `incompatible`: `plan` received locators that hash keys differently, or not a locator.
+ * - `not-acquired`: `release` was called more often than `acquire`.
+ * - `invalid-state`: a saved state is corrupt or has an unsupported version.
+ * - `no-boundary`: the key passed to `merge` is not the boundary between two ranges.
+ * - `different-nodes`: the ranges to merge belong to different nodes.
+ * - `stale-epoch`: the range has changed since the caller read its epoch.
  */
 export type ConsistentHashingErrorCode =
   | "invalid-option"

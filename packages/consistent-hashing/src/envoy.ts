@@ -9,7 +9,7 @@ import { locatorParts, SET_RULES, type SetOptions } from "./options.ts";
 import { PlacedLocator } from "./placed-locator.ts";
 import { validate } from "./validate.ts";
 
-/** Envoy's own limit on both ring sizes. */
+/** Envoy's limit for both ring size options. */
 const MAX_RING_SIZE = 8_388_608;
 
 export interface EnvoyRingOptions extends SetOptions {
@@ -35,10 +35,12 @@ const RING_RULES: OptionRules<EnvoyRingOptions> = {
 };
 
 /**
- * Envoy's ring hash (`ring_hash`, hash function XX_HASH), bit by bit. A name is what Envoy hashes
- * of a host: its address (`10.0.0.1:80`), its hostname, or its `hash_key`; list the hosts in
- * Envoy's order. `locate` hashes a key as Envoy hashes a header; `locateHash` takes Envoy's 64-bit
- * hash.
+ * Creates a locator that chooses the same host as Envoy's `ring_hash` policy with the XX_HASH
+ * function. Weights must be integers.
+ *
+ * Name each node with the string that Envoy hashes for the host: its address (`10.0.0.1:80`),
+ * hostname or `hash_key`. List the hosts in the same order as in Envoy. `locate` hashes a key the
+ * way Envoy hashes a header value, and `locateHash` accepts Envoy's 64-bit hash.
  *
  * @throws {ConsistentHashingError} `invalid-option`, `invalid-node`, `invalid-weight`,
  * `duplicate-node`, `full`
@@ -77,8 +79,10 @@ export interface EnvoyMaglevOptions extends SetOptions {
 const MAGLEV_RULES: OptionRules<EnvoyMaglevOptions> = { ...SET_RULES, tableSize: TABLE_SIZE_RULE };
 
 /**
- * Envoy's Maglev, bit by bit; names and hashes as with `createEnvoyRing`, in any order. Without an
- * Envoy to match, `createMaglev` is faster, and its moves are ranges.
+ * Creates a locator that chooses the same host as Envoy's Maglev policy. Names, weights and hashes
+ * work as in `createEnvoyRing`, but the order of the nodes does not matter.
+ *
+ * If you do not need to match Envoy, use `createMaglev`, which is faster and gives exact plans.
  *
  * @throws {ConsistentHashingError} `invalid-option`, `invalid-node`, `invalid-weight`,
  * `duplicate-node`, `full`

@@ -17,10 +17,11 @@ import { createRing } from "./ring.ts";
 import { checkFormat, invalidState, type LocatorState, STATE_VERSION } from "./state.ts";
 
 /**
- * The set of nodes of which `toJSON` gave this state: each lookup has the same answer, and each
- * later change the same effect. Pulls in every algorithm.
+ * Restores a locator from the result of `toJSON`. It places every key like the original, also after
+ * the same further changes. Importing this function adds every algorithm to a bundle.
  *
- * @throws {ConsistentHashingError} `invalid-state`; with `cause` where a part of it is not valid
+ * @throws {ConsistentHashingError} `invalid-state`. If a node or option is invalid, `cause` holds
+ * the original error.
  */
 export function fromJSON(state: LocatorState): Locator {
   checkFormat(state, "quorate-consistent-hashing", STATE_VERSION);

@@ -1,6 +1,6 @@
 /**
- * Which node holds this key: consistent hashing by every algorithm worth having, behind one
- * interface.
+ * Consistent hashing assigns keys to nodes so that few keys move when a node is added or removed.
+ * All algorithms implement the `Locator` interface.
  *
  * @example
  * ```ts

@@ -14,19 +14,21 @@ const MAX_JUMP_BUCKETS = 2 ** 31 - 1;
 
 export interface JumpOptions extends SetOptions {
   /**
-   * How keys are hashed; one of 32 bits is the low half of jump's 64-bit key, as with Guava.
+   * The hash function for keys. As in Guava, a 32-bit hash becomes the low half of the algorithm's
+   * 64-bit key.
    *
    * @default "murmur3"
    */
   readonly hash?: HashName | "xxh64";
   /**
-   * A whole number from 0 to 2^32-1.
+   * The hash seed, an integer from 0 to 2^32-1.
    *
    * @default 0
    */
   readonly seed?: number;
   /**
-   * Whose arithmetic: they differ for about one key in 2^31.
+   * The implementation whose floating-point rounding to reproduce. The two disagree for about one
+   * key in 2^31.
    *
    * @default "google"
    */
@@ -45,9 +47,12 @@ const RULES: OptionRules<JumpOptions> = {
 };
 
 /**
- * Jump consistent hash: nodes are numbered in the order of joining (the one in which `nodes` lists
- * them), and only the one added last can leave. Lookup O(ln nodes), no memory, perfect balance and
- * minimal moves. For numbered shards. With MurmurHash3, seed 0 and Guava's rounding it is Guava's
+ * Creates a jump consistent hash locator, which suits numbered shards. Nodes are numbered in the
+ * order they are listed or added, and only the last one can be removed. Keys are spread evenly, and
+ * only the keys that must move do. A lookup takes O(ln nodes) and needs no hash table or ring.
+ * Weights must be integers.
+ *
+ * With MurmurHash3, seed 0 and `rounding: "guava"`, it matches Guava's
  * `consistentHash(murmur3_32_fixed().hashString(key, UTF_8), n)`.
  *
  * @throws {ConsistentHashingError} `invalid-option`, `invalid-node`, `invalid-weight`,
@@ -57,7 +62,7 @@ export function createJump(options: JumpOptions = {}): Locator {
   return jumpLocator(options);
 }
 
-/** `createJump`, or with saved buckets. */
+/** Implements `createJump`. `fromJSON` also passes the saved buckets. */
 export function jumpLocator(options: JumpOptions, saved?: SavedBuckets): Locator {
   const {
     nodes = [],
@@ -76,9 +81,9 @@ export function jumpLocator(options: JumpOptions, saved?: SavedBuckets): Locator
 }
 
 /**
- * The bare function: the bucket, from 0 to `buckets - 1`, of a 64-bit key (taken modulo 2^64, so
- * also a signed one). `buckets` is 1 to 2^31-1. The same as Google's C++ program or, with
- * `rounding` "guava", as Guava's `Hashing.consistentHash(long, int)`, bit by bit.
+ * Maps a 64-bit key to a bucket from 0 to `buckets - 1`, where `buckets` is from 1 to 2^31-1. The
+ * key is reduced modulo 2^64, so it may be negative. The result matches Google's C++ code, or
+ * Guava's `Hashing.consistentHash(long, int)` if `rounding` is "guava".
  *
  * @throws {ConsistentHashingError} `invalid-option`
  */

@@ -8,13 +8,11 @@ import { validate } from "./validate.ts";
 
 export interface KetamaOptions extends SetOptions {
   /**
-   * Whose keys must be found.
+   * The client library to match. The two treat names and round weights differently.
    *
-   * - `libmemcached`: of `MEMCACHED_BEHAVIOR_KETAMA_WEIGHTED`, also under PHP's, Python's and
-   *   Ruby's clients. A name is `host:port`, and the port 11211 is left out before hashing.
-   * - `libketama`: Last.fm's original. A name is hashed as it is given.
-   *
-   * They also round weights differently.
+   * - `libmemcached`: libmemcached with `MEMCACHED_BEHAVIOR_KETAMA_WEIGHTED`, including PHP, Python
+   *   and Ruby clients built on it. Names are `host:port`; port 11211 is dropped before hashing.
+   * - `libketama`: Last.fm's original library. Names are hashed unchanged.
    *
    * @default "libmemcached"
    */
@@ -27,9 +25,11 @@ const RULES: OptionRules<KetamaOptions> = {
 };
 
 /**
- * The ring of memcached's clients, bit by bit, so that they and this one find each other's keys.
- * Weights are whole numbers. A node's points depend on all weights, so that a change may move keys
- * for nothing; without clients to match, take `createRing`.
+ * Creates a ketama ring that chooses the same server as memcached clients, so that programs in
+ * different languages can share a cache. Weights must be integers.
+ *
+ * A node's points depend on all weights, so a change can also move keys between unaffected nodes.
+ * If you do not need to match another client, use `createRing`.
  *
  * @throws {ConsistentHashingError} `invalid-option`, `invalid-node`, `invalid-weight`,
  * `duplicate-node`, `full`

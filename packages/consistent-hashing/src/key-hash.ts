@@ -5,24 +5,24 @@ import { xxh32Bits } from "./hash/xxh32.ts";
 import { xxh64Low } from "./hash/xxh64.ts";
 import type { Key } from "./key.ts";
 
-/** A function for hashing keys to 32 bits. */
+/** The name of a 32-bit hash function for keys. */
 export type HashName = "murmur3" | "xxh32" | "fnv1a";
-/** Besides, what hashes keys where the algorithm or the compatibility asks for it. */
+/** A `HashName`, or a function that jump hashing or a compatibility mode uses. */
 export type KeyHashName = HashName | "xxh64" | "md5";
 
-/** How a set of nodes hashes its keys. */
+/** A locator's hash function for keys, with its seed applied. */
 export interface KeyHash {
   readonly name: KeyHashName;
   readonly seed: number;
-  /** Whether the high half counts: then it is in `high64` after `low`. */
+  /** True for a 64-bit hash. Read its high half from `high64` immediately after calling `low`. */
   readonly wide: boolean;
-  /** The hash, or the low half of it, signed. */
+  /** Returns the low 32 bits of the key's hash as a signed integer. */
   readonly low: (key: Key) => number;
 }
 
 const md5Words = new Uint32Array(4);
 
-/** Each hash is a closure of its own, so that a program which uses one has it inlined. */
+/** Each function gets its own closure, so that V8 can inline it in a program that uses only one. */
 export function keyHash(name: KeyHashName, seed: number): KeyHash {
   switch (name) {
     case "murmur3":

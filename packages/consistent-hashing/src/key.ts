@@ -3,24 +3,23 @@ import { ConsistentHashingError } from "./consistent-hashing-error.ts";
 import { encodeUtf8, scratchBytes } from "./hash/utf8.ts";
 
 /**
- * What can be hashed.
+ * A value that can be hashed.
  *
- * - A string is its UTF-8 bytes: `"é"` and `Uint8Array.of(0xc3, 0xa9)` are one key. A lone
- *   surrogate is U+FFFD, as `TextEncoder` has it, so strings that differ only there are one
- *   key, too.
- * - A safe integer or a bigint from -2^63 to 2^64-1 is its eight bytes, little-endian, in two's
- *   complement: `5` and `5n` are one key, `"5"` is another. (Guava's `hashLong` does the same.)
+ * - A string is hashed as UTF-8, so `"é"` and `Uint8Array.of(0xc3, 0xa9)` are the same key. As in
+ *   `TextEncoder`, every lone surrogate becomes U+FFFD.
+ * - A safe integer, or a bigint from -2^63 to 2^64-1, is hashed as eight little-endian bytes in
+ *   two's complement, like Guava's `hashLong`. `5` and `5n` are the same key, but `"5"` is not.
  *
- * There is no limit on the length; hashing takes time in proportion to it.
+ * Keys can have any length. Hashing time is proportional to the length.
  */
 export type Key = string | Uint8Array | number | bigint;
 
-/** The bytes of the last key given to `keyBytes`: good until the next call. */
+/** The output buffer of `keyBytes`. Valid until the next call. */
 export let bytesOfKey: Uint8Array = new Uint8Array();
 
 /**
- * Sets `bytesOfKey` to the bytes of `key`, of which those returned count. Allocates nothing for
- * strings up to the size of the scratch buffer.
+ * Encodes `key` into `bytesOfKey` and returns its length, which may be less than the buffer's. Does
+ * not allocate for strings that fit the shared UTF-8 buffer.
  *
  * @throws {ConsistentHashingError} `invalid-key`
  */

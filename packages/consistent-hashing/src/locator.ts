@@ -2,7 +2,7 @@ import type { Key } from "./key.ts";
 import type { NodeInfo, NodeSpec } from "./node.ts";
 import type { LocatorState } from "./state.ts";
 
-/** The algorithms, and the programs that two of them can imitate bit by bit. */
+/** The name of an algorithm. The last three reproduce the placement of other programs. */
 export type Algorithm =
   | "ring"
   | "rendezvous"
@@ -17,77 +17,97 @@ export type Algorithm =
 
 export interface LocateAllOptions {
   /**
-   * Of nodes for which this is equal (by `===`), only the first is taken: `(node) => node.zone` for
-   * replicas in distinct zones.
+   * Groups nodes by the returned value, compared as in a `Set`, and selects at most one node per
+   * group. `(node) => node.zone` puts replicas in different zones; all nodes without a zone then
+   * form one group. Must be synchronous, and must not modify the node or the locator.
    */
   readonly distinctBy?: (node: NodeInfo) => unknown;
 }
 
 /**
- * A set of nodes, and which of them holds which key. Synchronous; `locate` allocates
- * nothing. Whatever throws has changed nothing.
+ * A set of nodes that assigns each key to one of them. All methods are synchronous. A call that
+ * throws leaves the locator unchanged.
  */
 export interface Locator {
   readonly algorithm: Algorithm;
-  /** How many nodes there are. */
+  /** The number of nodes. */
   readonly size: number;
-  /** Goes up with every change of the set: to know that something computed from it is stale. */
+  /**
+   * A counter that increases with every change, for invalidating derived data. It starts at 0 and
+   * is not part of the saved state.
+   */
   readonly version: number;
 
   /**
-   * The name of the node that holds `key`.
+   * Returns the name of the node that owns `key`. Does not allocate for bytes or for strings of up
+   * to 21,845 code units, except when it rebuilds a table after a change.
    *
    * @throws {ConsistentHashingError} `no-nodes`, `invalid-key`
    */
   locate(key: Key): string;
   /**
-   * Up to `count` different nodes in the order in which the key prefers them; `locate`'s is the
-   * first. Fewer when there are not so many, or not so many distinct by `distinctBy`. Empty when
-   * the set is.
+   * Returns up to `count` distinct nodes in the key's preference order, starting with the result of
+   * `locate`. Returns fewer if there are not enough nodes or `distinctBy` groups, and an empty
+   * array if the locator is empty.
    *
-   * @throws {ConsistentHashingError} `invalid-key`; `invalid-option` when count is not whole from 0
+   * @throws {ConsistentHashingError} `invalid-key`; `invalid-option` if `count` is not an integer
+   * of at least 0 or `options` is invalid
    */
   locateAll(key: Key, count: number, options?: LocateAllOptions): string[];
   /**
-   * The first node in the order of preference that `accept` takes: the first healthy one, or one
-   * with room. `accept` may be asked of a node more than once, and is asked of each at last. Its
-   * `index` is a small integer that is the node's own as long as it is a member. Undefined when
-   * none is taken.
+   * Returns the first node in the key's preference order for which `accept` returns true, such as
+   * the first healthy node. Returns `undefined` only after `accept` has rejected every node.
    *
-   * @throws {ConsistentHashingError} `invalid-key`
+   * `accept` must be synchronous and may be called more than once for a node. It may remove the
+   * node that it rejects. `index` is a small integer that identifies the node while it is a member.
+   *
+   * @throws {ConsistentHashingError} `invalid-key`; `invalid-option` if `accept` is not a function
+   * or returns a promise
    */
   locateWhere(key: Key, accept: (name: string, index: number) => boolean): string | undefined;
   /**
-   * What `locate` does, for a key that was hashed already: 32 bits (0 to 2^32-1), or 64 (a bigint
-   * up to 2^64-1) with jump hashing and Envoy's two.
+   * Same as `locate`, for a key that is already hashed. `hash` is from 0 to 2^32-1. Jump hashing
+   * and the two Envoy modes also accept a bigint up to 2^64-1.
    *
    * @throws {ConsistentHashingError} `no-nodes`, `invalid-option`
    */
   locateHash(hash: number | bigint): string;
   /**
-   * The hash of a key as this set places it, a bigint where it has 64 bits. The ranges of a `plan`
-   * are ranges of it.
+   * Returns the hash that this locator uses for `key`, as a bigint if the hash has 64 bits. The
+   * ranges of a `plan` refer to these hashes.
    *
    * @throws {ConsistentHashingError} `invalid-key`
    */
   hashOf(key: Key): number | bigint;
 
-  /** @throws {ConsistentHashingError} `duplicate-node`, `invalid-node`, `invalid-weight`, `full` */
+  /**
+   * Adds a node. A string is the name of a node with weight 1.
+   *
+   * @throws {ConsistentHashingError} `duplicate-node`, `invalid-node`, `invalid-weight`, `full`
+   */
   add(node: string | NodeSpec): void;
-  /** @throws {ConsistentHashingError} `unknown-node`; `not-last` with jump hashing */
+  /**
+   * Removes a node and reassigns its keys to the remaining nodes.
+   *
+   * @throws {ConsistentHashingError} `unknown-node`; `not-last` with jump hashing
+   */
   remove(name: string): void;
-  /** @throws {ConsistentHashingError} `unknown-node`, `invalid-weight`, `full`, `not-last` */
+  /**
+   * Changes a node's weight.
+   *
+   * @throws {ConsistentHashingError} `unknown-node`, `invalid-weight`, `full`, `not-last`
+   */
   setWeight(name: string, weight: number): void;
   has(name: string): boolean;
-  /** All nodes, sorted by name (UTF-16 code units). */
+  /** Returns a copy of all nodes, sorted by name in UTF-16 code unit order. */
   nodes(): readonly NodeInfo[];
   /**
-   * The share of all hashes that each node has, 0 to 1, by name; exact where nodes have ranges of
-   * hashes (ring, Maglev, ketama), else counted over 65,536 hashes.
+   * Returns each node's fraction of the hash space, from 0 to 1. The result is exact for
+   * `createRing`, `createMaglev` and `createKetama`, and otherwise estimated from 65,536 hashes.
    */
   shares(): ReadonlyMap<string, number>;
-  /** Bytes of the tables that lookups use; names are not counted. */
+  /** Returns the size of the lookup tables in bytes, excluding node names. */
   memoryBytes(): number;
-  /** The state as plain data, the same for the same set; `fromJSON` brings it back. */
+  /** Returns the state as plain data for `fromJSON`. Equal locators have equal states. */
   toJSON(): LocatorState;
 }

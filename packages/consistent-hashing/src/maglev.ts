@@ -7,13 +7,14 @@ import type { Key } from "./key.ts";
 import { noNodes, PlacedLocator } from "./placed-locator.ts";
 import { validate, type ValueRule } from "./validate.ts";
 
-/** The largest table, as in Envoy. */
+/** Maximum table size, the same as in Envoy. */
 const MAX_TABLE_SIZE = 5_000_011;
 
 export interface MaglevOptions extends HashOptions {
   /**
-   * Places in the table: a prime number up to 5,000,011, better a hundred times the number of
-   * nodes. More places are more even, and move fewer keys for nothing. 4 bytes a place.
+   * The number of table entries: a prime number up to 5,000,011, ideally at least 100 times the
+   * number of nodes. A larger table spreads keys more evenly and moves fewer keys unnecessarily.
+   * Each entry uses 4 bytes.
    *
    * @default 65537
    */
@@ -31,10 +32,11 @@ export const TABLE_SIZE_RULE: ValueRule = critical(
 const RULES: OptionRules<MaglevOptions> = { ...HASH_RULES, tableSize: TABLE_SIZE_RULE };
 
 /**
- * Maglev hashing: one look into a table in which each node has as many places as its weight says,
- * to within one in a hundred. A change moves a few keys (under 1 % with the default) between nodes
- * that it does not concern. The table is built at the first lookup after a change. For load
- * balancers, whose connections outlive the few needless moves.
+ * Creates a Maglev locator, which suits load balancers. A lookup reads one table entry. With at
+ * least 100 entries per node, each node's share is within 1% of its fair share by weight.
+ *
+ * A change also moves a few keys between unaffected nodes: under 1% for one node with the default
+ * table. The first lookup after a change rebuilds the table.
  *
  * @throws {ConsistentHashingError} `invalid-option`, `invalid-node`, `invalid-weight`,
  * `duplicate-node`, `full`

@@ -10,10 +10,12 @@ import { validate } from "./validate.ts";
 export type MementoOptions = HashOptions;
 
 /**
- * MementoHash: jump hashing that any node may leave. Lookup O(ln nodes) and a little more for those
- * removed, memory for those removed only, perfect balance, nothing moves needlessly. Which node has
- * which keys depends on the order of changes: processes must make the same ones in the same order,
- * or share the state (`toJSON`). Weights are whole numbers.
+ * Creates a MementoHash locator, a variant of jump hashing from which any node can be removed. Keys
+ * are spread evenly, and only the keys that must move do. A lookup takes O(ln nodes), plus a little
+ * for removed nodes, and the algorithm stores only the removals. Weights must be integers.
+ *
+ * Placement depends on the order of changes. Every process must apply the same changes in the same
+ * order, or share the state from `toJSON`.
  *
  * @throws {ConsistentHashingError} `invalid-option`, `invalid-node`, `invalid-weight`,
  * `duplicate-node`, `full`
@@ -22,7 +24,7 @@ export function createMemento(options: MementoOptions = {}): Locator {
   return mementoLocator(options);
 }
 
-/** `createMemento`, or with saved buckets. */
+/** Implements `createMemento`. `fromJSON` also passes the saved buckets. */
 export function mementoLocator(options: MementoOptions, saved?: SavedBuckets): Locator {
   const {
     nodes = [],

@@ -10,8 +10,8 @@ const MAX_PROBES = 1_024;
 
 export interface MultiProbeOptions extends HashOptions {
   /**
-   * Positions to which a key is hashed. With k of them the greatest share of many nodes is about
-   * 1 + 1/(k - 1) times the mean. A whole number from 1 to 1,024.
+   * The number of ring positions that each key is hashed to, an integer from 1 to 1,024. With k
+   * probes and many nodes, the largest share is about 1 + 1/(k - 1) times the mean.
    *
    * @default 21
    */
@@ -24,11 +24,12 @@ const RULES: OptionRules<MultiProbeOptions> = {
 };
 
 /**
- * Multi-probe consistent hashing: a ring with one point a node (as many as its weight, a whole
- * number), and the nearest point to any of several positions of the key. Lookup O(probes), about 12
- * bytes a node, nothing moves needlessly. No node of many gets much more than the mean, but one whose
- * point lies close to another's gets little or nothing; of a few nodes, the others then have its share.
- * For very many nodes in little memory.
+ * Creates a multi-probe locator, which holds very many nodes in about 12 bytes each. The ring has
+ * one point per unit of weight, and weights must be integers. A key is hashed to several positions
+ * and goes to the nearest point. A lookup takes O(probes), and only the keys that must move do.
+ *
+ * A node whose point closely follows another gets few keys or none. With many nodes, no node gets
+ * much more than the mean. With few nodes, the balance can be very uneven.
  *
  * @throws {ConsistentHashingError} `invalid-option`, `invalid-node`, `invalid-weight`,
  * `duplicate-node`, `full`

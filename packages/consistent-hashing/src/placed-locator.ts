@@ -22,21 +22,22 @@ const LOCATE_ALL_RULES: OptionRules<LocateAllOptions> = {
   distinctBy: critical(is.function, ["distinct", "uniqueBy", "groupBy", "by", "zone", "zones"]),
 };
 
-/** What makes up a locator. */
+/** The components of a `PlacedLocator`. */
 export interface LocatorParts<P extends Placement = Placement> {
   readonly algorithm: Algorithm;
   readonly members: Membership;
   readonly placement: P;
   readonly keyHash: KeyHash;
-  /** Whether a hash given to `locateHash` may have 64 bits. */
+  /** Whether `locateHash` accepts 64-bit hashes. */
   readonly wide: boolean;
   readonly options: Readonly<Record<string, number | string>>;
 }
 
 /**
- * A placement with names, keys, and checks around it. `locate` here serves every algorithm, and a
- * process that uses many of them pays for that with calls that V8 cannot inline; the fastest
- * algorithms, the ring and Maglev, have a `locate` of their own.
+ * Implements `Locator` on top of a `Placement`, adding node names, key hashing and validation.
+ *
+ * All algorithms share this `locate`, so V8 cannot inline its calls in a process that uses several
+ * of them. The two fastest, the ring and Maglev, therefore override it.
  */
 export class PlacedLocator<P extends Placement = Placement> implements Locator {
   readonly algorithm: Algorithm;
@@ -47,12 +48,12 @@ export class PlacedLocator<P extends Placement = Placement> implements Locator {
   readonly #hashIsWide: boolean;
   readonly #wide: boolean;
   readonly #options: Readonly<Record<string, number | string>>;
-  /** By slot: what `locate` returns. */
+  /** Node names, indexed by slot. */
   protected readonly names: string[] = [];
-  /** How many nodes there are, in a field: `locate` asks each time. */
+  /** The number of nodes, cached because every `locate` reads it. */
   protected count = 0;
   #version = 0;
-  /** Of the `locateWhere` in progress. */
+  /** The callback of the `locateWhere` call in progress. */
   #accept: ((name: string, index: number) => boolean) | undefined;
   /** Set when the `accept` callback removed a node, which invalidates the iteration. */
   #mustRestart = false;
@@ -64,7 +65,7 @@ export class PlacedLocator<P extends Placement = Placement> implements Locator {
     return Boolean(accepted) || this.#mustRestart;
   };
 
-  /** With `buckets` what was saved of them is restored, else nodes join in the order given. */
+  /** Restores `buckets` if given. Otherwise, adds the validated nodes in their given order. */
   constructor(parts: LocatorParts<P>, nodes: readonly NodeInfo[], buckets?: SavedBuckets) {
     this.algorithm = parts.algorithm;
     this.#members = parts.members;
@@ -109,7 +110,7 @@ export class PlacedLocator<P extends Placement = Placement> implements Locator {
     validate.argument("accept", accept, is.function);
     const low = this.low(key);
     const high = this.#hashIsWide ? high64 : 0;
-    // One closure for all calls; `accept` may call this method itself.
+    // All calls share one closure to avoid allocating. `accept` may call this method recursively.
     const outer = this.#accept;
     this.#accept = accept;
     try {
@@ -221,23 +222,23 @@ export class PlacedLocator<P extends Placement = Placement> implements Locator {
     };
   }
 
-  /** For `plan`: undefined where nodes do not have ranges of hashes, or there are none. */
+  /** Returns the hash ranges for `plan`, or undefined if there are no nodes or no 32-bit ranges. */
   segments(): Segments | undefined {
     return this.count === 0 || this.#hashIsWide ? undefined : this.placement.segments?.();
   }
 
-  /** For `plan`: the name of a slot in use. */
+  /** Returns the name of the node in an occupied slot. */
   nameOf(slot: number): string {
     return this.names[slot] as string;
   }
 
-  /** For `plan`: the slot of one of the hashes that stand for all, -1 in an empty set. */
+  /** Returns the slot that owns a sample hash, or -1 if there are no nodes. */
   slotOfSample(sample: number): number {
     if (this.count === 0) return -1;
     return this.placement.find(sampleLow(sample), this.#hashIsWide ? sampleHigh(sample) : 0);
   }
 
-  /** For `plan`: equal for two sets that hash every key alike. */
+  /** Describes the key hash. Locators with equal descriptions hash every key identically. */
   hashIdentity(): string {
     return `${this.#keyHash.name} with seed ${this.#keyHash.seed}`;
   }
@@ -245,7 +246,7 @@ export class PlacedLocator<P extends Placement = Placement> implements Locator {
   #slotOfHash(hash: number | bigint): number {
     const max = this.#wide ? MAX_HASH_64 : MAX_HASH_32;
     const isInteger = typeof hash === "bigint" || Number.isSafeInteger(hash);
-    // A comparison with a bigint is exact, and slow for a number.
+    // Comparing a number with a bigint is exact but slow, so 32-bit hashes skip it.
     if (!(isInteger && hash >= 0 && (hash < 2 ** 32 || hash <= max))) {
       throw new ConsistentHashingError(
         "invalid-option",

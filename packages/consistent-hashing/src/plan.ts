@@ -5,47 +5,51 @@ import type { Locator } from "./locator.ts";
 import { PlacedLocator } from "./placed-locator.ts";
 import { SAMPLES } from "./samples.ts";
 
-/** Hashes (see `Locator.hashOf`) from `start` up to, not including, `end`, that change nodes. */
+/**
+ * A range of hashes that changes owner, from `start` (inclusive) to `end` (exclusive).
+ * `Locator.hashOf` returns the hash of a key.
+ */
 export interface MovedRange {
-  /** 0 to 2^32-1. */
+  /** The first hash in the range, from 0 to 2^32-1. */
   readonly start: number;
-  /** 1 to 2^32. */
+  /** The first hash after the range, from 1 to 2^32. */
   readonly end: number;
-  /** Who held the keys; undefined when there was no node. */
+  /** The previous owner, or undefined if the locator was empty. */
   readonly from: string | undefined;
-  /** Who holds them now; undefined when there is no node. */
+  /** The new owner, or undefined if the locator is now empty. */
   readonly to: string | undefined;
 }
 
-/** What one node hands over to one other. */
+/** The keys that move from one node to another. */
 export interface Move {
   readonly from: string | undefined;
   readonly to: string | undefined;
-  /** Of all hashes, 0 to 1. */
+  /** Fraction of the hash space, from 0 to 1. */
   readonly share: number;
 }
 
-/** What a change moves. */
+/** The differences in placement between two locators. */
 export interface Plan {
   /**
-   * Whether `ranges` is complete and the shares are exact: with rings, Maglev and ketama. With the
-   * other algorithms no node has ranges; then shares are counted over 65,536 hashes, and `ranges`
-   * is empty.
+   * True if `ranges` is complete and the shares are exact, which holds for `createRing`,
+   * `createMaglev` and `createKetama`. Otherwise, the shares are estimated from 65,536 hashes and
+   * `ranges` is empty.
    */
   readonly exact: boolean;
-  /** The share of all hashes that move, 0 to 1. */
+  /** Fraction of the hash space that changes owner, from 0 to 1. */
   readonly movedShare: number;
-  /** From whom to whom, the greatest share first. */
+  /** One entry for each pair of nodes, largest share first. */
   readonly moves: readonly Move[];
-  /** In order, none touching the next one of the same two nodes. */
+  /** The ranges in ascending order. Adjacent ranges with the same `from` and `to` are merged. */
   readonly ranges: readonly MovedRange[];
 }
 
 /**
- * What moves between two sets of nodes: the same one before and after a change (`fromJSON` of its
- * state is a copy), or two different ones that hash keys alike. Looks at no key.
+ * Computes which hashes change owner between two locators, without reading any keys. The
+ * locators must use the same hash function and seed. To preview a change, apply it to a copy
+ * made with `fromJSON(locator.toJSON())`.
  *
- * @throws {ConsistentHashingError} `incompatible` when the sets hash keys differently
+ * @throws {ConsistentHashingError} `incompatible` if the locators hash keys differently
  */
 export function plan(before: Locator, after: Locator): Plan {
   const source = placed("before", before);
@@ -72,7 +76,7 @@ function placed(name: string, locator: Locator): PlacedLocator {
   );
 }
 
-/** Of an empty set one segment that nobody has, as far as the algorithm has segments at all. */
+/** Represents an empty locator as one segment without an owner. */
 function segmentsOf(locator: PlacedLocator): Segments | undefined {
   if (locator.size > 0) return locator.segments();
   return { starts: Float64Array.of(0), slots: Int32Array.of(-1) };
@@ -130,7 +134,7 @@ function sampled(source: PlacedLocator, target: PlacedLocator): Plan {
   return { exact: false, ...tally.result(), ranges: [] };
 }
 
-/** Shares by pairs of nodes. */
+/** Adds up the moved shares for each pair of nodes. */
 class Tally {
   readonly #shares = new Map<string | undefined, Map<string | undefined, number>>();
 

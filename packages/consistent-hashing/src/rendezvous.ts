@@ -8,9 +8,9 @@ import { validate } from "./validate.ts";
 export type RendezvousOptions = HashOptions;
 
 /**
- * Rendezvous hashing (highest random weight): every node draws a number for the key, the best draw
- * has it. Lookup O(nodes), 20 bytes a node, exact shares with any weights, and the next best draws
- * are the ideal replicas. For up to some dozens of nodes.
+ * Creates a rendezvous (highest random weight) locator. Every node computes a score for the key,
+ * and the best score wins. Shares follow any weights exactly, and the runners-up are evenly spread
+ * replicas. A node uses 20 bytes. A lookup takes O(nodes), so use it for up to a few dozen nodes.
  *
  * @throws {ConsistentHashingError} `invalid-option`, `invalid-node`, `invalid-weight`,
  * `duplicate-node`, `full`

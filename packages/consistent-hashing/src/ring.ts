@@ -11,9 +11,9 @@ const MAX_POINTS_PER_WEIGHT = 65_536;
 
 export interface RingOptions extends HashOptions {
   /**
-   * Virtual points of a node of weight 1; a node of weight w has w times as many, rounded. The
-   * shares' standard deviation is about 1/√points: 8 % at 160. A whole number from 1 to 65,536; 8
-   * to 13 bytes a point.
+   * The number of virtual nodes (points) per unit of weight, an integer from 1 to 65,536. A node
+   * has `weight × pointsPerWeight` points, rounded, and at least one. The standard deviation of the
+   * shares is about 1/√points, which is 8% at 160. Each point uses 10 to 17 bytes.
    *
    * @default 160
    */
@@ -33,10 +33,12 @@ const RULES: OptionRules<RingOptions> = {
 };
 
 /**
- * A hash ring with virtual points and an index to them: any node may leave, replicas are the next
- * nodes around the ring, and what moves at a change are ranges that `plan` lists. Lookup O(1);
- * joining and leaving O(points of all). A node takes keys from others only as it joins, and gives
- * up only its own as it leaves.
+ * Creates a hash ring with virtual nodes, the best choice for most programs. A new node only
+ * receives keys, and removing a node moves only its keys. Replicas are the next nodes around the
+ * ring, and `plan` lists exactly which hash ranges a change moves.
+ *
+ * A lookup takes O(1). Adding or removing a node takes time proportional to the total number of
+ * points, which is limited to 2^24.
  *
  * @throws {ConsistentHashingError} `invalid-option`, `invalid-node`, `invalid-weight`,
  * `duplicate-node`, `full`

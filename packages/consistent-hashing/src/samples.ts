@@ -1,9 +1,9 @@
 import { mix32 } from "./hash/murmur3.ts";
 
-/** How many hashes stand for all of them, where shares cannot be computed. */
+/** Number of sample hashes used to estimate shares that cannot be computed exactly. */
 export const SAMPLES = 65_536;
 
-/** The hashes that stand for all: evenly spaced and then mixed, so the same in every process. */
+/** Returns a sample hash. Samples are evenly spaced and then mixed, so all processes agree. */
 export function sampleLow(sample: number): number {
   return mix32(Math.imul(sample, 2 ** 16) + 2 ** 15);
 }

@@ -4,12 +4,12 @@ import type { KeyHashName } from "./key-hash.ts";
 import type { Algorithm } from "./locator.ts";
 import type { NodeInfo } from "./node.ts";
 
-/** Goes up when a state of an earlier version would no longer be understood. */
+/** Increment this when the format changes incompatibly. */
 export const STATE_VERSION = 1;
 
 /**
- * A set of nodes as plain data. Sorted by name, except with jump hashing, ketama and Envoy's ring,
- * whose order of joining counts.
+ * The saved state of a locator, as plain data. Nodes are sorted by name, except for ketama and
+ * Envoy's ring, which list them in the order they were added.
  */
 export interface LocatorState {
   readonly format: "quorate-consistent-hashing";
@@ -17,10 +17,13 @@ export interface LocatorState {
   readonly algorithm: Algorithm;
   readonly hash: KeyHashName;
   readonly seed: number;
-  /** The algorithm's own options, every default filled in. */
+  /** The algorithm's options, including defaults. */
   readonly options: Readonly<Record<string, number | string>>;
   readonly nodes: readonly NodeInfo[];
-  /** With jump, AnchorHash and MementoHash: which node has which bucket, and what was removed. */
+  /**
+   * The owner of each bucket, for jump hashing, AnchorHash and MementoHash. A removed bucket is
+   * null, and `removed` lists those buckets in the order of their removal.
+   */
   readonly buckets?: readonly (string | null)[];
   readonly removed?: readonly number[];
 }

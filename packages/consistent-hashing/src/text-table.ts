@@ -1,4 +1,4 @@
-/** Columns of text: the first one left-aligned, figures right-aligned. */
+/** Formats a text table with the first column left-aligned and the others right-aligned. */
 export function textTable(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const lines = [head, ...rows];
   const widths = head.map((_, column) =>

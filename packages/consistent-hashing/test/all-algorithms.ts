@@ -15,7 +15,7 @@ import {
 
 export type Create = (nodes: readonly (string | NodeSpec)[]) => Locator;
 
-/** Each algorithm with its defaults; those that imitate other programs after the others. */
+/** The general-purpose algorithms with default options. `COMPATIBLE` lists the remaining ones. */
 export const ALGORITHMS: Readonly<Record<string, Create>> = {
   ring: (nodes) => createRing({ nodes }),
   rendezvous: (nodes) => createRendezvous({ nodes }),

@@ -2,7 +2,7 @@
 import type { Key } from "../src/index.ts";
 import { ALL, names } from "./all-algorithms.ts";
 
-/** In a round. */
+/** Lookups per round. */
 const LOOKUPS = 10_000;
 const WARM_UP_ROUNDS = 40;
 const ROUNDS = 20;
@@ -19,10 +19,10 @@ for (const [name, create] of Object.entries(ALL)) {
     const run = (): void => {
       for (let lookup = 0; lookup < LOOKUPS; lookup++) locator.locate(keys[lookup % 1_000] as Key);
     };
-    // Until the optimising compiler is done.
+    // Warm up until the optimizing compiler has finished.
     for (let warmUp = 0; warmUp < WARM_UP_ROUNDS; warmUp++) run();
-    // What a lookup allocates is in every round; what else the process does, only in some. A round
-    // with a collection changes the heap by much more than either, downwards.
+    // Allocations by lookups appear in every round, while unrelated ones appear only in some. A
+    // garbage collection changes the heap by far more than either, so the minimum ignores it.
     const rounds = Array.from({ length: ROUNDS }, () => {
       const before = process.memoryUsage().heapUsed;
       run();

@@ -5,9 +5,9 @@ import { promisify } from "node:util";
 import { describe, expect, it } from "vitest";
 
 describe("allocation", () => {
-  it("locate allocates nothing, with any algorithm and any kind of key", async () => {
+  it("locate does not allocate for string and byte keys, with any algorithm", async () => {
     const script = fileURLToPath(new URL("allocation-of-lookups.ts", import.meta.url));
-    // New space large enough for no collection to hide what was allocated.
+    // A large young generation prevents garbage collections from hiding allocations.
     const flags = ["--min-semi-space-size=128", "--max-semi-space-size=128"];
     const source = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register", script];
     const ran = await promisify(execFile)(process.execPath, [...flags, ...source], {

@@ -20,7 +20,7 @@ const code = (expected: string): unknown =>
   expect.objectContaining({ name: "ConsistentHashingError", code: expected });
 
 describe.each(Object.entries(ALL))("%s, bad input", (name, create) => {
-  it("an empty set: locate says no-nodes, the others answer with nothing", () => {
+  it("an empty locator throws no-nodes from locate and returns empty results elsewhere", () => {
     const empty = create([]);
     expect(() => empty.locate("key")).toThrow(code("no-nodes"));
     expect(() => empty.locateHash(0)).toThrow(code("no-nodes"));
@@ -31,7 +31,7 @@ describe.each(Object.entries(ALL))("%s, bad input", (name, create) => {
     expect(() => empty.setWeight("a", 1)).toThrow(code("unknown-node"));
   });
 
-  it("a duplicate node, at first and later, changes nothing", () => {
+  it("rejects a duplicate node at creation and in add, and stays unchanged", () => {
     expect(() => create(["a", "b", "a"])).toThrow(code("duplicate-node"));
     const locator = create(["a", "b"]);
     const before = JSON.stringify(locator);
@@ -40,17 +40,20 @@ describe.each(Object.entries(ALL))("%s, bad input", (name, create) => {
     expect(locator.version).toBe(0);
   });
 
-  it.each([0, -1, NaN, Infinity, -Infinity, 2 ** 32, "1", null])("a weight of %s", (weight) => {
-    const bad = { name: "c", weight } as NodeSpec;
-    const locator = create(["a", "b"]);
-    const before = JSON.stringify(locator);
-    expect(() => create(["a", bad])).toThrow(code("invalid-weight"));
-    expect(() => locator.add(bad)).toThrow(code("invalid-weight"));
-    expect(() => locator.setWeight("b", weight as number)).toThrow(code("invalid-weight"));
-    expect(JSON.stringify(locator)).toBe(before);
-  });
+  it.each([0, -1, NaN, Infinity, -Infinity, 2 ** 32, "1", null])(
+    "rejects a weight of %s",
+    (weight) => {
+      const bad = { name: "c", weight } as NodeSpec;
+      const locator = create(["a", "b"]);
+      const before = JSON.stringify(locator);
+      expect(() => create(["a", bad])).toThrow(code("invalid-weight"));
+      expect(() => locator.add(bad)).toThrow(code("invalid-weight"));
+      expect(() => locator.setWeight("b", weight as number)).toThrow(code("invalid-weight"));
+      expect(JSON.stringify(locator)).toBe(before);
+    },
+  );
 
-  it("a fractional weight, where only whole ones will do", () => {
+  it("accepts a fractional weight only if the algorithm supports it", () => {
     const locator = create(["a", "b"]);
     if (["ring", "rendezvous", "maglev"].includes(name)) {
       locator.setWeight("b", 0.5);
@@ -69,13 +72,13 @@ describe.each(Object.entries(ALL))("%s, bad input", (name, create) => {
     [7],
     [{}],
     [{ name: "c", zone: 3 }],
-  ])("a node such as %s", (node) => {
+  ])("rejects %s as a node", (node) => {
     expect(() => create(["a"]).add(node as NodeSpec)).toThrow(code("invalid-node"));
     expect(() => create([node as NodeSpec])).toThrow(code("invalid-node"));
   });
 
   it.each([[1.5], [NaN], [Infinity], [2 ** 60], [2n ** 64n], [null], [undefined], [{}], [["a"]]])(
-    "%s as a key",
+    "rejects %s as a key",
     (key) => {
       const locator = create(["a", "b"]);
       expect(() => locator.locate(key as Key)).toThrow(code("invalid-key"));
@@ -84,7 +87,7 @@ describe.each(Object.entries(ALL))("%s, bad input", (name, create) => {
     },
   );
 
-  it("a key of 1 MB, and lone surrogates, have a node", () => {
+  it("locates a 1 MB key and keys with lone surrogates", () => {
     const locator = create(names(5));
     const long = "é".repeat(500_000);
     expect(locator.locate(long)).toBe(locator.locate(new TextEncoder().encode(long)));
@@ -92,19 +95,19 @@ describe.each(Object.entries(ALL))("%s, bad input", (name, create) => {
     expect(locator.locate("a\udfff")).toBe(locator.locate("a\ufffd"));
   });
 
-  it.each([-1, 1.5, NaN])("a count of %d", (count) => {
+  it.each([-1, 1.5, NaN])("rejects a count of %d", (count) => {
     expect(() => create(["a"]).locateAll("key", count)).toThrow(code("invalid-option"));
   });
 
-  it.each([[-1], [1.5], [NaN], [2n ** 64n], [-1n]])("a hash of %s", (hash) => {
+  it.each([[-1], [1.5], [NaN], [2n ** 64n], [-1n]])("rejects a hash of %s", (hash) => {
     expect(() => create(["a"]).locateHash(hash)).toThrow(code("invalid-option"));
   });
 
-  it("nodes that are not an array", () => {
+  it("rejects nodes that are not an array", () => {
     expect(() => create("a" as unknown as string[])).toThrow(code("invalid-option"));
   });
 
-  it("names that differ only in case or in normal form are different nodes", () => {
+  it("treats names that differ in case or Unicode normalization as different nodes", () => {
     const locator = create(["é", "e\u0301", "É"]);
     expect(locator.size).toBe(3);
   });
@@ -137,8 +140,8 @@ describe("options out of range", () => {
   });
 });
 
-describe("bounds", () => {
-  it("AnchorHash is full at its capacity, the sum of weights", () => {
+describe("limits", () => {
+  it("AnchorHash rejects weights that add up to more than its capacity", () => {
     const anchor = createAnchor({ nodes: ["a", "b"], capacity: 3 });
     expect(() => anchor.setWeight("a", 3)).toThrow(code("full"));
     expect(() => createAnchor({ nodes: names(4), capacity: 3 })).toThrow(code("full"));
@@ -151,14 +154,14 @@ describe("bounds", () => {
     expect(anchor.nodes().map(({ name }) => name)).toEqual(["b", "c", "d"]);
   });
 
-  it("a Maglev table has no more nodes than places", () => {
+  it("Maglev rejects more nodes than table entries", () => {
     const maglev = createMaglev({ nodes: names(5), tableSize: 5 });
     expect(() => maglev.add("one more")).toThrow(code("full"));
     maglev.setWeight("node-1", 2);
     expect(() => createMaglev({ nodes: names(6), tableSize: 5 })).toThrow(code("full"));
   });
 
-  it("a ring has at most 2^24 points, whether asked for at once or one by one", () => {
+  it("a ring rejects more than 2^24 points, at creation and in later changes", () => {
     const nodes = [1, 2, 3].map((index) => ({ name: `n${index}`, weight: 200 }));
     expect(() => createRing({ nodes, pointsPerWeight: 65_536 })).toThrow(code("full"));
     const ring = createRing({ nodes: ["a"], pointsPerWeight: 1_000 });
@@ -167,7 +170,7 @@ describe("bounds", () => {
     expect(ring.locate("key")).toBe("a");
   });
 
-  it("jump hashing: only the last node can leave, or change its weight downwards", () => {
+  it("jump hashing can only remove or shrink the node that owns the last buckets", () => {
     const jump = createJump({ nodes: ["a", "b", { name: "c", weight: 2 }] });
     expect(() => jump.remove("a")).toThrow(code("not-last"));
     jump.setWeight("a", 2);

@@ -13,7 +13,7 @@ import { ALL, keys, names } from "./all-algorithms.ts";
 
 const KEYS = keys(200_000);
 
-/** Each node's keys over its fair ones by weight. */
+/** Returns each node's key count divided by its fair share by weight. */
 function loads(locator: Locator, sample: readonly string[] = KEYS): Map<string, number> {
   const counts = new Map<string, number>();
   for (const key of sample) {
@@ -35,23 +35,23 @@ function deviation(values: Iterable<number>): number {
   return Math.sqrt(all.reduce((sum, value) => sum + (value - 1) ** 2, 0) / all.length);
 }
 
-/** Of a perfect algorithm with so many keys a node: chance alone (binomial). */
+/** Returns the relative deviation that random sampling causes even with a perfect algorithm. */
 function samplingNoise(keysPerNode: number): number {
   return 1 / Math.sqrt(keysPerNode);
 }
 
-describe("balance within the theory's bound", () => {
+describe("balance matches the theory", () => {
   it.each([10, 100, 1_000])(
-    "ring of %i nodes: a deviation of 1/√points, and of chance",
+    "a ring of %i nodes deviates by 1/√points plus sampling noise",
     (count) => {
       const actual = deviation(loads(createRing({ nodes: names(count) })).values());
       const theory = Math.hypot(1 / Math.sqrt(160), samplingNoise(KEYS.length / count));
-      // Of few nodes the deviation itself deviates: by 1/√(2n), here three times that.
+      // The measured deviation has a relative error of 1/√(2n). Allow three times that.
       expect(actual).toBeLessThan(theory * (1 + 3 / Math.sqrt(2 * count)));
     },
   );
 
-  it("ring: four times the points, half the deviation", () => {
+  it("four times as many ring points halve the deviation", () => {
     const exact = (pointsPerWeight: number): number => {
       const shares = createRing({ nodes: names(500), pointsPerWeight }).shares();
       return deviation([...shares.values()].map((share) => share * 500));
@@ -67,30 +67,33 @@ describe("balance within the theory's bound", () => {
     memento: (nodes) => createMemento({ nodes }),
   };
 
-  it.each(Object.entries(perfect))("%s: only chance deviates", (_name, create) => {
+  it.each(Object.entries(perfect))("%s deviates only by sampling noise", (_name, create) => {
     const actual = deviation(loads(create(names(50))).values());
     expect(actual).toBeLessThan(1.3 * samplingNoise(KEYS.length / 50));
   });
 
-  it.each(["anchor", "memento"])("%s: also after half of the nodes have left", (name) => {
-    const locator = (perfect[name] as (nodes: string[]) => Locator)(names(100));
-    for (let index = 0; index < 100; index += 2) locator.remove(`node-${index}`);
-    const actual = deviation(loads(locator).values());
-    expect(actual).toBeLessThan(1.3 * samplingNoise(KEYS.length / 50));
-  });
+  it.each(["anchor", "memento"])(
+    "%s stays balanced after half of the nodes are removed",
+    (name) => {
+      const locator = (perfect[name] as (nodes: string[]) => Locator)(names(100));
+      for (let index = 0; index < 100; index += 2) locator.remove(`node-${index}`);
+      const actual = deviation(loads(locator).values());
+      expect(actual).toBeLessThan(1.3 * samplingNoise(KEYS.length / 50));
+    },
+  );
 
-  it("Maglev: places differ by at most one in a hundred when they are a hundred a node", () => {
+  it("Maglev shares are within 1% with 100 table entries per node", () => {
     const shares = createMaglev({ nodes: names(600) }).shares();
     for (const share of shares.values()) expect(Math.abs(share * 600 - 1)).toBeLessThan(0.01);
   });
 
-  it("multi-probe: with k probes no node has more than 1 + 1/(k - 1), but for chance", () => {
+  it("with k probes, no share exceeds 1 + 1/(k - 1) times the mean plus sampling noise", () => {
     const max = Math.max(...loads(createMultiProbe({ nodes: names(40) })).values());
     expect(max).toBeLessThan(1 + 1 / 20 + 4 * samplingNoise(KEYS.length / 40));
   });
 });
 
-describe("weights within 2 %", () => {
+describe("shares follow weights within 2%", () => {
   const nodes = [1, 2, 3, 2].map((weight, index) => ({ name: `node-${index}`, weight }));
   const weighted: Readonly<Record<string, Locator>> = {
     rendezvous: createRendezvous({ nodes }),
@@ -106,7 +109,7 @@ describe("weights within 2 %", () => {
     for (const load of loads(locator).values()) expect(Math.abs(load - 1)).toBeLessThan(0.02);
   });
 
-  it("ring with the default points: within three standard deviations of the theory", () => {
+  it("the default ring is within three standard deviations of the weights", () => {
     const shares = createRing({ nodes }).shares();
     for (const { name, weight } of nodes) {
       const fair = weight / 8;
@@ -115,7 +118,7 @@ describe("weights within 2 %", () => {
     }
   });
 
-  it("fractional weights, where there can be such", () => {
+  it("rendezvous and Maglev follow fractional weights", () => {
     const fractions = [0.25, 0.5, 1.75].map((weight, index) => ({ name: `n${index}`, weight }));
     for (const locator of [
       createRendezvous({ nodes: fractions }),
@@ -127,7 +130,7 @@ describe("weights within 2 %", () => {
 });
 
 describe.each(Object.entries(ALL))("%s, shares", (_name, create) => {
-  it("sum up to 1 and are what keys get", () => {
+  it("add up to 1 and match the distribution of real keys", () => {
     const locator = create(names(8).map((name, index) => ({ name, weight: 1 + (index % 3) })));
     const shares = locator.shares();
     const sum = [...shares.values()].reduce((all, share) => all + share, 0);

@@ -6,7 +6,7 @@ import { ALL, names } from "./all-algorithms.ts";
 const code = (expected: string): unknown => expect.objectContaining({ code: expected });
 
 describe.each(Object.entries(ALL))("bounded loads over %s", (_name, create) => {
-  it("no node is ever above ⌈(1 + ε) × its share⌉ as keys are acquired, whatever the keys", () => {
+  it("acquiring any keys never takes a node above ⌈(1 + ε) × its share⌉", () => {
     const weights = fc.array(fc.integer({ min: 1, max: 5 }), { minLength: 1, maxLength: 10 });
     const epsilons = fc.constantFrom(0.01, 0.1, 0.25, 1, 3);
     const loads = fc.array(fc.integer({ min: 0, max: 5 }), { maxLength: 150 });
@@ -16,7 +16,7 @@ describe.each(Object.entries(ALL))("bounded loads over %s", (_name, create) => {
         const bounded = boundLoads(locator, { epsilon });
         const sum = all.reduce((total, weight) => total + weight, 0);
         for (const [index, key] of keys.entries()) {
-          // Few different keys: all of the load would be on few nodes.
+          // With so few distinct keys, an unbounded locator would overload a few nodes.
           bounded.acquire(key);
           const limits = all.map((weight) =>
             Math.ceil(((1 + epsilon) * (index + 1) * weight) / sum + 1e-9),
@@ -30,7 +30,7 @@ describe.each(Object.entries(ALL))("bounded loads over %s", (_name, create) => {
     );
   });
 
-  it("with releases in between, the node that is given is never above its capacity", () => {
+  it("the chosen node is within its capacity when acquires and releases are interleaved", () => {
     const steps = fc.array(fc.record({ key: fc.nat(3), release: fc.boolean() }), {
       maxLength: 200,
     });
@@ -57,16 +57,16 @@ describe.each(Object.entries(ALL))("bounded loads over %s", (_name, create) => {
 });
 
 describe("bounded loads", () => {
-  it("a key goes to its own node while that has room", () => {
+  it("a key goes to its primary node until that node is full", () => {
     const ring = createRing({ nodes: names(10) });
     const bounded = boundLoads(ring, { epsilon: 0.5 });
     expect(bounded.acquire("key")).toBe(ring.locate("key"));
     expect(bounded.load(ring.locate("key"))).toBe(1);
-    // ⌈1.5 × 2 / 10⌉ is 1, and that is taken.
+    // The capacity is ⌈1.5 × 2 / 10⌉ = 1, so the primary node is full.
     expect(bounded.acquire("key")).toBe(ring.locateAll("key", 2)[1]);
   });
 
-  it("nodes join and leave through the locator; load leaves with its node", () => {
+  it("a removed node's load is not counted, but can be released after the node returns", () => {
     const ring = createRing({ nodes: ["a"] });
     const bounded = boundLoads(ring, { epsilon: 0.1 });
     for (let key = 0; key < 10; key++) bounded.acquire(key);
@@ -84,11 +84,11 @@ describe("bounded loads", () => {
     expect(() => bounded.release("a")).toThrow(code("not-acquired"));
   });
 
-  it.each([0, -1, NaN, Infinity, 1e-9])("refuses an epsilon of %d", (epsilon) => {
+  it.each([0, -1, NaN, Infinity, 1e-9])("rejects an epsilon of %d", (epsilon) => {
     expect(() => boundLoads(createRing(), { epsilon })).toThrow(code("invalid-option"));
   });
 
-  it("says no-nodes and unknown-node", () => {
+  it("throws no-nodes and unknown-node", () => {
     const bounded = boundLoads(createRing(), { epsilon: 1 });
     expect(() => bounded.acquire("key")).toThrow(code("no-nodes"));
     expect(() => bounded.load("a")).toThrow(code("unknown-node"));

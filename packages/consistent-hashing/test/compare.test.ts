@@ -6,7 +6,7 @@ describe("compare", () => {
   let time = 0;
   const now = (): number => (time += 10);
 
-  it("has a row for each algorithm, measured with the nodes and keys given", () => {
+  it("measures each algorithm with the given nodes and keys", () => {
     const { rows, skipped } = compare({ nodes: names(10), keys: keys(5_000), now });
     expect(rows.map(({ algorithm }) => algorithm)).toEqual([
       "ring",
@@ -29,7 +29,7 @@ describe("compare", () => {
     }
   });
 
-  it("prints the table, in lines of up to 120 columns", () => {
+  it("formats a table of at most 120 columns", () => {
     const text = String(compare({ nodes: names(5), keys: keys(1_000), now }));
     const lines = text.split("\n");
     expect(lines[0]).toMatch(/M lookups\/s +build ms +max\/mean +deviation +leave +join +KiB$/);
@@ -40,7 +40,7 @@ describe("compare", () => {
     expect(Math.max(...lines.map(({ length }) => length))).toBeLessThanOrEqual(120);
   });
 
-  it("leaves out, with the reason, what cannot have fractional weights", () => {
+  it("skips algorithms that do not support fractional weights, and reports why", () => {
     const nodes = [{ name: "a", weight: 0.5 }, "b", { name: "new-0", weight: 2 }];
     const { rows, skipped } = compare({ nodes, keys: keys(500), now });
     expect(rows.map(({ algorithm }) => algorithm)).toEqual(["ring", "maglev", "rendezvous"]);
@@ -53,7 +53,7 @@ describe("compare", () => {
     expect(skipped[0]?.reason).toMatch(/must be an integer/);
   });
 
-  it("has a clock of its own", () => {
+  it("uses the system clock by default", () => {
     const [row] = compare({ nodes: names(2), keys: keys(100) }).rows;
     expect(row?.lookupsPerSecond).toBeGreaterThan(0);
   });

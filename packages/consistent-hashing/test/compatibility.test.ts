@@ -14,7 +14,7 @@ import { KETAMA_CASES, KETAMA_SERVERS } from "./vectors/ketama-cases.ts";
 import libmemcached from "./vectors/libmemcached.json" with { type: "json" };
 
 describe("ketama", () => {
-  it("libmemcached's own test cases: the hash and the server of each key", () => {
+  it("matches the hash and server of each key in libmemcached's test cases", () => {
     const ketama = createKetama({ nodes: KETAMA_SERVERS });
     for (const [key, hash, server] of KETAMA_CASES) {
       expect(ketama.hashOf(key)).toBe(hash);
@@ -22,14 +22,14 @@ describe("ketama", () => {
     }
   });
 
-  it("libmemcached's boundary case: VDEAAAAA is beyond the last point", () => {
+  it("wraps around for VDEAAAAA, which is past the last point in libmemcached's test", () => {
     const ketama = createKetama({ nodes: KETAMA_SERVERS });
     expect(ketama.hashOf("VDEAAAAA")).toBe(0xfffcd1b5);
     expect(ketama.locate("VDEAAAAA")).toBe(ketama.locateHash(0));
   });
 
   it.each(libmemcached.map((one) => [one.servers, one.indexes] as const))(
-    "libmemcached itself (test/vectors/libmemcached.c) with %s",
+    "matches the output of libmemcached (test/vectors/libmemcached.c) for %s",
     (servers, indexes) => {
       const nodes = servers.split(",").map((server) => {
         const [name = "", weight] = server.split(" ");
@@ -42,7 +42,7 @@ describe("ketama", () => {
   );
 
   it(
-    "libketama's test.sh: the checksum of the points and servers of a million keys",
+    "matches the checksum in libketama's test.sh, which covers a million keys",
     { tags: "long" },
     () => {
       const ketama = createKetama({ nodes: KETAMA_SERVERS, client: "libketama" });
@@ -57,7 +57,7 @@ describe("ketama", () => {
     },
   );
 
-  it("libketama's Python test: two servers of 600 and 400", () => {
+  it("matches libketama's Python test with weights 600 and 400", () => {
     const nodes = [
       { name: "127.0.0.1:11211", weight: 600 },
       { name: "127.0.0.1:11212", weight: 400 },
@@ -116,7 +116,7 @@ describe("Envoy's Maglev (maglev_lb_test.cc)", () => {
     expect(weighted(8, 2)).toEqual([1, 0, 0, 0, 0, 0, 1, 0, 0, 1, 0, 1, 0, 0, 0, 0, 0]);
   });
 
-  it("takes hashes of 64 bits modulo the table's size", () => {
+  it("reduces a 64-bit hash modulo the table size", () => {
     const maglev = createEnvoyMaglev({ nodes: HOSTS, tableSize: 65_537 });
     for (const hash of [0n, 2n ** 32n, 2n ** 63n + 12_345n, 2n ** 64n - 1n, 0x0b242d361fda71bcn]) {
       expect(maglev.locateHash(hash)).toBe(maglev.locateHash(hash % 65_537n));
@@ -150,7 +150,7 @@ describe("Envoy's ring hash (ring_hash_lb_test.cc)", () => {
     expect(ring.locateHash(2n ** 64n - 1n)).toBe("127.0.0.1:94");
   });
 
-  it("BasicWithRetryHostPredicate: who comes next", () => {
+  it("BasicWithRetryHostPredicate: retries follow the ring", () => {
     const ring = createEnvoyRing({ nodes: HOSTS, minimumRingSize: 12 });
     const key = Array.from({ length: 10_000 }, (_, index) => `key-${index}`).find(
       (candidate) => (ring.hashOf(candidate) as bigint) <= 833437586790550860n,
@@ -185,7 +185,7 @@ describe("Envoy's ring hash (ring_hash_lb_test.cc)", () => {
     expect(counts).toEqual([987, 1_932, 3_081]);
   });
 
-  it("UnevenHosts: two hosts and a least size of 3 make a ring of 4", () => {
+  it("UnevenHosts: two hosts and a minimum size of 3 give a ring of 4 points", () => {
     const ring = createEnvoyRing({
       nodes: ["127.0.0.1:80", "127.0.0.1:81"],
       minimumRingSize: 3,
@@ -212,7 +212,7 @@ describe("jump consistent hash", () => {
     expect([1, 2, 3, 4, 5].map((key) => jumpHash(key, 100))).toEqual([55, 62, 8, 45, 59]);
   });
 
-  it("Guava itself (test/vectors/Guava.java), to 2^31-1 buckets", () => {
+  it("matches the output of Guava (test/vectors/Guava.java) for up to 2^31-1 buckets", () => {
     for (const [key, ...expected] of guava.keys) {
       const actual = guava.buckets.map((buckets) => jumpHash(BigInt(key ?? 0), buckets, "guava"));
       expect(actual).toEqual(expected);
@@ -227,13 +227,13 @@ describe("jump consistent hash", () => {
     }
   });
 
-  it("where Google's arithmetic and Guava's differ, each has its own answer", () => {
+  it("matches both Google and Guava for keys on which they disagree", () => {
     const keys = [1833918789404052651n, 11885384256820354671n, 11248019972127486685n];
     expect(keys.map((key) => jumpHash(key, 3_136, "guava"))).toEqual([996, 220, 574]);
     expect(keys.map((key) => jumpHash(key, 3_136, "google"))).toEqual([981, 219, 567]);
   });
 
-  it("takes a signed key for the same 64 bits", () => {
+  it("treats a negative key as its 64-bit two's complement", () => {
     expect(jumpHash(-1, 1_000)).toBe(jumpHash(2n ** 64n - 1n, 1_000));
     expect(jumpHash(-1n, 1_000)).toBe(jumpHash(2n ** 64n - 1n, 1_000));
   });

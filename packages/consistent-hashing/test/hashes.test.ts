@@ -9,7 +9,7 @@ import guava from "./vectors/guava.json" with { type: "json" };
 const PRIME32 = 2_654_435_761;
 const FOX = "The quick brown fox jumps over the lazy dog";
 
-/** SMHasher's VerificationTest: of the hashes of keys of all lengths below 256, the hash. */
+/** SMHasher's VerificationTest: hashes the concatenated hashes of keys with lengths 0 to 255. */
 function verification(hash: (key: Uint8Array, seed: number) => Uint8Array): string {
   const all: number[] = [];
   const key = Uint8Array.from({ length: 256 }, (_, index) => index);
@@ -114,7 +114,7 @@ describe("published vectors", () => {
 });
 
 describe("xxhash-wasm, for long keys", () => {
-  it("has the same hashes of strings and bytes, so either can stand for the other", async () => {
+  it("returns the same hashes for strings and bytes, so the two are interchangeable", async () => {
     const wasm = await xxhash();
     const seeds = fc.nat(2 ** 32 - 1);
     const texts = fc.string({ unit: "grapheme", maxLength: 200 });
@@ -138,7 +138,7 @@ describe("xxhash-wasm, for long keys", () => {
 describe.each(Object.entries(HASHES))("%s", (_name, hash) => {
   const seeds = fc.nat(2 ** 32 - 1);
 
-  it("hashes a string and its UTF-8 bytes alike, whatever is in it", { tags: "long" }, () => {
+  it("hashes any string like its UTF-8 bytes", { tags: "long" }, () => {
     const texts = fc.oneof(
       fc.string({ maxLength: 100 }),
       fc.string({ unit: "binary", maxLength: 100 }),
@@ -161,23 +161,23 @@ describe.each(Object.entries(HASHES))("%s", (_name, hash) => {
     );
   });
 
-  it("takes a key of 1 MB, also beyond ASCII, and keeps none of its memory", () => {
+  it("hashes a 1 MB non-ASCII key, and a short key after it", () => {
     const text = "ключ-".repeat(120_000);
     expect(hash(text, 1)).toBe(hash(new TextEncoder().encode(text), 1));
     expect(hash("k", 1)).toBe(hash(new TextEncoder().encode("k"), 1));
   });
 
-  it("does not read beyond a view, or from its buffer's start", () => {
+  it("hashes only the bytes within a view", () => {
     const buffer = new TextEncoder().encode("xxxx-key-yyyy").subarray(5, 8);
     expect(hash(buffer, 7)).toBe(hash("key", 7));
   });
 
-  it("another seed is another hash", () => {
+  it("returns a different hash for a different seed", () => {
     expect(hash(FOX, 1)).not.toBe(hash(FOX, 2));
   });
 
   it.each([[1.5], [NaN], [2 ** 53], [2n ** 64n], [-(2n ** 63n) - 1n], [null], [{}], [undefined]])(
-    "refuses %s as a key",
+    "rejects %s as a key",
     (key) => {
       expect(() => hash(key as Key, 0)).toThrow(expect.objectContaining({ code: "invalid-key" }));
     },

@@ -1,10 +1,10 @@
 import { murmur3, xxh64 } from "../src/index.ts";
 
-/** Second implementations, slow and by the book: arrays, sorting, bigints, `Math.log`. */
+/** Slow reference implementations that follow the papers, using bigints and `Math.log`. */
 
 const MASK32 = 0xffffffffn;
 
-/** MurmurHash3's finaliser over bigints. */
+/** MurmurHash3's finalizer, computed with bigints. */
 export function mix(value: number | bigint): number {
   let h = BigInt.asUintN(32, BigInt(value));
   h ^= h >> 16n;
@@ -72,7 +72,7 @@ export function naiveRendezvous(nodes: readonly NaiveNode[]) {
       .map(({ name }) => name);
 }
 
-/** The program of Lamping and Veach's paper, over bigints. */
+/** The code from Lamping and Veach's paper, computed with bigints. */
 export function naiveJump(key: bigint, buckets: number): number {
   let state = key;
   let bucket = -1;
@@ -85,7 +85,7 @@ export function naiveJump(key: bigint, buckets: number): number {
   return bucket;
 }
 
-/** Listing 1 of the Maglev paper, for equal weights: the name at each place. */
+/** Listing 1 of the Maglev paper, for equal weights. Returns the owner of each table entry. */
 export function naiveMaglev(nodes: readonly string[], size: number): string[] {
   const sorted = nodes.toSorted();
   const permutations = sorted.map((name) => {
@@ -109,9 +109,7 @@ function scale(hash: number, limit: number): number {
   return Number((BigInt(hash) * BigInt(limit)) >> 32n);
 }
 
-/**
- * Of a removed bucket, who was there then: what AnchorHash's and MementoHash's arrays stand for.
- */
+/** The working buckets after each removal. AnchorHash and MementoHash encode these compactly. */
 type Snapshots = Map<number, readonly number[]>;
 
 function descend(hash: number, start: number, snapshots: Snapshots): number {
@@ -128,7 +126,7 @@ interface Removal {
   readonly before: readonly number[];
 }
 
-/** AnchorHash, algorithms 1 and 2 of the paper: the whole set after each removal is kept. */
+/** Algorithms 1 and 2 of the AnchorHash paper, which store the working set after each removal. */
 export class NaiveAnchor {
   readonly #capacity: number;
   readonly #stack: Removal[] = [];
@@ -160,7 +158,7 @@ export class NaiveAnchor {
   }
 }
 
-/** MementoHash with the whole set after each removal. */
+/** A version of MementoHash that stores the working set after each removal. */
 export class NaiveMemento {
   readonly #stack: Removal[] = [];
   readonly #left: Snapshots = new Map();

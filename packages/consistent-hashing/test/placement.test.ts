@@ -9,7 +9,7 @@ function located(locator: Locator): string[] {
   return KEYS.map((key) => locator.locate(key));
 }
 
-/** Keys whose node is another one now, as [from, to]. */
+/** Returns [from, to] for each key that changed owner. */
 function moves(before: readonly string[], after: readonly string[]): [string, string][] {
   return before.flatMap((from, index) => {
     const to = after[index] as string;
@@ -17,12 +17,12 @@ function moves(before: readonly string[], after: readonly string[]): [string, st
   });
 }
 
-/** Moves from nodes that had no reason to give. */
+/** Returns the moves whose source is not the `allowed` node. */
 function movesNotFrom(before: readonly string[], after: readonly string[], allowed: string) {
   return moves(before, after).filter(([from]) => from !== allowed);
 }
 
-/** Moves to nodes that had no reason to take. */
+/** Returns the moves whose destination is not the `allowed` node. */
 function movesNotTo(before: readonly string[], after: readonly string[], allowed: string) {
   return moves(before, after).filter(([, to]) => to !== allowed);
 }
@@ -30,7 +30,7 @@ function movesNotTo(before: readonly string[], after: readonly string[], allowed
 const MINIMAL = Object.entries(ALGORITHMS).filter(([name]) => name !== "maglev");
 const REMOVABLE = MINIMAL.filter(([name]) => name !== "jump");
 
-/** A set of nodes with whole weights, distinct names of any characters that a name may have. */
+/** Generates nodes with integer weights and distinct names of any valid characters. */
 const nodeSets = fc.uniqueArray(
   fc.record({
     name: fc.oneof(
@@ -43,7 +43,7 @@ const nodeSets = fc.uniqueArray(
 );
 
 describe.each(REMOVABLE)("%s, minimal disruption", (_name, create) => {
-  it("when a node leaves, only its own keys move; when it comes back, they are as before", () => {
+  it("removing a node moves only its keys, and adding it again restores them", () => {
     fc.assert(
       fc.property(nodeSets, fc.nat(), (nodes, pick) => {
         const leaving = nodes[pick % nodes.length] as (typeof nodes)[number];
@@ -60,7 +60,7 @@ describe.each(REMOVABLE)("%s, minimal disruption", (_name, create) => {
     );
   });
 
-  it("monotonicity: whatever joins and leaves, a node that joins only receives", () => {
+  it("after any sequence of changes, keys move only to added nodes and from removed ones", () => {
     const changes = fc.array(fc.record({ join: fc.boolean(), pick: fc.nat() }), { maxLength: 15 });
     fc.assert(
       fc.property(changes, (list) => {
@@ -83,7 +83,7 @@ describe.each(REMOVABLE)("%s, minimal disruption", (_name, create) => {
     );
   });
 
-  it("a node of more weight only receives, one of less only gives", () => {
+  it("raising a weight only moves keys to the node, and lowering it only moves keys away", () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 5 }), fc.integer({ min: 1, max: 5 }), (low, more) => {
         const locator = create(names(6).map((name) => ({ name, weight: low })));
@@ -101,7 +101,7 @@ describe.each(REMOVABLE)("%s, minimal disruption", (_name, create) => {
 });
 
 describe("jump, minimal disruption", () => {
-  it("a node that joins only receives, and the last one gives only its own", () => {
+  it("a new node only receives keys, and removing it restores the previous placement", () => {
     const create = ALGORITHMS["jump"] as (nodes: string[]) => Locator;
     const locator = create(names(3));
     for (let next = 3; next < 40; next++) {
@@ -117,7 +117,7 @@ describe("jump, minimal disruption", () => {
 });
 
 describe("maglev, nearly minimal disruption", () => {
-  it("under 1 % of the keys move for nothing when one of 10 to 100 nodes leaves", () => {
+  it("under 1% of keys move unnecessarily when one of 10 to 100 nodes is removed", () => {
     for (const count of [10, 30, 100]) {
       const locator = (ALGORITHMS["maglev"] as (nodes: string[]) => Locator)(names(count));
       const sample = keys(50_000);
@@ -131,7 +131,7 @@ describe("maglev, nearly minimal disruption", () => {
 });
 
 describe.each(Object.entries(ALL))("%s", (name, create) => {
-  it("locateAll begins with locate's node, has no node twice, and reaches all", () => {
+  it("locateAll starts with the primary node, has no duplicates and can return every node", () => {
     fc.assert(
       fc.property(nodeSets, fc.string(), fc.nat(14), (nodes, key, count) => {
         const locator = create(nodes);
@@ -145,7 +145,7 @@ describe.each(Object.entries(ALL))("%s", (name, create) => {
     );
   });
 
-  it("locateAll in distinct zones: the first node of each zone, as many as there are zones", () => {
+  it("locateAll with distinctBy returns the most preferred node of each zone", () => {
     const zones = ["a", "b", "c"];
     const nodes = names(12).map((one, index) => ({ name: one, zone: zones[index % 3] as string }));
     const locator = create(nodes);
@@ -160,7 +160,7 @@ describe.each(Object.entries(ALL))("%s", (name, create) => {
     }
   });
 
-  it("locateWhere asks every node before it gives up", () => {
+  it("locateWhere offers every node before it returns undefined", () => {
     const locator = create(names(20));
     const offered = new Set<string>();
     const found = locator.locateWhere("key", (node) => {
@@ -172,7 +172,7 @@ describe.each(Object.entries(ALL))("%s", (name, create) => {
     expect(locator.locateWhere("key", (node) => node === "node-7")).toBe("node-7");
   });
 
-  it("bytes, strings, integers and bigints as keys: the same where they are the same", () => {
+  it("a string and its bytes are the same key, as are an integer and its bigint", () => {
     const locator = create(names(9));
     for (let value = -50; value < 50; value++) {
       const text = `кл-${value}`;
@@ -181,14 +181,14 @@ describe.each(Object.entries(ALL))("%s", (name, create) => {
     }
   });
 
-  it("hashOf and locateHash are locate in two steps", () => {
+  it("locateHash(hashOf(key)) equals locate(key)", () => {
     const locator = create(names(9));
     for (const key of KEYS) {
       expect(locator.locateHash(locator.hashOf(key))).toBe(locator.locate(key));
     }
   });
 
-  it("one node has every key, and an empty one takes the first that joins", () => {
+  it("a single node owns every key, also after the locator was empty", () => {
     const locator = create([]);
     locator.add("only");
     expect(new Set(located(locator))).toEqual(new Set(["only"]));
@@ -199,7 +199,7 @@ describe.each(Object.entries(ALL))("%s", (name, create) => {
     expect(locator.locate("key")).toBe("next");
   });
 
-  it("a set made at once and one joined one by one in that order are the same", () => {
+  it("passing nodes at creation equals adding them one by one in the same order", () => {
     fc.assert(
       fc.property(nodeSets, (nodes) => {
         const sorted = nodes.toSorted((a, b) => (a.name < b.name ? -1 : 1));
@@ -211,7 +211,7 @@ describe.each(Object.entries(ALL))("%s", (name, create) => {
     );
   });
 
-  it("keeps count of its versions, nodes and bytes", () => {
+  it("reports its version, nodes and memory use", () => {
     const locator = create(["b", { name: "a", weight: 2, zone: "z" }]);
     expect(locator.algorithm).toBe(name);
     expect(locator.nodes()).toEqual([
@@ -229,15 +229,15 @@ describe.each(Object.entries(ALL))("%s", (name, create) => {
   });
 });
 
-// The first three number their nodes by history; Envoy hands out points in the order of joining.
+// The first three number their buckets by history, and Envoy's ring depends on the node order.
 const ORDER_FREE = Object.entries(ALL).filter(
   ([name]) => !["jump", "anchor", "memento", "envoy-ring"].includes(name),
 );
 
 const envoyRing = ALL["envoy-ring"] as Create;
 
-describe("envoy-ring, weights whose shares of points are not whole", () => {
-  it("gives the same answers for the same order of joining, and again from its state", () => {
+describe("envoy-ring with fractional shares of points", () => {
+  it("places keys identically for the same node order, and after fromJSON", () => {
     fc.assert(
       fc.property(nodeSets, (nodes) => {
         const ring = envoyRing([]);
@@ -250,8 +250,8 @@ describe("envoy-ring, weights whose shares of points are not whole", () => {
   });
 });
 
-describe.each(ORDER_FREE)("%s, any order of joining", (_name, create) => {
-  it("gives the same answers, after whatever detours", () => {
+describe.each(ORDER_FREE)("%s, order independence", (_name, create) => {
+  it("placement depends only on the final nodes and weights", () => {
     fc.assert(
       fc.property(nodeSets, fc.infiniteStream(fc.nat()), (nodes, order) => {
         const picks = [...order.take(nodes.length)];
@@ -271,8 +271,8 @@ describe.each(ORDER_FREE)("%s, any order of joining", (_name, create) => {
   });
 });
 
-describe("peers' faults", () => {
-  it("hashring's: no key moves for nothing at any number of nodes", () => {
+describe("bugs known from other libraries", () => {
+  it("no key moves unnecessarily at any node count (unlike hashring)", () => {
     const ring = createRing({ nodes: names(1) });
     let before = located(ring);
     for (let count = 1; count < 80; count++) {
@@ -283,7 +283,7 @@ describe("peers' faults", () => {
     }
   });
 
-  it("consistent-hash's and hash-ring's: sets agree, and similar keys do not fall together", () => {
+  it("equal rings agree and similar keys are spread (unlike consistent-hash and hash-ring)", () => {
     const located1 = located(createRing({ nodes: names(10) }));
     expect(located(createRing({ nodes: names(10) }))).toEqual(located1);
     expect(new Set(located1).size).toBe(10);
@@ -293,7 +293,7 @@ describe("peers' faults", () => {
     expect(new Set(similar).size).toBe(3);
   });
 
-  it("all compatible modes and algorithms answer for an empty key", () => {
+  it("every algorithm locates the empty key", () => {
     for (const create of Object.values({ ...ALGORITHMS, ...COMPATIBLE })) {
       const locator = create(names(4));
       expect(names(4)).toContain(locator.locate(""));

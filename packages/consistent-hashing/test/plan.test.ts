@@ -33,7 +33,7 @@ function rangeOf(ranges: readonly MovedRange[], hash: number): MovedRange | unde
 describe.each(EXACT)("plan of %s", (name) => {
   const create = ALL[name] as (typeof ALL)[string];
 
-  it("a key moves just as the range that its hash is in, and not when it is in none", () => {
+  it("a key moves exactly when its hash is in a listed range, and to that range's node", () => {
     const change = fc.record({
       join: fc.nat(3),
       leave: fc.nat(4),
@@ -64,7 +64,7 @@ describe.each(EXACT)("plan of %s", (name) => {
     );
   });
 
-  it("at the ends of each range the answer changes, and ranges are in order and apart", () => {
+  it("ranges are ordered, disjoint, merged and correct at both ends", () => {
     const before = create(names(5));
     const after = copy(before);
     after.remove("node-2");
@@ -85,7 +85,7 @@ describe.each(EXACT)("plan of %s", (name) => {
 });
 
 describe.each(Object.entries(ALL))("plan of %s", (name, create) => {
-  it("a node that joins: the share of the keys that moves, from all, to it", () => {
+  it("predicts the share of keys that moves to a new node", () => {
     const before = create(names(9));
     const after = copy(before);
     after.add("new");
@@ -104,7 +104,7 @@ describe.each(Object.entries(ALL))("plan of %s", (name, create) => {
     );
   });
 
-  it("of no change, nothing; from and to an empty set, everything", () => {
+  it("moves nothing between equal locators, and everything from or to an empty one", () => {
     const some = create(names(3));
     expect(plan(some, copy(some))).toMatchObject({ movedShare: 0, moves: [], ranges: [] });
     const none = create([]);
@@ -116,14 +116,14 @@ describe.each(Object.entries(ALL))("plan of %s", (name, create) => {
 });
 
 describe("plan", () => {
-  it("between different algorithms that hash keys alike", () => {
+  it("compares different algorithms that use the same hash", () => {
     const nodes = names(4);
     const { exact, movedShare } = plan(createRing({ nodes }), createMaglev({ nodes }));
     expect(exact).toBe(true);
     expect(movedShare).toBeGreaterThan(0.5);
   });
 
-  it("refuses sets that hash keys differently", () => {
+  it("rejects locators that hash keys differently", () => {
     const nodes = names(4);
     const others = [createRing({ nodes, seed: 1 }), createRing({ nodes, hash: "xxh32" })];
     for (const other of [...others, createKetama({ nodes })]) {
@@ -137,7 +137,7 @@ describe("plan", () => {
   });
 
   it(
-    "a Maglev table whose places are rounded: the first and the last hash of each place",
+    "range boundaries are exact for a Maglev table large enough to cause rounding",
     { tags: "long" },
     () => {
       const maglev = createMaglev({ nodes: names(3), tableSize: 2_097_169 });

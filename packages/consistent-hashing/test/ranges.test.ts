@@ -22,9 +22,7 @@ interface NaiveRange {
   epoch: number;
 }
 
-/**
- * A range map as a plain array, by linear search. Keys are hexadecimal: their order is the bytes'.
- */
+/** A reference range map that searches an array. Hexadecimal keys sort like their bytes. */
 class NaiveRangeMap {
   ranges: NaiveRange[] = [{ start: "", node: "n0", epoch: 1 }];
 
@@ -98,8 +96,8 @@ interface Step {
   readonly node: string;
 }
 
-describe("range map, against an array", () => {
-  it("after any splits, merges and moves: the same ranges, nodes and epochs", () => {
+describe("range map compared with a reference implementation", () => {
+  it("has the same ranges, nodes and epochs after any splits, merges and moves", () => {
     fc.assert(
       fc.property(steps, fc.array(keys, { minLength: 1, maxLength: 10 }), (list, probes) => {
         const map = createRangeMap("n0");
@@ -118,7 +116,7 @@ describe("range map, against an array", () => {
     );
   });
 
-  it("every key is in exactly one range: each ends where the next one begins", () => {
+  it("ranges are contiguous and cover every key", () => {
     fc.assert(
       fc.property(steps, (list) => {
         const map = createRangeMap("n0");
@@ -133,7 +131,7 @@ describe("range map, against an array", () => {
     );
   });
 
-  it("scan: the ranges that have keys from one up to another", () => {
+  it("scan returns the ranges that overlap an interval", () => {
     fc.assert(
       fc.property(steps, keys, fc.option(keys, { nil: undefined }), (list, from, to) => {
         const map = createRangeMap("n0");
@@ -152,7 +150,7 @@ describe("range map, against an array", () => {
     );
   });
 
-  it("toJSON and fromJSON: the same map, also for further changes", () => {
+  it("a restored map equals the original, also after further changes", () => {
     fc.assert(
       fc.property(steps, steps, (past, future) => {
         const map = createRangeMap("n0");
@@ -166,7 +164,7 @@ describe("range map, against an array", () => {
     );
   });
 
-  it("thousands of ranges, so that leaves are cut and vanish", () => {
+  it("stays correct with thousands of ranges, as leaves are split and removed", () => {
     const map = createRangeMap("n0");
     const naive = new NaiveRangeMap();
     const key = (index: number): Uint8Array => Uint8Array.of(index >>> 8, index & 255);
@@ -185,7 +183,7 @@ describe("range map, against an array", () => {
 });
 
 describe("range map", () => {
-  it("strings are their UTF-8 bytes: ordered by code points, not by UTF-16", () => {
+  it("orders strings by UTF-8 bytes, not by UTF-16 code units", () => {
     const map = createRangeMap("low");
     map.split("\uffff");
     map.move("\uffff", "high");
@@ -195,7 +193,7 @@ describe("range map", () => {
     expect(map.locate(new TextEncoder().encode("😀"))).toBe("high");
   });
 
-  it("a key that is changed after a split changes nothing", () => {
+  it("is not affected by modifying a key after a split", () => {
     const map = createRangeMap("a");
     const key = Uint8Array.of(5);
     map.split(key);
@@ -203,7 +201,7 @@ describe("range map", () => {
     expect(hex(map.rangeOf(Uint8Array.of(7)).start)).toBe("05");
   });
 
-  it("a change during a scan is seen from where the scan is", () => {
+  it("a scan sees changes after its current position", () => {
     const map = createRangeMap("a");
     map.split("m");
     const seen: string[] = [];
@@ -217,7 +215,7 @@ describe("range map", () => {
     expect(seen).toEqual(["", "m", "t"]);
   });
 
-  it("epochs: a change that names a stale one is refused, and changes nothing", () => {
+  it("rejects a change with a stale epoch and stays unchanged", () => {
     const map = createRangeMap("a");
     const [left, right] = map.split("m", { epoch: 1 });
     expect([left.epoch, right.epoch]).toEqual([2, 2]);
@@ -231,7 +229,7 @@ describe("range map", () => {
     expect(map.merge("m", { epoch: 4 }).epoch).toBe(5);
   });
 
-  it("refuses what cannot be split or merged", () => {
+  it("rejects invalid splits and merges", () => {
     const map = createRangeMap("a");
     expect(() => map.split("")).toThrow(code("invalid-option"));
     map.split("m");
@@ -243,13 +241,13 @@ describe("range map", () => {
     expect(map.size).toBe(2);
   });
 
-  it.each([[5], [5n], [null], [undefined], [{}]])("refuses %s as a key", (key) => {
+  it.each([[5], [5n], [null], [undefined], [{}]])("rejects %s as a key", (key) => {
     const map = createRangeMap("a");
     expect(() => map.locate(key as RangeKey)).toThrow(code("invalid-key"));
     expect(() => map.split(key as RangeKey)).toThrow(code("invalid-key"));
   });
 
-  it.each([[""], ["\ud800"], [7]])("refuses %s as a node", (node) => {
+  it.each([[""], ["\ud800"], [7]])("rejects %s as a node", (node) => {
     expect(() => createRangeMap(node as string)).toThrow(code("invalid-node"));
     expect(() => createRangeMap("a").move("x", node as string)).toThrow(code("invalid-node"));
   });
@@ -260,13 +258,13 @@ describe("range map", () => {
     ["another format", { format: "x", version: 1, ranges: [range] }],
     ["a later version", { format: "quorate-range-map", version: 2, ranges: [range] }],
     ["no ranges", { format: "quorate-range-map", version: 1, ranges: [] }],
-    ["a gap at first", state([{ ...range, start: "05" }])],
+    ["a gap before the first range", state([{ ...range, start: "05" }])],
     ["ranges out of order", state([range, { ...range, start: "07" }, { ...range, start: "05" }])],
-    ["a start twice", state([range, { ...range, start: "07" }, { ...range, start: "07" }])],
-    ["digits that are not", state([range, { ...range, start: "zz" }])],
+    ["a duplicate start", state([range, { ...range, start: "07" }, { ...range, start: "07" }])],
+    ["a start that is not hexadecimal", state([range, { ...range, start: "zz" }])],
     ["an epoch of 0", state([{ ...range, epoch: 0 }])],
     ["a node without a name", state([{ ...range, node: "" }])],
-  ])("fromJSON of %s: invalid-state", (_what, bad) => {
+  ])("rangeMapFromJSON throws invalid-state for %s", (_what, bad) => {
     expect(() => rangeMapFromJSON(bad as RangeMapState)).toThrow(code("invalid-state"));
   });
 });

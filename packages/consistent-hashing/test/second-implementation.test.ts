@@ -33,8 +33,8 @@ const nodes = (max: number) =>
     { selector: ({ name }) => name, minLength: 1, maxLength: 12 },
   );
 
-describe("against naive second implementations", () => {
-  it("ring: with joins, leaves and weights in between", () => {
+describe("agreement with naive implementations", () => {
+  it("the ring agrees after additions, removals and weight changes", () => {
     fc.assert(
       fc.property(
         nodes(5),
@@ -59,7 +59,7 @@ describe("against naive second implementations", () => {
     );
   });
 
-  it("ring of fractional weights: points rounded, at least one", () => {
+  it("the ring rounds fractional weights to at least one point", () => {
     const set = [0.001, 0.5, 1.26, 3].map((weight, index) => ({ name: `n${index}`, weight }));
     const ring = createRing({ nodes: set, pointsPerWeight: 10 });
     const naive = naiveRing(set, 10);
@@ -68,7 +68,7 @@ describe("against naive second implementations", () => {
     }
   });
 
-  it("multi-probe", () => {
+  it("multi-probe agrees for any number of probes", () => {
     fc.assert(
       fc.property(nodes(4), fc.integer({ min: 1, max: 25 }), hashes, (set, probes, samples) => {
         const locator = createMultiProbe({ nodes: set, probes });
@@ -79,7 +79,7 @@ describe("against naive second implementations", () => {
     );
   });
 
-  it("rendezvous: the whole order, with any weights", () => {
+  it("rendezvous agrees on the full preference order for any weights", () => {
     const weighted = nodes(1_000_000).map((set) =>
       set.map(({ name, weight }) => ({ name, weight: weight / 1_000 })),
     );
@@ -93,7 +93,7 @@ describe("against naive second implementations", () => {
     );
   });
 
-  it("rendezvous: the logarithm is Math.log's to 11 digits, and strictly falls", () => {
+  it("negativeLog matches Math.log to 11 digits and is strictly decreasing", () => {
     fc.assert(
       fc.property(fc.nat(2 ** 32 - 2), (bits) => {
         const expected = -Math.log((bits + 0.5) / 2 ** 32);
@@ -109,7 +109,7 @@ describe("against naive second implementations", () => {
     }
   });
 
-  it("jump: the paper's program, over 64-bit keys", () => {
+  it("jumpHash agrees with the paper's code for 64-bit keys", () => {
     fc.assert(
       fc.property(fc.bigInt(0n, 2n ** 64n - 1n), fc.integer({ min: 1, max: 1e6 }), (key, count) => {
         expect(jumpHash(key, count)).toBe(naiveJump(key, count));
@@ -118,7 +118,7 @@ describe("against naive second implementations", () => {
     );
   });
 
-  it("Maglev: the paper's listing 1", () => {
+  it("Maglev agrees with listing 1 of the paper", () => {
     const primes = fc.constantFrom(13, 53, 251, 509);
     const samples = fc.uniqueArray(fc.string({ minLength: 1 }), { minLength: 1, maxLength: 12 });
     fc.assert(
@@ -158,7 +158,7 @@ describe("against naive second implementations", () => {
     };
   }
 
-  it("AnchorHash: the paper's algorithms 1 and 2, which keep whole sets", () => {
+  it("AnchorHash agrees with algorithms 1 and 2 of the paper", () => {
     fc.assert(
       fc.property(changes, hashes, (list, keys) => {
         matchesNaive(new AnchorBuckets(20), new NaiveAnchor(20), 20)(list, keys);
@@ -166,7 +166,7 @@ describe("against naive second implementations", () => {
     );
   });
 
-  it("MementoHash: whole sets after each removal", () => {
+  it("MementoHash agrees with a version that stores every working set", () => {
     fc.assert(
       fc.property(changes, hashes, (list, keys) => {
         matchesNaive(new MementoBuckets(), new NaiveMemento(), 30)(list, keys);
@@ -176,7 +176,7 @@ describe("against naive second implementations", () => {
 });
 
 describe("PointRing", () => {
-  it("§ collisions: points at one position go by the order given, whichever came first", () => {
+  it("orders colliding points by the comparator, regardless of insertion order", () => {
     const position = fc.constantFrom(0, 1, 5, 2 ** 31, 2 ** 32 - 2, 2 ** 32 - 1);
     const sets = fc.array(fc.array(position, { minLength: 1, maxLength: 5 }), {
       minLength: 1,

@@ -16,15 +16,18 @@ interface Golden {
 
 const GOLDEN = golden as unknown as Readonly<Record<string, Golden>>;
 
-describe("the golden file, which is for ever", () => {
-  it.each(Object.entries(goldenSets()))("%s: state and answers", (name, locator) => {
-    const expected = GOLDEN[name] as Golden;
-    expect(JSON.parse(JSON.stringify(locator))).toEqual(expected.state);
-    expect(answers(locator)).toEqual(expected.answers);
-    expect(digest(locator)).toBe(expected.digest);
-  });
+describe("placement never differs from the golden file", () => {
+  it.each(Object.entries(goldenSets()))(
+    "%s has the recorded state and placements",
+    (name, locator) => {
+      const expected = GOLDEN[name] as Golden;
+      expect(JSON.parse(JSON.stringify(locator))).toEqual(expected.state);
+      expect(answers(locator)).toEqual(expected.answers);
+      expect(digest(locator)).toBe(expected.digest);
+    },
+  );
 
-  it.each(Object.entries(GOLDEN))("%s: restored from the file", (_name, one) => {
+  it.each(Object.entries(GOLDEN))("%s has the recorded placements after fromJSON", (_name, one) => {
     const locator = fromJSON(one.state);
     expect(answers(locator)).toEqual(one.answers);
     expect(digest(locator)).toBe(one.digest);
@@ -33,7 +36,7 @@ describe("the golden file, which is for ever", () => {
 });
 
 describe("two processes", () => {
-  it("another one, whose nodes join in another order, places every key alike", async () => {
+  it("place every key identically when they add nodes in different orders", async () => {
     const nodes = names(30);
     const script = fileURLToPath(new URL("golden/other-process.ts", import.meta.url));
     const flags = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register", script];
@@ -48,7 +51,7 @@ describe("two processes", () => {
 describe.each(Object.entries(ALL))("%s, toJSON and fromJSON", (name, create) => {
   const sample = keys(200);
 
-  it("a restored set has the same answers, now and after the same further changes", () => {
+  it("a restored locator matches the original, also after the same further changes", () => {
     const changes = fc.array(fc.record({ join: fc.boolean(), pick: fc.nat() }), { maxLength: 12 });
     fc.assert(
       fc.property(changes, changes, (past, future) => {
@@ -91,7 +94,7 @@ function change(locator: ReturnType<typeof createRing>, steps: Steps, lastOnly: 
   }
 }
 
-describe("fromJSON, bad states", () => {
+describe("fromJSON with invalid states", () => {
   const state = createRing({ nodes: names(3) }).toJSON();
   const memento = (ALGORITHMS["memento"] as (nodes: string[]) => ReturnType<typeof createRing>)(
     names(4),
@@ -109,7 +112,7 @@ describe("fromJSON, bad states", () => {
     ["an option out of range", { ...state, options: { pointsPerWeight: -1 } }],
     ["no nodes", { ...state, nodes: undefined }],
     [
-      "a node twice",
+      "a duplicate node",
       {
         ...state,
         nodes: [
@@ -120,13 +123,13 @@ describe("fromJSON, bad states", () => {
     ],
     ["a weight of 0", { ...state, nodes: [{ name: "a", weight: 0 }] }],
     ["a seed of NaN", { ...state, seed: NaN }],
-    ["buckets of no node", { ...saved, buckets: ["x", null, "node-2", "node-3"] }],
+    ["a bucket of an unknown node", { ...saved, buckets: ["x", null, "node-2", "node-3"] }],
     ["too few buckets", { ...saved, buckets: ["node-0", null, "node-2"] }],
     ["no buckets", { ...saved, buckets: undefined }],
     ["a removed bucket that has a node", { ...saved, removed: [0] }],
-    ["a removed bucket twice", { ...saved, removed: [1, 1] }],
-    ["buckets that are no array", { ...saved, buckets: 3 }],
-  ])("%s: invalid-state", (_what, bad) => {
+    ["a duplicate removed bucket", { ...saved, removed: [1, 1] }],
+    ["buckets that are not an array", { ...saved, buckets: 3 }],
+  ])("throws invalid-state for %s", (_what, bad) => {
     expect(() => fromJSON(bad as LocatorState)).toThrow(
       expect.objectContaining({ name: "ConsistentHashingError", code: "invalid-state" }),
     );

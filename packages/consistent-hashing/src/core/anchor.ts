@@ -4,25 +4,30 @@ import { GOLDEN } from "./rehash.ts";
 import { scaled } from "./scaled.ts";
 
 /**
- * AnchorHash (Mendelson, Vargaftik, Barabash, Lorenz, Keslassy, Orda, "AnchorHash: A Scalable
- * Consistent Hash", IEEE/ACM ToN 2020), algorithms 3 and 4: buckets that are not in use count as
- * removed from a set of fixed capacity. The arrays' names are the paper's.
+ * AnchorHash, algorithms 3 and 4 of Mendelson, Vargaftik, Barabash, Lorenz, Keslassy and Orda,
+ * "AnchorHash: A Scalable Consistent Hash", IEEE/ACM ToN 2020.
+ *
+ * A key first hashes into the full capacity, where unused buckets count as removed. If it lands on
+ * a removed bucket, it is rehashed among the buckets that remained after that removal. The comments
+ * give the paper's name for each array.
  */
 export class AnchorBuckets implements BucketAlgorithm {
   readonly name = "AnchorHash";
   readonly capacity: number;
   readonly lastOnly = false;
-  /** A: of a removed bucket, how many were left after its removal; 0 of one in use. */
+  /**
+   * A: for a removed bucket, the number of buckets that remained after its removal; otherwise 0.
+   */
   readonly #remaining: Int32Array;
-  /** K: of a removed bucket, its successor. */
+  /** K: for a removed bucket, the bucket that took its position. */
   readonly #successor: Int32Array;
-  /** W: the buckets in use, in the first N places; L: at which place a bucket is. */
+  /** W: the working buckets, in the first N positions. L: the position of each bucket in W. */
   readonly #inUse: Int32Array;
   readonly #position: Int32Array;
-  /** R: the removed ones; those never in use are at the bottom. */
+  /** R: the stack of removed buckets. Buckets that were never used are at the bottom. */
   readonly #stack: Int32Array;
   #stackSize: number;
-  /** The buckets that were ever in use are those below. */
+  /** Every bucket below this number has been used. */
   #bucketCount = 0;
 
   constructor(capacity: number) {
@@ -43,7 +48,7 @@ export class AnchorBuckets implements BucketAlgorithm {
     const remaining = this.#remaining;
     const key = low ^ high;
     let bucket = scaled(key, this.capacity);
-    // Bucket 0 has 0 left in both senses: it is the last one to be removed.
+    // A count of 0 also marks the bucket removed last from an empty set, which is never searched.
     while ((remaining[bucket] as number) > 0) {
       const limit = remaining[bucket] as number;
       let next = scaled(mix32(key + Math.imul(bucket + 1, GOLDEN)), limit);

@@ -5,39 +5,42 @@ import type { Membership } from "./membership.ts";
 import type { BucketHistory, Placement } from "./placement.ts";
 import { visitByRehash } from "./rehash.ts";
 
-/** The most buckets that nodes can have together: a table of 4 MiB. */
+/** Maximum number of buckets across all nodes. The table of owners then uses 4 MiB. */
 export const MAX_BUCKETS: number = 2 ** 20;
 
-/** An algorithm over numbered buckets. */
+/** An algorithm that maps hashes to numbered buckets. */
 export interface BucketAlgorithm {
-  /** For messages. */
+  /** The algorithm's name in error messages. */
   readonly name: string;
-  /** The most buckets there can be. */
+  /** Maximum number of buckets. */
   readonly capacity: number;
   /** Whether only the bucket that was added last can be removed. */
   readonly lastOnly: boolean;
   find(low: number, high: number): number;
-  /** Brings back the bucket removed last or, when there is none, begins the next; returns it. */
+  /** Reuses the most recently removed bucket, or creates a new one, and returns its number. */
   add(): number;
   remove(bucket: number): void;
-  /** How many buckets have been begun: those in use, and removed ones that are still known. */
+  /** The number of buckets in use, plus the removed buckets that are still tracked. */
   readonly bucketCount: number;
-  /** The removed ones of them, the earliest first. */
+  /** Returns the tracked removed buckets, oldest first. */
   removed(): readonly number[];
   memoryBytes(): number;
 }
 
 /**
- * Nodes on an algorithm that only knows buckets: a node has as many as its weight says. Which ones
- * depends on the order of joining and leaving.
+ * Places nodes with a bucket algorithm. A node owns one bucket per unit of weight. Which buckets it
+ * owns depends on the order of additions and removals.
  */
 export class BucketPlacement implements Placement {
   readonly #members: Membership;
   readonly #algorithm: BucketAlgorithm;
-  /** In ascending order, and taken from the end: so what is taken depends on the history alone. */
+  /**
+   * Each slot's buckets in ascending order. The highest is removed first, so a restored state
+   * removes the same bucket as the original.
+   */
   readonly #bucketsOf: number[][] = [];
   readonly #find: (low: number, high: number) => number;
-  /** The slot of each bucket begun so far; -1 of a removed one. */
+  /** The slot that owns each bucket, or -1 for a removed bucket. */
   #owners = new Int32Array(16);
   #inUse = 0;
 
@@ -106,7 +109,7 @@ export class BucketPlacement implements Placement {
     return { buckets, removed: this.#algorithm.removed() };
   }
 
-  /** Takes over what `history` gave, of a set with the same nodes, in place of `add`. */
+  /** Replaces the first `add` with a saved `history` of the same nodes. */
   restore({ buckets, removed }: BucketHistory): void {
     const { name, capacity } = this.#algorithm;
     if (buckets.length > capacity) {

@@ -5,8 +5,8 @@ import type { Membership } from "./membership.ts";
 import type { Placement } from "./placement.ts";
 
 /**
- * Envoy's ring hash: 64-bit points, XXH64 of `<name>_<i>`. How many points a node has depends on
- * all weights and, where that is not a whole number, on the order of joining.
+ * Envoy's ring hash. Each point is the 64-bit XXH64 of `<name>_<i>`. A node's point count depends
+ * on all weights and, if its share of points is fractional, on the order of the nodes.
  */
 export class EnvoyRingPlacement implements Placement {
   readonly #members: Membership;
@@ -36,7 +36,7 @@ export class EnvoyRingPlacement implements Placement {
       const slot = owners[(from + step) % owners.length] as number;
       if (accept(slot)) return slot;
     }
-    // A ring of fewer points than nodes leaves nodes out.
+    // A node with a very small share can have no points, but it must still be offered.
     for (const slot of this.#joined) if (accept(slot)) return slot;
     return -1;
   }
@@ -73,7 +73,7 @@ export class EnvoyRingPlacement implements Placement {
     return this.#joined;
   }
 
-  /** The index of the first point at or after a position, around the ring. */
+  /** Returns the index of the first point at or after a position, wrapping around the ring. */
   #successor(low: number, high: number): number {
     if (this.#stale) this.#build();
     const highs = this.#highs;

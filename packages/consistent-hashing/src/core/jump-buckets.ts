@@ -2,7 +2,7 @@ import type { BucketAlgorithm } from "./buckets.ts";
 import { MAX_BUCKETS } from "./buckets.ts";
 import { jump, type JumpRounding } from "./jump.ts";
 
-/** Buckets by jump consistent hash: a counter is all their state. */
+/** Jump consistent hash as a bucket algorithm. Its only state is the bucket count. */
 export class JumpBuckets implements BucketAlgorithm {
   readonly name = "jump hashing";
   readonly capacity: number = MAX_BUCKETS;

@@ -1,4 +1,4 @@
-// 2862933555777941757, the multiplier of the generator, in halves.
+// The two halves of 2862933555777941757, the multiplier of the linear congruential generator.
 const MULTIPLIER_HIGH = 0x27bb2ee6;
 const MULTIPLIER_LOW = 0x87b0b0fd;
 const LOW_HALF = MULTIPLIER_LOW & 0xffff;
@@ -6,15 +6,15 @@ const HIGH_HALF = MULTIPLIER_LOW >>> 16;
 const TWO_31 = 2 ** 31;
 
 /**
- * Which of the two published programs decides when a quotient is not a whole double: Google's C++
- * multiplies by a rounded quotient, Guava divides once. They differ for about one key in 2^31.
+ * The implementation whose rounding to reproduce. Google's C++ code multiplies by a rounded
+ * quotient, while Guava divides once. They disagree for about one key in 2^31.
  */
 export type JumpRounding = "google" | "guava";
 
 /**
- * Jump consistent hash (Lamping, Veach, "A Fast, Minimal Memory, Consistent Hash Algorithm", 2014):
- * the bucket, 0 to `buckets - 1`, of a 64-bit key given in halves. The generator's 64-bit product
- * is put together from 16-bit ones; ln(buckets) rounds.
+ * Maps a 64-bit key, given as two halves, to a bucket from 0 to `buckets - 1` in about ln(buckets)
+ * rounds. See Lamping and Veach, "A Fast, Minimal Memory, Consistent Hash Algorithm", 2014. The
+ * generator's 64-bit product is assembled from 16-bit products to avoid bigints.
  */
 export function jump(low: number, high: number, buckets: number, rounding: JumpRounding): number {
   const divides = rounding === "guava";

@@ -5,7 +5,7 @@ import type { Placement, Segments } from "./placement.ts";
 import { PointRing } from "./point-ring.ts";
 import { checkPoints, ringSegments, visitRing } from "./ring.ts";
 
-/** Whose ring it is: see `KetamaOptions.client`. */
+/** The client library to match. See `KetamaOptions.client`. */
 export type KetamaClient = "libketama" | "libmemcached";
 
 const HASHES_PER_NODE = 40;
@@ -15,13 +15,13 @@ const DEFAULT_PORT = /:11211$/;
 const digest = new Uint32Array(POINTS_PER_HASH);
 
 /**
- * Ketama (R. Jones, Last.fm, 2007): a ring whose points are the four words of MD5 sums. A node's
- * points depend on all weights, so a change can move keys between nodes that it does not concern.
+ * Ketama (R. Jones, Last.fm, 2007) is a ring on which each MD5 digest supplies four points. A
+ * node's point count depends on all weights, so a change can move keys between unaffected nodes.
  */
 export class KetamaPlacement implements Placement {
   readonly #members: Membership;
   readonly #client: KetamaClient;
-  /** In the order of joining, which decides where two nodes have one point. */
+  /** Slots in the order they were added, which breaks ties between points at the same position. */
   readonly #joined: number[] = [];
   readonly #ring = new PointRing(() => true);
   #stale = true;
@@ -40,7 +40,7 @@ export class KetamaPlacement implements Placement {
     if (this.#stale) this.#build();
     const accepted = visitRing(this.#ring, low, accept);
     if (accepted >= 0) return accepted;
-    // A node of a very small share has no points.
+    // A node with a very small share can have no points, but it must still be offered.
     for (const slot of this.#joined) if (accept(slot)) return slot;
     return -1;
   }
@@ -100,7 +100,7 @@ export class KetamaPlacement implements Placement {
     this.#stale = false;
   }
 
-  /** The programs' arithmetic step by step: their `float` has 24 bits, and rounds as `fround`. */
+  /** Reproduces each step of the C libraries' `float` arithmetic with `Math.fround`. */
   #hashes(weight: number, total: number): number {
     const { fround } = Math;
     const count = this.#joined.length;

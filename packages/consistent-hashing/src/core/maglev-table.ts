@@ -1,18 +1,20 @@
 import { xxh64 } from "../hash/xxh64.ts";
 
-/** A node to be put into the table. */
+/** A node to place in the table. */
 interface Entry {
   readonly name: string;
-  /** Relative to the sum of all weights. */
+  /** The node's weight divided by the sum of all weights. */
   readonly share: number;
 }
 
 /**
- * The lookup table of Maglev hashing (Eisenbud et al., "Maglev: A Fast and Reliable Software
- * Network Load Balancer", NSDI 2016, section 3.4): for each of `size` places, a prime number, the
- * index of its node in `entries`, which are sorted by name. Hashes and weights are Envoy's, so the
- * table is the one that Envoy builds: a node of half the greatest weight takes a place every other
- * turn.
+ * Builds the lookup table of Eisenbud et al., "Maglev: A Fast and Reliable Software Network Load
+ * Balancer", NSDI 2016, section 3.4. `size` must be prime, and `entries` must be sorted by name.
+ * Each table element is an index into `entries`.
+ *
+ * Nodes take turns claiming the next free element in their own permutation of the table. Hashes and
+ * weights follow Envoy, so the table is identical to Envoy's: a node with half the highest weight
+ * claims an element every second turn.
  */
 export function maglevTable(entries: readonly Entry[], size: number): Int32Array {
   const table = new Int32Array(size).fill(-1);

@@ -4,30 +4,30 @@ import type { Membership } from "./membership.ts";
 import type { Placement, Segments } from "./placement.ts";
 import { visitByRehash } from "./rehash.ts";
 
-/** How the place of a hash in the table is found. */
+/** Maps a hash to a table entry. */
 export interface MaglevIndex {
   entryOf(low: number, high: number, size: number): number;
-  /** Whether a place has the hashes of one range, in order. */
+  /** True if each entry covers one contiguous range of hashes, in ascending order. */
   readonly inOrder: boolean;
 }
 
-/** By multiplication: four times as fast as a remainder, and each place is one range of hashes. */
+/** Multiplication is four times as fast as a remainder, and gives each entry one hash range. */
 export const byMultiplication: MaglevIndex = {
   entryOf: (low, _high, size) => Math.floor(((low >>> 0) * size) / 2 ** 32),
   inOrder: true,
 };
 
-/** Envoy's: the remainder of the 64-bit hash. */
+/** Envoy uses the 64-bit hash modulo the table size. */
 export const byRemainder: MaglevIndex = {
   entryOf: (low, high, size) => {
-    // (high × 2^32 + low) mod size, 16 bits at a time, as a product must stay below 2^53.
+    // Computes (high × 2^32 + low) mod size in 16-bit steps, to keep products below 2^53.
     const upper = (((high >>> 0) % size) * 2 ** 16 + (low >>> 16)) % size;
     return (upper * 2 ** 16 + (low & 0xffff)) % size;
   },
   inOrder: false,
 };
 
-/** The table is built at the first lookup after a change, so many changes cost one building. */
+/** Rebuilds the table at the first lookup after a change, so a batch of changes costs one build. */
 export class MaglevPlacement implements Placement {
   readonly #members: Membership;
   readonly #size: number;
@@ -100,7 +100,7 @@ export class MaglevPlacement implements Placement {
     return { starts: Float64Array.from(starts), slots: Int32Array.from(slots) };
   }
 
-  /** The first hash of a place: the division's result may be off by one where it was rounded. */
+  /** Returns the first hash of an entry. The loops correct rounding errors in the division. */
   #startOf(entry: number): number {
     let start = Math.ceil((entry * 2 ** 32) / this.#size);
     while (start > 0 && this.#index.entryOf(start - 1, 0, this.#size) >= entry) start--;

@@ -9,9 +9,9 @@ import {
 } from "../node.ts";
 
 /**
- * The nodes of a set, each at a slot: a small integer that is its own as long as it is a member. A
- * slot depends on the order of joining, so nothing that a lookup answers may depend on it; what has
- * to choose between nodes goes by the order of their names (UTF-16 code units).
+ * The nodes of a locator. Each node occupies a slot, a small integer that it keeps while it is a
+ * member. Slots depend on the order of additions, so placement must never depend on them. Break
+ * ties by name instead, in UTF-16 code unit order.
  */
 export class Membership {
   readonly #slots = new Map<string, number>();
@@ -23,12 +23,12 @@ export class Membership {
     return this.#byName.length;
   }
 
-  /** The slots in use, in the order of their nodes' names. */
+  /** The occupied slots, sorted by node name. */
   get byName(): readonly number[] {
     return this.#byName;
   }
 
-  /** No slot in use is as large as this. */
+  /** An exclusive upper bound on the occupied slots. */
   get slotLimit(): number {
     return this.#nodes.length;
   }
@@ -95,7 +95,7 @@ export class Membership {
     this.#nodes[slot] = { ...this.node(slot), weight };
   }
 
-  /** How many nodes have a name before this one. */
+  /** Returns the number of nodes whose names sort before `name`. */
   rank(name: string): number {
     let low = 0;
     let high = this.#byName.length;
@@ -107,7 +107,7 @@ export class Membership {
     return low;
   }
 
-  /** Of each slot, how many nodes have a name before its node's; of slots not in use, 0. */
+  /** Returns the `rank` of each slot's node, and 0 for free slots. */
   ranks(): Int32Array {
     const ranks = new Int32Array(this.slotLimit);
     for (const [rank, slot] of this.#byName.entries()) ranks[slot] = rank;

@@ -5,17 +5,22 @@ import { GOLDEN } from "./rehash.ts";
 import { scaled } from "./scaled.ts";
 
 /**
- * MementoHash (Coluzzi, Brocco, Antonucci, Leidi, "MementoHash: A Stateful, Minimal Memory, Best
- * Performing Consistent Hash Algorithm", 2023): jump hashing that remembers which buckets are gone,
- * and for each one how many were left, to which its keys are spread anew.
+ * MementoHash, from Coluzzi, Brocco, Antonucci and Leidi, "MementoHash: A Stateful, Minimal Memory,
+ * Best Performing Consistent Hash Algorithm", 2023.
+ *
+ * It extends jump hashing with a record of the removed buckets. A key that lands on a removed
+ * bucket is rehashed among the buckets that remained after that removal.
  */
 export class MementoBuckets implements BucketAlgorithm {
   readonly name = "MementoHash";
   readonly capacity: number = MAX_BUCKETS;
   readonly lastOnly = false;
-  /** The paper's n: buckets in use and removed ones. */
+  /** The paper's n: the number of working and removed buckets. */
   #size = 0;
-  /** Of each removed bucket the one that took its place, which is also how many were left. */
+  /**
+   * Maps each removed bucket to its replacement, whose number also equals the count of buckets
+   * that remained.
+   */
   readonly #replacers = new Map<number, number>();
   readonly #removed: number[] = [];
 
@@ -32,7 +37,7 @@ export class MementoBuckets implements BucketAlgorithm {
       remaining = this.#replacers.get(bucket)
     ) {
       let next = scaled(mix32((low ^ high) + Math.imul(bucket + 1, GOLDEN)), remaining);
-      // Of those left then, one may have gone earlier: then whichever replaced it is meant.
+      // If the chosen bucket was removed earlier than this one, follow its replacements.
       for (
         let replacer = this.#replacers.get(next);
         replacer !== undefined && replacer >= remaining;
@@ -65,7 +70,7 @@ export class MementoBuckets implements BucketAlgorithm {
     return [...this.#removed];
   }
 
-  /** About: a map's entry and an array's element each. */
+  /** Estimates one map entry and one array element per removed bucket. */
   memoryBytes(): number {
     return this.#removed.length * 40;
   }

@@ -6,12 +6,12 @@ import { PointRing } from "./point-ring.ts";
 import { GOLDEN, visitByRehash } from "./rehash.ts";
 import { addPoints, checkPoints, nodePoints } from "./ring.ts";
 
-/** The most points that one node's weight can ask for. */
+/** Maximum weight of a node, which is also its number of points. */
 const MAX_NODE_POINTS = 65_536;
 
 /**
- * Multi-probe consistent hashing (Appleton, O'Reilly, 2015): a ring with one point for each unit of
- * weight; the key is hashed to several positions, and the nearest point has it.
+ * Multi-probe consistent hashing (Appleton and O'Reilly, 2015). The ring has one point per unit of
+ * weight. A key is hashed to several positions, and the point closest to any of them wins.
  */
 export class MultiProbePlacement implements Placement {
   readonly #members: Membership;

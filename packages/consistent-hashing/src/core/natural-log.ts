@@ -2,9 +2,10 @@ const LN2 = 0.6931471805599453;
 const SQRT_HALF = 0.7071067811865476;
 
 /**
- * -ln((bits + ½) / 2^32) for 32 bits, to about 12 digits, by additions, multiplications and
- * divisions alone: those are exact by IEEE 754, while `Math.log` may differ from one engine to the
- * next, and with it the node of a key.
+ * Computes -ln((bits + ½) / 2^32) for a 32-bit input, to about 12 digits.
+ *
+ * `Math.log` can differ between JavaScript engines, which would change placement. This function
+ * uses only basic arithmetic, whose results IEEE 754 defines exactly.
  */
 export function negativeLog(bits: number): number {
   const value = (bits >>> 0) + 0.5;

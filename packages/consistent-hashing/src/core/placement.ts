@@ -1,56 +1,57 @@
 /**
- * An algorithm: from a key's hash to a slot. It knows nodes by their slots and what the set's
- * `Membership` says of them. A hash is two signed 32-bit halves; where keys are hashed to 32 bits,
- * `high` is 0.
+ * An algorithm that maps a key's hash to a slot. It reads names and weights from the locator's
+ * `Membership`. A hash is passed as two signed 32-bit halves; `high` is 0 for a 32-bit hash.
  */
 export interface Placement {
-  /** The slot that has the key. The set is not empty. Allocates nothing. */
+  /** Returns the slot that owns the hash. Requires at least one node. Does not allocate. */
   find(low: number, high: number): number;
   /**
-   * Offers slots in the order in which the key prefers them, `find`'s first, until one is accepted;
-   * may offer a slot again. Every slot is offered at last. -1 when none was accepted.
+   * Offers slots in preference order, starting with the result of `find`, and returns the
+   * first that is accepted. A slot may be offered more than once. Returns -1 after every slot
+   * was rejected.
    */
   visit(low: number, high: number, accept: (slot: number) => boolean): number;
   /**
-   * There must be room for nodes of these weights, once a node of weight `freed` is gone (0: none).
+   * Checks that nodes with these weights are valid and fit. `freed` is the weight of the node that
+   * they replace, or 0 if there is none.
    *
    * @throws {ConsistentHashingError} `invalid-weight`, `full`
    */
   checkWeights(weights: readonly number[], freed: number): void;
-  /** Slots joined; of many at once, the order is the one in which they were given. */
+  /** Adds slots that are already in the membership, in the given order. */
   add(slots: readonly number[]): void;
-  /** A slot is about to leave: its node can still be looked up. */
+  /** Removes a slot. Called while its node is still in the membership. */
   remove(slot: number): void;
   /**
-   * The algorithm must be able to take this much of its weight from a slot, or all.
+   * Checks that `amount` of a slot's weight, possibly all of it, can be removed.
    *
    * @throws {ConsistentHashingError} `not-last`
    */
   checkShrink?(slot: number, amount: number): void;
-  /** The weight of a slot is now another. */
+  /** Called after a slot's weight has changed in the membership. */
   updateWeight(slot: number, before: number): void;
-  /** Bytes of the tables that lookups use. */
+  /** Returns the size of the lookup tables, in bytes. */
   memoryBytes(): number;
-  /** The hash space in order, where a node has whole ranges of it. */
+  /** Returns the hash space as ordered ranges, if the algorithm assigns contiguous ranges. */
   segments?(): Segments | undefined;
-  /** What lookups depend on besides the set of nodes, where there is such. */
+  /** Returns the bucket assignments, if placement depends on more than the current nodes. */
   history?(): BucketHistory;
-  /** In place of the first `add`: takes over a history of a set with the same nodes. */
+  /** Replaces the first `add` with a saved `history` of the same nodes. */
   restore?(history: BucketHistory): void;
-  /** The slots in the order of joining, where lookups can depend on it. */
+  /** Returns the slots in the order they were added, if placement depends on that order. */
   joined?(): readonly number[];
 }
 
 /**
- * The space of 32-bit hashes cut into ranges: range `i` goes from `starts[i]` up to `starts[i + 1]`
- * (the last one to 2^32) and belongs to `slots[i]`. `starts[0]` is 0.
+ * A partition of the 32-bit hash space. Range `i` belongs to `slots[i]` and extends from
+ * `starts[i]` to `starts[i + 1]`, or to 2^32 for the last range. `starts[0]` is 0.
  */
 export interface Segments {
   readonly starts: Float64Array;
   readonly slots: Int32Array;
 }
 
-/** Which node has which bucket, and which buckets were given up, the earliest first. */
+/** The slot that owns each bucket, and the removed buckets, oldest first. */
 export interface BucketHistory {
   readonly buckets: readonly (number | null)[];
   readonly removed: readonly number[];

@@ -1,4 +1,4 @@
-/** The most points on a ring: 192 MiB of tables. */
+/** Maximum number of points on a ring. The tables then use about 160 MiB. */
 export const MAX_POINTS: number = 2 ** 24;
 const MIN_BUCKET_BITS = 4;
 const MAX_BUCKET_BITS = 22;
@@ -6,27 +6,25 @@ const RANK_LIMIT = 2 ** 21;
 const MAX_POSITION = 0xffffffff;
 
 /**
- * Points at positions from 0 to 2^32-1, each owned by a slot; a position belongs to the first point
- * at it or after it, around the ring. Points at one position keep an order that the caller gives,
- * so a collision has the same answer everywhere.
+ * A ring of points at positions from 0 to 2^32-1, each owned by a slot. A position belongs to the
+ * first point at or after it, wrapping around. The caller orders points that collide, so every
+ * process resolves a collision the same way.
  *
- * An index from the leading bits of a position to the first point with them, with about as many
- * entries as there are points, leaves a step or two of a linear search.
+ * An index maps the leading bits of a position to the first point with those bits. It has about as
+ * many entries as there are points, so a lookup scans only one or two points.
  */
 export class PointRing {
   readonly #precedes: (slot: number, other: number) => boolean;
   /**
-   * Position and owner of each point side by side, for one miss of the cache instead of two. Ends
-   * with a point at the last position, owned by the first point's slot: the way around.
+   * Interleaved positions and owners, so a lookup causes one cache miss instead of two. A final
+   * sentinel at the maximum position has the first point's owner, which implements the wraparound.
    */
   #points = new Uint32Array(2);
   #starts = new Uint32Array(1 << MIN_BUCKET_BITS);
   #shift = 32 - MIN_BUCKET_BITS;
   #count = 0;
 
-  /**
-   * `precedes(a, b)`: whether, at one position, a point of slot `a` comes before one of slot `b`.
-   */
+  /** `precedes(a, b)` returns true if slot `a` wins a collision with slot `b`. */
   constructor(precedes: (slot: number, other: number) => boolean) {
     this.#precedes = precedes;
   }
@@ -39,7 +37,10 @@ export class PointRing {
     return this.#points.byteLength + this.#starts.byteLength;
   }
 
-  /** The first point at or after a position, given signed or unsigned: its index, up to `count`. */
+  /**
+   * Returns the index of the first point at or after a signed or unsigned position. The index
+   * `count` is the sentinel.
+   */
   successor(position: number): number {
     const wanted = position >>> 0;
     const points = this.#points;
@@ -48,17 +49,17 @@ export class PointRing {
     return at >>> 1;
   }
 
-  /** Of an index from 0 to `count`: of the last, which stands for the first point, 2^32-1. */
+  /** Returns a point's position. The sentinel, at index `count`, has position 2^32-1. */
   positionAt(index: number): number {
     return this.#points[2 * index] as number;
   }
 
-  /** Of an index from 0 to `count`. */
+  /** Returns a point's owner, for an index from 0 to `count`. */
   ownerAt(index: number): number {
     return this.#points[2 * index + 1] as number;
   }
 
-  /** The slot that owns a position. */
+  /** Returns the slot that owns a position. */
   find(position: number): number {
     const wanted = position >>> 0;
     const points = this.#points;
@@ -67,11 +68,11 @@ export class PointRing {
     return points[at + 1] as number;
   }
 
-  /** Replaces all points. `rank` of a slot, below 2^21, orders those at one position. */
+  /** Replaces all points. Each slot's rank, which must be below 2^21, orders colliding points. */
   replace(positions: Uint32Array, slots: Int32Array, ranks: Int32Array): void {
     this.#count = positions.length;
     this.#reserve(positions.length);
-    // A position of 32 bits and a rank of 21 fit into a double, and doubles sort fastest.
+    // A 32-bit position and a 21-bit rank fit in one double, and doubles sort fastest.
     const keys = new Float64Array(positions.length);
     const slotOfRank = new Int32Array(ranks.length);
     for (const [slot, rank] of ranks.entries()) slotOfRank[rank] = slot;
@@ -92,8 +93,8 @@ export class PointRing {
   }
 
   /**
-   * Adds points of one slot, sorted, in time linear in the points there are: each stretch between
-   * two new points is moved once, the last one first.
+   * Inserts the sorted points of one slot, in time linear in the ring size. Working backwards, it
+   * shifts each run of existing points between two new points exactly once.
    */
   insert(added: Uint32Array, slot: number): void {
     if (this.#count === 0) {
@@ -117,7 +118,7 @@ export class PointRing {
     else this.#rebuildIndex();
   }
 
-  /** Removes all points of a slot, in time linear in the points there are. */
+  /** Removes all points of a slot, in time linear in the ring size. */
   remove(slot: number): void {
     const points = this.#points;
     let retained = 0;
@@ -132,7 +133,7 @@ export class PointRing {
     this.#rebuildIndex();
   }
 
-  /** Where, below `end`, a new point goes; what is from `end` on may have been moved already. */
+  /** Finds the index for a new point. Points from `end` onward may already have been shifted. */
   #insertionIndex(position: number, slot: number, end: number): number {
     let at = this.#starts[position >>> this.#shift] as number;
     while (at < end && this.positionAt(at) < position) at++;
@@ -144,7 +145,7 @@ export class PointRing {
 
   #reserve(count: number): void {
     if (2 * count < this.#points.length) return;
-    // An eighth to spare: joining one by one copies each point a few times only.
+    // With one eighth of spare capacity, repeated additions copy each point only a few times.
     const points = new Uint32Array(2 * (count + (count >>> 3) + 1));
     points.set(this.#points.subarray(0, 2 * Math.min(this.#count, this.#points.length >>> 1)));
     this.#points = points;

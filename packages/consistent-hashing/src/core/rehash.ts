@@ -1,15 +1,16 @@
 import { mix32 } from "../hash/murmur3.ts";
 import type { Membership } from "./membership.ts";
 
-/** 2^32 divided by the golden ratio: successive multiples are spread evenly. */
+/** 2^32 divided by the golden ratio. Its successive multiples are evenly spread. */
 export const GOLDEN = 0x9e3779b9;
 const EXTRA_ATTEMPTS = 32;
 const ATTEMPTS_PER_NODE = 4;
 
 /**
- * `Placement.visit` for an algorithm without an order of its own: the key is hashed again and
- * again, so that each place in the order moves as little at a change as the first one does. A node
- * that chance keeps missing is found by going through the names, from the key's own node on.
+ * Implements `Placement.visit` for algorithms without a natural preference order. The key is
+ * rehashed repeatedly, so each later choice is as stable under membership changes as the first.
+ * Rehashing can miss a node by chance, so a final pass offers all nodes in name order, starting
+ * after the key's primary node.
  */
 export function visitByRehash(
   find: (low: number, high: number) => number,

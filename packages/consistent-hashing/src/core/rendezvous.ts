@@ -4,14 +4,16 @@ import { negativeLog } from "./natural-log.ts";
 import type { Placement } from "./placement.ts";
 
 /**
- * Rendezvous hashing, or highest random weight (Thaler, Ravishankar, 1998): each node draws a
- * number for the key, and the best one has it. With weights the number is -ln(u)/w, an exponential
- * variable of rate w, and the least wins (Schindelhauer, Schomaker, SPAA 2005): shares are exact.
+ * Rendezvous hashing, also called highest random weight (Thaler and Ravishankar, 1998). Each node
+ * computes a pseudorandom score u for the key, and the highest score wins.
+ *
+ * With weights, a node's cost is -ln(u)/w, an exponential variable with rate w, and the lowest cost
+ * wins. Shares then follow the weights exactly (Schindelhauer and Schomaker, SPAA 2005).
  */
 export class RendezvousPlacement implements Placement {
   readonly #members: Membership;
   readonly #seed: number;
-  // In the order of names, so that of equal draws the first name has the key.
+  // These arrays are sorted by node name, so the first name wins a tie.
   #slots = new Int32Array(0);
   #first = new Int32Array(0);
   #second = new Int32Array(0);
@@ -27,7 +29,7 @@ export class RendezvousPlacement implements Placement {
     return this.#slots[this.#weighted ? this.#lowestCost(low) : this.#highestScore(low)] as number;
   }
 
-  /** Each next slot takes a pass over all nodes, and no memory. */
+  /** Scans all nodes for each slot that it offers, and so needs no extra memory. */
   visit(low: number, _high: number, accept: (slot: number) => boolean): number {
     let cost = -1;
     let last = -1;
@@ -41,7 +43,7 @@ export class RendezvousPlacement implements Placement {
   }
 
   checkWeights(): void {
-    // Any weights will do.
+    // Every valid weight is supported.
   }
 
   add(): void {
@@ -102,7 +104,7 @@ export class RendezvousPlacement implements Placement {
     return index;
   }
 
-  /** The index with the least (cost, index) above the given one. */
+  /** Returns the index with the lowest (cost, index) pair that is greater than the given pair. */
   #nextAfter(low: number, cost: number, index: number): number {
     let lowest = Infinity;
     let next = 0;
@@ -122,7 +124,7 @@ export class RendezvousPlacement implements Placement {
   }
 }
 
-/** Two hashes of the name: nodes that have one in common still draw differently. */
+/** Uses two hashes of the node's name, so that nodes still differ if one of the hashes collides. */
 function score(key: number, first: number, second: number): number {
   const mixed = Math.imul(key ^ first, 0x9e3779b1);
   return mix32((mixed ^ (mixed >>> 15)) + second);

@@ -6,9 +6,9 @@ import { MAX_POINTS, PointRing } from "./point-ring.ts";
 import { GOLDEN } from "./rehash.ts";
 
 /**
- * Consistent hashing with virtual points (Karger et al., "Consistent hashing and random trees",
- * STOC 1997). How many points a node has depends on its weight alone, never on the other nodes, so
- * that no key moves that need not.
+ * A hash ring with virtual nodes (Karger et al., "Consistent hashing and random trees", STOC 1997).
+ * A node's point count depends only on its own weight, so a change never moves keys between
+ * unaffected nodes.
  */
 export class RingPlacement implements Placement {
   readonly #members: Membership;
@@ -67,7 +67,7 @@ export class RingPlacement implements Placement {
     return Math.max(1, Math.round(weight * this.#pointsPerWeight));
   }
 
-  /** The points of a slot from the `from`th on. */
+  /** Returns a slot's points, skipping the first `from`. */
   #points(slot: number, from: number): Uint32Array {
     const count = this.#pointCount(this.#members.weight(slot));
     return nodePoints(this.#members.name(slot), from, count, this.#seed);
@@ -75,8 +75,9 @@ export class RingPlacement implements Placement {
 }
 
 /**
- * Two hashes of the name, so that names with one of them in common still have different points; and
- * two bijections, so that no two points of a node fall together.
+ * Computes a node's points with indices from `from` to `count - 1`. Two hashes of the name keep
+ * nodes distinct if one hash collides. Both mixing steps are bijections, so a node's own points
+ * never collide.
  */
 export function nodePoints(name: string, from: number, count: number, seed: number): Uint32Array {
   const first = murmur3Bits(name, seed);
@@ -88,7 +89,10 @@ export function nodePoints(name: string, from: number, count: number, seed: numb
   return points;
 }
 
-/** Adds one slot's points in their places; many slots' (to an empty ring) by sorting them all. */
+/**
+ * Inserts the points of a single slot. For several slots, the ring must be empty, and all points
+ * are sorted together.
+ */
 export function addPoints(
   ring: PointRing,
   members: Membership,
@@ -123,7 +127,7 @@ export function checkPoints(count: number): void {
   );
 }
 
-/** The owners of the points from a position on, once around. */
+/** Offers the owner of each point, starting at `position` and going once around the ring. */
 export function visitRing(
   ring: PointRing,
   position: number,
@@ -137,13 +141,13 @@ export function visitRing(
   return -1;
 }
 
-/** A point ends a segment: positions up to it, and itself, are its owner's. */
+/** Converts the ring to segments. Each point is the last position of its owner's segment. */
 export function ringSegments(ring: PointRing): Segments {
   const starts: number[] = [0];
   const slots: number[] = [];
   for (let at = 0; at < ring.count; at++) {
     const end = ring.positionAt(at) + 1;
-    // Of several points at one position only the first owns anything.
+    // If several points collide, only the first owns any hashes.
     if (end === starts.at(-1)) continue;
     slots.push(ring.ownerAt(at));
     starts.push(end);

@@ -1,4 +1,4 @@
-/** A hash, signed or not, as a whole number from 0 to `limit - 1`; `limit` is at most 2^21. */
+/** Scales a signed or unsigned hash to an integer below `limit`, which is at most 2^21. */
 export function scaled(hash: number, limit: number): number {
   return Math.floor(((hash >>> 0) * limit) / 2 ** 32);
 }

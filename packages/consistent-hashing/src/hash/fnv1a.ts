@@ -5,8 +5,8 @@ const OFFSET_BASIS = 0x811c9dc5;
 const PRIME = 0x01000193;
 
 /**
- * FNV-1a, 32 bits (G. Fowler, L. C. Noll, K.-P. Vo): 0 to 2^32-1. A `seed` takes the place of the
- * offset basis. Its high bits mix badly: good for compatibility, not for placing keys.
+ * Computes the 32-bit FNV-1a hash (G. Fowler, L. C. Noll and K.-P. Vo), from 0 to 2^32-1. `seed`
+ * replaces the offset basis. The high bits are poorly mixed, so use it only for compatibility.
  *
  * @throws {ConsistentHashingError} `invalid-key`, `invalid-option`
  */
@@ -14,7 +14,7 @@ export function fnv1a(key: Key, seed: number = OFFSET_BASIS): number {
   return fnv1aBits(key, seed32(seed)) >>> 0;
 }
 
-/** The same bits as a signed number. */
+/** Same as `fnv1a`, but returns a signed integer and does not validate the seed. */
 export function fnv1aBits(key: Key, seed: number): number {
   const length = keyBytes(key);
   const bytes = bytesOfKey;

@@ -1,6 +1,9 @@
 import { bytesOfKey, type Key, keyBytes } from "../key.ts";
 
-/** Of RFC 1321, section 3.4: floor(2^32 × |sin(i + 1)|), written out, as `Math.sin` may differ. */
+/**
+ * RFC 1321, section 3.4: floor(2^32 × |sin(i + 1)|). The values are literals because `Math.sin` can
+ * differ between engines.
+ */
 const SINES = Int32Array.of(
   0xd76aa478,
   0xe8c7b756,
@@ -78,8 +81,8 @@ const lastBlocks = new Uint8Array(2 * BLOCK_BYTES);
 const lastView = new DataView(lastBlocks.buffer);
 
 /**
- * MD5 (RFC 1321) for ketama, which is defined by it; not for secrets. Writes the digest's four
- * words, little-endian, each 0 to 2^32-1, to `into`. Allocates nothing.
+ * Computes MD5 (RFC 1321), which ketama requires. It is not secure. Writes the digest to `into` as
+ * four unsigned little-endian words. Does not allocate.
  */
 export function md5(key: Key, into: Uint32Array): void {
   const length = keyBytes(key);

@@ -6,7 +6,7 @@ const C2 = 0x1b873593;
 const N = 0xe6546b64;
 
 /**
- * MurmurHash3_x86_32 (A. Appleby): 0 to 2^32-1. `seed` is taken modulo 2^32.
+ * Computes MurmurHash3_x86_32 (A. Appleby), from 0 to 2^32-1. `seed` is reduced modulo 2^32.
  *
  * @throws {ConsistentHashingError} `invalid-key`, `invalid-option`
  */
@@ -15,8 +15,8 @@ export function murmur3(key: Key, seed = 0): number {
 }
 
 /**
- * The same bits as a signed number, which V8 passes on without allocating: an unsigned one from
- * 2^31 on is an object unless the call is inlined.
+ * Same as `murmur3`, but returns a signed integer and does not validate the seed. V8 allocates a
+ * heap number for an unsigned result of 2^31 or more, unless it inlines the call.
  */
 export function murmur3Bits(key: Key, seed: number): number {
   return typeof key === "string" ? hashString(key, seed) : hashEncoded(key, seed);
@@ -27,7 +27,7 @@ function hashEncoded(key: Key, seed: number): number {
   return hashBytes(bytesOfKey, length, seed);
 }
 
-/** Reads ASCII straight from the string: twice as fast as encoding it first. */
+/** Reads ASCII directly from the string, which is twice as fast as encoding it first. */
 function hashString(text: string, seed: number): number {
   const length = text.length;
   const fullBlockBytes = length & ~3;
@@ -48,7 +48,7 @@ function hashString(text: string, seed: number): number {
     seen |= unit;
     tail |= unit << shift;
   }
-  // Beyond ASCII a code unit is not a byte: what was computed is void.
+  // A non-ASCII code unit is not one byte, so discard the result and hash the UTF-8 encoding.
   if (seen >= 0x80) return hashEncoded(text, seed);
   return finish(h, tail, length);
 }
@@ -86,8 +86,8 @@ function finish(h: number, tail: number, length: number): number {
 }
 
 /**
- * MurmurHash3's finaliser, signed: a bijection in which each bit of the input flips each bit of the
- * output half of the time.
+ * MurmurHash3's finalizer, with a signed result. It is a bijection in which each input bit flips
+ * each output bit with a probability of about one half.
  */
 export function mix32(value: number): number {
   let h = value ^ (value >>> 16);

@@ -1,21 +1,21 @@
-/** Bytes that stay allocated between calls: keys of up to a third of it in code units. */
+/** Size of the reusable buffer. It fits any string of up to 21,845 code units. */
 const SHARED_BUFFER_BYTES = 65_536;
 const MAX_BYTES_PER_UNIT = 3;
 const REPLACEMENT = 0xfffd;
 
 const sharedBuffer = new Uint8Array(SHARED_BUFFER_BYTES);
 
-/** The bytes of the last text given to `encodeUtf8`: good until the next call. */
+/** The output buffer of `encodeUtf8`. Valid until the next call. */
 export let scratchBytes: Uint8Array = sharedBuffer;
 
 /**
- * Writes `text` as UTF-8 to `scratchBytes` and returns the length. A lone surrogate becomes U+FFFD,
- * as by `TextEncoder`. Own code, because this is the part of a lookup that must not allocate, and
- * `TextEncoder` is not a part of the language.
+ * Encodes `text` as UTF-8 into `scratchBytes` and returns the length in bytes. Like `TextEncoder`,
+ * it replaces lone surrogates with U+FFFD. `TextEncoder` is not used because lookups must not
+ * allocate, and because it is not part of the language.
  */
 export function encodeUtf8(text: string): number {
   const maxBytes = text.length * MAX_BYTES_PER_UNIT;
-  // A buffer for a huge key is not kept: one such key must not hold its memory for ever.
+  // A long key gets a temporary buffer, which the next call releases.
   const bytes = maxBytes <= SHARED_BUFFER_BYTES ? sharedBuffer : new Uint8Array(maxBytes);
   scratchBytes = bytes;
   const units = text.length;
@@ -27,7 +27,7 @@ export function encodeUtf8(text: string): number {
   return units;
 }
 
-/** The rest of `text` from its first character beyond ASCII on. */
+/** Encodes the rest of `text`, starting at its first non-ASCII character. */
 function encodeFrom(text: string, from: number, bytes: Uint8Array): number {
   let length = from;
   for (let at = from; at < text.length; at++) {

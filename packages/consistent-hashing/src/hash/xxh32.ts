@@ -9,7 +9,7 @@ const P5 = 0x165667b1;
 const STRIPE_BYTES = 16;
 
 /**
- * XXH32 (Y. Collet): 0 to 2^32-1. `seed` is taken modulo 2^32.
+ * Computes XXH32 (Y. Collet), from 0 to 2^32-1. `seed` is reduced modulo 2^32.
  *
  * @throws {ConsistentHashingError} `invalid-key`, `invalid-option`
  */
@@ -17,7 +17,7 @@ export function xxh32(key: Key, seed = 0): number {
   return xxh32Bits(key, seed32(seed)) >>> 0;
 }
 
-/** The same bits as a signed number. */
+/** Same as `xxh32`, but returns a signed integer and does not validate the seed. */
 export function xxh32Bits(key: Key, seed: number): number {
   const length = keyBytes(key);
   const bytes = bytesOfKey;

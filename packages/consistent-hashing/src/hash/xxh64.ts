@@ -1,7 +1,8 @@
 import { bytesOfKey, type Key, keyBytes } from "../key.ts";
 import { validate, type ValueRule } from "../validate.ts";
 
-// 64-bit numbers are pairs of 32-bit halves: bigint arithmetic allocates at each step. A function that results in one returns the low half and leaves the high half in `high64`.
+// Bigint arithmetic allocates at every step, so 64-bit numbers are pairs of 32-bit halves. A
+// function with a 64-bit result returns the low half and stores the high half in `high64`.
 const P1_HIGH = 0x9e3779b1;
 const P1_LOW = 0x85ebca87;
 const P2_HIGH = 0xc2b2ae3d;
@@ -15,11 +16,11 @@ const P5_LOW = 0x165667c5;
 const STRIPE_BYTES = 32;
 const SEED: ValueRule = { expected: "a bigint", accepts: (seed) => typeof seed === "bigint" };
 
-/** The high half of the last result of `xxh64Low`, signed. */
+/** The signed high half of the most recent result of `xxh64Low`. */
 export let high64 = 0;
 
 /**
- * XXH64 (Y. Collet): 0 to 2^64-1. `seed` is taken modulo 2^64.
+ * Computes XXH64 (Y. Collet), from 0 to 2^64-1. `seed` is reduced modulo 2^64.
  *
  * @throws {ConsistentHashingError} `invalid-key`, `invalid-option`
  */
@@ -29,7 +30,7 @@ export function xxh64(key: Key, seed = 0n): bigint {
   return (BigInt(high64 >>> 0) << 32n) | BigInt(low >>> 0);
 }
 
-/** The low half of XXH64, signed; the high half is then in `high64`. Allocates nothing. */
+/** Returns the signed low half of XXH64 and stores the high half in `high64`. Does not allocate. */
 export function xxh64Low(key: Key, seedLow = 0, seedHigh = 0): number {
   const length = keyBytes(key);
   const bytes = bytesOfKey;
@@ -76,7 +77,7 @@ function multiply(aLow: number, aHigh: number, bLow: number, bHigh: number): num
   return Math.imul(aLow, bLow);
 }
 
-/** For `bits` from 1 to 31. */
+/** Rotates left by `bits`, which must be from 1 to 31. */
 function rotate(low: number, high: number, bits: number): number {
   high64 = (high << bits) | (low >>> (32 - bits));
   return (low << bits) | (high >>> (32 - bits));
@@ -129,7 +130,7 @@ function stripes(bytes: Uint8Array, end: number, seedLow: number, seedHigh: numb
   lanes[3] = high64;
   lanes[0] = add(lanes[2], lanes[3], P1_LOW, P1_HIGH);
   lanes[1] = high64;
-  // Minus P1: its two's complement.
+  // Subtracts P1 by adding its two's complement.
   lanes[6] = add(seedLow, seedHigh, -P1_LOW | 0, ~P1_HIGH);
   lanes[7] = high64;
   for (let at = 0; at < end; at += STRIPE_BYTES) {

@@ -1,5 +1,5 @@
 /**
- * Range partitioning: which node holds the keys from here up to there.
+ * Range partitioning assigns contiguous ranges of ordered keys to nodes.
  *
  * @example
  * ```ts

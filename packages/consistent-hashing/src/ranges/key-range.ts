@@ -1,16 +1,17 @@
-/** Keys from `start` up to, not including, `end`, and who holds them. Never changes. */
+/** A half-open range of keys and its owner. A change to the map creates new range objects. */
 export interface KeyRange {
-  /** Inclusive; empty is before every key. Not to be written to. */
+  /** The first key, inclusive. The empty key sorts before all others. Do not modify the bytes. */
   readonly start: Uint8Array;
-  /** Exclusive; undefined is after every key. */
+  /** The end key, exclusive, or undefined for the last range. */
   readonly end: Uint8Array | undefined;
   readonly node: string;
-  /** Goes up with every split, merge and move that the range or its forebears had part in. */
+  /** Increases with every split, merge or move of this range or the ranges it came from. */
   readonly epoch: number;
 }
 
 /**
- * Negative, 0 or positive, as the first `length` bytes of `bytes` are before, at or after `other`.
+ * Compares the first `length` bytes of `bytes` with `other`. Returns a negative number if they sort
+ * before it, 0 if they are equal, and a positive number otherwise.
  */
 export function compareKeys(bytes: Uint8Array, length: number, other: Uint8Array): number {
   const common = Math.min(length, other.length);

@@ -1,23 +1,23 @@
 import { compareKeys, type KeyRange } from "./key-range.ts";
 
-/** The most ranges in one leaf; then it is cut in two. */
+/** Maximum number of ranges in a leaf. A larger leaf is split in two. */
 const MAX_LEAF = 256;
 
-/** Where a range is. */
+/** The position of a range in a `RangeList`. */
 export interface Position {
   leaf: number;
   index: number;
 }
 
 /**
- * Adjoining ranges in order, in leaves of up to 256: two binary searches find one, and a change
- * moves at most the ranges of a leaf and a list of the leaves.
+ * A sorted list of contiguous ranges, stored in leaves of up to 256. A lookup is two binary
+ * searches. A change shifts at most one leaf and the array of leaves.
  */
 export class RangeList {
   readonly #leaves: KeyRange[][];
   #size: number;
 
-  /** At least one, each beginning where the one before ends, the first one at the empty key. */
+  /** `ranges` must be non-empty and contiguous, and must start at the empty key. */
   constructor(ranges: readonly KeyRange[]) {
     this.#size = ranges.length;
     this.#leaves = [];
@@ -30,7 +30,7 @@ export class RangeList {
     return this.#size;
   }
 
-  /** The range that has the key of the first `length` bytes of `bytes`. Allocates nothing. */
+  /** Finds the range that contains the first `length` bytes of `bytes`. Does not allocate. */
   find(bytes: Uint8Array, length: number): KeyRange {
     const leaf = this.#leaves[this.#leafOf(bytes, length)] as KeyRange[];
     return leaf[indexIn(leaf, bytes, length)] as KeyRange;
@@ -45,7 +45,7 @@ export class RangeList {
     return this.#leaves[leaf]?.[index] as KeyRange;
   }
 
-  /** The next place, undefined after the last one. */
+  /** Returns the next position, or undefined after the last one. */
   next({ leaf, index }: Position): Position | undefined {
     if (index + 1 < (this.#leaves[leaf] as KeyRange[]).length) return { leaf, index: index + 1 };
     return leaf + 1 < this.#leaves.length ? { leaf: leaf + 1, index: 0 } : undefined;

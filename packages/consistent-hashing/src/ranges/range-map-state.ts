@@ -6,11 +6,11 @@ import { compareKeys, type KeyRange } from "./key-range.ts";
 const STATE_VERSION = 1;
 const HEX = /^[0-9a-f]*$/;
 
-/** A range map as plain data. */
+/** The saved state of a range map, as plain data. */
 export interface RangeMapState {
   readonly format: "quorate-range-map";
   readonly version: number;
-  /** In order; each ends where the next one begins. `start` is in hexadecimal digits. */
+  /** The ranges in key order. Each ends where the next starts. `start` is hexadecimal. */
   readonly ranges: readonly {
     readonly start: string;
     readonly node: string;

@@ -7,15 +7,15 @@ import { compareKeys, type KeyRange } from "./key-range.ts";
 import { type Position, RangeList } from "./range-list.ts";
 import { checkedRanges, type RangeMapState, stateOf } from "./range-map-state.ts";
 
-/** The most ranges of a map. */
+/** Maximum number of ranges in a map. */
 const MAX_RANGES = 2 ** 20;
 
-/** A key is its bytes, ordered as unsigned bytes; a string is its UTF-8, so by code points. */
+/** A key, ordered as unsigned bytes. A string is encoded as UTF-8, so it sorts by code point. */
 export type RangeKey = string | Uint8Array;
 
-/** To change a range only if nobody has changed it meanwhile. */
+/** Makes a change conditional, like compare-and-set. */
 export interface IfEpoch {
-  /** The range's epoch as the caller knows it. */
+  /** The expected epoch. If the range has a different one, the call throws `stale-epoch`. */
   readonly epoch?: number;
 }
 
@@ -28,57 +28,75 @@ const EPOCH_RULES: OptionRules<Partial<KeyRange>> = {
 };
 
 /**
- * All keys, cut into half-open ranges that nodes hold. Every key is in exactly one. Lookups take
- * O(log ranges), and `locate` allocates nothing; a change moves at most the places of some hundred
- * ranges. What throws has changed nothing.
+ * Divides the key space into half-open ranges and assigns each to a node. Every key is in exactly
+ * one range. A lookup takes O(log ranges), and `locate` does not allocate. A call that throws
+ * leaves the map unchanged.
  */
 export interface RangeMap extends Iterable<KeyRange> {
-  /** How many ranges there are: 1 or more, up to 1,048,576. */
+  /** The number of ranges, from 1 to 1,048,576. */
   readonly size: number;
-  /** The name of the node that holds the key. @throws {ConsistentHashingError} `invalid-key` */
+  /**
+   * Returns the name of the node that owns `key`.
+   *
+   * @throws {ConsistentHashingError} `invalid-key`
+   */
   locate(key: RangeKey): string;
-  /** The range that the key is in. @throws {ConsistentHashingError} `invalid-key` */
+  /**
+   * Returns the range that contains `key`.
+   *
+   * @throws {ConsistentHashingError} `invalid-key`
+   */
   rangeOf(key: RangeKey): KeyRange;
   /**
-   * The ranges that have keys from `from` (default: the first) up to, not including, `to` (default:
-   * beyond the last), in order. A change during the scan is seen from where the scan is.
+   * Iterates in order over the ranges that overlap the keys from `from` (inclusive) to `to`
+   * (exclusive). Both default to unbounded. If the map changes during the scan, the scan continues
+   * from its current key and sees the change.
    *
    * @throws {ConsistentHashingError} `invalid-key`
    */
   scan(from?: RangeKey, to?: RangeKey): IterableIterator<KeyRange>;
   /**
-   * Cuts the range that has `at` in two; `at` is the first key of the second. Both have the next
-   * epoch.
+   * Splits the range that contains `at`, so that `at` is the first key of the second half. Both
+   * halves get the next epoch.
    *
-   * @throws {ConsistentHashingError} `invalid-option` when a range begins there already,
+   * @throws {ConsistentHashingError} `invalid-option` if a range already starts at `at`;
    * `stale-epoch`, `full`, `invalid-key`
    */
   split(at: RangeKey, options?: IfEpoch): readonly [KeyRange, KeyRange];
   /**
-   * Joins the range that ends at `at` with the one that begins there; the epoch is one above the
-   * greater of theirs. `epoch` is that greater one.
+   * Merges the range that ends at `at` with the range that starts there. `options.epoch` is
+   * compared with the greater of their epochs, and the merged range gets that epoch plus one.
    *
    * @throws {ConsistentHashingError} `no-boundary`, `different-nodes`, `stale-epoch`, `invalid-key`
    */
   merge(at: RangeKey, options?: IfEpoch): KeyRange;
   /**
-   * Gives the range that has `key` to another node, or to the same one, with the next epoch.
+   * Assigns the range that contains `key` to `node`. Increments its epoch, even if the owner stays
+   * the same.
    *
    * @throws {ConsistentHashingError} `invalid-node`, `stale-epoch`, `invalid-key`
    */
   move(key: RangeKey, node: string, options?: IfEpoch): KeyRange;
-  /** The ranges of a node, in order; takes a pass over all. */
+  /** Returns a node's ranges in order. Scans all ranges. */
   rangesOf(node: string): KeyRange[];
   toJSON(): RangeMapState;
 }
 
-/** One range of all keys, held by `node`. @throws {ConsistentHashingError} `invalid-node` */
+/**
+ * Creates a map with a single range that assigns every key to `node`.
+ *
+ * @throws {ConsistentHashingError} `invalid-node`
+ */
 export function createRangeMap(node: string): RangeMap {
   const name = checkedName(node);
   return new ListedRangeMap([{ start: new Uint8Array(), end: undefined, node: name, epoch: 1 }]);
 }
 
-/** The map of which `toJSON` gave this. @throws {ConsistentHashingError} `invalid-state` */
+/**
+ * Restores a range map from the result of `toJSON`.
+ *
+ * @throws {ConsistentHashingError} `invalid-state`
+ */
 export function rangeMapFromJSON(state: RangeMapState): RangeMap {
   return new ListedRangeMap(checkedRanges(state, MAX_RANGES));
 }
@@ -216,7 +234,7 @@ class ListedRangeMap implements RangeMap {
   }
 }
 
-/** Leaves the bytes in `bytesOfKey`. Integers are no keys here: their bytes are not in order. */
+/** Encodes `key` into `bytesOfKey`. Rejects integers, whose bytes do not sort in numeric order. */
 function rangeKeyBytes(key: RangeKey): number {
   if (typeof key === "string" || is.bytes.accepts(key)) return keyBytes(key);
   throw new ConsistentHashingError(

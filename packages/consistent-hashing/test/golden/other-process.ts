@@ -1,4 +1,4 @@
-/** Prints the digest of a ring whose nodes, the arguments, join in the order given. */
+/** Adds the command-line arguments to a ring in order, and prints the ring's digest. */
 import { createRing } from "../../src/index.ts";
 import { digest } from "./sets.ts";
 

@@ -23,7 +23,7 @@ const NODES = [
   { name: "😀", zone: "c" },
 ];
 
-/** Keys of every kind; each set's answers for them are in the golden file. */
+/** Keys of every type. The golden file records where each locator places them. */
 export const GOLDEN_KEYS: readonly Key[] = [
   ...Array.from({ length: 40 }, (_, index) => `user:${index}`),
   ...["", "é", "你好", "😀", "\ud800", "a\udc00b"],
@@ -31,7 +31,7 @@ export const GOLDEN_KEYS: readonly Key[] = [
   Uint8Array.of(0, 255, 128),
 ];
 
-/** One of each algorithm with each of its options set to something; some with a past. */
+/** Creates locators that cover every algorithm and option, some with a history of changes. */
 export function goldenSets(): Readonly<Record<string, Locator>> {
   const anchor = createAnchor({ nodes: NODES, capacity: 40, seed: 3 });
   const memento = createMemento({ nodes: NODES, hash: "xxh32" });
@@ -65,7 +65,7 @@ export function goldenSets(): Readonly<Record<string, Locator>> {
   };
 }
 
-/** The hash of the answers for 20,000 more keys, one after the other. */
+/** Returns a chained hash of the placements of 20,000 further keys. */
 export function digest(locator: Locator): number {
   let hash = 0;
   for (let key = 0; key < 20_000; key++) hash = murmur3(locator.locate(`order:${key}`), hash);

@@ -1,6 +1,6 @@
 /**
- * Adds to golden.json what is not in it yet; what is there is never changed, since stored states
- * and keys placed by earlier versions depend on it:
+ * Adds missing entries to golden.json. It never changes an existing entry, because stored states
+ * and keys placed by earlier versions depend on them. Run it with:
  *
  *   node --conditions=@quorate/source --import @oxc-node/core/register packages/consistent-hashing/test/golden/write.ts
  */

@@ -2,7 +2,7 @@ import com.google.common.hash.*;
 import java.nio.charset.StandardCharsets;
 import java.util.*;
 /**
- * Writes guava.json: what Guava itself answers.
+ * Writes guava.json: the results of running Guava's own code.
  *
  *   curl -O https://repo1.maven.org/maven2/com/google/guava/guava/33.3.1-jre/guava-33.3.1-jre.jar
  *   curl -O https://repo1.maven.org/maven2/com/google/guava/failureaccess/1.0.2/failureaccess-1.0.2.jar

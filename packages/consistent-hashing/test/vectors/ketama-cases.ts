@@ -1,6 +1,6 @@
 /**
- * Of libmemcached's test/fixtures/ketama.hpp (`ketama_test_cases`), with the servers of its
- * "memcached_ketama_compat": key, its hash, the last byte of its server's address.
+ * Servers and cases from `memcached_ketama_compat` and `ketama_test_cases` in libmemcached's
+ * test/fixtures/ketama.hpp. A case is a key, its hash, and the last byte of its server's address.
  */
 export const KETAMA_SERVERS: readonly { readonly name: string; readonly weight: number }[] = [
   600, 300, 200, 350, 1_000, 800, 950, 100,

@@ -1,6 +1,6 @@
 /*
- * Writes libmemcached.json: which server libmemcached itself chooses for 500 keys, with some lists
- * of servers. Needs no server to run.
+ * Writes libmemcached.json: the server that libmemcached chooses for 500 keys, for several server
+ * lists. No memcached server is required.
  *
  *   apt-get install libmemcached-dev
  *   gcc libmemcached.c -lmemcached -lhashkit -o /tmp/vectors && /tmp/vectors > libmemcached.json
