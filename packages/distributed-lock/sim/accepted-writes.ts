@@ -1,15 +1,15 @@
 import type { HeldLock } from "../src/index.ts";
 
-type Shown = Pick<HeldLock, "name" | "token" | "role" | "ref" | "alongside">;
+type Write = Pick<HeldLock, "name" | "token" | "role" | "ref" | "alongside">;
 
 /**
- * What resources have accepted, and whether they should have: the rules of `FencedResource`, written down
- * once more over the whole history.
+ * Checks each write that a resource accepted against all earlier ones. This is a second, naive
+ * implementation of the rules of `FencedResource`.
  */
 export class AcceptedWrites {
-  readonly #byLock = new Map<string, Shown[]>();
+  readonly #byLock = new Map<string, Write[]>();
 
-  add(write: Shown): void {
+  add(write: Write): void {
     const { name, token, role, ref } = write;
     const before = this.#byLock.get(name) ?? [];
     this.#byLock.set(name, before);
@@ -24,6 +24,6 @@ export class AcceptedWrites {
   }
 }
 
-function isNewest({ token }: Shown, writes: readonly Shown[]): boolean {
+function isNewest({ token }: Write, writes: readonly Write[]): boolean {
   return writes.every((other) => other.token <= token);
 }

@@ -10,11 +10,10 @@ import type { StoreObserver } from "./store-observer.ts";
 import { observed } from "./observed-store.ts";
 
 const SERVERS = 3;
-/** Small, so that the log is cut and replicas catch up from snapshots. */
+/** Small, so that the log is compacted and replicas catch up from snapshots. */
 const SNAPSHOT_AFTER_BYTES = 20_000;
 const ATTEMPT_TIMEOUT_MS = 300;
 
-/** A replica. */
 class Replica {
   readonly log: ReturnType<typeof createRaftNode<KvStateMachine>>;
 
@@ -23,10 +22,10 @@ class Replica {
   }
 }
 
-/** The store that is there: replicas of `@quorate/kv` on Raft, on disks, and its clients. */
+/** The real store: replicas of `@quorate/kv` on Raft with simulated disks, and their clients. */
 export class KvBacking implements LockBacking {
   readonly servers = SERVERS;
-  /** For three round trips: of a client, of replicas, and of a read when a join had no answer. */
+  /** Allows three round trips: client to leader, replication, and a read after a failed join. */
   readonly requestTimeoutsMs: readonly number[] = [800, 2_000];
   readonly queues: KvQueues = new KvQueues();
   readonly #context: SwarmContext<object>;
@@ -35,18 +34,18 @@ export class KvBacking implements LockBacking {
     this.#context = context;
   }
 
-  async boot(environment: NodeEnvironment, seen: StoreObserver): Promise<object> {
+  async boot(environment: NodeEnvironment, observer: StoreObserver): Promise<object> {
     const { name, clock, random, transport, fileSystem } = environment;
     const voters = this.#names;
     const machine = new KvStateMachine();
     machine.listen({
       committed: (revision, entries) => {
-        if (this.queues.wrote(revision, entries)) seen.changed();
+        if (this.queues.wrote(revision, entries)) observer.changed();
       },
     });
     const directory = `/${name}`;
-    const own = { directory, nodeId: name, voters, segmentBytes: 65_536 };
-    const storage = new WalStorage(own, fileSystem, random.fork("wal"));
+    const walOptions = { directory, nodeId: name, voters, segmentBytes: 65_536 };
+    const storage = new WalStorage(walOptions, fileSystem, random.fork("wal"));
     const log = createRaftNode(
       { voters, directory, snapshotAfterBytes: SNAPSHOT_AFTER_BYTES },
       { transport, machine, clock, random, storage },
@@ -58,23 +57,27 @@ export class KvBacking implements LockBacking {
     return new Replica(log);
   }
 
-  connect(environment: NodeEnvironment, life: string, seen: StoreObserver): CoordinationStore {
+  connect(
+    environment: NodeEnvironment,
+    incarnation: string,
+    observer: StoreObserver,
+  ): CoordinationStore {
     const { name, transport, clock, random } = environment;
     const timeoutMs = pick(random, [600, 2_000]);
     const timing = { timeoutMs, attemptTimeoutMs: ATTEMPT_TIMEOUT_MS };
-    const dependencies = { transport, clock, random: random.fork(`client ${life}`) };
+    const dependencies = { transport, clock, random: random.fork(`client ${incarnation}`) };
     const client = createKvClient({ nodes: this.#names, ...timing }, dependencies);
     const store = createQuorateStore(client, { pollMs: 2_000 }, { clock });
-    return observed(store, name, () => this.#context.world.clock.now(), seen);
+    return observed(store, name, () => this.#context.world.clock.now(), observer);
   }
 
   leader(): string | undefined {
-    const leading = this.#context.running().flatMap(({ name, instance }) => {
+    const leaders = this.#context.running().flatMap(({ name, instance }) => {
       if (!(instance instanceof Replica)) return [];
       const { role, term } = instance.log.status();
       return role === "leader" ? [{ name, term }] : [];
     });
-    return leading.toSorted((a, b) => b.term - a.term)[0]?.name;
+    return leaders.toSorted((a, b) => b.term - a.term)[0]?.name;
   }
 
   describe(program: object): string {

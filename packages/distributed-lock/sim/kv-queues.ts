@@ -6,13 +6,13 @@ import type { Queues } from "./store-observer.ts";
 const PREFIX = "locks/";
 const QUEUE = /^locks\/queues\/([^/]+)\//;
 
-/** Queues as the replicated store has them: as of the newest revision that any replica has applied. */
+/** The queues of the replicated store, at the newest revision that any replica has applied. */
 export class KvQueues implements Queues {
   readonly #keys = new QueueKeys(PREFIX);
   readonly #byQueue = new Map<string, Map<string, Contender>>();
   #revision = 0;
 
-  /** Some replica has applied a revision. Returns whether it is the first. */
+  /** Records that a replica applied a revision. Returns true for the first replica to do so. */
   wrote(revision: number, entries: readonly Entry[]): boolean {
     if (revision <= this.#revision) return false;
     this.#revision = revision;
@@ -36,8 +36,9 @@ export class KvQueues implements Queues {
     const contenders = this.#byQueue.get(queue) ?? new Map<string, Contender>();
     this.#byQueue.set(queue, contenders);
     if (entry.version === 0) return void contenders.delete(entry.key);
-    const [key, value] = [entry.key, entry.value].map((bytes) => Buffer.from(bytes, "latin1"));
-    const contender = this.#keys.contenderOf(queue, { ...entry, key: key!, value: value! });
+    const key = Buffer.from(entry.key, "latin1");
+    const value = Buffer.from(entry.value, "latin1");
+    const contender = this.#keys.contenderOf(queue, { ...entry, key, value });
     contenders.set(entry.key, contender);
   }
 }

@@ -2,21 +2,24 @@ import type { NodeEnvironment, SwarmContext } from "@quorate/simulation";
 import type { CoordinationStore } from "../src/index.ts";
 import type { Queues, StoreObserver } from "./store-observer.ts";
 
-/** The store of a run: the first machines of a swarm serve it, the programs on all others are its users. */
+/** The store of a simulation. The first machines are its servers, and the others use locks. */
 export interface LockBacking {
-  /** How many of the machines serve it. */
+  /** Number of server machines. */
   readonly servers: number;
-  /** One of these is what locks give it for an answer. */
+  /** Each client picks one of these as its `requestTimeoutMs`. */
   readonly requestTimeoutsMs: readonly number[];
   readonly queues: Queues;
-  /** Starts the program of a machine that serves it. */
-  boot(environment: NodeEnvironment, seen: StoreObserver): Promise<object>;
-  /** The store as a client has it whose transport has started; `life` is another one each time. */
-  connect(environment: NodeEnvironment, life: string, seen: StoreObserver): CoordinationStore;
+  /** Starts a server. */
+  boot(environment: NodeEnvironment, observer: StoreObserver): Promise<object>;
+  /** Creates a client, whose transport must be started. `incarnation` is unique for each boot. */
+  connect(
+    environment: NodeEnvironment,
+    incarnation: string,
+    observer: StoreObserver,
+  ): CoordinationStore;
   leader?(): string | undefined;
-  /** What a machine that serves it says of itself. */
+  /** Formats a server's state for failure reports. */
   describe(program: object): string;
 }
 
-/** Makes the store of a run. */
 export type MakeBacking = (context: SwarmContext<object>) => LockBacking;

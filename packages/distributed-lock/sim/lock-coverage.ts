@@ -1,9 +1,10 @@
-/** What runs of the locks must have exercised. */
+/** Events that a campaign of seeds must exercise. */
 export const LOCK_COVERAGE = [
   "grants",
   "grants after a wait",
   "reads granted",
   "permits granted",
+  "several permits granted",
   "grants with lock-delay",
   "locks lost: unreachable",
   "locks lost: revoked",

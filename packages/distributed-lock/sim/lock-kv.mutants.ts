@@ -7,19 +7,19 @@ const mutants: MutantsOfTarget = {
   maxSeeds: 30,
   mutants: [
     {
-      bug: "the nearest ahead are asked for without room for oneself",
+      bug: "the read of the nearest contenders does not count the caller itself",
       file: STORE,
       original: "this.#nearest(queue, blockers, blockers.limit + 1),",
       planted: "this.#nearest(queue, blockers, Math.max(1, blockers.limit)),",
     },
     {
-      bug: "the token is how often the key was put, and not when it came into being",
+      bug: "the token is the key's version instead of its create revision",
       file: STORE,
       original: "const standing = { token: BigInt(own.createRevision),",
       planted: "const standing = { token: BigInt(own.version),",
     },
     {
-      bug: "a renewal that failed counts as one that was acknowledged",
+      bug: "a failed renewal counts as acknowledged",
       file: STORE,
       original: "isGone(error)) return this.#ended(sessionId, call);\n      throw error;",
       planted:
@@ -32,7 +32,7 @@ const mutants: MutantsOfTarget = {
       planted: "put(key, metadata),",
     },
     {
-      bug: "who stands in line and asks again is told of those behind, too",
+      bug: "standing also returns contenders that joined later",
       file: STORE,
       original: "const before = { maxCreateRevision: own.createRevision - 1, revision };",
       planted: "const before = { revision };",

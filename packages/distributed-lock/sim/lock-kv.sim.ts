@@ -4,22 +4,23 @@ import { LOCK_COVERAGE } from "./lock-coverage.ts";
 import { LockRun } from "./lock-run.ts";
 
 /**
- * What shows only in the model: who waits for whom; leases of whole seconds, two at least, outlive the
- * sessions that are counted on; and the client's own session refuses a join that comes late, by itself.
+ * Events that only the modelled store reports. With kv, watches are not visible to the oracle,
+ * leases last at least two seconds and so outlive the local sessions, and the client's own session
+ * rejects a late join.
  */
-const OF_THE_MODEL: readonly string[] = [
+const MODEL_ONLY: readonly string[] = [
   "wake-ups",
   "sessions ended by the store",
   "late joins refused",
 ];
 
 /**
- * As `lock`, on the store that is there: three replicas of `@quorate/kv` on Raft, with disks, and clients of
- * it. What must be true of locks is the same, and looked at in what the replicas have committed.
+ * Same as `lock`, but on three replicas of `@quorate/kv` with Raft and simulated disks. The same
+ * invariants are checked against the state that the replicas have committed.
  */
 const target: SimulationTarget = swarmTarget<object>({
   name: "lock-kv",
-  coverage: LOCK_COVERAGE.filter((name) => !OF_THE_MODEL.includes(name)),
+  coverage: LOCK_COVERAGE.filter((name) => !MODEL_ONLY.includes(name)),
   clusterSizes: [5, 6],
   durationMs: 15_000,
   faults: [

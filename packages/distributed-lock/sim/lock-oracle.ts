@@ -5,13 +5,13 @@ import type { LockCoverage } from "./lock-coverage.ts";
 import { LOCK_DELAY_MS, PERMITS, SHORTEST_TTL_MS } from "./lock-terms.ts";
 import type { Queues, StoreObserver } from "./store-observer.ts";
 
-/** A lock that a client holds, as far as it knows. */
+/** A lock that a client believes it holds. */
 interface Grant {
   readonly held: HeldLock;
   readonly client: string;
   readonly clock: Clock;
-  /** Whether the process that holds it is there at all; it may be paused. */
-  readonly isThere: () => boolean;
+  /** Whether the holding process is still alive. It may be paused. */
+  readonly isAlive: () => boolean;
 }
 
 interface SessionRecord {
@@ -19,17 +19,17 @@ interface SessionRecord {
   renewedAtMs: number;
 }
 
-/** How long one that is first in line, and well connected, may take to learn of it. */
-const LEARN_WITHIN_MS = 10_000;
+/** Maximum time for a healthy client to acquire a lock after it has become available to it. */
+const GRANT_WITHIN_MS = 10_000;
 
-/** Sees the store and all clients at once, and what must be true of them. */
+/** Observes the store and all clients, and checks the invariants of the locks. */
 export class LockOracle {
   readonly observe: StoreObserver;
   readonly #queues: Queues;
   readonly #world: Clock;
   readonly #fail: (error: unknown) => void;
   readonly #cover: (what: LockCoverage) => void;
-  /** How much faster than the world's a clock may be. */
+  /** The highest rate of any machine's clock, relative to the simulator's. */
   readonly #fastest: number;
   readonly #sessions = new Map<string, SessionRecord>();
   readonly #forced = new Set<string>();
@@ -60,40 +60,41 @@ export class LockOracle {
       called: (from, call, result, atMs) =>
         this.#guarded(() => this.#called(from, call, result, atMs)),
       changed: () => this.#guarded(() => this.#changed()),
-      told: (queue, ref, by) => this.#guarded(() => this.#told(queue, ref, by)),
+      notified: (queue, ref, clients) =>
+        this.#guarded(() => this.#checkNoHerd(queue, ref, clients)),
     };
   }
 
-  /** From now on nothing goes wrong with these clients. */
+  /** These clients suffer no more faults, so they must make progress. */
   calm(clients: ReadonlySet<string>): void {
     this.#calm = clients;
   }
 
-  /** From now on this client waits for one lock at a time, and gives up no wait. */
+  /** From now on this client waits for one lock at a time, and never cancels a wait. */
   patient(client: string): void {
     this.#patientSinceMs.set(client, this.#world.now());
   }
 
-  granted(held: HeldLock, client: string, clock: Clock, isThere: () => boolean): void {
+  granted(held: HeldLock, client: string, clock: Clock, isAlive: () => boolean): void {
     const { name, token, ref } = held;
     if (this.#grants.has(key(held))) throw new Error(`${name} ${ref} was granted twice`);
-    this.#grants.set(key(held), { held, client, clock, isThere });
+    this.#grants.set(key(held), { held, client, clock, isAlive });
     if (!held.isValid) throw new Error(`${name} ${ref} was lost before it was granted`);
     const newest = this.#newest.get(name) ?? 0n;
-    const isAlone = name === "m" || name === "d";
-    if (isAlone && token <= newest && !this.#forced.has(key(held))) {
+    const isMutex = name === "m" || name === "d";
+    if (isMutex && token <= newest && !this.#forced.has(key(held))) {
       throw new Error(`${name} was granted under token ${token} after ${newest}`);
     }
     this.#newest.set(name, token > newest ? token : newest);
     this.check();
   }
 
-  /** Its holder has done with it, or has been told that it was lost. */
+  /** The holder has finished with the lock, or has learned that it was lost. */
   ended(held: HeldLock): void {
     this.#grants.delete(key(held));
   }
 
-  /** A holder's write arrives at the resource, however late. */
+  /** A holder's write reaches the resource, possibly after a long delay. */
   write(held: HeldLock): void {
     const { name } = held;
     const resource = this.#resources.get(name) ?? new FencedResource();
@@ -103,7 +104,7 @@ export class LockOracle {
     if (isAccepted) this.#accepted.add(held);
   }
 
-  /** Places of these clients' contenders. */
+  /** Returns the queue and `ref` of each contender of these clients. */
   contendersOf(clients: ReadonlySet<string>): readonly string[] {
     return this.#queues
       .names()
@@ -116,24 +117,24 @@ export class LockOracle {
     for (const queue of ["m", "d", "rw", "s"]) {
       const contenders = this.#queues.contenders(queue);
       const valid = [...this.#grants.values()].filter(
-        (grant) => grant.held.name === queue && grant.isThere() && this.#isValid(grant),
+        (grant) => grant.held.name === queue && grant.isAlive() && this.#isValid(grant),
       );
       for (const grant of valid) checkAdmitted(grant, contenders);
       checkTogether(queue, valid);
-      if (this.#calm) this.#checkLearned(contenders);
+      if (this.#calm) this.#checkProgress(contenders);
     }
   }
 
-  /** What is found while the server is at work is no fault of the server's. */
-  #guarded(look: () => void): void {
+  /** Reports a violation to the simulator instead of throwing it into the server. */
+  #guarded(check: () => void): void {
     try {
-      look();
+      check();
     } catch (error) {
       this.#fail(error);
     }
   }
 
-  /** By the clock of its machine: to ask the lock would wake a process that is paused. */
+  /** Reads the machine's clock directly, because `held.isValid` would run code in a paused process. */
   #isValid({ held, clock }: Grant): boolean {
     return clock.now() < held.validUntil && !this.#forced.has(key(held));
   }
@@ -160,7 +161,7 @@ export class LockOracle {
   #session(id: string): SessionRecord {
     const record = this.#sessions.get(id);
     if (record) return record;
-    throw new Error(`a contender is of session ${id}, which nobody has opened`);
+    throw new Error(`a contender belongs to session ${id}, which was never opened`);
   }
 
   #renewed(session: string, atMs: number): void {
@@ -170,7 +171,7 @@ export class LockOracle {
 
   #leaving([place, token]: readonly unknown[]): void {
     const { queue, id } = place as Place;
-    // Who takes others out has found them in a list, and shows what he found.
+    // Only `forceRelease` passes a listed contender, which has a `ref`, as the place.
     const isForced = "ref" in (place as Partial<Contender>);
     for (const contender of this.#known.values()) {
       if (contender.queue !== queue || contender.id !== id) continue;
@@ -197,47 +198,47 @@ export class LockOracle {
     this.#checkGone(present);
   }
 
-  /** Contenders that are gone: of those that nobody took out, the time must have been over. */
+  /** A contender that no client removed must have outlasted its TTL and lock-delay. */
   #checkGone(present: ReadonlyMap<string, Contender>): void {
     for (const [name, contender] of this.#known) {
       if (present.has(name)) continue;
       this.#known.delete(name);
       this.check();
       const { queue, sessionId } = contender;
-      const whys = [name, sessionId, placeOf(contender)];
-      if (whys.some((why) => this.#left.has(why))) continue;
+      const removals = [name, sessionId, placeOf(contender)];
+      if (removals.some((removal) => this.#left.has(removal))) continue;
       const { renewedAtMs } = this.#session(sessionId);
-      const keptMs = SHORTEST_TTL_MS + (queue === "d" ? LOCK_DELAY_MS : 0);
-      const wasMs = this.#world.now() - renewedAtMs;
-      if (wasMs < keptMs / this.#fastest - 1) {
-        throw new Error(`${name} was out ${wasMs} ms after its last renewal: no lock-delay`);
+      const requiredMs = SHORTEST_TTL_MS + (queue === "d" ? LOCK_DELAY_MS : 0);
+      const elapsedMs = this.#world.now() - renewedAtMs;
+      if (elapsedMs < requiredMs / this.#fastest - 1) {
+        throw new Error(`${name} expired only ${elapsedMs} ms after its last renewal`);
       }
     }
   }
 
   /**
-   * Where one holds at a time, each that goes wakes one waiter at most. Of clients that give up nothing
-   * any more: the store may think of others as waiting that do not.
+   * A contender that leaves a mutex wakes at most one waiter. Only clients that no longer cancel
+   * waits are counted, because the store does not learn of a cancelled watch.
    */
-  #told(queue: string, ref: string, by: readonly string[]): void {
+  #checkNoHerd(queue: string, ref: string, clients: readonly string[]): void {
     const gone = this.#known.get(`${queue} ${ref}`);
     if (!gone || (queue !== "m" && queue !== "d")) return;
     const joinedAtMs = this.#joinedAtMs.get(key(gone))!;
     const own = this.#session(gone.sessionId).client;
-    const woken = by.filter(
+    const woken = clients.filter(
       (client) => client !== own && (this.#patientSinceMs.get(client) ?? Infinity) < joinedAtMs,
     );
     if (woken.length === 1) this.#cover("wake-ups");
     if (woken.length > 1) {
-      throw new Error(`a herd: ${woken.join(", ")} were woken when ${ref} left ${queue}`);
+      throw new Error(`thundering herd: ${woken.join(", ")} were woken when ${ref} left ${queue}`);
     }
   }
 
-  /** Whoever is first in line learns of it. */
-  #checkLearned(contenders: readonly Contender[]): void {
+  /** A healthy client acquires a lock soon after it becomes available to it. */
+  #checkProgress(contenders: readonly Contender[]): void {
     for (const [at, contender] of contenders.entries()) {
       const name = key(contender);
-      const isAdmitted = at < limitOf(contender, contenders.slice(0, at));
+      const isAdmitted = mayHold(contender, contenders.slice(0, at));
       const { client } = this.#session(contender.sessionId);
       if (!isAdmitted || this.#grants.has(name) || !this.#calm!.has(client)) {
         this.#admittedSince.delete(name);
@@ -246,27 +247,34 @@ export class LockOracle {
       const sinceMs = this.#admittedSince.get(name) ?? this.#world.now();
       this.#admittedSince.set(name, sinceMs);
       const waitedMs = this.#world.now() - sinceMs;
-      if (waitedMs > LEARN_WITHIN_MS) {
-        throw new Error(`no progress: ${name} of ${client} could be held for ${waitedMs} ms`);
+      if (waitedMs > GRANT_WITHIN_MS) {
+        throw new Error(`no progress: ${name} of ${client} has been available for ${waitedMs} ms`);
       }
     }
   }
 }
 
-/** Whoever holds must stand in the queue, and with few enough ahead. */
+/** A holder must be in the queue, and the contenders ahead must not block it. */
 function checkAdmitted({ held, client }: Grant, contenders: readonly Contender[]): void {
   const at = contenders.findIndex(({ ref }) => ref === held.ref);
   if (at < 0) throw new Error(`${client} holds ${key(held)}, which is not in the queue`);
-  if (at >= limitOf(contenders[at]!, contenders.slice(0, at))) {
+  if (!mayHold(contenders[at]!, contenders.slice(0, at))) {
     throw new Error(`${client} holds ${key(held)} before its turn: ${at} are ahead`);
   }
 }
 
-/** How many may be ahead of it, itself counted: found out in another way than by the locks. */
-function limitOf({ queue, role }: Contender, ahead: readonly Contender[]): number {
-  if (queue === "s") return PERMITS;
-  if (role === "exclusive") return 1;
-  return ahead.some((other) => other.role === "exclusive") ? 0 : Infinity;
+/** The admission rules, implemented independently of the locks. */
+function mayHold(contender: Contender, ahead: readonly Contender[]): boolean {
+  if (contender.queue === "s") {
+    return [...ahead, contender].reduce((sum, each) => sum + permitsOf(each), 0) <= PERMITS;
+  }
+  if (contender.role === "exclusive") return ahead.length === 0;
+  return ahead.every(({ role }) => role === "shared");
+}
+
+/** Users end their metadata with the number of permits, so the stored prefix is not trusted. */
+function permitsOf({ metadata }: Contender): number {
+  return Number(metadata.at(-1));
 }
 
 function checkTogether(queue: string, valid: readonly Grant[]): void {

@@ -6,16 +6,16 @@ import type { LockCoverage } from "./lock-coverage.ts";
 import { LockOracle } from "./lock-oracle.ts";
 import { LockUser } from "./lock-user.ts";
 
-/** The rates of clocks that are not disturbed differ by so much at most, and others by so much. */
+/** Maximum error of a clock's rate, without and with a `clock-rate` fault. */
 const SKEW = { undisturbed: 0.01, disturbed: 0.2 };
 
-/** One run: a store on the first machines, and users of locks on all others. */
+/** One simulation: a store on the first machines, and a lock user on each of the others. */
 export class LockRun implements SwarmRun<object> {
   readonly #context: SwarmContext<object>;
   readonly #backing: LockBacking;
   readonly #oracle: LockOracle;
   readonly #maxClockDrift: number;
-  #lives = 0;
+  #incarnations = 0;
   #isCalm = false;
 
   constructor(context: SwarmContext<object>, makeBacking: MakeBacking) {
@@ -45,7 +45,7 @@ export class LockRun implements SwarmRun<object> {
   }
 
   startUsers(): void {
-    // they start with their machines
+    // Users start when their machines boot.
   }
 
   check(): void {
@@ -55,7 +55,7 @@ export class LockRun implements SwarmRun<object> {
   isSettled(core: readonly SimulatedNode<object>[]): boolean {
     const users = core.filter((node) => !this.#servers.includes(node));
     if (!this.#isCalm) {
-      // Without its store nobody gets on: it is well in the end, whoever else is.
+      // No user can make progress without the store, so its servers are always healed.
       this.#context.nemesis.heal([...this.#servers, ...core]);
       this.#oracle.calm(new Set(users.map(({ name }) => name)));
       this.#isCalm = true;
@@ -75,7 +75,7 @@ export class LockRun implements SwarmRun<object> {
   }
 
   describe(program: object): string {
-    if (program instanceof LockUser) return program.isFinished ? "finished" : "at work";
+    if (program instanceof LockUser) return program.isFinished ? "finished" : "working";
     return this.#backing.describe(program);
   }
 
@@ -90,8 +90,8 @@ export class LockRun implements SwarmRun<object> {
   #startUser(environment: NodeEnvironment): LockUser {
     const { name, clock, random } = environment;
     const { world } = this.#context;
-    const life = `${name}/${++this.#lives}`;
-    const store = this.#backing.connect(environment, life, this.#oracle.observe);
+    const incarnation = `${name}/${++this.#incarnations}`;
+    const store = this.#backing.connect(environment, incarnation, this.#oracle.observe);
     const locks = createLocks(
       store,
       {
@@ -102,7 +102,7 @@ export class LockRun implements SwarmRun<object> {
       },
       { clock, random },
     );
-    const delays = world.random.fork(`writes of ${life}`);
+    const delays = world.random.fork(`writes of ${incarnation}`);
     const user: LockUser = new LockUser(locks, clock, random.fork("user"), {
       patient: () => this.#oracle.patient(name),
       granted: (held) => {

@@ -6,16 +6,16 @@ import type { Blockers, JoinRequest, Place } from "../src/index.ts";
 import type { StoreObserver } from "./store-observer.ts";
 import { type Call, decode, encode, PROTOCOL } from "./wire.ts";
 
-/** Looks for sessions that are over so often. */
+/** Interval between checks for expired sessions. */
 const EXPIRE_EVERY_MS = 50;
 
-/** What outlives the server: the replicated state of a store, as another of its machines takes it over. */
+/** The state that survives a crash, as a replicated store's state survives a failover. */
 export interface Durable {
   readonly state: StoreState;
-  /** Calls that were carried out: none is a second time, however often its message comes. */
+  /** The calls that have been executed, so that a duplicated message is ignored. */
   readonly done: Set<string>;
   readonly observe: StoreObserver;
-  /** The world's clock, which runs as none of a machine does. */
+  /** The simulator's clock, which has no skew. */
   readonly worldMs: () => number;
 }
 
@@ -24,12 +24,12 @@ interface Waiter {
   readonly call: Call;
 }
 
-/** A store's machine that answers clients. Another one after each crash, with the same state. */
+/** The server of the modelled store. After a crash, a new one continues with the same state. */
 export class LockServer {
   readonly clock: Clock;
   readonly #transport: Transport;
   readonly #durable: Durable;
-  /** By what they wait for, then by client. */
+  /** Pending watches, keyed by their target and then by call. */
   readonly #waiting = new Map<string, Map<string, Waiter>>();
 
   constructor({ clock, transport }: NodeEnvironment, durable: Durable) {
@@ -37,7 +37,7 @@ export class LockServer {
     this.#transport = transport;
     this.#durable = durable;
     durable.state.failOver(clock.now());
-    transport.onMessage(PROTOCOL, (from, bytes) => this.#take(from, decode(bytes) as Call));
+    transport.onMessage(PROTOCOL, (from, bytes) => this.#handle(from, decode(bytes) as Call));
     this.#expireSoon();
   }
 
@@ -49,9 +49,9 @@ export class LockServer {
     });
   }
 
-  #take(from: string, call: Call): void {
+  #handle(from: string, call: Call): void {
     const { done, state, observe } = this.#durable;
-    const key = `${call.life}/${call.id}`;
+    const key = `${call.incarnation}/${call.id}`;
     if (done.has(key)) return;
     done.add(key);
     state.expire(this.clock.now());
@@ -83,15 +83,15 @@ export class LockServer {
       case "contenders":
         return state.contenders(first as string, second as number, nowMs);
       default:
-        throw new Error(`no method is named ${method}`);
+        throw new Error(`unknown method ${method}`);
     }
   }
 
   #wait(from: string, call: Call): void {
     const { state } = this.#durable;
     const [queue, ref] = call.values as [string, string | undefined];
-    const isOver = ref === undefined ? !state.isEmpty(queue) : !state.has(queue, ref);
-    if (isOver) return this.#reply({ from, call }, null);
+    const hasHappened = ref === undefined ? !state.isEmpty(queue) : !state.has(queue, ref);
+    if (hasHappened) return this.#reply({ from, call }, null);
     const key = ref === undefined ? queue : `${queue}\0${ref}`;
     const waiting = this.#waiting.get(key) ?? new Map<string, Waiter>();
     this.#waiting.set(key, waiting.set(`${from}/${call.id}`, { from, call }));
@@ -103,16 +103,20 @@ export class LockServer {
       const key = change.kind === "joined" ? change.queue : `${change.queue}\0${change.ref}`;
       const waiting = this.#waiting.get(key);
       this.#waiting.delete(key);
-      const told = [...(waiting?.values() ?? [])];
+      const notified = [...(waiting?.values() ?? [])];
       if (change.kind === "gone") {
-        observe.told(change.queue, change.ref, [...new Set(told.map(({ from }) => from))]);
+        observe.notified(change.queue, change.ref, [...new Set(notified.map(({ from }) => from))]);
       }
-      for (const waiter of told) this.#reply(waiter, null);
+      for (const waiter of notified) this.#reply(waiter, null);
     }
     observe.changed();
   }
 
   #reply({ from, call }: Waiter, result: unknown): void {
-    this.#transport.send(from, PROTOCOL, encode({ id: call.id, life: call.life, result }));
+    this.#transport.send(
+      from,
+      PROTOCOL,
+      encode({ id: call.id, incarnation: call.incarnation, result }),
+    );
   }
 }

@@ -1,6 +1,7 @@
 import { type Clock, pick, type Random } from "@quorate/runtime";
 import {
   Aborted,
+  type AcquireOptions,
   AcquireTimeout,
   type HeldLock,
   type Lock,
@@ -8,29 +9,30 @@ import {
   LockLost,
   type Locks,
   type LockSession,
+  type PermitOptions,
 } from "../src/index.ts";
 import type { LockCoverage } from "./lock-coverage.ts";
 import { LOCK_DELAY_MS, PERMITS, TTLS_MS } from "./lock-terms.ts";
 
-/** What users tell of what they do. */
+/** Callbacks that report a user's actions to the oracle. */
 export interface UserWorld {
-  /** It waits for one lock at a time from here on, and gives up no wait. */
+  /** From now on the user waits for one lock at a time, and never cancels a wait. */
   readonly patient: () => void;
   readonly granted: (held: HeldLock) => void;
   readonly ended: (held: HeldLock) => void;
-  /** A write goes to the resource, which it reaches some time, whatever becomes of its writer. */
+  /** Sends a write, which eventually reaches the resource even if the writer crashes. */
   readonly write: (held: HeldLock) => void;
   readonly cover: (what: LockCoverage) => void;
 }
 
-/** Does several things at once with locks, as a process does. */
+/** A process that runs several concurrent workers, each of which uses random locks. */
 export class LockUser {
   readonly #locks: Locks;
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #world: UserWorld;
   readonly #working: Promise<unknown>;
-  #isEnding = false;
+  #isStopping = false;
   #finishing: Promise<void> | undefined;
   isFinished = false;
 
@@ -42,27 +44,28 @@ export class LockUser {
     this.#working = Promise.all(Array.from({ length: 3 }, () => this.#work()));
   }
 
-  /** Rejects with what went wrong in its work. */
+  /** Rejects if a worker throws an unexpected error. */
   get working(): Promise<unknown> {
     return this.#working;
   }
 
-  /** Ends what it does, then holds each lock once more. */
+  /** Stops the workers, then acquires each lock once more. */
   finish(): Promise<void> {
     this.#finishing ??= this.#finish();
     return this.#finishing;
   }
 
   async #finish(): Promise<void> {
-    this.#isEnding = true;
+    this.#isStopping = true;
     await this.#working;
     this.#world.patient();
     for (const lock of this.#all()) {
-      const held = await lock.acquire(lock.name === "d" ? { lockDelayMs: LOCK_DELAY_MS } : {});
+      // Some users hold one permit for long, and the other permits must stay available.
+      const isLong = lock.name === "s" && this.#random.next() < 0.3;
+      const held = await lock.acquire(optionsFor(lock, isLong ? 1 : pick(this.#random, [1, 2])));
       this.#world.granted(held);
       this.#world.write(held);
-      // A long one among the permits: that others are free must show all the same.
-      await this.#sleep(lock.name === "s" && this.#random.next() < 0.3 ? 15_000 : 20);
+      await this.#sleep(isLong ? 15_000 : 20);
       await this.#release(held);
     }
     this.isFinished = true;
@@ -76,17 +79,17 @@ export class LockUser {
 
   async #work(): Promise<void> {
     let session: LockSession | undefined;
-    while (!this.#isEnding) {
-      const dice = this.#random.next();
-      if (dice < 0.1) session = await this.#changeSession(session);
-      else if (dice < 0.13) await this.#force();
+    while (!this.#isStopping) {
+      const roll = this.#random.next();
+      if (roll < 0.1) session = await this.#changeSession(session);
+      else if (roll < 0.13) await this.#force();
       else await this.#use(session?.state === "ended" ? undefined : session);
       await this.#sleep(pick(this.#random, [1, 30, 300]) * this.#random.next());
     }
     await session?.close();
   }
 
-  /** Closes the session of its own that it has, or opens one. */
+  /** Closes the worker's dedicated session, or opens one if it has none. */
   async #changeSession(session: LockSession | undefined): Promise<LockSession | undefined> {
     await session?.close();
     if (session) return undefined;
@@ -103,9 +106,13 @@ export class LockUser {
   }
 
   async #use(session: LockSession | undefined): Promise<void> {
-    const lock = pick(this.#random, this.#all());
-    const held = await this.#get(lock, session);
+    // The semaphore is picked more often, so that its queue grows beyond the permits.
+    const semaphore = this.#locks.semaphore("s", PERMITS);
+    const lock = pick(this.#random, [...this.#all(), semaphore, semaphore]);
+    const permits = lock.name === "s" ? pick(this.#random, [1, 1, 2, PERMITS]) : 1;
+    const held = await this.#get(lock, permits, session);
     if (!held) return;
+    if (permits > 1) this.#world.cover("several permits granted");
     this.#world.granted(held);
     this.#cover(lock, held);
     const isCareful = this.#random.next() < 0.7;
@@ -120,16 +127,22 @@ export class LockUser {
     await this.#release(held);
   }
 
-  async #get(lock: Lock, session: LockSession | undefined): Promise<HeldLock | undefined> {
-    const giveUp = new AbortController();
+  async #get(
+    lock: Lock,
+    permits: number,
+    session: LockSession | undefined,
+  ): Promise<HeldLock | undefined> {
+    const controller = new AbortController();
     const timer =
       this.#random.next() < 0.2
-        ? this.#clock.setTimer(1_000 * this.#random.next(), () => giveUp.abort(new Error("enough")))
+        ? this.#clock.setTimer(1_000 * this.#random.next(), () =>
+            controller.abort(new Error("cancelled")),
+          )
         : undefined;
     const options = {
-      signal: giveUp.signal,
+      signal: controller.signal,
       ttlMs: pick(this.#random, TTLS_MS),
-      ...(lock.name === "d" ? { lockDelayMs: LOCK_DELAY_MS } : {}),
+      ...optionsFor(lock, permits),
       ...(session && this.#random.next() < 0.5 ? { session } : {}),
     };
     const waitMs = pick(this.#random, [0, 300, 3_000, 10_000]);
@@ -153,19 +166,19 @@ export class LockUser {
   async #release(held: HeldLock): Promise<void> {
     if (held.signal.aborted) {
       const { cause } = held.signal.reason as LockLost;
-      // As long as clocks keep to their rates, a session ends here before it does in the store.
+      // While clock drift is within its bound, a session ends locally before the store ends it.
       if (cause === "expired") throw new Error(`${held.name} was lost in the store first`);
       this.#world.cover(`locks lost: ${cause}`);
     }
     this.#world.ended(held);
-    const how = await held.release().then(
+    const outcome = await held.release().then(
       () => "confirmed" as const,
       (error: unknown) => {
         failed(error);
         return "unconfirmed" as const;
       },
     );
-    this.#world.cover(`releases ${how}`);
+    this.#world.cover(`releases ${outcome}`);
   }
 
   #cover({ name }: Lock, { role }: HeldLock): void {
@@ -180,7 +193,12 @@ export class LockUser {
   }
 }
 
-/** Locks fail with errors of their own, and with nothing else. */
+function optionsFor({ name }: Lock, permits: number): AcquireOptions & PermitOptions {
+  if (name === "s") return { permits, metadata: `takes ${permits}` };
+  return name === "d" ? { lockDelayMs: LOCK_DELAY_MS } : {};
+}
+
+/** Ignores an expected `LockError`, and rethrows anything else. */
 function failed(error: unknown): undefined {
   if (!(error instanceof LockError) || error.code === "invalid-option") throw error;
 }

@@ -4,9 +4,10 @@ import { LockRun } from "./lock-run.ts";
 import { ModelledBacking } from "./modelled-backing.ts";
 
 /**
- * Users of locks on machines of their own, and a store that fails over, behind a network that loses,
- * delays and reorders. Nobody may hold what is another's turn, tokens grow, fenced resources accept no
- * older one after a newer one, nothing is left over, and everybody gets everything in the end.
+ * Lock users on separate machines and a store that fails over, on a network that loses, delays and
+ * reorders messages. Checks that locks are granted in queue order and within the permits, that
+ * tokens increase, that fenced resources reject stale tokens, that no contender is left behind, and
+ * that every user eventually acquires every lock.
  */
 const target: SimulationTarget = swarmTarget<object>({
   name: "lock",

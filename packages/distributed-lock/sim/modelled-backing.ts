@@ -6,7 +6,7 @@ import type { Queues, StoreObserver } from "./store-observer.ts";
 import { LockServer } from "./lock-server.ts";
 import { RemoteStore } from "./remote-store.ts";
 
-/** A store of one machine whose state outlives it, as if replicas took over: the state that stores are held to. */
+/** The reference store on one machine. Its state survives crashes, as if a replica took over. */
 export class ModelledBacking implements LockBacking {
   readonly servers = 1;
   readonly requestTimeoutsMs: readonly number[] = [120, 250, 800];
@@ -30,8 +30,8 @@ export class ModelledBacking implements LockBacking {
     return new LockServer(environment, durable);
   }
 
-  connect({ transport, clock }: NodeEnvironment, life: string): CoordinationStore {
-    return new RemoteStore(this.#context.nodes[0]!.name, transport, clock, life);
+  connect({ transport, clock }: NodeEnvironment, incarnation: string): CoordinationStore {
+    return new RemoteStore(this.#context.nodes[0]!.name, transport, clock, incarnation);
   }
 
   describe(): string {

@@ -14,12 +14,12 @@ import type {
 } from "../src/index.ts";
 import { decode, encode, PROTOCOL, type Reply } from "./wire.ts";
 
-/** A wait whose answer was lost must be asked for again, since waits never end in vain. */
-const ASK_AGAIN_MS = 700;
+/** A watch must eventually fire, so it is resent at this interval in case a message was lost. */
+const RESEND_WATCH_MS = 700;
 
 /**
- * A store behind a network on which messages are lost, come late and are overtaken. Each call is sent
- * once: of one that is not answered nobody knows anything, as the interface says.
+ * The client of the modelled store, on a network that loses, delays and reorders messages. Each
+ * request is sent once, so the outcome of one without a response is unknown.
  */
 export class RemoteStore implements CoordinationStore {
   readonly guarantees: Guarantees = {
@@ -31,35 +31,35 @@ export class RemoteStore implements CoordinationStore {
   readonly #server: string;
   readonly #transport: Transport;
   readonly #clock: Clock;
-  readonly #life: string;
+  readonly #incarnation: string;
   readonly #pending = new Map<number, (result: unknown) => void>();
   #calls = 0;
 
-  constructor(server: string, transport: Transport, clock: Clock, life: string) {
+  constructor(server: string, transport: Transport, clock: Clock, incarnation: string) {
     this.#server = server;
     this.#transport = transport;
     this.#clock = clock;
-    this.#life = life;
+    this.#incarnation = incarnation;
     transport.onMessage(PROTOCOL, (_, bytes) => {
-      const { id, life: of, result } = decode(bytes) as Reply;
-      if (of === life) this.#pending.get(id)?.(result);
+      const reply = decode(bytes) as Reply;
+      if (reply.incarnation === incarnation) this.#pending.get(reply.id)?.(reply.result);
     });
   }
 
   openSession(ttlMs: number, call?: StoreCall): Promise<StoreSession> {
-    return this.#ask(call, "openSession", ttlMs);
+    return this.#send(call, "openSession", ttlMs);
   }
 
   keepAlive(sessionId: string, call?: StoreCall): Promise<Renewal> {
-    return this.#ask(call, "keepAlive", sessionId);
+    return this.#send(call, "keepAlive", sessionId);
   }
 
   closeSession(sessionId: string, call?: StoreCall): Promise<void> {
-    return this.#ask(call, "closeSession", sessionId);
+    return this.#send(call, "closeSession", sessionId);
   }
 
   join(request: JoinRequest, call?: StoreCall): Promise<Standing | "refused"> {
-    return this.#ask(call, "join", request);
+    return this.#send(call, "join", request);
   }
 
   standing(
@@ -67,15 +67,15 @@ export class RemoteStore implements CoordinationStore {
     blockers: Blockers,
     call?: StoreCall,
   ): Promise<Pick<Standing, "ahead"> | "gone"> {
-    return this.#ask(call, "standing", place, blockers);
+    return this.#send(call, "standing", place, blockers);
   }
 
   leave(place: Place, token: bigint | undefined, call?: StoreCall): Promise<void> {
-    return this.#ask(call, "leave", place, token ?? null);
+    return this.#send(call, "leave", place, token ?? null);
   }
 
   contenders(queue: string, limit: number, call?: StoreCall): Promise<readonly Contender[]> {
-    return this.#ask(call, "contenders", queue, limit);
+    return this.#send(call, "contenders", queue, limit);
   }
 
   whenGone(queue: string, ref: string, call?: StoreCall): Promise<void> {
@@ -86,7 +86,7 @@ export class RemoteStore implements CoordinationStore {
     return this.#wait(call, "whenJoined", queue);
   }
 
-  #ask<T>({ signal }: StoreCall = {}, method: string, ...values: readonly unknown[]): Promise<T> {
+  #send<T>({ signal }: StoreCall = {}, method: string, ...values: readonly unknown[]): Promise<T> {
     const id = ++this.#calls;
     return new Promise((resolve, reject) => {
       const abort = (): void => {
@@ -99,30 +99,26 @@ export class RemoteStore implements CoordinationStore {
         resolve(result as T);
       });
       signal?.addEventListener("abort", abort, { once: true });
-      const message = encode({ id, life: this.#life, method, values });
+      const message = encode({ id, incarnation: this.#incarnation, method, values });
       this.#transport.send(this.#server, PROTOCOL, message);
     });
   }
 
-  async #wait(call: StoreCall | undefined, method: string, ...values: string[]): Promise<void> {
-    const over = new AbortController();
-    const abort = (): void => over.abort(call!.signal!.reason);
-    call?.signal?.addEventListener("abort", abort, { once: true });
-    const { signal } = over;
-    while (!signal.aborted) {
-      const again = new AbortController();
-      const give = (): void => again.abort(new Error("not answered"));
-      signal.addEventListener("abort", give, { once: true });
-      const timer = this.#clock.setTimer(ASK_AGAIN_MS, give);
-      const answered = await this.#ask({ signal: again.signal }, method, ...values).then(
-        () => true,
-        () => false,
-      );
-      timer.cancel();
-      signal.removeEventListener("abort", give);
-      if (answered) return;
+  async #wait({ signal }: StoreCall = {}, method: string, ...values: string[]): Promise<void> {
+    for (;;) {
+      signal?.throwIfAborted();
+      const attempt = new AbortController();
+      const abort = (): void => attempt.abort(new Error("no response"));
+      signal?.addEventListener("abort", abort, { once: true });
+      const timer = this.#clock.setTimer(RESEND_WATCH_MS, abort);
+      try {
+        return await this.#send({ signal: attempt.signal }, method, ...values);
+      } catch {
+        // Resend.
+      } finally {
+        timer.cancel();
+        signal?.removeEventListener("abort", abort);
+      }
     }
-    const last = call?.signal?.reason as Error;
-    throw last;
   }
 }

@@ -1,17 +1,17 @@
 import type { Contender } from "../src/index.ts";
 
-/** The queues of a store, as they are at this moment of the world, whoever knows of it. */
+/** The true current state of a store's queues, whether or not any client knows it. */
 export interface Queues {
   names(): readonly string[];
-  /** In order. */
+  /** Returns the contenders in queue order. */
   contenders(queue: string): readonly Contender[];
 }
 
-/** What is seen of a store at work. What an oracle finds wrong is no fault of who shows it. */
+/** Receives a store's events. The methods never throw; a violation fails the simulation. */
 export interface StoreObserver {
   /**
-   * A call took effect, or, of those that take a contender out, may from now on; with its result. What
-   * renews a session counts from `atMs`, of the world's clock, at least.
+   * A call took effect or, if it removes contenders, may take effect from now on. A renewal counts
+   * from `atMs` on the simulator's clock or later.
    */
   called(
     client: string,
@@ -20,6 +20,6 @@ export interface StoreObserver {
     atMs: number,
   ): void;
   changed(): void;
-  /** `by`: clients, once for each that was told, of those that waited for it. */
-  told(queue: string, ref: string, by: readonly string[]): void;
+  /** A contender left, and the watches of `clients` fired. Each client is listed once. */
+  notified(queue: string, ref: string, clients: readonly string[]): void;
 }

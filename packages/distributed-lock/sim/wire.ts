@@ -1,21 +1,21 @@
-/** A call of a store on its way to the server. */
+/** A request to the modelled store. */
 export interface Call {
-  /** Unique in the client's life. */
+  /** Unique within the client's incarnation. */
   readonly id: number;
-  readonly life: string;
+  readonly incarnation: string;
   readonly method: string;
   readonly values: readonly unknown[];
 }
 
 export interface Reply {
   readonly id: number;
-  readonly life: string;
+  readonly incarnation: string;
   readonly result: unknown;
 }
 
 export const PROTOCOL = "lock";
 
-/** JSON with bigints and undefined. */
+/** Encodes a message as JSON, with support for bigints and `undefined`. */
 export function encode(message: Call | Reply): Uint8Array {
   const text = JSON.stringify(message, (_, value: unknown) => {
     if (typeof value === "bigint") return { $bigint: value.toString() };
