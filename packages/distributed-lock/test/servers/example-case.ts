@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import type { ServerKind } from "./server.ts";
@@ -16,10 +16,9 @@ function readExample(serverName: string): string {
   const pathOf = (page: string): string =>
     join(packageDirectory, `../../docs/reference/distributed-lock-${page}.md`);
   const ownPage = OWN_PAGES[serverName];
-  const text =
-    ownPage && existsSync(pathOf(ownPage))
-      ? readFileSync(pathOf(ownPage), "utf8")
-      : readFileSync(pathOf("backends"), "utf8").split(`## ${serverName}\n`)[1];
+  const text = ownPage
+    ? readFileSync(pathOf(ownPage), "utf8")
+    : readFileSync(pathOf("backends"), "utf8").split(`## ${serverName}\n`)[1];
   const code = FRAGMENT.exec(text ?? "")?.[1];
   if (code === undefined) throw new Error(`the reference has no example for ${serverName}`);
   return code;
