@@ -15,7 +15,7 @@ interface PgClient extends Pick<PostgresClient, "on"> {
   /** Absent with `pg-native`. */
   readonly connection?: { readonly stream?: { destroy?(): void } };
   connect(): Promise<unknown>;
-  query(query: { text: string; types: typeof RAW_TEXT }): Promise<PostgresResult>;
+  query(query: { text: string; types: object }): Promise<PostgresResult>;
   end(): Promise<void>;
 }
 

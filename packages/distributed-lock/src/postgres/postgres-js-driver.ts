@@ -57,7 +57,9 @@ function connectionOptions(sql: PostgresJsSql, events: ConnectionEvents): object
 async function importPostgresJs(): Promise<PostgresJs> {
   // Inside a `try`, bundlers treat the import as optional, so users of `pg` need not install it.
   try {
-    return (await import("postgres")).default;
+    const imported = await import("postgres");
+    // Our CommonJS build uses `require`, for which version 3 returns the function itself.
+    return imported.default ?? imported;
   } catch (cause) {
     const message =
       'cannot import "postgres" to open the connections of the store; ' +

@@ -34,14 +34,16 @@ export function renameImports(module: Module, rename: (specifier: string) => str
 
 /**
  * Turns `import("name")` into a deferred `require("name")`, because Jest rejects `import()` with its
- * default settings. A computed specifier is a user's module and remains an `import()`.
+ * default settings. A computed specifier is a user's module and remains an `import()`. The `try`
+ * makes bundlers treat the module as optional, since it may be a peer that is not installed.
  */
 export function requireLazyImports(module: Module): string {
   const edits: Edit[] = [];
   new Visitor({
     ImportExpression: ({ start, end, source }) => {
       if (source.type !== "Literal") return;
-      edits.push({ start, end, text: `Promise.resolve().then(() => require(${source.raw}))` });
+      const load = `try { return require(${source.raw}); } catch (error) { throw error; }`;
+      edits.push({ start, end, text: `Promise.resolve().then(() => { ${load} })` });
     },
   }).visit(parse(module).program);
   return applyEdits(module.code, edits);
