@@ -1,9 +1,12 @@
+import { AsyncResource } from "node:async_hooks";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
+import type { Clock, Timer } from "@quorate/runtime";
 import type { Endpoint } from "../endpoint.ts";
 import type { RawHandler, RawHeaders } from "../undici/raw-handler.ts";
-import { errorStatus } from "./error-status.ts";
-import { endAfterUpload, refuse } from "./refuse.ts";
+import { endAfterUpload, errorStatus, RefusedRequest, sendError } from "./error-response.ts";
+import { runResponseHook } from "./hooks.ts";
+import type { ProxySettings } from "./options.ts";
 import {
   headerValues,
   informationalHead,
@@ -11,72 +14,109 @@ import {
   responseTrailers,
   writeHead,
 } from "./response-headers.ts";
+import type { CookieAffinity } from "./session-affinity.ts";
 import { connectTunnel } from "./tunnel.ts";
+import type { UpgradeOffer } from "./upgrade.ts";
 
-/** What one exchange needs besides its two ends. */
-export interface ExchangeOptions {
-  readonly takesTrailers: boolean;
-  /** The Set-Cookie of a session, if the answer of this endpoint needs one. */
-  readonly cookieFor: ((endpoint: Endpoint) => string | undefined) | undefined;
-  /** What the client sent behind its upgrade request. */
-  readonly upgradeHead?: Buffer;
-  readonly onError: ((error: Error, request: IncomingMessage, status: number) => void) | undefined;
+/** The state that all exchanges of one proxy share. */
+export interface ExchangeContext {
+  readonly settings: ProxySettings;
+  readonly clock: Clock;
+  readonly cookies: CookieAffinity | undefined;
+  /** Called once, when the response or the tunnel has closed. */
+  readonly onFinished: (exchange: Exchange) => void;
 }
 
-/** Passes an endpoint's answer to the client as it comes, no faster than the client takes it. */
+/** Properties of one request that affect its response. */
+export interface ExchangeOptions {
+  readonly acceptsTrailers: boolean;
+  /** ID of the endpoint that the client's affinity cookie names. */
+  readonly stickyId: string | undefined;
+  /** Set if an upgrade is offered to the endpoint. */
+  readonly upgrade: UpgradeOffer | undefined;
+}
+
+/** Streams an endpoint's response to the client, with backpressure. */
 export class Exchange implements RawHandler {
   readonly #request: IncomingMessage;
   readonly #response: ServerResponse;
+  readonly #context: ExchangeContext;
   readonly #options: ExchangeOptions;
+  /** The request's async context, for user callbacks. undici calls back in its socket's context. */
+  readonly #scope: AsyncResource | undefined;
   #abort: ((reason?: Error) => void) | undefined;
   #resume: (() => void) | undefined;
-  #cookie: string | undefined;
-  #keepsTrailer = false;
-  #over = false;
+  #endpoint: Endpoint | undefined;
+  #totalTimer: Timer | undefined;
+  #drainTimer: Timer | undefined;
+  /** The endpoint's socket, after it has switched protocols. */
+  #upstream: Duplex | undefined;
+  #isTunnel = false;
+  #forwardsTrailers = false;
+  #isUpstreamDone = false;
 
-  constructor(request: IncomingMessage, response: ServerResponse, options: ExchangeOptions) {
+  constructor(
+    request: IncomingMessage,
+    response: ServerResponse,
+    context: ExchangeContext,
+    options: ExchangeOptions,
+  ) {
     this.#request = request;
     this.#response = response;
+    this.#context = context;
     this.#options = options;
-    response.once("close", () => {
-      if (!this.#over) this.#abort?.();
-    });
+    const { totalTimeoutMs, rewriteResponse, onError } = context.settings;
+    if (rewriteResponse || onError) this.#scope = new AsyncResource("QuorateProxy");
+    if (totalTimeoutMs !== undefined && !options.upgrade) {
+      this.#totalTimer = context.clock.setTimer(totalTimeoutMs, () => {
+        this.#fail(new RefusedRequest(504, `no complete response within ${totalTimeoutMs} ms`));
+      });
+    }
+    response.once("close", () => this.#onResponseClosed());
   }
 
-  /** Gives up on the endpoint; the client gets what `reason` means, if it got nothing yet. */
-  abort(reason: Error): void {
-    if (!this.#over) this.#abort?.(reason);
+  /** Tells the client, if the head is still unsent, not to reuse the connection. */
+  disableKeepAlive(): void {
+    if (!this.#response.headersSent) this.#response.shouldKeepAlive = false;
   }
 
-  get over(): boolean {
-    return this.#over;
+  /** Ends the exchange immediately, because the proxy is closing. */
+  terminate(): void {
+    if (this.#upstream) {
+      this.#upstream.destroy();
+      this.#options.upgrade?.socket.destroy();
+    } else if (this.#isUpstreamDone) {
+      this.#response.destroy();
+    } else {
+      if (this.#canEndEarly()) this.#response.end();
+      // Not 503: the endpoint may have processed the request.
+      this.#fail(new RefusedRequest(504, "the proxy closed before the endpoint responded"));
+    }
   }
 
   onConnect(abort: (reason?: Error) => void): void {
     this.#abort = abort;
-    if (this.#response.destroyed) abort();
   }
 
   onEndpoint(endpoint: Endpoint): void {
-    this.#cookie = this.#options.cookieFor?.(endpoint);
+    this.#endpoint = endpoint;
   }
 
   onHeaders(status: number, raw: RawHeaders, resume: () => void, statusText: string): boolean {
     const response = this.#response;
     if (status < 200) {
-      // RFC 9110 §15.2: they pass, but not to HTTP/1.0.
+      // RFC 9110 §15.2: informational responses are forwarded, except to HTTP/1.0 clients.
       if (this.#request.httpVersionMinor > 0) {
         const head = informationalHead(status, statusText, responseHeaders(raw, false));
         response.socket?.write(head, "latin1");
       }
       return true;
     }
-    this.#keepsTrailer = this.#options.takesTrailers && mayHaveTrailers(this.#request, raw, status);
-    const headers = responseHeaders(raw, this.#keepsTrailer);
-    if (this.#cookie !== undefined) headers.push("set-cookie", this.#cookie);
-    writeHead(response, status, statusText, headers);
+    this.#forwardsTrailers =
+      this.#options.acceptsTrailers && mayHaveTrailers(this.#request, raw, status);
+    this.#writeHead(status, statusText, raw);
     this.#resume = resume;
-    // Together with the body where that is there already, but never later than it.
+    // If the body has already arrived, the head shares a packet with it. Otherwise it goes alone.
     queueMicrotask(() => {
       if (!response.writableEnded) response.flushHeaders();
     });
@@ -84,49 +124,129 @@ export class Exchange implements RawHandler {
   }
 
   onData(chunk: Buffer): boolean {
-    if (this.#response.write(chunk)) return true;
-    if (this.#resume) this.#response.once("drain", this.#resume);
+    const response = this.#response;
+    if (response.write(chunk)) return true;
+    // undici's body timeout does not run while it is paused.
+    const { clock, settings } = this.#context;
+    this.#drainTimer?.cancel();
+    this.#drainTimer = clock.setTimer(settings.idleTimeoutMs, () => response.destroy());
+    response.once("drain", () => {
+      this.#drainTimer?.cancel();
+      this.#resume?.();
+    });
     return false;
   }
 
   onComplete(trailers: RawHeaders | null): void {
-    this.#over = true;
-    if (this.#keepsTrailer && trailers && trailers.length > 0) {
-      this.#response.addTrailers(responseTrailers(trailers));
+    this.#isUpstreamDone = true;
+    try {
+      if (this.#forwardsTrailers && trailers && trailers.length > 0) {
+        this.#response.addTrailers(responseTrailers(trailers));
+      }
+      endAfterUpload(this.#request, this.#response);
+    } catch {
+      // An invalid trailer, or a middleware's `end` threw.
+      this.#response.destroy();
     }
-    endAfterUpload(this.#request, this.#response);
   }
 
   onError(error: Error): void {
-    this.#over = true;
+    this.#isUpstreamDone = true;
     const response = this.#response;
     if (response.destroyed || response.writableEnded) return;
     if (response.headersSent) {
-      // An answer that just ended here would look whole where its length is not known.
-      response.destroy(error);
+      const isIdle = (error as { readonly code?: unknown }).code === "UND_ERR_BODY_TIMEOUT";
+      // Ending any other response here would make a truncated body look complete.
+      if (isIdle && this.#canEndEarly()) response.end();
+      else response.destroy(error);
       return;
     }
     const status = errorStatus(error);
-    refuse(this.#request, response, status, error);
-    this.#options.onError?.(error, this.#request, status);
+    sendError(this.#request, response, status, error);
+    const { onError } = this.#context.settings;
+    if (onError) this.#scope?.runInAsyncScope(onError, undefined, error, this.#request, status);
   }
 
   onUpgrade(_status: number, raw: RawHeaders | null, upstream: Duplex): void {
-    this.#over = true;
-    const { socket } = this.#response;
-    if (!socket || !this.#options.upgradeHead) {
+    this.#isUpstreamDone = true;
+    upstream.on("error", () => upstream.destroy());
+    const { upgrade } = this.#options;
+    try {
+      if (!upgrade) throw new Error("the endpoint switched protocols without an upgrade offer");
+      this.#writeHead(101, "Switching Protocols", raw ?? []);
+      this.#upstream = upstream;
+      upgrade.takeOver = () => {
+        if (this.#response.destroyed) return;
+        this.#isTunnel = true;
+        const { clock, settings, onFinished } = this.#context;
+        connectTunnel(upgrade.socket, upstream, {
+          clock,
+          idleTimeoutMs: settings.idleTimeoutMs,
+          onClose: () => onFinished(this),
+        });
+      };
+      this.#response.end();
+    } catch (error) {
       upstream.destroy();
-      return;
+      this.onError(error as Error);
     }
-    this.#response.detachSocket(socket);
-    const headers = responseHeaders(raw ?? [], false);
-    if (this.#cookie !== undefined) headers.push("set-cookie", this.#cookie);
-    const [protocol = "websocket"] = headerValues(raw ?? [], "upgrade");
-    connectTunnel(socket, upstream, protocol, headers, this.#options.upgradeHead);
+  }
+
+  #writeHead(upstreamStatus: number, statusText: string, raw: RawHeaders): void {
+    const { cookies, settings } = this.#context;
+    const endpoint = this.#endpoint;
+    let status = upstreamStatus;
+    let headers = responseHeaders(raw, this.#forwardsTrailers);
+    const cookie = endpoint && cookies?.setCookie(this.#options.stickyId, endpoint);
+    if (cookie !== undefined) headers.push("set-cookie", cookie);
+    const hook = settings.rewriteResponse;
+    if (hook && endpoint && this.#scope) {
+      ({ status, headers } = this.#scope.runInAsyncScope(() =>
+        runResponseHook(hook, status, headers, endpoint, this.#request),
+      ));
+    }
+    // RFC 9110 §7.8: these two statuses must name the protocols.
+    if (status === 101 || status === 426) {
+      const protocols = headerValues(raw, "upgrade").join(", ");
+      const closes = status === 426 && !this.#response.shouldKeepAlive;
+      if (protocols !== "") {
+        headers.push("connection", closes ? "upgrade, close" : "upgrade", "upgrade", protocols);
+      }
+    }
+    writeHead(this.#response, status, status === upstreamStatus ? statusText : undefined, headers);
+  }
+
+  /**
+   * Whether the response is an event stream that can end without an error. An `EventSource`, which
+   * always uses GET, drops an incomplete event and reconnects.
+   */
+  #canEndEarly(): boolean {
+    const response = this.#response;
+    return (
+      response.headersSent &&
+      this.#request.method === "GET" &&
+      /^text\/event-stream\b/i.test(String(response.getHeader("content-type"))) &&
+      !response.hasHeader("content-length") &&
+      !response.socket?.writableNeedDrain
+    );
+  }
+
+  /** Aborts the upstream request, which then reports `reason` to `onError`. */
+  #fail(reason?: Error): void {
+    if (!this.#isUpstreamDone) this.#abort?.(reason);
+  }
+
+  #onResponseClosed(): void {
+    this.#totalTimer?.cancel();
+    this.#drainTimer?.cancel();
+    if (this.#isTunnel) return;
+    this.#upstream?.destroy();
+    this.#fail();
+    this.#context.onFinished(this);
   }
 }
 
-/** Only chunked answers can have trailers; Node makes an answer chunked when its length is unknown. */
+/** Only a chunked response can have trailers. Node.js uses chunks when the length is unknown. */
 function mayHaveTrailers(request: IncomingMessage, raw: RawHeaders, status: number): boolean {
   return (
     request.httpVersionMinor > 0 &&

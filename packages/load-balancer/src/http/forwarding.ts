@@ -15,7 +15,7 @@ const CLAIMS = [
 
 type Claim = (typeof CLAIMS)[number];
 
-/** What the peer says of those before it, by header name. */
+/** The peer's unverified headers about earlier hops, by lower-case name. */
 export type ClientClaims = { [Name in Claim]?: string };
 
 const CLAIM_NAMES: ReadonlySet<string> = new Set(CLAIMS);
@@ -25,8 +25,8 @@ export function isClaim(lowerCaseName: string): lowerCaseName is Claim {
 }
 
 /**
- * Adds Via, X-Forwarded-* and Forwarded to names and values in turn. Claims of a peer that is not
- * trusted are dropped, except Via, which only tells of loops.
+ * Appends Via, X-Forwarded-* and Forwarded to a list of alternating names and values. The claims of
+ * an untrusted peer are dropped, except for Via, which only serves to detect loops.
  */
 export function addForwarding(
   headers: string[],
@@ -41,28 +41,28 @@ export function addForwarding(
   // An IPv4 client of a server that listens on "::" has an IPv6 address (RFC 4291 §2.5.5.2).
   const address = request.socket.remoteAddress?.replace(/^::ffff:(?=[\d.]+$)/i, "") ?? "unknown";
   const { trust } = options;
-  const trusted = typeof trust === "function" ? trust(address) : trust;
-  const believed = trusted ? claims : {};
+  const isTrusted = typeof trust === "function" ? trust(address) : trust;
+  const accepted = isTrusted ? claims : {};
   const protocol = (request.socket as Partial<TLSSocket>).encrypted ? "https" : "http";
   if (options.xForwarded) {
-    const chain = believed["x-forwarded-for"];
+    const chain = accepted["x-forwarded-for"];
     headers.push("x-forwarded-for", chain === undefined ? address : `${chain}, ${address}`);
-    headers.push("x-forwarded-proto", believed["x-forwarded-proto"] ?? protocol);
-    const forwardedHost = believed["x-forwarded-host"] ?? host;
+    headers.push("x-forwarded-proto", accepted["x-forwarded-proto"] ?? protocol);
+    const forwardedHost = accepted["x-forwarded-host"] ?? host;
     if (forwardedHost !== undefined) headers.push("x-forwarded-host", forwardedHost);
     for (const name of ["x-forwarded-port", "x-real-ip"] as const) {
-      const value = believed[name];
+      const value = accepted[name];
       if (value !== undefined) headers.push(name, value);
     }
   }
   if (options.forwarded) {
     const element = forwardedElement(address, protocol, host);
-    const chain = believed.forwarded;
+    const chain = accepted.forwarded;
     headers.push("forwarded", chain === undefined ? element : `${chain}, ${element}`);
   }
 }
 
-/** RFC 7239 §4: an IPv6 address is bracketed and quoted; a host is quoted for its colon. */
+/** RFC 7239 §4: an IPv6 address needs brackets and quotes, and a host with a port needs quotes. */
 function forwardedElement(address: string, protocol: string, host: string | undefined): string {
   const node = isIPv6(address) ? `"[${address}]"` : address;
   const suffix = host === undefined ? "" : `;host="${host.replaceAll(/["\\]/g, "\\$&")}"`;

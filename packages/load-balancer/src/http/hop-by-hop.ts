@@ -1,6 +1,6 @@
 /**
- * What concerns one connection only and is never forwarded (RFC 9110 §7.6.1), lower case. Besides
- * these, whatever a message's own Connection header lists.
+ * Lower-case names of the headers that apply to one connection and are never forwarded (RFC 9110
+ * §7.6.1). A message can name more in its Connection header.
  */
 export const HOP_BY_HOP: ReadonlySet<string> = new Set([
   "connection",
@@ -14,10 +14,10 @@ export const HOP_BY_HOP: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * What a Connection header cannot take out of a message: a client that lists these would change what
- * the message means behind the proxy, and with it whom a server trusts.
+ * Headers that are forwarded even if Connection lists them. Otherwise a client could make the
+ * endpoint interpret or authorize a request differently from the proxy.
  */
-const NEVER_LISTED: ReadonlySet<string> = new Set([
+const ALWAYS_FORWARDED: ReadonlySet<string> = new Set([
   "authorization",
   "cache-control",
   "content-length",
@@ -26,18 +26,22 @@ const NEVER_LISTED: ReadonlySet<string> = new Set([
   "host",
 ]);
 
-/** The names that a Connection header lists, lower case, of those that it may. */
+/** Returns the lower-case names of the headers that a Connection header marks as hop-by-hop. */
 export function connectionOptions(value: string): readonly string[] {
   const lower = value.toLowerCase();
   if (lower === "keep-alive" || lower === "close") return [];
   return lower
     .split(",")
     .map((name) => name.trim())
-    .filter((name) => name !== "" && !NEVER_LISTED.has(name));
+    .filter((name) => name !== "" && !ALWAYS_FORWARDED.has(name));
 }
 
-/** Removes the names in `listed` from names and values in turn; the same array when none is. */
-export function withoutListed(headers: string[], listed: readonly string[]): string[] {
-  if (listed.length === 0) return headers;
-  return headers.filter((_, at) => !listed.includes(headers[at - (at % 2)]?.toLowerCase() ?? ""));
+/**
+ * Removes headers from a list of alternating names and values. `names` must be in lower case; if it
+ * is empty, the same list is returned.
+ */
+export function withoutHeaders(headers: string[], names: readonly string[]): string[] {
+  if (names.length === 0) return headers;
+  const removed = new Set(names);
+  return headers.filter((_, at) => !removed.has(headers[at - (at % 2)]?.toLowerCase() ?? ""));
 }

@@ -1,5 +1,6 @@
 /**
- * A reverse proxy for `node:http`, Express and Fastify, over a balancer's endpoints. Needs undici 7 or 8.
+ * A load-balancing reverse proxy for `node:http`, Express, Fastify and NestJS. Requires undici 7
+ * or 8.
  *
  * @example
  * ```ts
@@ -16,11 +17,14 @@
  *
  * @packageDocumentation
  */
+export { type FastifyLike, fastifyProxy, type FastifyProxyOptions } from "./fastify-proxy.ts";
+export type { UpstreamRequest, UpstreamResponse } from "./hooks.ts";
+export type { ForwardingOptions, ProxyHandlerOptions } from "./options.ts";
 export {
   createProxyHandler,
   type ProxyHandler,
   type ProxyHandlerDependencies,
+  type ReverseProxy,
 } from "./proxy-handler.ts";
-export type { ForwardingOptions, ProxyHandlerOptions } from "./options.ts";
 export type { SessionAffinity } from "./session-affinity.ts";
-export { type FastifyLike, fastifyProxy, type FastifyProxyOptions } from "./fastify-proxy.ts";
+export { routeUpgrades, type RouteUpgradesOptions } from "./upgrade.ts";

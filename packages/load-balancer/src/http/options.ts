@@ -1,124 +1,196 @@
 import type { IncomingMessage } from "node:http";
+import { emitWarning } from "@quorate/runtime";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import type { Pool } from "undici";
-import { LoadBalancerError } from "../load-balancer-error.ts";
+import { LoadBalancerError, validate } from "../load-balancer-error.ts";
 import type { PickContext } from "../pick.ts";
 import type { BalanceOptions } from "../undici/index.ts";
+import type { UpstreamRequest, UpstreamResponse } from "./hooks.ts";
 import type { SessionAffinity } from "./session-affinity.ts";
 
-/** What upstream servers are told of the client. */
+/** Options for the headers that describe the client to the endpoint. */
 export interface ForwardingOptions {
   /**
-   * Whether the peer that connects is believed what it says in X-Forwarded-* and Forwarded: then
-   * they are extended, else replaced. `true` only behind another proxy that sets them.
+   * Whether to trust the X-Forwarded-*, X-Real-IP and Forwarded headers of the connecting peer.
+   * Trusted headers are extended, and others are replaced. Use `true` only behind another proxy
+   * that sets them. A function receives the peer's IP address.
    *
    * @default false
    */
   readonly trust?: boolean | ((address: string) => boolean);
-  /** X-Forwarded-For, -Proto and -Host. @default true */
+  /** Whether to send X-Forwarded-For, X-Forwarded-Proto and X-Forwarded-Host. @default true */
   readonly xForwarded?: boolean;
-  /** Forwarded (RFC 7239). @default false */
+  /** Whether to send Forwarded (RFC 7239). @default false */
   readonly forwarded?: boolean;
-  /** This proxy's name in the Via of requests (RFC 9110 §7.6.3). @default "quorate" */
+  /** Name of this proxy in the Via header of requests (RFC 9110 §7.6.3). @default "quorate" */
   readonly via?: string;
 }
 
-/** How a proxy handler behaves. */
+/** Options for `createProxyHandler`. */
 export interface ProxyHandlerOptions extends Pick<
   BalanceOptions,
   "isFailure" | "maxDiscardedBytes" | "waits"
 > {
   readonly forwarding?: ForwardingOptions;
-  /** What the pick may go by; session affinity is added to it. */
+  /** Returns a request's hash key, priority or other pick context. `affinity` is added to it. */
   readonly context?: (request: IncomingMessage) => PickContext | undefined;
+  /** Sends the requests of one session to the same endpoint. @default none */
   readonly affinity?: SessionAffinity;
   /**
-   * - `request`: the client's Host, for all endpoints serve the same site. - `endpoint`: its own.
+   * The Host header to send: that of the incoming request, or the endpoint's own host and port.
    *
    * @default "request"
    */
   readonly hostHeader?: "request" | "endpoint";
-  /** The path and query to ask for instead; must begin with "/". @default unchanged */
+  /** Maps the path and query. The result must start with "/". @default unchanged */
   readonly rewritePath?: (path: string) => string;
-  /** Milliseconds to open a connection; then another endpoint, or 504. @default 5000 */
+  /**
+   * Changes the request to the endpoint in place. Called once per request, including WebSocket
+   * handshakes, after `rewritePath`. Must be synchronous. If it throws or leaves an invalid value,
+   * that request gets 500.
+   */
+  readonly rewriteRequest?: (upstream: UpstreamRequest, request: IncomingMessage) => void;
+  /**
+   * Changes the status and headers of an endpoint's response in place. Not called for the proxy's
+   * own error responses, or for informational responses other than 101. Must be synchronous. If it
+   * throws or leaves an invalid value, that request gets 500.
+   */
+  readonly rewriteResponse?: (upstream: UpstreamResponse, request: IncomingMessage) => void;
+  /** Timeout for connecting, in ms. The proxy then retries or responds with 504. @default 5000 */
   readonly connectTimeoutMs?: number;
-  /** Milliseconds from the request sent to its answer's headers; then 504. @default 30000 */
+  /** Timeout from sending a request to receiving the response headers, in ms. @default 30000 */
   readonly headersTimeoutMs?: number;
-  /** Milliseconds between two pieces of the answer's body. @default 60000 */
+  /**
+   * Maximum time in ms that a response body may stall, because the endpoint sends nothing or the
+   * client reads nothing. Applies to a tunnel only after one side has closed.
+   *
+   * @default 60000
+   */
   readonly idleTimeoutMs?: number;
-  /** Milliseconds for the whole exchange, upgrades excepted. @default none */
+  /** Timeout for a whole request and response, in ms. Upgrades are exempt. @default none */
   readonly totalTimeoutMs?: number;
-  /** A longer request body gets 413. @default 104857600 (100 MiB) */
+  /** Time in ms that `close` waits for requests, event streams and tunnels. @default 5000 */
+  readonly drainTimeoutMs?: number;
+  /** A request with a larger body gets 413. @default 104857600 (100 MiB) */
   readonly maxRequestBodyBytes?: number;
-  /** Longer headers of an answer are an error of the endpoint: 502. @default 16384 */
+  /** Larger response headers count as an endpoint failure and result in 502. @default 16384 */
   readonly maxResponseHeaderBytes?: number;
-  /** Protocols that may be upgraded to; others are answered as plain requests. @default websocket */
+  /** Protocols that clients may upgrade to. Other offers are ignored. @default ["websocket"] */
   readonly upgrades?: readonly string[];
-  /** Of each endpoint's undici `Pool`: connections, TLS. Timeouts above win. */
+  /** Options for each endpoint's undici `Pool`, such as TLS. The timeouts above take precedence. */
   readonly pool?: Pool.Options;
-  /** Told of each request that was not answered by an endpoint, with the status sent instead. */
+  /**
+   * Called when the proxy sends an error response of its own, with the status that it sent. If the
+   * callback throws, a process warning is emitted, once per handler.
+   */
   readonly onError?: (error: Error, request: IncomingMessage, status: number) => void;
 }
 
-type Optional = "context" | "affinity" | "totalTimeoutMs" | "rewritePath" | "onError";
-
-export type ProxySettings = Required<
-  Omit<
+type Defaults = Required<
+  Pick<
     ProxyHandlerOptions,
-    Optional | "forwarding" | "isFailure" | "maxDiscardedBytes" | "waits" | "pool"
+    | "hostHeader"
+    | "connectTimeoutMs"
+    | "headersTimeoutMs"
+    | "idleTimeoutMs"
+    | "drainTimeoutMs"
+    | "maxRequestBodyBytes"
+    | "maxResponseHeaderBytes"
+    | "upgrades"
   >
-> & { readonly [Key in Optional]: ProxyHandlerOptions[Key] | undefined } & {
-  readonly forwarding: Required<ForwardingOptions>;
+>;
+
+/** Validated options with their defaults. `onError` never throws. */
+export type ProxySettings = ProxyHandlerOptions &
+  Defaults & { readonly forwarding: Required<ForwardingOptions> };
+
+const DEFAULTS: Defaults = {
+  hostHeader: "request",
+  connectTimeoutMs: 5_000,
+  headersTimeoutMs: 30_000,
+  idleTimeoutMs: 60_000,
+  drainTimeoutMs: 5_000,
+  maxRequestBodyBytes: 100 * 2 ** 20,
+  maxResponseHeaderBytes: 16_384,
+  upgrades: ["websocket"],
 };
 
-const LONGEST_TIMEOUT_MS = 2 ** 31 - 1;
+const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
-/** Every default filled in, every field checked. */
-export function validated(options: ProxyHandlerOptions): ProxySettings {
-  const { context, affinity, totalTimeoutMs, rewritePath, onError } = options;
-  const {
-    trust = false,
-    xForwarded = true,
-    forwarded = false,
-    via = "quorate",
-  } = options.forwarding ?? {};
-  const settings: ProxySettings = {
-    context,
-    affinity,
-    totalTimeoutMs,
-    rewritePath,
-    onError,
+const TIMEOUT: Rule = {
+  expected: `a number greater than 0 and at most ${MAX_TIMEOUT_MS}`,
+  accepts: (value) => typeof value === "number" && value > 0 && value <= MAX_TIMEOUT_MS,
+};
+
+const RULES: OptionRules<ProxyHandlerOptions> = {
+  forwarding: is.options<ForwardingOptions>({
+    trust: is.either(is.boolean, is.function),
+    xForwarded: is.boolean,
+    forwarded: is.boolean,
+    via: matching("an HTTP token with an optional port", /^[\w!#$%&'*+.^`|~-]+(:\d+)?$/),
+  }),
+  context: is.function,
+  affinity: is.options<{ cookie?: string; attributes?: string; header?: string }>({
+    cookie: matching("a cookie name", /^[!-:<>-~]+$/),
+    attributes: matching('a string such as "; Path=/; Secure"', /^(?: *;[\t -~]*)?$/),
+    header: matching("a header name", /^[\w!#$%&'*+.^`|~-]+$/),
+  }),
+  hostHeader: is.oneOf("request", "endpoint"),
+  rewritePath: is.function,
+  rewriteRequest: is.function,
+  rewriteResponse: is.function,
+  connectTimeoutMs: TIMEOUT,
+  headersTimeoutMs: TIMEOUT,
+  idleTimeoutMs: TIMEOUT,
+  totalTimeoutMs: TIMEOUT,
+  drainTimeoutMs: is.number({ min: 0, max: MAX_TIMEOUT_MS }),
+  maxRequestBodyBytes: is.integer({ min: 0 }),
+  maxResponseHeaderBytes: is.integer({ min: 0 }),
+  upgrades: is.arrayOf(is.nonEmptyString),
+  pool: is.object(),
+  onError: is.function,
+  isFailure: is.function,
+  maxDiscardedBytes: is.integer({ min: 0 }),
+  waits: is.boolean,
+};
+
+/** Validates the options and applies the defaults. */
+export function resolveOptions(options: ProxyHandlerOptions): ProxySettings {
+  const given = validate.options("createProxyHandler", options, RULES);
+  const { forwarding = {}, upgrades = DEFAULTS.upgrades, affinity, onError } = given;
+  const { trust = false, xForwarded = true, forwarded = false, via = "quorate" } = forwarding;
+  return {
+    ...DEFAULTS,
+    ...given,
     forwarding: { trust, xForwarded, forwarded, via },
-    hostHeader: options.hostHeader ?? "request",
-    connectTimeoutMs: options.connectTimeoutMs ?? 5_000,
-    headersTimeoutMs: options.headersTimeoutMs ?? 30_000,
-    idleTimeoutMs: options.idleTimeoutMs ?? 60_000,
-    maxRequestBodyBytes: options.maxRequestBodyBytes ?? 100 * 2 ** 20,
-    maxResponseHeaderBytes: options.maxResponseHeaderBytes ?? 16_384,
-    upgrades: (options.upgrades ?? ["websocket"]).map((protocol) => protocol.toLowerCase()),
+    upgrades: upgrades.map((protocol) => protocol.toLowerCase()),
+    ...(affinity && { affinity: resolveAffinity(affinity) }),
+    ...(onError && { onError: neverThrowing(onError) }),
   };
-  check(settings);
-  return settings;
 }
 
-function check(settings: ProxySettings): void {
-  const { connectTimeoutMs, headersTimeoutMs, idleTimeoutMs, totalTimeoutMs = 1 } = settings;
-  const timeouts = { connectTimeoutMs, headersTimeoutMs, idleTimeoutMs, totalTimeoutMs };
-  for (const [name, value] of Object.entries(timeouts)) {
-    if (!(value > 0 && value <= LONGEST_TIMEOUT_MS)) {
-      throw invalid(`${name} must be above 0 and at most ${LONGEST_TIMEOUT_MS}, not ${value}`);
-    }
+/** Drops keys that are `undefined`, because the presence of a key selects the kind of affinity. */
+function resolveAffinity(affinity: SessionAffinity): SessionAffinity {
+  const entries = Object.entries(affinity).filter(([, value]) => value !== undefined);
+  if (!entries.some(([key]) => key === "cookie" || key === "header")) {
+    throw new LoadBalancerError("invalid-option", "affinity must have a cookie or a header");
   }
-  const { maxRequestBodyBytes, maxResponseHeaderBytes } = settings;
-  for (const [name, value] of Object.entries({ maxRequestBodyBytes, maxResponseHeaderBytes })) {
-    if (!(Number.isInteger(value) && value >= 0)) {
-      throw invalid(`${name} must be a whole number from 0, not ${value}`);
-    }
-  }
-  if (!/^[\w!#$%&'*+.^`|~-]+(:\d+)?$/.test(settings.forwarding.via)) {
-    throw invalid(`via must be a token of RFC 9110, not "${settings.forwarding.via}"`);
-  }
+  return Object.fromEntries(entries) as SessionAffinity;
 }
 
-function invalid(message: string): LoadBalancerError {
-  return new LoadBalancerError("invalid-option", message);
+function neverThrowing<Arguments extends unknown[]>(
+  onError: (...values: Arguments) => unknown,
+): (...values: Arguments) => void {
+  let hasWarned = false;
+  const warn = (error: unknown): void => {
+    if (hasWarned) return;
+    hasWarned = true;
+    const detail = error instanceof Error ? `: ${error.message}` : "";
+    emitWarning("QUORATE_PROXY_ON_ERROR", `the proxy's onError callback threw${detail}`);
+  };
+  return (...values) => void new Promise((resolve) => resolve(onError(...values))).catch(warn);
+}
+
+function matching(expected: string, pattern: RegExp): Rule {
+  return { expected, accepts: (value) => typeof value === "string" && pattern.test(value) };
 }

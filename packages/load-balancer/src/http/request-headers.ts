@@ -1,109 +1,183 @@
-import type { IncomingMessage } from "node:http";
-import { connectionOptions, HOP_BY_HOP, withoutListed } from "./hop-by-hop.ts";
+import { type IncomingMessage, validateHeaderName, validateHeaderValue } from "node:http";
+import { RefusedRequest } from "./error-response.ts";
 import { addForwarding, type ClientClaims, isClaim } from "./forwarding.ts";
+import { connectionOptions, HOP_BY_HOP, withoutHeaders } from "./hop-by-hop.ts";
 import type { ProxySettings } from "./options.ts";
-import { RefusedRequest } from "./refused-request.ts";
 import { targetHost } from "./request-target.ts";
+import { headerValues } from "./response-headers.ts";
 
-/** What is sent on, and what the proxy has to know of it. */
-export interface UpstreamHead {
-  /** Names and values in turn. */
-  readonly headers: string[];
+/** The request head as the client sent it, before any middleware ran. */
+export interface ClientHead {
+  /** Index in `rawHeaders` of the first line of each header, by lower-case name. */
+  readonly positions: ReadonlyMap<string, number>;
+  /** The host of an absolute request target, or else the Host header. */
+  readonly host: string | undefined;
+  /** Lower-case names of the headers that Connection marks as hop-by-hop. */
+  readonly hopByHop: readonly string[];
   readonly hasBody: boolean;
-  /** Undefined when the body is chunked, or there is none. */
-  readonly bodyBytes: number | undefined;
-  readonly expectsContinue: boolean;
-  readonly takesTrailers: boolean;
+  /** Undefined if the body is chunked or absent. */
+  readonly contentLength: number | undefined;
+  readonly acceptsTrailers: boolean;
 }
 
-/** A name, an IP address, or nothing; and a port (RFC 9110 §7.2, RFC 3986 §3.2.2). */
+/** A name, an IP address or nothing, with an optional port (RFC 9110 §7.2, RFC 3986 §3.2.2). */
 const HOST = /^(?:\[[\da-z:.]+\]|[\w.~%!$&'()*+,;=-]*)(?::\d*)?$/i;
 
 /**
- * The headers for the endpoint. Whatever the server's parser let through, a request whose length is
- * ambiguous is refused (RFC 9112 §6.1, §6.3): two servers that disagree on it can be made to see
- * different requests.
+ * Request headers that are never copied, from any source. The proxy derives Content-Length from the
+ * body and handles Expect itself, and undici cannot send request trailers.
+ */
+export const NOT_COPIED: ReadonlySet<string> = new Set([
+  ...HOP_BY_HOP,
+  "content-length",
+  "expect",
+  "trailer",
+]);
+
+/**
+ * Validates the head that the client sent. A request with an ambiguous length is rejected even if
+ * the server's parser accepted it (RFC 9112 §6.1, §6.3), which prevents request smuggling.
  *
  * @throws {RefusedRequest} 400, or 501 for an unknown transfer coding.
  */
-export function upstreamHead(request: IncomingMessage, settings: ProxySettings): UpstreamHead {
+export function parseClientHead(request: IncomingMessage): ClientHead {
   const { rawHeaders } = request;
-  const headers: string[] = [];
-  const claims: ClientClaims = {};
-  let listed: readonly string[] = [];
-  let contentLength: string | undefined;
-  let transferEncoding: string | undefined;
+  const positions = new Map<string, number>();
+  const hopByHop: string[] = [];
+  let length: string | undefined;
+  let coding: string | undefined;
   let host: string | undefined;
-  let expectsContinue = false;
-  let takesTrailers = false;
+  let acceptsTrailers = false;
   for (let at = 0; at < rawHeaders.length; at += 2) {
-    const name = rawHeaders[at] as string;
+    const name = (rawHeaders[at] as string).toLowerCase();
     const value = rawHeaders[at + 1] as string;
-    const lower = name.toLowerCase();
-    switch (lower) {
+    if (!positions.has(name)) positions.set(name, at);
+    switch (name) {
       case "host":
-        if (host !== undefined) throw new RefusedRequest(400, "two Host headers");
-        if (!HOST.test(value)) throw new RefusedRequest(400, "a Host that is none");
-        host = targetHost(request) ?? value;
-        if (settings.hostHeader === "request") headers.push(name, host);
-        continue;
+        if (host !== undefined) throw new RefusedRequest(400, "more than one Host header");
+        host = validHost(value);
+        break;
       case "content-length":
-        if (contentLength !== undefined) throw new RefusedRequest(400, "two Content-Lengths");
-        contentLength = value;
+        if (length !== undefined) throw new RefusedRequest(400, "more than one Content-Length");
+        length = value;
         break;
       case "transfer-encoding":
-        transferEncoding = transferEncoding === undefined ? value : `${transferEncoding}, ${value}`;
-        continue;
+        coding = coding === undefined ? value : `${coding}, ${value}`;
+        break;
       case "connection":
-        listed = [...listed, ...connectionOptions(value)];
-        continue;
-      case "expect":
-        expectsContinue = value.toLowerCase() === "100-continue";
-        continue;
+        for (const option of connectionOptions(value)) hopByHop.push(option);
+        break;
       case "te":
-        takesTrailers = /\btrailers\b/i.test(value);
-        continue;
-      case "max-forwards": // only OPTIONS and TRACE count (RFC 9110 §7.6.2)
-        if (request.method !== "OPTIONS" || !/^\d+$/.test(value)) break;
-        headers.push(name, String(Number(value) - 1));
-        continue;
-      case "trailer": // undici cannot send those of a request
-        continue;
-      default:
-        if (HOP_BY_HOP.has(lower)) continue;
-        if (isClaim(lower)) {
-          claims[lower] = claims[lower] === undefined ? value : `${claims[lower]}, ${value}`;
-          continue;
-        }
+        acceptsTrailers = /\btrailers\b/i.test(value);
+        break;
     }
-    headers.push(name, value);
   }
-  if (host === undefined) {
-    host = targetHost(request); // HTTP/1.0 needs no Host header
-    if (host !== undefined && settings.hostHeader === "request") headers.push("host", host);
-  }
-  const bodyBytes = framing(contentLength, transferEncoding);
-  const kept = withoutListed(headers, listed);
-  for (const name of listed) delete claims[name as keyof ClientClaims];
-  addForwarding(kept, request, host, claims, settings.forwarding);
-  const hasBody = transferEncoding !== undefined || (bodyBytes ?? 0) > 0;
-  return { headers: kept, hasBody, bodyBytes, expectsContinue, takesTrailers };
+  const authority = targetHost(request);
+  if (authority !== undefined) host = validHost(authority);
+  const contentLength = parseLength(length, coding);
+  const hasBody = coding !== undefined || (contentLength ?? 0) > 0;
+  return { positions, host, hopByHop, hasBody, contentLength, acceptsTrailers };
 }
 
-function framing(
-  contentLength: string | undefined,
-  transferEncoding: string | undefined,
-): number | undefined {
-  if (transferEncoding !== undefined) {
-    if (contentLength !== undefined) {
-      throw new RefusedRequest(400, "both Content-Length and Transfer-Encoding");
-    }
-    if (transferEncoding.trim().toLowerCase() !== "chunked") {
-      throw new RefusedRequest(501, "a transfer coding other than chunked");
-    }
-    return undefined;
+/**
+ * Returns the headers for the endpoint, without Content-Length, as alternating names and values.
+ *
+ * They come from `request.headers`, so changes by middleware apply. A value that middleware set is
+ * trusted: the client's Connection header cannot remove it, and it replaces the forwarding header
+ * of the same name.
+ *
+ * @throws {RefusedRequest} 500 if middleware set an invalid header.
+ */
+export function upstreamHeaders(
+  request: IncomingMessage,
+  head: ClientHead,
+  settings: ProxySettings,
+): string[] {
+  const { rawHeaders, headers: current } = request;
+  const headers: string[] = [];
+  const claims: ClientClaims = {};
+  const edited: string[] = [];
+  for (const name of Object.keys(current)) {
+    const value = current[name];
+    if (value === undefined || NOT_COPIED.has(name)) continue;
+    const at = head.positions.get(name);
+    if (at === undefined || !isClientValue(rawHeaders, at, name, value)) edited.push(name);
+    else if (name === "host" || head.hopByHop.includes(name)) continue;
+    else if (isClaim(name)) claims[name] = value;
+    else if (name === "max-forwards") headers.push(name, nextMaxForwards(request, value));
+    else headers.push(rawHeaders[at] as string, value);
   }
-  if (contentLength === undefined) return undefined;
-  if (!/^\d+$/.test(contentLength)) throw new RefusedRequest(400, "Content-Length is no number");
-  return Number(contentLength);
+  const isHostDeleted = current.host === undefined && head.positions.has("host");
+  if (settings.hostHeader === "request" && head.host !== undefined && !isHostDeleted) {
+    headers.push("host", head.host);
+  }
+  addForwarding(headers, request, head.host, claims, settings.forwarding);
+  return edited.length === 0 ? headers : withEdits(headers, edited, request, settings);
+}
+
+/** Node.js joins repeated lines with ", " or drops the later ones, so any prefix counts. */
+function isClientValue(
+  rawHeaders: readonly string[],
+  at: number,
+  name: string,
+  value: unknown,
+): value is string {
+  if (value === rawHeaders[at + 1]) return true;
+  return typeof value === "string" && headerValues(rawHeaders, name).join(", ").startsWith(value);
+}
+
+/** Applies the headers that middleware set. Their names may be in any case. */
+function withEdits(
+  headers: string[],
+  edited: readonly string[],
+  request: IncomingMessage,
+  settings: ProxySettings,
+): string[] {
+  const lowerCaseNames = edited.map((name) => name.toLowerCase());
+  const result = withoutHeaders(headers, lowerCaseNames);
+  for (const name of edited) {
+    const lower = name.toLowerCase();
+    if (NOT_COPIED.has(lower) || (lower === "host" && settings.hostHeader === "endpoint")) continue;
+    for (const value of [request.headers[name] ?? []].flat()) {
+      result.push(name, validValue(name, value));
+    }
+  }
+  return result;
+}
+
+/** JavaScript middleware can set any value. Like Node.js, this accepts numbers and booleans. */
+function validValue(name: string, value: string | number | boolean): string {
+  try {
+    validateHeaderName(name);
+    if (typeof value === "object") throw new TypeError(`the value of ${name} is an object`);
+    const text = String(value);
+    validateHeaderValue(name, text);
+    return text;
+  } catch (cause) {
+    throw new RefusedRequest(500, "a middleware set an invalid request header", { cause });
+  }
+}
+
+/** Max-Forwards applies only to OPTIONS and TRACE (RFC 9110 §7.6.2), and TRACE is rejected. */
+function nextMaxForwards({ method }: IncomingMessage, value: string): string {
+  return method === "OPTIONS" && /^\d{1,15}$/.test(value) ? String(Number(value) - 1) : value;
+}
+
+function validHost(host: string): string {
+  if (!HOST.test(host)) throw new RefusedRequest(400, "the host is not a valid name or address");
+  return host;
+}
+
+function parseLength(length: string | undefined, coding: string | undefined): number | undefined {
+  if (coding !== undefined) {
+    if (length !== undefined) {
+      throw new RefusedRequest(400, "send either Content-Length or Transfer-Encoding, not both");
+    }
+    if (coding.trim().toLowerCase() !== "chunked") {
+      throw new RefusedRequest(501, 'the only supported Transfer-Encoding is "chunked"');
+    }
+  }
+  if (length === undefined) return undefined;
+  if (!/^\d+$/.test(length)) throw new RefusedRequest(400, "Content-Length must be an integer");
+  return Number(length);
 }

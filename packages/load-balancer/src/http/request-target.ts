@@ -1,40 +1,42 @@
 import type { IncomingMessage } from "node:http";
-import { RefusedRequest } from "./refused-request.ts";
+import { RefusedRequest } from "./error-response.ts";
 
-/** Host and port, without a user's name, and what follows. */
+/** Matches an absolute URL. Captures the host and port without user information, and the rest. */
 const ABSOLUTE = /^https?:\/\/(?:[^/?#@]*@)?([^/?#@]+)(.*)$/i;
 
 /**
- * The path and query to ask an endpoint for. A target in absolute form (RFC 9112 §3.2.2) loses its
- * authority: where it goes is the balancer's business.
+ * Returns the path and query to request from the endpoint. The authority of an absolute target
+ * (RFC 9112 §3.2.2) is removed, because only the balancer chooses the destination.
  *
- * @throws {RefusedRequest} 400 for a target that has no path, 405 for TRACE.
+ * @throws {RefusedRequest} 400 for a target without a path, 405 for TRACE, 500 for an invalid
+ * result of `rewritePath`.
  */
 export function requestTarget(
   request: IncomingMessage,
   rewritePath: ((path: string) => string) | undefined,
 ): string {
-  // It would show a client the headers that are meant for endpoints.
-  if (request.method === "TRACE") throw new RefusedRequest(405, "TRACE");
+  // The response to TRACE would reveal the headers that are meant for endpoints.
+  if (request.method === "TRACE") throw new RefusedRequest(405, "TRACE is not forwarded");
   const path = originForm(request.url ?? "/");
   if (!rewritePath) return path;
-  const rewritten = rewritePath(path);
-  if (!rewritten.startsWith("/")) {
-    throw new RefusedRequest(500, 'rewritePath must return a path that begins with "/"');
+  const rewritten: unknown = rewritePath(path);
+  if (typeof rewritten !== "string" || !rewritten.startsWith("/")) {
+    throw new RefusedRequest(500, 'rewritePath must return a path that starts with "/"');
   }
   return rewritten;
 }
 
 /**
- * Whether the proxy itself is asked: by OPTIONS for the server in general (RFC 9112 §3.2.4), or by one
- * that may go no further (RFC 9110 §7.6.2).
+ * Whether the proxy itself must respond: to OPTIONS for the whole server (RFC 9112 §3.2.4), and to
+ * OPTIONS with Max-Forwards: 0 (RFC 9110 §7.6.2).
  */
-export function asksProxy({ method, url = "/", headers }: IncomingMessage): boolean {
+export function isAddressedToProxy({ method, url = "/", headers }: IncomingMessage): boolean {
   if (method !== "OPTIONS") return false;
-  return url === "*" || ABSOLUTE.exec(url)?.[2] === "" || headers["max-forwards"] === "0";
+  const isLastHop = /^0+$/.test(String(headers["max-forwards"]));
+  return url === "*" || ABSOLUTE.exec(url)?.[2] === "" || isLastHop;
 }
 
-/** The authority of a target in absolute form, which wins over Host (RFC 9112 §3.2.2). */
+/** Returns the authority of an absolute target, which overrides Host (RFC 9112 §3.2.2). */
 export function targetHost({ url = "/" }: IncomingMessage): string | undefined {
   return ABSOLUTE.exec(url)?.[1];
 }
@@ -42,7 +44,7 @@ export function targetHost({ url = "/" }: IncomingMessage): string | undefined {
 function originForm(url: string): string {
   if (url.startsWith("/")) return url;
   const absolute = ABSOLUTE.exec(url);
-  if (!absolute) throw new RefusedRequest(400, "a request target without a path");
+  if (!absolute) throw new RefusedRequest(400, "the request target has no path");
   const rest = absolute[2] ?? "";
   return rest.startsWith("/") ? rest : `/${rest}`;
 }

@@ -1,8 +1,8 @@
 import { type ServerResponse, STATUS_CODES } from "node:http";
 import type { RawHeaders } from "../undici/raw-handler.ts";
-import { connectionOptions, HOP_BY_HOP, withoutListed } from "./hop-by-hop.ts";
+import { connectionOptions, HOP_BY_HOP, withoutHeaders } from "./hop-by-hop.ts";
 
-/** What a trailer must not carry (RFC 9110 §6.5.1): it would change how the message is read. */
+/** Fields that are dropped from trailers because they affect the message (RFC 9110 §6.5.1). */
 const NOT_IN_TRAILERS: ReadonlySet<string> = new Set([
   ...HOP_BY_HOP,
   "authorization",
@@ -15,56 +15,61 @@ const NOT_IN_TRAILERS: ReadonlySet<string> = new Set([
   "trailer",
 ]);
 
-/** An endpoint's headers for the client: names and values in turn, as `writeHead` takes them. */
-export function responseHeaders(raw: RawHeaders, keepsTrailer: boolean): string[] {
+/** Returns an endpoint's end-to-end headers as alternating names and values. */
+export function responseHeaders(raw: RawHeaders, forwardsTrailers: boolean): string[] {
   const headers: string[] = [];
   let listed: readonly string[] = [];
   forEachHeader(raw, (name, lower, value) => {
     if (lower === "connection") listed = [...listed, ...connectionOptions(value)];
-    else if (HOP_BY_HOP.has(lower) || (lower === "trailer" && !keepsTrailer)) return;
+    else if (HOP_BY_HOP.has(lower) || (lower === "trailer" && !forwardsTrailers)) return;
     else headers.push(name, value);
   });
-  return withoutListed(headers, listed);
+  return withoutHeaders(headers, listed);
 }
 
-/** What Node takes for a reason (RFC 9112 §4): no control characters, and no more than bytes. */
+/** A valid reason phrase (RFC 9112 §4): Latin-1 without control characters. */
 const REASON = /^[\t\x20-\x7e\x80-\xff]*$/;
 
-function writable(status: number, reason: string): string {
-  return REASON.test(reason) ? reason : (STATUS_CODES[status] ?? "");
+function reasonPhrase(status: number, reason: string | undefined): string {
+  return reason !== undefined && REASON.test(reason) ? reason : (STATUS_CODES[status] ?? "");
 }
 
-/** The head of an informational answer as it is sent: Node writes few of them, and not all headers. */
+/** Serializes a 1xx response. The methods of Node.js cover only some statuses and headers. */
 export function informationalHead(
   status: number,
   reason: string,
   headers: readonly string[],
 ): string {
-  let lines = `HTTP/1.1 ${status} ${writable(status, reason)}\r\n`;
+  let lines = `HTTP/1.1 ${status} ${reasonPhrase(status, reason)}\r\n`;
   for (let at = 0; at < headers.length; at += 2) lines += `${headers[at]}: ${headers[at + 1]}\r\n`;
   return `${lines}\r\n`;
 }
 
+const APPENDED = ["set-cookie", "vary"] as const;
+
 /**
- * Writes an answer's head beside what was set before, as by Express: cookies are added to the others,
- * all else is replaced. Header by header, since `writeHead` of Node 20 keeps only the last of several
- * lines with the same name, and a middleware that wraps it may not take an array.
+ * Writes a response head on top of the headers that middleware has set. Set-Cookie and Vary are
+ * appended, and other headers are replaced.
  *
- * @throws what Node or such a middleware throws; then none of the headers is set.
+ * Headers are set one by one, because `writeHead` in Node.js 20 keeps only the last line of each
+ * name, and a middleware that wraps it may not accept an array.
+ *
+ * @throws Any error from Node.js or such a middleware. None of `headers` is then set.
  */
 export function writeHead(
   response: ServerResponse,
   status: number,
-  reason: string,
+  reason: string | undefined,
   headers: readonly string[],
 ): void {
   const fields = new Map<string, { readonly name: string; readonly values: string[] }>();
-  const cookies = response.getHeader("set-cookie");
-  if (cookies !== undefined) {
-    fields.set("set-cookie", { name: "set-cookie", values: [cookies].flat().map(String) });
+  for (const name of APPENDED) {
+    const earlier = response.getHeader(name);
+    if (earlier !== undefined) fields.set(name, { name, values: [earlier].flat().map(String) });
   }
   for (let at = 0; at < headers.length; at += 2) {
-    const [name, value] = [headers[at] as string, headers[at + 1] as string];
+    const name = headers[at] as string;
+    const value = headers[at + 1] as string;
     const known = fields.get(name.toLowerCase());
     if (known) known.values.push(value);
     else fields.set(name.toLowerCase(), { name, values: [value] });
@@ -73,14 +78,14 @@ export function writeHead(
     for (const { name, values } of fields.values()) {
       response.setHeader(name, values.length === 1 ? (values[0] as string) : values);
     }
-    response.writeHead(status, writable(status, reason));
+    response.writeHead(status, reasonPhrase(status, reason));
   } catch (error) {
     if (!response.headersSent) for (const name of fields.keys()) response.removeHeader(name);
     throw error;
   }
 }
 
-/** An endpoint's trailers for the client: pairs, as `addTrailers` takes them. */
+/** Returns the trailers that may be forwarded, as pairs for `addTrailers`. */
 export function responseTrailers(raw: RawHeaders): [string, string][] {
   const trailers: [string, string][] = [];
   forEachHeader(raw, (name, lower, value) => {
@@ -89,7 +94,7 @@ export function responseTrailers(raw: RawHeaders): [string, string][] {
   return trailers;
 }
 
-/** One for each line of the name. */
+/** Returns the value of each line of a header. `wanted` must be in lower case. */
 export function headerValues(raw: RawHeaders, wanted: string): readonly string[] {
   const found: string[] = [];
   forEachHeader(raw, (_, lower, value) => {

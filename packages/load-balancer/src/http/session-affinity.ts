@@ -5,29 +5,30 @@ import type { Endpoint } from "../endpoint.ts";
 import type { PickContext } from "../pick.ts";
 
 /**
- * How the requests of one session find the same endpoint.
+ * Sticky sessions, by cookie or by header.
  *
- * - `cookie`: the proxy sets it to a digest of the endpoint's id, which tells clients nothing of the
- *   fleet. The session moves on when its endpoint is not healthy.
- * - `header`: its value is the pick's hash key, for ring hash, Maglev and bounded load.
+ * - `cookie`: the proxy sets this cookie to a digest of the endpoint's ID, so clients do not see
+ *   the ID itself. If the endpoint becomes unhealthy, the session moves to another one.
+ * - `header`: the header's value is the hash key for the ring hash, Maglev and bounded-load
+ *   policies.
  */
 export type SessionAffinity =
   | {
       readonly cookie: string;
-      /** What follows the cookie's value. @default "; Path=/; HttpOnly; SameSite=Lax" */
+      /** Text appended to the cookie's value. @default "; Path=/; HttpOnly; SameSite=Lax" */
       readonly attributes?: string;
     }
   | { readonly header: string };
 
-/** Bytes of the digest: 2^-96 for two of a fleet's endpoints to be confused. */
+/** Length of the digest. Two endpoints collide with a probability of 2^-96. */
 const DIGEST_BYTES = 12;
 
-/** The cookies of a fleet. */
+/** Maps affinity cookies to endpoints and back. */
 export class CookieAffinity {
   readonly #balancer: LoadBalancer;
   readonly #name: string;
   readonly #attributes: string;
-  /** Endpoint id by cookie value; of the fleet's endpoints only. */
+  /** IDs of the current endpoints, by cookie value. */
   #ids = new Map<string, string>();
   readonly #unsubscribe: () => void;
 
@@ -39,9 +40,9 @@ export class CookieAffinity {
     this.#balancer = balancer;
     this.#name = name;
     this.#attributes = attributes;
-    this.#learn();
+    this.#indexEndpoints();
     this.#unsubscribe = balancer.onChange(({ type }) => {
-      if (type === "added" || type === "removed") this.#learn();
+      if (type === "added" || type === "removed") this.#indexEndpoints();
     });
   }
 
@@ -49,7 +50,7 @@ export class CookieAffinity {
     this.#unsubscribe();
   }
 
-  /** The endpoint that the client's cookie names, if it is in the fleet. */
+  /** Returns the ID of the endpoint that the request's cookie names, if it still exists. */
   endpointId(request: IncomingMessage): string | undefined {
     const { cookie } = request.headers;
     if (cookie === undefined) return undefined;
@@ -60,17 +61,17 @@ export class CookieAffinity {
     return undefined;
   }
 
-  /** The Set-Cookie value, when the answer comes from another endpoint than the cookie names. */
-  setCookie(known: string | undefined, { id }: Endpoint): string | undefined {
-    return id === known ? undefined : `${this.#name}=${digest(id)}${this.#attributes}`;
+  /** Returns a Set-Cookie value, unless the client's cookie already names this endpoint. */
+  setCookie(stickyId: string | undefined, { id }: Endpoint): string | undefined {
+    return id === stickyId ? undefined : `${this.#name}=${digest(id)}${this.#attributes}`;
   }
 
-  #learn(): void {
+  #indexEndpoints(): void {
     this.#ids = new Map(this.#balancer.endpoints.map(({ endpoint: { id } }) => [digest(id), id]));
   }
 }
 
-/** The hash key of a header, if the request has it. */
+/** Returns the header's value as a hash key, if the request has that header. */
 export function headerAffinity(header: string, request: IncomingMessage): PickContext | undefined {
   const value = request.headers[header.toLowerCase()];
   return value === undefined ? undefined : { hashKey: String(value) };

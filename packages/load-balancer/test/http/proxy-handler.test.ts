@@ -9,30 +9,20 @@ import { connect } from "node:net";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { Agent, request } from "undici";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { LoadBalancerError } from "../../src/index.ts";
-import { createProxyHandler } from "../../src/http/index.ts";
-import { FakeBalancer } from "../undici/fake-balancer.ts";
 import { deadPort } from "../undici/test-server.ts";
-import { proxied, proxiedServer, rawAnswer, rawServer } from "./proxied.ts";
+import { proxied, proxiedServer, rawResponse, rawServer } from "./proxied.ts";
 
-async function kept<T extends { close(): Promise<void> }>(made: Promise<T>): Promise<T> {
-  const resource = await made;
-  onTestFinished(() => resource.close());
-  return resource;
-}
-
-/** A proxy whose server answers with the headers that it got. */
+/** A proxy whose endpoint responds with the headers that it received. */
 function mirror(options?: Parameters<typeof proxiedServer>[1]) {
-  return kept(
-    proxiedServer((incoming, response) => {
-      response.end(JSON.stringify(incoming.headers));
-    }, options),
-  );
+  return proxiedServer((incoming, response) => {
+    response.end(JSON.stringify(incoming.headers));
+  }, options);
 }
 
 async function mirrored(port: number, headers: Record<string, string>) {
-  // Not the process's: that may be Node's own, which another test's fetch has set, and is stricter.
+  // Another test's fetch may have installed the stricter agent of Node.js as the global one.
   const dispatcher = new Agent();
   onTestFinished(() => dispatcher.close());
   const { body } = await request(`http://127.0.0.1:${port}/`, { headers, dispatcher });
@@ -41,32 +31,28 @@ async function mirrored(port: number, headers: Record<string, string>) {
 
 describe("forwarding", () => {
   it("passes method, path, query, body, status, reason and repeated headers both ways", async () => {
-    const { front, fake } = await kept(
-      proxiedServer((incoming, response) => {
-        response.writeHead(207, "Many", ["Set-Cookie", "a=1", "Set-Cookie", "b=2", "X-Mixed", "y"]);
-        response.write(`${incoming.method} ${incoming.url} `);
-        incoming.pipe(response);
-      }),
-    );
-    const answer = await rawAnswer(
+    const { front, fake } = await proxiedServer((incoming, response) => {
+      response.writeHead(207, "Many", ["Set-Cookie", "a=1", "Set-Cookie", "b=2", "X-Mixed", "y"]);
+      response.write(`${incoming.method} ${incoming.url} `);
+      incoming.pipe(response);
+    });
+    const reply = await rawResponse(
       front.port,
       "POST /a%20b?c=d HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\nConnection: close\r\n\r\nbody",
     );
-    expect(answer).toMatch(/^HTTP\/1\.1 207 Many\r\n/);
-    expect(answer).toContain("Set-Cookie: a=1\r\nSet-Cookie: b=2\r\nX-Mixed: y\r\n");
-    expect(answer).toContain("POST /a%20b?c=d ");
-    expect(answer).toContain("body");
+    expect(reply).toMatch(/^HTTP\/1\.1 207 Many\r\n/);
+    expect(reply).toContain("Set-Cookie: a=1\r\nSet-Cookie: b=2\r\nX-Mixed: y\r\n");
+    expect(reply).toContain("POST /a%20b?c=d ");
+    expect(reply).toContain("body");
     expect(fake.outcomes).toEqual([{ kind: "success" }]);
   });
 
   it("streams: the client reads the first part before the server has sent the last", async () => {
     let finish = (): void => {};
-    const { front } = await kept(
-      proxiedServer((_, response) => {
-        response.write("first");
-        finish = () => response.end("last");
-      }),
-    );
+    const { front } = await proxiedServer((_, response) => {
+      response.write("first");
+      finish = () => response.end("last");
+    });
     const { body } = await request(`http://127.0.0.1:${front.port}/`);
     const chunks = body[Symbol.asyncIterator]();
     expect(String((await chunks.next()).value)).toBe("first");
@@ -74,47 +60,43 @@ describe("forwarding", () => {
     expect(String((await chunks.next()).value)).toBe("last");
   });
 
-  it("headers do not wait for the body", async () => {
-    const { front } = await kept(proxiedServer((_, response) => response.flushHeaders()));
+  it("sends the response headers without waiting for the body", async () => {
+    const { front } = await proxiedServer((_, response) => response.flushHeaders());
     const { statusCode, body } = await request(`http://127.0.0.1:${front.port}/`);
     expect(statusCode).toBe(200);
     body.on("error", () => {}).destroy();
   });
 
-  it("a client that does not read stops the server: megabytes are not held", async () => {
+  it("applies backpressure to the endpoint when the client does not read", async () => {
     let written = 0;
     let stalled = (): void => {};
     const full = new Promise<void>((resolve) => (stalled = resolve));
-    const { front } = await kept(
-      proxiedServer((_, response) => {
-        const chunk = Buffer.alloc(65_536);
-        const more = (): void => {
-          while (response.write(chunk)) written += chunk.length;
-          written += chunk.length;
-          const idle = setTimeout(stalled, 300);
-          response.once("drain", () => {
-            clearTimeout(idle);
-            if (written < 200_000_000) more();
-          });
-        };
-        more();
-      }),
-    );
+    const { front } = await proxiedServer((_, response) => {
+      const chunk = Buffer.alloc(65_536);
+      const more = (): void => {
+        while (response.write(chunk)) written += chunk.length;
+        written += chunk.length;
+        const idle = setTimeout(stalled, 300);
+        response.once("drain", () => {
+          clearTimeout(idle);
+          if (written < 200_000_000) more();
+        });
+      };
+      more();
+    });
     const socket = connect(front.port, "127.0.0.1");
     socket.pause();
     socket.write("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
     await full;
     socket.destroy();
-    expect(written).toBeLessThan(50_000_000); // what the kernel's buffers of two connections hold
+    expect(written).toBeLessThan(50_000_000); // the kernel buffers of two connections
   });
 
   it("chunked uploads arrive whole", async () => {
-    const { front } = await kept(
-      proxiedServer((incoming, response) => {
-        response.writeHead(200, { "x-encoding": incoming.headers["transfer-encoding"] ?? "" });
-        incoming.pipe(response);
-      }),
-    );
+    const { front } = await proxiedServer((incoming, response) => {
+      response.writeHead(200, { "x-encoding": incoming.headers["transfer-encoding"] ?? "" });
+      incoming.pipe(response);
+    });
     const pieces = Array.from({ length: 50 }, (_, at) => `${at},`.repeat(1_000));
     const { body, headers } = await request(`http://127.0.0.1:${front.port}/`, {
       method: "POST",
@@ -124,89 +106,79 @@ describe("forwarding", () => {
     expect(headers["x-encoding"]).toBe("chunked");
   });
 
-  it("answers to HEAD, 204 and 304 have no body, and the connection lives on", async () => {
-    const { front } = await kept(
-      proxiedServer((incoming, response) => {
-        const status = Number(incoming.url?.slice(1));
-        response.writeHead(status, status === 200 ? { "content-length": 5 } : {}).end();
-      }),
-    );
-    const answer = await rawAnswer(
+  it("HEAD, 204 and 304 responses have no body and keep the connection open", async () => {
+    const { front } = await proxiedServer((incoming, response) => {
+      const status = Number(incoming.url?.slice(1));
+      response.writeHead(status, status === 200 ? { "content-length": 5 } : {}).end();
+    });
+    const reply = await rawResponse(
       front.port,
       "HEAD /200 HTTP/1.1\r\nHost: x\r\n\r\nGET /204 HTTP/1.1\r\nHost: x\r\n\r\n" +
         "GET /304 HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n",
     );
-    expect(answer.match(/HTTP\/1\.1 \d+/g)).toEqual([
+    expect(reply.match(/HTTP\/1\.1 \d+/g)).toEqual([
       "HTTP/1.1 200",
       "HTTP/1.1 204",
       "HTTP/1.1 304",
     ]);
-    expect(answer).toContain("content-length: 5");
+    expect(reply).toContain("content-length: 5");
   });
 
-  it("RFC 9110 §8.6: a 304 with the Content-Length of the whole page is no failure", async () => {
+  it("RFC 9110 §8.6: a 304 with the Content-Length of the full response is not a failure", async () => {
     const head = "HTTP/1.1 304 Not Modified\r\nContent-Length: 9\r\n\r\n";
-    const server = await kept(rawServer((socket) => socket.write(head)));
-    const { front, fake } = await kept(proxied([server.port]));
+    const server = await rawServer((socket) => socket.write(head));
+    const { front, fake } = await proxied([server.port]);
     const get = "GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
-    expect(await rawAnswer(front.port, get)).toMatch(/^HTTP\/1\.1 304 /);
+    expect(await rawResponse(front.port, get)).toMatch(/^HTTP\/1\.1 304 /);
     expect(fake.outcomes).toEqual([{ kind: "success" }]);
   });
 
-  it("forwards trailers to a client that takes them, and to no other", async () => {
-    const { front } = await kept(
-      proxiedServer((_, response) => {
-        response.writeHead(200, { trailer: "x-sum, content-length" });
-        response.write("body");
-        response.addTrailers({ "x-sum": "42" });
-        response.end();
-      }),
-    );
+  it("forwards trailers only to a client that accepts them", async () => {
+    const { front } = await proxiedServer((_, response) => {
+      response.writeHead(200, { trailer: "x-sum, content-length" });
+      response.write("body");
+      response.addTrailers({ "x-sum": "42" });
+      response.end();
+    });
     const get = "GET / HTTP/1.1\r\nHost: x\r\nConnection: close, TE\r\n";
-    expect(await rawAnswer(front.port, `${get}TE: trailers\r\n\r\n`)).toContain("x-sum: 42\r\n");
-    expect(await rawAnswer(front.port, `${get}\r\n`)).not.toContain("x-sum: 42");
+    expect(await rawResponse(front.port, `${get}TE: trailers\r\n\r\n`)).toContain("x-sum: 42\r\n");
+    expect(await rawResponse(front.port, `${get}\r\n`)).not.toContain("x-sum: 42");
   });
 
-  it("103 Early Hints reach the client before the answer", async () => {
-    const { front } = await kept(
-      proxiedServer((_, response) => {
-        response.writeEarlyHints({ link: "</a.css>; rel=preload" }, () => response.end("page"));
-      }),
-    );
-    const answer = await rawAnswer(
+  it("103 Early Hints reach the client before the final response", async () => {
+    const { front } = await proxiedServer((_, response) => {
+      response.writeEarlyHints({ link: "</a.css>; rel=preload" }, () => response.end("page"));
+    });
+    const reply = await rawResponse(
       front.port,
       "GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n",
     );
-    expect(answer).toMatch(/^HTTP\/1\.1 103 Early Hints\r\nLink: <\/a\.css>[^]*HTTP\/1\.1 200/);
+    expect(reply).toMatch(/^HTTP\/1\.1 103 Early Hints\r\nLink: <\/a\.css>[^]*HTTP\/1\.1 200/);
   });
 
-  it("103 Early Hints: all links that RFC 8288 allows, in one line or several, quoted or not", async () => {
+  it("103 Early Hints keep every form of Link that RFC 8288 allows", async () => {
     const hints =
       "HTTP/1.1 103 Early Hints\r\n" +
       "Link: </a.css>; rel=preload; as=style, </b.js>; rel=preload; as=script\r\n" +
       'Link: </c.css>; rel=preload; as=style; media="(min-width: 9em), print"\r\n\r\n';
-    const { front } = await kept(
-      proxiedServer((incoming, response) => {
-        incoming.socket.write(hints, () => response.end("page"));
-      }),
-    );
-    for (const asked of [
+    const { front } = await proxiedServer((incoming, response) => {
+      incoming.socket.write(hints, () => response.end("page"));
+    });
+    for (const head of [
       "GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n",
       "POST / HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: 1\r\n\r\n.",
     ]) {
-      const answer = await rawAnswer(front.port, asked);
-      expect(answer.slice(0, hints.length)).toBe(hints);
-      expect(answer.slice(hints.length)).toMatch(/^HTTP\/1\.1 200 OK\r\n[^]*page/);
+      const reply = await rawResponse(front.port, head);
+      expect(reply.slice(0, hints.length)).toBe(hints);
+      expect(reply.slice(hints.length)).toMatch(/^HTTP\/1\.1 200 OK\r\n[^]*page/);
     }
   });
 
-  it("an absolute request target loses its authority; rewritePath has the last word", async () => {
-    const { front, upstream } = await kept(
-      proxiedServer((_, response) => response.end(), {
-        rewritePath: (path) => path.replace("/api", ""),
-      }),
-    );
-    await rawAnswer(
+  it("removes the authority of an absolute target before it applies rewritePath", async () => {
+    const { front, upstream } = await proxiedServer((_, response) => response.end(), {
+      rewritePath: (path) => path.replace("/api", ""),
+    });
+    await rawResponse(
       front.port,
       "GET http://evil.test/api/x?y HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n",
     );
@@ -215,13 +187,13 @@ describe("forwarding", () => {
 
   it("RFC 9112 §3.2.2: the host of an absolute target wins over the Host header", async () => {
     const { front } = await mirror();
-    const answer = await rawAnswer(
+    const reply = await rawResponse(
       front.port,
       "GET http://me@site.test:81?x HTTP/1.1\r\nHost: other.test\r\nConnection: close\r\n\r\n",
     );
-    expect(answer).toContain('"host":"site.test:81"');
-    expect(answer).toContain('"x-forwarded-host":"site.test:81"');
-    expect(answer).not.toContain("other.test");
+    expect(reply).toContain('"host":"site.test:81"');
+    expect(reply).toContain('"x-forwarded-host":"site.test:81"');
+    expect(reply).not.toContain("other.test");
   });
 });
 
@@ -230,7 +202,7 @@ describe("headers", () => {
     const { front, upstream } = await mirror();
     let seen: IncomingHttpHeaders = {};
     upstream.server.once("request", (incoming) => (seen = incoming.headers));
-    await rawAnswer(
+    await rawResponse(
       front.port,
       "GET / HTTP/1.1\r\nHost: site.test\r\nConnection: close, X-Hop, x-other\r\nX-Hop: 1\r\n" +
         "X-Other: 2\r\nX-Kept: 3\r\nKeep-Alive: timeout=1\r\nProxy-Authorization: secret\r\n" +
@@ -250,16 +222,14 @@ describe("headers", () => {
     }
   });
 
-  it("drops those of answers, too", async () => {
-    const server = await kept(
-      rawServer((socket) =>
-        socket.end(
-          "HTTP/1.1 200 OK\r\nConnection: close, X-Hop\r\nX-Hop: 1\r\nX-Kept: 2\r\n" +
-            "Proxy-Authenticate: Basic\r\nContent-Length: 2\r\n\r\nok",
-        ),
+  it("drops the hop-by-hop fields of responses", async () => {
+    const server = await rawServer((socket) =>
+      socket.end(
+        "HTTP/1.1 200 OK\r\nConnection: close, X-Hop\r\nX-Hop: 1\r\nX-Kept: 2\r\n" +
+          "Proxy-Authenticate: Basic\r\nContent-Length: 2\r\n\r\nok",
       ),
     );
-    const { front } = await kept(proxied([server.port]));
+    const { front } = await proxied([server.port]);
     const { headers, body } = await request(`http://127.0.0.1:${front.port}/`);
     expect(await body.text()).toBe("ok");
     expect(headers).toMatchObject({ "x-kept": "2", connection: "keep-alive" });
@@ -267,7 +237,7 @@ describe("headers", () => {
     expect(headers).not.toHaveProperty("proxy-authenticate");
   });
 
-  it("Connection cannot take Host, cookies or what the proxy itself adds out of a request", async () => {
+  it("Connection cannot remove Host, Cookie or the headers that the proxy adds", async () => {
     const { front } = await mirror();
     const seen = await mirrored(front.port, {
       connection: "host, cookie, x-forwarded-for, content-length",
@@ -276,7 +246,7 @@ describe("headers", () => {
     expect(seen).toMatchObject({ cookie: "a=1", "x-forwarded-for": "127.0.0.1" });
   });
 
-  it("adds Via and X-Forwarded-*; a stranger's claims are replaced, a trusted peer's extended", async () => {
+  it("replaces an untrusted peer's forwarding headers, and extends a trusted peer's", async () => {
     const claims = {
       host: "site.test",
       "x-forwarded-for": "1.2.3.4",
@@ -302,19 +272,19 @@ describe("headers", () => {
     });
   });
 
-  it("RFC 4291 §2.5.5.2: an IPv4 client is known by its IPv4 address, whatever the server listens on", async () => {
-    const asked: string[] = [];
-    const trust = (address: string): boolean => asked.push(address) > 0;
+  it("RFC 4291 §2.5.5.2: an IPv4-mapped client address is reported as IPv4", async () => {
+    const addresses: string[] = [];
+    const trust = (address: string): boolean => addresses.push(address) > 0;
     const { front } = await mirror({ forwarding: { trust } });
     front.server.prependListener("request", ({ socket }) => {
       Object.defineProperty(socket, "remoteAddress", { value: "::ffff:127.0.0.1" });
     });
     const seen = await mirrored(front.port, { "x-forwarded-for": "1.2.3.4" });
     expect(seen["x-forwarded-for"]).toBe("1.2.3.4, 127.0.0.1");
-    expect(asked).toEqual(["127.0.0.1"]);
+    expect(addresses).toEqual(["127.0.0.1"]);
   });
 
-  it("Host is the client's, or the endpoint's if so told", async () => {
+  it("hostHeader selects the client's or the endpoint's Host", async () => {
     const { front } = await mirror();
     expect((await mirrored(front.port, { host: "site.test" })).host).toBe("site.test");
     const own = await mirror({ hostHeader: "endpoint" });
@@ -325,10 +295,10 @@ describe("headers", () => {
 });
 
 describe("failures", () => {
-  it("502 for a refused connection, 503 without an endpoint, 504 for silence", async () => {
-    const refused = await kept(proxied([await deadPort()]));
-    const none = await kept(proxied([]));
-    const silent = await kept(proxiedServer(() => {}, { headersTimeoutMs: 50 }));
+  it("502 for a refused connection, 503 without an endpoint, 504 for a timeout", async () => {
+    const refused = await proxied([await deadPort()]);
+    const none = await proxied([]);
+    const silent = await proxiedServer(() => {}, { headersTimeoutMs: 50 });
     for (const [{ front, errors }, status] of [
       [refused, 502],
       [none, 503],
@@ -337,79 +307,80 @@ describe("failures", () => {
       const { statusCode, body } = await request(`http://127.0.0.1:${front.port}/`);
       expect(statusCode).toBe(status);
       expect(await body.text()).toMatch(new RegExp(`^${status} `));
-      expect(errors.map(([told]) => told)).toEqual([status]);
+      expect(errors.map(([reported]) => reported)).toEqual([status]);
     }
     expect(silent.fake.outcomes).toEqual([{ kind: "failure", reason: "timeout" }]);
   });
 
-  it("an answer whose head cannot be written: 502, and none of its headers", async () => {
+  it("502 without the endpoint's headers if writing the response head fails", async () => {
     const listener: RequestListener = (_, response) => {
       response.setHeader("content-encoding", "gzip");
       response.end("page");
     };
-    const attributes = "; Path=/\nnot a header";
-    const affinity = { cookie: "session", attributes };
-    const { front, errors } = await kept(proxiedServer(listener, { affinity }));
+    const { front, errors } = await proxiedServer(listener);
+    front.server.prependListener("request", (_, response) => {
+      vi.spyOn(response, "writeHead").mockImplementationOnce(() => {
+        throw new Error("writeHead failed");
+      });
+    });
     const { statusCode, headers } = await request(`http://127.0.0.1:${front.port}/`);
     expect(statusCode).toBe(502);
     expect(headers).not.toHaveProperty("content-encoding");
-    expect(errors).toEqual([[502, expect.stringContaining("set-cookie")]]);
+    expect(errors).toEqual([[502, "writeHead failed"]]);
   });
 
-  it("no client waits when a middleware's writeHead throws: its connection closes", async () => {
-    const { front } = await kept(proxiedServer((_, response) => response.end("page")));
+  it("closes the connection if a middleware's writeHead always throws", async () => {
+    const { front } = await proxiedServer((_, response) => response.end("page"));
     front.server.prependListener("request", (_, response) => {
       response.writeHead = () => {
-        throw new Error("no heads today");
+        throw new Error("writeHead failed");
       };
     });
-    expect(await rawAnswer(front.port, "GET / HTTP/1.1\r\nHost: x\r\n\r\n")).toBe("");
+    expect(await rawResponse(front.port, "GET / HTTP/1.1\r\nHost: x\r\n\r\n")).toBe("");
   });
 
-  it("a reason that Node does not write is replaced by the usual one", async () => {
+  it("replaces an invalid reason phrase with the standard one", async () => {
     const odd = "HTTP/1.1 404 Gibt\u00b4s nicht\r\nContent-Length: 0\r\n\r\n";
-    const server = await kept(rawServer((socket) => socket.end(odd, "latin1")));
-    const { front } = await kept(proxied([server.port]));
+    const server = await rawServer((socket) => socket.end(odd, "latin1"));
+    const { front } = await proxied([server.port]);
     const get = "GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
-    expect(await rawAnswer(front.port, get)).toMatch(/^HTTP\/1\.1 404 Not Found\r\n/);
+    expect(await rawResponse(front.port, get)).toMatch(/^HTTP\/1\.1 404 Not Found\r\n/);
   });
 
-  it("503 when the balancer sheds", async () => {
-    const { front, fake } = await kept(proxied([1]));
+  it("503 when the balancer sheds load", async () => {
+    const { front, fake } = await proxied([1]);
     fake.refusal = new LoadBalancerError("shed", "too much");
     expect((await request(`http://127.0.0.1:${front.port}/`)).statusCode).toBe(503);
   });
 
   it("504 when the whole exchange takes too long", async () => {
-    const { front, fake } = await kept(proxiedServer(() => {}, { totalTimeoutMs: 30 }));
+    const { front, fake } = await proxiedServer(() => {}, { totalTimeoutMs: 30 });
     expect((await request(`http://127.0.0.1:${front.port}/`)).statusCode).toBe(504);
     expect(fake.inFlight).toBe(0);
   });
 
-  it("502 for headers beyond the bound, and for an answer that is no HTTP", async () => {
+  it("502 for oversized response headers, and for a response that is not HTTP", async () => {
     const long = `HTTP/1.1 200 OK\r\nx: ${"y".repeat(20_000)}\r\ncontent-length: 0\r\n\r\n`;
-    for (const answer of [long, "no http at all\r\n\r\n"]) {
-      const server = await kept(rawServer((socket) => socket.end(answer)));
-      const { front } = await kept(proxied([server.port]));
+    for (const reply of [long, "no http at all\r\n\r\n"]) {
+      const server = await rawServer((socket) => socket.end(reply));
+      const { front } = await proxied([server.port]);
       expect((await request(`http://127.0.0.1:${front.port}/`)).statusCode).toBe(502);
     }
   });
 
-  it("an error after the headers breaks the connection: half an answer is not a whole one", async () => {
-    const { front } = await kept(
-      proxiedServer((_, response) => {
-        response.write("half", () => setImmediate(() => response.destroy()));
-      }),
-    );
+  it("an error after the headers breaks the connection, so truncation is visible", async () => {
+    const { front } = await proxiedServer((_, response) => {
+      response.write("half", () => setImmediate(() => response.destroy()));
+    });
     const { body } = await request(`http://127.0.0.1:${front.port}/`);
     await expect(body.text()).rejects.toMatchObject({ code: "UND_ERR_SOCKET" });
   });
 
-  it("a client that goes away cancels the request at the endpoint, and is no failure", async () => {
+  it("a client that disconnects cancels the request without failing the endpoint", async () => {
     let gone = (): void => {};
     const wasCut = new Promise<void>((resolve) => (gone = resolve));
-    const { front, upstream, fake } = await kept(
-      proxiedServer((incoming) => void incoming.socket.once("close", gone)),
+    const { front, upstream, fake } = await proxiedServer(
+      (incoming) => void incoming.socket.once("close", gone),
     );
     const socket = connect(front.port, "127.0.0.1");
     socket.write("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
@@ -419,11 +390,11 @@ describe("failures", () => {
     expect(fake.outcomes).toEqual([{ kind: "cancelled" }]);
   });
 
-  it("a client that goes away in the middle of its upload cancels it, too", async () => {
+  it("a client that disconnects during its upload cancels the request", async () => {
     let gone = (): void => {};
     const wasCut = new Promise<void>((resolve) => (gone = resolve));
-    const { front, upstream, fake } = await kept(
-      proxiedServer((incoming) => void incoming.on("error", () => {}).socket.once("close", gone)),
+    const { front, upstream, fake } = await proxiedServer(
+      (incoming) => void incoming.on("error", () => {}).socket.once("close", gone),
     );
     const socket = connect(front.port, "127.0.0.1");
     socket.write("POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\nsome");
@@ -433,9 +404,9 @@ describe("failures", () => {
     expect(fake.outcomes).toEqual([{ kind: "cancelled" }]);
   });
 
-  it("a POST whose endpoint dies gets 502 and is not sent again; a GET is", async () => {
-    const dies = await kept(rawServer((socket) => socket.destroy()));
-    const { front, fake } = await kept(proxied([dies.port, dies.port]));
+  it("retries a GET but not a POST when the endpoint drops the connection", async () => {
+    const dies = await rawServer((socket) => socket.destroy());
+    const { front, fake } = await proxied([dies.port, dies.port]);
     fake.retriesLeft = 1;
     const url = `http://127.0.0.1:${front.port}/`;
     expect((await request(url, { method: "POST", body: "pay" })).statusCode).toBe(502);
@@ -444,13 +415,16 @@ describe("failures", () => {
     expect(dies.received).toHaveLength(3);
   });
 
-  it("close lets later requests have 503", async () => {
-    const handler = createProxyHandler(new FakeBalancer([1]).balancer);
-    const { front } = await kept(proxied([]));
-    front.server.removeAllListeners("request");
-    handler.attach(front.server);
-    await handler.close();
-    expect((await request(`http://127.0.0.1:${front.port}/`)).statusCode).toBe(503);
+  it("pipelined requests are forwarded one at a time, and those beyond 128 get 503", async () => {
+    let mostInFlight = 0;
+    const { front, fake } = await proxiedServer((_, response) => {
+      mostInFlight = Math.max(mostInFlight, fake.inFlight);
+      response.end();
+    });
+    const get = "GET / HTTP/1.1\r\nHost: x\r\n\r\n";
+    const response = await rawResponse(front.port, get.repeat(130), "pipelined requests");
+    expect(response.match(/(?<=HTTP\/1\.1 )\d+/g)).toEqual([...Array(129).fill("200"), "503"]);
+    expect(mostInFlight).toBe(1);
   });
 });
 
@@ -460,18 +434,20 @@ describe("bodies", () => {
     ["closes it", { connection: "close" }, undefined],
     ["closes it, as the client does", { connection: "close" }, "close"],
   ])(
-    "an answer that comes before the end of the upload is whole, and no failure: the endpoint %s",
+    "a response that precedes the end of the upload arrives intact if the endpoint %s",
     async (_, headers, connection) => {
-      const { front, fake, errors } = await kept(
-        proxiedServer((_incoming, response) => response.writeHead(401, headers).end("who is it?")),
+      const { front, fake, errors } = await proxiedServer((_incoming, response) =>
+        response.writeHead(401, headers).end("who is it?"),
       );
       for (const length of [{ "content-length": 50_000_000 }, {}]) {
         const post = httpRequest({
-          ...{ port: front.port, host: "127.0.0.1", method: "POST" },
+          port: front.port,
+          host: "127.0.0.1",
+          method: "POST",
           headers: { ...length, ...(connection && { connection }) },
         });
-        post.on("error", () => {}); // the rest of the upload is nobody's
-        post.write(Buffer.alloc(5_000_000)); // more than the connections hold
+        post.on("error", () => {}); // the rest of the upload may fail
+        post.write(Buffer.alloc(5_000_000)); // more than the socket buffers hold
         const [response] = (await once(post, "response")) as [IncomingMessage];
         expect([response.statusCode, await text(response)]).toEqual([401, "who is it?"]);
         post.destroy();
@@ -481,27 +457,27 @@ describe("bodies", () => {
     },
   );
 
-  it("after an early answer the connection serves the next request, once the upload is over", async () => {
-    const { front } = await kept(
-      proxiedServer((incoming, response) => response.end(`answer to ${incoming.url}`)),
+  it("after an early response, the connection serves the next request", async () => {
+    const { front } = await proxiedServer((incoming, response) =>
+      response.end(`response to ${incoming.url}`),
     );
     const socket = connect(front.port, "127.0.0.1");
     onTestFinished(() => void socket.destroy());
     const received = async (wanted: string): Promise<string> => {
-      let answer = "";
-      while (!answer.includes(wanted)) answer += String((await once(socket, "data"))[0]);
-      return answer;
+      let reply = "";
+      while (!reply.includes(wanted)) reply += String((await once(socket, "data"))[0]);
+      return reply;
     };
     socket.write("POST /one HTTP/1.1\r\nHost: x\r\nContent-Length: 8\r\n\r\nhalf");
-    expect(await received("answer to /one")).toMatch(/^HTTP\/1\.1 200/);
+    expect(await received("response to /one")).toMatch(/^HTTP\/1\.1 200/);
     socket.write("halfGET /two HTTP/1.1\r\nHost: x\r\n\r\n");
-    expect(await received("answer to /two")).toMatch(/^HTTP\/1\.1 200/);
+    expect(await received("response to /two")).toMatch(/^HTTP\/1\.1 200/);
   });
 
-  it("413 for a body that is too long, announced or not", async () => {
-    const { front } = await kept(
-      proxiedServer((incoming, response) => incoming.pipe(response), { maxRequestBodyBytes: 10 }),
-    );
+  it("413 for an oversized body, with or without Content-Length", async () => {
+    const { front } = await proxiedServer((incoming, response) => incoming.pipe(response), {
+      maxRequestBodyBytes: 10,
+    });
     for (const body of ["x".repeat(11), Readable.from(["x".repeat(6), "y".repeat(6)])]) {
       const { statusCode } = await request(`http://127.0.0.1:${front.port}/`, {
         method: "POST",
@@ -511,32 +487,32 @@ describe("bodies", () => {
     }
   });
 
-  it("Expect: 100-continue: the body is asked for once an endpoint takes it, and not for a 503", async () => {
-    const { front } = await kept(proxiedServer((incoming, response) => incoming.pipe(response)));
+  it("sends 100 Continue once an endpoint is connected, and not before a 503", async () => {
+    const { front } = await proxiedServer((incoming, response) => incoming.pipe(response));
     const post = httpRequest({
       port: front.port,
       host: "127.0.0.1",
       method: "POST",
       headers: { expect: "100-continue", "content-length": 4 },
     });
-    const answered = once(post, "response");
+    const responded = once(post, "response");
     post.flushHeaders();
     await once(post, "continue");
     post.end("body");
-    const [response] = (await answered) as [Readable];
+    const [response] = (await responded) as [Readable];
     expect(await text(response)).toBe("body");
 
-    const none = await kept(proxied([]));
-    const answer = await rawAnswer(
+    const none = await proxied([]);
+    const reply = await rawResponse(
       none.front.port,
       "POST / HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 4\r\n\r\n",
     );
-    expect(answer).toMatch(/^HTTP\/1\.1 503 /);
+    expect(reply).toMatch(/^HTTP\/1\.1 503 /);
   });
 });
 
 describe("session affinity", () => {
-  it("a cookie keeps a session at its endpoint, and moves when that is gone", async () => {
+  it("a cookie pins a session to its endpoint until that endpoint is removed", async () => {
     const { front, fake } = await mirror({ affinity: { cookie: "server" } });
     const [only] = fake.endpointsNow;
     if (!only) throw new Error("no endpoint");

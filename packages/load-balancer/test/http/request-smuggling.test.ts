@@ -1,14 +1,12 @@
-import { describe, expect, it, onTestFinished } from "vitest";
-import { type Proxied, proxied, rawAnswer, rawServer } from "./proxied.ts";
+import { describe, expect, it } from "vitest";
+import { type Proxied, proxied, rawResponse, rawServer } from "./proxied.ts";
 
-/** A proxy whose endpoint writes down the bytes that reach it. */
+/** A proxy whose endpoint records the bytes that it receives. */
 async function recorded(): Promise<Proxied & { readonly received: string[] }> {
   const server = await rawServer((socket) =>
     socket.end("HTTP/1.1 200 OK\r\ncontent-length: 2\r\nconnection: close\r\n\r\nok"),
   );
-  onTestFinished(() => server.close());
   const proxy = await proxied([server.port]);
-  onTestFinished(() => proxy.close());
   return { ...proxy, received: server.received };
 }
 
@@ -38,21 +36,21 @@ const AMBIGUOUS: Record<string, string> = {
   "a target without a path": "GET * HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n",
 };
 
-describe("requests that two servers may read differently", () => {
+describe("request smuggling", () => {
   for (const [title, bytes] of Object.entries(AMBIGUOUS)) {
-    it(`${title}: refused, and no second request reaches the endpoint`, async () => {
+    it(`${title}: the client gets an error, and the hidden request is not forwarded`, async () => {
       const { front, received } = await recorded();
       const smuggled = "GET /smuggled HTTP/1.1\r\nHost: x\r\n\r\n";
-      const answer = await rawAnswer(front.port, bytes + smuggled);
-      expect(answer).toMatch(/^HTTP\/1\.1 (400|501|502) /);
+      const response = await rawResponse(front.port, bytes + smuggled);
+      expect(response).toMatch(/^HTTP\/1\.1 (400|501|502) /);
       expect(received.join("")).not.toContain("/smuggled");
-      expect(answer).not.toContain("200 OK");
+      expect(response).not.toContain("200 OK");
     });
   }
 
-  it("a chunked body is framed anew: its extensions and trailers go nowhere", async () => {
+  it("a chunked body is re-encoded without its extensions and trailers", async () => {
     const { front, received } = await recorded();
-    await rawAnswer(
+    await rawResponse(
       front.port,
       `${HEAD}Transfer-Encoding: chunked\r\n\r\n5;ext=1\r\nhello\r\n0\r\nX-Trailer: 1\r\n\r\n`,
     );

@@ -1,0 +1,188 @@
+import { AsyncResource } from "node:async_hooks";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Clock } from "@quorate/runtime";
+import type { Dispatcher } from "undici";
+import type { LoadBalancer } from "../load-balancer.ts";
+import { LoadBalancerError } from "../load-balancer-error.ts";
+import type { PickContext } from "../pick.ts";
+import { createBalancedDispatcher } from "../undici/index.ts";
+import { endAfterUpload, RefusedRequest, sendError } from "./error-response.ts";
+import { Exchange, type ExchangeContext } from "./exchange.ts";
+import { type RequestParts, runRequestHook } from "./hooks.ts";
+import type { ProxySettings } from "./options.ts";
+import { requestBody } from "./request-body.ts";
+import { parseClientHead, upstreamHeaders } from "./request-headers.ts";
+import { isAddressedToProxy, requestTarget } from "./request-target.ts";
+import { CookieAffinity, headerAffinity } from "./session-affinity.ts";
+import { withReplaceableTraceHeaders } from "./trace-headers.ts";
+import { chooseProtocol, upgradeOffer } from "./upgrade.ts";
+
+/** Requests that may wait on one connection behind the current one. Further requests get 503. */
+const MAX_PIPELINED_REQUESTS = 128;
+
+type DispatchOptions = Dispatcher.DispatchOptions & {
+  readonly pickContext: PickContext | undefined;
+};
+
+/** Builds and dispatches upstream requests, and tracks them so that `close` can drain them. */
+export class Forwarder {
+  readonly #settings: ProxySettings;
+  readonly #context: ExchangeContext;
+  readonly #dispatcher: Dispatcher;
+  readonly #inFlight = new Set<Exchange>();
+  /** Number of pipelined requests that are waiting, by client socket. */
+  readonly #pipelined = new WeakMap<object, number>();
+  #onDrained: (() => void) | undefined;
+  #closing: Promise<void> | undefined;
+
+  constructor(balancer: LoadBalancer, settings: ProxySettings, clock: Clock) {
+    const { isFailure, maxDiscardedBytes, waits, pool, affinity } = settings;
+    this.#settings = settings;
+    this.#dispatcher = createBalancedDispatcher(
+      balancer,
+      {
+        ...(isFailure && { isFailure }),
+        ...(maxDiscardedBytes !== undefined && { maxDiscardedBytes }),
+        ...(waits !== undefined && { waits }),
+        context: (request) => (request as DispatchOptions).pickContext,
+        pool: {
+          ...pool,
+          connectTimeout: settings.connectTimeoutMs,
+          headersTimeout: settings.headersTimeoutMs,
+          bodyTimeout: settings.idleTimeoutMs,
+          maxHeaderSize: settings.maxResponseHeaderBytes,
+        },
+      },
+      { clock },
+    );
+    const cookies =
+      affinity && "cookie" in affinity
+        ? new CookieAffinity(balancer, affinity.cookie, affinity.attributes)
+        : undefined;
+    const onFinished = (exchange: Exchange): void => {
+      this.#inFlight.delete(exchange);
+      if (this.#inFlight.size === 0) this.#onDrained?.();
+    };
+    this.#context = { settings, clock, cookies, onFinished };
+  }
+
+  /**
+   * Forwards a request, or responds with an error. Never throws.
+   *
+   * @param sendsContinue Whether the client is still waiting for 100 Continue.
+   */
+  forward(request: IncomingMessage, response: ServerResponse, sendsContinue: boolean): void {
+    // The client may have disconnected, or a middleware responded, before the proxy was called.
+    if (request.socket.destroyed || response.destroyed || response.writableEnded) return;
+    try {
+      if (this.#closing) {
+        response.shouldKeepAlive = false;
+        this.#reject(request, response, 503, new LoadBalancerError("stopped", "proxy is closed"));
+      } else if (response.socket === null) {
+        this.#forwardInOrder(request, response, sendsContinue);
+      } else {
+        this.#dispatch(request, response, sendsContinue);
+      }
+    } catch (cause) {
+      const error =
+        cause instanceof Error ? cause : new Error("a proxy callback threw a non-error", { cause });
+      this.#reject(request, response, error instanceof RefusedRequest ? error.status : 500, error);
+    }
+  }
+
+  close(): Promise<void> {
+    return (this.#closing ??= this.#drain());
+  }
+
+  async #drain(): Promise<void> {
+    if (this.#inFlight.size > 0) {
+      for (const exchange of this.#inFlight) exchange.disableKeepAlive();
+      await new Promise<void>((resolve) => {
+        const timer = this.#context.clock.setTimer(this.#settings.drainTimeoutMs, resolve);
+        this.#onDrained = () => {
+          timer.cancel();
+          resolve();
+        };
+      });
+      for (const exchange of this.#inFlight) exchange.terminate();
+    }
+    this.#context.cookies?.close();
+    await this.#dispatcher.destroy();
+  }
+
+  /**
+   * Holds a pipelined request until its response gets the socket. This preserves the order of
+   * unsafe requests (RFC 9112 §9.3.2). It also prevents a leak: Node.js does not emit `close` on a
+   * queued response when the client disconnects.
+   */
+  #forwardInOrder(
+    request: IncomingMessage,
+    response: ServerResponse,
+    sendsContinue: boolean,
+  ): void {
+    const { socket } = request;
+    const waiting = this.#pipelined.get(socket) ?? 0;
+    if (waiting >= MAX_PIPELINED_REQUESTS) {
+      throw new RefusedRequest(503, `more than ${MAX_PIPELINED_REQUESTS} pipelined requests`);
+    }
+    this.#pipelined.set(socket, waiting + 1);
+    const proceed = AsyncResource.bind(() => {
+      this.#pipelined.set(socket, (this.#pipelined.get(socket) ?? 1) - 1);
+      this.forward(request, response, sendsContinue);
+    });
+    // Node.js emits `socket` before it has finished assigning it.
+    response.once("socket", () => process.nextTick(proceed));
+  }
+
+  #dispatch(request: IncomingMessage, response: ServerResponse, sendsContinue: boolean): void {
+    const settings = this.#settings;
+    const head = parseClientHead(request);
+    const offer = upgradeOffer(request);
+    // Node.js does not parse the body of an upgrade request.
+    if (offer && head.hasBody) throw new RefusedRequest(400, "an upgrade must not have a body");
+    if (isAddressedToProxy(request)) {
+      response.writeHead(204);
+      endAfterUpload(request, response);
+      return;
+    }
+    let parts: RequestParts = {
+      path: requestTarget(request, settings.rewritePath),
+      headers: upstreamHeaders(request, head, settings),
+    };
+    if (settings.rewriteRequest) parts = runRequestHook(settings.rewriteRequest, parts, request);
+    const onStart = sendsContinue ? () => response.writeContinue() : undefined;
+    const body = parts.body ?? requestBody(request, head, settings.maxRequestBodyBytes, onStart);
+    const length = parts.body ? parts.body.byteLength : head.contentLength;
+    if (length !== undefined) parts.headers.push("content-length", String(length));
+    const protocol = offer && chooseProtocol(request, settings.upgrades);
+    const stickyId = this.#context.cookies?.endpointId(request);
+    const options: DispatchOptions = {
+      path: parts.path,
+      method: request.method ?? "GET",
+      headers: withReplaceableTraceHeaders(parts.headers),
+      body,
+      pickContext: this.#pickContext(request, stickyId),
+      ...(protocol !== undefined && { upgrade: protocol }),
+    };
+    const exchange = new Exchange(request, response, this.#context, {
+      acceptsTrailers: head.acceptsTrailers,
+      stickyId,
+      upgrade: protocol === undefined ? undefined : offer,
+    });
+    this.#inFlight.add(exchange);
+    this.#dispatcher.dispatch(options, exchange);
+  }
+
+  #pickContext(request: IncomingMessage, stickyId: string | undefined): PickContext | undefined {
+    const { context, affinity } = this.#settings;
+    const given = context?.(request);
+    if (!affinity) return given;
+    if ("header" in affinity) return { ...headerAffinity(affinity.header, request), ...given };
+    return stickyId === undefined ? given : { ...given, affinity: stickyId };
+  }
+
+  #reject(request: IncomingMessage, response: ServerResponse, status: number, error: Error): void {
+    sendError(request, response, status, error);
+    this.#settings.onError?.(error, request, status);
+  }
+}

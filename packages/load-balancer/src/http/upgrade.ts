@@ -1,0 +1,218 @@
+/**
+ * Turns `upgrade` events into ordinary requests.
+ *
+ * Once a server has an `upgrade` listener, Node.js passes it every request that offers an upgrade.
+ * It creates no response, does not parse the body and stops managing the socket. This module
+ * creates the response, so that middleware and the proxy can treat the request like any other.
+ */
+import type { EventEmitter } from "node:events";
+import { type IncomingMessage, type RequestListener, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
+import type { Duplex } from "node:stream";
+import { Server as TlsServer } from "node:tls";
+import { is, type OptionRules } from "@quorate/runtime/options";
+import { validate } from "../load-balancer-error.ts";
+
+/** Options for `routeUpgrades`. */
+export interface RouteUpgradesOptions {
+  /**
+   * Selects the upgrades to route when the server has other `upgrade` listeners, such as Socket.IO.
+   * The rest are left to those listeners. Without other listeners, all upgrades are routed.
+   *
+   * @default all upgrades
+   */
+  readonly filter?: (request: IncomingMessage) => boolean;
+}
+
+/** The connection of a request that offers an upgrade. */
+export interface UpgradeOffer {
+  readonly socket: Duplex;
+  /** If set, takes over the socket once the response is sent. Otherwise the socket is closed. */
+  takeOver?: () => void;
+}
+
+/** Properties that Node.js sets on a server's sockets. */
+interface ServerSocket extends Duplex {
+  readonly server?: EventEmitter;
+  /** The response that is currently being written. There is no public equivalent. */
+  readonly _httpMessage?: ServerResponse | null;
+}
+
+type UpgradeListener = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
+
+const RULES: OptionRules<RouteUpgradesOptions> = { filter: is.function };
+const SERVER = is.object("an HTTP server", ["on", "off", "emit", "listeners"]);
+const CURRENT_RESPONSE = "_httpMessage";
+
+/** Input that is buffered before the response to an upgrade. Beyond it, reading pauses. */
+const MAX_EARLY_BYTES = 65_536;
+
+const offers = new WeakMap<IncomingMessage, UpgradeOffer>();
+/** The listeners that `routeUpgrades` has added, to tell them from the application's own. */
+const routers = new WeakSet<object>();
+/** Requests that one of those listeners has taken, so that the others skip them. */
+const routed = new WeakSet<IncomingMessage>();
+
+/**
+ * Sends a server's upgrade requests, such as WebSocket handshakes, through its `request` listeners.
+ * In Express and NestJS they then pass the same middleware and mount paths as other requests, and
+ * a proxy handler that they reach opens the tunnel. Any other response declines the upgrade.
+ *
+ * One call serves all proxy handlers on the server.
+ *
+ * @returns A function that stops the routing.
+ * @throws {LoadBalancerError} `invalid-option`.
+ */
+export function routeUpgrades(
+  server: Pick<EventEmitter, "on" | "off" | "emit" | "listeners">,
+  options?: RouteUpgradesOptions,
+): () => void {
+  validate.argument("server", server, SERVER);
+  const { filter } = validate.options("routeUpgrades", options, RULES);
+  const listener: UpgradeListener = (request, socket, head) => {
+    if (routed.has(request)) return;
+    const isShared = server.listeners("upgrade").some((other) => !routers.has(other));
+    try {
+      if (isShared && filter && !filter(request)) return;
+    } catch {
+      socket.destroy();
+      return;
+    }
+    routed.add(request);
+    serveUpgrade(request, socket, head, (_, response) => server.emit("request", request, response));
+  };
+  routers.add(listener);
+  server.on("upgrade", listener);
+  return () => void server.off("upgrade", listener);
+}
+
+/** Returns the connection of a request that came through `serveUpgrade`. */
+export function upgradeOffer(request: IncomingMessage): UpgradeOffer | undefined {
+  return offers.get(request);
+}
+
+/** Returns the first protocol in the request's Upgrade header that is in `allowed`. */
+export function chooseProtocol(
+  request: IncomingMessage,
+  allowed: readonly string[],
+): string | undefined {
+  // RFC 9110 §7.8: a server must ignore Upgrade in an HTTP/1.0 request.
+  if (request.httpVersion !== "1.1") return undefined;
+  const offered = String(request.headers.upgrade).toLowerCase().split(",");
+  return offered.map((protocol) => protocol.trim()).find((protocol) => allowed.includes(protocol));
+}
+
+/**
+ * Creates a response for an upgrade request and calls `listener` with both. A request that has a
+ * body or no Host header is never upgraded; the server handles it as an ordinary request instead.
+ */
+export function serveUpgrade(
+  request: IncomingMessage,
+  socket: ServerSocket,
+  head: Buffer,
+  listener: RequestListener,
+): void {
+  const release = superviseSocket(socket, head);
+  afterEarlierResponses(socket, () => {
+    const { server } = socket;
+    const { host, "content-length": length = "0", "transfer-encoding": coding } = request.headers;
+    const isOrdinary = host === undefined || coding !== undefined || Number(length) !== 0;
+    if (isOrdinary && server && server.listenerCount("request") > 0) {
+      release();
+      replayWithoutUpgrade(request, socket, server);
+    } else {
+      listener(request, createResponse(request, socket, release));
+    }
+  });
+}
+
+/**
+ * Does the work that the server has stopped doing for a socket: it handles errors, forwards `drain`
+ * and detects a disconnect. That requires reading, so early input is buffered.
+ *
+ * @returns A function that pauses the socket and puts the buffered input back.
+ */
+function superviseSocket(socket: ServerSocket, head: Buffer): () => void {
+  const chunks = [head];
+  let bytes = head.length;
+  const onData = (chunk: Buffer): void => {
+    chunks.push(chunk);
+    bytes += chunk.length;
+    if (bytes > MAX_EARLY_BYTES) socket.pause();
+  };
+  const onDrain = (): void => void socket[CURRENT_RESPONSE]?.emit("drain");
+  const onEnd = (): void => void socket.end();
+  socket.on("error", () => socket.destroy());
+  socket.on("data", onData).on("drain", onDrain).on("end", onEnd);
+  // The server's flow control may have stopped reading. An empty push starts a new read.
+  if (socket.readable) socket.push(Buffer.alloc(0));
+  else onEnd();
+  return () => {
+    socket.pause().off("data", onData).off("drain", onDrain).off("end", onEnd);
+    if (bytes > 0 && socket.readable) socket.unshift(Buffer.concat(chunks.splice(0)));
+  };
+}
+
+/** Waits for the responses to requests that the client pipelined before the upgrade. */
+function afterEarlierResponses(socket: ServerSocket, proceed: () => void): void {
+  if (!socket.writable) return;
+  const earlier = socket[CURRENT_RESPONSE];
+  if (!earlier) {
+    proceed();
+    return;
+  }
+  earlier.once("close", () => {
+    (socket as Partial<Socket>).setTimeout?.(0); // cancels the keep-alive timeout
+    afterEarlierResponses(socket, proceed);
+  });
+}
+
+function createResponse(
+  request: IncomingMessage,
+  socket: Duplex,
+  release: () => void,
+): ServerResponse {
+  const offer: UpgradeOffer = { socket };
+  offers.set(request, offer);
+  const response = new ServerResponse(request);
+  response.shouldKeepAlive = false;
+  response.assignSocket(socket as Socket);
+  response.once("finish", () => {
+    response.detachSocket(socket as Socket);
+    release();
+    request.resume();
+    if (offer.takeOver) offer.takeOver();
+    else socket.resume().end(() => socket.destroy());
+    // Like a server's own responses, so that loggers and tracers see the request end.
+    process.nextTick(() => {
+      if (response.destroyed) return;
+      response.destroyed = true;
+      response.emit("close");
+    });
+  });
+  return response;
+}
+
+/**
+ * Gives the connection back to the server, with the request in front of the unread bytes and its
+ * Upgrade header removed. The server then parses the body with its own limits and timeouts. It
+ * closes the connection after the response, so each connection is announced at most twice.
+ */
+function replayWithoutUpgrade(
+  request: IncomingMessage,
+  socket: Duplex,
+  server: EventEmitter,
+): void {
+  const { method, url, httpVersion, rawHeaders } = request;
+  let head = `${method} ${url} HTTP/${httpVersion}\r\n`;
+  for (let at = 0; at < rawHeaders.length; at += 2) {
+    const name = rawHeaders[at] as string;
+    const value = rawHeaders[at + 1] as string;
+    if (/^(?:upgrade|proxy-connection)$/i.test(name)) continue;
+    const isConnection = /^connection$/i.test(name);
+    head += `${name}: ${isConnection ? value.replaceAll(/keep-alive/gi, "close") : value}\r\n`;
+  }
+  socket.unshift(Buffer.from(`${head}Connection: close\r\n\r\n`, "latin1"));
+  server.emit(server instanceof TlsServer ? "secureConnection" : "connection", socket);
+  socket.resume();
+}
