@@ -82,6 +82,10 @@ export class LockServer {
         return state.leave(first as Place, (second as bigint | null) ?? undefined);
       case "contenders":
         return state.contenders(first as string, second as number, nowMs);
+      case "readRecord":
+        return state.readRecord(first as string);
+      case "writeRecord":
+        return state.writeRecord(first as Place, second as bigint, values[2] as string, nowMs);
       default:
         throw new Error(`unknown method ${method}`);
     }

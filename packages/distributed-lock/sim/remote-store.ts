@@ -78,6 +78,19 @@ export class RemoteStore implements CoordinationStore {
     return this.#send(call, "contenders", queue, limit);
   }
 
+  async readRecord(queue: string, call?: StoreCall): Promise<string | undefined> {
+    return (await this.#send<string | null>(call, "readRecord", queue)) ?? undefined;
+  }
+
+  writeRecord(
+    place: Place,
+    token: bigint,
+    record: string,
+    call?: StoreCall,
+  ): Promise<"written" | "gone"> {
+    return this.#send(call, "writeRecord", place, token, record);
+  }
+
   whenGone(queue: string, ref: string, call?: StoreCall): Promise<void> {
     return this.#wait(call, "whenGone", queue, ref);
   }

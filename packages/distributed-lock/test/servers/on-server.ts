@@ -2,6 +2,7 @@ import { afterAll, afterEach, beforeAll, describe } from "vitest";
 import { coordinationStoreCompliance } from "../../src/compliance/index.ts";
 import { exampleCase } from "./example-case.ts";
 import { failureCases } from "./failure-cases.ts";
+import { onceCase } from "./once-case.ts";
 import { recipeCases } from "./recipe-cases.ts";
 import type { ServerKind } from "./server.ts";
 import { Workbench } from "./workbench.ts";
@@ -24,6 +25,7 @@ export function onServer(kind: ServerKind, ownCases: (bench: Workbench) => void)
       stop: () => bench.closeAll(),
     }));
     recipeCases(bench);
+    onceCase(bench);
     if (kind.hasExample !== false) exampleCase(kind, bench);
     ownCases(bench);
     // These run last because they kill the server.
