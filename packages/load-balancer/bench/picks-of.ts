@@ -36,7 +36,7 @@ function millionPicksPerSecond(kind: PolicyName): number {
       const nowMs = pick / 100;
       const at = pick % IN_FLIGHT;
       const ended = open[at] as number;
-      if (ended >= 0) core.finish(ended, nowMs, 5 + (pick % 7), "success", false);
+      if (ended >= 0) core.finish(ended, nowMs, 5 + (pick % 7), "success", false, nowMs);
       open[at] = core.pick(nowMs, contexts[pick % 1_024]);
       answerProbes(core, nowMs);
     }

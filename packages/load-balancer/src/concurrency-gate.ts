@@ -1,15 +1,15 @@
 import type { Clock } from "@quorate/runtime";
-import { Gradient2 } from "./core/gradient2.ts";
+import { Gradient2, type Gradient2Options } from "./core/gradient2.ts";
 import { LoadBalancerError } from "./load-balancer-error.ts";
 import type { AcquireOptions } from "./load-balancer.ts";
-import { type LoadBalancerOptions, MOST_IMPORTANT } from "./options.ts";
+import type { LoadBalancerOptions } from "./options.ts";
 
 interface Waiter {
   readonly enter: () => void;
-  readonly refuse: (reason: unknown) => void;
+  readonly reject: (reason: unknown) => void;
 }
 
-/** A limit on requests at once, the queue before it, and what is shed. */
+/** Enforces the concurrency limit, with its pending queue and load shedding. */
 export class ConcurrencyGate {
   readonly #clock: Clock;
   readonly #maxPending: number;
@@ -29,8 +29,9 @@ export class ConcurrencyGate {
     this.#timeoutMs = pending.timeoutMs ?? 1_000;
     this.#shedAbove = shedAbove;
     if (concurrency === undefined) return;
-    if ("limit" in concurrency) this.#fixed = concurrency.limit;
-    else this.#gradient = new Gradient2(concurrency.adaptive);
+    const { limit, adaptive }: { limit?: number; adaptive?: Gradient2Options } = concurrency;
+    if (limit === undefined) this.#gradient = new Gradient2(adaptive);
+    else this.#fixed = limit;
   }
 
   get inFlight(): number {
@@ -41,40 +42,54 @@ export class ConcurrencyGate {
     return this.#waiting.length;
   }
 
-  /** Undefined when there is none. */
+  /** The current limit, or `undefined` if concurrency is unlimited. */
   get limit(): number | undefined {
     return this.#fixed ?? this.#gradient?.limit;
   }
 
-  /** @throws {LoadBalancerError} `shed`, `overloaded` */
+  /**
+   * Admits a request without waiting.
+   *
+   * @throws {LoadBalancerError} `shed`, `overloaded`
+   */
   enter(priority: number | undefined): void {
-    this.#shed(priority);
-    if (!this.#hasRoom()) {
+    this.#shedIfBusy(priority);
+    if (!this.#hasCapacity()) {
       this.overloaded++;
-      throw new LoadBalancerError("overloaded", `${this.#inFlight} requests are in flight`);
+      throw new LoadBalancerError(
+        "overloaded",
+        `the concurrency limit is reached, with ${this.#inFlight} requests in flight`,
+      );
     }
     this.#inFlight++;
   }
 
-  /** Undefined when the request may go at once; it is in then. @throws as `enter` */
+  /**
+   * Admits a request and returns `undefined`, or queues it and returns a promise of its admission.
+   *
+   * @throws {LoadBalancerError} `shed`, `overloaded`
+   */
   wait(priority: number | undefined, options: AcquireOptions = {}): Promise<void> | undefined {
-    this.#shed(priority);
-    if (this.#hasRoom() && this.#waiting.length === 0) {
+    this.#shedIfBusy(priority);
+    if (this.#hasCapacity() && this.#waiting.length === 0) {
       this.#inFlight++;
       return undefined;
     }
     if (this.#waiting.length >= this.#maxPending) {
       this.overloaded++;
-      throw new LoadBalancerError("overloaded", `${this.#waiting.length} requests wait already`);
+      throw new LoadBalancerError(
+        "overloaded",
+        `the pending queue is full, with ${this.#waiting.length} requests (pending.max)`,
+      );
     }
     return this.#queue(options);
   }
 
-  /** A request ended; `latencyMs` is -1 when it says nothing about the load. */
+  /** Releases a request's place. `latencyMs` is -1 if the request yields no latency sample. */
   leave(latencyMs: number): void {
     if (latencyMs >= 0) this.#gradient?.sample(latencyMs, this.#inFlight);
     this.#inFlight--;
-    while (this.#waiting.length > 0 && this.#hasRoom()) {
+    while (this.#waiting.length > 0 && this.#hasCapacity()) {
       this.#inFlight++;
       this.#waiting.shift()?.enter();
     }
@@ -82,23 +97,26 @@ export class ConcurrencyGate {
 
   stop(): void {
     const stopped = new LoadBalancerError("stopped", "the balancer was stopped");
-    for (const waiter of this.#waiting.splice(0)) waiter.refuse(stopped);
+    for (const waiter of this.#waiting.splice(0)) waiter.reject(stopped);
   }
 
-  #hasRoom(): boolean {
+  #hasCapacity(): boolean {
     const limit = this.limit;
     return limit === undefined || this.#inFlight < limit;
   }
 
-  #shed(priority = MOST_IMPORTANT): void {
+  #shedIfBusy(priority = 0): void {
     if (this.#shedAbove.length === 0) return;
     const limit = this.limit;
     const share = this.#shedAbove[Math.min(priority, this.#shedAbove.length - 1)];
     if (limit === undefined || share === undefined || this.#inFlight < share * limit) return;
-    // All in use is for the queue to judge.
+    // A share of 1 never sheds: at the limit, the request goes to the queue.
     if (share >= 1) return;
     this.shed++;
-    throw new LoadBalancerError("shed", `priority ${priority} is shed at ${share} of the limit`);
+    throw new LoadBalancerError(
+      "shed",
+      `requests of priority ${priority} are shed at ${share} of the concurrency limit (shedAbove)`,
+    );
   }
 
   #queue({ signal, timeoutMs = this.#timeoutMs }: AcquireOptions): Promise<void> {
@@ -110,16 +128,21 @@ export class ConcurrencyGate {
       };
       const waiter: Waiter = {
         enter: () => settle(resolve),
-        refuse: (reason) => settle(() => reject(reason)),
+        reject: (reason) => settle(() => reject(reason)),
       };
       const leave = (reason: unknown): void => {
         this.#waiting.splice(this.#waiting.indexOf(waiter), 1);
-        waiter.refuse(reason);
+        waiter.reject(reason);
       };
       const abort = (): void => leave(signal?.reason);
       const timer = this.#clock.setTimer(timeoutMs, () => {
         this.deadlines++;
-        leave(new LoadBalancerError("deadline", `no place in ${timeoutMs} ms`));
+        leave(
+          new LoadBalancerError(
+            "deadline",
+            `timed out after waiting ${timeoutMs} ms at the concurrency limit`,
+          ),
+        );
       });
       signal?.addEventListener("abort", abort, { once: true });
       this.#waiting.push(waiter);

@@ -1,32 +1,46 @@
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import { DrivenLoadBalancer } from "./driven-load-balancer.ts";
 import type { LoadBalancer } from "./load-balancer.ts";
-import { LoadBalancerError } from "./load-balancer-error.ts";
-import { type LoadBalancerOptions, validated } from "./options.ts";
+import { LoadBalancerError, validate } from "./load-balancer-error.ts";
+import type { LoadBalancerOptions } from "./options.ts";
 import type { Probe } from "./probes.ts";
+import { checkOptions } from "./validation.ts";
 
-/** What a balancer needs from outside; each has a default. */
+/** The dependencies of a balancer. */
 export interface LoadBalancerDependencies {
   /** @default systemClock */
   readonly clock?: Clock;
   /** @default systemRandom */
   readonly random?: Random;
-  /** Needed by policy `prequal`, and used by no other. */
+  /** Queries the load of a server. Required by the `prequal` policy, and unused by the others. */
   readonly probe?: Probe;
 }
 
-/** @throws {LoadBalancerError} `invalid-option` */
+const DEPENDENCY_RULES: OptionRules<LoadBalancerDependencies> = {
+  clock: is.object("a Clock", ["now", "setTimer"]),
+  random: is.object("a Random", ["next", "fork"]),
+  probe: is.function,
+};
+
+/**
+ * Creates a load balancer. With an array of endpoints it is usable immediately. Call `start()` to
+ * run health checks or to read endpoints from an `AsyncIterable`.
+ *
+ * @throws {LoadBalancerError} `invalid-option`
+ */
 export function createLoadBalancer(
   options: LoadBalancerOptions,
   dependencies: LoadBalancerDependencies = {},
 ): LoadBalancer {
-  const checked = validated(options);
-  if (checked.policy.kind === "prequal" && dependencies.probe === undefined) {
-    throw new LoadBalancerError("invalid-option", "policy prequal needs a probe");
+  const checked = checkOptions(options);
+  const given = validate.options("createLoadBalancer", dependencies, DEPENDENCY_RULES);
+  const { clock = systemClock, random = systemRandom, probe } = given;
+  if (checked.policy.kind === "prequal" && probe === undefined) {
+    throw new LoadBalancerError(
+      "invalid-option",
+      "the prequal policy needs a probe; pass { probe } as the second argument",
+    );
   }
-  return new DrivenLoadBalancer(checked, {
-    clock: dependencies.clock ?? systemClock,
-    random: dependencies.random ?? systemRandom,
-    probe: dependencies.probe,
-  });
+  return new DrivenLoadBalancer(checked, { clock, random, probe });
 }

@@ -1,127 +1,121 @@
-import { type Clock, Listeners, type Random, type Timer } from "@quorate/runtime";
-import type { AttemptControl } from "./attempt-control.ts";
-import { BudgetedAttempts } from "./budgeted-attempts.ts";
+import { type Clock, emitWarning, Listeners, type Random, type Timer } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
 import type { BalancerMetrics } from "./balancer-metrics.ts";
+import { BudgetedAttempts } from "./budgeted-attempts.ts";
 import { ConcurrencyGate } from "./concurrency-gate.ts";
-import { BalancerCore } from "./core/balancer-core.ts";
-import type { PolicyName } from "./core/policy-options.ts";
-import { RetryBudget } from "./core/retry-budget.ts";
-import { Durations } from "./durations.ts";
+import { BalancerCore, type Result } from "./core/balancer-core.ts";
 import type { Endpoint, EndpointStatus } from "./endpoint.ts";
 import { EndpointMeter } from "./endpoint-meter.ts";
 import { Execution } from "./execution.ts";
+import { explain } from "./explain.ts";
+import { errorMessage } from "./failure-reason.ts";
 import type { HealthEvent, HealthEventType } from "./health-event.ts";
 import { ActiveChecks } from "./health/active-checks.ts";
 import type { AcquireOptions, Attempt, ExecuteOptions, LoadBalancer } from "./load-balancer.ts";
-import { LoadBalancerError } from "./load-balancer-error.ts";
-import { type CheckedOptions, type SnapshotIterator, validatedEndpoints } from "./options.ts";
-import type { Outcome } from "./outcome.ts";
+import { LoadBalancerError, validate } from "./load-balancer-error.ts";
 import { OpenPick } from "./open-pick.ts";
+import type { CheckedOptions, SnapshotIterator } from "./options.ts";
+import type { Outcome } from "./outcome.ts";
 import type { Pick, PickContext } from "./pick.ts";
 import { type Probe, Probes } from "./probes.ts";
+import { ACQUIRE_RULES, checkContext, checkEndpoints, EXECUTE_RULES } from "./validation.ts";
 
-/** What the driver is given. */
+/** `LoadBalancerDependencies` with the defaults applied. */
 export interface Dependencies {
   readonly clock: Clock;
   readonly random: Random;
   readonly probe: Probe | undefined;
 }
 
-/** Hedging needs so many latencies to go by, and forgets them after so many. */
-const HEDGE_SAMPLES = 20;
-const HEDGE_WINDOW = 10_000;
-const LONGEST_SLEEP_MS = 60_000;
+const MAX_TIMER_MS = 60_000;
 
-/** These take the fastest endpoint as long as it is idle. */
-const FASTEST_FIRST: ReadonlySet<PolicyName> = new Set(["adaptive", "least-response-time"]);
-/** So many picks of one endpoint in a row are no chance, and a reason to explain. */
-const LONG_ROW = 20;
-
-/** A core with a clock, listeners and a life. */
+/** Drives a `BalancerCore` with a clock, and adds listeners, metrics and a lifecycle. */
 export class DrivenLoadBalancer implements LoadBalancer {
   readonly clock: Clock;
-  readonly random: Random;
-  readonly budget: RetryBudget;
-  readonly retry: NonNullable<CheckedOptions["retry"]>;
-  readonly attempts: AttemptControl = new BudgetedAttempts(this);
+  readonly attempts: BudgetedAttempts;
   readonly #options: CheckedOptions;
   readonly #core: BalancerCore;
   readonly #gate: ConcurrencyGate;
   readonly #checks: ActiveChecks | undefined;
   readonly #probes: Probes | undefined;
   readonly #meters: (EndpointMeter | undefined)[] = [];
-  readonly #latencies = new Durations();
   readonly #listeners = new Listeners<[event: HealthEvent]>();
-  readonly #counts = { picks: 0, retries: 0, hedges: 0, hedgeWins: 0, budgetExhausted: 0 };
   readonly #source: SnapshotIterator | undefined;
-  /** The latest picks that all were of one endpoint, those of sessions apart. */
-  readonly #row = { slot: -1, picks: 0 };
-  /** New requests that the retry budget does not know yet: the next pick reads the clock anyway. */
-  #begun = 0;
-  /** Why the endpoints are not those of the source's latest snapshot. */
-  #badSnapshots: string | undefined;
+  readonly #streak = { slot: -1, picks: 0 };
+  #picks = 0;
+  #snapshot: readonly Endpoint[] = [];
+  /** The reason why the endpoints are not those of the source's latest snapshot. */
+  #sourceProblem: string | undefined;
   #timer: Timer | undefined;
-  #started = false;
-  #stopped = false;
+  #starting: Promise<void> | undefined;
+  /** Releases a `start()` that is waiting for the first snapshot. */
+  #interruptStart: (() => void) | undefined;
+  #isStarted = false;
+  #isStopped = false;
 
   constructor(options: CheckedOptions, { clock, random, probe }: Dependencies) {
+    const { endpoints, healthCheck } = options;
+    const retryRandom = random.fork("retries");
     this.#options = options;
     this.clock = clock;
-    this.random = random.fork("retries");
-    this.retry = options.retry ?? {};
-    this.budget = new RetryBudget(this.retry.budget);
     this.#gate = new ConcurrencyGate(options, clock);
     this.#core = new BalancerCore(options, random.fork("core"), this.#emit, clock.now());
-    if (options.healthCheck) {
-      this.#checks = new ActiveChecks(
-        options.healthCheck,
-        clock,
-        random.fork("checks"),
-        ({ id }, healthy, reason) => {
-          const slot = this.#core.fleet.slotOf(id);
-          if (slot >= 0) this.#core.checked(slot, healthy, this.clock.now(), reason);
-        },
-      );
+    this.attempts = new BudgetedAttempts(options, this.#core, clock, retryRandom);
+    if (healthCheck) {
+      this.#checks = new ActiveChecks(healthCheck, clock, random.fork("checks"), this.#checked);
     }
     if (probe) this.#probes = new Probes(this.#core, probe, clock);
-    const { endpoints } = options;
     if (Symbol.asyncIterator in endpoints) {
       this.#source = endpoints[Symbol.asyncIterator]();
-      this.#badSnapshots = "snapshots are read once start() is called";
+      this.#sourceProblem = "call start() to read the first snapshot";
     } else this.update(endpoints);
   }
 
   pick(context?: PickContext): OpenPick {
+    checkContext(context);
     this.#checkRunning();
     this.#gate.enter(context?.priority);
     return this.#open(context, 0);
   }
 
-  async acquire(context?: PickContext, options: AcquireOptions = {}): Promise<OpenPick> {
-    options.signal?.throwIfAborted();
-    return this.enter(context, options);
+  async acquire(context?: PickContext, options?: AcquireOptions): Promise<OpenPick> {
+    checkContext(context);
+    const checked =
+      options === undefined ? {} : validate.options("acquire", options, ACQUIRE_RULES);
+    checked.signal?.throwIfAborted();
+    return this.enter(context, checked);
   }
 
-  /** As `acquire`; looks at the signal only if it has to wait. */
+  /** Same as `acquire`, without validation. Reads the signal only if the request has to wait. */
   async enter(context: PickContext | undefined, options: AcquireOptions): Promise<OpenPick> {
     this.#checkRunning();
     const waiting = this.#gate.wait(context?.priority, options);
     if (waiting === undefined) return this.#open(context, 0);
-    const since = this.clock.now();
+    const queuedAtMs = this.clock.now();
     await waiting;
-    return this.#open(context, this.clock.now() - since);
+    return this.#open(context, this.clock.now() - queuedAtMs);
   }
 
   execute<T>(
     call: (pick: Pick, attempt: Attempt) => Promise<T>,
-    options: ExecuteOptions<T> = {},
+    options?: ExecuteOptions<T>,
   ): Promise<T> {
-    return new Execution(this, call, options).run();
+    try {
+      validate.argument("call", call, is.function);
+      const checked =
+        options === undefined ? {} : validate.options("execute", options, EXECUTE_RULES);
+      checkContext(checked.context);
+      return new Execution(this, call, checked).run();
+    } catch (error) {
+      return Promise.reject(error as Error);
+    }
   }
 
   update(endpoints: readonly Endpoint[]): void {
-    this.#core.update(validatedEndpoints(endpoints), this.clock.now());
-    if (this.#started) this.#checks?.watch(endpoints);
+    checkEndpoints(endpoints);
+    this.#snapshot = [...endpoints];
+    this.#core.update(endpoints, this.clock.now());
+    if (this.#isStarted && !this.#isStopped) this.#checks?.watch(endpoints);
   }
 
   get endpoints(): readonly EndpointStatus[] {
@@ -151,7 +145,8 @@ export class DrivenLoadBalancer implements LoadBalancer {
     const { fleet } = this.#core;
     const nowMs = this.clock.now();
     return {
-      ...this.#counts,
+      picks: this.#picks,
+      ...this.attempts.counts,
       shed: this.#gate.shed,
       overloaded: this.#gate.overloaded,
       deadlines: this.#gate.deadlines,
@@ -170,102 +165,48 @@ export class DrivenLoadBalancer implements LoadBalancer {
   }
 
   explain(): readonly string[] {
-    const nowMs = this.clock.now();
-    const lines: string[] = this.endpoints.flatMap(
-      ({ endpoint, state, inFlight, circuit, ...status }) => {
-        const { ejectedUntilMs = nowMs } = status;
-        if (state === "ejected") {
-          return [`${endpoint.id} is ejected for ${Math.ceil(ejectedUntilMs - nowMs)} ms more`];
-        }
-        if (state === "draining") {
-          const why = endpoint.weight === 0 ? ", for its weight is 0" : "";
-          return [`${endpoint.id} drains${why}: ${inFlight} requests are left`];
-        }
-        if (state === "unhealthy") return [`${endpoint.id} fails its health checks`];
-        return circuit && circuit !== "closed" ? [`${endpoint.id}: its circuit is ${circuit}`] : [];
-      },
-    );
-    if (this.#slots().length === 0) lines.push("there is no endpoint");
-    lines.push(
-      ...[this.#badSnapshots, this.#source?.explain?.()].filter((line) => line !== undefined),
-    );
-    if (this.#core.usesDraining)
-      lines.push("only endpoints of weight 0 are healthy, so they are used");
-    if (this.#core.panic) lines.push("too few endpoints are healthy, so health is ignored");
-    if (this.#gate.pending > 0) lines.push(`${this.#gate.pending} requests wait for a place`);
-    lines.push(...this.#explainRow());
-    return lines;
+    const { fleet, usesDraining, panic } = this.#core;
+    return explain({
+      nowMs: this.clock.now(),
+      policy: this.#options.policy.kind,
+      endpoints: this.endpoints,
+      sourceProblems: [this.#sourceProblem, this.#source?.explain?.()],
+      usesDraining,
+      panic,
+      pending: this.#gate.pending,
+      streak: { id: fleet.endpoints[this.#streak.slot]?.id, picks: this.#streak.picks },
+    });
   }
 
-  #explainRow(): readonly string[] {
-    const { slot, picks } = this.#row;
-    const { kind } = this.#options.policy;
-    const healthy = this.endpoints.filter(({ state }) => state === "healthy").length;
-    if (!FASTEST_FIRST.has(kind) || picks < LONG_ROW || healthy < 2) return [];
-    const id = this.#core.fleet.endpoints[slot]?.id;
-    return [
-      `the latest ${picks} requests went to ${id}: the policy ${kind} takes the fastest endpoint, ` +
-        "and others only for requests at the same time",
-    ];
-  }
-
-  async start(): Promise<void> {
-    if (this.#started) return;
-    this.#started = true;
-    if (this.#source !== undefined) {
-      this.#badSnapshots = "start() waits for the first snapshot";
-      const first = await this.#source.next();
-      if (first.done === true) this.#badSnapshots = "the source of snapshots ended without any";
-      else {
-        this.#badSnapshots = undefined;
-        this.update(first.value);
-        void this.#follow(this.#source);
-      }
-    } else {
-      this.#checks?.watch(this.endpoints.map(({ endpoint }) => endpoint));
-    }
-    if (!this.#stopped) this.#sleep();
+  start(): Promise<void> {
+    this.#starting ??= this.#start();
+    return this.#starting;
   }
 
   async stop(): Promise<void> {
-    this.#stopped = true;
+    if (this.#isStopped) return;
+    this.#isStopped = true;
     this.#timer?.cancel();
+    this.#timer = undefined;
     this.#checks?.stop();
     this.#probes?.stop();
     this.#gate.stop();
-    // A generator that waits for its next snapshot ends only then: it is told, and not waited for.
-    void this.#source?.return?.().catch(() => {});
+    this.#interruptStart?.();
+    // Not awaited: a generator that is waiting for its next snapshot returns only after that.
+    void Promise.resolve(this.#source?.return?.()).catch(() => {});
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.stop();
   }
 
-  /** For `BudgetedAttempts`. */
-  count(what: "retries" | "hedges" | "hedgeWins" | "budgetExhausted"): void {
-    this.#counts[what]++;
-  }
-
-  /** For `BudgetedAttempts`. */
-  begin(): void {
-    this.#begun++;
-  }
-
-  /** For `BudgetedAttempts`. */
-  hedgeDelayMs(): number | undefined {
-    const { hedge } = this.#options;
-    if (hedge === undefined || this.#latencies.count < HEDGE_SAMPLES) return undefined;
-    const { percentile = 95, minDelayMs = 1 } = hedge;
-    return Math.max(minDelayMs, this.#latencies.percentileMs(percentile));
-  }
-
-  /** For picks: one is done. `sinceMs` is when it was made. */
-  finished(pick: OpenPick, outcome: Outcome): void {
+  /** Called by a pick when it is done. */
+  finished(pick: OpenPick, outcome: Outcome, result: Result): void {
     const nowMs = this.clock.now();
-    const { slot, sinceMs, queueMs, firstByteAtMs, serverQueueMs, trial } = pick;
-    const latencyMs = nowMs - sinceMs;
+    const { slot, startedAtMs, queueMs, firstByteAtMs, serverQueueMs, trial } = pick;
+    const latencyMs = nowMs - startedAtMs;
     const meter = this.#meters[slot] as EndpointMeter;
-    const firstByteMs = firstByteAtMs < 0 ? latencyMs : firstByteAtMs - sinceMs;
+    const firstByteMs = firstByteAtMs < 0 ? latencyMs : firstByteAtMs - startedAtMs;
     const upgraded = outcome.kind === "success" && outcome.upgraded === true;
     if (outcome.kind === "cancelled") meter.cancelled++;
     else {
@@ -275,20 +216,17 @@ export class DrivenLoadBalancer implements LoadBalancer {
       const transmissionMs = upgraded ? 0 : latencyMs - firstByteMs;
       meter.record(queueMs + firstByteMs - processingMs, processingMs, transmissionMs);
     }
-    // An upgrade's answer is too old by now to say how quick the endpoint is.
-    const answeredMs = outcome.kind === "success" && !upgraded ? firstByteMs : -1;
-    if (answeredMs >= 0 && this.#options.hedge) {
-      if (this.#latencies.count >= HEDGE_WINDOW) this.#latencies.clear();
-      this.#latencies.record(answeredMs);
-    }
-    const learntMs = outcome.kind === "failure" ? latencyMs : answeredMs;
-    this.#core.finish(slot, nowMs, learntMs, outcome.kind, trial);
-    this.#gate.leave(answeredMs);
+    // When an upgraded connection closes, the latency of its handshake is long out of date.
+    const responseMs = outcome.kind === "success" && !upgraded ? firstByteMs : -1;
+    const sampleMs = outcome.kind === "failure" ? latencyMs : responseMs;
+    this.attempts.finished(result, responseMs);
+    this.#core.finish(slot, nowMs, sampleMs, result, trial, startedAtMs);
+    this.#gate.leave(responseMs);
   }
 
   #open(context: PickContext | undefined, queueMs: number): OpenPick {
     const nowMs = this.clock.now();
-    for (; this.#begun > 0; this.#begun--) this.budget.request(nowMs);
+    this.attempts.picked(nowMs);
     let slot: number;
     try {
       slot = this.#core.pick(nowMs, context);
@@ -296,13 +234,13 @@ export class DrivenLoadBalancer implements LoadBalancer {
       this.#gate.leave(-1);
       throw error;
     }
-    this.#counts.picks++;
+    this.#picks++;
     const meter = this.#meters[slot] as EndpointMeter;
     meter.picks++;
-    if (context?.exclude !== undefined && context.exclude.size > 0) meter.retries++;
+    if (context?.exclude?.size) meter.retries++;
     if (context?.affinity === undefined) {
-      this.#row.picks = slot === this.#row.slot ? this.#row.picks + 1 : 1;
-      this.#row.slot = slot;
+      this.#streak.picks = slot === this.#streak.slot ? this.#streak.picks + 1 : 1;
+      this.#streak.slot = slot;
     }
     this.#probes?.send(nowMs);
     const endpoint = this.#core.fleet.endpoints[slot] as Endpoint;
@@ -310,7 +248,7 @@ export class DrivenLoadBalancer implements LoadBalancer {
   }
 
   #checkRunning(): void {
-    if (this.#stopped) throw new LoadBalancerError("stopped", "the balancer was stopped");
+    if (this.#isStopped) throw new LoadBalancerError("stopped", "the balancer was stopped");
   }
 
   #slots(): readonly number[] {
@@ -318,45 +256,84 @@ export class DrivenLoadBalancer implements LoadBalancer {
     return endpoints.flatMap((endpoint, slot) => (endpoint === undefined ? [] : [slot]));
   }
 
+  readonly #checked = ({ id }: Endpoint, healthy: boolean, reason: string): void => {
+    const slot = this.#core.fleet.slotOf(id);
+    if (slot >= 0) this.#core.checked(slot, healthy, this.clock.now(), reason);
+  };
+
   readonly #emit = (
     type: HealthEventType,
     endpoint: Endpoint,
     atMs: number,
     reason: string,
   ): void => {
-    const slot = this.#core?.fleet.slotOf(endpoint.id) ?? -1;
+    const slot = this.#core.fleet.slotOf(endpoint.id);
     if (type === "added") this.#meters[slot] = new EndpointMeter(atMs);
     if (type === "ejected") (this.#meters[slot] as EndpointMeter).ejections++;
-    this.#listeners.emit({ type, endpoint, atMs, reason });
-    if (this.#timer !== undefined) this.#sleep();
+    try {
+      this.#listeners.emit({ type, endpoint, atMs, reason });
+    } catch (error) {
+      // The core is in the middle of a change, often on behalf of an unrelated request.
+      const message = `an onChange listener of a load balancer threw: ${errorMessage(error)}`;
+      emitWarning("QUORATE_BALANCER_LISTENER", message);
+    }
+    if (this.#timer !== undefined) this.#scheduleWake();
   };
 
-  /** So that readmissions are told of in time, without a pick to notice them. */
-  #sleep(): void {
+  /** Wakes the core on time, so that readmissions are reported even if there are no picks. */
+  #scheduleWake(): void {
     this.#timer?.cancel();
-    const delayMs = Math.min(LONGEST_SLEEP_MS, this.#core.wakeAtMs - this.clock.now());
+    const delayMs = Math.min(MAX_TIMER_MS, this.#core.wakeAtMs - this.clock.now());
     this.#timer = this.clock.setTimer(Math.max(1, delayMs), () => {
       if (this.clock.now() >= this.#core.wakeAtMs) this.#core.wake(this.clock.now());
-      if (!this.#stopped) this.#sleep();
+      if (!this.#isStopped) this.#scheduleWake();
     });
   }
 
-  /** What goes wrong changes nothing: the endpoints stay as they were, and `explain` says why. */
+  async #start(): Promise<void> {
+    if (this.#isStopped) return;
+    this.#isStarted = true;
+    if (this.#source === undefined) this.#checks?.watch(this.#snapshot);
+    else await this.#readFirstSnapshot(this.#source);
+    if (!this.#isStopped) this.#scheduleWake();
+  }
+
+  async #readFirstSnapshot(source: SnapshotIterator): Promise<void> {
+    this.#sourceProblem = "start() is waiting for the first snapshot";
+    try {
+      const stopped = new Promise<void>((resolve) => (this.#interruptStart = resolve));
+      const first = await Promise.race([source.next(), stopped]);
+      if (first === undefined || first.done === true) {
+        this.#sourceProblem = "the source of endpoints closed before its first snapshot";
+        return;
+      }
+      this.#sourceProblem = undefined;
+      this.update(first.value);
+      void this.#follow(source);
+    } catch (error) {
+      this.#sourceProblem = `start() failed: ${errorMessage(error)}`;
+      // A second call reads the source again.
+      this.#starting = undefined;
+      throw error;
+    }
+  }
+
+  /** Applies later snapshots. After an error the endpoints stay unchanged; `explain` reports it. */
   async #follow(source: SnapshotIterator): Promise<void> {
     for (;;) {
       let next: IteratorResult<readonly Endpoint[], void>;
       try {
         next = await source.next();
       } catch (error) {
-        this.#badSnapshots = `no more snapshots come: ${String(error)}`;
+        this.#sourceProblem = `the source of endpoints failed: ${errorMessage(error)}`;
         return;
       }
-      if (next.done === true || this.#stopped) return;
+      if (next.done === true || this.#isStopped) return;
       try {
         this.update(next.value);
-        this.#badSnapshots = undefined;
+        this.#sourceProblem = undefined;
       } catch (error) {
-        this.#badSnapshots = `the latest snapshot is not used: ${String(error)}`;
+        this.#sourceProblem = `the latest snapshot was ignored: ${errorMessage(error)}`;
       }
     }
   }

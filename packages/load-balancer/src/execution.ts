@@ -1,23 +1,26 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import type { AttemptControl } from "./attempt-control.ts";
-import { failureReason } from "./failure-reason.ts";
+import { thrownOutcome } from "./failure-reason.ts";
 import type { AcquireOptions, Attempt, ExecuteOptions } from "./load-balancer.ts";
-import { CANCELLED, type Outcome, SUCCESS } from "./outcome.ts";
 import type { OpenPick } from "./open-pick.ts";
+import { CANCELLED, type Outcome, SUCCESS } from "./outcome.ts";
 import type { Pick, PickContext } from "./pick.ts";
 
-/** What an execution uses of its balancer. */
+/** The parts of the balancer that an execution uses. */
 export interface ExecutionHost {
   readonly clock: Clock;
-  readonly attempts: AttemptControl;
+  readonly attempts: Required<AttemptControl>;
   enter(context: PickContext, options: AcquireOptions): Promise<OpenPick>;
 }
 
-/** An attempt under way. Its signal costs more than all else about it, and is made when somebody asks for it. */
-class Running implements Attempt {
+/** The value that a call returned or threw. */
+type Settled<T> = { readonly value: T } | { readonly error: unknown };
+
+/** An attempt in flight. `signal` is a getter because Node.js creates it lazily, at some cost. */
+class RunningAttempt implements Attempt {
   readonly number: number;
   readonly isHedge: boolean;
-  readonly #abort = new AbortController();
+  readonly #controller = new AbortController();
   pick: OpenPick | undefined;
 
   constructor(number: number, isHedge: boolean) {
@@ -26,26 +29,31 @@ class Running implements Attempt {
   }
 
   get signal(): AbortSignal {
-    return this.#abort.signal;
+    return this.#controller.signal;
   }
 
   abort(reason: unknown): void {
-    this.#abort.abort(reason);
+    this.#controller.abort(reason);
   }
 }
 
-/** One call of `execute`: its attempts, of which the first success wins. */
+/**
+ * Runs the attempts of one `execute` call. The first one that is not a failure wins.
+ *
+ * Every attempt starts from an `await` in this class, never from a callback. That preserves the
+ * caller's async context even if the clock or the pending queue resumes it from another request.
+ */
 export class Execution<T> {
   readonly #host: ExecutionHost;
   readonly #call: (pick: Pick, attempt: Attempt) => Promise<T>;
   readonly #options: ExecuteOptions<T>;
-  readonly #tried = new Set<string>();
-  readonly #running = new Set<Running>();
+  readonly #excluded: Set<string>;
+  readonly #running = new Set<RunningAttempt>();
   #attempts = 0;
-  #ended = false;
+  #failovers = 0;
+  #isFinished = false;
   #timer: Timer | undefined;
-  #resolve: (value: T) => void = () => undefined;
-  #reject: (reason: unknown) => void = () => undefined;
+  #resolve: (settled: Settled<T>) => void = () => undefined;
 
   constructor(
     host: ExecutionHost,
@@ -55,107 +63,122 @@ export class Execution<T> {
     this.#host = host;
     this.#call = call;
     this.#options = options;
+    this.#excluded = new Set(options.context?.exclude);
   }
 
   async run(): Promise<T> {
-    const { signal } = this.#options;
+    const { signal, idempotent } = this.#options;
     signal?.throwIfAborted();
-    const abort = (): void => this.#end(() => this.#reject(signal?.reason));
+    const abort = (): void => this.#finish({ error: signal?.reason });
     signal?.addEventListener("abort", abort, { once: true });
-    try {
-      return await new Promise<T>((resolve, reject) => {
-        this.#resolve = resolve;
-        this.#reject = reject;
-        this.#host.attempts.begin();
-        void this.#attempt(false);
-        this.#armHedge();
-      });
-    } finally {
-      signal?.removeEventListener("abort", abort);
-    }
+    const settled = await new Promise<Settled<T>>((resolve) => {
+      this.#resolve = resolve;
+      this.#host.attempts.begin();
+      void this.#attempt(false);
+      const mayHedge = idempotent === true && !this.#isFinished;
+      const hedgeDelayMs = mayHedge ? this.#host.attempts.hedgeDelayMs() : undefined;
+      if (hedgeDelayMs !== undefined) void this.#hedgeAfter(hedgeDelayMs);
+    });
+    signal?.removeEventListener("abort", abort);
+    if ("error" in settled) throw settled.error;
+    return settled.value;
   }
 
-  async #attempt(isHedge: boolean, before?: () => void): Promise<void> {
-    const running = new Running(++this.#attempts, isHedge);
-    this.#running.add(running);
+  /** @param previous The failure that this attempt retries. */
+  async #attempt(isHedge: boolean, previous?: Settled<T>): Promise<void> {
+    const attempt = new RunningAttempt(++this.#attempts, isHedge);
+    this.#running.add(attempt);
     try {
-      const context = { ...this.#options.context, exclude: this.#excluded() };
-      running.pick = await this.#host.enter(context, running);
+      const context = { ...this.#options.context, exclude: this.#excluded };
+      attempt.pick = await this.#host.enter(context, attempt);
     } catch (error) {
-      // The failure that led here tells more than that there was no place for a retry.
-      this.#failed(running, before ?? (() => this.#reject(error)), false);
+      this.#running.delete(attempt);
+      // The original failure is more useful than the reason why its retry could not be sent.
+      if (this.#running.size === 0) this.#finish(previous ?? { error });
       return;
     }
-    const pick = running.pick;
-    if (this.#ended) return pick.done(CANCELLED);
-    this.#tried.add(pick.endpoint.id);
+    const { pick } = attempt;
+    if (this.#isFinished) return pick.done(CANCELLED);
+    this.#excluded.add(pick.endpoint.id);
+    let settled: Settled<T>;
     try {
-      const result = await this.#call(pick, running);
-      if (this.#ended) return;
-      const outcome = this.#options.classify?.(result) ?? SUCCESS;
-      pick.done(outcome);
-      if (outcome.kind === "failure") {
-        this.#failed(running, () => this.#resolve(result), this.#mayRetry(outcome));
-        return;
-      }
-      if (isHedge) this.#host.attempts.hedgeWon();
-      this.#running.delete(running);
-      this.#end(() => this.#resolve(result));
+      settled = { value: await this.#call(pick, attempt) };
     } catch (error) {
-      if (this.#ended) return;
-      const outcome: Outcome = { kind: "failure", reason: failureReason(error) };
+      settled = { error };
+    }
+    if (!this.#isFinished) this.#handle(attempt, pick, settled);
+  }
+
+  #handle(attempt: RunningAttempt, pick: OpenPick, settled: Settled<T>): void {
+    let outcome: Outcome;
+    try {
+      outcome = this.#classify(settled);
       pick.done(outcome);
-      this.#failed(running, () => this.#reject(error), this.#mayRetry(outcome));
+    } catch (error) {
+      // A classifier threw or returned an invalid outcome, which is not the endpoint's fault.
+      return this.#finish({ error });
     }
-  }
-
-  #excluded(): ReadonlySet<string> {
-    const given = this.#options.context?.exclude;
-    return given === undefined ? this.#tried : new Set([...given, ...this.#tried]);
-  }
-
-  #mayRetry(outcome: Outcome & { readonly kind: "failure" }): boolean {
-    return this.#options.idempotent === true || outcome.reason === "connect";
-  }
-
-  /** Tries again if it may; waits for the others if there are any; else ends with `finish`. */
-  #failed(running: Running, finish: () => void, retryable: boolean): void {
-    this.#running.delete(running);
-    if (this.#ended || this.#running.size > 0) return;
-    const delayMs = retryable ? this.#host.attempts.retry(this.#attempts + 1) : undefined;
-    if (delayMs === undefined) {
-      this.#end(finish);
-      return;
+    this.#running.delete(attempt);
+    if (outcome.kind !== "failure") {
+      if (attempt.isHedge) this.#host.attempts.hedgeWon();
+      return this.#finish(settled);
     }
+    // Another attempt is in flight and may still succeed.
+    if (this.#running.size > 0) return;
+    const mayRetry = this.#options.idempotent === true || outcome.reason === "connect";
+    const delayMs = mayRetry ? this.#retryDelayMs(pick) : undefined;
+    if (delayMs === undefined) this.#finish(settled);
+    else void this.#retryAfter(delayMs, settled);
+  }
+
+  #classify(settled: Settled<T>): Outcome {
+    const { classify, classifyError } = this.#options;
+    if ("error" in settled) return classifyError?.(settled.error) ?? thrownOutcome(settled.error);
+    return classify?.(settled.value) ?? SUCCESS;
+  }
+
+  /** Returns `undefined` if no further attempt is allowed. */
+  #retryDelayMs(failed: OpenPick): number | undefined {
+    const { attempts } = this.#host;
+    if (!attempts.failover(failed, this.#excluded, this.#failovers + 1)) {
+      return attempts.retry(this.#attempts + 1 - this.#failovers);
+    }
+    this.#failovers++;
+    return 0;
+  }
+
+  async #retryAfter(delayMs: number, previous: Settled<T>): Promise<void> {
     this.#timer?.cancel();
-    const again = (): void => void this.#attempt(false, finish);
-    if (delayMs > 0) this.#timer = this.#host.clock.setTimer(delayMs, again);
-    else again();
+    if (delayMs > 0) await this.#sleep(delayMs);
+    if (!this.#isFinished) void this.#attempt(false, previous);
   }
 
-  #armHedge(): void {
-    if (this.#options.idempotent !== true) return;
-    const delayMs = this.#host.attempts.hedgeDelayMs();
-    if (delayMs === undefined) return;
-    this.#timer = this.#host.clock.setTimer(delayMs, () => {
-      if (this.#ended || this.#answering()) return;
-      if (this.#host.attempts.hedge(this.#attempts + 1)) void this.#attempt(true);
+  async #hedgeAfter(delayMs: number): Promise<void> {
+    await this.#sleep(delayMs);
+    if (this.#isFinished || this.#isReceivingResponse()) return;
+    if (this.#host.attempts.hedge(this.#attempts + 1)) void this.#attempt(true);
+  }
+
+  /** Never resolves if the timer is cancelled. */
+  #sleep(delayMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      this.#timer = this.#host.clock.setTimer(delayMs, resolve);
     });
   }
 
-  /** An answer that has begun is sooner here than a second one. */
-  #answering(): boolean {
+  /** A response that has started will usually finish before a hedge could. */
+  #isReceivingResponse(): boolean {
     return [...this.#running].some(({ pick }) => pick !== undefined && pick.firstByteAtMs >= 0);
   }
 
-  #end(settle: () => void): void {
-    if (this.#ended) return;
-    this.#ended = true;
+  #finish(settled: Settled<T>): void {
+    if (this.#isFinished) return;
+    this.#isFinished = true;
     this.#timer?.cancel();
-    for (const running of this.#running) {
-      running.pick?.done(CANCELLED);
-      running.abort(this.#options.signal?.reason);
+    for (const attempt of this.#running) {
+      attempt.pick?.done(CANCELLED);
+      attempt.abort(this.#options.signal?.reason);
     }
-    settle();
+    this.#resolve(settled);
   }
 }

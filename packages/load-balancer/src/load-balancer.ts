@@ -7,88 +7,107 @@ import type { Pick, PickContext } from "./pick.ts";
 
 /** One attempt of `execute`. */
 export interface Attempt {
-  /** 1 for the first; retries and hedges count on. */
+  /** The attempt number, from 1. Retries, failovers and hedges all increase it. */
   readonly number: number;
-  /** Aborts when the caller gives up, or another attempt has won. */
+  /** Aborted when the caller aborts or another attempt wins. */
   readonly signal: AbortSignal;
   readonly isHedge: boolean;
 }
 
+/** Options for `LoadBalancer.acquire`. */
 export interface AcquireOptions {
+  /** Aborts the wait in the pending queue. */
   readonly signal?: AbortSignal;
-  /** Most time in the pending queue. @default the options' `pending.timeoutMs` */
+  /** Maximum wait in the pending queue, in ms. @default the balancer's `pending.timeoutMs` */
   readonly timeoutMs?: number;
 }
 
+/** Options for `LoadBalancer.execute`. */
 export interface ExecuteOptions<T> {
   /**
-   * Whether the request may be sent twice. If not, only attempts that failed to connect are retried,
-   * and nothing is hedged.
+   * Whether the request is safe to send twice. If false, it is retried only after a failure to
+   * connect, and is never hedged.
    *
    * @default false
    */
   readonly idempotent?: boolean;
-  /** Whether a result is a success for the endpoint: an answer with status 500 is none. */
+  /** Classifies a returned value, such as a response with status 500. The default is success. */
   readonly classify?: (result: T) => Outcome;
+  /**
+   * Classifies a value that `call` threw. Return `undefined` for the default: an error that carries
+   * HTTP status 3xx, 4xx, 501 or 505, as those of axios, got and ky do, is a success for the
+   * endpoint. A `ReferenceError` or an invalid-argument error of Node.js is `cancelled`. Anything
+   * else is a failure. Only failures are retried; other errors are rethrown immediately.
+   */
+  readonly classifyError?: (error: unknown) => Outcome | undefined;
+  /** Applies to the pick of every attempt. */
   readonly context?: PickContext;
+  /** Aborts all attempts. `execute` then rejects with the signal's reason. */
   readonly signal?: AbortSignal;
 }
 
-/** Picks endpoints, and learns from how the requests ended. */
+/** Picks an endpoint for each request, and tracks endpoint health from the outcomes. */
 export interface LoadBalancer {
   /**
-   * An endpoint for one request, at once.
+   * Picks an endpoint without waiting. Call `done` on the pick when the request has finished.
    *
-   * @throws {LoadBalancerError} `no-endpoints`, `overloaded`, `shed`, `circuit-open`, `stopped`
+   * @throws {LoadBalancerError} `no-endpoints`, `overloaded`, `shed`, `circuit-open`,
+   * `stopped`, `invalid-option`
    */
   pick(context?: PickContext): Pick;
   /**
-   * Like `pick`, but at the concurrency limit it waits in the pending queue: first come, first served.
-   * Aborted, it has taken nothing and rejects with the signal's reason.
+   * Same as `pick`, but waits in a first-in, first-out queue at the concurrency limit. If aborted,
+   * it rejects with the signal's reason and holds nothing.
    *
-   * @throws {LoadBalancerError} besides: `deadline`
+   * @throws {LoadBalancerError} The codes of `pick`, and `deadline`.
    */
   acquire(context?: PickContext, options?: AcquireOptions): Promise<Pick>;
   /**
-   * Calls, and where the options allow it retries and hedges, all within one budget. Marks each pick
-   * done. Resolves with the first result that is a success, else with the last attempt's result or
-   * error; the attempts that lost are aborted.
+   * Runs `call` on a picked endpoint, with retries, failovers and hedges, and marks each pick done.
+   * Every attempt runs in the caller's async context. Settles like the first attempt that is not a
+   * failure, or else like the last attempt. The remaining attempts are aborted.
    *
-   * @throws {LoadBalancerError} as `acquire`; or what `call` threw last
+   * @throws {LoadBalancerError} The codes of `acquire`. Errors from `call` are rethrown unchanged.
    */
   execute<T>(
     call: (pick: Pick, attempt: Attempt) => Promise<T>,
     options?: ExecuteOptions<T>,
   ): Promise<T>;
-  /** What `execute` decides by, for drivers that run their attempts themselves. */
+  /** The retry and hedging decisions of `execute`, for drivers that run their own attempts. */
   readonly attempts: AttemptControl;
   /**
-   * A new snapshot of the whole fleet. What is not in it drains; what was there keeps what is known
-   * about it.
+   * Replaces the endpoint list. Endpoints that are missing from it drain. The others keep their
+   * health state and statistics.
    *
-   * @throws {LoadBalancerError} `invalid-option`; then nothing has changed
+   * @throws {LoadBalancerError} `invalid-option`, in which case nothing has changed.
    */
   update(endpoints: readonly Endpoint[]): void;
+  /** A copy of the current state of each endpoint, including those that are draining. */
   readonly endpoints: readonly EndpointStatus[];
   /**
-   * Told of each change synchronously, in order: what it throws reaches whoever caused the change.
-   * Returns what unsubscribes.
+   * Subscribes to changes of endpoint state, and returns a function that unsubscribes. Listeners
+   * are called synchronously and in order. An error that one throws becomes a process warning.
    */
   onChange(listener: (event: HealthEvent) => void): () => void;
+  /** Returns counters and latency summaries. */
   metrics(): BalancerMetrics;
   /**
-   * In words: what keeps endpoints from getting requests, or `start` from ending, and why one gets
-   * them all; empty when there is nothing to say.
+   * Describes why endpoints receive no requests, why `start` is still waiting, or why one endpoint
+   * receives all requests. Returns an empty array if there is nothing to report.
    */
   explain(): readonly string[];
   /**
-   * Begins active checks, outlier intervals, and reading the snapshots, the first of which it waits
-   * for. Picks work before. Later snapshots that fail or are invalid change nothing; see `explain`.
+   * Starts health checks, the timer for outlier detection, and reading snapshots. Resolves after
+   * the first snapshot, or when `stop` is called. Picks also work before `start`. If a later
+   * snapshot is invalid or the source fails, the endpoints stay unchanged and `explain` reports it.
    *
-   * @throws what the snapshots threw first; {LoadBalancerError} `invalid-option` for a bad one
+   * @throws The source's error, or `invalid-option` if the first snapshot is invalid.
    */
   start(): Promise<void>;
-  /** Ends them; those who wait get `stopped`. Requests in flight may still be marked done. */
+  /**
+   * Stops all background work. Queued and new requests fail with `stopped`. Requests in flight are
+   * not aborted and finish normally, but are not retried.
+   */
   stop(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }

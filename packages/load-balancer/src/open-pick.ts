@@ -1,49 +1,76 @@
-import type { DrivenLoadBalancer } from "./driven-load-balancer.ts";
+import type { Clock } from "@quorate/runtime";
+import { describeValue } from "@quorate/runtime/options";
+import type { Result } from "./core/balancer-core.ts";
 import type { Endpoint } from "./endpoint.ts";
+import { LoadBalancerError } from "./load-balancer-error.ts";
 import type { Outcome } from "./outcome.ts";
 import type { Pick } from "./pick.ts";
 
-/** Whom a pick reports to. */
-type Owner = globalThis.Pick<DrivenLoadBalancer, "clock" | "finished">;
+/** The balancer that a pick reports to. */
+export interface PickOwner {
+  readonly clock: Clock;
+  finished(pick: OpenPick, outcome: Outcome, result: Result): void;
+}
 
-/** A request that is in flight: the only object that a pick costs. */
+/** A request in flight. This is the only object that a pick allocates. */
 export class OpenPick implements Pick {
   readonly endpoint: Endpoint;
   readonly slot: number;
-  readonly sinceMs: number;
+  readonly startedAtMs: number;
   readonly queueMs: number;
+  /** Whether this is the trial request of a half-open circuit. */
   readonly trial: boolean;
-  /** -1 before it has come. */
+  /** -1 until the first byte of the response arrives. */
   firstByteAtMs = -1;
   serverQueueMs = 0;
-  readonly #owner: Owner;
-  #isDone = false;
+  /** `undefined` until the pick is done. */
+  result: Result | undefined;
+  readonly #owner: PickOwner;
 
   constructor(
-    owner: Owner,
+    owner: PickOwner,
     endpoint: Endpoint,
     slot: number,
-    sinceMs: number,
+    startedAtMs: number,
     queueMs: number,
     trial: boolean,
   ) {
     this.#owner = owner;
     this.endpoint = endpoint;
     this.slot = slot;
-    this.sinceMs = sinceMs;
+    this.startedAtMs = startedAtMs;
     this.queueMs = queueMs;
     this.trial = trial;
   }
 
   firstByte(queueMs = 0): void {
-    if (this.firstByteAtMs >= 0 || this.#isDone) return;
+    if (this.firstByteAtMs >= 0 || this.result !== undefined) return;
     this.firstByteAtMs = this.#owner.clock.now();
-    this.serverQueueMs = Math.max(0, queueMs);
+    // The value usually comes from a response header, so NaN must not reach the metrics.
+    this.serverQueueMs = queueMs > 0 ? queueMs : 0;
   }
 
   done(outcome: Outcome): void {
-    if (this.#isDone) return;
-    this.#isDone = true;
-    this.#owner.finished(this, outcome);
+    if (this.result !== undefined) return;
+    this.result = resultOf(outcome);
+    this.#owner.finished(this, outcome, this.result);
+  }
+}
+
+function resultOf(outcome: Outcome | undefined): Result {
+  switch (outcome?.kind) {
+    case "success":
+    case "cancelled":
+      return outcome.kind;
+    case "failure":
+      if (outcome.status === 503) return "unavailable";
+      if (outcome.reason === "connect") return "refused";
+      return outcome.reason === "reset" ? "reset" : "failure";
+    default:
+      throw new LoadBalancerError(
+        "invalid-option",
+        'outcome must be an object whose kind is "success", "failure" or "cancelled", ' +
+          `not ${describeValue(outcome)}`,
+      );
   }
 }

@@ -25,7 +25,14 @@ function run(core: BalancerCore, open: Int32Array, round: number): void {
     const at = pick % IN_FLIGHT;
     const ended = open[at] as number;
     if (ended >= 0) {
-      core.finish(ended, nowMs, 5 + (pick % 7), pick % 500 === 0 ? "failure" : "success", false);
+      core.finish(
+        ended,
+        nowMs,
+        5 + (pick % 7),
+        pick % 500 === 0 ? "failure" : "success",
+        false,
+        nowMs,
+      );
     }
     open[at] = core.pick(nowMs, contexts[pick % 1_024]);
     if (policy.nextProbe === undefined) continue;

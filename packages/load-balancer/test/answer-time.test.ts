@@ -113,7 +113,7 @@ describe("snapshots that go wrong", () => {
     await clock.advance(1);
     next(() => [a, a]);
     await clock.advance(1);
-    expect(balancer.explain()[0]).toMatch(/^the latest snapshot is not used: .*two endpoints/);
+    expect(balancer.explain()[0]).toMatch(/^the latest snapshot was ignored: .*must be unique/);
     next(() => [a]);
     await clock.advance(1);
     expect(balancer.explain()).toEqual([]);
@@ -121,7 +121,7 @@ describe("snapshots that go wrong", () => {
       throw new Error("the registry is gone");
     });
     await clock.advance(1);
-    expect(balancer.explain()).toEqual(["no more snapshots come: Error: the registry is gone"]);
+    expect(balancer.explain()).toEqual(["the source of endpoints failed: the registry is gone"]);
     expect(balancer.pick().endpoint.id).toBe("a");
     await balancer.stop();
   });

@@ -140,6 +140,11 @@ function detector(
   return { detector: made, log };
 }
 
+function record(outliers: OutlierDetector, slot: number, failed: boolean): void {
+  if (failed) outliers.failed(slot, 1);
+  else outliers.succeeded(slot, 1);
+}
+
 describe("golden: Envoy's outlier ejection", () => {
   it("success rates 100, 100, 100, 100, 50: mean 90, deviation 20, threshold 52 at factor 1900", () => {
     expect(successRateThreshold([100, 100, 100, 100, 50], 1_900)).toEqual({
@@ -152,7 +157,7 @@ describe("golden: Envoy's outlier ejection", () => {
   it("success rate: the one below the threshold is ejected at the interval, not before", () => {
     const { detector: outliers, log } = detector({ consecutiveErrors: 1_000 }, 5);
     for (let slot = 0; slot < 5; slot++) {
-      for (let at = 0; at < 100; at++) outliers.finished(slot, 1, slot === 4 && at % 2 === 0);
+      for (let at = 0; at < 100; at++) record(outliers, slot, slot === 4 && at % 2 === 0);
     }
     outliers.tick(9_999);
     expect(log).toEqual([]);
@@ -164,7 +169,7 @@ describe("golden: Envoy's outlier ejection", () => {
     const { detector: outliers, log } = detector({ consecutiveErrors: 1_000 }, 5);
     for (let slot = 0; slot < 5; slot++) {
       const requests = slot === 0 ? 99 : 100;
-      for (let at = 0; at < requests; at++) outliers.finished(slot, 1, slot === 4);
+      for (let at = 0; at < requests; at++) record(outliers, slot, slot === 4);
     }
     outliers.tick(10_000);
     expect(log).toEqual([]);
@@ -174,9 +179,9 @@ describe("golden: Envoy's outlier ejection", () => {
     const { detector: outliers, log } = detector({}, 10);
     let nowMs = 0;
     for (let round = 1; round <= 12; round++) {
-      for (let error = 0; error < 4; error++) outliers.finished(3, nowMs, true);
+      for (let error = 0; error < 4; error++) outliers.failed(3, nowMs);
       expect(outliers.ejectedUntilMs(3)).toBe(-1);
-      outliers.finished(3, nowMs, true);
+      outliers.failed(3, nowMs);
       const lengthMs = Math.min(30_000 * round, 300_000);
       expect(outliers.ejectedUntilMs(3)).toBe(nowMs + lengthMs);
       // One interval has always passed by then; in service only from its end on.
@@ -191,7 +196,7 @@ describe("golden: Envoy's outlier ejection", () => {
   it("each interval in service takes one from the multiplier", () => {
     const { detector: outliers } = detector({}, 10);
     const eject = (nowMs: number): number => {
-      for (let error = 0; error < 5; error++) outliers.finished(0, nowMs, true);
+      for (let error = 0; error < 5; error++) outliers.failed(0, nowMs);
       return outliers.ejectedUntilMs(0) - nowMs;
     };
     expect(eject(0)).toBe(30_000);
@@ -208,7 +213,7 @@ describe("golden: Envoy's outlier ejection", () => {
   it("never more than maxEjectionPercent", () => {
     const { detector: outliers, log } = detector({ maxEjectionPercent: 10 }, 20);
     for (let slot = 0; slot < 20; slot++) {
-      for (let error = 0; error < 9; error++) outliers.finished(slot, 0, true);
+      for (let error = 0; error < 9; error++) outliers.failed(slot, 0);
     }
     expect(log).toHaveLength(2);
   });
@@ -221,7 +226,7 @@ describe("golden: Envoy's outlier ejection", () => {
     } as const;
     const { detector: outliers, log } = detector({ ...options, maxEjectionPercent: 100 }, 5);
     for (let slot = 0; slot < 5; slot++) {
-      for (let at = 0; at < 100; at++) outliers.finished(slot, 1, at < [0, 84, 85, 100, 0][slot]!);
+      for (let at = 0; at < 100; at++) record(outliers, slot, at < [0, 84, 85, 100, 0][slot]!);
     }
     outliers.tick(10_000);
     expect(log).toEqual(["2 until 40000", "3 until 40000"]);

@@ -113,7 +113,7 @@ describe("one request at a time", () => {
       expect(count).toBeGreaterThan(90);
       expect(balancer.explain()).toEqual([
         expect.stringMatching(
-          `^the latest \\d+ requests went to ${most}: the policy ${policy} takes`,
+          `^the last \\d+ requests went to ${most}: the ${policy} policy picks`,
         ),
       ]);
       const open = new Set(endpoints.map(() => balancer.pick().endpoint.id));
@@ -136,7 +136,7 @@ describe("snapshots", () => {
     balancer.update([endpoint("b")]);
     expect(shares(balancer, 50)).toEqual({ b: 50 });
     expect(balancer.endpoints.map(({ state }) => state)).toEqual(["draining", "healthy"]);
-    expect(balancer.explain()).toEqual(["a drains: 1 requests are left"]);
+    expect(balancer.explain()).toEqual(["a is draining: 1 in flight"]);
     open?.done(SUCCESS);
     expect(events.map(({ type }) => type)).toEqual(["draining", "removed"]);
     expect(balancer.endpoints).toHaveLength(1);
@@ -155,7 +155,7 @@ describe("snapshots", () => {
         if (at % 3) pick.done(SUCCESS);
       }
       expect(balancer.endpoints[0]).toMatchObject({ state: "draining", inFlight: 1, weight: 0 });
-      expect(balancer.explain()).toEqual(["a drains, for its weight is 0: 1 requests are left"]);
+      expect(balancer.explain()).toEqual(["a is draining because its weight is 0: 1 in flight"]);
       open.done(SUCCESS);
       balancer.update([endpoint("a"), endpoint("b"), endpoint("c")]);
       expect(balancer.pick({ affinity: "a" }).endpoint.id).toBe("a");
@@ -175,7 +175,7 @@ describe("snapshots", () => {
       }
       expect([...picked].sort()).toEqual(["a", "b"]);
       expect(balancer.explain()).toContain(
-        "only endpoints of weight 0 are healthy, so they are used",
+        "only endpoints with weight 0 are healthy, so they receive requests",
       );
       await clock.advance(30_001);
       expect(balancer.pick().endpoint.id).toBe("c");
@@ -286,7 +286,8 @@ describe("health", () => {
     const two = [endpoint("a"), endpoint("b")];
     const panicking = made(two, eject).balancer;
     for (const id of ["a", "b"]) fail(panicking, id, 5);
-    expect(Object.keys(shares(panicking)).toSorted()).toEqual(["a", "b"]);
+    const picked = [panicking.pick(), panicking.pick()].map((pick) => pick.endpoint.id);
+    expect(picked.toSorted()).toEqual(["a", "b"]);
     expect(panicking.metrics().panic).toBe(true);
     const strict = made(two, { ...eject, panicThresholdPercent: 0 }).balancer;
     for (const id of ["a", "b"]) fail(strict, id, 5);

@@ -1,46 +1,66 @@
-import { describe, expect, it } from "vitest";
+import { VirtualClock } from "@quorate/runtime/testing";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import {
   createLoadBalancer,
+  httpCheck,
   type LoadBalancerOptions,
-  type LoadBalancerErrorCode,
+  PhiAccrualDetector,
+  SUCCESS,
 } from "../src/index.ts";
+import { SCENARIOS, simulate } from "../src/simulation/index.ts";
 
 const check = async (): Promise<void> => undefined;
+const A = { id: "a", host: "127.0.0.1", port: 80 };
 
-/** Each just beyond its range, with what the message must name. */
-const BAD: readonly (readonly [string, Partial<LoadBalancerOptions>])[] = [
+function invalid(text: string): unknown {
+  const message: unknown = expect.stringContaining(text);
+  return expect.objectContaining({ code: "invalid-option", message });
+}
+
+const INVALID: readonly (readonly [name: string, options: object])[] = [
   ["panicThresholdPercent", { panicThresholdPercent: 101 }],
   ["overprovisioningFactor", { overprovisioningFactor: 0.9 }],
   ["slowStart.windowMs", { slowStart: { windowMs: 0 } }],
+  ["slowStart.windowMs", { slowStart: {} }],
+  ["healthCheck", { healthCheck: check }],
+  ["healthCheck.check", { healthCheck: {} }],
   ["healthCheck.jitterPercent", { healthCheck: { check, jitterPercent: -1 } }],
   ["healthCheck.unhealthyThreshold", { healthCheck: { check, unhealthyThreshold: 0 } }],
   ["outlierDetection.consecutiveErrors", { outlierDetection: { consecutiveErrors: 0 } }],
   ["outlierDetection.intervalMs", { outlierDetection: { intervalMs: Number.NaN } }],
-  [
-    "outlierDetection.successRate.minimumHosts",
-    { outlierDetection: { successRate: { minimumHosts: 0 } } },
-  ],
+  ["successRate.minimumHosts", { outlierDetection: { successRate: { minimumHosts: 0 } } }],
   ["circuitBreaker.failures", { circuitBreaker: { failures: 0 } }],
+  ["retry", { retry: 3 }],
   ["retry.maxAttempts", { retry: { maxAttempts: 0 } }],
+  ["retry.maxFailovers", { retry: { maxFailovers: "3" } }],
   ["retry.budget.minPerSecond", { retry: { budget: { minPerSecond: -1 } } }],
   ["hedge.percentile", { hedge: { percentile: 100 } }],
   ["hedge.minDelayMs", { hedge: { minDelayMs: -1 } }],
+  ["concurrency", { concurrency: 10 }],
   ["concurrency.limit", { concurrency: { limit: 0 } }],
   ["concurrency.adaptive.tolerance", { concurrency: { adaptive: { tolerance: 0.5 } } }],
   ["pending.max", { pending: { max: Infinity } }],
-  ["shedAbove", { shedAbove: [1, 1.1] }],
+  ["shedAbove[1]", { shedAbove: [1, 1.1] }],
+  ["policy", { policy: "best" }],
+  ["policy.kind", { policy: {} }],
   ["policy.bias", { policy: { kind: "least-requests", bias: -1 } }],
+  ["policy.decayMs", { policy: { kind: "peak-ewma", decayMs: 0 } }],
+  ["policy.loadFactor", { policy: { kind: "bounded-load", loadFactor: 1 } }],
+  ["endpoints", { endpoints: undefined }],
+  ["endpoints[0]", { endpoints: ["http://127.0.0.1:80"] }],
+  ["endpoints[0].id", { endpoints: [{ host: "127.0.0.1", port: 80 }] }],
+  ["host of a", { endpoints: [{ id: "a", port: 80 }] }],
+  ["port of a", { endpoints: [{ ...A, port: Number.NaN }] }],
 ];
 
 describe("options", () => {
-  it.each(BAD)("%s beyond its range: invalid-option, and the message names it", (name, options) => {
-    const code: LoadBalancerErrorCode = "invalid-option";
+  it.each(INVALID)("an invalid %s is rejected by name", (name, options) => {
     expect(() => createLoadBalancer({ endpoints: [], ...options })).toThrow(
-      expect.objectContaining({ code, message: expect.stringContaining(`${name} must be`) }),
+      invalid(`${name} must be`),
     );
   });
 
-  it("what is switched off, or on by its defaults alone, is fine", () => {
+  it("features can be disabled with false, and enabled with an empty object", () => {
     const off = { outlierDetection: false } as const;
     const on = {
       outlierDetection: { successRate: false, failurePercentage: {} },
@@ -48,13 +68,55 @@ describe("options", () => {
     } as const;
     for (const options of [off, on]) {
       expect(createLoadBalancer({ endpoints: [], ...options }).explain()).toEqual([
-        "there is no endpoint",
+        "the endpoint list is empty",
       ]);
     }
   });
 
-  it("no policy of that name", () => {
-    const options = { endpoints: [], policy: "best" } as unknown as LoadBalancerOptions;
-    expect(() => createLoadBalancer(options)).toThrow("there is no policy best");
+  it("undefined means the default in nested options", async () => {
+    const options: object = {
+      policy: { kind: "adaptive", decayMs: undefined },
+      concurrency: { limit: undefined, adaptive: { initialLimit: undefined } },
+      healthCheck: { check, intervalMs: undefined },
+    };
+    const all = { endpoints: [A], ...options } as LoadBalancerOptions;
+    await using balancer = createLoadBalancer(all, { clock: new VirtualClock() });
+    await balancer.start();
+    expect(balancer.metrics().concurrencyLimit).toBe(20);
+  });
+
+  it("a misspelled retry limit throws, and other unknown keys emit a warning", () => {
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    const create = (options: object): unknown => createLoadBalancer({ endpoints: [], ...options });
+    expect(() => create({ retry: { maxAttemps: 1 } })).toThrow(invalid('"retry.maxAttempts"'));
+    create({ polcy: "random" });
+    expect(warn.mock.calls[0]?.[0]).toContain('did you mean "policy"');
+  });
+});
+
+describe("arguments", () => {
+  it("invalid arguments are rejected by name and leave nothing in flight", async () => {
+    const balancer = createLoadBalancer({ endpoints: [A] });
+    expect(() => balancer.pick("key" as never)).toThrow(invalid("context must be"));
+    expect(() => balancer.pick({ exclude: ["a"] } as never)).toThrow(invalid("context.exclude"));
+    expect(() => balancer.pick({ priority: -1 })).toThrow(invalid("context.priority"));
+    const waiting = balancer.acquire({}, { timeoutMs: Number.NaN });
+    await expect(waiting).rejects.toEqual(invalid("timeoutMs"));
+    await expect(balancer.execute("/" as never)).rejects.toEqual(invalid("call must be"));
+    const executing = balancer.execute(check, { idempotent: "false" } as never);
+    await expect(executing).rejects.toEqual(invalid("idempotent"));
+    const pick = balancer.pick();
+    expect(() => pick.done("failure" as never)).toThrow(invalid("outcome must be"));
+    pick.done(SUCCESS);
+    expect(balancer.metrics()).toMatchObject({ picks: 1, inFlight: 0 });
+  });
+
+  it("httpCheck, PhiAccrualDetector and simulate validate their options", () => {
+    expect(() => httpCheck("/health" as never)).toThrow(invalid("takes an options object"));
+    expect(() => new PhiAccrualDetector({ windowSize: 0 })).toThrow(invalid("windowSize"));
+    const scenario = { ...SCENARIOS[0](1), durationMs: Number.NaN };
+    expect(() => simulate(scenario, "oracle")).toThrow(invalid("durationMs"));
+    expect(() => simulate(SCENARIOS[0](1), "adaptive" as never)).toThrow(invalid("policyOf"));
   });
 });

@@ -1,5 +1,4 @@
 import { describe, expect, it } from "vitest";
-import { LoadBalancerError } from "../src/load-balancer-error.ts";
 import { POLICY_NAMES, type PolicyName } from "../src/core/policy-options.ts";
 import { policyCompliance, Table } from "./policy-compliance.ts";
 
@@ -157,13 +156,5 @@ describe("hashing", () => {
       const most = Math.max(...table.fleet.inFlight.subarray(0, 4));
       expect(most).toBeLessThanOrEqual(Math.ceil((1.25 * (at + 1)) / 4));
     }
-  });
-});
-
-describe("policy options", () => {
-  it("what is out of range is refused by name", () => {
-    expect(() => new Table({ kind: "peak-ewma", decayMs: 0 }, [1])).toThrow(LoadBalancerError);
-    expect(() => new Table({ kind: "bounded-load", loadFactor: 1 }, [1])).toThrow("loadFactor");
-    expect(() => new Table({ kind: "no" as "random" }, [1])).toThrow("no policy");
   });
 });

@@ -3,7 +3,6 @@ import { type Endpoint, type EndpointState, weightAsCandidate } from "../endpoin
 import type { HealthEventType } from "../health-event.ts";
 import { LoadBalancerError } from "../load-balancer-error.ts";
 import type { PickContext } from "../pick.ts";
-import { avoiding } from "./avoidance.ts";
 import { BufferedRandom } from "./buffered-random.ts";
 import {
   CircuitBreaker,
@@ -12,13 +11,14 @@ import {
 } from "./circuit-breaker.ts";
 import { Fleet } from "./fleet.ts";
 import { type LaneOptions, Lanes } from "./lanes.ts";
-import { isUsable, type Member, weightInForce } from "./member.ts";
+import { isUsable, type Member, effectiveWeight } from "./member.ts";
 import { OutlierDetector, type OutlierOptions } from "./outlier-detector.ts";
 import type { MakePolicy, Policy } from "./policy.ts";
 import { createPolicy, type PolicyOptions } from "./policy-options.ts";
+import { RetryTarget } from "./retry-target.ts";
 import type { SlowStartOptions } from "./slow-start.ts";
 
-/** What picks go by. */
+/** The options that affect picks. */
 export interface CoreOptions extends LaneOptions {
   readonly policy: PolicyOptions | MakePolicy;
   readonly outlierDetection?: OutlierOptions | false;
@@ -26,17 +26,20 @@ export interface CoreOptions extends LaneOptions {
   readonly slowStart?: SlowStartOptions;
 }
 
-/** How a request ended, for the core: `cancelled` teaches nothing. */
-export type Result = "success" | "failure" | "cancelled";
+/**
+ * The outcome of a request. `refused` means that no connection was established, `unavailable` is
+ * status 503, and `failure` is any other failure. `cancelled` has no effect on health.
+ */
+export type Result = "success" | "cancelled" | "refused" | "reset" | "unavailable" | "failure";
 
 type Emit = (type: HealthEventType, endpoint: Endpoint, nowMs: number, reason: string) => void;
 
 const SLOW_START_STEPS = 50;
 
 /**
- * All that a balancer knows, without clock, timer or promise. Time comes in as an argument, in
- * milliseconds of a monotonic clock, and must not go back. A pick makes no object; a change of
- * health costs O(n) at the next pick.
+ * The state of a balancer, without clocks, timers or promises. The caller passes the time, in ms
+ * of a monotonic clock. A pick allocates no object. After a change of health, the next pick
+ * costs O(n).
  */
 export class BalancerCore {
   readonly fleet: Fleet = new Fleet();
@@ -45,30 +48,35 @@ export class BalancerCore {
   readonly #emit: Emit;
   readonly #lanes: Lanes;
   readonly #members: (Member | undefined)[] = [];
+  readonly #retryTarget: RetryTarget;
   readonly #outliers: OutlierDetector | undefined;
+  /** The time passed to the call in progress. */
+  #nowMs: number;
+  /** Whether the lanes must be rebuilt before the next pick. */
   #dirty = false;
   #wakeAtMs = Infinity;
-  /** Whether the last pick is the one that tries a half-open circuit; `finish` must be told. */
+  /** Whether the last pick is the trial request of a half-open circuit. Pass it to `finish`. */
   lastWasTrial = false;
-  /** Whether requests go to endpoints of weight 0, since no other one is healthy. */
+  /** Whether endpoints with weight 0 receive requests because no other endpoint is healthy. */
   usesDraining = false;
 
   constructor(options: CoreOptions, random: Random, emit: Emit, nowMs: number) {
     this.#options = options;
     this.#emit = emit;
     const { policy } = options;
-    const ofPolicy = random.fork("policy");
+    const policyRandom = random.fork("policy");
     this.policy =
       typeof policy === "function"
-        ? policy(this.fleet, ofPolicy)
-        : createPolicy(policy, this.fleet, ofPolicy);
+        ? policy(this.fleet, policyRandom)
+        : createPolicy(policy, this.fleet, policyRandom);
     this.#lanes = new Lanes(this.policy, new BufferedRandom(random.fork("lanes")), options);
+    this.#retryTarget = new RetryTarget(this.#lanes, this.fleet, this.#members);
     if (options.outlierDetection !== false) {
       this.#outliers = new OutlierDetector(
         options.outlierDetection ?? {},
         {
           ejected: (slot, _until, reason) => this.#changed(slot, "ejected", this.#nowMs, reason),
-          readmitted: (slot) => this.#returned(slot, "readmitted", "its time is over"),
+          readmitted: (slot, reason) => this.#recovered(slot, "readmitted", reason),
         },
         nowMs,
       );
@@ -76,19 +84,16 @@ export class BalancerCore {
     this.#nowMs = nowMs;
   }
 
-  /** Of the call in progress: for events. */
-  #nowMs: number;
-
   get panic(): boolean {
     return this.#lanes.panic;
   }
 
-  /** When `wake` has something to do: readmissions, trials, slow start. */
+  /** The next time at which `wake` has work to do: a readmission, a trial or a slow-start step. */
   get wakeAtMs(): number {
     return this.#wakeAtMs;
   }
 
-  /** A new snapshot. The endpoints must be valid, their ids unique. */
+  /** Replaces the endpoint list. The endpoints must be valid and have unique IDs. */
   update(endpoints: readonly Endpoint[], nowMs: number): void {
     this.#nowMs = nowMs;
     const ids = new Set(endpoints.map(({ id }) => id));
@@ -99,50 +104,71 @@ export class BalancerCore {
     for (const endpoint of endpoints) {
       const slot = this.fleet.slotOf(endpoint.id);
       if (slot < 0) this.#join(endpoint, first);
-      else this.#change(slot, endpoint);
+      else this.#replace(slot, endpoint);
     }
     this.#dirty = true;
     this.wake(nowMs);
   }
 
   /**
-   * A slot, counted as in flight until `finish`.
+   * Picks a slot and counts a request as in flight there until `finish` is called.
    *
    * @throws {LoadBalancerError} `no-endpoints`, `circuit-open`
    */
   pick(nowMs: number, context: PickContext | undefined): number {
-    this.#nowMs = nowMs;
-    if (nowMs >= this.#wakeAtMs) this.wake(nowMs);
-    if (this.#dirty) this.#rebuild();
-    if (this.#lanes.isEmpty) throw this.#nothing();
-    let slot = this.#sticky(context);
+    this.#refresh(nowMs);
+    if (this.#lanes.isEmpty) throw this.#noCandidateError();
+    let slot = this.#affinitySlot(context);
     if (slot < 0) slot = this.#lanes.choose().pick(nowMs, context);
-    if (context?.exclude !== undefined && context.exclude.size > 0) {
-      slot = avoiding(context.exclude, slot, this.#lanes, this.fleet, nowMs, context);
+    if (context?.exclude?.size) {
+      slot = this.#retryTarget.choose(slot, context.exclude, nowMs, context);
     }
-    this.#begin(slot, nowMs);
+    this.#startRequest(slot, nowMs);
     return slot;
   }
 
-  finish(slot: number, nowMs: number, latencyMs: number, result: Result, trial: boolean): void {
+  /** Whether a pick that excludes `tried` would find another endpoint. */
+  hasUntried(nowMs: number, tried: ReadonlySet<string>): boolean {
+    this.#refresh(nowMs);
+    return this.#retryTarget.lastResort(tried) >= 0;
+  }
+
+  /**
+   * Records the end of a request.
+   *
+   * @param latencyMs The sample for the policy, or -1 for none.
+   * @param trial The value of `lastWasTrial` after the pick.
+   */
+  finish(
+    slot: number,
+    nowMs: number,
+    latencyMs: number,
+    result: Result,
+    trial: boolean,
+    startedAtMs: number,
+  ): void {
     this.#nowMs = nowMs;
     this.fleet.end(slot);
     const member = this.#members[slot] as Member;
-    const failed = result === "failure";
+    const failed = result !== "success" && result !== "cancelled";
     this.policy.finished?.(slot, nowMs, result === "cancelled" ? -1 : latencyMs, failed);
     if (member.draining) {
       this.#freeIfIdle(slot, member);
       return;
     }
     if (member.breaker !== undefined) {
-      member.breaker.finished(nowMs, result, trial);
-      this.#followCircuit(slot, member, nowMs);
+      member.breaker.finished(nowMs, failed ? "failure" : result, trial);
+      this.#syncCircuit(slot, member, nowMs);
       if (trial) this.#dirty = true;
     }
-    if (result !== "cancelled") this.#outliers?.finished(slot, nowMs, failed);
+    if (result === "cancelled") return;
+    this.#recordAvailability(slot, member, result);
+    if (result === "success") this.#outliers?.succeeded(slot, startedAtMs);
+    else if (result === "failure") this.#outliers?.failed(slot, nowMs);
+    else this.#outliers?.unavailable(slot, nowMs, result === "refused" ? latencyMs : 0);
   }
 
-  /** What an active check found, after its thresholds; or a success before the threshold. */
+  /** Records the verdict of active health checks. The same verdict may be reported repeatedly. */
   checked(slot: number, healthy: boolean, nowMs: number, reason: string): void {
     this.#nowMs = nowMs;
     const member = this.#members[slot];
@@ -150,11 +176,11 @@ export class BalancerCore {
     if (healthy) this.#outliers?.checkedHealthy(slot);
     if (member.checkedHealthy === healthy) return;
     member.checkedHealthy = healthy;
-    if (healthy) this.#returned(slot, "healthy", reason);
+    if (healthy) this.#recovered(slot, "healthy", reason);
     else this.#changed(slot, "unhealthy", nowMs, reason);
   }
 
-  /** Does what has fallen due. Picks do it themselves; a timer makes events timely. */
+  /** Performs the work that is due. Picks also call this; a timer only makes events punctual. */
   wake(nowMs: number): void {
     this.#nowMs = nowMs;
     let next = Infinity;
@@ -165,10 +191,10 @@ export class BalancerCore {
     for (const [slot, member] of this.#members.entries()) {
       if (member === undefined || member.draining) continue;
       if (member.breaker !== undefined) {
-        this.#followCircuit(slot, member, nowMs);
+        this.#syncCircuit(slot, member, nowMs);
         if (member.circuit === "open") next = Math.min(next, member.breaker.opensTrialAtMs);
       }
-      next = Math.min(next, this.#weigh(slot, member, nowMs));
+      next = Math.min(next, this.#applySlowStart(slot, member, nowMs));
     }
     this.#wakeAtMs = next;
   }
@@ -181,18 +207,33 @@ export class BalancerCore {
     return member.endpoint.weight === 0 ? "draining" : "healthy";
   }
 
-  /** -1 when it is not. */
+  /** Returns -1 if the endpoint is not ejected. */
   ejectedUntilMs(slot: number): number {
     return this.#outliers?.ejectedUntilMs(slot) ?? -1;
   }
 
-  /** Undefined without circuit breakers. */
+  /** Returns `undefined` if circuit breakers are off. */
   circuitOf(slot: number): CircuitState | undefined {
     const member = this.#members[slot];
     return member?.breaker === undefined ? undefined : member.circuit;
   }
 
-  #begin(slot: number, nowMs: number): void {
+  #refresh(nowMs: number): void {
+    this.#nowMs = nowMs;
+    if (nowMs >= this.#wakeAtMs) this.wake(nowMs);
+    if (this.#dirty) this.#rebuild();
+  }
+
+  #recordAvailability(slot: number, member: Member, result: Result): void {
+    const connectionFailed = result === "refused" || result === "reset";
+    if (connectionFailed !== member.connectionFailed) {
+      member.connectionFailed = connectionFailed;
+      if (this.ejectedUntilMs(slot) >= 0) this.#dirty = true;
+    }
+    member.unavailableAtMs = connectionFailed || result === "unavailable" ? this.#nowMs : -1;
+  }
+
+  #startRequest(slot: number, nowMs: number): void {
     this.fleet.begin(slot);
     this.policy.started?.(slot, nowMs);
     const member = this.#members[slot] as Member;
@@ -202,7 +243,7 @@ export class BalancerCore {
     this.#dirty = true;
   }
 
-  #sticky(context: PickContext | undefined): number {
+  #affinitySlot(context: PickContext | undefined): number {
     if (context?.affinity === undefined) return -1;
     const slot = this.fleet.slotOf(context.affinity);
     if (slot < 0) return -1;
@@ -217,17 +258,19 @@ export class BalancerCore {
       endpoint,
       draining: false,
       checkedHealthy: true,
-      // The whole fleet cannot start slowly: there is nobody else to take the requests.
+      // The initial endpoints skip slow start, because no others could take their load.
       servingSinceMs: first && slowStart ? -Infinity : this.#nowMs,
       breaker: circuitBreaker && new CircuitBreaker(circuitBreaker),
       circuit: "closed",
+      connectionFailed: false,
+      unavailableAtMs: -1,
     };
     this.policy.joined?.(slot, this.#nowMs);
     this.#outliers?.joined(slot);
-    this.#emit("added", endpoint, this.#nowMs, "it is in the snapshot");
+    this.#emit("added", endpoint, this.#nowMs, "added to the endpoint list");
   }
 
-  #change(slot: number, endpoint: Endpoint): void {
+  #replace(slot: number, endpoint: Endpoint): void {
     const member = this.#members[slot] as Member;
     if (member.endpoint.weight === 0 && endpoint.weight !== 0) member.servingSinceMs = this.#nowMs;
     member.endpoint = endpoint;
@@ -239,7 +282,7 @@ export class BalancerCore {
     member.draining = true;
     this.fleet.forget(slot);
     this.#outliers?.left(slot);
-    this.#emit("draining", member.endpoint, this.#nowMs, "it left the snapshot");
+    this.#emit("draining", member.endpoint, this.#nowMs, "removed from the endpoint list");
     this.#freeIfIdle(slot, member);
   }
 
@@ -247,14 +290,14 @@ export class BalancerCore {
     if ((this.fleet.inFlight[slot] as number) > 0) return;
     this.#members[slot] = undefined;
     this.fleet.free(slot);
-    this.#emit("removed", member.endpoint, this.#nowMs, "its last request is done");
+    this.#emit("removed", member.endpoint, this.#nowMs, "no requests left in flight");
   }
 
-  /** Slow start: returns when the weight is to be looked at again. */
-  #weigh(slot: number, member: Member, nowMs: number): number {
+  /** Applies slow start to the weight, and returns the time of the next step. */
+  #applySlowStart(slot: number, member: Member, nowMs: number): number {
     const { slowStart } = this.#options;
     if (slowStart === undefined) return Infinity;
-    const weight = weightInForce(member, slowStart, nowMs);
+    const weight = effectiveWeight(member, slowStart, nowMs);
     if (weight !== this.fleet.weight[slot]) {
       this.fleet.weight[slot] = weight;
       this.#dirty = true;
@@ -264,18 +307,18 @@ export class BalancerCore {
       : nowMs + slowStart.windowMs / SLOW_START_STEPS;
   }
 
-  #followCircuit(slot: number, member: Member, nowMs: number): void {
+  #syncCircuit(slot: number, member: Member, nowMs: number): void {
     const state = (member.breaker as CircuitBreaker).state(nowMs);
     if (state === member.circuit) return;
     member.circuit = state;
-    this.#changed(slot, `circuit-${state}`, nowMs, `its circuit is ${state}`);
+    this.#changed(slot, `circuit-${state}`, nowMs, `the circuit is ${state}`);
     if (state === "open") {
       const trialAtMs = (member.breaker as CircuitBreaker).opensTrialAtMs;
       this.#wakeAtMs = Math.min(this.#wakeAtMs, trialAtMs);
     }
   }
 
-  #returned(slot: number, type: HealthEventType, reason: string): void {
+  #recovered(slot: number, type: HealthEventType, reason: string): void {
     const member = this.#members[slot] as Member;
     member.servingSinceMs = this.#nowMs;
     this.#changed(slot, type, this.#nowMs, reason);
@@ -312,6 +355,7 @@ export class BalancerCore {
               zone: member.endpoint.zone,
               healthy: this.#isHealthy(slot, member),
               usable: isUsable(member, this.#nowMs),
+              reachable: !member.connectionFailed || this.ejectedUntilMs(slot) < 0,
             },
           ],
     );
@@ -321,15 +365,20 @@ export class BalancerCore {
       draining.length > 0 &&
       !serving.some(({ healthy }) => healthy) &&
       (serving.length === 0 || draining.some(({ healthy }) => healthy));
-    this.#lanes.rebuild(this.usesDraining ? draining : serving);
+    if (this.usesDraining) this.#lanes.rebuild(draining, serving);
+    else this.#lanes.rebuild(serving, []);
   }
 
-  #nothing(): LoadBalancerError {
+  #noCandidateError(): LoadBalancerError {
     const serving = this.#members.filter((member) => member !== undefined && !member.draining);
-    if (serving.length === 0) return new LoadBalancerError("no-endpoints", "there is no endpoint");
+    if (serving.length === 0)
+      return new LoadBalancerError("no-endpoints", "the endpoint list is empty");
     if (serving.every((member) => !isUsable(member as Member, this.#nowMs))) {
       return new LoadBalancerError("circuit-open", "the circuits of all endpoints are open");
     }
-    return new LoadBalancerError("no-endpoints", "no endpoint is healthy, and panic is off");
+    return new LoadBalancerError(
+      "no-endpoints",
+      "no endpoint is healthy, and panicThresholdPercent is 0",
+    );
   }
 }

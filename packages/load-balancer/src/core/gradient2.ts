@@ -32,14 +32,13 @@ export class Gradient2 {
 
   constructor(options: Gradient2Options = {}) {
     this.#options = {
-      initialLimit: 20,
-      minLimit: 20,
-      maxLimit: 200,
-      queueSize: 4,
-      smoothing: 0.2,
-      longWindow: 600,
-      tolerance: 1.5,
-      ...options,
+      initialLimit: options.initialLimit ?? 20,
+      minLimit: options.minLimit ?? 20,
+      maxLimit: options.maxLimit ?? 200,
+      queueSize: options.queueSize ?? 4,
+      smoothing: options.smoothing ?? 0.2,
+      longWindow: options.longWindow ?? 600,
+      tolerance: options.tolerance ?? 1.5,
     };
     this.#limit = this.#options.initialLimit;
   }

@@ -1,42 +1,52 @@
 import type { Random } from "@quorate/runtime";
-import { priorityLoads } from "./priority-loads.ts";
 import type { Chooser, Policy } from "./policy.ts";
+import { priorityLoads } from "./priority-loads.ts";
 
-/** How requests are shared among priorities and zones. */
+/** The options that divide requests among priorities and zones. See `LoadBalancerOptions`. */
 export interface LaneOptions {
-  /** Healthy endpoints are taken to bear so many times their part, from 1. @default 1.4 */
   readonly overprovisioningFactor?: number;
-  /** Below so many percent healthy, health is ignored; 0 is never. @default 50 */
   readonly panicThresholdPercent?: number;
-  /** This client's own zone: its endpoints are preferred as far as they are healthy. */
   readonly localZone?: string;
 }
 
-/** An endpoint that may be a candidate. */
+/** The state of an endpoint that determines whether it is a candidate. */
 export interface LaneMember {
   readonly slot: number;
   readonly priority: number;
   readonly zone: string | undefined;
   readonly healthy: boolean;
-  /** Whether it may be used in panic: not with an open circuit. */
+  /** False if the circuit breaker blocks requests. Such an endpoint is never picked. */
   readonly usable: boolean;
+  /** False if the endpoint is ejected and its last connection was refused or reset. */
+  readonly reachable: boolean;
+}
+
+interface LanePlan {
+  readonly name: string;
+  readonly slots: readonly number[];
+  readonly share: number;
 }
 
 interface Lane {
   readonly chooser: Chooser;
-  readonly slots: Int32Array;
-  /** The shares of this lane and those before it, 0 to 1. */
-  readonly upTo: number;
+  /** The sum of the shares of this lane and all earlier ones, from 0 to 1. */
+  readonly cumulativeShare: number;
 }
 
-/** Priorities and zones with their choosers; a new set of lanes with each change of health. */
+/**
+ * Divides requests among lanes. A lane is the set of candidates of one priority and zone, with its
+ * own chooser. The lanes are rebuilt after every change of health.
+ */
 export class Lanes {
   readonly #policy: Policy;
   readonly #random: Random;
   readonly #options: LaneOptions;
   readonly #choosers = new Map<string, Chooser>();
   #lanes: readonly Lane[] = [];
-  #spares: readonly (readonly number[])[] = [];
+  /** The candidates that receive requests, followed by the standby groups in order of priority. */
+  candidateGroups: readonly (readonly number[])[] = [];
+  /** All slots that a retry may use: the candidates and, unless panic mode is off, the others. */
+  retrySlots: readonly number[] = [];
   panic = false;
 
   constructor(policy: Policy, random: Random, options: LaneOptions) {
@@ -49,22 +59,17 @@ export class Lanes {
     return this.#lanes.length === 0;
   }
 
-  /** Only when not empty. */
+  /** Picks a lane at random, weighted by share. Must not be called while `isEmpty` is true. */
   choose(): Chooser {
     const lanes = this.#lanes;
     if (lanes.length === 1) return (lanes[0] as Lane).chooser;
     const uniform = this.#random.next();
-    for (const lane of lanes) if (uniform < lane.upTo) return lane.chooser;
+    for (const lane of lanes) if (uniform < lane.cumulativeShare) return lane.chooser;
     return (lanes.at(-1) as Lane).chooser;
   }
 
-  /** All candidates, in sets: first those that get requests, then priority by priority those that would. */
-  *candidates(): Generator<Iterable<number>> {
-    yield this.#lanes.flatMap(({ slots }) => [...slots]);
-    for (const slots of this.#spares) yield slots;
-  }
-
-  rebuild(members: readonly LaneMember[]): void {
+  /** @param retryOnly Unhealthy endpoints that do not count toward any share. */
+  rebuild(members: readonly LaneMember[], retryOnly: readonly LaneMember[]): void {
     const { overprovisioningFactor = 1.4, panicThresholdPercent = 50 } = this.#options;
     const priorities = [...new Set(members.map(({ priority }) => priority))].sort((a, b) => a - b);
     const groups = priorities.map((priority) => members.filter((m) => m.priority === priority));
@@ -74,37 +79,34 @@ export class Lanes {
     }));
     const loads = priorityLoads(health, overprovisioningFactor, panicThresholdPercent);
     this.panic = loads.some(({ panic, percent }) => panic && percent > 0);
-    const spares: number[][] = [];
-    const lanes: { readonly name: string; readonly slots: number[]; readonly share: number }[] = [];
-    for (const [at, { percent, panic }] of loads.entries()) {
-      const group = groups[at] as readonly LaneMember[];
-      const candidates = group.filter((member) => (panic ? member.usable : member.healthy));
-      if (percent === 0) spares.push(candidates.map(({ slot }) => slot));
-      for (const { name, slots, share } of this.#byZone(group, candidates, panic)) {
-        const whole = (share * percent) / 100;
-        if (slots.length > 0 && whole > 0) {
-          lanes.push({ name: `${priorities[at]}/${name}`, slots, share: whole });
-        }
-      }
-    }
-    this.#spares = spares;
-    this.#set(lanes);
+    const plans = loads.flatMap(({ percent, panic }, at) =>
+      this.#splitByZone(groups[at] as readonly LaneMember[], panic).map((plan) => ({
+        name: `${priorities[at]}/${plan.name}`,
+        slots: plan.slots,
+        share: (plan.share * percent) / 100,
+      })),
+    );
+    const active = plans.filter(({ slots, share }) => slots.length > 0 && share > 0);
+    const standby = plans.filter(({ share }) => share === 0).map(({ slots }) => slots);
+    this.candidateGroups = [active.flatMap(({ slots }) => slots), ...standby];
+    const others = panicThresholdPercent > 0 ? [...members, ...retryOnly] : [];
+    const usable = slotsOf(others.filter((member) => member.usable));
+    this.retrySlots = [...new Set([...this.candidateGroups.flat(), ...usable])];
+    this.#activate(active);
   }
 
-  /** Local first, as priorities share: all as long as factor × healthy / total is 1 or more. */
-  #byZone(
-    group: readonly LaneMember[],
-    candidates: readonly LaneMember[],
-    panic: boolean,
-  ): readonly { readonly name: string; readonly slots: number[]; readonly share: number }[] {
+  /** The local zone gets all requests while factor × healthy / total is at least 1. */
+  #splitByZone(group: readonly LaneMember[], panic: boolean): readonly LanePlan[] {
+    if (panic) return [{ name: "all", slots: slotsOf(panicCandidates(group)), share: 1 }];
     const { localZone, overprovisioningFactor = 1.4 } = this.#options;
-    const slotsOf = (members: readonly LaneMember[]): number[] => members.map(({ slot }) => slot);
-    const local = candidates.filter(({ zone }) => localZone !== undefined && zone === localZone);
-    const others = candidates.filter((member) => !local.includes(member));
-    if (panic || local.length === 0 || others.length === 0) {
+    const isLocal = ({ zone }: LaneMember): boolean => zone !== undefined && zone === localZone;
+    const candidates = group.filter(({ healthy }) => healthy);
+    const local = candidates.filter(isLocal);
+    const others = candidates.filter((member) => !isLocal(member));
+    if (local.length === 0 || others.length === 0) {
       return [{ name: "all", slots: slotsOf(candidates), share: 1 }];
     }
-    const total = group.filter(({ zone }) => zone === localZone).length;
+    const total = group.filter(isLocal).length;
     const share = Math.min(1, (overprovisioningFactor * local.length) / total);
     return [
       { name: "local", slots: slotsOf(local), share },
@@ -112,19 +114,30 @@ export class Lanes {
     ];
   }
 
-  /** A priority or zone that was there before keeps its chooser, and so its place in the sequence. */
-  #set(
-    lanes: readonly { readonly name: string; readonly slots: number[]; readonly share: number }[],
-  ): void {
-    const total = lanes.reduce((sum, { share }) => sum + share, 0);
-    let upTo = 0;
-    this.#lanes = lanes.map(({ name, slots, share }) => {
+  /** A lane that existed before reuses its chooser, so round robin continues where it was. */
+  #activate(plans: readonly LanePlan[]): void {
+    const total = plans.reduce((sum, { share }) => sum + share, 0);
+    let cumulativeShare = 0;
+    this.#lanes = plans.map(({ name, slots, share }) => {
       let chooser = this.#choosers.get(name);
       if (chooser === undefined) this.#choosers.set(name, (chooser = this.#policy.chooser()));
-      const array = Int32Array.from(slots);
-      chooser.update({ slots: array, count: array.length });
-      upTo += share / total;
-      return { chooser, slots: array, upTo };
+      chooser.update({ slots: Int32Array.from(slots), count: slots.length });
+      cumulativeShare += share / total;
+      return { chooser, cumulativeShare };
     });
   }
+}
+
+/**
+ * Panic mode spreads the load over unhealthy endpoints to protect the healthy ones. An unreachable
+ * endpoint cannot take any load, so it is used only if no endpoint is reachable.
+ */
+function panicCandidates(group: readonly LaneMember[]): readonly LaneMember[] {
+  const usable = group.filter((member) => member.usable);
+  const reachable = usable.filter((member) => member.reachable);
+  return reachable.length > 0 ? reachable : usable;
+}
+
+function slotsOf(members: readonly LaneMember[]): number[] {
+  return members.map(({ slot }) => slot);
 }

@@ -2,25 +2,29 @@ import { type Endpoint, weightAsCandidate } from "../endpoint.ts";
 import type { CircuitBreaker, CircuitState } from "./circuit-breaker.ts";
 import { slowStartFactor, type SlowStartOptions } from "./slow-start.ts";
 
-/** An endpoint of the fleet, with what is known of its service. */
+/** An endpoint and its health state. */
 export interface Member {
   endpoint: Endpoint;
   draining: boolean;
   checkedHealthy: boolean;
-  /** When it last came into service: slow start counts from here. */
+  /** The time at which the endpoint last entered service. Slow start begins then. */
   servingSinceMs: number;
   readonly breaker: CircuitBreaker | undefined;
-  /** As it was last told of. */
+  /** The circuit state that was last reported to listeners. */
   circuit: CircuitState;
+  /** Whether the last request ended with a refused or reset connection. */
+  connectionFailed: boolean;
+  /** The time at which the last request ended with such a connection or a 503, otherwise -1. */
+  unavailableAtMs: number;
 }
 
-/** Whether its circuit lets one more request pass. */
+/** Whether the endpoint's circuit breaker allows another request. */
 export function isUsable({ breaker }: Member, nowMs: number): boolean {
   return breaker?.allows(nowMs) ?? true;
 }
 
-/** What slow start leaves of its weight now. */
-export function weightInForce(
+/** The endpoint's current weight under slow start. */
+export function effectiveWeight(
   { endpoint, servingSinceMs }: Member,
   slowStart: SlowStartOptions,
   nowMs: number,

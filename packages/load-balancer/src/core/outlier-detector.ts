@@ -1,72 +1,108 @@
 import { successRateThreshold } from "./success-rate.ts";
 
-/** When an endpoint is an outlier, and for how long it is ejected. Envoy's names and defaults. */
+/**
+ * Options for passive health checking: when an endpoint is ejected, and for how long. The names and
+ * defaults are Envoy's, except for the handling of unavailable endpoints.
+ */
 export interface OutlierOptions {
-  /** Failures in a row. From 1. @default 5 */
+  /** Number of consecutive failures that ejects an endpoint. At least 1. @default 5 */
   readonly consecutiveErrors?: number;
-  /** How often rates are looked at, and the time that they are taken over. @default 10000 */
+  /** Interval over which success rates are measured and evaluated, in ms. @default 10000 */
   readonly intervalMs?: number;
-  /** The ejection's length, times the number of ejections in a row. @default 30000 */
+  /** Ejection time in ms, multiplied by the number of consecutive ejections. @default 30000 */
   readonly baseEjectionMs?: number;
-  /** @default 300000 */
+  /**
+   * Replaces `baseEjectionMs` for an endpoint that refuses or resets connections or responds with
+   * 503, as a restarting server does. If connecting took long to fail, ten times that duration is
+   * used instead, up to `baseEjectionMs`.
+   *
+   * @default `baseEjectionMs` if that is set, otherwise 1000
+   */
+  readonly unavailableEjectionMs?: number;
+  /** Maximum ejection time, in ms. @default 300000 */
   readonly maxEjectionMs?: number;
-  /** No more are ejected once so many are; 0 ejects none. @default 10 */
+  /**
+   * No further endpoint is ejected once this percentage is ejected. 0 disables ejection. If you set
+   * this option, it also limits the ejection of unavailable endpoints.
+   *
+   * @default 10, with no limit on unavailable endpoints
+   */
   readonly maxEjectionPercent?: number;
-  /** Ejects what succeeds less than the mean − factor / 1000 × deviation. `false`: never. */
+  /** Ejects endpoints whose success rate is far below the mean. `false` disables it. */
   readonly successRate?: RateOptions | false;
-  /** Ejects what fails at least `thresholdPercent` of the time. @default false */
+  /** Ejects endpoints that fail a fixed percentage of their requests. @default false */
   readonly failurePercentage?: FailurePercentageOptions | false;
 }
 
+/** Options for ejection by success rate. */
 export interface RateOptions {
-  /** @default 1900 */
+  /** The threshold is the mean − `stdevFactor` / 1000 × the standard deviation. @default 1900 */
   readonly stdevFactor?: number;
-  /** Endpoints with so many requests in an interval there must be. @default 5 */
+  /** Minimum number of endpoints that must reach `requestVolume`. @default 5 */
   readonly minimumHosts?: number;
-  /** @default 100 */
+  /** Minimum number of requests per interval for an endpoint to be evaluated. @default 100 */
   readonly requestVolume?: number;
 }
 
+/** Options for ejection by failure percentage. */
 export interface FailurePercentageOptions {
-  /** @default 85 */
+  /** An endpoint is ejected if at least this percentage of its requests failed. @default 85 */
   readonly thresholdPercent?: number;
-  /** @default 5 */
+  /** Minimum number of endpoints that must reach `requestVolume`. @default 5 */
   readonly minimumHosts?: number;
-  /** @default 50 */
+  /** Minimum number of requests per interval for an endpoint to be evaluated. @default 50 */
   readonly requestVolume?: number;
+}
+
+/** Receives ejections and readmissions. */
+export interface OutlierListener {
+  ejected(slot: number, untilMs: number, reason: string): void;
+  readmitted(slot: number, reason: string): void;
 }
 
 interface Tally {
-  consecutive: number;
+  consecutiveErrors: number;
   successes: number;
   requests: number;
-  /** Ejections in a row; one less after each interval in service. */
-  times: number;
-  /** -1 when in service. */
+  /** Multiplier of `baseEjectionMs`. Decreases by one after each interval in service. */
+  ejections: number;
+  /** Multiplier of `unavailableEjectionMs`. A success resets it to 0. */
+  unavailableEjections: number;
+  ejectedAtMs: number;
+  /** -1 while the endpoint is in service. */
   ejectedUntilMs: number;
+  /** Whether the endpoint is ejected and counts toward `maxEjectionPercent`. */
+  countsTowardLimit: boolean;
 }
 
-/** Told of each ejection and each return. */
-export interface OutlierListener {
-  ejected(slot: number, untilMs: number, reason: string): void;
-  readmitted(slot: number): void;
-}
+const BASE_EJECTION_MS = 30_000;
+const UNAVAILABLE_EJECTION_MS = 1_000;
+/** Testing a host that drops packets costs a connect timeout, so it stays ejected longer. */
+const CONNECT_TIME_FACTOR = 10;
 
-/** Passive health checking: requests' outcomes in, ejections out. Time comes in as an argument. */
+/**
+ * Ejects endpoints based on the outcomes of requests. The caller passes the current time.
+ *
+ * Errors such as status 500 may be caused by the requests, so only a small share of the endpoints
+ * is ejected for them, and for a long time. An unavailable endpoint is usually restarting. Any
+ * number of those is ejected, but briefly, because a deployment soon needs them again.
+ */
 export class OutlierDetector {
   readonly #options: OutlierOptions;
   readonly #listener: OutlierListener;
   readonly #tallies = new Map<number, Tally>();
-  #ejected = 0;
+  readonly #intervalMs: number;
+  #countedEjections = 0;
   #intervalEndsMs: number;
 
   constructor(options: OutlierOptions, listener: OutlierListener, nowMs: number) {
     this.#options = options;
     this.#listener = listener;
+    this.#intervalMs = options.intervalMs ?? 10_000;
     this.#intervalEndsMs = nowMs + this.#intervalMs;
   }
 
-  /** When `tick` has something to do. */
+  /** The next time at which `tick` has work to do. */
   get nextTickMs(): number {
     let next = this.#intervalEndsMs;
     for (const { ejectedUntilMs } of this.#tallies.values()) {
@@ -75,66 +111,108 @@ export class OutlierDetector {
     return next;
   }
 
-  /** -1 when in service. */
+  /** Returns -1 if the endpoint is in service. */
   ejectedUntilMs(slot: number): number {
     return this.#tallies.get(slot)?.ejectedUntilMs ?? -1;
   }
 
   joined(slot: number): void {
     this.#tallies.set(slot, {
-      consecutive: 0,
+      consecutiveErrors: 0,
       successes: 0,
       requests: 0,
-      times: 0,
+      ejections: 0,
+      unavailableEjections: 0,
+      ejectedAtMs: -1,
       ejectedUntilMs: -1,
+      countsTowardLimit: false,
     });
   }
 
   left(slot: number): void {
-    if (this.ejectedUntilMs(slot) >= 0) this.#ejected--;
+    if (this.#tallies.get(slot)?.countsTowardLimit) this.#countedEjections--;
     this.#tallies.delete(slot);
   }
 
-  finished(slot: number, nowMs: number, failed: boolean): void {
+  /**
+   * Records a success. It readmits an ejected endpoint if the request started after the ejection.
+   * An older request proves nothing: a server that shuts down still finishes its requests.
+   */
+  succeeded(slot: number, startedAtMs: number): void {
     const tally = this.#tallies.get(slot);
     if (tally === undefined) return;
-    tally.requests++;
-    if (!failed) {
-      tally.successes++;
-      tally.consecutive = 0;
-      return;
+    if (tally.ejectedUntilMs >= 0) {
+      if (startedAtMs < tally.ejectedAtMs) return;
+      this.#readmit(slot, tally, "a request succeeded");
     }
-    const { consecutiveErrors = 5 } = this.#options;
-    if (++tally.consecutive < consecutiveErrors || tally.ejectedUntilMs >= 0) return;
-    this.#eject(slot, tally, nowMs, `${tally.consecutive} consecutive errors`);
+    tally.requests++;
+    tally.successes++;
+    tally.consecutiveErrors = 0;
+    tally.unavailableEjections = 0;
   }
 
-  /** An active check succeeded: an endpoint comes back early, and begins anew. */
+  /** Records a failure other than unavailability. */
+  failed(slot: number, nowMs: number): void {
+    const tally = this.#tallies.get(slot);
+    if (tally === undefined || !this.#countError(tally)) return;
+    this.#ejectOutlier(slot, tally, nowMs, `${tally.consecutiveErrors} consecutive errors`);
+  }
+
+  /**
+   * Records a refused or reset connection, or a 503. An endpoint that has had no success since its
+   * last such ejection is ejected again on the first failure.
+   *
+   * @param connectMs How long connecting took to fail, or 0 if the connection was established.
+   */
+  unavailable(slot: number, nowMs: number, connectMs: number): void {
+    const tally = this.#tallies.get(slot);
+    if (tally === undefined) return;
+    const isRepeat = tally.unavailableEjections > 0;
+    if ((!this.#countError(tally) && !isRepeat) || tally.ejectedUntilMs >= 0) return;
+    const { baseEjectionMs, unavailableEjectionMs, maxEjectionPercent } = this.#options;
+    const isLimited = maxEjectionPercent !== undefined;
+    if (isLimited && this.#isAtLimit()) return;
+    const baseMs = Math.max(
+      unavailableEjectionMs ?? baseEjectionMs ?? UNAVAILABLE_EJECTION_MS,
+      Math.min(baseEjectionMs ?? BASE_EJECTION_MS, CONNECT_TIME_FACTOR * connectMs),
+    );
+    const durationMs = Math.min(baseMs * ++tally.unavailableEjections, this.#longestMs(baseMs));
+    const reason = isRepeat ? "still unavailable" : `${tally.consecutiveErrors} consecutive errors`;
+    tally.countsTowardLimit = isLimited;
+    this.#eject(slot, tally, nowMs, durationMs, reason);
+  }
+
+  /** Readmits an ejected endpoint early, because an active health check succeeded. */
   checkedHealthy(slot: number): void {
     const tally = this.#tallies.get(slot);
-    if (tally !== undefined && tally.ejectedUntilMs >= 0) this.#readmit(slot, tally);
+    if (tally === undefined || tally.ejectedUntilMs < 0) return;
+    this.#readmit(slot, tally, "a health check succeeded");
   }
 
+  /** Ends expired ejections and, at the end of an interval, evaluates the success rates. */
   tick(nowMs: number): void {
     for (const [slot, tally] of this.#tallies) {
-      if (tally.ejectedUntilMs >= 0 && nowMs >= tally.ejectedUntilMs) this.#readmit(slot, tally);
+      if (tally.ejectedUntilMs < 0 || nowMs < tally.ejectedUntilMs) continue;
+      this.#readmit(slot, tally, "the ejection expired");
     }
     if (nowMs < this.#intervalEndsMs) return;
     this.#intervalEndsMs = nowMs + this.#intervalMs;
-    this.#bySuccessRate(nowMs);
-    this.#byFailurePercentage(nowMs);
+    this.#ejectBySuccessRate(nowMs);
+    this.#ejectByFailurePercentage(nowMs);
     for (const tally of this.#tallies.values()) {
-      if (tally.ejectedUntilMs < 0 && tally.times > 0) tally.times--;
+      if (tally.ejectedUntilMs < 0 && tally.ejections > 0) tally.ejections--;
       tally.successes = 0;
       tally.requests = 0;
     }
   }
 
-  get #intervalMs(): number {
-    return this.#options.intervalMs ?? 10_000;
+  /** Returns whether the endpoint has reached `consecutiveErrors`. */
+  #countError(tally: Tally): boolean {
+    tally.requests++;
+    return ++tally.consecutiveErrors >= (this.#options.consecutiveErrors ?? 5);
   }
 
-  #bySuccessRate(nowMs: number): void {
+  #ejectBySuccessRate(nowMs: number): void {
     const { successRate = {} } = this.#options;
     if (successRate === false) return;
     const { minimumHosts = 5, requestVolume = 100, stdevFactor = 1_900 } = successRate;
@@ -145,11 +223,11 @@ export class OutlierDetector {
     for (const [at, [slot, tally]] of counted.entries()) {
       const rate = rates[at] as number;
       const reason = `success rate ${rate.toFixed(1)} % below ${threshold.toFixed(1)} %`;
-      if (rate < threshold) this.#eject(slot, tally, nowMs, reason);
+      if (rate < threshold) this.#ejectOutlier(slot, tally, nowMs, reason);
     }
   }
 
-  #byFailurePercentage(nowMs: number): void {
+  #ejectByFailurePercentage(nowMs: number): void {
     const { failurePercentage = false } = this.#options;
     if (failurePercentage === false) return;
     const { thresholdPercent = 85, minimumHosts = 5, requestVolume = 50 } = failurePercentage;
@@ -158,7 +236,7 @@ export class OutlierDetector {
     for (const [slot, tally] of counted) {
       const failures = (100 * (tally.requests - tally.successes)) / tally.requests;
       if (failures < thresholdPercent) continue;
-      this.#eject(slot, tally, nowMs, `${failures.toFixed(1)} % of requests failed`);
+      this.#ejectOutlier(slot, tally, nowMs, `${failures.toFixed(1)} % of requests failed`);
     }
   }
 
@@ -168,24 +246,38 @@ export class OutlierDetector {
     );
   }
 
-  #eject(slot: number, tally: Tally, nowMs: number, reason: string): void {
-    const { baseEjectionMs = 30_000, maxEjectionMs = 300_000 } = this.#options;
+  #isAtLimit(): boolean {
     const { maxEjectionPercent = 10 } = this.#options;
-    if (tally.ejectedUntilMs >= 0) return;
-    if ((100 * this.#ejected) / this.#tallies.size >= maxEjectionPercent) return;
-    const longestMs = Math.max(baseEjectionMs, maxEjectionMs);
-    if (baseEjectionMs * tally.times < longestMs) tally.times++;
-    tally.ejectedUntilMs = nowMs + Math.min(baseEjectionMs * tally.times, longestMs);
-    this.#ejected++;
+    return (100 * this.#countedEjections) / this.#tallies.size >= maxEjectionPercent;
+  }
+
+  #longestMs(baseMs: number): number {
+    return Math.max(baseMs, this.#options.maxEjectionMs ?? 300_000);
+  }
+
+  #ejectOutlier(slot: number, tally: Tally, nowMs: number, reason: string): void {
+    if (tally.ejectedUntilMs >= 0 || this.#isAtLimit()) return;
+    const { baseEjectionMs = BASE_EJECTION_MS } = this.#options;
+    const longestMs = this.#longestMs(baseEjectionMs);
+    if (baseEjectionMs * tally.ejections < longestMs) tally.ejections++;
+    tally.countsTowardLimit = true;
+    this.#eject(slot, tally, nowMs, Math.min(baseEjectionMs * tally.ejections, longestMs), reason);
+  }
+
+  #eject(slot: number, tally: Tally, nowMs: number, durationMs: number, reason: string): void {
+    tally.ejectedAtMs = nowMs;
+    tally.ejectedUntilMs = nowMs + durationMs;
+    if (tally.countsTowardLimit) this.#countedEjections++;
     this.#listener.ejected(slot, tally.ejectedUntilMs, reason);
   }
 
-  #readmit(slot: number, tally: Tally): void {
+  #readmit(slot: number, tally: Tally, reason: string): void {
+    if (tally.countsTowardLimit) this.#countedEjections--;
+    tally.countsTowardLimit = false;
     tally.ejectedUntilMs = -1;
-    tally.consecutive = 0;
+    tally.consecutiveErrors = 0;
     tally.successes = 0;
     tally.requests = 0;
-    this.#ejected--;
-    this.#listener.readmitted(slot);
+    this.#listener.readmitted(slot, reason);
   }
 }

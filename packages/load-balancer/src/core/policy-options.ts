@@ -1,5 +1,4 @@
 import type { Random } from "@quorate/runtime";
-import { LoadBalancerError } from "../load-balancer-error.ts";
 import { BufferedRandom } from "./buffered-random.ts";
 import type { Fleet } from "./fleet.ts";
 import { Adaptive, type AdaptiveOptions } from "./policies/adaptive.ts";
@@ -77,7 +76,6 @@ const FAILURE_PENALTY = 10;
 
 /** @throws {LoadBalancerError} `invalid-option` */
 export function createPolicy(options: PolicyOptions, fleet: Fleet, source: Random): Policy {
-  checkNumbers(options);
   const random = new BufferedRandom(source);
   switch (options.kind) {
     case "adaptive":
@@ -110,38 +108,5 @@ export function createPolicy(options: PolicyOptions, fleet: Fleet, source: Rando
       return new Hashing(fleet, random, "maglev");
     case "bounded-load":
       return new Hashing(fleet, random, "ring", options.loadFactor ?? 1.25);
-    default:
-      throw new LoadBalancerError(
-        "invalid-option",
-        `there is no policy ${JSON.stringify(options)}`,
-      );
-  }
-}
-
-/** By option: from where, whether that value is allowed itself, and up to where. */
-const RANGES: Readonly<Record<string, readonly [least: number, most: number]>> = {
-  decayMs: [1, 3_600_000],
-  forgetMs: [1, 3_600_000],
-  failurePenalty: [1, 1e6],
-  bias: [0, 10],
-  loadFactor: [1.000_001, 1e6],
-  probesPerPick: [0.01, 100],
-  removalsPerPick: [0, 100],
-  poolSize: [2, 1_024],
-  maxAgeMs: [1, 3_600_000],
-  hotQuantile: [0, 1],
-  delta: [0, 1e3],
-};
-
-function checkNumbers(options: PolicyOptions): void {
-  for (const [name, value] of Object.entries(options)) {
-    const range = RANGES[name];
-    if (range === undefined) continue;
-    if (typeof value !== "number" || !(value >= range[0] && value <= range[1])) {
-      throw new LoadBalancerError(
-        "invalid-option",
-        `policy.${name} must be from ${range[0]} to ${range[1]}, not ${value}`,
-      );
-    }
   }
 }

@@ -25,8 +25,10 @@ export function priorityLoads(
   factor: number,
   panicThresholdPercent: number,
 ): readonly PriorityLoad[] {
+  const factorPercent = Math.round(factor * 100);
+  // At least 1, so that one healthy endpoint among hundreds is not rounded away.
   const health = priorities.map(({ healthy, total }) =>
-    total === 0 ? 0 : Math.min(100, Math.floor((Math.round(factor * 100) * healthy) / total)),
+    healthy === 0 ? 0 : Math.max(1, Math.min(100, Math.floor((factorPercent * healthy) / total))),
   );
   const sum = Math.min(
     100,

@@ -1,56 +1,57 @@
 import { type Clock, inTime, type Random, type Timer } from "@quorate/runtime";
 import type { Endpoint } from "../endpoint.ts";
+import { errorMessage } from "../failure-reason.ts";
 import type { HealthCheckOptions } from "./health-check.ts";
 
 interface Checked {
-  /** Of the latest snapshot: the same id may have moved. */
+  /** The endpoint from the latest snapshot. Its address may change while its ID stays. */
   endpoint: Endpoint;
-  /** Of the check that runs, if one does. */
+  /** Aborts the check in flight, if there is one. */
   running: AbortController | undefined;
   timer: Timer | undefined;
-  /** Results in a row: above 0 successes, below 0 failures. */
-  inRow: number;
+  /** Number of consecutive results: positive for successes, negative for failures. */
+  streak: number;
 }
 
-/** Told of each verdict; the same one may come again and again. */
+/** Called after each check once a threshold is reached, even if the verdict is unchanged. */
 export type Verdict = (endpoint: Endpoint, healthy: boolean, reason: string) => void;
 
 /**
- * Checks each endpoint by itself, the next time after the last check has ended or is out of time; the
- * first within one interval.
+ * Checks each endpoint on its own schedule. The first check runs within one interval. Each later
+ * interval starts when the previous check finishes or times out.
  */
 export class ActiveChecks {
   readonly #options: Required<HealthCheckOptions>;
   readonly #clock: Clock;
   readonly #random: Random;
-  readonly #verdict: Verdict;
+  readonly #onVerdict: Verdict;
   readonly #checked = new Map<string, Checked>();
 
   constructor(options: HealthCheckOptions, clock: Clock, random: Random, verdict: Verdict) {
     this.#options = {
-      intervalMs: 5_000,
-      timeoutMs: 1_000,
-      jitterPercent: 20,
-      unhealthyThreshold: 3,
-      healthyThreshold: 2,
-      ...options,
+      check: options.check,
+      intervalMs: options.intervalMs ?? 5_000,
+      timeoutMs: options.timeoutMs ?? 1_000,
+      jitterPercent: options.jitterPercent ?? 20,
+      unhealthyThreshold: options.unhealthyThreshold ?? 3,
+      healthyThreshold: options.healthyThreshold ?? 2,
     };
     this.#clock = clock;
     this.#random = random;
-    this.#verdict = verdict;
+    this.#onVerdict = verdict;
   }
 
-  /** These, and no others, are checked from now on. */
+  /** Replaces the set of endpoints to check. */
   watch(endpoints: readonly Endpoint[]): void {
     const ids = new Set(endpoints.map(({ id }) => id));
-    for (const [id, checked] of this.#checked) if (!ids.has(id)) this.#end(id, checked);
+    for (const [id, checked] of this.#checked) if (!ids.has(id)) this.#unwatch(id, checked);
     for (const endpoint of endpoints) {
       const known = this.#checked.get(endpoint.id);
       if (known !== undefined) {
         known.endpoint = endpoint;
         continue;
       }
-      const checked: Checked = { endpoint, running: undefined, timer: undefined, inRow: 0 };
+      const checked: Checked = { endpoint, running: undefined, timer: undefined, streak: 0 };
       this.#checked.set(endpoint.id, checked);
       this.#schedule(checked, this.#random.next() * this.#options.intervalMs);
     }
@@ -60,7 +61,7 @@ export class ActiveChecks {
     this.watch([]);
   }
 
-  #end(id: string, checked: Checked): void {
+  #unwatch(id: string, checked: Checked): void {
     this.#checked.delete(id);
     checked.timer?.cancel();
     checked.running?.abort();
@@ -78,8 +79,8 @@ export class ActiveChecks {
     this.#schedule(checked, intervalMs * (1 + (jitterPercent / 100) * this.#random.next()));
   }
 
-  /** Undefined when healthy. */
-  async #check(checked: Checked): Promise<Error | undefined> {
+  /** Returns the error message, or `undefined` if the check succeeded. */
+  async #check(checked: Checked): Promise<string | undefined> {
     const { check, timeoutMs } = this.#options;
     checked.running = new AbortController();
     try {
@@ -88,24 +89,24 @@ export class ActiveChecks {
       );
       return undefined;
     } catch (error) {
-      return error instanceof Error ? error : new Error(String(error));
+      return errorMessage(error);
     } finally {
       checked.running = undefined;
     }
   }
 
-  #count(checked: Checked, error: Error | undefined): void {
+  #count(checked: Checked, error: string | undefined): void {
     const { unhealthyThreshold, healthyThreshold } = this.#options;
     if (error === undefined) {
-      checked.inRow = Math.max(0, checked.inRow) + 1;
-      if (checked.inRow >= healthyThreshold) {
-        this.#verdict(checked.endpoint, true, `${checked.inRow} checks succeeded`);
+      checked.streak = Math.max(0, checked.streak) + 1;
+      if (checked.streak >= healthyThreshold) {
+        this.#onVerdict(checked.endpoint, true, `${checked.streak} checks succeeded`);
       }
     } else {
-      checked.inRow = Math.min(0, checked.inRow) - 1;
-      if (-checked.inRow >= unhealthyThreshold) {
-        const reason = `${-checked.inRow} checks failed, the last one: ${error.message}`;
-        this.#verdict(checked.endpoint, false, reason);
+      checked.streak = Math.min(0, checked.streak) - 1;
+      if (-checked.streak >= unhealthyThreshold) {
+        const reason = `${-checked.streak} checks failed, the last one: ${error}`;
+        this.#onVerdict(checked.endpoint, false, reason);
       }
     }
   }

@@ -1,42 +1,58 @@
 import { request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { ConnectionOptions, SecureContextOptions } from "node:tls";
+import { is, type OptionRules, secret } from "@quorate/runtime/options";
 import { endpointOrigin, tlsServerName } from "../endpoint-origin.ts";
+import { validate } from "../load-balancer-error.ts";
 import type { HealthCheck } from "./health-check.ts";
 
-/** What is asked, and what is a good answer. */
+/** The request that an HTTP health check sends, and the statuses that count as healthy. */
 export interface HttpCheckOptions {
   /** @default "/" */
   readonly path?: string;
   /** @default "GET" */
   readonly method?: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** For endpoints of https: `ca`, `cert`, `key` and others, as in `pool.connect` of a proxy. */
+  /** TLS options for `https` endpoints, such as `ca`, `cert` and `key`. */
   readonly tls?: SecureContextOptions &
     Pick<ConnectionOptions, "checkServerIdentity" | "rejectUnauthorized" | "servername">;
   /** @default 200 to 299 */
   readonly isHealthy?: (status: number) => boolean;
 }
 
-/** Healthy by the status of an answer; on a connection of its own, at `url` or else http. */
+const RULES: OptionRules<HttpCheckOptions> = {
+  path: is.string,
+  method: is.nonEmptyString,
+  headers: secret(is.object()),
+  tls: secret(is.object()),
+  isHealthy: is.function,
+};
+
+/**
+ * Creates a health check that sends an HTTP request and evaluates the status. Each check opens a
+ * new connection, to the endpoint's `url` or else to its host and port over plain HTTP.
+ *
+ * @throws {LoadBalancerError} `invalid-option`
+ */
 export function httpCheck(options: HttpCheckOptions = {}): HealthCheck {
-  const { path = "/", method = "GET", headers = {}, isHealthy = isSuccess, tls } = options;
-  return (endpoint, signal) =>
-    new Promise((resolve, reject) => {
+  const checked = validate.options("httpCheck", options, RULES);
+  const { path = "/", method = "GET", headers = {}, isHealthy = isSuccess, tls } = checked;
+  return async (endpoint, signal) => {
+    const status = await new Promise<number>((resolve, reject) => {
       const url = new URL(path, endpointOrigin(endpoint));
       const send = url.protocol === "https:" ? httpsRequest : httpRequest;
       const servername = tlsServerName(url.origin);
       const secure = { ...(servername !== undefined && { servername }), ...tls };
-      const how = { ...secure, method, headers, signal, agent: false };
-      const request = send(url, how, (response) => {
-        const status = response.statusCode ?? 0;
+      const requestOptions = { ...secure, method, headers, signal, agent: false };
+      const request = send(url, requestOptions, (response) => {
         response.destroy();
-        if (isHealthy(status)) resolve();
-        else reject(new Error(`it answered ${status}`));
+        resolve(response.statusCode ?? 0);
       });
-      request.once("error", reject);
+      request.on("error", reject);
       request.end();
     });
+    if (!isHealthy(status)) throw new Error(`the health check returned status ${status}`);
+  };
 }
 
 function isSuccess(status: number): boolean {

@@ -1,7 +1,13 @@
 import { createPolicy, type PolicyOptions } from "../core/policy-options.ts";
 import type { MakePolicy } from "../core/policy.ts";
+import { checkPolicy } from "../validation.ts";
 
-/** For each client a policy of its own, as a balancer with these options would have it. */
+/**
+ * Returns a factory that gives each simulated client its own instance of a policy.
+ *
+ * @throws {LoadBalancerError} `invalid-option`
+ */
 export function policyOf(options: PolicyOptions): MakePolicy {
-  return (fleet, random) => createPolicy(options, fleet, random);
+  const checked = checkPolicy(options);
+  return (fleet, random) => createPolicy(checked, fleet, random);
 }

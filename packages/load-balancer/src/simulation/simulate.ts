@@ -1,45 +1,63 @@
 import { type Random, seededRandom } from "@quorate/runtime";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import type { OutlierOptions } from "../core/outlier-detector.ts";
 import type { MakePolicy } from "../core/policy.ts";
 import type { CoreOptions } from "../core/balancer-core.ts";
+import { validate } from "../load-balancer-error.ts";
+import { OUTLIER_DETECTION } from "../validation.ts";
 import { EventHeap } from "./event-heap.ts";
-import type { Scenario } from "./scenario.ts";
+import { type Scenario, SCENARIO_RULES } from "./scenario.ts";
 import { ServerLatencies } from "./server-latencies.ts";
 import { SimulatedServer } from "./simulated-server.ts";
 import { SimulatedClient } from "./simulated-client.ts";
 
-/** What clients experienced after the warm-up. */
+/** The measurements of a simulation, excluding the warm-up. */
 export interface SimulationResult {
-  /** Requests that ended well, maybe after retries. */
+  /** Number of requests that succeeded, possibly after retries. */
   readonly succeeded: number;
-  /** Requests whose last attempt failed. */
+  /** Number of requests whose last attempt failed. */
   readonly failed: number;
-  /** Of the latencies of those that succeeded, milliseconds from the first attempt. */
+  /** Median latency of successful requests, in ms from the first attempt. */
   readonly p50Ms: number;
   readonly p99Ms: number;
   readonly p999Ms: number;
-  /** Attempts that each server got, relative to an equal share: 1 is its fair share. */
+  /** The attempts that each server received, as a multiple of an equal share. */
   readonly shares: readonly number[];
 }
 
+/** Options for `simulate`. */
 export interface SimulateOptions {
-  /** The same seed gives the same result, and the same requests to every policy. @default 1 */
+  /** The same seed gives the same result, and the same requests for every policy. @default 1 */
   readonly seed?: number;
-  /** Each client's own ejection of outliers. @default false: the policy is judged by itself */
+  /** Outlier detection in each client. When off, only the policy is measured. @default false */
   readonly outlierDetection?: OutlierOptions | false;
 }
 
+const RULES: OptionRules<SimulateOptions> = {
+  seed: is.either(is.number(), is.string),
+  outlierDetection: OUTLIER_DETECTION,
+};
+const POLICY: Rule = {
+  expected: 'the result of policyOf() or "oracle"',
+  accepts: (value) => value === "oracle" || typeof value === "function",
+};
+
 /**
- * Runs a fleet under a policy, each client with what it knows itself; or under the oracle, which
- * knows when each server would have done this very request, and takes the first.
+ * Simulates a scenario. With a policy, each client knows only its own requests. The oracle knows
+ * when each server would finish the request, and picks the earliest.
+ *
+ * @throws {LoadBalancerError} `invalid-option`
  */
 export function simulate(
   scenario: Scenario,
   policy: MakePolicy | "oracle",
-  { seed = 1, outlierDetection = false }: SimulateOptions = {},
+  options: SimulateOptions = {},
 ): SimulationResult {
-  const options = policy === "oracle" ? policy : { policy, outlierDetection };
-  return new Run(scenario, options, seededRandom(seed)).result();
+  validate.argument("scenario", scenario, is.options(SCENARIO_RULES));
+  validate.argument("policy", policy, POLICY);
+  const { seed = 1, outlierDetection = false } = validate.options("simulate", options, RULES);
+  const clientOptions = policy === "oracle" ? policy : { policy, outlierDetection };
+  return new Run(scenario, clientOptions, seededRandom(seed)).result();
 }
 
 interface Request {
@@ -49,9 +67,9 @@ interface Request {
   firstAtMs: number;
   attemptAtMs: number;
   attempts: number;
-  rifAtArrival: number;
+  inFlightAtArrival: number;
   failed: boolean;
-  /** Servers, as ids. */
+  /** IDs of the servers that were already tried. */
   readonly tried: Set<string>;
 }
 
@@ -117,7 +135,7 @@ class Run {
       firstAtMs: nowMs,
       attemptAtMs: nowMs,
       attempts: 0,
-      rifAtArrival: 0,
+      inFlightAtArrival: 0,
       failed: false,
       tried: new Set(),
     });
@@ -130,9 +148,11 @@ class Run {
   }
 
   #send(at: number, request: Request, nowMs: number): void {
-    const there = nowMs + this.#networkMs;
+    const arrivalMs = nowMs + this.#networkMs;
     const client = this.#clients[request.client];
-    const slot = client ? client.pick(nowMs, request.tried) : this.#best(there, request.work);
+    const slot = client
+      ? client.pick(nowMs, request.tried)
+      : this.#oraclePick(arrivalMs, request.work);
     const server = this.#servers[slot] as SimulatedServer;
     request.server = slot;
     request.attemptAtMs = nowMs;
@@ -141,10 +161,12 @@ class Run {
     if (nowMs >= this.#scenario.warmUpMs) {
       this.#attempts[slot] = (this.#attempts[slot] as number) + 1;
     }
-    const failsAfterMs = server.failsAfterMs(there);
+    const failsAfterMs = server.failsAfterMs(arrivalMs);
     request.failed = failsAfterMs > 0;
-    request.rifAtArrival = server.inFlight++;
-    const endMs = request.failed ? there + failsAfterMs : server.accept(there, request.work);
+    request.inFlightAtArrival = server.inFlight++;
+    const endMs = request.failed
+      ? arrivalMs + failsAfterMs
+      : server.accept(arrivalMs, request.work);
     this.#events.push(endMs + this.#networkMs, at * 2);
     if (client) this.#sendProbes(request.client, client, nowMs);
   }
@@ -164,7 +186,7 @@ class Run {
       const nowMs = this.#events.nextAtMs;
       const event = this.#events.pop();
       if (event % 2 === 0) this.#finish(event / 2, nowMs);
-      else this.#answerProbe((event - 1) / 2, nowMs);
+      else this.#finishProbe((event - 1) / 2, nowMs);
     }
   }
 
@@ -175,7 +197,10 @@ class Run {
     const latencyMs = nowMs - request.attemptAtMs;
     this.#clients[request.client]?.finished(request.server, nowMs, latencyMs, request.failed);
     if (!request.failed) {
-      this.#latencies[request.server]?.add(request.rifAtArrival, latencyMs - 2 * this.#networkMs);
+      this.#latencies[request.server]?.add(
+        request.inFlightAtArrival,
+        latencyMs - 2 * this.#networkMs,
+      );
     } else if (request.attempts <= (this.#scenario.retries ?? 2)) {
       this.#send(at, request, nowMs);
       return;
@@ -187,8 +212,8 @@ class Run {
     this.#freeRequests.push(at);
   }
 
-  /** A server that fails, fails its probes, too: the client never hears of it. */
-  #answerProbe(index: number, nowMs: number): void {
+  /** A failing server also fails its probes, so the client receives no probe response. */
+  #finishProbe(index: number, nowMs: number): void {
     const { client, server } = this.#probes[index] as Probe;
     this.#freeProbes.push(index);
     if (this.#servers[server]?.failsAfterMs(nowMs)) return;
@@ -197,8 +222,8 @@ class Run {
     this.#clients[client]?.probed(server, nowMs, inFlight, latencyMs);
   }
 
-  /** Knows also what will happen while the request is there. */
-  #best(nowMs: number, work: number): number {
+  /** The oracle's pick. It accounts for pauses and speed changes that are still to come. */
+  #oraclePick(nowMs: number, work: number): number {
     let best = 0;
     let bestEndMs = Infinity;
     for (const [at, server] of this.#servers.entries()) {

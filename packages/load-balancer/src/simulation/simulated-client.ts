@@ -21,7 +21,14 @@ export class SimulatedClient {
   }
 
   finished(slot: number, nowMs: number, latencyMs: number, failed: boolean): void {
-    this.#core.finish(slot, nowMs, latencyMs, failed ? "failure" : "success", false);
+    this.#core.finish(
+      slot,
+      nowMs,
+      latencyMs,
+      failed ? "failure" : "success",
+      false,
+      nowMs - latencyMs,
+    );
   }
 
   /** The slot that the policy wants to probe; -1 for none, or no more. */

@@ -65,7 +65,9 @@ describe("httpCheck", () => {
     );
     const headers = { "x-probe": "yes" };
     await httpCheck({ path: "/well", method: "HEAD", headers })(at(port), never);
-    await expect(httpCheck({ path: "/sick" })(at(port), never)).rejects.toThrow("it answered 503");
+    await expect(httpCheck({ path: "/sick" })(at(port), never)).rejects.toThrow(
+      "returned status 503",
+    );
     const lenient = httpCheck({ path: "/sick", isHealthy: (status) => status < 600 });
     await lenient({ ...at(1), url: `http://127.0.0.1:${port}` }, never);
     expect(seen).toEqual(["HEAD /well yes", "GET /sick undefined", "GET /sick undefined"]);

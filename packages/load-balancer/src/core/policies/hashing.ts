@@ -73,7 +73,7 @@ class HashingChooser implements Chooser {
   }
 
   pick(nowMs: number, context: PickContext | undefined): number {
-    const key = context?.hashKey;
+    const key = context?.hashKey ?? undefined;
     return key === undefined ? this.#keyless.pick(nowMs, undefined) : this.slotFor(key);
   }
 

@@ -65,13 +65,12 @@ export class Prequal implements Policy {
     this.#fleet = fleet;
     this.#random = random;
     this.#options = {
-      probesPerPick: 3,
-      removalsPerPick: 1,
-      poolSize: 16,
-      maxAgeMs: 1_000,
-      hotQuantile: 0.84,
-      delta: 1,
-      ...options,
+      probesPerPick: options.probesPerPick ?? 3,
+      removalsPerPick: options.removalsPerPick ?? 1,
+      poolSize: options.poolSize ?? 16,
+      maxAgeMs: options.maxAgeMs ?? 1_000,
+      hotQuantile: options.hotQuantile ?? 0.84,
+      delta: options.delta ?? 1,
     };
     this.#inFlight = new RunningQuantile(RECENT, this.#options.hotQuantile);
     this.pool = new ProbePool(this.#options.poolSize, this.#options.maxAgeMs);

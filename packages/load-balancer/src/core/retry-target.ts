@@ -1,0 +1,73 @@
+import type { PickContext } from "../pick.ts";
+import type { Fleet } from "./fleet.ts";
+import type { Lanes } from "./lanes.ts";
+import type { Member } from "./member.ts";
+
+/** Number of policy picks to try before scanning. Policies do not know which IDs are excluded. */
+const MAX_DRAWS = 4;
+
+/** Chooses the endpoint for a retry or hedge, which should avoid the endpoints already tried. */
+export class RetryTarget {
+  readonly #lanes: Lanes;
+  readonly #fleet: Fleet;
+  readonly #members: readonly (Member | undefined)[];
+
+  constructor(lanes: Lanes, fleet: Fleet, members: readonly (Member | undefined)[]) {
+    this.#lanes = lanes;
+    this.#fleet = fleet;
+    this.#members = members;
+  }
+
+  /**
+   * Returns the first of these that exists. All but the last are outside `exclude`.
+   *
+   * 1. An available endpoint that the policy picks, starting with `drawn`.
+   * 2. The least busy available candidate, from another zone or priority if necessary.
+   * 3. The endpoint that was found unavailable longest ago, even if it is ejected or unhealthy.
+   * 4. `drawn`.
+   */
+  choose(drawn: number, exclude: ReadonlySet<string>, nowMs: number, context: PickContext): number {
+    let slot = drawn;
+    for (let draw = 0; draw < MAX_DRAWS; draw++) {
+      if (this.#isPromising(slot, exclude)) return slot;
+      slot = this.#lanes.choose().pick(nowMs, context);
+    }
+    for (const candidates of this.#lanes.candidateGroups) {
+      const best = this.#leastBusy(candidates, exclude);
+      if (best >= 0) return best;
+    }
+    const lastResort = this.lastResort(exclude);
+    return lastResort >= 0 ? lastResort : drawn;
+  }
+
+  /** Step 3 of `choose`. Returns -1 if every endpoint that a retry may use is excluded. */
+  lastResort(exclude: ReadonlySet<string>): number {
+    let best = -1;
+    let bestAtMs = Infinity;
+    for (const slot of this.#lanes.retrySlots) {
+      const { endpoint, unavailableAtMs } = this.#members[slot] as Member;
+      if (unavailableAtMs >= bestAtMs || exclude.has(endpoint.id)) continue;
+      best = slot;
+      bestAtMs = unavailableAtMs;
+    }
+    return best;
+  }
+
+  #isPromising(slot: number, exclude: ReadonlySet<string>): boolean {
+    const { endpoint, unavailableAtMs } = this.#members[slot] as Member;
+    return unavailableAtMs < 0 && !exclude.has(endpoint.id);
+  }
+
+  #leastBusy(slots: readonly number[], exclude: ReadonlySet<string>): number {
+    const { inFlight, weight } = this.#fleet;
+    let best = -1;
+    let bestLoad = Infinity;
+    for (const slot of slots) {
+      const load = ((inFlight[slot] as number) + 1) / (weight[slot] as number);
+      if (load >= bestLoad || !this.#isPromising(slot, exclude)) continue;
+      best = slot;
+      bestLoad = load;
+    }
+    return best;
+  }
+}

@@ -1,0 +1,63 @@
+import type { PolicyName } from "./core/policy-options.ts";
+import type { EndpointStatus } from "./endpoint.ts";
+
+/** The most recent picks that all went to one endpoint. Picks with affinity are not counted. */
+export interface PickStreak {
+  readonly id: string | undefined;
+  readonly picks: number;
+}
+
+/** The state of a balancer that `explain` describes. */
+export interface ExplainedState {
+  readonly nowMs: number;
+  readonly policy: PolicyName;
+  readonly endpoints: readonly EndpointStatus[];
+  /** Problems with the source of snapshots. */
+  readonly sourceProblems: readonly (string | undefined)[];
+  readonly usesDraining: boolean;
+  readonly panic: boolean;
+  readonly pending: number;
+  readonly streak: PickStreak;
+}
+
+/** Policies that always pick the fastest endpoint while it is idle. */
+const FASTEST_FIRST: ReadonlySet<PolicyName> = new Set(["adaptive", "least-response-time"]);
+/** A streak of this many picks is not chance, and may look like a bug to the user. */
+const LONG_STREAK = 20;
+
+/** Builds the lines of `LoadBalancer.explain`. */
+export function explain(state: ExplainedState): readonly string[] {
+  const { endpoints, nowMs, pending } = state;
+  return [
+    ...endpoints.map((status) => explainEndpoint(status, nowMs)),
+    endpoints.length === 0 && "the endpoint list is empty",
+    ...state.sourceProblems,
+    state.usesDraining && "only endpoints with weight 0 are healthy, so they receive requests",
+    state.panic && "panic mode: too few endpoints are healthy, so unhealthy ones are also used",
+    pending > 0 && `${pending} requests are waiting at the concurrency limit`,
+    explainStreak(state),
+  ].filter((line) => typeof line === "string");
+}
+
+function explainEndpoint(status: EndpointStatus, nowMs: number): string | undefined {
+  const { endpoint, state, inFlight, circuit = "closed", ejectedUntilMs = nowMs } = status;
+  const { id, weight } = endpoint;
+  if (state === "ejected") {
+    return `${id} is ejected for ${Math.max(0, Math.ceil(ejectedUntilMs - nowMs))} ms more`;
+  }
+  if (state === "draining") {
+    return `${id} is draining${weight === 0 ? " because its weight is 0" : ""}: ${inFlight} in flight`;
+  }
+  if (state === "unhealthy") return `${id} is failing its health checks`;
+  return circuit === "closed" ? undefined : `the circuit of ${id} is ${circuit}`;
+}
+
+function explainStreak({ policy, streak, endpoints }: ExplainedState): string | undefined {
+  const healthy = endpoints.filter(({ state }) => state === "healthy").length;
+  if (!FASTEST_FIRST.has(policy) || streak.picks < LONG_STREAK || healthy < 2) return undefined;
+  if (streak.id === undefined) return undefined;
+  return (
+    `the last ${streak.picks} requests went to ${streak.id}: the ${policy} policy picks the ` +
+    "fastest endpoint, and uses the others only for concurrent requests"
+  );
+}

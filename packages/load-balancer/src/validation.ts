@@ -1,0 +1,224 @@
+import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import type { CircuitBreakerOptions } from "./core/circuit-breaker.ts";
+import type { Gradient2Options } from "./core/gradient2.ts";
+import type {
+  FailurePercentageOptions,
+  OutlierOptions,
+  RateOptions,
+} from "./core/outlier-detector.ts";
+import { POLICY_NAMES, type PolicyName, type PolicyOptions } from "./core/policy-options.ts";
+import type { RetryBudgetOptions } from "./core/retry-budget.ts";
+import type { SlowStartOptions } from "./core/slow-start.ts";
+import type { Endpoint } from "./endpoint.ts";
+import type { HealthCheckOptions } from "./health/health-check.ts";
+import type { AcquireOptions, ExecuteOptions } from "./load-balancer.ts";
+import { LoadBalancerError, validate } from "./load-balancer-error.ts";
+import type {
+  CheckedOptions,
+  HedgeOptions,
+  LoadBalancerOptions,
+  PendingOptions,
+  RetryOptions,
+} from "./options.ts";
+import type { PickContext } from "./pick.ts";
+
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+const MAX_COUNT = 1e9;
+
+function between(min: number, max: number): Rule {
+  return is.number({ min, max });
+}
+
+function optionsOrFalse<Options>(fields: OptionRules<Options>): Rule {
+  return { ...is.either(is.options(fields), is.oneOf(false)), fields };
+}
+
+const COUNT = between(1, MAX_COUNT);
+const PERCENT = between(0, 100);
+const PERIOD = between(1, DAY_MS);
+const DELAY = between(0, DAY_MS);
+const PRIORITY = is.integer({ min: 0 });
+const POLICY_NAME = is.oneOf(...POLICY_NAMES);
+
+export const OUTLIER_DETECTION: Rule = optionsOrFalse<OutlierOptions>({
+  consecutiveErrors: COUNT,
+  intervalMs: PERIOD,
+  baseEjectionMs: PERIOD,
+  unavailableEjectionMs: PERIOD,
+  maxEjectionMs: PERIOD,
+  maxEjectionPercent: PERCENT,
+  successRate: optionsOrFalse<RateOptions>({
+    stdevFactor: between(0, 1e6),
+    minimumHosts: COUNT,
+    requestVolume: COUNT,
+  }),
+  failurePercentage: optionsOrFalse<FailurePercentageOptions>({
+    thresholdPercent: PERCENT,
+    minimumHosts: COUNT,
+    requestVolume: COUNT,
+  }),
+});
+
+const RULES: OptionRules<LoadBalancerOptions> = {
+  endpoints: required({
+    expected: "an array of endpoints or an AsyncIterable of such arrays",
+    accepts: (value) => Array.isArray(value) || Symbol.asyncIterator in Object(value),
+  }),
+  policy: is.anything,
+  slowStart: is.options<SlowStartOptions>({
+    windowMs: required(PERIOD),
+    aggression: between(0.01, 100),
+    minWeightPercent: between(0.1, 100),
+  }),
+  localZone: is.string,
+  panicThresholdPercent: PERCENT,
+  overprovisioningFactor: between(1, 100),
+  healthCheck: is.options<HealthCheckOptions>({
+    check: required(is.function),
+    intervalMs: PERIOD,
+    timeoutMs: PERIOD,
+    jitterPercent: between(0, 1_000),
+    unhealthyThreshold: COUNT,
+    healthyThreshold: COUNT,
+  }),
+  outlierDetection: OUTLIER_DETECTION,
+  circuitBreaker: is.options<CircuitBreakerOptions>({ failures: COUNT, openMs: PERIOD }),
+  retry: is.options<RetryOptions>({
+    maxAttempts: critical(between(1, 100)),
+    maxFailovers: is.integer({ min: 0, max: 1_000 }),
+    backoffMs: DELAY,
+    budget: is.options<RetryBudgetOptions>({
+      ratio: between(0, 10),
+      minPerSecond: between(0, MAX_COUNT),
+      windowMs: between(10, DAY_MS),
+    }),
+  }),
+  hedge: is.options<HedgeOptions>({ percentile: between(0.001, 99.999), minDelayMs: DELAY }),
+  concurrency: is.options<{ limit?: number; adaptive?: Gradient2Options }>({
+    limit: critical(COUNT, ["max"]),
+    adaptive: is.options<Gradient2Options>({
+      initialLimit: COUNT,
+      minLimit: COUNT,
+      maxLimit: COUNT,
+      queueSize: between(0, MAX_COUNT),
+      smoothing: between(0.001, 1),
+      longWindow: COUNT,
+      tolerance: between(1, 1_000),
+    }),
+  }),
+  pending: is.options<PendingOptions>({ max: between(0, MAX_COUNT), timeoutMs: DELAY }),
+  shedAbove: is.arrayOf(between(0, 1)),
+};
+
+const LATENCY_RULES = { decayMs: between(1, HOUR_MS), failurePenalty: between(1, 1e6) };
+
+/** The options of the policies that have any. */
+const POLICY_RULES: Partial<Record<PolicyName, Record<string, Rule>>> = {
+  adaptive: { ...LATENCY_RULES, forgetMs: between(1, HOUR_MS) },
+  "peak-ewma": LATENCY_RULES,
+  "least-response-time": LATENCY_RULES,
+  "least-requests": { bias: between(0, 10) },
+  "two-choices": { bias: between(0, 10) },
+  "bounded-load": { loadFactor: between(1.000_001, 1e6) },
+  prequal: {
+    probesPerPick: between(0.01, 100),
+    removalsPerPick: between(0, 100),
+    poolSize: is.integer({ min: 2, max: 1_024 }),
+    maxAgeMs: between(1, HOUR_MS),
+    hotQuantile: between(0, 1),
+    delta: between(0, 1e3),
+  },
+};
+
+/** `RequestInit.signal` may be null, and callers pass it on. */
+const SIGNAL = is.either(is.abortSignal, is.oneOf(null));
+
+export const ACQUIRE_RULES: OptionRules<AcquireOptions> = {
+  signal: SIGNAL,
+  timeoutMs: between(0, Infinity),
+};
+
+export const EXECUTE_RULES: OptionRules<ExecuteOptions<unknown>> = {
+  idempotent: is.boolean,
+  classify: is.function,
+  classifyError: is.function,
+  context: is.anything,
+  signal: SIGNAL,
+};
+
+const OBJECT = is.object();
+const ARRAY = is.arrayOf(OBJECT);
+const PORT = is.integer({ min: 0, max: 65_535 });
+const WEIGHT = is.number({ min: 0 });
+const HASH_KEY: Rule = {
+  expected: "a string or a Uint8Array",
+  accepts: (value) => typeof value === "string" || is.bytes.accepts(value),
+};
+const ID_SET: Rule = {
+  expected: "a Set of endpoint IDs",
+  accepts: (value) => typeof (value as Partial<ReadonlySet<string>>).has === "function",
+};
+
+/** Validates everything except the endpoints in the array, which `update` validates. */
+export function checkOptions(options: LoadBalancerOptions): CheckedOptions {
+  const checked = validate.options("createLoadBalancer", options, RULES);
+  const { policy = "adaptive" } = checked;
+  return { ...checked, policy: checkPolicy(policy) };
+}
+
+/** Validates a policy and returns it in object form. */
+export function checkPolicy(policy: PolicyName | PolicyOptions): PolicyOptions {
+  if (typeof policy !== "object" || policy === null) {
+    validate.argument("policy", policy, POLICY_NAME);
+    return { kind: policy };
+  }
+  validate.argument("policy.kind", policy.kind, POLICY_NAME);
+  validate.argument(
+    "policy",
+    policy,
+    is.options({ kind: POLICY_NAME, ...POLICY_RULES[policy.kind] }),
+  );
+  return policy;
+}
+
+/** Endpoints may carry the application's own properties, so unknown keys cause no warning. */
+export function checkEndpoints(endpoints: readonly Endpoint[]): void {
+  validate.argument("endpoints", endpoints, ARRAY);
+  const ids = new Set<string>();
+  for (const [index, { id, url, host, port, weight, zone, priority }] of endpoints.entries()) {
+    validate.argument(`endpoints[${index}].id`, id, is.nonEmptyString);
+    if (ids.has(id)) {
+      const message = `endpoint IDs must be unique, but ${JSON.stringify(id)} appears twice`;
+      throw new LoadBalancerError("invalid-option", message);
+    }
+    ids.add(id);
+    const check = (name: string, value: unknown, rule: Rule, isRequired = false): void => {
+      if (value !== undefined || isRequired) validate.argument(`${name} of ${id}`, value, rule);
+    };
+    check("url", url, is.nonEmptyString);
+    check("host", host, is.string, url === undefined);
+    check("port", port, PORT, url === undefined);
+    check("weight", weight, WEIGHT);
+    check("zone", zone, is.string);
+    check("priority", priority, PRIORITY);
+  }
+}
+
+/**
+ * Runs at every pick, so it allocates nothing and does not look for unknown keys. `null` counts as
+ * absent, because `Headers.get` returns it.
+ */
+export function checkContext(context: PickContext | undefined): void {
+  if (!isPresent(context)) return;
+  if (typeof context !== "object") validate.argument("context", context, OBJECT);
+  const { hashKey, affinity, priority, exclude } = context;
+  if (isPresent(hashKey)) validate.argument("context.hashKey", hashKey, HASH_KEY);
+  if (isPresent(affinity)) validate.argument("context.affinity", affinity, is.string);
+  if (isPresent(priority)) validate.argument("context.priority", priority, PRIORITY);
+  if (isPresent(exclude)) validate.argument("context.exclude", exclude, ID_SET);
+}
+
+function isPresent<T>(value: T | null | undefined): value is T {
+  return value !== undefined && value !== null;
+}
