@@ -65,7 +65,10 @@ export class BudgetedAttempts implements AttemptControl {
     if (!(failed instanceof OpenPick)) return false;
     if (failed.result !== "refused" && failed.result !== "reset") return false;
     const nowMs = this.#clock.now();
-    if (number > this.#maxFailovers || !this.#core.hasUntried(nowMs, tried)) {
+    // A second round is allowed, because an endpoint may have restarted since it was tried.
+    const hasTarget =
+      (tried.size > 1 && number < 2 * tried.size) || this.#core.hasUntried(nowMs, tried);
+    if (number > this.#maxFailovers || !hasTarget) {
       this.#isOutage = true;
       return false;
     }

@@ -17,8 +17,9 @@ export interface RetryOptions {
    */
   readonly maxAttempts?: number;
   /**
-   * Maximum number of failovers per request, from 0 to 1000. After a refused or reset connection,
-   * a request that is safe to repeat fails over immediately to an endpoint that it has not tried.
+   * Maximum number of failovers per request, from 0 to 1000. After a refused or reset connection, a
+   * request that is safe to repeat fails over to another endpoint immediately. It goes through the
+   * endpoints at most twice.
    *
    * @default 32, or 0 if `maxAttempts` is set
    */

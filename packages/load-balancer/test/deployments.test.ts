@@ -111,8 +111,8 @@ describe("when all servers are down", () => {
       });
       const { requests, attempts } = await simulateDeployment(run, "round-robin", 1);
       const budget = 0.2 * requests + 100;
-      // The few requests in flight before the outage is detected each try all ten servers.
-      const exempt = typeof whileDown === "number" ? 10 : 150;
+      // The few requests in flight before the outage is detected try all ten servers twice.
+      const exempt = typeof whileDown === "number" ? 10 : 250;
       expect(attempts - requests).toBeLessThanOrEqual(budget + exempt);
     },
   );

@@ -5,6 +5,7 @@ import type { Member } from "./member.ts";
 
 /** Number of policy picks to try before scanning. Policies do not know which IDs are excluded. */
 const MAX_DRAWS = 4;
+const NONE: ReadonlySet<string> = new Set();
 
 /** Chooses the endpoint for a retry or hedge, which should avoid the endpoints already tried. */
 export class RetryTarget {
@@ -24,7 +25,7 @@ export class RetryTarget {
    * 1. An available endpoint that the policy picks, starting with `drawn`.
    * 2. The least busy available candidate, from another zone or priority if necessary.
    * 3. The endpoint that was found unavailable longest ago, even if it is ejected or unhealthy.
-   * 4. `drawn`.
+   * 4. `drawn` if it is available, otherwise the same as 3 without exclusions.
    */
   choose(drawn: number, exclude: ReadonlySet<string>, nowMs: number, context: PickContext): number {
     let slot = drawn;
@@ -37,7 +38,8 @@ export class RetryTarget {
       if (best >= 0) return best;
     }
     const lastResort = this.lastResort(exclude);
-    return lastResort >= 0 ? lastResort : drawn;
+    if (lastResort >= 0) return lastResort;
+    return this.#isPromising(drawn, NONE) ? drawn : this.lastResort(NONE);
   }
 
   /** Step 3 of `choose`. Returns -1 if every endpoint that a retry may use is excluded. */
