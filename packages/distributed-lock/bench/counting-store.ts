@@ -10,17 +10,18 @@ import type {
   StoreSession,
 } from "../src/index.ts";
 
-/** Counts what locks ask of a store. */
+/** Counts the calls that locks make to a store. */
 export class CountingStore implements CoordinationStore {
   readonly guarantees: CoordinationStore["guarantees"];
   readonly #store: CoordinationStore;
-  /** All but renewals. */
+  /** All calls except renewals. */
   calls = 0;
-  /** Waits for somebody to go that began, and those that ended so. */
+  /** `whenGone` calls that started. */
   waits = 0;
+  /** `whenGone` calls that resolved. */
   woken = 0;
   renewals = 0;
-  /** Those without an answer: the session lives on by the next one. */
+  /** Renewals that failed. The session survives if a later one succeeds. */
   renewalsLost = 0;
 
   constructor(store: CoordinationStore) {

@@ -13,12 +13,12 @@ async function withLocks(run: (locks: Locks) => Promise<Sample>): Promise<Sample
   }
 }
 
-/** What the locks themselves cost: the store is in memory, so that nothing else is measured. */
+/** Measures the overhead of the locks alone, by using the in-memory store. */
 const bench: Bench = defineBench(async (options) => {
   const count = options.quick ? 200 : 20_000;
   return [
     await measured(options, {
-      case: "acquire and release, one after the other, nobody else, store in memory",
+      case: "uncontended acquire and release, in-memory store",
       unit: "locks/s",
       ours: () =>
         withLocks(async (locks) => {
@@ -29,14 +29,14 @@ const bench: Bench = defineBench(async (options) => {
         }),
     }),
     await measured(options, {
-      case: `a mutex handed through ${WAITERS} waiters, store in memory`,
-      unit: "hand-overs/s",
+      case: `mutex handover through ${WAITERS} waiters, in-memory store`,
+      unit: "handovers/s",
       ours: () =>
         withLocks(async (locks) => {
           const mutex = locks.mutex("m");
           const held = await mutex.acquire();
           const all = Array.from({ length: WAITERS }, () => mutex.run(() => {}));
-          await new Promise((resolve) => setTimeout(resolve, 100)); // all wait
+          await new Promise((resolve) => setTimeout(resolve, 100)); // Lets all of them join.
           const startedAt = performance.now();
           await held.release();
           await Promise.all(all);

@@ -17,7 +17,13 @@ describe("FencedResource", () => {
     );
   });
 
-  it("goes on from what was kept of an earlier life", () => {
+  it("compares tokens that arrive as decimal strings numerically", () => {
+    const resource = new FencedResource();
+    const accepted = ["9", "10", "9"].map((token) => resource.accepts({ token: token as never }));
+    expect(accepted).toEqual([true, true, false]);
+  });
+
+  it("continues from a persisted state", () => {
     const before = new FencedResource();
     before.accepts({ token: 7n });
     const resource = new FencedResource(before.state);
@@ -25,7 +31,7 @@ describe("FencedResource", () => {
     expect(() => resource.assertAccepts({ token: 6n })).toThrow("token 6 is older than 7");
   });
 
-  it("lets readers in beside readers, and neither past a newer writer, nor a writer past newer readers", () => {
+  it("accepts readers in any order, but no reader or writer that a newer one excludes", () => {
     const resource = new FencedResource();
     const reader = (token: bigint): boolean => resource.accepts({ token, role: "shared" });
     expect([reader(2n), reader(1n), reader(3n)]).toEqual([true, true, true]);
@@ -34,12 +40,10 @@ describe("FencedResource", () => {
     expect([reader(3n), reader(5n)]).toEqual([false, true]);
   });
 
-  it("of a semaphore: those who held when the newest began, and it, and nobody else that is older", () => {
+  it("accepts a semaphore's newest holder and those alongside it, and no other older one", () => {
     const resource = new FencedResource();
-    const [a, b] = [
-      { token: 1n, ref: "a" },
-      { token: 2n, ref: "b", alongside: ["a"] },
-    ];
+    const a = { token: 1n, ref: "a" };
+    const b = { token: 2n, ref: "b", alongside: ["a"] };
     expect([resource.accepts(b), resource.accepts(a)]).toEqual([true, true]);
     expect(resource.accepts({ token: 3n, ref: "c", alongside: ["b"] })).toBe(true);
     expect([resource.accepts(a), resource.accepts(b)]).toEqual([false, true]);

@@ -1,25 +1,26 @@
 import type { CoordinationStore, StoreCall } from "../src/index.ts";
 
-/** What becomes of a call on its way. */
+/** The fault, if any, to inject into a call. */
 export type Fate =
   | "answered"
-  /** It never arrives, and nobody says so. */
+  /** The request is dropped silently. */
   | "lost"
-  /** It takes effect, and the answer never comes. */
+  /** The request takes effect, but the response is dropped. */
   | "answer-lost"
+  /** The connection is refused, which is a retryable error. */
   | "refused"
-  /** What the call rejects with. */
+  /** The call rejects with this error. */
   | Error
-  /** It arrives when the promise resolves. */
+  /** The request is delayed until the promise resolves. */
   | Promise<void>;
 
-/** One client's way to a store, on which a test decides what happens to each call. */
+/** One client's connection to a store, with fault injection for each call. */
 export class FlakyStore {
   readonly calls: string[] = [];
-  /** Asked for each call, by the method's name. */
+  /** Called with the method's name for each call. */
   fate: (method: keyof CoordinationStore) => Fate = () => "answered";
 
-  /** The store as this client sees it. */
+  /** Wraps `store` for this client. */
   to(store: CoordinationStore): CoordinationStore {
     return new Proxy(store, {
       get: (target, method: keyof CoordinationStore) => {
@@ -28,13 +29,13 @@ export class FlakyStore {
         return async (...values: unknown[]): Promise<unknown> => {
           this.calls.push(method);
           const run = (): Promise<unknown> => Reflect.apply(value, target, values);
-          return this.#carry(this.fate(method), run, values.at(-1) as StoreCall | undefined);
+          return this.#deliver(this.fate(method), run, values.at(-1) as StoreCall | undefined);
         };
       },
     });
   }
 
-  async #carry(fate: Fate, run: () => Promise<unknown>, call?: StoreCall): Promise<unknown> {
+  async #deliver(fate: Fate, run: () => Promise<unknown>, call?: StoreCall): Promise<unknown> {
     if (fate === "answered") return run();
     if (fate instanceof Error) throw fate;
     if (fate === "refused") throw new Error("connection refused");
@@ -42,7 +43,7 @@ export class FlakyStore {
     else if (fate !== "lost") await fate;
     if (typeof fate !== "string") return run();
     return new Promise((_, reject) => {
-      call?.signal?.addEventListener("abort", () => reject(new Error("given up")));
+      call?.signal?.addEventListener("abort", () => reject(new Error("aborted")));
     });
   }
 }

@@ -15,21 +15,21 @@ const failing: [string, (lock: Lock, world: LockWorld) => Promise<unknown>][] = 
   ],
 ];
 
-describe("whoever does not get a lock", () => {
-  it.each(failing)("is out of the queue when the call returns: %s", async (_, call) => {
+describe("a caller that does not get a lock", () => {
+  it.each(failing)("has left the queue when the call returns: %s", async (_, call) => {
     const world = new LockWorld();
-    const [ada, bob] = [world.process(), world.process()];
+    const ada = world.process();
+    const bob = world.process();
     await ada.locks.mutex("m").acquire();
-    const soon = (): Promise<void> =>
-      new Promise((resolve) => void world.clock.setTimer(50, resolve));
-    bob.flaky.fate = (method) => (method === "leave" ? soon() : "answered");
+    bob.flaky.fate = (method) => (method === "leave" ? world.sleep(50) : "answered");
     await world.until(call(bob.locks.mutex("m"), world)).catch(() => {});
     expect(await ada.locks.mutex("m").list()).toHaveLength(1);
   });
 
-  it("is told by tryAcquire when the store does not confirm that, and for how long it may block", async () => {
+  it("gets mayBlockMs from tryAcquire if the store does not confirm the leave", async () => {
     const world = new LockWorld();
-    const [ada, bob] = [world.process(), world.process()];
+    const ada = world.process();
+    const bob = world.process();
     await ada.locks.mutex("m").acquire();
     bob.flaky.fate = (method) => (method === "leave" ? "lost" : "answered");
     const busy = world.until(bob.locks.mutex("m").tryAcquire());
@@ -39,23 +39,28 @@ describe("whoever does not get a lock", () => {
   it.each([
     ["acquire-timeout", { waitMs: 100 }],
     ["aborted", {}],
-  ])("is told so by the error of an acquire, half a second later: %s", async (code, options) => {
-    const world = new LockWorld();
-    const [ada, bob] = [world.process(), world.process()];
-    await ada.locks.mutex("m").acquire();
-    bob.flaky.fate = (method) => (method === "leave" ? "lost" : "answered");
-    const controller = new AbortController();
-    const acquiring = bob.locks.mutex("m").acquire({ signal: controller.signal, ...options });
-    const outcome = expect(acquiring).rejects.toMatchObject({ code, mayBlockMs: TTL_MS });
-    await world.clock.advance(100);
-    controller.abort();
-    await world.clock.advance(500);
-    await outcome;
-  });
+  ])(
+    "gets mayBlockMs from acquire after half a second without confirmation: %s",
+    async (code, options) => {
+      const world = new LockWorld();
+      const ada = world.process();
+      const bob = world.process();
+      await ada.locks.mutex("m").acquire();
+      bob.flaky.fate = (method) => (method === "leave" ? "lost" : "answered");
+      const controller = new AbortController();
+      const acquiring = bob.locks.mutex("m").acquire({ signal: controller.signal, ...options });
+      const outcome = expect(acquiring).rejects.toMatchObject({ code, mayBlockMs: TTL_MS });
+      await world.clock.advance(100);
+      controller.abort();
+      await world.clock.advance(500);
+      await outcome;
+    },
+  );
 
-  it("has nothing to tell when it is out", async () => {
+  it("gets no mayBlockMs if the leave is confirmed", async () => {
     const world = new LockWorld();
-    const [ada, bob] = [world.process(), world.process()];
+    const ada = world.process();
+    const bob = world.process();
     await ada.locks.mutex("m").acquire();
     const late = world.until(bob.locks.mutex("m").acquire({ waitMs: 100 }));
     const error: unknown = await late.catch((reason: unknown) => reason);
@@ -64,8 +69,8 @@ describe("whoever does not get a lock", () => {
   });
 });
 
-describe("whoever releases a lock", () => {
-  it("is told for how long it may be busy when the store does not confirm that", async () => {
+describe("a caller that releases a lock", () => {
+  it("gets mayBlockMs if the store does not confirm the release", async () => {
     const world = new LockWorld();
     const { locks, flaky } = world.process();
     const held = await locks.mutex("m").acquire();
@@ -75,13 +80,13 @@ describe("whoever releases a lock", () => {
     await released;
   });
 
-  it("by `run` is told by `onRetry`, and gets the result of its body", async () => {
+  it("through `run` gets the body's result, and `onRetry` reports the failure", async () => {
     const world = new LockWorld();
-    const told: string[] = [];
-    const { locks, flaky } = world.process({ onRetry: (_, name) => void told.push(name) });
+    const reported: string[] = [];
+    const { locks, flaky } = world.process({ onRetry: (_, name) => void reported.push(name) });
     let failures = 1;
     flaky.fate = (method) => (method === "leave" && failures-- > 0 ? "refused" : "answered");
     await expect(world.until(locks.mutex("m").run(() => "done"))).resolves.toBe("done");
-    expect(told).toEqual(["m"]);
+    expect(reported).toEqual(["m"]);
   });
 });

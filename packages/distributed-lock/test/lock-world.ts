@@ -11,13 +11,13 @@ import { FlakyStore } from "./flaky-store.ts";
 
 export const TTL_MS = 3_000;
 
-/** A process that locks, and its way to the store. */
+/** A simulated process: its locks, and its connection to the store. */
 export interface Process {
   readonly locks: Locks;
   readonly flaky: FlakyStore;
 }
 
-/** Processes that lock in one store, and the time in which they do. */
+/** An in-memory store and a virtual clock, shared by any number of simulated processes. */
 export class LockWorld {
   readonly clock: VirtualClock = new VirtualClock();
   readonly store: CoordinationStore = createMemoryStore({ clock: this.clock });
@@ -26,18 +26,23 @@ export class LockWorld {
     const flaky = new FlakyStore();
     const locks = createLocks(
       flaky.to(this.store),
-      { ttlMs: TTL_MS, requestTimeoutMs: 1_000, ...options },
+      { ttlMs: TTL_MS, requestTimeoutMs: 1_000, onRetry: () => {}, ...options },
       { clock: this.clock, random: seededRandom(1) },
     );
     return { locks, flaky };
   }
 
-  /** Lets time pass until the promise has settled. */
+  /** Resolves after `ms` of virtual time. */
+  sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => void this.clock.setTimer(ms, resolve));
+  }
+
+  /** Advances the clock until the promise has settled. */
   async until<T>(promise: Promise<T>, stepMs = 10): Promise<T> {
-    const state = { isOver: false };
-    const settle = (): void => void (state.isOver = true);
+    const state = { isSettled: false };
+    const settle = (): void => void (state.isSettled = true);
     promise.then(settle, settle);
-    for (let step = 0; !state.isOver && step < 10_000; step++) await this.clock.advance(stepMs);
+    for (let step = 0; !state.isSettled && step < 10_000; step++) await this.clock.advance(stepMs);
     return promise;
   }
 }

@@ -4,7 +4,14 @@ import { Aborted, AcquireTimeout, LockError, LockLost } from "../src/index.ts";
 import { LockWorld, TTL_MS } from "./lock-world.ts";
 
 describe("a mutex", () => {
-  it("is held by one at a time, first come, first served, under tokens that grow", async () => {
+  it("costs one join and one leave when it is uncontended", async () => {
+    const { locks, flaky } = new LockWorld().process();
+    await locks.mutex("m").run(() => {});
+    await locks.semaphore("s", 5).run(() => {}, { permits: 2 });
+    expect(flaky.calls).toEqual(["openSession", "join", "leave", "join", "leave"]);
+  });
+
+  it("has one holder at a time, in FIFO order, with increasing tokens", async () => {
     const world = new LockWorld();
     const served: string[] = [];
     const tokens: bigint[] = [];
@@ -24,9 +31,10 @@ describe("a mutex", () => {
     expect(new Set(tokens).size).toBe(4);
   });
 
-  it("is renewed for as long as it is held, and free for others at once when released", async () => {
+  it("is renewed while it is held, and available immediately after a release", async () => {
     const world = new LockWorld();
-    const [ada, bob] = [world.process().locks, world.process().locks];
+    const ada = world.process().locks;
+    const bob = world.process().locks;
     const held = await ada.mutex("m").acquire();
     await world.clock.advance(10 * TTL_MS);
     expect(held.isValid).toBe(true);
@@ -40,7 +48,7 @@ describe("a mutex", () => {
     await expect(bob.mutex("m").tryAcquire()).resolves.toMatchObject({ isValid: true });
   });
 
-  it("`await using` releases it, and what the body throws is what is thrown", async () => {
+  it("`run` rethrows the body's error even if the release fails", async () => {
     const world = new LockWorld();
     const { locks, flaky } = world.process();
     const mutex = locks.mutex("m");
@@ -53,18 +61,19 @@ describe("a mutex", () => {
     await outcome;
   });
 
-  it("tells who never had it from who lost it: AcquireTimeout, Aborted, LockLost", async () => {
+  it("distinguishes AcquireTimeout and Aborted (never held) from LockLost", async () => {
     const world = new LockWorld();
-    const [ada, bob] = [world.process(), world.process()];
+    const ada = world.process();
+    const bob = world.process();
     const held = await ada.locks.mutex("m").acquire();
     const late = bob.locks.mutex("m").acquire({ waitMs: 1_000 });
     const controller = new AbortController();
-    const gaveUp = bob.locks.mutex("m").acquire({ signal: controller.signal });
+    const abortable = bob.locks.mutex("m").acquire({ signal: controller.signal });
     const timedOut = expect(late).rejects.toBeInstanceOf(AcquireTimeout);
     await world.clock.advance(1_000);
     await timedOut;
     controller.abort(new Error("no longer wanted"));
-    const aborted = await gaveUp.catch((error: unknown) => error);
+    const aborted = await abortable.catch((error: unknown) => error);
     expect(aborted).toBeInstanceOf(Aborted);
     expect(aborted).toMatchObject({ code: "aborted", cause: new Error("no longer wanted") });
     ada.flaky.fate = () => "lost";
@@ -75,9 +84,10 @@ describe("a mutex", () => {
     await expect(held.check()).rejects.toBeInstanceOf(LockLost);
   });
 
-  it("is for each handle that was asked for: released with the last", async () => {
+  it("is released when the last of its handles is", async () => {
     const world = new LockWorld();
-    const [ada, bob] = [world.process().locks, world.process().locks];
+    const ada = world.process().locks;
+    const bob = world.process().locks;
     const outer = await ada.mutex("m").acquire();
     const inner = outer.reenter();
     expect(inner.token).toBe(outer.token);
@@ -88,9 +98,10 @@ describe("a mutex", () => {
     await expect(bob.mutex("m").tryAcquire()).resolves.not.toBeNull();
   });
 
-  it("is listed with those who wait, and can be taken away from elsewhere", async () => {
+  it("lists its holder and waiters, and can be revoked by another process", async () => {
     const world = new LockWorld();
-    const [ada, bob] = [world.process().locks, world.process().locks];
+    const ada = world.process().locks;
+    const bob = world.process().locks;
     const held = await ada.mutex("m").acquire({ metadata: "ada:80" });
     const waiting = bob.mutex("m").acquire({ metadata: "bob:80" });
     await world.clock.advance(TTL_MS);
@@ -106,7 +117,7 @@ describe("a mutex", () => {
     expect(held.signal.reason).toMatchObject({ cause: "revoked" });
   });
 
-  it("1,000 waiters: each release wakes exactly one, and costs as many messages as any other", async () => {
+  it("with 1,000 waiters, each release wakes exactly one and costs two store calls", async () => {
     const world = new LockWorld();
     const { locks, flaky } = world.process({ ttlMs: 1_000_000 });
     const mutex = locks.mutex("m");
@@ -126,7 +137,7 @@ describe("a mutex", () => {
     expect(flaky.calls).toHaveLength(2_001);
   });
 
-  it("turns a caller away when maxWaiting wait already", async () => {
+  it("rejects a caller when maxWaiting callers are already waiting", async () => {
     const world = new LockWorld();
     const { locks } = world.process({ maxWaiting: 1 });
     const held = await locks.mutex("m").acquire();
@@ -136,9 +147,10 @@ describe("a mutex", () => {
     await expect(waiting).resolves.toBeDefined();
   });
 
-  it("stop turns away who waits, and releases what is held", async () => {
+  it("stop rejects waiters and releases locks that were taken with acquire", async () => {
     const world = new LockWorld();
-    const [ada, bob] = [world.process().locks, world.process().locks];
+    const ada = world.process().locks;
+    const bob = world.process().locks;
     const held = await ada.mutex("m").acquire();
     const waiting = expect(ada.mutex("m").acquire()).rejects.toMatchObject({ code: "stopped" });
     const next = bob.mutex("m").acquire();
@@ -149,7 +161,7 @@ describe("a mutex", () => {
     await expect(ada.mutex("m").acquire()).rejects.toMatchObject({ code: "stopped" });
   });
 
-  it("listens to a signal once, for any number of callers, and only while they wait", async () => {
+  it("adds one listener to a signal for any number of callers, only while they wait", async () => {
     const { locks } = new LockWorld().process();
     const controller = new AbortController();
     const { signal } = controller;
@@ -175,14 +187,14 @@ describe("a mutex", () => {
       { metadata: "done \ud83d" },
       "metadata must be valid Unicode, but index 5 is a lone surrogate",
     ],
-  ])("refuses %o", async (options, named) => {
+  ])("rejects the options %o", async (options, named) => {
     const { locks } = new LockWorld().process();
-    const refused = locks.mutex("m").acquire(options);
-    await expect(refused).rejects.toMatchObject({ code: "invalid-option" });
-    await expect(refused).rejects.toThrow(named);
+    const rejected = locks.mutex("m").acquire(options);
+    await expect(rejected).rejects.toMatchObject({ code: "invalid-option" });
+    await expect(rejected).rejects.toThrow(named);
   });
 
-  it.each(["", "a\nb", "\ud800", "é".repeat(128)])("refuses the name %j", (name) => {
+  it.each(["", "a\nb", "\ud800", "é".repeat(128)])("rejects the name %j", (name) => {
     const { locks } = new LockWorld().process();
     expect(() => locks.mutex(name)).toThrow(LockError);
   });

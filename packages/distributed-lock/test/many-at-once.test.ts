@@ -2,14 +2,13 @@ import { describe, expect, it } from "vitest";
 import { BatchedReads, SharedReads } from "../src/store/shared-reads.ts";
 import { LockWorld } from "./lock-world.ts";
 
-describe("a thousand who come at once", () => {
-  it("each ask a slow store once, though it needs longer for all than for an answer", async () => {
+describe("thousands of concurrent callers", () => {
+  it("each send one join, although the store needs longer than the timeout for all", async () => {
     const world = new LockWorld();
     const { locks, flaky } = world.process({ requestTimeoutMs: 1_000 });
     let turn = Promise.resolve();
-    const answered = (): Promise<void> =>
-      new Promise((resolve) => void world.clock.setTimer(5, resolve));
-    flaky.fate = (method) => (method === "join" ? (turn = turn.then(answered)) : "answered");
+    flaky.fate = (method) =>
+      method === "join" ? (turn = turn.then(() => world.sleep(5))) : "answered";
     const { read } = locks.readWriteLock("menu");
     const all = Promise.all(Array.from({ length: 1_000 }, () => read.acquire()));
     const held = await world.until(all);
@@ -17,26 +16,24 @@ describe("a thousand who come at once", () => {
     expect(flaky.calls.filter((call) => call === "join")).toHaveLength(1_000);
   });
 
-  it("let renewals go first, though the store gives up what waits in line for long", async () => {
+  it("do not starve renewals on a store that drops requests that queue for long", async () => {
     const world = new LockWorld();
     const { clock } = world;
     const { locks, flaky } = world.process({ ttlMs: 6_000, requestTimeoutMs: 5_000 });
-    const after = (ms: number): Promise<void> =>
-      new Promise((resolve) => void clock.setTimer(ms, resolve));
     let freeAtMs = 0;
     flaky.fate = (method) => {
       if (method !== "join" && method !== "keepAlive") return "answered";
-      const inLineMs = Math.max(0, freeAtMs - clock.now());
-      if (method === "keepAlive" && inLineMs > 800) {
-        return after(800).then(() => Promise.reject(new Error("too long in line")));
+      const queuedMs = Math.max(0, freeAtMs - clock.now());
+      if (method === "keepAlive" && queuedMs > 800) {
+        return world.sleep(800).then(() => Promise.reject(new Error("queued for too long")));
       }
-      freeAtMs = clock.now() + inLineMs + 10;
-      return after(inLineMs + 10);
+      freeAtMs = clock.now() + queuedMs + 10;
+      return world.sleep(queuedMs + 10);
     };
     const mutex = locks.mutex("crowd");
     const held = await world.until(mutex.acquire());
     const all = Array.from({ length: 3_000 }, () => mutex.acquire().catch(() => {}));
-    await world.until(after(32_000));
+    await world.until(world.sleep(32_000));
     expect(held.isValid).toBe(true);
     expect(flaky.calls.filter((call) => call === "join")).toHaveLength(3_001);
     await expect(world.store.contenders("crowd", 4_000)).resolves.toHaveLength(3_001);
@@ -44,7 +41,7 @@ describe("a thousand who come at once", () => {
     await Promise.all(all);
   });
 
-  it("share a read that begins after they have asked", async () => {
+  it("share a read that starts after they called", async () => {
     const reads = new SharedReads();
     const answers: ((answer: string) => void)[] = [];
     const ask = (): Promise<string> => new Promise((resolve) => answers.push(resolve));
@@ -58,7 +55,7 @@ describe("a thousand who come at once", () => {
     expect(new Set(await Promise.all(later))).toEqual(new Set(["new"]));
   });
 
-  it("ask each its own question in a few calls, and are answered each its own", async () => {
+  it("are batched into a few calls, and each gets its own result", async () => {
     const calls: number[] = [];
     const reads = new BatchedReads<number, number>(100, async (questions) => {
       calls.push(questions.length);
@@ -70,7 +67,7 @@ describe("a thousand who come at once", () => {
     expect(calls).toEqual([1, 100, 100, 49]);
   });
 
-  it("fail with the call that they wait for, and may ask again", async () => {
+  it("fail together with the batch that they wait for, and can retry", async () => {
     const fates = [Promise.reject(new Error("away")), Promise.resolve(["back"])];
     const reads = new BatchedReads<string, string>(1, () => fates.shift()!);
     const asked = ["a", "b", "c"].map((question) => reads.read(question));
@@ -79,7 +76,7 @@ describe("a thousand who come at once", () => {
     await expect(reads.read("d")).resolves.toBe("back");
   });
 
-  it("are not held up by a read that failed", async () => {
+  it("are not blocked by a read that failed", async () => {
     const reads = new SharedReads();
     const first = reads.read("queue", () => Promise.reject(new Error("away")));
     const next = reads.read("queue", () => Promise.resolve("back"));

@@ -1,12 +1,12 @@
 import type { Clock, Timer } from "@quorate/runtime";
 
-/** The clock of a process that is stopped now and then: time has passed, and no timer has fired yet. */
+/** The clock of a process that gets paused: `pause` advances the time without firing timers. */
 export class PausedClock implements Clock {
-  readonly #world: Clock;
+  readonly #base: Clock;
   #pausedMs = 0;
 
-  constructor(world: Clock) {
-    this.#world = world;
+  constructor(base: Clock) {
+    this.#base = base;
   }
 
   pause(ms: number): void {
@@ -14,14 +14,14 @@ export class PausedClock implements Clock {
   }
 
   now(): number {
-    return this.#world.now() + this.#pausedMs;
+    return this.#base.now() + this.#pausedMs;
   }
 
   wallTime(): number {
-    return this.#world.wallTime() + this.#pausedMs;
+    return this.#base.wallTime() + this.#pausedMs;
   }
 
   setTimer(delayMs: number, fire: () => void): Timer {
-    return this.#world.setTimer(delayMs, fire);
+    return this.#base.setTimer(delayMs, fire);
   }
 }

@@ -16,19 +16,19 @@ describe("a read-write lock", () => {
     await writer.release();
   });
 
-  it("is fair: a reader does not pass a waiting writer, who does not starve", async () => {
+  it("is fair: a reader does not overtake a waiting writer", async () => {
     const world = new LockWorld();
     const { locks } = world.process();
     const { read, write } = locks.readWriteLock("rw");
     const got: string[] = [];
     const first = await read.acquire();
-    const note = (name: string) => (held: HeldLock) => {
+    const record = (name: string) => (held: HeldLock) => {
       got.push(name);
       return held;
     };
-    const writer = write.acquire().then(note("writer"));
+    const writer = write.acquire().then(record("writer"));
     await world.clock.advance(1);
-    const late = [read.acquire().then(note("r1")), read.acquire().then(note("r2"))];
+    const late = [read.acquire().then(record("r1")), read.acquire().then(record("r2"))];
     await world.clock.advance(1);
     expect(await read.tryAcquire()).toBeNull();
     expect(got).toEqual([]);
@@ -45,7 +45,7 @@ describe("a read-write lock", () => {
 });
 
 describe("a semaphore", () => {
-  it("is held by as many as there are permits, in the order in which they came", async () => {
+  it("has as many holders as permits, in FIFO order", async () => {
     const world = new LockWorld();
     const { locks } = world.process();
     const semaphore = locks.semaphore("s", 3);
@@ -66,7 +66,7 @@ describe("a semaphore", () => {
       false,
       false,
     ]);
-    await held[1]!.release(); // not the first one
+    await held[1]!.release(); // Any holder may release first.
     await world.clock.advance(1);
     expect(got).toEqual([1]);
     await held[0]!.release();
@@ -76,16 +76,18 @@ describe("a semaphore", () => {
     expect(rest[2]!.alongside).toEqual([rest[1]!.ref, rest[0]!.ref]);
   });
 
-  it.each([0, 1.5, 1_001])("refuses %d permits", (permits) => {
+  it.each([0, 1.5, 1_001])("rejects a total of %d permits", (permits) => {
     const { locks } = new LockWorld().process();
     expect(() => locks.semaphore("s", permits)).toThrow("permits");
   });
 });
 
 describe("an election", () => {
-  it("shows everybody who leads, by its metadata, and each change", async () => {
+  it("reports the leader's metadata and each change to observers", async () => {
     const world = new LockWorld();
-    const [ada, bob, watcher] = [world.process(), world.process(), world.process()];
+    const ada = world.process();
+    const bob = world.process();
+    const watcher = world.process();
     const seen: (string | undefined)[] = [];
     const stop = new AbortController();
     const observing = (async () => {
@@ -112,10 +114,12 @@ describe("an election", () => {
 });
 
 describe("a barrier", () => {
-  it("holds up who comes, until the last who raised it is gone, however", async () => {
+  it("blocks waiters until every raiser has released it or expired", async () => {
     const world = new LockWorld();
-    const [ada, bob, cyd] = [world.process(), world.process(), world.process()];
-    await cyd.locks.barrier("b").wait(); // not up
+    const ada = world.process();
+    const bob = world.process();
+    const cyd = world.process();
+    await cyd.locks.barrier("b").wait(); // The barrier is not raised yet.
     const raised = await ada.locks.barrier("b").raise();
     await bob.locks.barrier("b").raise();
     let isThrough = false;

@@ -5,24 +5,24 @@ import { SessionCore } from "../src/core/session-core.ts";
 const TIMES = { ttlMs: 3_000, lockDelayMs: 0, maxClockDrift: 0 };
 
 describe("SessionCore", () => {
-  it("ends before the store can end it, whatever is lost, late or failed", () => {
+  it("ends before the store expires it, whichever messages are lost or delayed", () => {
     const step = fc.record({
       afterMs: fc.integer({ min: 1, max: 1_500 }),
       reachesStoreMs: fc.option(fc.nat(800), { nil: undefined }),
-      answeredMs: fc.option(fc.nat(800), { nil: undefined }),
+      responseMs: fc.option(fc.nat(800), { nil: undefined }),
     });
     fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
-        // The naive store: what it last heard, and when.
+        // A naive model of the store: the time at which it expires the session.
         let storeEndsMs = 3_000;
         let nowMs = 0;
         const core = new SessionCore(TIMES, 0, 3_000);
-        const answers: { readonly atMs: number; readonly sentAtMs: number }[] = [];
-        for (const { afterMs, reachesStoreMs, answeredMs } of steps) {
+        const responses: { readonly atMs: number; readonly sentAtMs: number }[] = [];
+        for (const { afterMs, reachesStoreMs, responseMs } of steps) {
           nowMs += afterMs;
-          for (const { atMs, sentAtMs } of answers.splice(0)) {
+          for (const { atMs, sentAtMs } of responses.splice(0)) {
             if (atMs <= nowMs) core.renewed(sentAtMs, 3_000, nowMs);
-            else answers.push({ atMs, sentAtMs });
+            else responses.push({ atMs, sentAtMs });
           }
           const effects = core.tick(nowMs);
           if (core.state !== "ended") expect(nowMs).toBeLessThan(storeEndsMs);
@@ -31,15 +31,15 @@ describe("SessionCore", () => {
           if (reachesStoreMs === undefined) core.failed(nowMs);
           else if (nowMs + reachesStoreMs < storeEndsMs) {
             storeEndsMs = nowMs + reachesStoreMs + 3_000;
-            if (answeredMs === undefined) continue;
-            answers.push({ atMs: nowMs + reachesStoreMs + answeredMs, sentAtMs: nowMs });
+            if (responseMs === undefined) continue;
+            responses.push({ atMs: nowMs + reachesStoreMs + responseMs, sentAtMs: nowMs });
           }
         }
       }),
     );
   });
 
-  it("never comes back, whatever is answered later", () => {
+  it("is never revived by a late response", () => {
     const core = new SessionCore(TIMES, 0, 3_000);
     expect(core.tick(3_000)).toEqual(["ended"]);
     expect(core.renewed(2_900, 3_000, 3_001)).toEqual([]);
@@ -48,19 +48,19 @@ describe("SessionCore", () => {
     expect(core.nextMs).toBe(Infinity);
   });
 
-  it("an answer that is looked at after the deadline ends it, though no timer has fired", () => {
+  it("ends if a response is handled after the deadline, even before any timer fires", () => {
     const core = new SessionCore(TIMES, 0, 3_000);
     expect(core.renewed(1_000, 3_000, 3_500)).toEqual(["ended"]);
   });
 
-  it("a clock that may run wrong by a tenth, and a lock-delay, shorten what the store granted", () => {
+  it("subtracts the clock drift and the lock-delay from the granted time", () => {
     const times = { ttlMs: 3_000, lockDelayMs: 1_000, maxClockDrift: 0.1 };
     expect(new SessionCore(times, 50, 4_000).validUntilMs).toBe(50 + 2_700);
     expect(new SessionCore(times, 50, 9_000).validUntilMs).toBe(50 + 2_700);
     expect(new SessionCore(times, 50, 2_000).validUntilMs).toBe(50 + 900);
   });
 
-  it("is renewed each third of its time, and more often in jeopardy", () => {
+  it("is renewed every third of its TTL, and more often in jeopardy", () => {
     const core = new SessionCore(TIMES, 0, 3_000);
     const events: string[] = [];
     while (core.state !== "ended") {

@@ -4,7 +4,7 @@ import onKv from "../sim/lock-kv.sim.ts";
 import target from "../sim/lock.sim.ts";
 
 describe("on simulated machines with faults", () => {
-  it("at most one holds, in turn, tokens grow, nothing is left over, everybody is served", async () => {
+  it("locks are exclusive and FIFO, tokens increase, and every user is served", async () => {
     const exercised = new Set<string>();
     for (let seed = 1; seed <= 8; seed++) {
       const mode = seed % 2 === 0 ? "safety" : "liveness";
@@ -17,7 +17,7 @@ describe("on simulated machines with faults", () => {
     }
   });
 
-  it("the same on the replicated store that is there", async () => {
+  it("the same invariants hold on the replicated key-value store", async () => {
     const exercised = new Set<string>();
     for (let seed = 1; seed <= 4; seed++) {
       const mode = seed % 2 === 0 ? "safety" : "liveness";

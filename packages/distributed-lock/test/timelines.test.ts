@@ -5,15 +5,16 @@ import { PausedClock } from "./paused-clock.ts";
 import { LockWorld, TTL_MS } from "./lock-world.ts";
 
 describe("Curator's double leaders", () => {
-  it("CURATOR-460: time counts from the last renewal, not from when its loss was noticed", async () => {
+  it("CURATOR-460: the TTL counts from the last renewal, not from when a failure is noticed", async () => {
     const world = new LockWorld();
-    const [ada, bob] = [world.process(), world.process()];
+    const ada = world.process();
+    const bob = world.process();
     const old = await ada.locks.election("e").campaign();
     const next = bob.locks.election("e").campaign();
     let led: Awaited<typeof next> | undefined;
     void next.then((leadership) => (led = leadership));
     await world.clock.advance(2_500);
-    ada.flaky.fate = () => "lost"; // noticed when a renewal is not answered, some 1,000 ms later
+    ada.flaky.fate = () => "lost"; // Noticed about 1,000 ms later, when a renewal times out.
     for (let passedMs = 0; passedMs < 2 * TTL_MS; passedMs += 10) {
       await world.clock.advance(10);
       expect([old.isValid, led?.isValid ?? false]).not.toEqual([true, true]);
@@ -22,7 +23,7 @@ describe("Curator's double leaders", () => {
     expect(old.signal.reason).toMatchObject({ cause: "unreachable" });
   });
 
-  it("CURATOR-504, 644: whoever tries again after a lost answer has one contender, not two", async () => {
+  it("CURATOR-504, 644: a join that is retried after a lost response adds one contender", async () => {
     const world = new LockWorld();
     const { locks, flaky } = world.process();
     let joins = 0;
@@ -34,11 +35,12 @@ describe("Curator's double leaders", () => {
     expect(await locks.mutex("m").list()).toHaveLength(0);
   });
 
-  it("CURATOR-620, 696: back from a loss, nobody leads by a contender of the old session", async () => {
+  it("CURATOR-620, 696: after a loss, a contender of the old session never makes a leader", async () => {
     const world = new LockWorld();
-    const [ada, bob] = [world.process(), world.process()];
+    const ada = world.process();
+    const bob = world.process();
     const old = await ada.locks.election("e").campaign();
-    // The store is told of renewals, so the old contender stays; the answers do not come.
+    // Renewals reach the store, so the old contender stays, but their responses are lost.
     ada.flaky.fate = (method) => (method === "keepAlive" ? "answer-lost" : "answered");
     await world.clock.advance(TTL_MS);
     expect(old.signal.reason).toBeInstanceOf(LockLost);
@@ -53,9 +55,10 @@ describe("Curator's double leaders", () => {
     await expect(other).resolves.toMatchObject({ isValid: true });
   });
 
-  it("CURATOR-202: a release that is not heard is said again, until nothing is left behind", async () => {
+  it("CURATOR-202: a lost release is retried until the contender is removed", async () => {
     const world = new LockWorld();
-    const [ada, bob] = [world.process(), world.process()];
+    const ada = world.process();
+    const bob = world.process();
     const held = await ada.locks.mutex("m").acquire();
     let leaves = 0;
     ada.flaky.fate = (method) => (method === "leave" && leaves++ < 2 ? "lost" : "answered");
@@ -64,12 +67,12 @@ describe("Curator's double leaders", () => {
     expect(await released).toMatchObject({ code: "unreachable" });
     const next = await world.until(bob.locks.mutex("m").acquire());
     expect(next.token).toBeGreaterThan(held.token);
-    expect(world.clock.now()).toBeLessThan(TTL_MS); // not by the end of the session
+    expect(world.clock.now()).toBeLessThan(TTL_MS); // The session has not expired yet.
   });
 });
 
-describe("what users of redlock ask for", () => {
-  it("an abort takes effect within half a second, not after the retries of anything", async () => {
+describe("problems reported by users of redlock", () => {
+  it("an abort takes effect within half a second, even during retries", async () => {
     const world = new LockWorld();
     const { locks, flaky } = world.process();
     flaky.fate = (method) => (method === "openSession" ? "answered" : "lost");
@@ -82,11 +85,11 @@ describe("what users of redlock ask for", () => {
     await aborted;
   });
 
-  it("the signal fires when time passes, not only when a renewal fails", async () => {
+  it("the signal aborts at the deadline, even if no renewal has failed yet", async () => {
     const world = new LockWorld();
     const { locks, flaky } = world.process();
     const held = await locks.mutex("m").acquire();
-    flaky.fate = () => "lost"; // nothing fails: nothing happens at all
+    flaky.fate = () => "lost"; // Requests neither succeed nor fail.
     let abortedAtMs = 0;
     held.signal.addEventListener("abort", () => (abortedAtMs = world.clock.now()));
     const { validUntil } = held;
@@ -95,7 +98,7 @@ describe("what users of redlock ask for", () => {
     expect(abortedAtMs).toBeLessThan(TTL_MS);
   });
 
-  it("a lock that is lost is disposed of at once, and nothing is asked of the store", async () => {
+  it("disposing of a lost lock returns immediately and calls no store method", async () => {
     const world = new LockWorld();
     const { locks, flaky } = world.process();
     const held = await locks.mutex("m").acquire();
@@ -107,7 +110,7 @@ describe("what users of redlock ask for", () => {
     expect(flaky.calls).toEqual([]);
   });
 
-  it("`run` says so when the lock was lost before the body ended", async () => {
+  it("`run` rejects if the lock was lost before the body finished", async () => {
     const world = new LockWorld();
     const { locks, flaky } = world.process();
     const running = locks.mutex("m").run(async () => {
@@ -118,7 +121,7 @@ describe("what users of redlock ask for", () => {
     await expect(running).rejects.toMatchObject({ code: "lock-lost", cause: "unreachable" });
   });
 
-  it("a wait that times out says what the store has failed with", async () => {
+  it("with the store down, a wait times out and tryAcquire rejects", async () => {
     const world = new LockWorld();
     const { locks, flaky } = world.process();
     flaky.fate = () => "refused";
@@ -132,9 +135,10 @@ describe("what users of redlock ask for", () => {
 });
 
 describe("Jepsen's findings", () => {
-  it("a waiter whose session ended meanwhile does not hold when it is woken", async () => {
+  it("a waiter whose session has expired does not get the lock when it is woken", async () => {
     const world = new LockWorld();
-    const [ada, bob] = [world.process(), world.process()];
+    const ada = world.process();
+    const bob = world.process();
     const held = await ada.locks.mutex("m").acquire();
     const waiting = bob.locks.mutex("m").acquire();
     await world.clock.advance(10);
@@ -147,19 +151,19 @@ describe("Jepsen's findings", () => {
     await got.check();
   });
 
-  it("who was paused while the answer was under way, beyond its lease, does not hold", async () => {
+  it("a process that is paused beyond its TTL during a join does not get the lock", async () => {
     const world = new LockWorld();
     const clock = new PausedClock(world.clock);
     const flaky = new FlakyStore();
     const locks = createLocks(flaky.to(world.store), { ttlMs: TTL_MS }, { clock });
-    let answer!: () => void;
-    const late = new Promise<void>((resolve) => (answer = resolve));
+    let respond!: () => void;
+    const late = new Promise<void>((resolve) => (respond = resolve));
     let joins = 0;
     flaky.fate = (method) => (method === "join" && joins++ === 0 ? late : "answered");
     const waiting = locks.mutex("m").acquire();
     await world.clock.advance(10);
-    clock.pause(2 * TTL_MS); // no timer has fired when the answer is looked at
-    answer();
+    clock.pause(2 * TTL_MS); // The response is handled before any timer fires.
+    respond();
     const held = await world.until(waiting);
     expect(held.isValid).toBe(true);
     expect(joins).toBe(2);
@@ -172,9 +176,10 @@ describe("Jepsen's findings", () => {
     await expect(world.until(run)).rejects.toBeInstanceOf(LockLost);
   });
 
-  it("a holder that was paused beyond its lease writes in vain", async () => {
+  it("the writes of a holder that was paused beyond its TTL are rejected", async () => {
     const world = new LockWorld();
-    const [ada, bob] = [world.process(), world.process()];
+    const ada = world.process();
+    const bob = world.process();
     const resource = new FencedResource();
     const paused = await ada.locks.mutex("m").acquire();
     expect(resource.accepts(paused)).toBe(true);
@@ -187,19 +192,21 @@ describe("Jepsen's findings", () => {
   });
 });
 
-describe("the end of holders and waiters", () => {
-  it("a holder that dies is followed after its ttl", async () => {
+describe("failures of holders and waiters", () => {
+  it("the lock of a crashed holder is available after its TTL", async () => {
     const world = new LockWorld();
-    const [ada, bob] = [world.process(), world.process()];
+    const ada = world.process();
+    const bob = world.process();
     await ada.locks.mutex("m").acquire();
     ada.flaky.fate = () => "lost";
     await world.until(bob.locks.mutex("m").acquire(), 1);
     expect(world.clock.now()).toBeLessThanOrEqual(TTL_MS + 10);
   });
 
-  it("Chubby's lock-delay: after an unclean loss others wait longer, after a release they do not", async () => {
+  it("Chubby's lock-delay applies after a loss, but not after a release", async () => {
     const world = new LockWorld();
-    const [ada, bob] = [world.process({ lockDelayMs: 2_000 }), world.process()];
+    const ada = world.process({ lockDelayMs: 2_000 });
+    const bob = world.process();
     const clean = await ada.locks.mutex("m").acquire();
     await clean.release();
     await (await bob.locks.mutex("m").acquire()).release();
@@ -212,9 +219,10 @@ describe("the end of holders and waiters", () => {
     expect(world.clock.now()).toBeLessThanOrEqual(TTL_MS + 2_010);
   });
 
-  it("a join that arrives after its caller gave up gets in nobody's way", async () => {
+  it("a join that arrives after its caller timed out blocks no other caller", async () => {
     const world = new LockWorld();
-    const [ada, bob] = [world.process(), world.process()];
+    const ada = world.process();
+    const bob = world.process();
     await (await ada.locks.mutex("other").acquire()).release();
     let arrive!: () => void;
     const late = new Promise<void>((resolve) => (arrive = resolve));
@@ -230,9 +238,10 @@ describe("the end of holders and waiters", () => {
     await expect(bob.locks.mutex("m").tryAcquire()).resolves.not.toBeNull();
   });
 
-  it("a join that arrives after the lock was got by another try, and released, gets in nobody's way", async () => {
+  it("a join that arrives after its retry was granted and released blocks no other caller", async () => {
     const world = new LockWorld();
-    const [ada, bob] = [world.process(), world.process()];
+    const ada = world.process();
+    const bob = world.process();
     let arrive!: () => void;
     const late = new Promise<void>((resolve) => (arrive = resolve));
     let joins = 0;
@@ -244,7 +253,7 @@ describe("the end of holders and waiters", () => {
     expect(await bob.locks.mutex("m").list()).toEqual([]);
   });
 
-  it("a session tells of jeopardy before its locks are lost, and of safety after a scare", async () => {
+  it("a session reports jeopardy before its locks are lost, and safe after it recovers", async () => {
     const world = new LockWorld();
     const { locks, flaky } = world.process();
     const session = await locks.openSession();
@@ -264,7 +273,7 @@ describe("the end of holders and waiters", () => {
     await expect(refused).rejects.toMatchObject({ code: "session-expired" });
   });
 
-  it("a shared session that nobody uses is closed, and keeps no process alive", async () => {
+  it("an idle shared session is closed, so it does not keep the process alive", async () => {
     const world = new LockWorld();
     const { locks, flaky } = world.process();
     await locks.mutex("m").run(() => {});

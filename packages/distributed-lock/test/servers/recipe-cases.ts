@@ -4,10 +4,10 @@ import type { Workbench } from "./workbench.ts";
 
 const TTL_MS = 10_000;
 
-/** The recipes, by processes with clients of their own, in real time. */
+/** Tests every kind of lock on a real server, with a separate client for each process. */
 export function recipeCases(bench: Workbench): void {
   describe("the locks", () => {
-    it("a mutex is held by one at a time, and its tokens grow", async () => {
+    it("a mutex has one holder at a time, and its tokens increase", async () => {
       const all = [await bench.locks({ ttlMs: TTL_MS }), await bench.locks({ ttlMs: TTL_MS })];
       let holders = 0;
       const tokens: bigint[] = [];
@@ -25,11 +25,9 @@ export function recipeCases(bench: Workbench): void {
       expect(new Set(tokens).size).toBe(12);
     });
 
-    it("a mutex is given in the order in which they came, and to nobody before", async () => {
-      const [ada, bob] = [
-        await bench.locks({ ttlMs: TTL_MS }),
-        await bench.locks({ ttlMs: TTL_MS }),
-      ];
+    it("a mutex is granted in FIFO order, and never early", async () => {
+      const ada = await bench.locks({ ttlMs: TTL_MS });
+      const bob = await bench.locks({ ttlMs: TTL_MS });
       const mutex = ada.mutex("order");
       const held = await mutex.acquire();
       const served: number[] = [];
@@ -50,15 +48,11 @@ export function recipeCases(bench: Workbench): void {
       expect(served).toEqual([0, 1, 2, 3, 4, 5]);
     });
 
-    it("readers hold together, a writer alone, and readers after it wait for it", async () => {
-      const [ada, bob] = [
-        await bench.locks({ ttlMs: TTL_MS }),
-        await bench.locks({ ttlMs: TTL_MS }),
-      ];
-      const [first, second] = [
-        await ada.readWriteLock("rw").read.acquire(),
-        await bob.readWriteLock("rw").read.acquire(),
-      ];
+    it("readers share the lock, a writer excludes them, and later readers wait", async () => {
+      const ada = await bench.locks({ ttlMs: TTL_MS });
+      const bob = await bench.locks({ ttlMs: TTL_MS });
+      const first = await ada.readWriteLock("rw").read.acquire();
+      const second = await bob.readWriteLock("rw").read.acquire();
       const writing = ada.readWriteLock("rw").write.acquire();
       while ((await bob.readWriteLock("rw").write.list()).length < 3) {
         await new Promise((next) => setImmediate(next));
@@ -74,7 +68,7 @@ export function recipeCases(bench: Workbench): void {
       await expect(reading).resolves.toMatchObject({ isValid: true });
     });
 
-    it("a thousand readers that come at once hold together", { tags: "long" }, async () => {
+    it("1,000 concurrent readers all hold the lock", { tags: "long" }, async () => {
       const locks = await bench.locks({ ttlMs: 60_000, requestTimeoutMs: 60_000 });
       const { read, write } = locks.readWriteLock("crowd");
       const held = await Promise.all(Array.from({ length: 1_000 }, () => read.acquire()));
@@ -85,11 +79,9 @@ export function recipeCases(bench: Workbench): void {
       expect((await waiting).isValid).toBe(true);
     });
 
-    it("a semaphore is held by as many as it has permits", async () => {
-      const [ada, bob] = [
-        await bench.locks({ ttlMs: TTL_MS }),
-        await bench.locks({ ttlMs: TTL_MS }),
-      ];
+    it("a semaphore has as many holders as permits", async () => {
+      const ada = await bench.locks({ ttlMs: TTL_MS });
+      const bob = await bench.locks({ ttlMs: TTL_MS });
       const first = await ada.semaphore("permits", 2).acquire();
       await bob.semaphore("permits", 2).acquire();
       await expect(bob.semaphore("permits", 2).tryAcquire()).resolves.toBeNull();
@@ -98,11 +90,37 @@ export function recipeCases(bench: Workbench): void {
       await expect(third).resolves.toMatchObject({ isValid: true });
     });
 
-    it("an election has one leader, whom all see, and who was deposed learns of it", async () => {
-      const [ada, bob] = [
-        await bench.locks({ ttlMs: TTL_MS }),
-        await bench.locks({ ttlMs: TTL_MS }),
-      ];
+    it("a semaphore counts the permits of each holder", async () => {
+      const ada = (await bench.locks({ ttlMs: TTL_MS })).semaphore("weights", 1_000);
+      const bob = (await bench.locks({ ttlMs: TTL_MS })).semaphore("weights", 1_000);
+      const large = await ada.acquire({ permits: 998, metadata: "ada" });
+      await expect(bob.tryAcquire({ permits: 3 })).resolves.toBeNull();
+      const small = await bob.acquire({ permits: 2 });
+      expect(await bob.list()).toMatchObject([{ permits: 998, metadata: "ada" }, { permits: 2 }]);
+      const waiting = bob.acquire({ permits: 500 });
+      await large.release();
+      expect((await waiting).alongside).toEqual([small.ref]);
+    });
+
+    it("a semaphore with a long queue never exceeds its permits", async () => {
+      const all = [await bench.locks({ ttlMs: TTL_MS }), await bench.locks({ ttlMs: TTL_MS })];
+      let taken = 0;
+      const jobs = Array.from({ length: 24 }, (_, index) => {
+        const permits = 1 + (index % 3);
+        const body = async (): Promise<number> => {
+          const takenAtStart = (taken += permits);
+          await new Promise((resolve) => setImmediate(resolve));
+          taken -= permits;
+          return takenAtStart;
+        };
+        return all[index % 2]!.semaphore("long-queue", 4).run(body, { permits });
+      });
+      expect(Math.max(...(await Promise.all(jobs)))).toBeLessThanOrEqual(4);
+    });
+
+    it("an election has one visible leader, and a revoked leader learns of it", async () => {
+      const ada = await bench.locks({ ttlMs: TTL_MS });
+      const bob = await bench.locks({ ttlMs: TTL_MS });
       const seen = bob.election("chair").observe()[Symbol.asyncIterator]();
       expect((await seen.next()).value).toBeUndefined();
       const leading = await ada.election("chair").campaign({ metadata: "ada:80" });
@@ -115,7 +133,7 @@ export function recipeCases(bench: Workbench): void {
       await seen.return!(undefined);
     });
 
-    it("a resource that checks tokens refuses who held the lock before", async () => {
+    it("a fenced resource rejects the previous holder", async () => {
       const locks = await bench.locks({ ttlMs: TTL_MS });
       const resource = new FencedResource();
       const first = await locks.mutex("fenced").acquire();

@@ -1,0 +1,97 @@
+import { describe, expect, it, vi } from "vitest";
+import type { HeldLock } from "../src/index.ts";
+import { LockWorld, TTL_MS } from "./lock-world.ts";
+
+const DRAIN_MS = 3 * TTL_MS;
+const GRACE_MS = 1_000;
+
+/** Ada is the process that stops, and Bob wants her lock. */
+function setUp() {
+  const world = new LockWorld();
+  const ada = world.process({ drainTimeoutMs: DRAIN_MS });
+  const bob = world.process().locks.mutex("m");
+  return { world, ada: ada.locks, calls: ada.flaky.calls, bob };
+}
+
+function whenAborted({ signal }: HeldLock): Promise<void> {
+  return new Promise((resolve) => signal.addEventListener("abort", () => resolve()));
+}
+
+describe("stop", () => {
+  it("rejects waiters, but renews the lock of a running body until it finishes", async () => {
+    const { world, ada, bob } = setUp();
+    const running = ada.mutex("m").run(async (held) => {
+      await world.sleep(2 * TTL_MS);
+      return held.isValid;
+    });
+    const waiting = ada.mutex("m").run(() => {});
+    await world.clock.advance(0);
+    const stopping = ada.stop();
+    await expect(waiting).rejects.toMatchObject({ code: "stopped" });
+    await expect(ada.openSession()).rejects.toMatchObject({ code: "stopped" });
+    await world.clock.advance(2 * TTL_MS - 1);
+    expect(await bob.tryAcquire()).toBeNull();
+    await world.clock.advance(1);
+    await stopping;
+    expect(await running).toBe(true);
+    expect(await bob.tryAcquire()).not.toBeNull();
+  });
+
+  it("aborts a body at the deadline, and releases its lock only after it returns", async () => {
+    const { world, ada, bob } = setUp();
+    const running = ada.mutex("m").run(async (held) => {
+      await whenAborted(held);
+      await world.sleep(100);
+    });
+    const lost = expect(running).rejects.toMatchObject({ code: "lock-lost", cause: "revoked" });
+    await world.clock.advance(0);
+    const stopping = ada.stop();
+    await world.clock.advance(DRAIN_MS + 99);
+    expect(await bob.tryAcquire()).toBeNull();
+    await world.clock.advance(1);
+    await stopping;
+    await lost;
+    expect(await bob.tryAcquire()).not.toBeNull();
+  });
+
+  it("lets the lock of a body that never returns expire, and releases other sessions", async () => {
+    using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    const { world, ada, calls, bob } = setUp();
+    void ada.mutex("m").run(() => new Promise(() => {}));
+    await ada.mutex("other").acquire({ ttlMs: 2 * TTL_MS });
+    await world.clock.advance(0);
+    const stopping = ada.stop();
+    await world.clock.advance(DRAIN_MS + GRACE_MS);
+    await stopping;
+    expect(warn.mock.calls[0]?.[0]).toContain('lock "m" is still running');
+    expect(await bob.tryAcquire()).toBeNull();
+    expect(await world.store.contenders("other", 1)).toEqual([]);
+    calls.length = 0;
+    await world.clock.advance(TTL_MS);
+    expect(calls).toEqual([]);
+    expect(await bob.tryAcquire()).not.toBeNull();
+  });
+
+  it("does not deadlock when a body awaits it, and releases when that body returns", async () => {
+    using _ = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    const { world, ada, bob } = setUp();
+    const running = ada.mutex("m").run(() => ada.stop());
+    const lost = expect(running).rejects.toMatchObject({ cause: "revoked" });
+    await world.clock.advance(0);
+    await world.clock.advance(DRAIN_MS + GRACE_MS);
+    await lost;
+    expect(await bob.tryAcquire()).not.toBeNull();
+  });
+
+  it("aborts bodies immediately with a drainTimeoutMs of 0", async () => {
+    const world = new LockWorld();
+    const { locks } = world.process({ drainTimeoutMs: 0 });
+    const lost = expect(locks.mutex("m").run(whenAborted)).rejects.toThrow("revoked");
+    await world.clock.advance(0);
+    const stopping = locks.stop();
+    await world.clock.advance(0);
+    await stopping;
+    await lost;
+    expect(await world.store.contenders("m", 1)).toEqual([]);
+  });
+});
