@@ -29,7 +29,8 @@ export function keyBytes(key: Key): number {
     bytesOfKey = scratchBytes;
     return length;
   }
-  if (is.bytes.accepts(key)) {
+  // `instanceof` is the fast path. The rule also accepts arrays from another realm.
+  if (key instanceof Uint8Array || is.bytes.accepts(key)) {
     bytesOfKey = key as Uint8Array;
     return bytesOfKey.length;
   }

@@ -107,7 +107,7 @@ export class PlacedLocator<P extends Placement = Placement> implements Locator {
   }
 
   locateWhere(key: Key, accept: (name: string, index: number) => boolean): string | undefined {
-    validate.argument("accept", accept, is.function);
+    if (typeof accept !== "function") validate.argument("accept", accept, is.function);
     const low = this.low(key);
     const high = this.#hashIsWide ? high64 : 0;
     // All calls share one closure to avoid allocating. `accept` may call this method recursively.
@@ -126,10 +126,11 @@ export class PlacedLocator<P extends Placement = Placement> implements Locator {
 
   locateAll(key: Key, count: number, options?: LocateAllOptions): string[] {
     validate.argument("count", count, COUNT);
-    const distinctBy =
-      options === undefined
-        ? undefined
-        : validate.options("locateAll", options, LOCATE_ALL_RULES).distinctBy;
+    const distinctBy = options?.distinctBy;
+    // Checking every key would slow each lookup, so a valid `distinctBy` skips the validator.
+    if (options !== undefined && typeof distinctBy !== "function") {
+      validate.options("locateAll", options, LOCATE_ALL_RULES);
+    }
     const wanted = Math.min(count, this.count);
     const found: string[] = [];
     const seen = new Set<unknown>();

@@ -236,7 +236,8 @@ class ListedRangeMap implements RangeMap {
 
 /** Encodes `key` into `bytesOfKey`. Rejects integers, whose bytes do not sort in numeric order. */
 function rangeKeyBytes(key: RangeKey): number {
-  if (typeof key === "string" || is.bytes.accepts(key)) return keyBytes(key);
+  if (typeof key === "string" || key instanceof Uint8Array || is.bytes.accepts(key))
+    return keyBytes(key);
   throw new ConsistentHashingError(
     "invalid-key",
     `a range key must be a string or a Uint8Array, not ${describeValue(key)}`,
