@@ -35,7 +35,10 @@ export interface WorkerDependencies {
 
 /** A worker: it runs what masters give it, job after job. */
 export interface Worker {
-  /** Its name in this life. */
+  /**
+   * The worker's current ID. It changes if the worker rejoins a job whose state it has discarded,
+   * which happens when it reached the master of another job in between.
+   */
   readonly id: string;
   /** Ends what runs, takes its leave of the master, and removes what it has. */
   stop(): Promise<void>;
@@ -58,6 +61,9 @@ export async function startWorker(
   return worker;
 }
 
+/** Number of discarded job steps that a worker remembers. The oldest is evicted first. */
+const MAX_DISCARDED_STEPS = 1_000;
+
 interface Run {
   readonly attempt: AttemptId;
   readonly controller: AbortController;
@@ -66,7 +72,7 @@ interface Run {
 }
 
 class ClusterWorker implements Worker {
-  readonly id: string;
+  readonly #firstId: string;
   readonly #settings: WorkerSettings;
   readonly #transport: Transport;
   readonly #disk: Disk;
@@ -75,7 +81,10 @@ class ClusterWorker implements Worker {
   readonly #running = new Map<string, Run>();
   readonly #alive = new LiveWorkers();
   readonly #stopped = new AbortController();
-  readonly #forAttempts: Omit<AttemptDependencies, "of">;
+  readonly #forAttempts: Omit<AttemptDependencies, "of" | "worker">;
+  /** Job steps whose attempts and map outputs were discarded under the current ID. */
+  readonly #discardedSteps = new Set<string>();
+  #rejoins = 0;
   #ended: Ended[] = [];
   #job: string | undefined;
   #step = 0;
@@ -98,7 +107,7 @@ class ClusterWorker implements Worker {
       random = systemRandom,
     }: WorkerDependencies,
   ) {
-    this.id = `${transport.nodeId}#${Math.floor(random.next() * 2 ** 48).toString(36)}`;
+    this.#firstId = `${transport.nodeId}#${Math.floor(random.next() * 2 ** 48).toString(36)}`;
     this.#settings = settings;
     this.#transport = transport;
     this.#disk = disk;
@@ -106,7 +115,6 @@ class ClusterWorker implements Worker {
     const { maxServed, fetchTimeoutMs: timeoutMs } = settings;
     this.#outputs = new MapOutputs(disk, clock, { maxServed, timeoutMs });
     this.#forAttempts = {
-      worker: this.id,
       settings,
       transport,
       clock,
@@ -115,6 +123,10 @@ class ClusterWorker implements Worker {
       alive: this.#alive,
       runTask,
     };
+  }
+
+  get id(): string {
+    return this.#rejoins === 0 ? this.#firstId : `${this.#firstId}.${this.#rejoins}`;
   }
 
   begin(): void {
@@ -188,6 +200,7 @@ class ClusterWorker implements Worker {
     if (answer.kind === "over") return this.#over(answer.job);
     if (answer.job === this.#job && answer.epoch < this.#epoch) return false; // it is deposed
     if (answer.job !== this.#job || answer.step !== this.#step) this.#drop();
+    if (this.#discardedSteps.has(stepKey(answer))) this.#changeId();
     this.#job = answer.job;
     this.#step = answer.step;
     this.#epoch = answer.epoch;
@@ -245,12 +258,28 @@ class ClusterWorker implements Worker {
 
   /** Nothing of this job, or of this step of it, is needed any more. */
   #drop(): void {
+    if (this.#job !== undefined) this.#rememberDiscarded({ job: this.#job, step: this.#step });
     for (const { controller } of this.#running.values()) controller.abort();
     for (const attempt of this.#outputs.attempts) this.#remove(attempt);
     this.#outputs.clear();
     this.#ended = [];
     this.#job = undefined;
     this.#step = this.#epoch = 0;
+  }
+
+  #rememberDiscarded(step: JobStep): void {
+    const steps = this.#discardedSteps;
+    steps.add(stepKey(step));
+    if (steps.size > MAX_DISCARDED_STEPS) steps.delete(steps.values().next().value!);
+  }
+
+  /**
+   * The master still assigns the discarded attempts and map outputs to the old ID, and would start
+   * the same attempts again. A new ID makes it handle the rejoin like a restart of the worker.
+   */
+  #changeId(): void {
+    this.#rejoins++;
+    this.#discardedSteps.clear();
   }
 
   #holds({ worker, job, step }: SegmentsRequest): boolean {
@@ -266,7 +295,8 @@ class ClusterWorker implements Worker {
       if (run) run.hasProgressed = true;
     };
     const place = { folder: this.#folderOf(attempt), signal: controller.signal, onProgress };
-    const ended = runAttempt(assignment, place, { ...this.#forAttempts, of }).then((end) => {
+    const dependencies = { ...this.#forAttempts, worker: this.id, of };
+    const ended = runAttempt(assignment, place, dependencies).then((end) => {
       this.#running.delete(name);
       const isWanted = end && !controller.signal.aborted;
       if (isWanted) this.#ended.push(end);
@@ -295,4 +325,8 @@ class ClusterWorker implements Worker {
     const { folder } = this.#settings;
     for (const name of this.#disk.list(folder)) this.#disk.remove(`${folder}/${name}`);
   }
+}
+
+function stepKey({ job, step }: JobStep): string {
+  return `${step}/${job}`;
 }

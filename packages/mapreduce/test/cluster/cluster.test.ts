@@ -14,12 +14,14 @@ import {
   startWorker,
   type Worker,
 } from "../../src/cluster/index.ts";
+import { encode } from "../../src/cluster/json-bytes.ts";
 import {
   type JobStep,
   nodeOf,
   SEGMENTS,
   type SegmentsHeader,
   type SegmentsRequest,
+  type SyncAnswer,
 } from "../../src/cluster/protocol.ts";
 import { lengthAndValue, StreamReader } from "../../src/cluster/stream-reader.ts";
 import { MemoryDisk } from "../../src/testing/index.ts";
@@ -53,8 +55,12 @@ class Machines {
     return master;
   }
 
-  async worker(name: string, runTask: RunTask = toyTasks(this.output)): Promise<Worker> {
-    const transport = await this.transport(name);
+  async worker(
+    name: string,
+    runTask: RunTask = toyTasks(this.output),
+    wrap = (transport: Transport) => transport,
+  ): Promise<Worker> {
+    const transport = wrap(await this.transport(name));
     const disk = new MemoryDisk();
     const masters = ["m1", "m2"];
     const worker = await startWorker(
@@ -96,6 +102,31 @@ describe("a job on a cluster", () => {
       await machines.worker("w1");
       const master = await machines.master("m2", toyPlan(NUMBERS, 2));
       await master.result;
+      expect(machines.output.parts).toEqual(SORTED);
+    }));
+
+  test("an attempt does not run twice if a stale master of another job interrupts its worker", () =>
+    withMachines(async (machines) => {
+      const started: string[] = [];
+      let staleReply: SyncAnswer | undefined;
+      const task = toyTasks(machines.output, (name) => {
+        if (started.length === 0) {
+          staleReply = { kind: "join", job: "earlier-job", step: 0, epoch: 1 };
+        }
+        started.push(name);
+      });
+      const master = await machines.master("m1", toyPlan(NUMBERS, 2));
+      await machines.worker("w1", task, (transport) => {
+        const request = transport.request.bind(transport);
+        transport.request = async (...call) => {
+          const reply = staleReply;
+          staleReply = undefined;
+          return reply ? encode(reply) : request(...call);
+        };
+        return transport;
+      });
+      await master.result;
+      expect(started).toEqual([...new Set(started)]);
       expect(machines.output.parts).toEqual(SORTED);
     }));
 
