@@ -7,7 +7,7 @@ function instance(id: string): ServiceInstance {
   return { service: "orders", id, host: "127.0.0.1", port: 8080, zone: "a" };
 }
 
-/** A store without a log or a disk: what is measured is what the registry adds. */
+/** Uses an in-memory store, so that the results show the registry's own cost. */
 async function withClients<T>(run: (writer: KvClient, reader: KvClient) => Promise<T>): Promise<T> {
   await using store = await startLocalKv();
   return await run(await store.client(), await store.client());
@@ -17,7 +17,7 @@ function median(values: readonly number[]): number {
   return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] as number;
 }
 
-/** From a change of health to the snapshot that tells it. */
+/** Measures the time from a health change to the snapshot that contains it. */
 async function changeToSnapshot(rounds: number): Promise<{ value: number }> {
   return withClients(async (writer, reader) => {
     const registration = await createRegistry(writer).register(instance("a"));
@@ -36,7 +36,7 @@ async function changeToSnapshot(rounds: number): Promise<{ value: number }> {
   });
 }
 
-/** The same by hand: a put, and the event of a watch. */
+/** The baseline: the time from a plain put to its watch event. */
 async function putToEvent(rounds: number): Promise<{ value: number }> {
   return withClients(async (writer, reader) => {
     const watch = reader.watch(withPrefix("orders/"));
@@ -56,12 +56,12 @@ async function putToEvent(rounds: number): Promise<{ value: number }> {
 async function manyRegister(instances: number): Promise<{ value: number }> {
   return withClients(async (writer) => {
     const registry = createRegistry(writer);
-    const beganAtMs = performance.now();
+    const startedAtMs = performance.now();
     const registering = Array.from({ length: instances }, (_, at) =>
       registry.register(instance(`i${at}`)),
     );
     const all: Registration[] = await Promise.all(registering);
-    const elapsedMs = performance.now() - beganAtMs;
+    const elapsedMs = performance.now() - startedAtMs;
     await Promise.all(all.map((registration) => registration.deregister()));
     return { value: (1_000 * instances) / elapsedMs };
   });
@@ -72,13 +72,13 @@ export default defineBench(async (options) => {
   const instances = options.quick ? 50 : 1_000;
   return [
     await measured(options, {
-      case: "a change of health, until another process's snapshot tells it",
+      case: "time from a health change to another client's snapshot",
       unit: "ms",
       ours: () => changeToSnapshot(rounds),
       peers: { "bare put and watch": () => putToEvent(rounds) },
     }),
     await measured(options, {
-      case: `${instances.toLocaleString("en-US")} instances of one process register at once`,
+      case: `${instances.toLocaleString("en-US")} instances of one process register concurrently`,
       unit: "registrations/s",
       ours: () => manyRegister(instances),
     }),

@@ -1,9 +1,9 @@
 /**
- * Services register with a lease and are found by a watch.
+ * A service registry on `@quorate/kv`. Instances register under a lease, and clients watch them.
  *
  * @example
  * ```ts
- * import { startLocalKv } from "@quorate/kv/local"; // in production: a client of your cluster
+ * import { startLocalKv } from "@quorate/kv/local"; // In production, use `connectKv`.
  * import { createRegistry } from "@quorate/registry";
  *
  * await using store = await startLocalKv();
@@ -42,5 +42,5 @@ export type {
 export type { DiscoveredInstance, ProtectionOptions } from "./core/service-view.ts";
 export type { EndpointsOptions, WatchServiceOptions } from "./discovery/options.ts";
 export type { ServiceEndpoint } from "./discovery/service-endpoints.ts";
-export type { ServiceSnapshot } from "./discovery/snapshot.ts";
+export type { RegistryWatch, ServiceSnapshot } from "./discovery/snapshot.ts";
 export { RegistryError, type RegistryErrorCode } from "./registry-error.ts";

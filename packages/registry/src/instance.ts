@@ -1,95 +1,104 @@
-import { requireThat } from "./registry-error.ts";
+import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 
 /**
- * - `passing`: may get requests.
- * - `warning`: may get requests, and somebody should look.
- * - `critical`: gets none.
+ * The health of an instance or of one check.
+ *
+ * - `passing`: can receive requests.
+ * - `warning`: can receive requests, but needs attention.
+ * - `critical`: should not receive requests.
  */
 export type Health = "passing" | "warning" | "critical";
 
-/** What a process says of itself. */
+/** The description of an instance that a process registers. */
 export interface ServiceInstance {
-  /** 1 to 64 letters, digits, dots, underscores and hyphens. */
+  /** Service name: 1 to 64 letters, digits, dots, underscores and hyphens. */
   readonly service: string;
-  /** Unique within the service: 1 to 128 of the same, colons and at signs. */
+  /** Unique within the service: 1 to 128 letters, digits and the characters `._:@-`. */
   readonly id: string;
-  /** A name or address under which others reach it. */
+  /** Host name or address at which clients can reach the instance. */
   readonly host: string;
-  /** 1 to 65535. */
+  /** From 1 to 65535. */
   readonly port: number;
-  /** For HTTP: scheme, host and port. */
+  /** Origin of an HTTP service: scheme, host and port. */
   readonly url?: string;
-  /** Its share relative to the others'; 0 to get no more requests while others are there. */
+  /** Relative share of requests. With 0, the instance is used only if no other is healthy. */
   readonly weight?: number;
+  /** Availability zone, for zone-aware load balancing. */
   readonly zone?: string;
-  /** A whole number from 0, the most preferred. */
+  /** Failover tier: an integer from 0, where 0 is the most preferred. */
   readonly priority?: number;
-  /** Of the program, as its makers count. */
+  /** Version of the application, in any format. */
   readonly version?: string;
-  /** At most 64 KiB as JSON, with all the rest. No secrets: whoever reads the store reads them. */
+  /**
+   * Application data. The whole instance is limited to 64 KiB of JSON. Do not include secrets,
+   * because every client of the store can read them.
+   */
   readonly metadata?: Readonly<Record<string, string>>;
 }
 
-/** What a check, or the process itself, said last. */
+/** The current result of a health check, or the health that the process reported. */
 export interface CheckReport {
   readonly health: Health;
-  /** At most 200 characters: why. */
+  /** The reason, truncated to 200 characters. */
   readonly note: string;
 }
 
-/** An instance as others see it. */
+/** A registered instance with its health. */
 export interface Instance extends ServiceInstance {
-  /** The worst of its checks and of its own word. */
+  /** The worst health in `checks`. */
   readonly health: Health;
-  /** By the checks' names; its own word is `self`. */
+  /** Reports by check name. `self` holds the value passed to `Registration.report`. */
   readonly checks: Readonly<Record<string, CheckReport>>;
 }
 
-/** Larger records are refused. */
-export const MAX_RECORD_BYTES = 65_536;
-const SERVICE = /^[\w.-]{1,64}$/;
-const ID = /^[\w.:@-]{1,128}$/;
-const HOST = /^\S+$/;
+const MAX_NOTE_CHARACTERS = 200;
 
-/** @throws {RegistryError} `invalid-option`. */
-export function requireService(service: string): void {
-  requireThat(
-    SERVICE.test(service),
-    `service must be 1 to 64 letters, digits, ".", "_" and "-", not ${JSON.stringify(service)}`,
-  );
+export const HEALTH: Rule = is.oneOf("passing", "warning", "critical");
+export const SERVICE: Rule = matching(
+  /^[\w.-]{1,64}$/,
+  '1 to 64 letters, digits, ".", "_" and "-"',
+);
+
+export const INSTANCE_RULES: OptionRules<ServiceInstance> = {
+  service: required(SERVICE),
+  id: required(matching(/^[\w.:@-]{1,128}$/, '1 to 128 letters, digits and "._:@-"')),
+  host: required(matching(/^\S+$/, "a name or address that clients can reach")),
+  port: required(is.integer({ min: 1, max: 65_535 })),
+  url: is.string,
+  weight: is.number({ min: 0 }),
+  zone: is.string,
+  priority: is.integer({ min: 0 }),
+  version: is.string,
+  metadata: {
+    expected: "an object whose values are strings",
+    accepts: (value) =>
+      isPlainRecord(value) &&
+      Object.values(value).every((field) => field === undefined || typeof field === "string"),
+  },
+};
+
+const SEVERITY: Readonly<Record<Health, number>> = { passing: 0, warning: 1, critical: 2 };
+
+export function isWorse(health: Health, other: Health): boolean {
+  return SEVERITY[health] > SEVERITY[other];
 }
 
-/** @throws {RegistryError} `invalid-option`. */
-export function requireInstance(instance: ServiceInstance): void {
-  const { service, id, host, port, weight, priority } = instance;
-  requireService(service);
-  requireThat(
-    ID.test(id),
-    `id must be 1 to 128 letters, digits and "._:@-", not ${JSON.stringify(id)}`,
-  );
-  requireThat(
-    typeof host === "string" && HOST.test(host),
-    `host must be a name or address under which others reach it, not ${JSON.stringify(host)}`,
-  );
-  requireThat(
-    Number.isInteger(port) && port >= 1 && port <= 65_535,
-    `port must be a whole number from 1 to 65535, not ${port}`,
-  );
-  requireThat(
-    weight === undefined || (weight >= 0 && Number.isFinite(weight)),
-    `weight must be 0 or more, and finite, not ${weight}`,
-  );
-  requireThat(
-    priority === undefined || (Number.isSafeInteger(priority) && priority >= 0),
-    `priority must be a whole number from 0, not ${priority}`,
-  );
+/** Returns the worst health among `reports`, or `passing` if there are none. */
+export function worstHealth(reports: Iterable<CheckReport>): Health {
+  let worst: Health = "passing";
+  for (const { health } of reports) if (isWorse(health, worst)) worst = health;
+  return worst;
 }
 
-const RANK: Readonly<Record<Health, number>> = { passing: 0, warning: 1, critical: 2 };
+export function checkReport(health: Health, note: string): CheckReport {
+  return { health, note: note.slice(0, MAX_NOTE_CHARACTERS) };
+}
 
-/** The worst of them; `passing` where there are none. */
-export function worst(reports: Iterable<CheckReport>): Health {
-  let found: Health = "passing";
-  for (const { health } of reports) if (RANK[health] > RANK[found]) found = health;
-  return found;
+/** Excludes null, arrays, maps and other built-in objects. */
+export function isPlainRecord(value: unknown): value is Record<string, unknown> {
+  return Object.prototype.toString.call(value) === "[object Object]";
+}
+
+function matching(pattern: RegExp, expected: string): Rule {
+  return { expected, accepts: (value) => typeof value === "string" && pattern.test(value) };
 }

@@ -1,13 +1,14 @@
 import { brandError, QuorateError } from "@quorate/runtime/errors";
+import { Validator } from "@quorate/runtime/options";
 
 /**
- * Why a call failed. A closed list: callers may switch on it exhaustively.
+ * The codes of `RegistryError`. The list is closed, so a `switch` over it can be exhaustive.
  *
- * - `invalid-option`: an option or argument is out of its range; the message names it.
- * - `unavailable`: the store could not be read before the deadline; `cause` has its error.
+ * - `invalid-option`: an option or argument has the wrong type or range. The message names it.
+ * - `unavailable`: the store did not serve a read or confirm a write in time.
  * - `stopped`: the store's client was stopped.
- * - `superseded`: another process has registered an instance of the same id.
- * - `malformed-record`: the store holds what no registry wrote, where instances stand.
+ * - `superseded`: another process has registered the same instance ID.
+ * - `malformed-record`: a key under the registry's prefix does not hold a valid instance.
  */
 export type RegistryErrorCode =
   | "invalid-option"
@@ -16,7 +17,7 @@ export type RegistryErrorCode =
   | "superseded"
   | "malformed-record";
 
-/** The only error that this package throws of its own. */
+/** The error class of this package. */
 export class RegistryError extends QuorateError<RegistryErrorCode> {
   static {
     brandError(this, "RegistryError");
@@ -25,14 +26,6 @@ export class RegistryError extends QuorateError<RegistryErrorCode> {
   override readonly name = "RegistryError";
 }
 
-/** @throws {RegistryError} `invalid-option`. */
-export function requireThat(holds: boolean, message: string): void {
-  if (!holds) throw new RegistryError("invalid-option", message);
-}
-
-/** @throws {RegistryError} `invalid-option`: a time that is not above 0. */
-export function requireTimes(times: Readonly<Record<string, number>>): void {
-  for (const [name, ms] of Object.entries(times)) {
-    requireThat(ms > 0, `${name} must be above 0, not ${ms}`);
-  }
-}
+export const validate: Validator = new Validator(
+  (message) => new RegistryError("invalid-option", message),
+);

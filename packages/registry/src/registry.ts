@@ -1,121 +1,168 @@
 import { KvError } from "@quorate/kv";
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
-import { type EndpointsOptions, validated as validatedWatch } from "./discovery/options.ts";
-import type { WatchServiceOptions } from "./discovery/options.ts";
+import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import {
+  ENDPOINTS_RULES,
+  type EndpointsOptions,
+  WATCH_RULES,
+  type WatchServiceOptions,
+} from "./discovery/options.ts";
 import { readInstances } from "./discovery/read-instances.ts";
 import { type ServiceEndpoint, ServiceEndpoints } from "./discovery/service-endpoints.ts";
 import { ServiceWatch } from "./discovery/service-watch.ts";
-import type { ServiceSnapshot } from "./discovery/snapshot.ts";
-import { type Instance, requireService, type ServiceInstance } from "./instance.ts";
-import { KeptRegistration } from "./registration/kept-registration.ts";
-import { type RegisterOptions, validated } from "./registration/options.ts";
+import type { RegistryWatch, ServiceSnapshot } from "./discovery/snapshot.ts";
+import { type Instance, SERVICE, type ServiceInstance } from "./instance.ts";
+import { LeasedRegistration } from "./registration/leased-registration.ts";
+import { type RegisterOptions, registerSettings } from "./registration/options.ts";
 import type { Registration } from "./registration/registration.ts";
-import { RegistryError, requireThat } from "./registry-error.ts";
+import { RegistryError, validate } from "./registry-error.ts";
 import type { RegistryStore } from "./registry-store.ts";
 
+/** Options for `createRegistry`. */
 export interface RegistryOptions {
   /**
-   * What all its keys begin with; registries of different prefixes know nothing of each other. Ends with a
-   * slash.
+   * Prefix of all the registry's keys. Must end with a slash. Registries are independent if neither
+   * prefix starts with the other.
    *
    * @default "registry/"
    */
   readonly prefix?: string;
 }
 
+/** Dependencies of `createRegistry`. */
 export interface RegistryDependencies {
   /** @default systemClock */
   readonly clock?: Clock;
-  /** Draws pauses before another try, and between checks. @default systemRandom */
+  /**
+   * Source of the jitter in retry delays and check intervals.
+   *
+   * @default systemRandom
+   */
   readonly random?: Random;
 }
 
-/** Where services say that they are there, and are found. */
+/** Registers service instances and discovers them. */
 export interface Registry {
   /**
-   * Registers an instance, and keeps it registered. Resolves once it is in the store, which may take as
-   * long as the store cannot be reached: give it a signal. Its checks run once before. One of the same id
-   * that is there already is taken over: it learns of that within its lease's time.
+   * Registers an instance and keeps it registered. Runs each health check once, then resolves when
+   * the instance is in the store. It retries for as long as the store is unreachable, so pass a
+   * signal to limit the wait.
+   *
+   * An existing instance with the same ID is replaced. Its process notices within its lease's TTL.
    *
    * @throws {RegistryError} `invalid-option`.
-   * @throws {KvError} `stopped`.
-   * @throws the signal's reason when it aborts first; then it is not registered.
+   * @throws {KvError} `stopped`, or the store's error if it can never accept the lease.
+   * @throws The signal's reason, if it aborts first. The instance is then not registered.
    */
   register(instance: ServiceInstance, options?: RegisterOptions): Promise<Registration>;
   /**
-   * The instances of a service, in the order of their ids: a linearizable read.
+   * Returns the instances of a service, sorted by ID. The read is linearizable. Invalid records are
+   * skipped.
    *
    * @throws {RegistryError} `invalid-option`, `unavailable`, `stopped`.
-   * @throws the signal's reason when it aborts.
+   * @throws The signal's reason, if it aborts.
    */
   instances(
     service: string,
     options?: { readonly signal?: AbortSignal },
   ): Promise<readonly Instance[]>;
-  /** The names of the services that have an instance. @throws as `instances`. */
+  /**
+   * Returns the names of the services that have at least one instance.
+   *
+   * @throws The same errors as `instances`.
+   */
   services(options?: { readonly signal?: AbortSignal }): Promise<readonly string[]>;
   /**
-   * A service's instances: what is there, and then a snapshot for each change, without a gap. A slow
-   * reader gets the newest one. It goes on through failures of the store, marked as stale.
+   * Yields a snapshot of a service's instances, and a new one after every change. A slow reader
+   * skips to the latest snapshot. While the store is unreachable, the watch keeps retrying and marks
+   * its snapshot as stale.
    *
-   * @throws {RegistryError} `invalid-option`; `stopped` by the iteration.
+   * @throws {RegistryError} `invalid-option`. The iteration throws `stopped`.
    */
-  watch(service: string, options?: WatchServiceOptions): AsyncIterableIterator<ServiceSnapshot>;
+  watch(service: string, options?: WatchServiceOptions): RegistryWatch<ServiceSnapshot>;
   /**
-   * The same as endpoints, for `createLoadBalancer({ endpoints })`.
+   * Same as `watch`, but yields lists of endpoints for `createLoadBalancer({ endpoints })`.
    *
-   * @throws as `watch`.
+   * @throws The same errors as `watch`.
    */
-  endpoints(
-    service: string,
-    options?: EndpointsOptions,
-  ): AsyncIterableIterator<readonly ServiceEndpoint[]>;
+  endpoints(service: string, options?: EndpointsOptions): RegistryWatch<readonly ServiceEndpoint[]>;
 }
 
+interface ReadOptions {
+  readonly signal?: AbortSignal;
+}
+
+const STORE = is.object("a client of @quorate/kv", ["range", "transaction", "watch", "grantLease"]);
+
+const RULES: OptionRules<RegistryOptions> = {
+  prefix: critical(
+    {
+      expected: "a string that ends with a slash",
+      accepts: (value) => typeof value === "string" && value.endsWith("/"),
+    },
+    ["namespace", "keyPrefix"],
+  ),
+};
+const DEPENDENCY_RULES: OptionRules<RegistryDependencies> = {
+  clock: is.object("a Clock", ["now", "setTimer"]),
+  random: is.object("a Random", ["next"]),
+};
+const READ_RULES: OptionRules<ReadOptions> = { signal: is.abortSignal };
+
 /**
- * A registry in a store. It holds nothing itself: registrations and watches end by themselves.
+ * Creates a registry that keeps its records in `store`. The registry itself holds no resources.
+ * Stop each registration and watch before you stop the store's client.
  *
  * @throws {RegistryError} `invalid-option`.
  */
 export function createRegistry(
   store: RegistryStore,
-  { prefix = "registry/" }: RegistryOptions = {},
-  { clock = systemClock, random = systemRandom }: RegistryDependencies = {},
+  options?: RegistryOptions,
+  dependencies?: RegistryDependencies,
 ): Registry {
-  requireThat(prefix.endsWith("/"), `prefix must end with a slash, not ${JSON.stringify(prefix)}`);
-  const watch = (service: string, options: WatchServiceOptions = {}): ServiceWatch => {
-    requireService(service);
-    return new ServiceWatch({ store, prefix, service, clock, random }, validatedWatch(options));
+  validate.argument("store", store, STORE);
+  const { prefix = "registry/" } = validate.options("createRegistry", options, RULES);
+  const { clock = systemClock, random = systemRandom } = validate.options(
+    "createRegistry",
+    dependencies,
+    DEPENDENCY_RULES,
+  );
+  const context = { store, prefix, clock, random };
+
+  const read = async (keyPrefix: string, { signal }: ReadOptions): Promise<readonly Instance[]> => {
+    try {
+      return (await readInstances(store, prefix, keyPrefix, signal)).instances;
+    } catch (cause) {
+      if (!(cause instanceof KvError)) throw cause;
+      const code = cause.code === "stopped" ? "stopped" : "unavailable";
+      throw new RegistryError(code, `cannot read the store: ${cause.message}`, { cause });
+    }
   };
+
   return {
-    register: async (instance, options = {}) => {
-      const dependencies = { clock, random };
-      const all = validated(options);
-      const kept = new KeptRegistration(instance, all, store, prefix, dependencies);
-      await kept.start(options.signal);
-      return kept;
+    register: async (instance, given) => {
+      const settings = registerSettings(given);
+      const registration = new LeasedRegistration(instance, settings, context);
+      await registration.start(settings.signal);
+      return registration;
     },
-    instances: async (service, { signal } = {}) => {
-      requireService(service);
-      const begin = `${prefix}${service}/`;
-      return (await inOurTerms(readInstances(store, prefix, begin, signal))).instances;
+    instances: async (service, given) => {
+      validate.argument("service", service, SERVICE);
+      return read(`${prefix}${service}/`, validate.options("instances", given, READ_RULES));
     },
-    services: async ({ signal } = {}) => {
-      const { instances } = await inOurTerms(readInstances(store, prefix, prefix, signal));
+    services: async (given) => {
+      const instances = await read(prefix, validate.options("services", given, READ_RULES));
       return [...new Set(instances.map(({ service }) => service))];
     },
-    watch,
-    endpoints: (service, { health = "warning", ...options } = {}) =>
-      new ServiceEndpoints(watch(service, options), health),
+    watch: (service, given) => {
+      validate.argument("service", service, SERVICE);
+      return new ServiceWatch(service, validate.options("watch", given, WATCH_RULES), context);
+    },
+    endpoints: (service, given) => {
+      validate.argument("service", service, SERVICE);
+      const checked = validate.options("endpoints", given, ENDPOINTS_RULES);
+      const watch = new ServiceWatch(service, checked, context);
+      return new ServiceEndpoints(watch, checked.health ?? "warning");
+    },
   };
-}
-
-async function inOurTerms<T>(read: Promise<T>): Promise<T> {
-  try {
-    return await read;
-  } catch (cause) {
-    if (!(cause instanceof KvError)) throw cause;
-    const code = cause.code === "stopped" ? "stopped" : "unavailable";
-    throw new RegistryError(code, `the store cannot be read: ${cause.message}`, { cause });
-  }
 }

@@ -8,34 +8,34 @@ function after(healthyThreshold: number, unhealthyThreshold: number, ...results:
   return check.report.health;
 }
 
-describe("what a check's results come to", () => {
-  it("nothing is well before it was looked at", () => {
+describe("the thresholds of a check", () => {
+  it("a check is critical before its first result", () => {
     expect(after(1, 1)).toBe("critical");
   });
 
-  it("the first result counts at once, whatever the thresholds", () => {
+  it("the first result applies regardless of the thresholds", () => {
     expect(after(3, 3, "passing")).toBe("passing");
     expect(after(3, 3, "critical")).toBe("critical");
   });
 
-  it("only so many failures in a row make it critical", () => {
+  it("a check becomes critical after `unhealthyThreshold` consecutive failures", () => {
     expect(after(1, 2, "passing", "critical")).toBe("passing");
     expect(after(1, 2, "passing", "critical", "passing", "critical")).toBe("passing");
     expect(after(1, 2, "passing", "critical", "critical")).toBe("critical");
   });
 
-  it("only so many successes in a row make it well again; a warning is one", () => {
+  it("a check recovers after `healthyThreshold` consecutive successes or warnings", () => {
     expect(after(2, 1, "critical", "passing")).toBe("critical");
     expect(after(2, 1, "critical", "passing", "critical", "passing")).toBe("critical");
     expect(after(2, 1, "critical", "passing", "warning")).toBe("warning");
   });
 
-  it("a warning counts at once, and so does its end", () => {
+  it("changes between passing and warning apply immediately", () => {
     expect(after(3, 3, "passing", "warning")).toBe("warning");
     expect(after(3, 3, "passing", "warning", "passing")).toBe("passing");
   });
 
-  it("a failure that goes on keeps the reason of the last one", () => {
+  it("a check that keeps failing reports its latest note", () => {
     const check = new CheckResults({ healthyThreshold: 1, unhealthyThreshold: 1 });
     check.add({ health: "critical", note: "refused" });
     check.add({ health: "critical", note: "timed out" });

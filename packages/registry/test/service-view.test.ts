@@ -16,98 +16,98 @@ function viewOf(...ids: readonly string[]): ServiceView {
   return view;
 }
 
-/** Those that are told; the expired ones in brackets. */
-function told(view: ServiceView, nowMs: number): string[] {
+/** Returns the listed IDs, with expired ones in parentheses. */
+function listed(view: ServiceView, nowMs: number): string[] {
   return view.instances(nowMs).map(({ id, isExpired }) => (isExpired ? `(${id})` : id));
 }
 
-describe("who is there, as far as a watch can tell", () => {
-  it("an instance that takes its leave goes at once", () => {
+describe("a watch's view of a service", () => {
+  it("an instance that deregisters is removed immediately", () => {
     const view = viewOf("a", "b");
     view.leave("a");
     view.expire("a", 0); // its key is deleted, too
-    expect(told(view, 0)).toEqual(["b"]);
+    expect(listed(view, 0)).toEqual(["b"]);
     expect(view.nextChangeMs(0)).toBeUndefined();
   });
 
-  it("one whose lease runs out stays for a moment, marked, and then goes", () => {
+  it("an expired instance is marked, and removed after `holdMs`", () => {
     const view = viewOf("a", "b", "c");
     view.expire("a", 100);
-    expect(told(view, 100)).toEqual(["(a)", "b", "c"]);
+    expect(listed(view, 100)).toEqual(["(a)", "b", "c"]);
     expect(view.nextChangeMs(100)).toBe(1_100);
-    expect(told(view, 1_100)).toEqual(["b", "c"]);
+    expect(listed(view, 1_100)).toEqual(["b", "c"]);
     expect(view.isProtected).toBe(false);
   });
 
-  it("when more than half expire at once the last known set is kept, and it says so", () => {
+  it("protection retains all instances when more than half expire together", () => {
     const view = viewOf("a", "b", "c", "d");
     for (const [at, id] of ["a", "b", "c"].entries()) view.expire(id, at);
-    expect(told(view, 5_000)).toEqual(["(a)", "(b)", "(c)", "d"]);
+    expect(listed(view, 5_000)).toEqual(["(a)", "(b)", "(c)", "d"]);
     expect(view.isProtected).toBe(true);
   });
 
-  it("one that went moments ago is back when protection begins", () => {
+  it("a recently removed instance is listed again when protection starts", () => {
     const view = viewOf("a", "b", "c");
     view.expire("a", 0);
-    expect(told(view, 2_000)).toEqual(["b", "c"]);
+    expect(listed(view, 2_000)).toEqual(["b", "c"]);
     view.expire("b", 3_000);
-    expect(told(view, 3_000)).toEqual(["(a)", "(b)", "c"]);
+    expect(listed(view, 3_000)).toEqual(["(a)", "(b)", "c"]);
   });
 
-  it("what goes one by one, over a longer time, is believed", () => {
+  it("expiries that are more than `windowMs` apart do not start protection", () => {
     const view = viewOf("a", "b", "c");
     view.expire("a", 0);
-    told(view, 0);
+    listed(view, 0);
     view.expire("b", 31_000);
-    expect(told(view, 32_000)).toEqual(["c"]);
+    expect(listed(view, 32_000)).toEqual(["c"]);
     expect(view.isProtected).toBe(false);
   });
 
-  it("the death of the only one, or of one of two, is believed", () => {
+  it("a single expiry does not start protection", () => {
     const one = viewOf("a");
     one.expire("a", 0);
-    expect(told(one, 1_000)).toEqual([]);
+    expect(listed(one, 1_000)).toEqual([]);
     const two = viewOf("a", "b");
     two.expire("b", 0);
-    expect(told(two, 1_000)).toEqual(["a"]);
+    expect(listed(two, 1_000)).toEqual(["a"]);
   });
 
-  it("protection ends when enough are back; the others are given up then", () => {
+  it("protection ends when enough instances return, and the rest are removed", () => {
     const view = viewOf("a", "b", "c", "d");
     for (const id of ["a", "b", "c"]) view.expire(id, 0);
-    expect(told(view, 9_000)).toEqual(["(a)", "(b)", "(c)", "d"]);
+    expect(listed(view, 9_000)).toEqual(["(a)", "(b)", "(c)", "d"]);
     view.put(instance("a"));
-    expect(told(view, 10_000)).toEqual(["a", "d"]);
+    expect(listed(view, 10_000)).toEqual(["a", "d"]);
     expect(view.isProtected).toBe(false);
   });
 
-  it("protection ends after its longest time, whoever is missing", () => {
+  it("protection ends after `maxMs`", () => {
     const view = viewOf("a", "b");
     view.expire("a", 0);
     view.expire("b", 0);
-    expect(told(view, 0)).toEqual(["(a)", "(b)"]);
+    expect(listed(view, 0)).toEqual(["(a)", "(b)"]);
     expect(view.nextChangeMs(0)).toBe(600_000);
-    expect(told(view, 600_000)).toEqual([]);
+    expect(listed(view, 600_000)).toEqual([]);
   });
 
-  it("a new read that misses some takes them for expired, not for having left", () => {
+  it("instances that are missing from a new read count as expired", () => {
     const view = viewOf("a", "b", "c", "d");
     view.reset([instance("d"), instance("e")], 0);
-    expect(told(view, 5_000)).toEqual(["(a)", "(b)", "(c)", "d", "e"]);
+    expect(listed(view, 5_000)).toEqual(["(a)", "(b)", "(c)", "d", "e"]);
   });
 
-  it("without protection whatever expires goes at once", () => {
+  it("without protection, expired instances are removed immediately", () => {
     const view = new ServiceView(undefined, HOLD_MS);
     view.reset(["a", "b", "c"].map(instance), 0);
     for (const id of ["a", "b", "c"]) view.expire(id, 0);
-    expect(told(view, 0)).toEqual([]);
+    expect(listed(view, 0)).toEqual([]);
     expect(view.nextChangeMs(0)).toBeUndefined();
   });
 
-  it("whatever happens: who lives is told, who left is not, and an expired one only for a reason", () => {
+  it("always lists the live instances, and expired ones only while held or protected", () => {
     const event = fc.record({
       id: fc.constantFrom("a", "b", "c", "d", "e"),
-      kind: fc.constantFrom("put", "leave", "expire", "look"),
+      kind: fc.constantFrom("put", "leave", "expire", "read"),
       afterMs: fc.constantFrom(0, 1, 999, 1_000, 29_000, 40_000, 600_000),
     });
     fc.assert(
@@ -123,7 +123,7 @@ describe("who is there, as far as a watch can tell", () => {
           if (kind === "expire") view.expire(id, nowMs);
           if (kind === "expire" && live.has(id)) expired.set(id, nowMs);
           if (kind === "put") live.add(id);
-          else if (kind !== "look") live.delete(id);
+          else if (kind !== "read") live.delete(id);
           if (kind === "put" || kind === "leave") expired.delete(id);
 
           const instances = view.instances(nowMs);

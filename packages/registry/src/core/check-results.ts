@@ -1,19 +1,28 @@
 import type { CheckReport } from "../instance.ts";
 
+/** The numbers of consecutive results that change a check to or from `critical`. */
 export interface Thresholds {
-  /** Results in a row that are not critical, after which a critical check is not any more. @default 1 */
+  /**
+   * Consecutive passing or warning results after which a critical check recovers.
+   *
+   * @default 1
+   */
   readonly healthyThreshold?: number;
-  /** Failures in a row after which a check is critical. @default 2 */
+  /**
+   * Consecutive failures after which a check becomes critical.
+   *
+   * @default 2
+   */
   readonly unhealthyThreshold?: number;
 }
 
-/** What a check's results come to: one that fails now and then is not critical. */
+/** Applies the thresholds to a check's results, so that an occasional failure is not critical. */
 export class CheckResults {
   readonly #thresholds: Required<Thresholds>;
   #report: CheckReport = { health: "critical", note: "not checked yet" };
   #isFirst = true;
-  /** Results in a row: above 0 successes, below 0 failures. */
-  #inRow = 0;
+  /** The number of consecutive successes if positive, or of consecutive failures if negative. */
+  #streak = 0;
 
   constructor(thresholds: Required<Thresholds>) {
     this.#thresholds = thresholds;
@@ -23,16 +32,16 @@ export class CheckResults {
     return this.#report;
   }
 
-  /** Takes a result. The first one counts at once. */
+  /** Records a result. The first result applies regardless of the thresholds. */
   add(result: CheckReport): void {
     const { healthyThreshold, unhealthyThreshold } = this.#thresholds;
     const hasFailed = result.health === "critical";
-    this.#inRow = hasFailed ? Math.min(0, this.#inRow) - 1 : Math.max(0, this.#inRow) + 1;
+    this.#streak = hasFailed ? Math.min(0, this.#streak) - 1 : Math.max(0, this.#streak) + 1;
     const isCritical = this.#report.health === "critical";
-    const isEnough = hasFailed
-      ? isCritical || -this.#inRow >= unhealthyThreshold
-      : !isCritical || this.#inRow >= healthyThreshold;
-    if (this.#isFirst || isEnough) this.#report = result;
+    const applies = hasFailed
+      ? isCritical || -this.#streak >= unhealthyThreshold
+      : !isCritical || this.#streak >= healthyThreshold;
+    if (this.#isFirst || applies) this.#report = result;
     this.#isFirst = false;
   }
 }

@@ -1,51 +1,60 @@
 import type { Instance } from "../instance.ts";
 
-/** When to disbelieve that so many are gone. */
+/** Thresholds for retaining instances when many expire together. */
 export interface ProtectionOptions {
   /**
-   * Protection begins when more than this share of a service's instances has expired within
-   * `windowMs`, and ends when no more than it is missing. From 0 to 1.
+   * Protection starts when more than this fraction of a service's instances has expired within
+   * `windowMs`, and ends when at most this fraction is missing. From 0 to 1.
    *
    * @default 0.5
    */
   readonly share?: number;
-  /** And at least so many. @default 2 */
+  /**
+   * Minimum number of expired instances that starts protection.
+   *
+   * @default 2
+   */
   readonly minExpired?: number;
-  /** Milliseconds. @default 30_000 */
+  /**
+   * Period over which expiries are counted, in ms.
+   *
+   * @default 30_000
+   */
   readonly windowMs?: number;
-  /** Milliseconds after which those that did not come back are given up all the same. @default 600_000 */
+  /**
+   * Maximum duration of protection, in ms. Instances that have not returned by then are removed.
+   *
+   * @default 600_000
+   */
   readonly maxMs?: number;
 }
 
-/** An instance as a watch tells it. */
+/** An instance in a watch's snapshot. */
 export interface DiscoveredInstance extends Instance {
-  /** Its lease has run out: it stays for a moment, or because protection keeps it. */
+  /** True if its lease has expired, and it is listed only because of `holdMs` or protection. */
   readonly isExpired: boolean;
 }
 
 interface Expired {
-  readonly instance: Instance;
+  readonly instance: DiscoveredInstance;
   readonly atMs: number;
 }
 
 /**
- * Who is there, as far as one who watches can tell. A pure core: it is told what the store tells, and the
- * time.
+ * A watch's view of a service's instances. It has no I/O, and receives the time as an argument.
  *
- * An instance that takes its leave goes at once. One whose lease runs out stays for `holdMs`: where many
- * expire at once it is more likely that they, all together, cannot reach the store, than that all have
- * died. Then the last known set is kept, and marked.
- *
- * Source: Netflix Eureka, self-preservation.
+ * An instance that deregisters is removed immediately. One whose lease expires stays for `holdMs`.
+ * If many expire together, they have more likely lost their connection to the store than crashed,
+ * so the view retains them and marks them as expired. Netflix Eureka calls this self-preservation.
  */
 export class ServiceView {
   readonly #protection: Required<ProtectionOptions> | undefined;
   readonly #holdMs: number;
-  readonly #live = new Map<string, Instance>();
+  readonly #live = new Map<string, DiscoveredInstance>();
   readonly #expired = new Map<string, Expired>();
   #protectedSinceMs: number | undefined;
 
-  /** Without `protection`, whatever expires goes. */
+  /** Without `protection`, expired instances are removed immediately. */
   constructor(protection: Required<ProtectionOptions> | undefined, holdMs: number) {
     this.#protection = protection;
     this.#holdMs = protection ? holdMs : 0;
@@ -55,60 +64,57 @@ export class ServiceView {
     return this.#protectedSinceMs !== undefined;
   }
 
-  /** All that are there now: who is missing has expired, for all that is known. */
+  /** Replaces the view with a full read. Instances that are missing from it count as expired. */
   reset(instances: readonly Instance[], nowMs: number): void {
     const ids = new Set(instances.map(({ id }) => id));
     for (const id of [...this.#live.keys()]) if (!ids.has(id)) this.expire(id, nowMs);
     for (const instance of instances) this.put(instance);
   }
 
-  /** It is there, or has changed. */
+  /** Adds or updates an instance. */
   put(instance: Instance): void {
-    this.#live.set(instance.id, instance);
+    this.#live.set(instance.id, { ...instance, isExpired: false });
     this.#expired.delete(instance.id);
   }
 
-  /** It took its leave. */
+  /** Removes an instance that has deregistered. */
   leave(id: string): void {
     this.#live.delete(id);
     this.#expired.delete(id);
   }
 
-  /** Its lease has run out. Of one that is not there nothing happens. */
+  /** Records that an instance's lease has expired. An unknown ID is ignored. */
   expire(id: string, nowMs: number): void {
     const instance = this.#live.get(id);
     if (!instance) return;
     this.#live.delete(id);
-    this.#expired.set(id, { instance, atMs: nowMs });
+    this.#expired.set(id, { instance: { ...instance, isExpired: true }, atMs: nowMs });
   }
 
-  /** Those to be told at this time, in the order of their ids. */
+  /** Returns the instances to list at `nowMs`, sorted by ID. */
   instances(nowMs: number): readonly DiscoveredInstance[] {
-    this.#protect(nowMs);
-    const told: DiscoveredInstance[] = [];
-    for (const instance of this.#live.values()) told.push({ ...instance, isExpired: false });
+    this.#updateProtection(nowMs);
+    const listed = [...this.#live.values()];
     for (const { instance, atMs } of this.#expired.values()) {
-      if (this.isProtected || atMs + this.#holdMs > nowMs) {
-        told.push({ ...instance, isExpired: true });
-      }
+      if (this.isProtected || atMs + this.#holdMs > nowMs) listed.push(instance);
     }
-    return told.sort((a, b) => (a.id < b.id ? -1 : 1));
+    return listed.sort((a, b) => (a.id < b.id ? -1 : 1));
   }
 
-  /** When `instances` may be others without anything being told; undefined: never. */
+  /** Returns the next time at which `instances` changes without an event, if there is one. */
   nextChangeMs(nowMs: number): number | undefined {
     if (this.#protection && this.#protectedSinceMs !== undefined) {
       return this.#protectedSinceMs + this.#protection.maxMs;
     }
     let next: number | undefined;
     for (const { atMs } of this.#expired.values()) {
-      const goesAtMs = atMs + this.#holdMs;
-      if (goesAtMs > nowMs && goesAtMs < (next ?? Infinity)) next = goesAtMs;
+      const removeAtMs = atMs + this.#holdMs;
+      if (removeAtMs > nowMs && removeAtMs < (next ?? Infinity)) next = removeAtMs;
     }
     return next;
   }
 
-  #protect(nowMs: number): void {
+  #updateProtection(nowMs: number): void {
     if (!this.#protection) return this.#expired.clear();
     const { share, minExpired, windowMs, maxMs } = this.#protection;
     if (!this.isProtected) {
@@ -117,10 +123,10 @@ export class ServiceView {
       }
     }
     const missing = this.#expired.size;
-    const isMuch = missing > share * (missing + this.#live.size);
+    const exceedsShare = missing > share * (missing + this.#live.size);
     if (this.#protectedSinceMs === undefined) {
-      if (isMuch && missing >= minExpired) this.#protectedSinceMs = nowMs;
-    } else if (!isMuch || nowMs >= this.#protectedSinceMs + maxMs) {
+      if (exceedsShare && missing >= minExpired) this.#protectedSinceMs = nowMs;
+    } else if (!exceedsShare || nowMs >= this.#protectedSinceMs + maxMs) {
       this.#protectedSinceMs = undefined;
       this.#expired.clear();
     }

@@ -1,34 +1,38 @@
-/** Hands the newest value to one reader; one that was not taken in time is passed over. */
+/** A mailbox that holds one value. A new value replaces one that has not been read. */
 export class Latest<T> {
-  #value: { readonly value: T } | undefined;
+  #unread: { readonly value: T } | undefined;
   #end: { readonly error: unknown } | "ended" | undefined;
-  #wake: () => void = () => {};
+  readonly #readers: (() => void)[] = [];
 
   set(value: T): void {
-    this.#value = { value };
-    this.#wake();
+    this.#unread = { value };
+    this.#wakeReaders();
   }
 
-  /** The reader gets what is there still, and then this. */
+  /** Makes `next` throw `error`, after it has returned any unread value. */
   fail(error: unknown): void {
     this.#end ??= { error };
-    this.#wake();
+    this.#wakeReaders();
   }
 
   end(): void {
     this.#end ??= "ended";
-    this.#wake();
+    this.#wakeReaders();
   }
 
-  /** Undefined at the end. @throws what it failed by. */
-  async next(): Promise<{ readonly value: T } | undefined> {
+  /** Waits for a value or the end. Concurrent calls are served in order. */
+  async next(): Promise<IteratorResult<T>> {
     for (;;) {
-      const value = this.#value;
-      this.#value = undefined;
-      if (value) return value;
-      if (this.#end === "ended") return undefined;
+      const unread = this.#unread;
+      this.#unread = undefined;
+      if (unread) return { done: false, value: unread.value };
+      if (this.#end === "ended") return { done: true, value: undefined };
       if (this.#end) throw this.#end.error;
-      await new Promise<void>((resolve) => (this.#wake = resolve));
+      await new Promise<void>((resolve) => this.#readers.push(resolve));
     }
+  }
+
+  #wakeReaders(): void {
+    for (const wake of this.#readers.splice(0)) wake();
   }
 }

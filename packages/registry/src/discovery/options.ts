@@ -1,53 +1,75 @@
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import type { ProtectionOptions } from "../core/service-view.ts";
-import type { Health } from "../instance.ts";
-import { requireThat, requireTimes } from "../registry-error.ts";
+import { HEALTH, type Health, isPlainRecord } from "../instance.ts";
+import { validate } from "../registry-error.ts";
+import { DURATION } from "../registration/options.ts";
 
+/** Options for `Registry.watch`. */
 export interface WatchServiceOptions {
-  /** Ends it: whoever waits for the next snapshot then finds the end, not an error. */
+  /** Stops the watch. The iteration then finishes without an error. */
   readonly signal?: AbortSignal;
-  /** Keep the last known instances when many expire at once; `false`: never. @default on */
+  /**
+   * Keeps the last known instances when many expire together. `false` disables this and `holdMs`.
+   *
+   * @default enabled
+   */
   readonly protection?: ProtectionOptions | false;
   /**
-   * Milliseconds, from 0, that an instance stays in the snapshots, marked, after its lease has run out: so
-   * that what expires at about the same time is seen together.
+   * How long an instance stays in snapshots, marked as expired, after its lease expires, in ms. The
+   * delay lets protection count leases that expire at about the same time.
    *
    * @default 1_000
    */
   readonly holdMs?: number;
   /**
-   * The store could not be reached, or holds something that no registry wrote; the watch goes on. What
-   * this throws goes to the reader.
+   * Called when the store is unreachable or holds an invalid record. The watch continues. If this
+   * throws, the watch stops and the iteration throws the same value.
    */
   readonly onError?: (error: Error) => void;
 }
 
+/** Options for `Registry.endpoints`. */
 export interface EndpointsOptions extends WatchServiceOptions {
   /**
-   * The worst health that an endpoint may have.
+   * The worst health with which an instance is still included.
    *
    * @default "warning"
    */
   readonly health?: Health;
 }
 
-export interface ValidatedWatchOptions {
-  readonly signal: AbortSignal | undefined;
-  readonly protection: Required<ProtectionOptions> | undefined;
-  readonly holdMs: number;
-  readonly onError: (error: Error) => void;
-}
+const PROTECTION: Rule = {
+  expected: "an object or false",
+  accepts: (value) => typeof value === "boolean" || isPlainRecord(value),
+};
 
-/** Every default filled in, every field checked. */
-export function validated(options: WatchServiceOptions): ValidatedWatchOptions {
-  const { signal, protection = {}, holdMs = 1_000, onError = () => {} } = options;
-  requireThat(holdMs >= 0, `holdMs must be from 0, not ${holdMs}`);
-  if (protection === false) return { signal, protection: undefined, holdMs, onError };
-  const { share = 0.5, minExpired = 2, windowMs = 30_000, maxMs = 600_000 } = protection;
-  requireThat(share >= 0 && share <= 1, `protection.share must be 0 to 1, not ${share}`);
-  requireThat(
-    Number.isInteger(minExpired) && minExpired >= 1,
-    `protection.minExpired must be a whole number from 1, not ${minExpired}`,
-  );
-  requireTimes({ "protection.windowMs": windowMs, "protection.maxMs": maxMs });
-  return { signal, protection: { share, minExpired, windowMs, maxMs }, holdMs, onError };
+const PROTECTION_FIELDS = is.options<ProtectionOptions>({
+  share: is.number({ min: 0, max: 1 }),
+  minExpired: is.integer({ min: 1 }),
+  windowMs: DURATION,
+  maxMs: DURATION,
+});
+
+export const WATCH_RULES: OptionRules<WatchServiceOptions> = {
+  signal: is.abortSignal,
+  protection: PROTECTION,
+  holdMs: is.number({ min: 0, max: Infinity }),
+  onError: is.function,
+};
+
+export const ENDPOINTS_RULES: OptionRules<EndpointsOptions> = { ...WATCH_RULES, health: HEALTH };
+
+/** Validates the `protection` option and applies its defaults. Undefined means disabled. */
+export function protectionSettings(
+  protection: ProtectionOptions | false = {},
+): Required<ProtectionOptions> | undefined {
+  if (protection === false) return undefined;
+  if (isPlainRecord(protection)) validate.argument("protection", protection, PROTECTION_FIELDS);
+  const {
+    share = 0.5,
+    minExpired = 2,
+    windowMs = 30_000,
+    maxMs = 600_000,
+  }: ProtectionOptions = protection;
+  return { share, minExpired, windowMs, maxMs };
 }

@@ -1,42 +1,43 @@
 import { withPrefix } from "@quorate/kv";
 import type { Instance } from "../instance.ts";
-import { decodeRecord, placeOf } from "../record.ts";
+import { decodeRecord, parseKey } from "../record.ts";
 import type { RegistryStore } from "../registry-store.ts";
 
-/** Instances that one read brings at most, each of up to 64 KiB: below what a result may have. */
-const PAGE = 100;
+/** Keys per read. This many records of 64 KiB fit in the store's limit of 8 MiB per result. */
+const PAGE_SIZE = 100;
 
-/** What of the store can be found under a prefix. */
-export interface Found {
+/** The contents of a key prefix at one revision. */
+export interface StoredInstances {
   readonly revision: number;
   readonly instances: readonly Instance[];
-  /** Keys that hold what no registry wrote. */
-  readonly malformed: readonly string[];
+  /** Keys that do not hold a valid record. */
+  readonly malformedKeys: readonly Uint8Array[];
 }
 
-/** All instances under `begin`, which begins with the registry's `prefix`, at one revision. */
+/** Reads all instances under `keyPrefix`, which starts with the registry's `prefix`. */
 export async function readInstances(
   store: RegistryStore,
   prefix: string,
-  begin: string,
+  keyPrefix: string,
   signal: AbortSignal | undefined,
-): Promise<Found> {
+): Promise<StoredInstances> {
   const instances: Instance[] = [];
-  const malformed: string[] = [];
-  const { rangeEnd } = withPrefix(begin);
-  const call = signal ? { signal } : {};
+  const malformedKeys: Uint8Array[] = [];
+  const { rangeEnd } = withPrefix(keyPrefix);
+  const options = { limit: PAGE_SIZE, ...(signal && { signal }) };
   let revision = 0;
-  for (let key: string | Uint8Array = begin; ;) {
-    const page = await store.range({ key, rangeEnd }, { ...call, limit: PAGE, revision });
+  let start: string | Uint8Array = keyPrefix;
+  for (;;) {
+    const page = await store.range({ key: start, rangeEnd }, { ...options, revision });
     revision ||= page.revision;
-    for (const { key: at, value } of page.kvs) {
-      const place = placeOf(prefix, at);
-      const record = place && decodeRecord(place, value);
-      if (!record) malformed.push(Buffer.from(at).toString());
+    for (const { key, value } of page.kvs) {
+      const name = parseKey(prefix, key);
+      const record = name && decodeRecord(name, value);
+      if (!record) malformedKeys.push(key);
       else if (!record.leaving) instances.push(record.instance);
     }
-    const last = page.kvs.at(-1)?.key;
-    if (!page.more || !last) return { revision, instances, malformed };
-    key = Buffer.concat([last, Buffer.of(0)]); // the first key after it
+    const lastKey: Uint8Array | undefined = page.kvs.at(-1)?.key;
+    if (!page.more || !lastKey) return { revision, instances, malformedKeys };
+    start = Buffer.concat([lastKey, Buffer.of(0)]); // The smallest key after `lastKey`.
   }
 }

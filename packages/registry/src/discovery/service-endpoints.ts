@@ -1,8 +1,8 @@
 import type { DiscoveredInstance } from "../core/service-view.ts";
-import type { Health } from "../instance.ts";
-import type { ServiceWatch } from "./service-watch.ts";
+import { type Health, isWorse } from "../instance.ts";
+import type { RegistryWatch, ServiceSnapshot } from "./snapshot.ts";
 
-/** An instance in the words of `@quorate/load-balancer`'s `Endpoint`. */
+/** An instance in the form of an `Endpoint` of `@quorate/load-balancer`. */
 export interface ServiceEndpoint {
   readonly id: string;
   readonly url?: string;
@@ -11,28 +11,22 @@ export interface ServiceEndpoint {
   readonly weight?: number;
   readonly zone?: string;
   readonly priority?: number;
-  /** The instance's; its version is `version`. */
+  /** The instance's metadata, with its version added under the key `version`. */
   readonly metadata?: Readonly<Record<string, string>>;
 }
 
-const ALLOWED: Readonly<Record<Health, readonly Health[]>> = {
-  passing: ["passing"],
-  warning: ["passing", "warning"],
-  critical: ["passing", "warning", "critical"],
-};
-
 /**
- * The snapshots as lists of endpoints; one that is like the last is left out. Not a generator: one that
- * waits could not be ended.
+ * Converts snapshots to lists of endpoints, and skips a list that equals the previous one. This is
+ * not a generator, because a generator cannot be stopped while it waits for a snapshot.
  */
-export class ServiceEndpoints implements AsyncIterableIterator<readonly ServiceEndpoint[]> {
-  readonly #snapshots: ServiceWatch;
-  readonly #allowed: readonly Health[];
-  #told: string | undefined;
+export class ServiceEndpoints implements RegistryWatch<readonly ServiceEndpoint[]> {
+  readonly #snapshots: RegistryWatch<ServiceSnapshot>;
+  readonly #worstHealth: Health;
+  #previousJson: string | undefined;
 
-  constructor(snapshots: ServiceWatch, worstHealth: Health) {
+  constructor(snapshots: RegistryWatch<ServiceSnapshot>, worstHealth: Health) {
     this.#snapshots = snapshots;
-    this.#allowed = ALLOWED[worstHealth];
+    this.#worstHealth = worstHealth;
   }
 
   [Symbol.asyncIterator](): this {
@@ -45,22 +39,30 @@ export class ServiceEndpoints implements AsyncIterableIterator<readonly ServiceE
       if (next.done) return { done: true, value: undefined };
       const instances = next.value.instances;
       const endpoints = instances
-        .filter(({ health }) => this.#allowed.includes(health))
-        .map(endpointOf);
-      const told = JSON.stringify(endpoints);
-      if (told === this.#told) continue;
-      this.#told = told;
+        .filter(({ health }) => !isWorse(health, this.#worstHealth))
+        .map(toEndpoint);
+      const json = JSON.stringify(endpoints);
+      if (json === this.#previousJson) continue;
+      this.#previousJson = json;
       return { done: false, value: endpoints };
     }
   }
 
   async return(): Promise<IteratorResult<readonly ServiceEndpoint[]>> {
-    await this.#snapshots.return();
+    await this.stop();
     return { done: true, value: undefined };
+  }
+
+  stop(): Promise<void> {
+    return this.#snapshots.stop();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
   }
 }
 
-function endpointOf(instance: DiscoveredInstance): ServiceEndpoint {
+function toEndpoint(instance: DiscoveredInstance): ServiceEndpoint {
   const { id, url, host, port, weight, zone, priority, version } = instance;
   const metadata = { ...instance.metadata, ...(version !== undefined && { version }) };
   return {

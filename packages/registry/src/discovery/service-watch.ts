@@ -1,205 +1,210 @@
-import { KvError, type WatchBatch, withPrefix } from "@quorate/kv";
-import { Backoff, type Clock, pause, type Random, type Timer } from "@quorate/runtime";
+import { KvError, utf8, type WatchBatch, withPrefix } from "@quorate/kv";
+import { Backoff, pause, type Timer } from "@quorate/runtime";
 import { ServiceView } from "../core/service-view.ts";
-import { decodeRecord, placeOf } from "../record.ts";
+import { decodeRecord, parseKey } from "../record.ts";
 import { RegistryError } from "../registry-error.ts";
-import type { RegistryStore } from "../registry-store.ts";
+import { type RegistryContext, RETRY_BACKOFF } from "../registry-store.ts";
 import { Latest } from "./latest.ts";
-import type { ValidatedWatchOptions } from "./options.ts";
-import { type Found, readInstances } from "./read-instances.ts";
-import { isSameSnapshot, type ServiceSnapshot } from "./snapshot.ts";
+import { protectionSettings, type WatchServiceOptions } from "./options.ts";
+import { readInstances, type StoredInstances } from "./read-instances.ts";
+import { isSameSnapshot, type RegistryWatch, type ServiceSnapshot } from "./snapshot.ts";
 
-const RETRY_BACKOFF = { minBackoffMs: 100, maxBackoffMs: 5_000, jitter: 0.5 };
-/** How often what the watch was told is compared with what there is. */
-const COMPARE_MS = 60_000;
-
-/** Where a service's instances are, and what one needs to follow them. */
-export interface Followed {
-  readonly store: RegistryStore;
-  readonly prefix: string;
-  readonly service: string;
-  readonly clock: Clock;
-  readonly random: Random;
-}
+const DEFAULT_HOLD_MS = 1_000;
+/** Interval at which the view is compared with a full read of the service. */
+const RESYNC_INTERVAL_MS = 60_000;
 
 /**
- * Follows a service: what is there, then every change, without a gap. When the store cannot be reached
- * the last known instances stay, and are said to be stale.
+ * Reads a service and then watches it from the revision of that read, so no change is missed. After
+ * an error it marks the last snapshot as stale and starts again with a new read.
  */
-export class ServiceWatch implements AsyncIterableIterator<ServiceSnapshot> {
-  readonly #followed: Followed;
-  readonly #options: ValidatedWatchOptions;
-  readonly #begin: string;
+export class ServiceWatch implements RegistryWatch<ServiceSnapshot> {
+  readonly #service: string;
+  readonly #options: WatchServiceOptions;
+  readonly #context: RegistryContext;
+  readonly #keyPrefix: string;
   readonly #view: ServiceView;
   readonly #latest = new Latest<ServiceSnapshot>();
-  readonly #ended = new AbortController();
-  #told: ServiceSnapshot | undefined;
-  /** Everything up to it is in the view; 0 before the first read. */
+  readonly #stopped = new AbortController();
+  #published: ServiceSnapshot | undefined;
+  /** The view includes every change up to this revision. 0 before the first read. */
   #revision = 0;
-  /** Of the last change that is in the view. */
-  #changedAt = 0;
-  /** What was read beside the watch, until the view is known to be at the same revision. */
-  #compared: Found | undefined;
+  /** The revision of the last change that was applied to the view. */
+  #lastChangeRevision = 0;
+  /** The result of a periodic read, held until the view reaches its revision. */
+  #pendingResync: StoredInstances | undefined;
   #isStale = false;
   #timer: Timer | undefined;
-  #work: Promise<void> | undefined;
+  #running: Promise<void> | undefined;
 
-  constructor(followed: Followed, options: ValidatedWatchOptions) {
-    this.#followed = followed;
+  constructor(service: string, options: WatchServiceOptions, context: RegistryContext) {
+    const { protection, holdMs = DEFAULT_HOLD_MS, signal } = options;
+    this.#service = service;
     this.#options = options;
-    this.#begin = `${followed.prefix}${followed.service}/`;
-    this.#view = new ServiceView(options.protection, options.holdMs);
-    options.signal?.addEventListener("abort", this.#stop, { once: true });
-    if (options.signal?.aborted) this.#stop();
+    this.#context = context;
+    this.#keyPrefix = `${context.prefix}${service}/`;
+    this.#view = new ServiceView(protectionSettings(protection), holdMs);
+    signal?.addEventListener("abort", this.#abort, { once: true });
+    if (signal?.aborted) this.#abort();
   }
 
   [Symbol.asyncIterator](): this {
     return this;
   }
 
-  async next(): Promise<IteratorResult<ServiceSnapshot>> {
-    this.#work ??= this.#follow();
-    const next = await this.#latest.next();
-    return next ? { done: false, value: next.value } : { done: true, value: undefined };
+  next(): Promise<IteratorResult<ServiceSnapshot>> {
+    this.#running ??= this.#run();
+    return this.#latest.next();
   }
 
   async return(): Promise<IteratorResult<ServiceSnapshot>> {
-    this.#stop();
-    await this.#work;
+    await this.stop();
     return { done: true, value: undefined };
   }
 
-  readonly #stop = (): void => {
+  async stop(): Promise<void> {
+    this.#abort();
+    await this.#running;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  readonly #abort = (): void => {
     this.#timer?.cancel();
-    this.#options.signal?.removeEventListener("abort", this.#stop);
-    this.#ended.abort();
+    this.#options.signal?.removeEventListener("abort", this.#abort);
+    this.#stopped.abort();
     this.#latest.end();
   };
 
-  async #follow(): Promise<void> {
-    const { clock, random } = this.#followed;
+  #fail(error: unknown): void {
+    this.#latest.fail(error);
+    this.#abort();
+  }
+
+  async #run(): Promise<void> {
+    const { clock, random } = this.#context;
+    const { signal } = this.#stopped;
     const backoff = new Backoff(RETRY_BACKOFF, random);
-    while (!this.#ended.signal.aborted) {
+    while (!signal.aborted) {
       try {
-        await this.#read();
+        await this.#load();
         backoff.reset();
         await this.#watch();
-      } catch (error) {
-        if (this.#ended.signal.aborted) return;
-        if (error instanceof KvError && error.code === "compacted") continue; // reads what is there
-        if (!this.#mayRetry(error)) return;
-        await pause(clock, backoff.next(), [this.#ended.signal]);
+      } catch (cause) {
+        const code = cause instanceof KvError ? cause.code : undefined;
+        // After a compaction, or if the store was replaced, a new read is all that is needed.
+        if (signal.aborted || code === "compacted") continue;
+        if (code === "stopped") {
+          this.#fail(new RegistryError("stopped", "the store's client was stopped", { cause }));
+          return;
+        }
+        this.#report(cause as Error);
+        this.#isStale = true;
+        if (this.#published) this.#publish();
+        await pause(clock, backoff.next(), [signal]);
       }
     }
   }
 
-  async #read(): Promise<void> {
-    const { store, prefix, clock } = this.#followed;
-    const found = await readInstances(store, prefix, this.#begin, this.#ended.signal);
-    for (const key of found.malformed) this.#reportMalformed(key);
-    this.#view.reset(found.instances, clock.now());
-    this.#revision = found.revision;
-    this.#changedAt = found.revision;
-    this.#compared = undefined;
+  async #load(): Promise<void> {
+    const { store, prefix, clock } = this.#context;
+    const stored = await readInstances(store, prefix, this.#keyPrefix, this.#stopped.signal);
+    for (const key of stored.malformedKeys) this.#reportMalformed(key);
+    this.#view.reset(stored.instances, clock.now());
+    this.#revision = stored.revision;
+    this.#lastChangeRevision = stored.revision;
+    this.#pendingResync = undefined;
     this.#isStale = false;
-    this.#tell();
+    this.#publish();
   }
 
   async #watch(): Promise<void> {
-    const { store } = this.#followed;
+    const { store } = this.#context;
     const startRevision = this.#revision + 1;
-    const options = { startRevision, signal: this.#ended.signal, progress: true };
-    const over = new AbortController();
-    const comparing = this.#readBeside(over.signal);
+    const options = { startRevision, signal: this.#stopped.signal, progress: true };
+    const finished = new AbortController();
+    const resyncing = this.#resyncPeriodically(finished.signal);
     try {
-      for await (const batch of store.watch(withPrefix(this.#begin), options)) {
+      for await (const batch of store.watch(withPrefix(this.#keyPrefix), options)) {
         const [first] = batch.events;
-        this.#compare(first ? first.kv.modRevision - 1 : batch.revision);
-        this.#take(batch);
+        this.#applyResync(first ? first.kv.modRevision - 1 : batch.revision);
+        this.#applyEvents(batch);
         if (batch.isFragment) continue;
         this.#revision = batch.revision;
-        this.#tell();
+        if (first) this.#publish();
       }
     } finally {
-      over.abort();
-      await comparing;
+      finished.abort();
+      await resyncing;
     }
   }
 
   /**
-   * A store may have come back from a backup and have passed the revisions that the watch was told by the
-   * time that it is reached again: then nothing but its content says that it is another one.
+   * A store that is restored from copied data directories keeps its identity, and may pass the
+   * watch's revision before the watch reconnects. Only its contents then reveal the restore.
    */
-  async #readBeside(signal: AbortSignal): Promise<void> {
-    const { store, prefix, clock } = this.#followed;
+  async #resyncPeriodically(signal: AbortSignal): Promise<void> {
+    const { store, prefix, clock } = this.#context;
     for (;;) {
-      await pause(clock, COMPARE_MS, [signal]);
+      await pause(clock, RESYNC_INTERVAL_MS, [signal]);
       if (signal.aborted) return;
       try {
-        this.#compared = await readInstances(store, prefix, this.#begin, signal);
-        this.#compare(this.#revision);
+        this.#pendingResync = await readInstances(store, prefix, this.#keyPrefix, signal);
+        this.#applyResync(this.#revision);
       } catch {
-        // Whether the store can be reached is told by the watch.
+        // If the store is unreachable, the watch fails too and reports it.
       }
     }
   }
 
-  /** Corrects the view, which has everything up to `revision`, by what was read at one up to there. */
-  #compare(revision: number): void {
-    const read = this.#compared;
-    if (!read || read.revision > revision) return;
-    this.#compared = undefined;
-    if (this.#changedAt > read.revision) return; // it is newer by now: the next read may tell
-    this.#view.reset(read.instances, this.#followed.clock.now());
-    this.#tell();
+  /** Replaces the view with the pending read, if the view at `revision` should be equal to it. */
+  #applyResync(revision: number): void {
+    const stored = this.#pendingResync;
+    if (!stored || stored.revision > revision) return;
+    this.#pendingResync = undefined;
+    // The view has changed since the read, so wait for the next one.
+    if (this.#lastChangeRevision > stored.revision) return;
+    this.#view.reset(stored.instances, this.#context.clock.now());
+    this.#publish();
   }
 
-  #take({ events }: WatchBatch): void {
-    const { prefix, clock } = this.#followed;
+  #applyEvents({ events }: WatchBatch): void {
+    const { prefix, clock } = this.#context;
     for (const { kind, kv } of events) {
-      this.#changedAt = kv.modRevision;
-      const place = placeOf(prefix, kv.key);
-      if (!place) this.#reportMalformed(Buffer.from(kv.key).toString());
-      else if (kind === "delete") this.#view.expire(place.id, clock.now());
-      else {
-        const record = decodeRecord(place, kv.value);
-        if (!record) this.#reportMalformed(Buffer.from(kv.key).toString());
-        else if (record.leaving) this.#view.leave(place.id);
-        else this.#view.put(record.instance);
-      }
+      this.#lastChangeRevision = kv.modRevision;
+      const name = parseKey(prefix, kv.key);
+      const record = name && kind === "put" ? decodeRecord(name, kv.value) : undefined;
+      if (kind === "put" && !record) this.#reportMalformed(kv.key);
+      if (!name) continue;
+      // An invalid value counts as a deletion, which is also how a full read treats it.
+      if (!record) this.#view.expire(name.id, clock.now());
+      else if (record.leaving) this.#view.leave(name.id);
+      else this.#view.put(record.instance);
     }
   }
 
-  /** Says what has failed. False when there is no use in trying again. */
-  #mayRetry(error: unknown): boolean {
-    const cause = error as Error;
-    const isStopped = error instanceof KvError && error.code === "stopped";
+  #reportMalformed(key: Uint8Array): void {
+    const message = `ignoring the key ${JSON.stringify(utf8(key))}, which is not a valid instance`;
+    this.#report(new RegistryError("malformed-record", message));
+  }
+
+  #report(error: Error): void {
+    if (this.#stopped.signal.aborted) return;
     try {
-      if (!isStopped) this.#options.onError(cause);
+      this.#options.onError?.(error);
     } catch (thrown) {
-      this.#latest.fail(thrown);
-      return false;
+      this.#fail(thrown);
     }
-    if (isStopped) {
-      this.#latest.fail(new RegistryError("stopped", "the store's client was stopped", { cause }));
-      return false;
-    }
-    this.#isStale = true;
-    if (this.#told) this.#tell();
-    return true;
   }
 
-  #reportMalformed(key: string): void {
-    const why = `what stands at ${key} was not written by a registry: it is left out`;
-    this.#options.onError(new RegistryError("malformed-record", why));
-  }
-
-  /** Tells the reader what is there now, unless it knows; and again when time alone changes it. */
-  #tell(): void {
-    const { service, clock } = this.#followed;
+  /** Passes a snapshot to the reader if it has changed, and sets a timer for the next expiry. */
+  #publish(): void {
+    if (this.#stopped.signal.aborted) return;
+    const { clock } = this.#context;
     const nowMs = clock.now();
     const snapshot: ServiceSnapshot = {
-      service,
+      service: this.#service,
       revision: this.#revision,
       instances: this.#view.instances(nowMs),
       isProtected: this.#view.isProtected,
@@ -208,10 +213,10 @@ export class ServiceWatch implements AsyncIterableIterator<ServiceSnapshot> {
     this.#timer?.cancel();
     const nextMs = this.#view.nextChangeMs(nowMs);
     if (nextMs !== undefined) {
-      this.#timer = clock.setTimer(Math.max(1, nextMs - nowMs), () => this.#tell());
+      this.#timer = clock.setTimer(Math.max(1, nextMs - nowMs), () => this.#publish());
     }
-    if (this.#told && isSameSnapshot(this.#told, snapshot)) return;
-    this.#told = snapshot;
+    if (this.#published && isSameSnapshot(this.#published, snapshot)) return;
+    this.#published = snapshot;
     this.#latest.set(snapshot);
   }
 }

@@ -1,23 +1,30 @@
+import { isDeepStrictEqual } from "node:util";
 import type { DiscoveredInstance } from "../core/service-view.ts";
 
-/** Who is there, at one revision of the store. */
+/** The instances of a service at one revision of the store. */
 export interface ServiceSnapshot {
   readonly service: string;
-  /** Everything up to this revision is in it. */
+  /** The snapshot includes every change up to this revision. */
   readonly revision: number;
-  /** In the order of their ids. */
+  /** Sorted by ID. Snapshots share unchanged instances, so do not modify them. */
   readonly instances: readonly DiscoveredInstance[];
-  /** So many have expired at once that they are kept, marked as expired. */
+  /** True while expired instances are retained because many expired together. */
   readonly isProtected: boolean;
-  /** The store cannot be reached: these are the last known. */
+  /** True while the store is unreachable. `instances` then holds the last known instances. */
   readonly isStale: boolean;
 }
 
-/** Whether both tell the same, at whatever revision. */
+/** A stream of snapshots or endpoint lists. It starts when its first value is requested. */
+export interface RegistryWatch<T> extends AsyncIterableIterator<T>, AsyncDisposable {
+  /** Stops the watch, as leaving a `for await` loop does. The iteration finishes without an error. */
+  stop(): Promise<void>;
+}
+
+/** Compares two snapshots, ignoring their revisions. */
 export function isSameSnapshot(a: ServiceSnapshot, b: ServiceSnapshot): boolean {
   return (
     a.isProtected === b.isProtected &&
     a.isStale === b.isStale &&
-    JSON.stringify(a.instances) === JSON.stringify(b.instances)
+    isDeepStrictEqual(a.instances, b.instances)
   );
 }

@@ -1,88 +1,98 @@
 import { type Clock, inTime, type Random, type Timer } from "@quorate/runtime";
+import { describeValue } from "@quorate/runtime/options";
 import { CheckResults, type Thresholds } from "../core/check-results.ts";
-import type { CheckReport } from "../instance.ts";
-import { requireThat, requireTimes } from "../registry-error.ts";
+import { type CheckReport, checkReport } from "../instance.ts";
 
-/** How the process looks whether it can serve. */
+/** A health check that runs periodically inside the registered process. */
 export interface Check extends Thresholds {
   /**
-   * Resolves when all is well, or with what to warn of; rejects with the reason when requests should go
-   * elsewhere. Whoever goes on after its signal has aborted is not waited for, and has failed.
+   * Resolve with nothing for `passing`, resolve with `{ warning }` for `warning`, or throw for
+   * `critical`. At the timeout, `signal` aborts and the check fails, even if it is still running.
    */
   readonly check: (signal: AbortSignal) => Promise<{ readonly warning: string } | void>;
-  /** Milliseconds from the end of one to the next, a tenth more or less. @default 10_000 */
+  /**
+   * Delay between the end of one run and the start of the next, in ms, with ±10% jitter.
+   *
+   * @default 10_000
+   */
   readonly intervalMs?: number;
-  /** Milliseconds. @default 5_000 */
+  /**
+   * Timeout for one run, in ms.
+   *
+   * @default 5_000
+   */
   readonly timeoutMs?: number;
 }
 
-const MAX_NOTE = 200;
-
-/** Runs one check again and again. */
+/** Runs one check periodically. */
 export class RunningCheck {
-  readonly #check: Required<Check>;
+  readonly #check: Check;
   readonly #clock: Clock;
   readonly #random: Random;
-  readonly #changed: () => void;
+  readonly #onResult: () => void;
   readonly #results: CheckResults;
-  readonly #ended = new AbortController();
+  #currentRun: AbortController | undefined;
   #timer: Timer | undefined;
+  #isStopped = false;
 
-  /** @throws {RegistryError} `invalid-option`. */
-  constructor(check: Check, clock: Clock, random: Random, changed: () => void) {
-    this.#check = validated(check);
+  constructor(check: Check, clock: Clock, random: Random, onResult: () => void) {
+    const { healthyThreshold = 1, unhealthyThreshold = 2 } = check;
+    this.#check = check;
     this.#clock = clock;
     this.#random = random;
-    this.#changed = changed;
-    this.#results = new CheckResults(this.#check);
+    this.#onResult = onResult;
+    this.#results = new CheckResults({ healthyThreshold, unhealthyThreshold });
   }
 
   get report(): CheckReport {
     return this.#results.report;
   }
 
-  /** Resolves after the first result, and goes on. */
+  /** Runs the check once and schedules the next run. Never rejects. */
   async run(): Promise<void> {
-    const result = await this.#result();
-    if (this.#ended.signal.aborted) return;
+    const result = await this.#runOnce();
+    if (this.#isStopped) return;
     this.#results.add(result);
-    this.#changed();
-    const delayMs = this.#check.intervalMs * (0.9 + 0.2 * this.#random.next());
+    this.#onResult();
+    const { intervalMs = 10_000 } = this.#check;
+    const delayMs = intervalMs * (0.9 + 0.2 * this.#random.next());
     this.#timer = this.#clock.setTimer(delayMs, () => void this.run());
   }
 
   stop(): void {
+    this.#isStopped = true;
     this.#timer?.cancel();
-    this.#ended.abort(new Error("the registration has ended"));
+    this.#currentRun?.abort(new Error("the registration has ended"));
   }
 
-  async #result(): Promise<CheckReport> {
-    const { check, timeoutMs } = this.#check;
-    const running = new AbortController();
-    const end = (): void => running.abort(this.#ended.signal.reason);
-    this.#ended.signal.addEventListener("abort", end);
+  async #runOnce(): Promise<CheckReport> {
+    const { check, timeoutMs = 5_000 } = this.#check;
+    const run = new AbortController();
+    this.#currentRun = run;
     try {
-      const found = await inTime(this.#clock, timeoutMs, running, async (signal) => check(signal));
-      if (!found) return { health: "passing", note: "" };
-      return { health: "warning", note: found.warning.slice(0, MAX_NOTE) };
+      return toReport(await inTime(this.#clock, timeoutMs, run, async (signal) => check(signal)));
     } catch (error) {
-      const note = error instanceof Error ? error.message : String(error);
-      return { health: "critical", note: note.slice(0, MAX_NOTE) };
+      return checkReport("critical", describeFailure(error));
     } finally {
-      this.#ended.signal.removeEventListener("abort", end);
+      this.#currentRun = undefined;
     }
   }
 }
 
-function validated(check: Check): Required<Check> {
-  const { intervalMs = 10_000, timeoutMs = 5_000 } = check;
-  const { healthyThreshold = 1, unhealthyThreshold = 2 } = check;
-  requireTimes({ intervalMs, timeoutMs });
-  for (const [name, value] of Object.entries({ healthyThreshold, unhealthyThreshold })) {
-    requireThat(
-      Number.isInteger(value) && value >= 1,
-      `${name} must be a whole number from 1, not ${value}`,
-    );
+/** Checks written in JavaScript often return a boolean or a `Response` instead of throwing. */
+function toReport(result: unknown): CheckReport {
+  if (result === false) {
+    return checkReport("warning", "the check returned false; it must throw to report a failure");
   }
-  return { check: check.check, intervalMs, timeoutMs, healthyThreshold, unhealthyThreshold };
+  if (!result || result === true) return checkReport("passing", "");
+  const { warning } = result as { readonly warning?: unknown };
+  if (typeof warning === "string") return checkReport("warning", warning);
+  const note = `the check must return nothing or { warning }, not ${describeValue(result)}`;
+  return checkReport("critical", note);
+}
+
+/** Returns the message of any thrown value. */
+export function describeFailure(error: unknown): string {
+  const message = error instanceof Error ? error.message : error;
+  return typeof message === "string" ? message : `threw ${describeValue(error)}`;
 }

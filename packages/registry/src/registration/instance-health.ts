@@ -1,37 +1,37 @@
 import type { Clock, Random, Timer } from "@quorate/runtime";
-import { type CheckReport, type Health, worst } from "../instance.ts";
+import { type CheckReport, checkReport, type Health, worstHealth } from "../instance.ts";
 import { RunningCheck } from "./check.ts";
-import type { ValidatedRegisterOptions } from "./options.ts";
+import type { RegisterSettings } from "./options.ts";
 
-const MAX_NOTE = 200;
-
-/** What an instance's checks and its own word come to, and since when. */
+/** Combines an instance's checks with its reported health, and times how long it is critical. */
 export class InstanceHealth {
   readonly #checks = new Map<string, RunningCheck>();
   readonly #clock: Clock;
-  readonly #changed: () => void;
-  readonly #limitMs: number;
+  readonly #onChange: () => void;
+  readonly #maxCriticalMs: number;
   #self: CheckReport = { health: "passing", note: "" };
-  #criticalSinceMs: number | undefined;
-  #timer: Timer | undefined;
+  /** Set while the instance is critical, if there is a limit. */
+  #criticalTimer: Timer | undefined;
+  #isCriticalTooLong = false;
+  #isStopped = false;
 
-  /** `changed` is told whenever there may be something new. @throws {RegistryError} `invalid-option`. */
+  /** @param onChange Called whenever a getter may return a new value. */
   constructor(
-    { checks, deregisterAfterCriticalMs }: ValidatedRegisterOptions,
+    { checks, deregisterAfterCriticalMs }: RegisterSettings,
     clock: Clock,
     random: Random,
-    changed: () => void,
+    onChange: () => void,
   ) {
     this.#clock = clock;
-    this.#changed = changed;
-    this.#limitMs = deregisterAfterCriticalMs;
+    this.#onChange = onChange;
+    this.#maxCriticalMs = deregisterAfterCriticalMs;
     for (const [name, check] of Object.entries(checks)) {
-      this.#checks.set(name, new RunningCheck(check, clock, random, () => this.#look()));
+      this.#checks.set(name, new RunningCheck(check, clock, random, () => this.#update()));
     }
   }
 
   get health(): Health {
-    return worst(Object.values(this.reports));
+    return worstHealth(Object.values(this.reports));
   }
 
   get reports(): Readonly<Record<string, CheckReport>> {
@@ -40,37 +40,38 @@ export class InstanceHealth {
     return reports;
   }
 
-  /** Whether it has been critical for so long that it should not be found at all. */
-  get isTooLongCritical(): boolean {
-    const since = this.#criticalSinceMs;
-    return since !== undefined && this.#clock.now() >= since + this.#limitMs;
+  /** True once the instance has been critical for `deregisterAfterCriticalMs`. */
+  get isCriticalTooLong(): boolean {
+    return this.#isCriticalTooLong;
   }
 
-  /** Resolves when each check has had a result. */
+  /** Starts the checks. Resolves when each has its first result. */
   async start(): Promise<void> {
     await Promise.all([...this.#checks.values()].map((check) => check.run()));
   }
 
   report(health: Health, note: string): void {
-    this.#self = { health, note: note.slice(0, MAX_NOTE) };
-    this.#look();
+    this.#self = checkReport(health, note);
+    if (!this.#isStopped) this.#update();
   }
 
   stop(): void {
-    this.#timer?.cancel();
+    this.#isStopped = true;
+    this.#criticalTimer?.cancel();
     for (const check of this.#checks.values()) check.stop();
   }
 
-  #look(): void {
+  #update(): void {
     if (this.health !== "critical") {
-      this.#criticalSinceMs = undefined;
-      this.#timer?.cancel();
-    } else if (this.#criticalSinceMs === undefined) {
-      this.#criticalSinceMs = this.#clock.now();
-      if (this.#limitMs < Infinity) {
-        this.#timer = this.#clock.setTimer(this.#limitMs, this.#changed);
-      }
+      this.#criticalTimer?.cancel();
+      this.#criticalTimer = undefined;
+      this.#isCriticalTooLong = false;
+    } else if (this.#maxCriticalMs < Infinity) {
+      this.#criticalTimer ??= this.#clock.setTimer(this.#maxCriticalMs, () => {
+        this.#isCriticalTooLong = true;
+        this.#onChange();
+      });
     }
-    this.#changed();
+    this.#onChange();
   }
 }

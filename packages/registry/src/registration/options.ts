@@ -1,37 +1,67 @@
-import { requireThat, requireTimes } from "../registry-error.ts";
+import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { isPlainRecord } from "../instance.ts";
+import { RegistryError, validate } from "../registry-error.ts";
 import type { Check } from "./check.ts";
 
+/** Options for `Registry.register`. */
 export interface RegisterOptions {
   /**
-   * Seconds that the instance stays in the store when this process dies without a word, and so about how
-   * long it may be cut off from the store without being missed. A whole number from 1.
+   * TTL of the instance's lease, as an integer number of seconds. If the process crashes or cannot
+   * reach the store, the instance is removed after about this long.
    *
    * @default 10
    */
   readonly ttlSeconds?: number;
-  /** By their names; `self` is taken. @default none */
+  /** Health checks by name. The name `self` is reserved for `Registration.report`. */
   readonly checks?: Readonly<Record<string, Check>>;
   /**
-   * Milliseconds, above 0: one that is critical for so long is taken out of the store, and put back when
-   * it is not critical any more.
+   * Removes the instance from the store after it has been critical for this long, in ms. It is
+   * registered again when it recovers.
    *
    * @default Infinity
    */
   readonly deregisterAfterCriticalMs?: number;
-  /** Gives up registering; of no effect once it is registered. */
+  /** Aborts the `register` call. It has no effect once the call has resolved. */
   readonly signal?: AbortSignal;
 }
 
-export type ValidatedRegisterOptions = Required<Omit<RegisterOptions, "signal">>;
+export type RegisterSettings = Required<Omit<RegisterOptions, "signal">> & {
+  readonly signal?: AbortSignal;
+};
 
-/** Every default filled in, every field checked. */
-export function validated(options: RegisterOptions): ValidatedRegisterOptions {
-  const { ttlSeconds = 10, checks = {}, deregisterAfterCriticalMs = Infinity } = options;
-  requireThat(
-    Number.isInteger(ttlSeconds) && ttlSeconds >= 1,
-    `ttlSeconds must be a whole number from 1, not ${ttlSeconds}`,
-  );
-  requireTimes({ deregisterAfterCriticalMs });
-  requireThat(!("self" in checks), "no check may be called self: that is the process's own word");
-  return { ttlSeconds, checks, deregisterAfterCriticalMs };
+/** A time in ms. Infinity is allowed. */
+export const DURATION: Rule = {
+  expected: "a number greater than 0",
+  accepts: (value) => typeof value === "number" && value > 0,
+};
+
+const RULES: OptionRules<RegisterOptions> = {
+  ttlSeconds: critical(is.integer({ min: 1 }), ["ttl", "ttlMs"]),
+  checks: critical({ expected: "an object of checks by name", accepts: isPlainRecord }, [
+    "healthChecks",
+    "healthCheck",
+  ]),
+  deregisterAfterCriticalMs: DURATION,
+  signal: is.abortSignal,
+};
+
+const CHECK = is.options<Check>({
+  check: required(is.function),
+  intervalMs: DURATION,
+  timeoutMs: DURATION,
+  healthyThreshold: is.integer({ min: 1 }),
+  unhealthyThreshold: is.integer({ min: 1 }),
+});
+
+/** Validates the options of `register` and applies their defaults. */
+export function registerSettings(options: RegisterOptions | undefined): RegisterSettings {
+  const checked = validate.options("register", options, RULES);
+  for (const [name, check] of Object.entries(checked.checks ?? {})) {
+    if (name === "self") {
+      const message = 'the check name "self" is reserved for report(); choose another name';
+      throw new RegistryError("invalid-option", message);
+    }
+    validate.argument(`checks.${name}`, check, CHECK);
+  }
+  return { ttlSeconds: 10, checks: {}, deregisterAfterCriticalMs: Infinity, ...checked };
 }

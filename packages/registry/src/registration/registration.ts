@@ -1,48 +1,60 @@
 import type { Health, ServiceInstance } from "../instance.ts";
 
 /**
- * - `registering`: not in the store, or not for sure: it is tried again and again.
- * - `registered`: in the store, under a lease that is renewed.
- * - `withdrawn`: taken out, since it has been critical for too long; comes back when it is not any more.
- * - `superseded`: another process has registered under the same id. Final.
- * - `ended`: deregistered, or the store's client was stopped. Final.
+ * The state of a registration.
+ *
+ * - `registering`: the instance is not known to be in the store, and the write is being retried.
+ * - `registered`: the instance is in the store, and its lease is being renewed.
+ * - `withdrawn`: the instance was removed for being critical too long. It returns when it recovers.
+ * - `superseded`: another process has registered the same ID. This state is final.
+ * - `ended`: the instance was deregistered, or the store's client was stopped. This state is final.
  */
 export type RegistrationState = "registering" | "registered" | "withdrawn" | "superseded" | "ended";
 
-/** Told what `state` and `cause` are now. */
+/** Called with the new `state` and `cause` of a registration. */
 export type RegistrationListener = (state: RegistrationState, cause: Error | undefined) => void;
 
 /**
- * An instance in the store, for as long as this process lives and says so. When its lease is lost (the
- * process was paused, or cut off) it is registered again by itself.
+ * Keeps an instance in the store until it is deregistered. If its lease is lost, for example during
+ * a long pause or a network partition, the instance is registered again automatically.
  */
 export interface Registration extends AsyncDisposable {
   readonly state: RegistrationState;
-  /** What keeps it from being registered, where something does. */
+  /** The error that prevents the instance from being registered, if there is one. */
   readonly cause: Error | undefined;
-  /** What was registered, with the changes since. */
+  /** The registered instance, including later updates. */
   readonly instance: ServiceInstance;
-  /** The worst of the checks and of what was reported. */
+  /** The worst of the checks' results and the health passed to `report`. */
   readonly health: Health;
-  /** Told of each change of `state`. */
+  /**
+   * Subscribes to changes of `state`, and returns a function that unsubscribes. An exception from a
+   * listener becomes a process warning.
+   */
   onState(listener: RegistrationListener): () => void;
-  /** The process's own word on its health, beside the checks; `note` says why, in 200 characters. */
+  /**
+   * Sets the health of the built-in check `self`. The note is truncated to 200 characters.
+   *
+   * @throws {RegistryError} `invalid-option`.
+   */
   report(health: Health, note?: string): void;
   /**
-   * Changes what is registered. Reaches the store soon, and together with other changes; undefined takes
-   * a field away.
+   * Changes fields of the instance; `undefined` removes a field. The change is written in the
+   * background, and may be combined with other changes.
    *
    * @throws {RegistryError} `invalid-option`.
    */
   update(changes: InstanceChanges): void;
   /**
-   * Takes its leave: whoever watches drops it at once. `expiring`: the store did not answer in time, so it
-   * goes with its lease. No more changes from now on. A second call has the same result.
+   * Stops the checks and removes the instance, which watches drop immediately. Resolves with
+   * `expiring` if the store did not confirm the removal; the instance then expires with its lease.
+   * Never rejects. Later calls return the same result.
    */
   deregister(): Promise<"deregistered" | "expiring">;
+  /** Same as `deregister`, without its result. */
+  stop(): Promise<void>;
 }
 
-/** All that an instance has but its name. */
+/** The fields that `update` can change: all except `service` and `id`. */
 export type InstanceChanges = {
   readonly [K in keyof Omit<ServiceInstance, "service" | "id">]?: ServiceInstance[K] | undefined;
 };

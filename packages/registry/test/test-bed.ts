@@ -11,8 +11,8 @@ import {
   type ServiceInstance,
 } from "../src/index.ts";
 
-/** A store and registries on virtual time. */
-export class Workshop {
+/** A store and its registries, on a virtual clock. */
+export class TestBed {
   readonly clock: VirtualClock;
   readonly #store: LocalKv;
 
@@ -21,20 +21,19 @@ export class Workshop {
     this.#store = store;
   }
 
-  static async open(): Promise<Workshop> {
-    const clock = new VirtualClock();
+  static async open(clock = new VirtualClock()): Promise<TestBed> {
     const store = await startLocalKv({}, { clock, random: seededRandom("store") });
     onTestFinished(async () => {
       await clock.until(store[Symbol.asyncDispose]());
     });
-    return new Workshop(clock, store);
+    return new TestBed(clock, store);
   }
 
   client(): Promise<KvClient> {
     return this.#store.client();
   }
 
-  /** One of its own process. */
+  /** Creates a registry with its own client, as a separate process would have. */
   async process(): Promise<Process> {
     const client = await this.client();
     const link = new Link(client);
@@ -53,19 +52,20 @@ interface Process {
   readonly registry: Registry;
 }
 
-/** A client whose connection to the store can be cut. */
+/** A store client with injectable faults. */
 export class Link implements RegistryStore {
-  readonly #client: KvClient;
+  /** Replace this to simulate a restore from a backup. */
+  client: KvClient;
   #cut = new AbortController();
-  /** The next lease is over before it is here. */
+  /** If true, the next lease is lost before `grantLease` returns it. */
   isNextLeaseLate = false;
-  /** Watches are told how far the store is, and none of its changes. */
+  /** If true, watches receive revisions but no events. */
   hidesChanges = false;
-  /** Transactions that were sent. */
+  /** The number of transactions sent. */
   transactions = 0;
 
   constructor(client: KvClient) {
-    this.#client = client;
+    this.client = client;
   }
 
   cut(): void {
@@ -78,7 +78,7 @@ export class Link implements RegistryStore {
 
   async range(...args: Parameters<KvClient["range"]>): ReturnType<KvClient["range"]> {
     this.#cut.signal.throwIfAborted();
-    return this.#client.range(...args);
+    return this.client.range(...args);
   }
 
   async transaction(
@@ -86,14 +86,14 @@ export class Link implements RegistryStore {
   ): ReturnType<KvClient["transaction"]> {
     this.transactions++;
     if (this.#cut.signal.aborted) return { kind: "rejected", reason: "unavailable" };
-    return this.#client.transaction(...args);
+    return this.client.transaction(...args);
   }
 
   async grantLease(
     ...args: Parameters<KvClient["grantLease"]>
   ): ReturnType<KvClient["grantLease"]> {
     this.#cut.signal.throwIfAborted();
-    const lease = await this.#client.grantLease(...args);
+    const lease = await this.client.grantLease(...args);
     if (this.isNextLeaseLate) await lease.revoke();
     this.isNextLeaseLate = false;
     return lease;
@@ -102,7 +102,7 @@ export class Link implements RegistryStore {
   watch(keys: Parameters<KvClient["watch"]>[0], options = {}): ReturnType<KvClient["watch"]> {
     const given = (options as { signal?: AbortSignal }).signal;
     const signals = [this.#cut.signal, ...(given ? [given] : [])];
-    const watch = this.#client.watch(keys, { ...options, signal: AbortSignal.any(signals) });
+    const watch = this.client.watch(keys, { ...options, signal: AbortSignal.any(signals) });
     const next = watch.next.bind(watch);
     watch.next = async () => {
       const step = await next();
