@@ -16,9 +16,9 @@ import { processorSeconds } from "./support/processor-time.ts";
 const CONNECTIONS = 32;
 
 /**
- * The proxy handler beside @fastify/http-proxy and nginx: each in a process of its own in front of
- * the same server. On two cores client, proxy and server are in each other's way, so what a proxy
- * costs is seen best in the processor time that its process uses for a request.
+ * Compares the proxy handler with @fastify/http-proxy and nginx, each in its own process in front
+ * of the same server. On two cores the client, proxy and server compete for the CPU, so the proxy's
+ * processor time per request is the best measure of its cost.
  */
 export default defineBench(async (options) => {
   const server = await startChild("./bench-server.ts");
@@ -94,7 +94,7 @@ async function compare(
   const processor = await measured(
     { ...options, runs: 1 },
     {
-      case: `proxy, ${name}: processor time a request`,
+      case: `proxy, ${name}: processor time per request`,
       unit: "µs",
       ours: cost("ours"),
       peers: Object.fromEntries(Object.keys(peers).map((proxy) => [proxy, cost(proxy)])),

@@ -1,4 +1,4 @@
-/** A proxy in front of one server, in a process of its own: `ours`, `fastify` or `pipe`. */
+/** Child process for a proxy. Arguments: `ours`, `fastify` or `pipe`, and the upstream port. */
 import { Agent, createServer, request as httpRequest } from "node:http";
 import type { AddressInfo } from "node:net";
 import httpProxy from "@fastify/http-proxy";
@@ -21,7 +21,7 @@ async function ours(): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-async function fastifys(): Promise<number> {
+async function fastifyHttpProxy(): Promise<number> {
   const app = fastify({ keepAliveTimeout: 0, requestTimeout: 0 });
   await app.register(httpProxy, {
     upstream: `http://127.0.0.1:${upstreamPort}`,
@@ -31,7 +31,7 @@ async function fastifys(): Promise<number> {
   return (app.server.address() as AddressInfo).port;
 }
 
-/** The least that a proxy by `node:http` alone can do: no balancing, no headers rewritten. */
+/** A minimal `node:http` proxy, without balancing or header rewriting. */
 async function pipe(): Promise<number> {
   const agent = new Agent({ keepAlive: true, maxSockets: CONNECTIONS });
   const server = createServer(
@@ -46,9 +46,9 @@ async function pipe(): Promise<number> {
         headers,
         agent,
       });
-      upstream.on("response", (answer) => {
-        response.writeHead(answer.statusCode ?? 502, answer.headers);
-        answer.pipe(response);
+      upstream.on("response", (reply) => {
+        response.writeHead(reply.statusCode ?? 502, reply.headers);
+        reply.pipe(response);
       });
       upstream.on("error", () => response.destroy());
       request.pipe(upstream);
@@ -58,6 +58,10 @@ async function pipe(): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-const kinds: Readonly<Record<string, () => Promise<number>>> = { ours, fastify: fastifys, pipe };
+const kinds: Readonly<Record<string, () => Promise<number>>> = {
+  ours,
+  fastify: fastifyHttpProxy,
+  pipe,
+};
 process.once("disconnect", () => process.exit());
 process.send?.(await kinds[kind ?? "ours"]?.());

@@ -1,4 +1,4 @@
-/** What the benches ask, in a process of its own: `ping` of a few bytes, and a larger body. */
+/** Child process for the upstream server. It serves 64 KiB at /large, and 128 bytes elsewhere. */
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 

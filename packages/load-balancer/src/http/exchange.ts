@@ -1,4 +1,3 @@
-import { AsyncResource } from "node:async_hooks";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import type { Clock, Timer } from "@quorate/runtime";
@@ -42,8 +41,6 @@ export class Exchange implements RawHandler {
   readonly #response: ServerResponse;
   readonly #context: ExchangeContext;
   readonly #options: ExchangeOptions;
-  /** The request's async context, for user callbacks. undici calls back in its socket's context. */
-  readonly #scope: AsyncResource | undefined;
   #abort: ((reason?: Error) => void) | undefined;
   #resume: (() => void) | undefined;
   #endpoint: Endpoint | undefined;
@@ -65,8 +62,7 @@ export class Exchange implements RawHandler {
     this.#response = response;
     this.#context = context;
     this.#options = options;
-    const { totalTimeoutMs, rewriteResponse, onError } = context.settings;
-    if (rewriteResponse || onError) this.#scope = new AsyncResource("QuorateProxy");
+    const { totalTimeoutMs } = context.settings;
     if (totalTimeoutMs !== undefined && !options.upgrade) {
       this.#totalTimer = context.clock.setTimer(totalTimeoutMs, () => {
         this.#fail(new RefusedRequest(504, `no complete response within ${totalTimeoutMs} ms`));
@@ -163,8 +159,7 @@ export class Exchange implements RawHandler {
     }
     const status = errorStatus(error);
     sendError(this.#request, response, status, error);
-    const { onError } = this.#context.settings;
-    if (onError) this.#scope?.runInAsyncScope(onError, undefined, error, this.#request, status);
+    this.#context.settings.onError?.(error, this.#request, status);
   }
 
   onUpgrade(_status: number, raw: RawHeaders | null, upstream: Duplex): void {
@@ -200,10 +195,8 @@ export class Exchange implements RawHandler {
     const cookie = endpoint && cookies?.setCookie(this.#options.stickyId, endpoint);
     if (cookie !== undefined) headers.push("set-cookie", cookie);
     const hook = settings.rewriteResponse;
-    if (hook && endpoint && this.#scope) {
-      ({ status, headers } = this.#scope.runInAsyncScope(() =>
-        runResponseHook(hook, status, headers, endpoint, this.#request),
-      ));
+    if (hook && endpoint) {
+      ({ status, headers } = runResponseHook(hook, status, headers, endpoint, this.#request));
     }
     // RFC 9110 §7.8: these two statuses must name the protocols.
     if (status === 101 || status === 426) {

@@ -21,7 +21,7 @@ beforeAll(async () => {
   const endpoints = [{ id: "a", host: "127.0.0.1", port: await endpoint.listen() }];
   const balancer = createLoadBalancer({ endpoints });
   await balancer.start();
-  // Some cases are about a connection that is still open, however slow this machine is.
+  // Some cases need a reused connection, which must not expire on a slow machine.
   const proxy = createProxyHandler(balancer, { pool: { keepAliveTimeout: 600_000 } });
   proxy.attach(server);
   await once(server.listen(0, "127.0.0.1"), "listening");
@@ -39,9 +39,9 @@ afterAll(() => stop());
 describe("conformance", () => {
   it.each([...byTitle])("%s", async (_, cases) => {
     for (const one of cases) {
-      const wanted = differenceIn(one)?.here ?? one.expected;
-      const told = one.tell(await exchange(port, endpoint, one.asking, one.reaction));
-      expect([one.request, told]).toEqual([one.request, wanted]);
+      const wanted = differenceIn(one)?.actual ?? one.expected;
+      const summary = one.summarize(await exchange(port, endpoint, one.client, one.reaction));
+      expect([one.request, summary]).toEqual([one.request, wanted]);
     }
   });
 });

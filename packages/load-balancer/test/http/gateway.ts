@@ -1,6 +1,11 @@
 /** The endpoint and the checks that the tests of all frameworks share. */
 import { once } from "node:events";
-import { createServer, type IncomingHttpHeaders, type IncomingMessage } from "node:http";
+import {
+  createServer,
+  type IncomingHttpHeaders,
+  type IncomingMessage,
+  type ServerResponse,
+} from "node:http";
 import { text } from "node:stream/consumers";
 import { request } from "undici";
 import { expect, onTestFinished } from "vitest";
@@ -10,6 +15,7 @@ import {
   type ProxyHandlerOptions,
   type ReverseProxy,
 } from "../../src/http/index.ts";
+import type { LoadBalancer } from "../../src/index.ts";
 import { FakeBalancer } from "../undici/fake-balancer.ts";
 import { listen, rawResponse } from "./proxied.ts";
 
@@ -23,15 +29,19 @@ const summary = ({ url, headers }: IncomingMessage): string =>
 
 /** Returns a proxy for an endpoint that describes each request and WebSocket back to the client. */
 export async function proxyToMirror(options: ProxyHandlerOptions = {}): Promise<ReverseProxy> {
+  const proxy = createProxyHandler(await mirrorBalancer(), { drainTimeoutMs: 0, ...options });
+  onTestFinished(() => proxy.close());
+  return proxy;
+}
+
+/** Starts that endpoint and returns a balancer for it. */
+export async function mirrorBalancer(): Promise<LoadBalancer> {
   const server = createServer((incoming, response) => {
     response.setHeader("set-cookie", ["a=1", "b=2"]).setHeader("vary", "Accept");
     void text(incoming).then((body) => response.end(`${summary(incoming)} ${body}`));
   });
   new WebSocketServer({ server }).on("connection", (socket, from) => socket.send(summary(from)));
-  const { balancer } = new FakeBalancer([await listen(server)]);
-  const proxy = createProxyHandler(balancer, { drainTimeoutMs: 0, ...options });
-  onTestFinished(() => proxy.close());
-  return proxy;
+  return new FakeBalancer([await listen(server)]).balancer;
 }
 
 /** The work of an authentication middleware. Returns whether the request may continue. */
@@ -39,6 +49,12 @@ export function authenticate(headers: IncomingHttpHeaders): boolean {
   headers["x-user"] = "7";
   delete headers.cookie;
   return headers.authorization === "secret";
+}
+
+/** `authenticate` as a middleware. */
+export function login(incoming: IncomingMessage, response: ServerResponse, next: () => void): void {
+  if (authenticate(incoming.headers)) next();
+  else response.writeHead(401).end();
 }
 
 /** Posts JSON with valid credentials, and returns the status and the response body. */

@@ -1,5 +1,5 @@
 /** @module-tag long */
-import type { IncomingMessage, Server, ServerResponse } from "node:http";
+import type { IncomingMessage, Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { type INestApplication, type MiddlewareConsumer, Module } from "@nestjs/common";
 import { NestFactory } from "@nestjs/core";
@@ -7,14 +7,9 @@ import { ExpressAdapter } from "@nestjs/platform-express";
 import { FastifyAdapter } from "@nestjs/platform-fastify";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { type ReverseProxy, routeUpgrades } from "../../src/http/index.ts";
-import { authenticate, EXACT_JSON, expectGateway, postJson, proxyToMirror } from "./gateway.ts";
+import { EXACT_JSON, expectGateway, login, postJson, proxyToMirror } from "./gateway.ts";
 
 type Platform = "Express" | "Fastify";
-
-function login(request: IncomingMessage, response: ServerResponse, next: () => void): void {
-  if (authenticate(request.headers)) next();
-  else response.writeHead(401).end();
-}
 
 async function createApp(module: new () => object, platform: Platform, rawBody = false) {
   Module({})(module);

@@ -1,9 +1,12 @@
 import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
+import { createServer as createHttpsServer } from "node:https";
 import { connect } from "node:net";
 import { Duplex } from "node:stream";
 import { buffer, text } from "node:stream/consumers";
+import { connect as connectTls } from "node:tls";
 import { VirtualClock } from "@quorate/runtime/testing";
+import { createAuthority } from "@quorate/servers/certificates";
 import { describe, expect, it } from "vitest";
 import { WebSocket, WebSocketServer } from "ws";
 import { connectTunnel } from "../../src/http/tunnel.ts";
@@ -127,6 +130,17 @@ describe("upgrade offers", () => {
     await once(socket, "readable");
     socket.write(Buffer.alloc(1_000_000));
     expect(await text(socket)).toMatch(/^HTTP\/1\.1 100 [^]*HTTP\/1\.1 200 [^]*1000000 bytes$/);
+  });
+
+  it("a POST that offers h2c is served over TLS too", async () => {
+    const { proxy } = await proxiedServer(describeRequest);
+    const { ca, cert, key } = await (await createAuthority()).issue("localhost");
+    const server = createHttpsServer({ cert, key });
+    proxy.attach(server);
+    const port = await listen(server);
+    const socket = connectTls({ host: "127.0.0.1", port, servername: "localhost", ca });
+    socket.write(`POST / HTTP/1.1\r\nHost: x\r\n${H2C}Content-Length: 5\r\n\r\nhello`);
+    expect(await text(socket)).toContain("<undefined hello>");
   });
 
   it("RFC 9110 §7.8: an offer in an HTTP/1.0 request is ignored", async () => {

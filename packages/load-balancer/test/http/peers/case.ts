@@ -1,72 +1,75 @@
-import type { Asking, Seen } from "./client.ts";
+import type { ClientScript, Observed } from "./client.ts";
 import type { Reaction } from "./endpoint.ts";
 import { fields, isFinal, statusOf } from "./message.ts";
 
-/** One exchange through a proxy, and what it must come to. */
+/** One exchange through a proxy, with its expected result. */
 export interface Case {
-  /** What happens, and what is promised then. */
+  /** The requirement that the case checks. */
   readonly title: string;
-  /** Which request it happens to, where there are several. */
+  /** Distinguishes the cases of one requirement. */
   readonly request: string;
-  readonly asking: Asking;
+  readonly client: ClientScript;
   readonly reaction: Reaction;
-  /** What of the exchange matters, in a few words. */
-  readonly tell: (seen: Seen) => string;
+  /** Reduces the exchange to a short string, which is compared with `expected`. */
+  readonly summarize: (observed: Observed) => string;
   readonly expected: string;
 }
 
-/** The answer of an endpoint that has nothing special to say. */
+/** The endpoint's default response. */
 export const OK = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";
 
-/** The final answers as the client sees them; what a proxy itself says in one is not looked at. */
-export function answer({ answers, hung }: Seen): string {
-  const told = answers.filter(isFinal).map((one) => {
+/** Summarizes the final responses. Long bodies, such as a proxy's error page, are omitted. */
+export function finalResponses({ responses, hung }: Observed): string {
+  const summaries = responses.filter(isFinal).map((one) => {
     const body = one.body.length <= 10 && one.body !== "" ? ` ${one.body}` : "";
-    return `${statusOf(one)}${body}${one.isWhole ? "" : ", cut"}`;
+    return `${statusOf(one)}${body}${one.isComplete ? "" : ", truncated"}`;
   });
-  if (hung) told.push("then nothing");
-  return told.length === 0 ? "closed" : told.join(", ");
+  if (hung) summaries.push("hangs");
+  return summaries.length === 0 ? "closed" : summaries.join(", ");
 }
 
-/** The answers, and the methods and bodies that the endpoint has got. */
-export function both(seen: Seen): string {
-  const got = seen.requests.map(({ start, body, isWhole }) =>
-    [start.split(" ")[0], body, ...(isWhole ? [] : ["in part"])].filter(Boolean).join(" "),
+/** Summarizes the responses, and the methods and bodies that the endpoint received. */
+export function responsesAndRequests(observed: Observed): string {
+  const received = observed.requests.map(({ start, body, isComplete }) =>
+    [start.split(" ")[0], body, ...(isComplete ? [] : ["partial"])].filter(Boolean).join(" "),
   );
-  return `${answer(seen)} to ${got.join(", ") || "nothing"}`;
+  return `${finalResponses(observed)} to ${received.join(", ") || "nothing"}`;
 }
 
-/** Of a field that the endpoint has got. */
-export const got =
+/** Reports a header that the endpoint received. */
+export const requestHeader =
   (name: string) =>
-  ({ requests: [request] }: Seen): string =>
+  ({ requests: [request] }: Observed): string =>
     request ? fields(request, name).join(" & ") || "none" : "nothing";
 
-/** Of a field that the client has got. */
-export const gave =
+/** Reports a header that the client received. */
+export const responseHeader =
   (name: string) =>
-  ({ answers }: Seen): string => {
-    const final = answers.find(isFinal);
+  ({ responses }: Observed): string => {
+    const final = responses.find(isFinal);
     return final ? fields(final, name).join(" & ") || "none" : "nothing";
   };
 
-/** Path and Host of the request that the endpoint has got. */
-export const target = ({ requests: [request] }: Seen): string =>
+/** Reports the path and Host that the endpoint received. */
+export const target = ({ requests: [request] }: Observed): string =>
   request ? `${request.start.split(" ")[1]} at ${fields(request, "host").join()}` : "not forwarded";
 
-/** Informational ones, too. */
-export const statuses = ({ answers }: Seen): string => answers.map(statusOf).join(", ") || "closed";
+/** Lists all statuses, including informational ones. */
+export const statuses = ({ responses }: Observed): string =>
+  responses.map(statusOf).join(", ") || "closed";
 
-export const RIGHT = "refused or put right";
+export const HANDLED = "rejected or corrected";
 
-/** `RIGHT`, or what is told instead of `right` where the proxy has not refused, either. */
-export const refusedOr =
-  (tell: (seen: Seen) => string, right: string) =>
-  (seen: Seen): string =>
-    /^[45]/.test(answer(seen)) || tell(seen) === right ? RIGHT : tell(seen);
+/** Reports `HANDLED` if the proxy rejected or corrected the message, or else the actual result. */
+export const rejectedOr =
+  (summarize: (observed: Observed) => string, corrected: string) =>
+  (observed: Observed): string =>
+    /^[45]/.test(finalResponses(observed)) || summarize(observed) === corrected
+      ? HANDLED
+      : summarize(observed);
 
-/** Whether the endpoint has got a line of the head, in lower case. */
+/** Reports whether the endpoint received a header line, given in lower case. */
 export const hasLine =
   (line: string) =>
-  ({ requests: [request] }: Seen): string =>
-    request?.lines.some((one) => one.trim().toLowerCase() === line) ? "there" : "gone";
+  ({ requests: [request] }: Observed): string =>
+    request?.lines.some((one) => one.trim().toLowerCase() === line) ? "present" : "absent";

@@ -3,57 +3,57 @@ import { connect, type Socket } from "node:net";
 import type { Reaction, ScriptedEndpoint } from "./endpoint.ts";
 import { isFinal, type Message, readMessages, statusOf } from "./message.ts";
 
-/** What a client sends, and how it behaves. */
-export interface Asking {
-  /** The bytes of a request, or of several. */
+/** The bytes that a client sends, and its behavior. */
+export interface ClientScript {
+  /** One or more raw requests. */
   readonly sends: string;
-  /** Sent once the proxy says 100 Continue. */
+  /** Bytes to send after 100 Continue. */
   readonly onContinue?: string;
-  /** Goes away as soon as the endpoint has the request's head. */
-  readonly leaves?: boolean;
-  /** Final answers to wait for. @default 1 */
-  readonly answers?: number;
+  /** Whether to disconnect as soon as the endpoint receives the request head. */
+  readonly disconnects?: boolean;
+  /** Number of final responses to wait for. @default 1 */
+  readonly responses?: number;
 }
 
-/** What the two sides of a proxy saw. */
-export interface Seen {
-  /** Informational ones too. */
-  readonly answers: readonly Message[];
+/** The messages that the client and the endpoint received. */
+export interface Observed {
+  /** Includes informational responses. */
+  readonly responses: readonly Message[];
   readonly requests: readonly Message[];
-  /** Nothing came for so long that the client gave up. */
+  /** Whether the client timed out. */
   readonly hung: boolean;
 }
 
-/** Sends a request through a proxy to the endpoint, which reacts to it as it is told. */
+/** Sends a request through a proxy to an endpoint that follows `reaction`. */
 export async function exchange(
   port: number,
   endpoint: ScriptedEndpoint,
-  asking: Asking,
+  client: ClientScript,
   reaction: Reaction,
-  /** How long to wait for what may never come; without it, for ever. */
-  patienceMs?: number,
-): Promise<Seen> {
+  /** Timeout for the exchange, in ms. By default there is none. */
+  timeoutMs?: number,
+): Promise<Observed> {
   if (reaction.closesReused) {
-    const answer = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
-    await exchange(port, endpoint, { sends: WARMING }, { answer }, patienceMs);
+    const response = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
+    await exchange(port, endpoint, { sends: WARM_UP }, { response }, timeoutMs);
   }
   endpoint.reaction = reaction;
   endpoint.received.length = 0;
-  const signal = patienceMs === undefined ? undefined : AbortSignal.timeout(patienceMs);
+  const signal = timeoutMs === undefined ? undefined : AbortSignal.timeout(timeoutMs);
   const socket = connect({ port, host: "127.0.0.1", ...(signal && { signal }) });
-  socket.on("error", () => {}); // a reset ends an answer as well
-  socket.write(asking.sends, "latin1");
-  let answers: readonly Message[] = [];
-  if (asking.leaves) await leave(socket, endpoint, signal).catch(() => {});
-  else answers = await readAnswers(socket, asking);
+  socket.on("error", () => {}); // a reset also ends a response
+  socket.write(client.sends, "latin1");
+  let responses: readonly Message[] = [];
+  if (client.disconnects) await disconnect(socket, endpoint, signal).catch(() => {});
+  else responses = await readResponses(socket, client);
   socket.destroy();
-  return { answers, requests: [...endpoint.received], hung: signal?.aborted ?? false };
+  return { responses, requests: [...endpoint.received], hung: signal?.aborted ?? false };
 }
 
-const WARMING = "GET /warm HTTP/1.1\r\nHost: site.test\r\n\r\n";
+const WARM_UP = "GET /warm HTTP/1.1\r\nHost: site.test\r\n\r\n";
 
-/** Resolves when the proxy has let go of the endpoint, too. */
-async function leave(
+/** Disconnects, and resolves when the proxy has closed its connection to the endpoint. */
+async function disconnect(
   socket: Socket,
   endpoint: ScriptedEndpoint,
   signal: AbortSignal | undefined,
@@ -63,20 +63,20 @@ async function leave(
   try {
     await once(served, "close", { signal });
   } finally {
-    served.destroy(); // or a proxy that holds on to it would soon have no connection left
+    served.destroy(); // otherwise a proxy that leaks connections would exhaust its pool
   }
 }
 
-function readAnswers(socket: Socket, asking: Asking): Promise<readonly Message[]> {
-  const toHead = asking.sends.startsWith("HEAD");
-  const { answers: wanted = 1 } = asking;
+function readResponses(socket: Socket, client: ClientScript): Promise<readonly Message[]> {
+  const toHead = client.sends.startsWith("HEAD");
+  const { responses: wanted = 1 } = client;
   return new Promise((resolve) => {
     let bytes = "";
-    let rest = asking.onContinue;
+    let rest = client.onContinue;
     socket.on("data", (chunk) => {
       bytes += chunk.toString("latin1");
       const messages = readMessages(bytes, { toHead });
-      const final = messages.filter((message) => isFinal(message) && message.isWhole);
+      const final = messages.filter((message) => isFinal(message) && message.isComplete);
       if (final.length >= wanted) resolve(messages);
       if (rest === undefined || !messages.some((message) => statusOf(message) === 100)) return;
       socket.write(rest, "latin1");

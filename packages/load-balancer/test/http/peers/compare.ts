@@ -1,6 +1,6 @@
 /**
- * Prints, as a table in Markdown, where this proxy, @fastify/http-proxy and nginx differ in the cases of
- * `cases.ts`: each in a process of its own, in front of an endpoint of its own.
+ * Runs the cases of `cases.ts` through this proxy, @fastify/http-proxy and nginx, and prints the
+ * differences as a Markdown table. Each proxy has its own process and its own endpoint.
  */
 import { type Child, startChild } from "../../../bench/support/child.ts";
 import { startNginx } from "../../../bench/support/nginx.ts";
@@ -9,24 +9,24 @@ import { CASES, DIFFERENCES } from "./cases.ts";
 import { exchange } from "./client.ts";
 import { ScriptedEndpoint } from "./endpoint.ts";
 
-/** For what never comes; on loopback the rest takes milliseconds. */
-const PATIENCE_MS = 2_000;
+/** Detects a hang. On loopback, every other exchange takes milliseconds. */
+const TIMEOUT_MS = 2_000;
 
 const PROXIES: Readonly<Record<string, (upstreamPort: number) => Promise<Child | undefined>>> = {
-  here: (port) => startChild("./bench-proxy.ts", ["ours", String(port)]),
+  "this proxy": (port) => startChild("./bench-proxy.ts", ["ours", String(port)]),
   "@fastify/http-proxy": (port) => startChild("./bench-proxy.ts", ["fastify", String(port)]),
   nginx: startNginx,
 };
 
-/** What each case came to; undefined where the proxy is not installed. */
+/** Returns the result of each case, or undefined if the proxy is not installed. */
 async function resultsOf(name: string): Promise<ReadonlyMap<Case, string> | undefined> {
   const endpoint = new ScriptedEndpoint();
   const proxy = await PROXIES[name]?.(await endpoint.listen());
   const results = new Map<Case, string>();
   if (proxy) {
     for (const one of CASES) {
-      const seen = await exchange(proxy.port, endpoint, one.asking, one.reaction, PATIENCE_MS);
-      results.set(one, one.tell(seen));
+      const observed = await exchange(proxy.port, endpoint, one.client, one.reaction, TIMEOUT_MS);
+      results.set(one, one.summarize(observed));
     }
     await proxy.stop();
   }
@@ -34,12 +34,14 @@ async function resultsOf(name: string): Promise<ReadonlyMap<Case, string> | unde
   return proxy && results;
 }
 
-/** ✓, or what came instead, and how often where that is not always. */
+/** Formats a table cell: ✓, or the unexpected results and how many cases had them. */
 function cell(cases: readonly Case[], results: ReadonlyMap<Case, string>): string {
   const others = cases.filter((one) => results.get(one) !== one.expected);
   if (others.length === 0) return "✓";
-  const told = [...new Set(others.map((one) => results.get(one)))].join("; ");
-  return others.length === cases.length ? told : `${told} (${others.length} of ${cases.length})`;
+  const summaries = [...new Set(others.map((one) => results.get(one)))].join("; ");
+  return others.length === cases.length
+    ? summaries
+    : `${summaries} (${others.length} of ${cases.length})`;
 }
 
 const found = await Promise.all(
@@ -49,7 +51,7 @@ const compared = found.flatMap(([name, results]) => (results ? [{ name, results 
 const differing = CASES.filter((one) =>
   compared.some(({ results }) => results.get(one) !== one.expected),
 );
-console.log(`| | ${compared.map(({ name }) => name).join(" | ")} |`);
+console.log(`| requirement | ${compared.map(({ name }) => name).join(" | ")} |`);
 console.log(`|---${"|---".repeat(compared.length)}|`);
 for (const title of new Set(differing.map((one) => one.title))) {
   const cases = CASES.filter((one) => one.title === title);
@@ -57,6 +59,6 @@ for (const title of new Set(differing.map((one) => one.title))) {
   console.log(`| ${title} | ${cells.join(" | ")} |`);
 }
 console.log(
-  `\nAll agree in ${CASES.length - differing.length} of ${CASES.length} cases. Here it is otherwise since`,
+  `\nAll agree in ${CASES.length - differing.length} of ${CASES.length} cases. This proxy deviates because:`,
 );
-for (const { title, why } of DIFFERENCES) console.log(`- ${why} (${title.split(":")[0]})`);
+for (const { title, reason } of DIFFERENCES) console.log(`- ${reason} (${title.split(":")[0]})`);

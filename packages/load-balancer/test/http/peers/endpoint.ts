@@ -2,25 +2,25 @@ import { EventEmitter, once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { type Message, readMessages } from "./message.ts";
 
-/** What the endpoint does with a request. */
+/** The endpoint's scripted reaction to a request. */
 export interface Reaction {
-  /** The answer's bytes; none by default. */
-  readonly answer?: string;
-  /** As soon as the request's head is there, not all of it. */
+  /** The raw response. By default nothing is sent. */
+  readonly response?: string;
+  /** Whether to react to the request head, without waiting for the body. */
   readonly early?: boolean;
-  /** Closes the connection, behind the answer. */
+  /** Whether to close the connection after the response. */
   readonly closes?: boolean;
-  /** Closes without an answer what has served a request before, as if it had just been idle too long. */
+  /** Whether to close a reused connection without responding, as an idle timeout would. */
   readonly closesReused?: boolean;
 }
 
 /**
- * A server over plain TCP that does what it is told, right or wrong, and remembers its requests. Emits
- * `head` with the connection when the head of one is there.
+ * A TCP server that sends scripted responses, valid or not, and records its requests. Emits `head`
+ * with the socket when a request head has arrived.
  */
 export class ScriptedEndpoint extends EventEmitter {
   reaction: Reaction = {};
-  /** Each as far as it came; to be emptied between cases. */
+  /** The requests so far, including partial ones. Clear it between cases. */
   readonly received: Message[] = [];
   readonly #sockets = new Set<Socket>();
   readonly #server = createServer({ allowHalfOpen: true }, (socket) => this.#serve(socket));
@@ -41,15 +41,15 @@ export class ScriptedEndpoint extends EventEmitter {
     socket.once("close", () => this.#sockets.delete(socket));
     let bytes = "";
     let served = 0;
-    /** Where the request at the beginning of `bytes` stands in `received`. */
+    /** Index in `received` of the request at the start of `bytes`. */
     let at = -1;
-    let answered = false;
+    let responded = false;
     const react = (): void => {
-      const { answer = "", closes = false, closesReused = false } = this.reaction;
-      answered = true;
+      const { response = "", closes = false, closesReused = false } = this.reaction;
+      responded = true;
       if (closesReused && served > 0) socket.destroy();
-      else if (closes) socket.end(answer, "latin1", () => socket.destroySoon());
-      else socket.write(answer, "latin1");
+      else if (closes) socket.end(response, "latin1", () => socket.destroySoon());
+      else socket.write(response, "latin1");
     };
     socket.on("end", () => socket.end());
     socket.on("data", (chunk) => {
@@ -60,10 +60,11 @@ export class ScriptedEndpoint extends EventEmitter {
         if (at < 0) at = this.received.push(request) - 1;
         else this.received[at] = request;
         this.emit("head", socket);
-        if (!answered && (request.isWhole || this.reaction.early)) react();
-        if (!request.isWhole) return;
+        if (!responded && (request.isComplete || this.reaction.early)) react();
+        if (!request.isComplete) return;
         bytes = bytes.slice(request.length);
-        [at, answered] = [-1, false];
+        at = -1;
+        responded = false;
         served++;
       }
     });

@@ -1,12 +1,12 @@
-import { answer, both, type Case, OK } from "./case.ts";
-import type { Asking, Seen } from "./client.ts";
+import { finalResponses, responsesAndRequests, type Case, OK } from "./case.ts";
+import type { ClientScript, Observed } from "./client.ts";
 import type { Reaction } from "./endpoint.ts";
 
 const METHODS = ["GET", "HEAD", "OPTIONS", "PUT", "DELETE", "POST", "PATCH"] as const;
 type Method = (typeof METHODS)[number];
-const REPEATABLE: readonly Method[] = ["GET", "HEAD", "OPTIONS", "PUT", "DELETE"];
+const IDEMPOTENT: readonly Method[] = ["GET", "HEAD", "OPTIONS", "PUT", "DELETE"];
 
-/** By name: the fields, and the body as it is sent. */
+/** The header lines and the encoded body of each kind of body. */
 const BODIES = {
   "no body": ["", ""],
   "empty body": ["Content-Length: 0\r\n", ""],
@@ -14,151 +14,157 @@ const BODIES = {
   "chunked body": ["Transfer-Encoding: chunked\r\n", "2\r\nhe\r\n3\r\nllo\r\n0\r\n\r\n"],
 } as const;
 
-/** What happens to requests with every method and every kind of body. */
-interface Event {
+/** A scenario that runs with every method and every kind of body. */
+interface Scenario {
   readonly title: string;
   readonly reaction: Reaction;
-  readonly tell?: (seen: Seen) => string;
-  /** `text` is the body. */
+  readonly summarize?: (observed: Observed) => string;
+  /** Returns the expected summary. `text` is the request body. */
   readonly expected: (method: Method, text: string) => string;
   /**
-   * - `twice`: the same request follows at once, on the same connection. - `waiting`: for 100 Continue,
-   *   before it sends the body. - `partly`: only some of the body is sent. - `leaving`: before the
-   *   answer.
+   * The client's behavior.
+   *
+   * - `twice`: pipelines the request twice.
+   * - `waiting`: waits for 100 Continue before it sends the body.
+   * - `partly`: sends only part of the body.
+   * - `leaving`: disconnects before the response.
    */
-  readonly asks?: readonly ("twice" | "waiting" | "partly" | "leaving")[];
+  readonly behavior?: readonly ("twice" | "waiting" | "partly" | "leaving")[];
 }
 
 const ok = (method: Method): string => (method === "HEAD" ? "200" : "200 ok");
 
-const EVENTS: readonly Event[] = [
+const SCENARIOS: readonly Scenario[] = [
   {
-    title: "RFC 9112 §6.2: an answer of known length passes, and its request whole",
-    reaction: { answer: OK },
-    tell: both,
+    title: "RFC 9112 §6.2: a request and a response of known length are forwarded intact",
+    reaction: { response: OK },
+    summarize: responsesAndRequests,
     expected: (method, text) => `${ok(method)} to ${method}${text && ` ${text}`}`,
   },
   {
-    title: "RFC 9110 §10.1.1: a client that waits for 100 Continue is told to send its body",
-    reaction: { answer: OK },
-    asks: ["waiting"],
-    tell: both,
+    title: "RFC 9110 §10.1.1: a client that waits for 100 Continue receives it",
+    reaction: { response: OK },
+    behavior: ["waiting"],
+    summarize: responsesAndRequests,
     expected: (method, text) => `${ok(method)} to ${method} ${text}`,
   },
   {
-    title: "RFC 9112 §9.3.2: requests that come at once are answered in order on one connection",
-    reaction: { answer: OK },
-    asks: ["twice"],
+    title: "RFC 9112 §9.3.2: pipelined requests get their responses in order",
+    reaction: { response: OK },
+    behavior: ["twice"],
     expected: (method) => `${ok(method)}, ${ok(method)}`,
   },
   {
-    title: "RFC 9112 §7.1: a chunked answer passes",
+    title: "RFC 9112 §7.1: a chunked response is forwarded",
     reaction: {
-      answer: "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\no\r\n1\r\nk\r\n0\r\n\r\n",
+      response:
+        "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\no\r\n1\r\nk\r\n0\r\n\r\n",
     },
     expected: ok,
   },
   {
-    title: "RFC 9112 §6.3: an answer that ends with its connection passes",
-    reaction: { answer: "HTTP/1.0 200 OK\r\n\r\nok", closes: true },
+    title: "RFC 9112 §6.3: a close-delimited response is forwarded",
+    reaction: { response: "HTTP/1.0 200 OK\r\n\r\nok", closes: true },
     expected: ok,
   },
-  ...["204 No Content\r\n", "205 Reset Content\r\nContent-Length: 0\r\n"].map((lines): Event => {
+  ...["204 No Content\r\n", "205 Reset Content\r\nContent-Length: 0\r\n"].map((lines): Scenario => {
     const status = lines.slice(0, 3);
     return {
-      title: `RFC 9110 §15.3: ${status} has no body, and the connection goes on`,
-      reaction: { answer: `HTTP/1.1 ${lines}\r\n` },
-      asks: ["twice"],
+      title: `RFC 9110 §15.3: ${status} has no body, and the connection stays open`,
+      reaction: { response: `HTTP/1.1 ${lines}\r\n` },
+      behavior: ["twice"],
       expected: () => `${status}, ${status}`,
     };
   }),
   {
     title:
-      "RFC 9110 §8.6: 304 has no body, whatever its Content-Length, and the connection goes on",
-    reaction: { answer: "HTTP/1.1 304 Not Modified\r\nETag: x\r\nContent-Length: 9\r\n\r\n" },
-    asks: ["twice"],
+      "RFC 9110 §8.6: 304 has no body, whatever its Content-Length, and the connection stays open",
+    reaction: { response: "HTTP/1.1 304 Not Modified\r\nETag: x\r\nContent-Length: 9\r\n\r\n" },
+    behavior: ["twice"],
     expected: () => "304, 304",
   },
   {
-    title: "RFC 9112 §8: half an answer does not look whole: the endpoint closes within the body",
-    reaction: { answer: "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf", closes: true },
-    expected: (method) => (method === "HEAD" ? "200" : "200 half, cut"),
+    title: "RFC 9112 §8: truncation is visible when the endpoint closes within the body",
+    reaction: { response: "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf", closes: true },
+    expected: (method) => (method === "HEAD" ? "200" : "200 half, truncated"),
   },
   {
-    title: "RFC 9112 §8: half an answer does not look whole: the endpoint closes between chunks",
+    title: "RFC 9112 §8: truncation is visible when the endpoint closes between chunks",
     reaction: {
-      answer: "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nhalf\r\n",
+      response: "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nhalf\r\n",
       closes: true,
     },
-    expected: (method) => (method === "HEAD" ? "200" : "200 half, cut"),
+    expected: (method) => (method === "HEAD" ? "200" : "200 half, truncated"),
   },
   {
     title: "RFC 9110 §15.6.3: 502 when the endpoint closes within the head",
-    reaction: { answer: "HTTP/1.1 200 OK\r\nContent-Le", closes: true },
+    reaction: { response: "HTTP/1.1 200 OK\r\nContent-Le", closes: true },
     expected: () => "502",
   },
   {
-    title: "RFC 9110 §15.6.3: 502 when the endpoint closes before it answers",
+    title: "RFC 9110 §15.6.3: 502 when the endpoint closes before it responds",
     reaction: { closes: true },
     expected: () => "502",
   },
   {
-    title: "RFC 9110 §9.2.2: a connection closes as the request goes out: sent again if idempotent",
-    reaction: { answer: OK, closesReused: true },
-    expected: (method) => (REPEATABLE.includes(method) ? ok(method) : "502"),
+    title: "RFC 9110 §9.2.2: an idempotent request is retried when a reused connection closes",
+    reaction: { response: OK, closesReused: true },
+    expected: (method) => (IDEMPOTENT.includes(method) ? ok(method) : "502"),
   },
   {
-    title: "RFC 9112 §9.5: an answer that comes before the end of the upload reaches the client",
-    reaction: { answer: "HTTP/1.1 413 No\r\nContent-Length: 2\r\n\r\nno", early: true },
-    asks: ["partly"],
+    title: "RFC 9112 §9.5: a response that precedes the end of the upload reaches the client",
+    reaction: { response: "HTTP/1.1 413 No\r\nContent-Length: 2\r\n\r\nno", early: true },
+    behavior: ["partly"],
     expected: (method) => (method === "HEAD" ? "413" : "413 no"),
   },
   {
-    title: "RFC 9112 §9.5: so does one behind which the endpoint closes",
+    title: "RFC 9112 §9.5: an early response reaches the client even if the endpoint then closes",
     reaction: {
-      answer: "HTTP/1.1 413 No\r\nConnection: close\r\nContent-Length: 2\r\n\r\nno",
+      response: "HTTP/1.1 413 No\r\nConnection: close\r\nContent-Length: 2\r\n\r\nno",
       early: true,
       closes: true,
     },
-    asks: ["partly"],
+    behavior: ["partly"],
     expected: (method) => (method === "HEAD" ? "413" : "413 no"),
   },
   {
-    title: "RFC 9112 §8: half an upload does not look whole: the client goes away within the body",
+    title: "RFC 9112 §8: truncation is visible when the client disconnects during its upload",
     reaction: {},
-    asks: ["partly", "leaving"],
-    tell: ({ requests, hung }) => (requests[0]?.isWhole || hung ? "whole" : "cut"),
-    expected: () => "cut",
+    behavior: ["partly", "leaving"],
+    summarize: ({ requests, hung }) => (requests[0]?.isComplete || hung ? "complete" : "truncated"),
+    expected: () => "truncated",
   },
   {
-    title: "a client that goes away before its answer lets go of the endpoint",
+    title: "a client disconnect releases the connection to the endpoint",
     reaction: {},
-    asks: ["leaving"],
-    tell: ({ hung }) => (hung ? "held" : "let go"),
-    expected: () => "let go",
+    behavior: ["leaving"],
+    summarize: ({ hung }) => (hung ? "held" : "released"),
+    expected: () => "released",
   },
 ];
 
-function toEveryRequest(event: Event): readonly Case[] {
-  const { title, reaction, asks = [], tell = answer, expected } = event;
-  const does = (how: (typeof asks)[number]): boolean => asks.includes(how);
+function toEveryRequest(scenario: Scenario): readonly Case[] {
+  const { title, reaction, behavior = [], summarize = finalResponses, expected } = scenario;
+  const does = (how: (typeof behavior)[number]): boolean => behavior.includes(how);
   return METHODS.flatMap((method) =>
     Object.entries(BODIES).flatMap(([name, [lines, sent]]): readonly Case[] => {
       if ((does("partly") || does("waiting")) && sent === "") return [];
       const expects = does("waiting") ? "Expect: 100-continue\r\n" : "";
       const head = `${method} /x HTTP/1.1\r\nHost: site.test\r\n${expects}${lines}\r\n`;
       const body = does("partly") ? sent.slice(0, sent.indexOf("l")) : sent;
-      const asking: Asking = {
+      const client: ClientScript = {
         sends: does("waiting") ? head : (head + body).repeat(does("twice") ? 2 : 1),
-        answers: does("twice") ? 2 : 1,
-        leaves: does("leaving"),
+        responses: does("twice") ? 2 : 1,
+        disconnects: does("leaving"),
         ...(does("waiting") && { onContinue: body }),
       };
       const wanted = expected(method, sent === "" ? "" : "hello");
-      return [{ title, request: `${method}, ${name}`, asking, reaction, tell, expected: wanted }];
+      return [
+        { title, request: `${method}, ${name}`, client, reaction, summarize, expected: wanted },
+      ];
     }),
   );
 }
 
-/** Each event with each method and each kind of body. */
-export const EVERY_REQUEST: readonly Case[] = EVENTS.flatMap(toEveryRequest);
+/** Every combination of scenario, method and kind of body. */
+export const EVERY_REQUEST: readonly Case[] = SCENARIOS.flatMap(toEveryRequest);
