@@ -15,7 +15,7 @@
  *   port: 8080,
  * });
  * for await (const { instances } of registry.watch("orders")) {
- *   console.log(instances.map(({ id, health }) => `${id} is ${health}`)); // [ "orders-1 is passing" ]
+ *   console.log(instances.map(({ id, health }) => [id, health])); // [["orders-1", "passing"]]
  *   break;
  * }
  * ```

@@ -41,8 +41,8 @@ export function checkRecordSize(record: string): void {
 }
 
 /**
- * Returns undefined if the value is not a valid record. A load balancer rejects a whole list for one
- * invalid endpoint, so every field that reaches it is checked here.
+ * Returns undefined if the value is not a valid record. A load balancer rejects a whole list for
+ * one invalid endpoint, so every field that reaches it is checked here.
  */
 export function decodeRecord(name: InstanceName, value: Uint8Array): InstanceRecord | undefined {
   const json = parseJson(value);

@@ -74,8 +74,8 @@ export interface Registry {
   services(options?: { readonly signal?: AbortSignal }): Promise<readonly string[]>;
   /**
    * Yields a snapshot of a service's instances, and a new one after every change. A slow reader
-   * skips to the latest snapshot. While the store is unreachable, the watch keeps retrying and marks
-   * its snapshot as stale.
+   * skips to the latest snapshot. While the store is unreachable, the watch keeps retrying and
+   * marks its snapshot as stale.
    *
    * @throws {RegistryError} `invalid-option`. The iteration throws `stopped`.
    */

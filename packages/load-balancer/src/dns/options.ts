@@ -56,8 +56,8 @@ export interface ResolveEndpointsOptions {
   /** Stops polling. The iteration then finishes without an error. */
   readonly signal?: AbortSignal;
   /**
-   * Called when a poll fails, or when one record type of `any` fails. The last known records stay in
-   * use. `failures` is the number of consecutive failed polls. If this throws, the iteration rejects.
+   * Called when a poll fails, or when one record type of `any` fails. The last known records stay
+   * in use. `failures` counts consecutive failed polls. If this throws, the iteration rejects.
    */
   readonly onError?: (error: Error, failures: number) => void;
 }

@@ -47,8 +47,8 @@ export class RecordPoller {
   }
 
   /**
-   * Returns the records of the first name in the search list that has any. If the query for the name
-   * that last had records fails, the search stops, because the next name may belong to a different
+   * Returns the records of the first name in the search list that has any. If the query for the
+   * name that last had records fails, the search stops, because the next name may belong to a different
    * service. Never rejects.
    */
   async poll(): Promise<Poll> {

@@ -116,7 +116,7 @@ export class AttemptHandler implements RawHandler {
   }
 
   onError(error: Error): void {
-    // undici 7 expects the body that Content-Length announces, and closes the connection without it.
+    // undici 7 expects the body that Content-Length announces, and fails when none arrives.
     if (
       WITHOUT_BODY.has(this.#status) &&
       error instanceof errors.ResponseContentLengthMismatchError

@@ -2,6 +2,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { type Clock, systemClock } from "@quorate/runtime";
 import { Agent, request } from "undici";
 import { expect, it, onTestFinished } from "vitest";
 import { balance, createBalancedDispatcher } from "../../src/undici/index.ts";
@@ -15,13 +16,18 @@ it("every attempt runs in its caller's async context, on reused connections too"
   fake.retriesLeft = 3;
   const storage = new AsyncLocalStorage<string>();
   onTestFinished(() => storage.disable());
+  // The timer's own context stands in for that of a connection opened by another request.
+  const clock: Clock = {
+    ...systemClock,
+    setTimer: (ms, fire) => systemClock.setTimer(ms, () => storage.run("other", fire)),
+  };
   const contexts: (string | undefined)[] = [];
   const dispatcher = new Agent().compose(
     (dispatch) => (options, handler) => {
       contexts.push(storage.getStore());
       return dispatch(options, handler);
     },
-    balance(fake.balancer),
+    balance(fake.balancer, {}, { clock }),
   );
   onTestFinished(() => dispatcher.destroy());
   for (const name of ["a", "b", "c"]) {

@@ -16,7 +16,7 @@ export interface ServiceSnapshot {
 
 /** A stream of snapshots or endpoint lists. It starts when its first value is requested. */
 export interface RegistryWatch<T> extends AsyncIterableIterator<T>, AsyncDisposable {
-  /** Stops the watch, as leaving a `for await` loop does. The iteration finishes without an error. */
+  /** Stops the watch, as leaving a `for await` loop does. The iteration finishes normally. */
   stop(): Promise<void>;
 }
 
