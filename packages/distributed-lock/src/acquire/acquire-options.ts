@@ -12,8 +12,8 @@ export interface AcquireOptions {
   /** Overrides `LocksOptions.lockDelayMs`. */
   readonly lockDelayMs?: number;
   /**
-   * A string that `list` and an election's observers can read. At most 4,096 bytes of UTF-8, or
-   * 4,075 if the caller takes several permits.
+   * A string that `list` and an election's observers can read. At most 4,096 bytes of UTF-8,
+   * of which a request for several permits reserves up to 21.
    *
    * @default ""
    */
