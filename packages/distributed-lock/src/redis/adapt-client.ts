@@ -15,6 +15,11 @@ interface IoredisSubscriber extends IoredisClient {
   disconnect(): void;
 }
 
+interface StandaloneNodeRedis extends RedisClient {
+  readonly isReady: boolean;
+  withCommandOptions(options: { readonly timeout: number }): RedisClient;
+}
+
 /** Not part of `RedisSubscriber`, so that existing implementations of it still compile. */
 interface ReadyEmitter {
   on?(event: "ready" | "error", listener: () => void): unknown;
@@ -77,8 +82,9 @@ function adaptIoredis(client: IoredisSubscriber): ClientAdapter {
 }
 
 function adaptNodeRedis(client: RedisClient): ClientAdapter {
+  const sender = senderOf(client);
   return {
-    evalSha: (sha, keys, values) => client.evalSha(sha, { keys, arguments: values }),
+    evalSha: (sha, keys, values) => sender().evalSha(sha, { keys, arguments: values }),
     eval: (source, keys, values) => client.eval(source, { keys, arguments: values }),
     closedAdvice: () =>
       client.isOpen === false
@@ -107,6 +113,18 @@ function adaptNodeRedis(client: RedisClient): ClientAdapter {
       };
     },
   };
+}
+
+/**
+ * node-redis 6 starts a timer for every command, to drop it if it cannot be written in time. That
+ * adds a quarter to the time of an uncontended lock, so it is skipped while a standalone client is
+ * connected. The store's own request timeout always applies.
+ */
+function senderOf(client: RedisClient): () => RedisClient {
+  if (!hasMethods(client, ["withCommandOptions", "withAbortSignal", "legacy"])) return () => client;
+  const standalone = client as StandaloneNodeRedis;
+  const withoutTimer = standalone.withCommandOptions({ timeout: 0 });
+  return () => (standalone.isReady ? withoutTimer : client);
 }
 
 /** Names a value that users pass by mistake. Never prints it, because a URL can hold a password. */

@@ -117,7 +117,7 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
     this.#keys = new RedisKeys(checked.prefix ?? "quorate:locks");
     this.#eviction = new EvictionCheck(checked.eviction ?? "warn");
     this.#subscriptions = new Subscriptions(this.#client, async () =>
-      parseString(await this.#run(READ_CHANNEL_PREFIX, [this.#keys.deadlines], [], undefined)),
+      parseString(await this.#run(READ_CHANNEL_PREFIX, [this.#keys.deadlines], [])),
     );
   }
 
@@ -156,10 +156,15 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
     }
   }
 
-  async join(request: JoinRequest, call?: StoreCall): Promise<Standing | "refused"> {
+  /**
+   * Like `leave`, ignores the abort signal and settles within the request timeout. A script that was
+   * sent cannot be cancelled, and the locks create a signal only if the store reads it, which would
+   * add a tenth to the client's CPU time for an uncontended lock.
+   */
+  async join(request: JoinRequest): Promise<Standing | "refused"> {
     const { queue, sessionId, id, role, metadata, blockers } = request;
     const values = [queue, id, ROLE_LETTERS[role], metadata, blockers.roles, `${blockers.limit}`];
-    const reply = await this.#run(JOIN, this.#keys.forPlace(queue, sessionId), values, call);
+    const reply = await this.#run(JOIN, this.#keys.forPlace(queue, sessionId), values);
     const [ref, ...ahead] = parseStrings(reply);
     return ref === undefined ? "refused" : { token: parseRef(ref).token, ref, ahead };
   }
@@ -175,15 +180,15 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
     return ref === undefined ? "gone" : { ahead };
   }
 
-  async leave(place: Place, token: bigint | undefined, call?: StoreCall): Promise<void> {
+  async leave(place: Place, token: bigint | undefined): Promise<void> {
     const { queue, sessionId, id, role } = place;
     if (token !== undefined) {
       const keys = this.#keys.forRelease(queue, sessionId);
       const ref = `${token}:${ROLE_LETTERS[role]}:${id}`;
-      if (parseInteger(await this.#run(RELEASE, keys, [queue, id, ref], call)) === 1) return;
+      if (parseInteger(await this.#run(RELEASE, keys, [queue, id, ref])) === 1) return;
     }
     const values = [queue, id, token === undefined ? "" : String(token)];
-    await this.#run(LEAVE, this.#keys.forPlace(queue, sessionId), values, call);
+    await this.#run(LEAVE, this.#keys.forPlace(queue, sessionId), values);
   }
 
   async contenders(queue: string, limit: number, call?: StoreCall): Promise<readonly Contender[]> {
@@ -249,7 +254,7 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
     script: Script,
     keys: string[],
     values: string[],
-    call: StoreCall | undefined,
+    call?: StoreCall,
   ): Promise<unknown> {
     return this.#calls.run(call, () => {
       const advice = this.#client.closedAdvice();
