@@ -97,6 +97,21 @@ describe.skipIf(skipReason !== "")(`Redis clients${skipReason}`, () => {
     });
   });
 
+  it("a Sentinel client without duplicate(), as in node-redis 5, wakes its waiters", async () => {
+    const connect: Connect = async (port, keyPrefix) => {
+      const opened = await LIBRARIES["node-redis"]!.Sentinel(port, keyPrefix);
+      Object.assign(opened.client, { duplicate: undefined });
+      return opened;
+    };
+    const { locks, nextPoll } = await open(connect, ports.Sentinel, "");
+    const held = await locks.mutex("version-5").acquire();
+    const isAsleep = nextPoll();
+    const waiting = locks.mutex("version-5").acquire();
+    await isAsleep;
+    await held.release();
+    expect((await waiting).token).toBeGreaterThan(held.token);
+  });
+
   // Last, because the deployment can fail over only once.
   it("holders and waiters keep their places through a Sentinel failover that loses no write", async () => {
     const contests = [];

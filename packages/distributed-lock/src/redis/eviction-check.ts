@@ -21,7 +21,7 @@ export class EvictionCheck {
     return this.#guarantees;
   }
 
-  /** Throws for an unsafe policy in `reject` mode. In `warn` mode, warns when the policy changes. */
+  /** Records the policy. If it is unsafe, throws or warns as `mode` specifies. */
   observe(policy: string): void {
     const hasChanged = policy !== this.#policy;
     this.#policy = policy;

@@ -5,13 +5,14 @@
  * @packageDocumentation
  */
 import type { CoordinationStore } from "../store/coordination-store.ts";
-import type { IoredisClient, RedisClient } from "./redis-client.ts";
+import type { IoredisClient, RedisClient, RedisSentinelClient } from "./redis-client.ts";
 import { RedisStore, type RedisStoreDependencies, type RedisStoreOptions } from "./redis-store.ts";
 
 export type {
   IoredisClient,
   RedisClient,
   RedisScriptArguments,
+  RedisSentinelClient,
   RedisSubscriber,
 } from "./redis-client.ts";
 export type { RedisStoreDependencies, RedisStoreOptions } from "./redis-store.ts";
@@ -36,7 +37,7 @@ export { StoreError, type StoreErrorCode } from "../store/store-error.ts";
  * @throws A `StoreError` with the code `invalid-option` for any other client or an invalid option.
  */
 export function createRedisStore(
-  client: RedisClient | IoredisClient,
+  client: RedisClient | RedisSentinelClient | IoredisClient,
   options: RedisStoreOptions = {},
   dependencies: RedisStoreDependencies = {},
 ): CoordinationStore & AsyncDisposable & { close(): Promise<void>; stop(): Promise<void> } {

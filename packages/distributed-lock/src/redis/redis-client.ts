@@ -2,7 +2,7 @@ import type { ErrorEmitter } from "../store/outlive-errors.ts";
 
 /**
  * The methods that the store uses of a node-redis client (npm `redis`). The results of
- * `createClient()`, `createSentinel()` and `createCluster()` all have them.
+ * `createClient()`, `createCluster()` and, since version 6, `createSentinel()` have them.
  */
 export interface RedisClient extends ErrorEmitter {
   evalSha(sha: string, options: RedisScriptArguments): Promise<unknown>;
@@ -11,6 +11,12 @@ export interface RedisClient extends ErrorEmitter {
   duplicate(): RedisSubscriber;
   /** `false` before `connect()` is called and after the client is closed. */
   readonly isOpen?: boolean;
+}
+
+/** The result of `createSentinel()` in node-redis 5, which has no `duplicate` method. */
+export interface RedisSentinelClient
+  extends Omit<RedisClient, "duplicate">, Pick<RedisSubscriber, "subscribe" | "unsubscribe"> {
+  getMasterNode(): unknown;
 }
 
 /** A node-redis client that the store uses only for subscriptions. */
@@ -49,7 +55,7 @@ export interface ClientAdapter {
   createSubscriber(onMessage: (channel: string) => void): SubscriberAdapter;
 }
 
-/** A connection that the store owns and uses only for subscriptions. Its errors are ignored. */
+/** A connection that is used only for subscriptions. Its `error` events are ignored. */
 export interface SubscriberAdapter {
   /** Calls `listener` after every successful connect or reconnect. */
   onReady(listener: () => void): void;
@@ -59,14 +65,14 @@ export interface SubscriberAdapter {
   subscribe(channel: string): Promise<unknown>;
   unsubscribe(channel: string): Promise<unknown>;
   /** Closes the connection without waiting for replies. May reject if it is already closed. */
-  destroy(): Promise<void>;
+  destroy(): Promise<unknown>;
 }
 
 /**
  * Matches errors that a retry cannot fix. Redis starts every error with a code, including errors
  * from scripts. Codes that are not listed, such as `LOADING`, `BUSY`, `OOM`, `MISCONF`, `TRYAGAIN`
  * and `CLUSTERDOWN`, are temporary. `MOVED` means that a standalone client is connected to a
- * cluster. "Can't execute" and "subscriber mode" mean that the application subscribed on the client.
+ * cluster. "Can't execute" and "subscriber mode" mean that the client has subscriptions.
  */
 const PERMANENT_ERROR =
   /^(NOPERM|NOAUTH|WRONGPASS|READONLY|NOPROTO|WRONGTYPE|MOVED|CROSSSLOT|ERR unknown command|ERR Can't execute|(ERR |NOPERM )?(ACL failure|The user executing the script can't)|The client is closed|Connection in subscriber mode)/;

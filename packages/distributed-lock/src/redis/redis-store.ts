@@ -21,17 +21,11 @@ import type {
   StoreSession,
 } from "../store/coordination-store.ts";
 import type { Guarantees } from "../store/guarantees.ts";
-import { outliveErrors } from "../store/outlive-errors.ts";
+import { type ErrorEmitter, outliveErrors } from "../store/outlive-errors.ts";
 import { StoreError } from "../store/store-error.ts";
 import { adaptClient } from "./adapt-client.ts";
 import { EvictionCheck } from "./eviction-check.ts";
-import {
-  type ClientAdapter,
-  type IoredisClient,
-  isRefusal,
-  messageOf,
-  type RedisClient,
-} from "./redis-client.ts";
+import { type ClientAdapter, isRefusal, messageOf } from "./redis-client.ts";
 import { RedisKeys } from "./redis-keys.ts";
 import { parseInteger, parsePair, parseRef, parseString, parseStrings } from "./replies.ts";
 import {
@@ -101,7 +95,7 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
   readonly #subscriptions: Subscriptions;
 
   constructor(
-    client: RedisClient | IoredisClient,
+    client: ErrorEmitter,
     options: RedisStoreOptions,
     dependencies: RedisStoreDependencies,
   ) {
@@ -157,9 +151,9 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
   }
 
   /**
-   * Like `leave`, ignores the abort signal and settles within the request timeout. A script that was
-   * sent cannot be cancelled, and the locks create a signal only if the store reads it, which would
-   * add a tenth to the client's CPU time for an uncontended lock.
+   * Like `leave`, ignores the abort signal and settles within the request timeout. A script
+   * cannot be cancelled once it is sent. The locks create a signal only if the store reads it, and
+   * that would add a tenth to the client's CPU time for an uncontended lock.
    */
   async join(request: JoinRequest): Promise<Standing | "refused"> {
     const { queue, sessionId, id, role, metadata, blockers } = request;
@@ -250,12 +244,7 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
   }
 
   /** Runs a script within the request timeout. */
-  #run(
-    script: Script,
-    keys: string[],
-    values: string[],
-    call?: StoreCall,
-  ): Promise<unknown> {
+  #run(script: Script, keys: string[], values: string[], call?: StoreCall): Promise<unknown> {
     return this.#calls.run(call, () => {
       const advice = this.#client.closedAdvice();
       if (advice !== undefined) throw new StoreError("refused", `The client is closed: ${advice}`);
