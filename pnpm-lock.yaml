@@ -531,6 +531,9 @@ importers:
       '@types/pg':
         specifier: ^8.23.1
         version: 8.23.1
+      esbuild:
+        specifier: ^0.27.7
+        version: 0.27.7
       etcd3:
         specifier: ^1.1.2
         version: 1.1.2

@@ -86,6 +86,8 @@ export default defineConfig({
           { text: "Several machines", link: "/several-machines" },
           { text: "From the demo to three machines", link: "/three-machines" },
           { text: "Operations", link: "/operations" },
+          { text: "Run a job on one instance", link: "/run-a-job-once" },
+          { text: "Protect a resource with a fencing token", link: "/fencing-tokens" },
           { text: "Shard a cache", link: "/shard-a-cache" },
           { text: "Raft or Paxos?", link: "/raft-or-paxos" },
           { text: "Test your own system", link: "/test-your-own-system" },

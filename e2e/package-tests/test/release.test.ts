@@ -38,12 +38,6 @@ async function expectExampleToRun(app, code) {
   expect(ran.stdout, "the example prints nothing").not.toBe("");
 }
 
-const LOCK_IN_MEMORY = `import { createLocks } from "@quorate/distributed-lock";
-import { createMemoryStore } from "@quorate/distributed-lock/memory";
-const locks = createLocks(createMemoryStore());
-await locks.mutex("orders").run(({ token }) => console.log(token));
-await locks.stop();`;
-
 describe("`pnpm pack:one`", { timeout: TIMEOUT_MS }, () => {
   const CONSENSUS = ["replication", "runtime", "transport", "wal"];
   const FOR_MAPREDUCE = [
@@ -84,8 +78,7 @@ describe("`pnpm pack:one`", { timeout: TIMEOUT_MS }, () => {
       join(app.folder, "node_modules/@quorate", name, "README.md"),
       "utf8",
     );
-    // The lock's README starts with a store from another package.
-    const code = name === "distributed-lock" ? LOCK_IN_MEMORY : examplesIn(readme)[0].code;
+    const { code } = examplesIn(readme)[0];
     await expectExampleToRun(app, withScopedNames(code));
   });
 

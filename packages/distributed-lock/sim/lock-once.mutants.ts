@@ -15,9 +15,9 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a tick is recorded before its body runs",
       file: RUN_ONCE,
-      original: "  const value = await body(held);",
+      original: "  const value = await body(held, tick);",
       planted:
-        "  await writeCompleted(env, held, completed.with(tick));\n  const value = await body(held);",
+        "  await writeCompleted(env, held, completed.with(tick));\n  const value = await body(held, tick);",
     },
     {
       bug: "the store accepts a record from a former holder",

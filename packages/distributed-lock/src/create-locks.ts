@@ -2,10 +2,9 @@ import { type Clock, type Random, systemClock, systemRandom } from "@quorate/run
 import { is, type OptionRules } from "@quorate/runtime/options";
 import type { AcquireOptions, WaitOptions } from "./acquire/acquire-options.ts";
 import { Acquirer } from "./acquire/acquirer.ts";
-import type { HeldLock } from "./acquire/held-lock.ts";
 import { createLockEnv, type LockEnv } from "./lock-env.ts";
 import type { Locks, ReadWriteLock } from "./locks.ts";
-import { type OnceResult, runOnce } from "./once/run-once.ts";
+import { type OnceBody, type OnceResult, runOnce } from "./once/run-once.ts";
 import { resolveTick, type Tick } from "./once/tick.ts";
 import { checkedName, checkStore, type LocksOptions, resolveOptions, validate } from "./options.ts";
 import { type Barrier, QueueBarrier } from "./recipes/barrier.ts";
@@ -85,7 +84,7 @@ class StoreLocks implements Locks {
   async once<R>(
     name: string,
     tick: Tick,
-    body: (held: HeldLock) => Promise<R> | R,
+    body: OnceBody<R>,
     options?: WaitOptions,
   ): Promise<OnceResult<R>> {
     const { env } = this.#acquirer;

@@ -1,6 +1,5 @@
 import type { AcquireOptions, WaitOptions } from "./acquire/acquire-options.ts";
-import type { HeldLock } from "./acquire/held-lock.ts";
-import type { OnceResult } from "./once/run-once.ts";
+import type { OnceBody, OnceResult } from "./once/run-once.ts";
 import type { Tick } from "./once/tick.ts";
 import type { Barrier } from "./recipes/barrier.ts";
 import type { Election } from "./recipes/election.ts";
@@ -43,7 +42,7 @@ export interface Locks extends AsyncDisposable {
   once<R>(
     name: string,
     tick: Tick,
-    body: (held: HeldLock) => Promise<R> | R,
+    body: OnceBody<R>,
     options?: WaitOptions,
   ): Promise<OnceResult<R>>;
 

@@ -1,5 +1,5 @@
 /**
- * The suite that every implementation of `CoordinationStore` passes, for vitest.
+ * The vitest suite that every implementation of `CoordinationStore` must pass.
  *
  * @example
  * ```ts
@@ -28,7 +28,7 @@ import { waitingCases } from "./waiting-cases.ts";
 
 export type { StoreFactory, StoreUnderTest } from "./store-under-test.ts";
 
-/** Declares the suite; `factory` is called for each case. */
+/** Declares the suite. `factory` is called once for each test. */
 export function coordinationStoreCompliance(name: string, factory: StoreFactory): void {
   describe(`${name} complies with CoordinationStore`, () => {
     sessionCases(factory);

@@ -5,16 +5,16 @@ import {
   NOBODY,
   type StoreFactory,
   withStore,
-  type Workshop,
+  type Fixture,
 } from "./store-under-test.ts";
 
 export function queueCases(factory: StoreFactory): void {
   describe("queues", () => {
     it(
-      "contenders stand in the order in which they joined, and their tokens grow with it",
-      withStore(factory, async (workshop) => {
-        const queue = workshop.queue();
-        const [ada, bob] = [await workshop.member(), await workshop.member()];
+      "contenders are ordered by arrival, and their tokens increase",
+      withStore(factory, async (fixture) => {
+        const queue = fixture.queue();
+        const [ada, bob] = [await fixture.member(), await fixture.member()];
         const first = await ada.join(ada.place(queue));
         const second = await bob.join(bob.place(queue));
         const third = await ada.join(ada.place(queue, 1));
@@ -28,12 +28,12 @@ export function queueCases(factory: StoreFactory): void {
     );
 
     it(
-      "tokens grow for as long as the store lives, also when the queue was empty in between",
-      withStore(factory, async (workshop) => {
-        const queue = workshop.queue();
+      "tokens keep increasing after the queue was empty",
+      withStore(factory, async (fixture) => {
+        const queue = fixture.queue();
         let last = 0n;
         for (let round = 0; round < 3; round++) {
-          const member = await workshop.member();
+          const member = await fixture.member();
           for (let again = 0; again < 2; again++) {
             const place = member.place(queue);
             const { token } = await member.join(place);
@@ -47,10 +47,10 @@ export function queueCases(factory: StoreFactory): void {
     );
 
     it(
-      "joining again, as after an answer that was lost, gives the same place and token",
-      withStore(factory, async (workshop) => {
-        const queue = workshop.queue();
-        const [ada, bob] = [await workshop.member(), await workshop.member()];
+      "a retried join returns the same place and token",
+      withStore(factory, async (fixture) => {
+        const queue = fixture.queue();
+        const [ada, bob] = [await fixture.member(), await fixture.member()];
         const place = ada.place(queue);
         const first = await ada.join(place);
         await bob.join(bob.place(queue));
@@ -60,10 +60,10 @@ export function queueCases(factory: StoreFactory): void {
     );
 
     it(
-      "who is ahead: the nearest first, as many as asked for, of the roles asked for",
-      withStore(factory, async (workshop) => {
-        const queue = workshop.queue();
-        const ada = await workshop.member();
+      "ahead lists the nearest contenders first, filtered by role and limit",
+      withStore(factory, async (fixture) => {
+        const queue = fixture.queue();
+        const ada = await fixture.member();
         const places = [
           ada.place(queue, 0),
           ada.place(queue, 1, "shared"),
@@ -72,7 +72,7 @@ export function queueCases(factory: StoreFactory): void {
         ];
         const refs: string[] = [];
         for (const place of places) refs.push((await ada.join(place)).ref);
-        const bob = await workshop.member();
+        const bob = await fixture.member();
         const last = bob.place(queue, 0, "shared");
         const [w0, r1, w2, r3] = refs;
         const joined = await bob.join(last, { blockers: { roles: "exclusive", limit: 9 } });
@@ -87,26 +87,26 @@ export function queueCases(factory: StoreFactory): void {
     );
 
     it(
-      "queues whose names begin alike have nothing to do with each other",
-      withStore(factory, async (workshop) => {
+      "queues whose names share a prefix are independent",
+      withStore(factory, async (fixture) => {
         const names = ["a", "ab", "a/b", "a/b/c", "a.b", "ä 🔒", "a%2Fb"];
-        const ada = await workshop.member();
+        const ada = await fixture.member();
         for (const name of names) {
-          const { ahead } = await ada.join(ada.place(workshop.queue(name)));
+          const { ahead } = await ada.join(ada.place(fixture.queue(name)));
           expect(ahead).toEqual([]);
         }
         for (const name of names) {
-          const there = await ada.store.contenders(workshop.queue(name), 10);
-          expect(there).toMatchObject([{ queue: workshop.queue(name), id: ada.session }]);
+          const found = await ada.store.contenders(fixture.queue(name), 10);
+          expect(found).toMatchObject([{ queue: fixture.queue(name), id: ada.session }]);
         }
       }),
     );
 
     it(
-      "others see who contends at once, in order, with token, role and metadata, as many as asked for",
-      withStore(factory, async (workshop) => {
-        const queue = workshop.queue();
-        const [ada, bob] = [await workshop.member(), await workshop.member()];
+      "other clients immediately see the contenders in order, with token, role and metadata",
+      withStore(factory, async (fixture) => {
+        const queue = fixture.queue();
+        const [ada, bob] = [await fixture.member(), await fixture.member()];
         const metadata = `über "order/7"\n${"é".repeat(2_000)}`;
         const first = await ada.join(ada.place(queue), { metadata });
         const second = await bob.join(bob.place(queue, 3, "shared"));
@@ -114,18 +114,18 @@ export function queueCases(factory: StoreFactory): void {
           { ...ada.place(queue), token: first.token, ref: first.ref, metadata },
           { ...bob.place(queue, 3, "shared"), token: second.token, ref: second.ref, metadata: "" },
         ];
-        const other = (await workshop.member()).store;
+        const other = (await fixture.member()).store;
         expect(await other.contenders(queue, 10)).toEqual(all);
         expect(await other.contenders(queue, 1)).toEqual(all.slice(0, 1));
-        expect(await other.contenders(workshop.queue("empty"), 1)).toEqual([]);
+        expect(await other.contenders(fixture.queue("empty"), 1)).toEqual([]);
       }),
     );
 
     it(
-      "of fifty that join at once from three clients, each has a place of its own in one order",
-      withStore(factory, async (workshop) => {
-        const queue = workshop.queue();
-        const members = [await workshop.member(), await workshop.member(), await workshop.member()];
+      "fifty concurrent joins from three clients get distinct places in one order",
+      withStore(factory, async (fixture) => {
+        const queue = fixture.queue();
+        const members = [await fixture.member(), await fixture.member(), await fixture.member()];
         const joined = await Promise.all(
           Array.from({ length: 50 }, async (_, at) => {
             const member = members[at % members.length]!;
@@ -150,10 +150,10 @@ export function queueCases(factory: StoreFactory): void {
 function leaveCases(factory: StoreFactory): void {
   describe("leaving", () => {
     it(
-      "takes out that contender only, whatever else its session has; twice is no error",
-      withStore(factory, async (workshop) => {
-        const queue = workshop.queue();
-        const ada = await workshop.member();
+      "removes only that contender of the session, and is idempotent",
+      withStore(factory, async (fixture) => {
+        const queue = fixture.queue();
+        const ada = await fixture.member();
         const [first, second] = [ada.place(queue), ada.place(queue, 1)];
         const { token } = await ada.join(first);
         await ada.join(second);
@@ -165,10 +165,10 @@ function leaveCases(factory: StoreFactory): void {
     );
 
     it(
-      "with the token of an earlier contender takes out no later one of the same place",
-      withStore(factory, async (workshop) => {
-        const queue = workshop.queue();
-        const ada = await workshop.member();
+      "with an old token does not remove a later contender in the same place",
+      withStore(factory, async (fixture) => {
+        const queue = fixture.queue();
+        const ada = await fixture.member();
         const place = ada.place(queue);
         const { token } = await ada.join(place);
         await ada.store.leave(place, token);
@@ -179,10 +179,10 @@ function leaveCases(factory: StoreFactory): void {
     );
 
     it(
-      "without a token is final: what joined is out, and a join that comes later is refused",
-      withStore(factory, async (workshop) => {
-        const queue = workshop.queue();
-        const ada = await workshop.member();
+      "without a token removes the contender and rejects later joins of that place",
+      withStore(factory, async (fixture) => {
+        const queue = fixture.queue();
+        const ada = await fixture.member();
         const [joined, late] = [ada.place(queue), ada.place(queue, 1)];
         await ada.join(joined);
         for (const place of [joined, late]) {
@@ -194,13 +194,13 @@ function leaveCases(factory: StoreFactory): void {
       }),
     );
 
-    it("somebody else may take a contender out", withStore(factory, forcedOut));
+    it("works for a contender of another client", withStore(factory, forcedOut));
   });
 }
 
-async function forcedOut(workshop: Workshop): Promise<void> {
-  const queue = workshop.queue();
-  const [ada, bob] = [await workshop.member(), await workshop.member()];
+async function forcedOut(fixture: Fixture): Promise<void> {
+  const queue = fixture.queue();
+  const [ada, bob] = [await fixture.member(), await fixture.member()];
   await ada.join(ada.place(queue));
   const { ahead } = await bob.join(bob.place(queue));
   expect(ahead).toHaveLength(1);

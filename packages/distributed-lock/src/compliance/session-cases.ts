@@ -4,25 +4,25 @@ import { idsOf, NOBODY, type StoreFactory, withStore } from "./store-under-test.
 export function sessionCases(factory: StoreFactory): void {
   describe("sessions", () => {
     it(
-      "each has an id of its own that may stand in a key, and at least the time that it asked for",
-      withStore(factory, async (workshop) => {
-        const { store, session } = await workshop.member();
-        const other = await store.openSession(workshop.minTtlMs);
+      "a session has a unique ID that is valid in a key, and at least the requested TTL",
+      withStore(factory, async (fixture) => {
+        const { store, session } = await fixture.member();
+        const other = await store.openSession(fixture.minTtlMs);
         expect(other.id).not.toBe(session);
         for (const id of [session, other.id]) expect(id).toMatch(/^[\w-]{1,64}$/);
-        expect(other.ttlMs).toBeGreaterThanOrEqual(workshop.minTtlMs);
+        expect(other.ttlMs).toBeGreaterThanOrEqual(fixture.minTtlMs);
       }),
     );
 
     it(
-      "one that nobody renews ends, for good, and its contenders go with it",
-      withStore(factory, async (workshop) => {
-        const queue = workshop.queue();
-        const watcher = await workshop.member();
-        const doomed = await workshop.member(workshop.minTtlMs);
+      "a session that is not renewed expires permanently, and its contenders are removed",
+      withStore(factory, async (fixture) => {
+        const queue = fixture.queue();
+        const watcher = await fixture.member();
+        const doomed = await fixture.member(fixture.minTtlMs);
         const place = doomed.place(queue);
         const { ref } = await doomed.join(place);
-        await workshop.passUntil(watcher.store.whenGone(queue, ref));
+        await fixture.passUntil(watcher.store.whenGone(queue, ref));
         expect(await watcher.store.contenders(queue, 10)).toEqual([]);
         expect(await doomed.store.keepAlive(doomed.session)).toBe("expired");
         expect(await doomed.tryJoin(place)).toBe("refused");
@@ -31,15 +31,15 @@ export function sessionCases(factory: StoreFactory): void {
     );
 
     it(
-      "one that is renewed in time goes on beyond its first end",
-      withStore(factory, async (workshop) => {
-        const queue = workshop.queue();
-        const { minTtlMs } = workshop;
-        const member = await workshop.member(minTtlMs);
+      "a session that is renewed in time outlives its TTL",
+      withStore(factory, async (fixture) => {
+        const queue = fixture.queue();
+        const { minTtlMs } = fixture;
+        const member = await fixture.member(minTtlMs);
         const place = member.place(queue);
         await member.join(place);
         for (let passedMs = 0; passedMs < 2 * minTtlMs; passedMs += minTtlMs / 4) {
-          await workshop.pass(minTtlMs / 4);
+          await fixture.pass(minTtlMs / 4);
           const renewal = await member.store.keepAlive(member.session);
           expect(renewal).toMatchObject({ ttlMs: expect.any(Number) as number });
         }
@@ -48,11 +48,11 @@ export function sessionCases(factory: StoreFactory): void {
     );
 
     it(
-      "one that is closed takes its contenders with it at once; closing it again is no error",
-      withStore(factory, async (workshop) => {
-        const [a, b] = [workshop.queue("a"), workshop.queue("b")];
-        const watcher = await workshop.member();
-        const closing = await workshop.member();
+      "closing a session removes its contenders immediately, and is idempotent",
+      withStore(factory, async (fixture) => {
+        const [a, b] = [fixture.queue("a"), fixture.queue("b")];
+        const watcher = await fixture.member();
+        const closing = await fixture.member();
         await closing.join(closing.place(a));
         await closing.join(closing.place(a, 1));
         await closing.join(closing.place(b, 0, "shared"));

@@ -7,38 +7,40 @@ import type {
   Standing,
 } from "../store/coordination-store.ts";
 
-/** A store that is held to the suite: one for each case, or one for all. */
+/** The store to test. Each test may get its own, or all may share one. */
 export interface StoreUnderTest {
-  /** Another client of the same store, each time. */
+  /** Creates a new client of the same store. */
   connect(): Promise<CoordinationStore>;
-  /** Milliseconds: the shortest time that a session may ask for, and is granted as it is. */
+  /** The shortest session TTL that the store grants unchanged, in ms. */
   readonly minTtlMs: number;
-  /** Lets time pass. Left out where it passes by itself. */
+  /** Advances a virtual clock. Omit it for a store that runs in real time. */
   pass?(ms: number): Promise<void>;
+  /** Called after each test. */
   stop(): Promise<void>;
 }
 
+/** Provides the store for one test. */
 export type StoreFactory = () => Promise<StoreUnderTest>;
 
-/** Waits for nobody. */
+/** Requests no contenders ahead. */
 export const NOBODY = { roles: "any", limit: 0 } as const;
-/** Waits for everybody: the nearest one is told. */
+/** Requests the nearest contender ahead, of any role. */
 export const EVERYBODY = { roles: "any", limit: 1 } as const;
 
-/** Long enough to do something in. */
+/** Long enough that a session outlasts any test. */
 const LONG_TTL_MS = 30_000;
 
-/** What a case works with: clients of the store, and queues that no other case uses. */
-export class Workshop {
-  readonly #under: StoreUnderTest;
+/** Gives one test its clients, and queue names that no other test uses. */
+export class Fixture {
+  readonly #subject: StoreUnderTest;
   readonly #prefix = `compliance-${globalThis.crypto.randomUUID()}`;
 
-  constructor(under: StoreUnderTest) {
-    this.#under = under;
+  constructor(subject: StoreUnderTest) {
+    this.#subject = subject;
   }
 
   get minTtlMs(): number {
-    return this.#under.minTtlMs;
+    return this.#subject.minTtlMs;
   }
 
   queue(name = "queue"): string {
@@ -46,23 +48,23 @@ export class Workshop {
   }
 
   async member(ttlMs: number = LONG_TTL_MS): Promise<Member> {
-    const store = await this.#under.connect();
+    const store = await this.#subject.connect();
     const { id } = await store.openSession(ttlMs);
     return new Member(store, id);
   }
 
-  /** Until `event` has happened, with as much time as it takes. */
+  /** Lets time pass until `event` settles. */
   async passUntil<T>(event: Promise<T>): Promise<T> {
-    const state = { isOver: false };
-    const settle = (): void => void (state.isOver = true);
+    const state = { isSettled: false };
+    const settle = (): void => void (state.isSettled = true);
     event.then(settle, settle);
-    while (this.#under.pass && !state.isOver) await this.#under.pass(this.minTtlMs / 4);
+    while (this.#subject.pass && !state.isSettled) await this.#subject.pass(this.minTtlMs / 4);
     return event;
   }
 
-  /** A part of the shortest session's time passes. */
+  /** Lets virtual or real time pass. */
   async pass(ms: number): Promise<void> {
-    if (this.#under.pass) await this.#under.pass(ms);
+    if (this.#subject.pass) await this.#subject.pass(ms);
     else await new Promise<void>((resolve) => void setTimeout(resolve, ms));
   }
 }
@@ -97,15 +99,15 @@ export function idsOf(contenders: readonly Contender[]): readonly string[] {
   return contenders.map(({ id }) => id);
 }
 
-/** Runs a case against a store that is stopped whatever happens. */
+/** Wraps a test so that its store is stopped even if the test fails. */
 export function withStore(
   factory: StoreFactory,
-  run: (workshop: Workshop) => Promise<void>,
+  run: (fixture: Fixture) => Promise<void>,
 ): () => Promise<void> {
   return async () => {
     const under = await factory();
     try {
-      await run(new Workshop(under));
+      await run(new Fixture(under));
     } finally {
       await under.stop();
     }

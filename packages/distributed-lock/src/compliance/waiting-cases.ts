@@ -4,10 +4,10 @@ import { type StoreFactory, withStore } from "./store-under-test.ts";
 export function waitingCases(factory: StoreFactory): void {
   describe("waiting", () => {
     it(
-      "for somebody who is not there ends at once",
-      withStore(factory, async (workshop) => {
-        const queue = workshop.queue();
-        const ada = await workshop.member();
+      "whenGone resolves immediately for a contender that is not in the queue",
+      withStore(factory, async (fixture) => {
+        const queue = fixture.queue();
+        const ada = await fixture.member();
         const { ref, token } = await ada.join(ada.place(queue));
         await ada.store.leave(ada.place(queue), token);
         await expect(ada.store.whenGone(queue, ref)).resolves.toBeUndefined();
@@ -15,10 +15,10 @@ export function waitingCases(factory: StoreFactory): void {
     );
 
     it(
-      "for a contender that left ends, although another has its id by now",
-      withStore(factory, async (workshop) => {
-        const queue = workshop.queue();
-        const ada = await workshop.member();
+      "whenGone resolves even if another contender has reused the ID",
+      withStore(factory, async (fixture) => {
+        const queue = fixture.queue();
+        const ada = await fixture.member();
         const { ref, token } = await ada.join(ada.place(queue));
         const gone = ada.store.whenGone(queue, ref);
         await ada.store.leave(ada.place(queue), token);
@@ -30,10 +30,10 @@ export function waitingCases(factory: StoreFactory): void {
     );
 
     it(
-      "for a contender ends when it leaves, for all who wait, and for nobody who waits for another",
-      withStore(factory, async (workshop) => {
-        const queue = workshop.queue();
-        const [ada, bob] = [await workshop.member(), await workshop.member()];
+      "a leave wakes all watchers of that contender and no others",
+      withStore(factory, async (fixture) => {
+        const queue = fixture.queue();
+        const [ada, bob] = [await fixture.member(), await fixture.member()];
         const place = ada.place(queue);
         const { token, ref } = await ada.join(place);
         const other = await bob.join(bob.place(queue));
@@ -53,10 +53,10 @@ export function waitingCases(factory: StoreFactory): void {
     );
 
     it(
-      "for a contender ends when its session is closed",
-      withStore(factory, async (workshop) => {
-        const queue = workshop.queue();
-        const [ada, bob] = [await workshop.member(), await workshop.member()];
+      "whenGone resolves when the contender's session is closed",
+      withStore(factory, async (fixture) => {
+        const queue = fixture.queue();
+        const [ada, bob] = [await fixture.member(), await fixture.member()];
         const { ref } = await ada.join(ada.place(queue));
         const gone = bob.store.whenGone(queue, ref);
         await ada.store.closeSession(ada.session);
@@ -65,22 +65,22 @@ export function waitingCases(factory: StoreFactory): void {
     );
 
     it(
-      "for a contender ends when its session ends because nobody renewed it",
-      withStore(factory, async (workshop) => {
-        const queue = workshop.queue();
-        const ada = await workshop.member();
-        const doomed = await workshop.member(workshop.minTtlMs);
+      "whenGone resolves when the contender's session expires",
+      withStore(factory, async (fixture) => {
+        const queue = fixture.queue();
+        const ada = await fixture.member();
+        const doomed = await fixture.member(fixture.minTtlMs);
         const { ref } = await doomed.join(doomed.place(queue));
-        const gone = workshop.passUntil(ada.store.whenGone(queue, ref));
+        const gone = fixture.passUntil(ada.store.whenGone(queue, ref));
         await expect(gone).resolves.toBeUndefined();
       }),
     );
 
     it(
-      "for anybody ends at once when somebody is there, else when somebody joins",
-      withStore(factory, async (workshop) => {
-        const queue = workshop.queue();
-        const [ada, bob] = [await workshop.member(), await workshop.member()];
+      "whenJoined resolves as soon as the queue has a contender",
+      withStore(factory, async (fixture) => {
+        const queue = fixture.queue();
+        const [ada, bob] = [await fixture.member(), await fixture.member()];
         const joined = bob.store.whenJoined(queue);
         const place = ada.place(queue);
         const { token } = await ada.join(place);
@@ -94,18 +94,18 @@ export function waitingCases(factory: StoreFactory): void {
     );
 
     it(
-      "settles soon after its signal has aborted",
-      withStore(factory, async (workshop) => {
-        const queue = workshop.queue();
-        const ada = await workshop.member();
+      "a wait settles after its signal aborts",
+      withStore(factory, async (fixture) => {
+        const queue = fixture.queue();
+        const ada = await fixture.member();
         const { ref } = await ada.join(ada.place(queue));
-        const gaveUp = new AbortController();
-        const { signal } = gaveUp;
+        const controller = new AbortController();
+        const { signal } = controller;
         const waits = [
           ada.store.whenGone(queue, ref, { signal }),
-          ada.store.whenJoined(workshop.queue("empty"), { signal }),
+          ada.store.whenJoined(fixture.queue("empty"), { signal }),
         ].map((wait) => wait.catch(() => {}));
-        gaveUp.abort(new Error("enough"));
+        controller.abort(new Error("enough"));
         await expect(Promise.all(waits)).resolves.toHaveLength(2);
       }),
     );

@@ -8,7 +8,7 @@ import type {
   StoreSession,
 } from "../store/coordination-store.ts";
 
-/** What has happened to a queue: for whoever waits for it. */
+/** A change to a queue that watchers must be notified of. */
 export type QueueChange =
   | { readonly kind: "gone"; readonly queue: string; readonly ref: string }
   | { readonly kind: "joined"; readonly queue: string };
@@ -16,29 +16,28 @@ export type QueueChange =
 interface Session {
   ttlMs: number;
   deadlineMs: number;
-  /** Its contenders, by place. */
+  /** The session's contenders, by place. */
   readonly contenders: Map<string, Contender>;
-  /** Places that were left before it was known whether they had been joined. */
+  /** Places that were left without a token. A delayed join of one of them is rejected. */
   readonly refused: Set<string>;
 }
 
 /**
- * The whole of a coordination store as plain state: the reference that others are compared with. Time
- * comes in as an argument, in milliseconds of any monotonic clock; what changed is taken out by
- * `takeChanges`.
+ * A coordination store as a pure state machine, which the other stores are compared with. Time is
+ * passed in as milliseconds of any monotonic clock. `takeChanges` returns the resulting events.
  */
 export class StoreState {
   readonly #sessions = new Map<string, Session>();
-  /** Each in the order of its tokens. */
+  /** The contenders of each queue, in token order. */
   readonly #queues = new Map<string, Contender[]>();
   readonly #records = new Map<string, string>();
   #sessionsOpened = 0;
   #lastToken = 0n;
-  /** No session ends before. */
+  /** No session expires before this time. */
   #nextDeadlineMs = Infinity;
   #changes: QueueChange[] = [];
 
-  /** When to call `expire` the next time; infinite when there is no session. May be too early. */
+  /** When to call `expire` next, or `Infinity` if there is no session. It may be too early. */
   get nextDeadlineMs(): number {
     return this.#nextDeadlineMs;
   }
@@ -138,7 +137,7 @@ export class StoreState {
     return [...this.#queues.keys()];
   }
 
-  /** Ends the sessions whose time is over. */
+  /** Closes the sessions whose deadline has passed. */
   expire(nowMs: number): void {
     if (nowMs < this.#nextDeadlineMs) return;
     let next = Infinity;
@@ -149,7 +148,7 @@ export class StoreState {
     this.#nextDeadlineMs = next;
   }
 
-  /** Another machine counts from here on, and does not know how much time was left: all get it again. */
+  /** Gives every session its full TTL again, because a new leader does not know the time left. */
   failOver(nowMs: number): void {
     this.#nextDeadlineMs = Infinity;
     for (const session of this.#sessions.values()) {
@@ -158,7 +157,7 @@ export class StoreState {
     }
   }
 
-  /** What has changed since the last call, in its order. */
+  /** Returns the changes since the last call, in order. */
   takeChanges(): readonly QueueChange[] {
     if (this.#changes.length === 0) return NO_CHANGES;
     const changes = this.#changes;
@@ -190,7 +189,7 @@ function placeKey({ queue, id }: Place): string {
   return `${queue}\0${id}`;
 }
 
-/** Where the contender with this token, which must be there, stands. */
+/** Returns the index of the contender with this token, which must be in the list. */
 function indexOf(contenders: readonly Contender[], token: bigint): number {
   let low = 0;
   let high = contenders.length - 1;

@@ -1,6 +1,5 @@
 /**
- * A coordination store in memory: for tests of programs that lock, and for locks among the parts of
- * one process.
+ * An in-memory lock store, for tests and for locks within one process.
  *
  * @example
  * ```ts
@@ -13,12 +12,15 @@
  *
  * @packageDocumentation
  */
+import { is } from "@quorate/runtime/options";
+import { validate } from "../options.ts";
 import type { CoordinationStore } from "../store/coordination-store.ts";
 import { MemoryStore, type MemoryStoreDependencies } from "./memory-store.ts";
 
 export type { MemoryStoreDependencies } from "./memory-store.ts";
 
-/** A store that lives as long as whoever keeps it. */
-export function createMemoryStore(dependencies: MemoryStoreDependencies = {}): CoordinationStore {
-  return new MemoryStore(dependencies);
+/** Creates an in-memory store. Only `Locks` that are given the same store object share locks. */
+export function createMemoryStore(dependencies?: MemoryStoreDependencies): CoordinationStore {
+  const rules = { clock: is.object("a Clock", ["now", "setTimer"]) };
+  return new MemoryStore(validate.options("createMemoryStore", dependencies, rules));
 }

@@ -14,13 +14,13 @@ import type {
 import type { Guarantees } from "../store/guarantees.ts";
 import { WaitingList } from "./waiting-list.ts";
 
-/** What a memory store needs from outside; each has a default. */
+/** Dependencies of `createMemoryStore` that tests can replace. */
 export interface MemoryStoreDependencies {
   /** @default systemClock */
   readonly clock?: Clock;
 }
 
-/** A store in this process's memory: for tests, and for locks among the parts of one process. */
+/** Drives a `StoreState` with a clock, and wakes the calls that wait for its changes. */
 export class MemoryStore implements CoordinationStore {
   readonly guarantees: Guarantees = {
     fencing: true,
@@ -35,7 +35,7 @@ export class MemoryStore implements CoordinationStore {
   #timer: Timer | undefined;
   #timerAtMs = Infinity;
 
-  constructor({ clock = systemClock }: MemoryStoreDependencies = {}) {
+  constructor({ clock = systemClock }: MemoryStoreDependencies) {
     this.#clock = clock;
     this.#state = new StoreState();
   }
@@ -69,8 +69,8 @@ export class MemoryStore implements CoordinationStore {
   }
 
   async whenGone(queue: string, ref: string, call?: StoreCall): Promise<void> {
-    const isThere = this.#run(() => this.#state.has(queue, ref));
-    if (isThere) await this.#gone.wait(`${queue}\0${ref}`, call);
+    const isQueued = this.#run(() => this.#state.has(queue, ref));
+    if (isQueued) await this.#gone.wait(`${queue}\0${ref}`, call);
   }
 
   async whenJoined(queue: string, call?: StoreCall): Promise<void> {
@@ -90,11 +90,11 @@ export class MemoryStore implements CoordinationStore {
     const nowMs = this.#clock.now();
     this.#state.expire(nowMs);
     const result = operate(nowMs);
-    this.#tellChanges();
+    this.#publishChanges();
     return result;
   }
 
-  #tellChanges(): void {
+  #publishChanges(): void {
     for (const change of this.#state.takeChanges()) {
       if (change.kind === "joined") this.#joined.wake(change.queue);
       else this.#gone.wake(`${change.queue}\0${change.ref}`);
@@ -102,7 +102,7 @@ export class MemoryStore implements CoordinationStore {
     this.#setTimer();
   }
 
-  /** Sessions end although nobody asks; with the last one the timer goes, and keeps no process alive. */
+  /** Expires sessions between calls. Without a session there is no timer, so the process can exit. */
   #setTimer(): void {
     const atMs = this.#state.nextDeadlineMs;
     if (atMs >= this.#timerAtMs && atMs < Infinity) return;
@@ -112,7 +112,7 @@ export class MemoryStore implements CoordinationStore {
     this.#timer = this.#clock.setTimer(Math.max(0, atMs - this.#clock.now()), () => {
       this.#timerAtMs = Infinity;
       this.#state.expire(this.#clock.now());
-      this.#tellChanges();
+      this.#publishChanges();
     });
   }
 }

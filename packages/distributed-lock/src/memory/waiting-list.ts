@@ -1,10 +1,10 @@
 import type { StoreCall } from "../store/coordination-store.ts";
 
-/** Calls that wait for something that has a name. */
+/** Pending calls, grouped by the name of the event that they wait for. */
 export class WaitingList {
   readonly #waiting = new Map<string, Set<() => void>>();
 
-  /** Resolves at the next `wake(name)`; rejects with the signal's reason when that aborts first. */
+  /** Resolves at the next `wake(name)`. Rejects with the signal's reason if it aborts first. */
   async wait(name: string, { signal }: StoreCall = {}): Promise<void> {
     signal?.throwIfAborted();
     const waiting = this.#waiting.get(name) ?? new Set();
@@ -28,7 +28,7 @@ export class WaitingList {
     });
   }
 
-  /** Returns how many waited. */
+  /** Resolves the calls that wait for `name`, and returns their number. */
   wake(name: string): number {
     const waiting = this.#waiting.get(name);
     if (!waiting) return 0;

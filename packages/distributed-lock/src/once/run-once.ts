@@ -19,6 +19,9 @@ export type OnceResult<R> =
   | { readonly kind: "completed"; readonly value: R }
   | { readonly kind: "skipped" };
 
+/** A job. `tick` is the number or string that is recorded, and can serve as an idempotency key. */
+export type OnceBody<R> = (held: HeldLock, tick: number | string) => Promise<R> | R;
+
 /** Maximum time for reading or writing the record, including retries. */
 const RECORD_TIMEOUT_MS = 60_000;
 
@@ -30,7 +33,7 @@ export async function runOnce<R>(
   env: LockEnv,
   mutex: Lock,
   tick: number | string,
-  body: (held: HeldLock) => Promise<R> | R,
+  body: OnceBody<R>,
   options: WaitOptions | undefined,
 ): Promise<OnceResult<R>> {
   if (!env.store.readRecord || !env.store.writeRecord) {
@@ -52,7 +55,7 @@ async function runUnlessCompleted<R>(
   env: LockEnv,
   held: HeldLock,
   tick: number | string,
-  body: (held: HeldLock) => Promise<R> | R,
+  body: OnceBody<R>,
 ): Promise<OnceResult<R>> {
   const completed = await readCompleted(env, held);
   const state = completed.stateOf(tick);
@@ -65,7 +68,7 @@ async function runUnlessCompleted<R>(
     );
   }
   throwIfLost(held);
-  const value = await body(held);
+  const value = await body(held, tick);
   await writeCompleted(env, held, completed.with(tick));
   return { kind: "completed", value };
 }
