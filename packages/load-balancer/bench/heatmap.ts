@@ -4,7 +4,7 @@ const CELL_HEIGHT = 26;
 const HEAD = 74;
 const WORST_SHOWN = 5;
 
-/** A table of ratios, 1 the best, coloured by value: an SVG that reads on light and on dark. */
+/** Renders ratios as an SVG table colored by value, where 1 is best. Suits light and dark pages. */
 export function heatmap(
   title: string,
   rows: readonly string[],
@@ -33,7 +33,7 @@ export function heatmap(
   ].join("\n");
 }
 
-/** In two lines, broken at the middle space. */
+/** Renders a column heading in two lines. */
 function heading(name: string, x: number): string {
   const words = name.split(" ");
   const half = Math.ceil(words.length / 2);

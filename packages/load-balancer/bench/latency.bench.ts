@@ -10,11 +10,11 @@ import { SCENARIOS } from "../src/simulation/index.ts";
 import { heatmap } from "./heatmap.ts";
 import type { Batch, Medians, Subject } from "./latency-of.ts";
 
-/** 20 with the five runs that are the default. */
+/** The default of five runs gives 20 seeds. */
 const SEEDS_PER_RUN = 4;
 const DEFAULT: PolicyName = "adaptive";
 const GOAL = 2;
-/** They go by keys, which the simulated requests have not: there they would be random. */
+/** Simulated requests have no hash key, so these policies would pick at random. */
 const BY_KEY: readonly PolicyName[] = ["ring-hash", "maglev", "bounded-load"];
 const PROGRAM = fileURLToPath(new URL("latency-of.ts", import.meta.url));
 
@@ -41,7 +41,7 @@ const bench: Bench = defineBench(async (options) => {
 });
 export default bench;
 
-/** All policies by themselves; the black holes also with ejection, for it is meant for them. */
+/** Every policy without ejection, and the black-hole scenarios also with it. */
 function subjects(): readonly Subject[] {
   const policies = POLICY_NAMES.filter((name) => !BY_KEY.includes(name));
   const names = SCENARIOS.map((make) => make(1).name);

@@ -12,8 +12,8 @@ const PICKS_A_PASS = IS_QUICK ? 1_000 : 50_000;
 const IN_FLIGHT = 64;
 
 /**
- * Picks and their ends through the whole core, with requests in flight all the time; by processor
- * time of the fastest pass, since the machine has other things to do, too.
+ * Measures picks and completions through the whole core, with requests always in flight. Reports
+ * the CPU time of the fastest pass, because the machine may be busy.
  */
 function millionPicksPerSecond(kind: PolicyName): number {
   const core = new BalancerCore(
@@ -38,7 +38,7 @@ function millionPicksPerSecond(kind: PolicyName): number {
       const ended = open[at] as number;
       if (ended >= 0) core.finish(ended, nowMs, 5 + (pick % 7), "success", false, nowMs);
       open[at] = core.pick(nowMs, contexts[pick % 1_024]);
-      answerProbes(core, nowMs);
+      respondToProbes(core, nowMs);
     }
   };
   run(0, PICKS);
@@ -53,7 +53,7 @@ function millionPicksPerSecond(kind: PolicyName): number {
   return fastest;
 }
 
-function answerProbes({ policy }: BalancerCore, nowMs: number): void {
+function respondToProbes({ policy }: BalancerCore, nowMs: number): void {
   if (policy.nextProbe === undefined) return;
   for (let slot = policy.nextProbe(nowMs); slot >= 0; slot = policy.nextProbe(nowMs)) {
     policy.probed?.(slot, nowMs, slot % 5, 5 + (slot % 3));

@@ -5,7 +5,7 @@ import { type Bench, defineBench, measured, type Row } from "@quorate/bench";
 import { POLICY_NAMES, type PolicyName } from "../src/core/policy-options.ts";
 
 const GOAL = 5;
-/** Look at every endpoint in each pick: no goal. */
+/** These policies scan every endpoint at each pick, so they have no goal. */
 const FULL_SCANS: readonly PolicyName[] = ["adaptive", "least-requests", "least-response-time"];
 const PROGRAM = fileURLToPath(new URL("picks-of.ts", import.meta.url));
 

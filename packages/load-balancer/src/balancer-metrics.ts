@@ -1,4 +1,4 @@
-/** Of one duration, in milliseconds, over all requests since the start; 0 when there were none. */
+/** Statistics of one duration over all requests, in ms. All values are 0 if there were none. */
 export interface DurationSummary {
   readonly count: number;
   readonly meanMs: number;
@@ -9,14 +9,16 @@ export interface DurationSummary {
 }
 
 /**
- * One endpoint. A request's latency is the sum of three parts: `queue` (the balancer's pending queue,
- * and the server's own as far as it tells), `processing` (until the first byte), `transmission`
- * (until done; 0 for picks without `firstByte`).
+ * Metrics of one endpoint. A request's latency is the sum of three parts:
+ *
+ * - `queue`: time in the balancer's pending queue, and in the server's queue if it reports that.
+ * - `processing`: the remaining time until the first byte of the response.
+ * - `transmission`: from the first byte until `done`, or 0 if `firstByte` was not called.
  */
 export interface EndpointMetrics {
   readonly id: string;
   readonly picks: number;
-  /** Of these, for requests that had been sent elsewhere before: retries and hedges. */
+  /** Number of picks for requests that had been sent before: retries, failovers and hedges. */
   readonly retries: number;
   readonly inFlight: number;
   readonly successes: number;
@@ -31,25 +33,26 @@ export interface EndpointMetrics {
   readonly transmission: DurationSummary;
 }
 
-/** Counts since the balancer was made, and what is now. A copy. */
+/** A copy of the balancer's counters since its creation, and of its current state. */
 export interface BalancerMetrics {
   readonly picks: number;
+  /** Number of retries, including failovers. */
   readonly retries: number;
   /** Retries and hedges that the budget did not allow. */
   readonly budgetExhausted: number;
   readonly hedges: number;
-  /** Hedges that answered before the first attempt did. */
+  /** Number of hedges that responded before the first attempt. */
   readonly hedgeWins: number;
   readonly shed: number;
   readonly overloaded: number;
-  /** Left the pending queue at their deadline. */
+  /** Number of requests that timed out in the pending queue. */
   readonly deadlines: number;
-  /** Waiting now. */
+  /** Current length of the pending queue. */
   readonly pending: number;
   readonly inFlight: number;
-  /** Most requests at once, now; undefined when there is no limit. */
+  /** The current concurrency limit, or `undefined` if there is none. */
   readonly concurrencyLimit: number | undefined;
-  /** Whether too few endpoints are healthy, so that health is ignored. */
+  /** Whether the balancer is in panic mode, in which it also uses unhealthy endpoints. */
   readonly panic: boolean;
   readonly endpoints: readonly EndpointMetrics[];
 }

@@ -1,15 +1,15 @@
 import type { DurationSummary } from "./balancer-metrics.ts";
 
 const UNIT_MS = 0.001;
-/** An hour, in units: longer ones count as that. */
-const LONGEST = 3_600_000 / UNIT_MS;
-/** Each power of two is cut into 2^7 buckets, so that none is wider than 1 % of what it holds. */
+/** One hour in microseconds. Longer durations are counted as this value. */
+const MAX_UNITS = 3_600_000 / UNIT_MS;
+/** Each power of two has 2^7 buckets, so a bucket's width is below 1% of its values. */
 const BUCKET_BITS = 7;
-const BUCKETS: number = bucketOf(LONGEST) + 1;
+const BUCKETS: number = bucketOf(MAX_UNITS) + 1;
 
 /**
- * A histogram of durations by microseconds, with buckets as HdrHistogram has them: the error is below
- * 1 %, whatever the durations are, and a record costs a few nanoseconds. 26 KiB.
+ * A histogram of durations with microsecond resolution and the bucket layout of HdrHistogram. The
+ * error is below 1% at any magnitude. It takes 26 KiB, and recording takes a few nanoseconds.
  */
 export class Durations {
   readonly #counts = new Float64Array(BUCKETS);
@@ -18,7 +18,7 @@ export class Durations {
   #maxMs = 0;
 
   record(ms: number): void {
-    const bucket = bucketOf(Math.min(LONGEST, Math.round(ms / UNIT_MS)));
+    const bucket = bucketOf(Math.min(MAX_UNITS, Math.round(ms / UNIT_MS)));
     this.#counts[bucket] = (this.#counts[bucket] as number) + 1;
     this.#count++;
     this.#sumMs += ms;
@@ -58,7 +58,7 @@ export class Durations {
   }
 }
 
-/** Small numbers have a bucket each; of others, the highest bits say which. */
+/** Small values have one bucket each. For larger ones, the highest bits select the bucket. */
 function bucketOf(units: number): number {
   const dropped = Math.max(0, 31 - BUCKET_BITS - Math.clz32(units));
   return (dropped << BUCKET_BITS) + (units >>> dropped);
@@ -66,6 +66,6 @@ function bucketOf(units: number): number {
 
 function middleOf(bucket: number): number {
   const dropped = Math.max(0, (bucket >>> BUCKET_BITS) - 1);
-  const least = (bucket - (dropped << BUCKET_BITS)) * 2 ** dropped;
-  return least + (2 ** dropped - 1) / 2;
+  const lowerBound = (bucket - (dropped << BUCKET_BITS)) * 2 ** dropped;
+  return lowerBound + (2 ** dropped - 1) / 2;
 }

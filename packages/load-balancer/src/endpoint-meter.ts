@@ -1,18 +1,18 @@
 import type { EndpointMetrics } from "./balancer-metrics.ts";
 import { Durations } from "./durations.ts";
 
-/** So many requests are counted together: one at a time, each histogram would have to come into the cache anew. */
-const BATCH = 64;
+/** Samples are recorded in batches, so that the histograms enter the CPU cache less often. */
+const BATCH_SIZE = 64;
 
-/** What one endpoint did. */
+/** The counters and latency histograms of one endpoint. */
 export class EndpointMeter {
-  readonly #sinceMs: number;
+  readonly #addedAtMs: number;
   readonly #latency = new Durations();
   readonly #queue = new Durations();
   readonly #processing = new Durations();
   readonly #transmission = new Durations();
-  /** Of requests that are not counted yet: queue, processing and transmission in turn. */
-  readonly #latest = new Float64Array(3 * BATCH);
+  /** Buffered samples, as triples of queue, processing and transmission time. */
+  readonly #buffer = new Float64Array(3 * BATCH_SIZE);
   #filled = 0;
   picks = 0;
   retries = 0;
@@ -22,25 +22,25 @@ export class EndpointMeter {
   ejections = 0;
 
   constructor(nowMs: number) {
-    this.#sinceMs = nowMs;
+    this.#addedAtMs = nowMs;
   }
 
-  /** One request that ended, in success or failure, with the parts of its latency. */
+  /** Records the latency of a request that succeeded or failed. */
   record(queueMs: number, processingMs: number, transmissionMs: number): void {
-    const latest = this.#latest;
+    const buffer = this.#buffer;
     const at = this.#filled;
-    latest[at] = queueMs;
-    latest[at + 1] = processingMs;
-    latest[at + 2] = transmissionMs;
+    buffer[at] = queueMs;
+    buffer[at + 1] = processingMs;
+    buffer[at + 2] = transmissionMs;
     this.#filled = at + 3;
-    if (this.#filled === latest.length) this.#countLatest();
+    if (this.#filled === buffer.length) this.#flush();
   }
 
-  #countLatest(): void {
+  #flush(): void {
     for (let at = 0; at < this.#filled; at += 3) {
-      const queueMs = this.#latest[at] as number;
-      const processingMs = this.#latest[at + 1] as number;
-      const transmissionMs = this.#latest[at + 2] as number;
+      const queueMs = this.#buffer[at] as number;
+      const processingMs = this.#buffer[at + 1] as number;
+      const transmissionMs = this.#buffer[at + 2] as number;
       this.#latency.record(queueMs + processingMs + transmissionMs);
       this.#queue.record(queueMs);
       this.#processing.record(processingMs);
@@ -50,8 +50,8 @@ export class EndpointMeter {
   }
 
   metrics(id: string, inFlight: number, nowMs: number): EndpointMetrics {
-    this.#countLatest();
-    const seconds = (nowMs - this.#sinceMs) / 1_000;
+    this.#flush();
+    const seconds = (nowMs - this.#addedAtMs) / 1_000;
     return {
       id,
       picks: this.picks,

@@ -1,10 +1,10 @@
 import { isIP, isIPv6 } from "node:net";
 import type { Endpoint } from "./endpoint.ts";
 
-/** By endpoint: finding out whether a host is an IPv6 address costs more than a pick. */
+/** Caches origins, because testing for an IPv6 address costs more than a pick. */
 const origins = new WeakMap<Endpoint, string>();
 
-/** Where an endpoint is reached: its `url`, else `http` to its host and port. */
+/** Returns the endpoint's `url`, or else an `http` origin made of its host and port. */
 export function endpointOrigin(endpoint: Endpoint): string {
   const known = origins.get(endpoint);
   if (known !== undefined) return known;
@@ -14,13 +14,13 @@ export function endpointOrigin(endpoint: Endpoint): string {
   return origin;
 }
 
-/** The TLS server of an origin, by its name or address; undefined where it is not `https`. */
+/** Returns the host name or IP address of an `https` origin, and `undefined` for other origins. */
 export function tlsServer(origin: string): string | undefined {
   const { protocol, hostname } = new URL(origin);
   return protocol === "https:" ? hostname.replace(/^\[|\]$/g, "") : undefined;
 }
 
-/** The name that a TLS server is asked for, and must prove. An address is none (RFC 6066 §3). */
+/** Returns the name for SNI and certificate checks. IP addresses are not allowed (RFC 6066 §3). */
 export function tlsServerName(origin: string): string | undefined {
   const server = tlsServer(origin);
   return server !== undefined && isIP(server) === 0 ? server : undefined;

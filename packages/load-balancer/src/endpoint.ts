@@ -1,24 +1,24 @@
-/** Where requests can be sent. Plain data: two endpoints of one `id` are the same one. */
+/** A server that can receive requests. Two objects with the same `id` are the same endpoint. */
 export interface Endpoint {
-  /** Unique in the fleet; what hashing, affinity and metrics know the endpoint by. */
+  /** A unique ID. Hashing, affinity and metrics identify the endpoint by it. */
   readonly id: string;
-  /** For HTTP: scheme, host and port. */
+  /** The origin for HTTP: scheme, host and port. It takes precedence over `host` and `port`. */
   readonly url?: string;
   readonly host: string;
   readonly port: number;
   /**
-   * Its share relative to the others' weights: finite, from 0. Two endpoints of weights 2 and 1 are
-   * expected to bear loads of 2 to 1. One of weight 0 drains: it gets no new requests, unless no
-   * endpoint of another weight is healthy.
+   * Relative capacity, a finite number of at least 0. An endpoint with weight 2 is expected to
+   * handle twice the load of one with weight 1. Weight 0 drains the endpoint: it receives no new
+   * requests unless no endpoint with a positive weight is healthy.
    *
    * @default 1
    */
   readonly weight?: number;
-  /** Where it is; compared with `localZone` of the options. */
+  /** The availability zone, which is compared with the `localZone` option. */
   readonly zone?: string;
   /**
-   * A whole number from 0, the most preferred. Those of the next number get traffic only as those
-   * before are unhealthy.
+   * A non-negative integer, where 0 is the most preferred. Traffic spills over to the next priority
+   * as endpoints become unhealthy.
    *
    * @default 0
    */
@@ -27,34 +27,37 @@ export interface Endpoint {
 }
 
 /**
- * - `healthy`: gets requests.
- * - `unhealthy`: active checks failed; gets none, unless the fleet is in panic.
- * - `ejected`: an outlier, for a time; gets none, unless the fleet is in panic.
- * - `draining`: was removed, or has weight 0, and finishes what it has; gets none, unless it has
- *   weight 0 and no other endpoint is healthy.
+ * The state of an endpoint. Unhealthy and ejected endpoints receive requests only in panic mode, or
+ * as a retry that has no healthy endpoint left to try.
+ *
+ * - `healthy`: receives requests.
+ * - `unhealthy`: failed its active health checks.
+ * - `ejected`: temporarily removed by outlier detection.
+ * - `draining`: was removed or has weight 0, and is finishing its requests. With weight 0, it
+ *   receives new ones only if no other endpoint is healthy.
  */
 export type EndpointState = "healthy" | "unhealthy" | "ejected" | "draining";
 
 /**
- * What policies divide by, above 0: those of weight 0 are candidates only among themselves, and then
- * all alike.
+ * The positive weight that policies use. Endpoints with weight 0 compete only with each other, so
+ * they all count as 1.
  */
 export function weightAsCandidate({ weight = 1 }: Endpoint): number {
   return weight || 1;
 }
 
-/** An endpoint as the balancer sees it now: a copy. */
+/** A copy of an endpoint's current state. */
 export interface EndpointStatus {
   readonly endpoint: Endpoint;
   readonly state: EndpointState;
-  /** Picks that are not done. */
+  /** Number of picks that are not done yet. */
   readonly inFlight: number;
-  /** The weight in force: less than the endpoint's while it starts slowly. */
+  /** The effective weight, which is below the configured one during slow start. */
   readonly weight: number;
-  /** What the policy expects of a response now, milliseconds; undefined as long as it cannot know. */
+  /** The policy's latency estimate in ms, or `undefined` if it has none. */
   readonly latencyMs: number | undefined;
-  /** By the balancer's clock; only of an ejected one. */
+  /** The end of the ejection, on the balancer's clock. Present only while ejected. */
   readonly ejectedUntilMs?: number;
-  /** Only with a circuit breaker. */
+  /** Present only if the `circuitBreaker` option is set. */
   readonly circuit?: "closed" | "open" | "half-open";
 }

@@ -1,12 +1,14 @@
 import type { Endpoint } from "./endpoint.ts";
 
 /**
- * What changed at one endpoint.
+ * The kind of change in an endpoint's state.
  *
- * - `added`, `removed` (its last request is done), `draining` (it left the snapshot).
- * - `unhealthy`, `healthy`: active checks passed their threshold.
- * - `ejected`, `readmitted`: outlier detection.
- * - `circuit-open`, `circuit-half-open`, `circuit-closed`: its circuit breaker.
+ * - `added`: it appeared in the endpoint list.
+ * - `draining`: it was removed from the list.
+ * - `removed`: it has finished draining.
+ * - `unhealthy`, `healthy`: active health checks reached their threshold.
+ * - `ejected`, `readmitted`: outlier detection took it out of service, or returned it.
+ * - `circuit-open`, `circuit-half-open`, `circuit-closed`: its circuit breaker changed state.
  */
 export type HealthEventType =
   | "added"
@@ -20,12 +22,12 @@ export type HealthEventType =
   | "circuit-half-open"
   | "circuit-closed";
 
-/** One change, told at once and in order. For alerts: `onChange(send)`. */
+/** A change in an endpoint's state, as passed to `onChange` listeners. */
 export interface HealthEvent {
   readonly type: HealthEventType;
   readonly endpoint: Endpoint;
-  /** By the balancer's monotonic clock. */
+  /** The time of the change, on the balancer's monotonic clock. */
   readonly atMs: number;
-  /** Why, in words: "5 consecutive errors". */
+  /** A human-readable reason, such as "5 consecutive errors". */
   readonly reason: string;
 }

@@ -1,6 +1,6 @@
 /**
- * A load balancer inside the client: it picks an endpoint for each request, and learns from how the
- * requests end.
+ * A client-side load balancer. It picks an endpoint for each request, and tracks the health and
+ * latency of the endpoints from the outcomes.
  *
  * @example
  * ```ts
@@ -8,12 +8,12 @@
  *
  * const balancer = createLoadBalancer({
  *   endpoints: [
- *     { id: "a", host: "10.0.0.1", port: 8080 },
- *     { id: "b", host: "10.0.0.2", port: 8080 },
+ *     { id: "a", host: "127.0.0.1", port: 8081 },
+ *     { id: "b", host: "127.0.0.1", port: 8082 },
  *   ],
  * });
  * const pick = balancer.pick();
- * console.log(`to ${pick.endpoint.host}`);
+ * console.log(`send the request to port ${pick.endpoint.port}`);
  * pick.done({ kind: "success" });
  * ```
  *

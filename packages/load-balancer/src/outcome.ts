@@ -1,25 +1,30 @@
 /**
- * How a request ended. `cancelled` says nothing about the endpoint (the caller gave up, or a hedge
- * won), so it neither counts as an error nor teaches the policy a latency.
+ * The outcome of a request. Use `cancelled` if the caller aborted or a hedge won. It counts as
+ * neither a success nor a failure, and yields no latency sample.
  */
 export type Outcome =
   | {
       readonly kind: "success";
       readonly status?: number;
-      /** The connection became a WebSocket or a tunnel: how long that lived is no latency. */
+      /** The connection became a WebSocket or tunnel, so its lifetime is not a latency. */
       readonly upgraded?: true;
     }
   | {
       readonly kind: "failure";
       /**
-       * `connect`: nothing was sent, so a retry is safe even if the request is not idempotent.
-       * `status`: the answer says that the server is at fault (5xx).
+       * - `connect`: nothing was sent, so a retry is safe even if the request is not idempotent.
+       * - `timeout`: the response did not arrive in time.
+       * - `reset`: the connection broke after the request may have been sent.
+       * - `status`: the response reports a server error (5xx).
+       * - `error`: any other failure.
        */
       readonly reason: "connect" | "timeout" | "reset" | "status" | "error";
+      /** The HTTP status. 503 marks the endpoint as unavailable, which ejects it only briefly. */
       readonly status?: number;
     }
   | { readonly kind: "cancelled" };
 
-/** For callers with nothing to add: saves an object a request. */
+/** A shared success outcome, which saves an allocation per request. */
 export const SUCCESS: Outcome = { kind: "success" };
+/** A shared cancelled outcome. */
 export const CANCELLED: Outcome = { kind: "cancelled" };

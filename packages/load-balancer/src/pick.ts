@@ -1,28 +1,33 @@
 import type { Endpoint } from "./endpoint.ts";
 import type { Outcome } from "./outcome.ts";
 
-/** What a request asks of the pick; all of it optional. */
+/** Properties of a request that influence which endpoint is picked. */
 export interface PickContext {
-  /** For ring hash, Maglev and bounded load; without it these pick at random. */
+  /** The key for `ring-hash`, `maglev` and `bounded-load`. Without it, they pick at random. */
   readonly hashKey?: string | Uint8Array;
-  /** The id of the endpoint of a sticky session: picked whenever it is healthy and not excluded. */
+  /** The endpoint ID of a sticky session. It is picked if it is healthy and not excluded. */
   readonly affinity?: string;
-  /** For load shedding: a whole number from 0, the most important. */
+  /** The priority for load shedding: a non-negative integer, where 0 is the most important. */
   readonly priority?: number;
-  /** Ids of endpoints that were tried already; picked only if there is no other. */
+  /** IDs of endpoints that were already tried. They are picked only if no other is left. */
   readonly exclude?: ReadonlySet<string>;
 }
 
-/** A request's place at an endpoint: counted as in flight until `done`. */
+/** The endpoint chosen for a request. The request counts as in flight until `done` is called. */
 export interface Pick {
   readonly endpoint: Endpoint;
   /**
-   * The first byte of the answer is there: what went before was queueing and processing, what comes
-   * now is transmission. `queueMs` is what the server says of its own queue (0 or more), if it does.
-   * Policies, hedging and the adaptive limit then go by the time until now: how long a stream lasts,
-   * or a slow reader takes, is not the endpoint's doing.
+   * Reports that the first byte of the response has arrived. Policies, hedging and the adaptive
+   * limit then use the time to first byte, so long streams and slow readers do not make the
+   * endpoint look slow.
+   *
+   * @param queueMs The time that the server reports the request spent in its queue.
    */
   firstByte?(queueMs?: number): void;
-  /** Must be called exactly once; later calls do nothing. */
+  /**
+   * Reports the outcome. Must be called for every pick; later calls have no effect.
+   *
+   * @throws {LoadBalancerError} `invalid-option`, in which case the pick is still in flight.
+   */
   done(outcome: Outcome): void;
 }

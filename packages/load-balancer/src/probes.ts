@@ -2,22 +2,22 @@ import { type Clock, inTime } from "@quorate/runtime";
 import type { BalancerCore } from "./core/balancer-core.ts";
 import type { Endpoint } from "./endpoint.ts";
 
-/** What a server says of itself, in numbers from 0; with others it counts as no answer. */
+/** The load that a server reports. A response with a negative or NaN value is ignored. */
 export interface ProbeAnswer {
-  /** Requests in flight there, from all clients. */
+  /** Number of requests in flight on the server, from all clients. */
   readonly inFlight: number;
-  /** The median latency of late at about so many in flight, milliseconds. */
+  /** The server's recent median latency at about this load, in ms. */
   readonly latencyMs: number;
 }
 
-/** Asks a server; rejects when it fails. The signal aborts after a second, and the answer is late then. */
+/** Queries a server's load. After a second, the signal aborts and the result is ignored. */
 export type Probe = (endpoint: Endpoint, signal: AbortSignal) => Promise<ProbeAnswer>;
 
-/** One more is not sent: the policy goes by the answers that it has. */
+/** Further probes are skipped, and the policy uses the responses that it already has. */
 const MAX_CONCURRENT = 64;
 const TIMEOUT_MS = 1_000;
 
-/** Sends the probes that a policy wants, in the background. */
+/** Sends the probes that a policy requests, in the background. */
 export class Probes {
   readonly #core: BalancerCore;
   readonly #probe: Probe;
@@ -34,7 +34,7 @@ export class Probes {
     const { policy } = this.#core;
     if (policy.nextProbe === undefined) return;
     for (let slot = policy.nextProbe(nowMs); slot >= 0; slot = policy.nextProbe(nowMs)) {
-      if (this.#running.size < MAX_CONCURRENT) void this.#ask(slot);
+      if (this.#running.size < MAX_CONCURRENT) void this.#sendProbe(slot);
     }
   }
 
@@ -42,7 +42,7 @@ export class Probes {
     for (const running of this.#running) running.abort();
   }
 
-  async #ask(slot: number): Promise<void> {
+  async #sendProbe(slot: number): Promise<void> {
     const { fleet, policy } = this.#core;
     const endpoint = fleet.endpoints[slot] as Endpoint;
     const running = new AbortController();
@@ -51,13 +51,13 @@ export class Probes {
       const { inFlight, latencyMs } = await inTime(this.#clock, TIMEOUT_MS, running, (signal) =>
         this.#probe(endpoint, signal),
       );
-      // The slot may be another endpoint's by now.
+      // The slot may have been reassigned in the meantime.
       if (fleet.endpoints[slot]?.id !== endpoint.id) return;
-      if (!(inFlight >= 0 && latencyMs >= 0)) return;
-      // Servers may tell an average; policies count by whole numbers.
+      if (!(inFlight >= 0 && latencyMs >= 0 && Number.isFinite(inFlight + latencyMs))) return;
+      // Servers may report an average, but policies count in integers.
       policy.probed?.(slot, this.#clock.now(), Math.round(inFlight), latencyMs);
     } catch {
-      // An endpoint that does not answer is not in the pool: that is what Prequal makes of it.
+      // Prequal handles a failed probe by leaving the endpoint out of its pool.
     } finally {
       this.#running.delete(running);
     }

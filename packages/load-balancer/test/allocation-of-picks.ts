@@ -1,10 +1,10 @@
-/** Prints how many bytes a pick and its end allocate, by policy: of all policies in one process. */
+/** Prints the bytes allocated per pick and completion for each policy, all in one process. */
 import { seededRandom } from "@quorate/runtime";
 import { BalancerCore } from "../src/core/balancer-core.ts";
 import { POLICY_NAMES } from "../src/core/policy-options.ts";
 
 const ENDPOINTS = 100;
-/** In a round: few, so that V8 compiles the function as a whole, and not as a loop that runs already. */
+/** Picks per round. It is small so that V8 optimizes the whole function, not a running loop. */
 const PICKS = 1_000;
 const WARM_UP_ROUNDS = 600;
 const ROUNDS = 100;
@@ -20,7 +20,7 @@ const contexts = Array.from({ length: 1_024 }, (_, at) => ({ hashKey: `session:$
 function run(core: BalancerCore, open: Int32Array, round: number): void {
   const { policy } = core;
   for (let pick = 0; pick < PICKS; pick++) {
-    // Whole: V8 may box the fractions of a clock anew for each call that it does not inline.
+    // An integer, because V8 may box a fraction at every call that it does not inline.
     const nowMs = round * 10 + Math.floor(pick / 100);
     const at = pick % IN_FLIGHT;
     const ended = open[at] as number;
@@ -47,7 +47,7 @@ for (const kind of POLICY_NAMES) {
   const core = new BalancerCore({ policy: { kind } }, seededRandom(1), () => undefined, 0);
   core.update(endpoints, 0);
   const open = new Int32Array(IN_FLIGHT).fill(-1);
-  // Until the optimising compiler is done.
+  // Runs until the optimizing compiler has finished.
   for (let round = 0; round < WARM_UP_ROUNDS; round++) run(core, open, round);
   const before = process.memoryUsage().heapUsed;
   for (let round = 0; round < ROUNDS; round++) run(core, open, WARM_UP_ROUNDS + round);

@@ -5,17 +5,17 @@ import { promisify } from "node:util";
 import { describe, expect, it } from "vitest";
 import { POLICY_NAMES } from "../src/core/policy-options.ts";
 
-/** A boxed number, which V8 makes where it does not inline a call; an object is 24 or more. */
+/** Size of a number that V8 boxes when it does not inline a call. An object takes at least 24. */
 const BOXED = 16;
-/** Of what is measured itself, spread over the picks. */
+/** The measurement's own allocations, per pick. */
 const SLACK = 3;
-/** Two estimates and the end of the request. */
+/** Two estimates and the completion of the request. */
 const BOXED_BY_PEAK_EWMA = 3 * BOXED;
 
 describe("allocation", () => {
-  it("a pick and its end allocate no object, with any policy, and with all in one process", async () => {
+  it("a pick and its completion allocate no object with any policy", async () => {
     const script = fileURLToPath(new URL("allocation-of-picks.ts", import.meta.url));
-    // New space large enough for no collection to hide what was allocated.
+    // The young generation must be large enough that no garbage collection hides allocations.
     const flags = ["--min-semi-space-size=128", "--max-semi-space-size=128"];
     const source = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register", script];
     const ran = await promisify(execFile)(process.execPath, [...flags, ...source], {

@@ -13,7 +13,7 @@ import {
 const HOUR_MS = 3_600_000;
 const UPGRADED: Outcome = { kind: "success", upgraded: true };
 
-function made(options: Partial<LoadBalancerOptions> = {}): {
+function setUp(options: Partial<LoadBalancerOptions> = {}): {
   balancer: LoadBalancer;
   clock: VirtualClock;
 } {
@@ -23,18 +23,18 @@ function made(options: Partial<LoadBalancerOptions> = {}): {
   return { balancer: createLoadBalancer({ endpoints, ...options }, { clock, random }), clock };
 }
 
-/** What the policy expects of each, by id. */
-function expected(balancer: LoadBalancer): Record<string, number | undefined> {
+/** The policy's latency estimates, by endpoint ID. */
+function estimates(balancer: LoadBalancer): Record<string, number | undefined> {
   return Object.fromEntries(
     balancer.endpoints.map(({ endpoint, latencyMs }) => [endpoint.id, latencyMs]),
   );
 }
 
-describe("what a policy learns from an answer that lasts", () => {
+describe("latency samples from long responses", () => {
   it.each(["adaptive", "peak-ewma", "least-response-time"] as const)(
-    "%s: a WebSocket of an hour is in flight for an hour, and teaches no latency",
+    "%s: a WebSocket counts as in flight until it closes, and yields no sample",
     async (policy) => {
-      const { balancer, clock } = made({ policy });
+      const { balancer, clock } = setUp({ policy });
       const socket = balancer.pick();
       await clock.advance(20);
       socket.firstByte?.();
@@ -42,40 +42,40 @@ describe("what a policy learns from an answer that lasts", () => {
       const { id } = socket.endpoint;
       expect(balancer.endpoints.find(({ endpoint }) => endpoint.id === id)?.inFlight).toBe(1);
       socket.done(UPGRADED);
-      expect(expected(balancer)).toEqual({ a: undefined, b: undefined });
+      expect(estimates(balancer)).toEqual({ a: undefined, b: undefined });
       const metrics = balancer.metrics().endpoints.find((one) => one.id === id);
       expect(metrics).toMatchObject({ successes: 1, latency: { maxMs: 20 } });
     },
   );
 
   it.each(["adaptive", "peak-ewma", "least-response-time"] as const)(
-    "%s: a stream counts with the time to its first byte; its length is in the metrics",
+    "%s: the sample of a stream is its time to first byte; metrics have its length",
     async (policy) => {
-      const { balancer, clock } = made({ policy });
+      const { balancer, clock } = setUp({ policy });
       const stream = balancer.pick();
       await clock.advance(20);
       stream.firstByte?.();
       await clock.advance(1_000);
       stream.done(SUCCESS);
       const { id } = stream.endpoint;
-      expect(expected(balancer)[id]).toBe(20);
+      expect(estimates(balancer)[id]).toBe(20);
       const metrics = balancer.metrics().endpoints.find((one) => one.id === id);
       expect(metrics?.transmission.maxMs).toBe(1_000);
     },
   );
 
-  it("a stream that breaks off counts with all its time, times the penalty", async () => {
-    const { balancer, clock } = made();
+  it("the sample of a broken stream is its whole duration times the penalty", async () => {
+    const { balancer, clock } = setUp();
     const stream = balancer.pick();
     await clock.advance(20);
     stream.firstByte?.();
     await clock.advance(80);
     stream.done({ kind: "failure", reason: "reset" });
-    expect(expected(balancer)[stream.endpoint.id]).toBe(1_000);
+    expect(estimates(balancer)[stream.endpoint.id]).toBe(1_000);
   });
 
-  it("execute does not hedge what is being answered", async () => {
-    const { balancer, clock } = made({ hedge: { percentile: 50 } });
+  it("execute does not hedge once the response has started", async () => {
+    const { balancer, clock } = setUp({ hedge: { percentile: 50 } });
     for (let at = 0; at < 30; at++) {
       const pick = balancer.pick();
       await clock.advance(10);
@@ -98,17 +98,17 @@ describe("what a policy learns from an answer that lasts", () => {
   });
 });
 
-describe("snapshots that go wrong", () => {
+describe("errors in snapshots", () => {
   const a: Endpoint = { id: "a", host: "127.0.0.1", port: 80 };
 
-  it("a bad one, or an end by an error, changes nothing and is explained", async () => {
+  it("an invalid snapshot or a failed source changes nothing, and explain() reports it", async () => {
     let next: (give: () => readonly Endpoint[]) => void = () => undefined;
     async function* snapshots(): AsyncGenerator<readonly Endpoint[]> {
       yield [a];
       for (;;)
         yield (await new Promise<() => readonly Endpoint[]>((resolve) => (next = resolve)))();
     }
-    const { balancer, clock } = made({ endpoints: snapshots() });
+    const { balancer, clock } = setUp({ endpoints: snapshots() });
     await balancer.start();
     await clock.advance(1);
     next(() => [a, a]);

@@ -91,7 +91,7 @@ describe("golden: Envoy's priority levels, factor 1.4", () => {
     expect(priorityLoads(percents(...healthy), 1.4, 50).map((load) => load.panic)).toEqual(panics);
   });
 
-  it("none healthy: all to P=0 in panic; nothing anywhere without a threshold", () => {
+  it("with no healthy endpoint, priority 0 gets everything, unless panic mode is off", () => {
     expect(priorityLoads(percents(0, 0), 1.4, 50)[0]).toEqual({ percent: 100, panic: true });
     expect(priorityLoads(percents(0, 0), 1.4, 0)).toEqual([
       { percent: 0, panic: false },
@@ -99,7 +99,7 @@ describe("golden: Envoy's priority levels, factor 1.4", () => {
     ]);
   });
 
-  it("loads are never above 100 % in sum, and within two of it when any is healthy", () => {
+  it("loads add up to at most 100, and to at least 98 if any endpoint is healthy", () => {
     const health = fc
       .record({ total: fc.integer({ min: 1, max: 50 }), sick: fc.nat(50) })
       .map(({ total, sick }) => ({ total, healthy: Math.max(0, total - sick) }));
@@ -135,9 +135,9 @@ function detector(
     ejected: (slot: number, untilMs: number) => void log.push(`${slot} until ${untilMs}`),
     readmitted: (slot: number) => void log.push(`${slot} back`),
   };
-  const made = new OutlierDetector(options, listener, 0);
-  for (let slot = 0; slot < hosts; slot++) made.joined(slot);
-  return { detector: made, log };
+  const created = new OutlierDetector(options, listener, 0);
+  for (let slot = 0; slot < hosts; slot++) created.joined(slot);
+  return { detector: created, log };
 }
 
 function record(outliers: OutlierDetector, slot: number, failed: boolean): void {
@@ -165,7 +165,7 @@ describe("golden: Envoy's outlier ejection", () => {
     expect(log).toEqual(["4 until 40000"]);
   });
 
-  it("success rate: under 5 hosts of 100 requests nothing is ejected", () => {
+  it("success rate: nothing is ejected with fewer than 5 hosts of 100 requests", () => {
     const { detector: outliers, log } = detector({ consecutiveErrors: 1_000 }, 5);
     for (let slot = 0; slot < 5; slot++) {
       const requests = slot === 0 ? 99 : 100;
@@ -184,7 +184,7 @@ describe("golden: Envoy's outlier ejection", () => {
       outliers.failed(3, nowMs);
       const lengthMs = Math.min(30_000 * round, 300_000);
       expect(outliers.ejectedUntilMs(3)).toBe(nowMs + lengthMs);
-      // One interval has always passed by then; in service only from its end on.
+      // Ends the pending interval while still ejected, so that the multiplier is not reduced.
       nowMs += lengthMs;
       outliers.tick(nowMs - 1);
       expect(outliers.ejectedUntilMs(3)).toBeGreaterThan(0);
@@ -193,7 +193,7 @@ describe("golden: Envoy's outlier ejection", () => {
     }
   });
 
-  it("each interval in service takes one from the multiplier", () => {
+  it("each interval in service reduces the multiplier by one", () => {
     const { detector: outliers } = detector({}, 10);
     const eject = (nowMs: number): number => {
       for (let error = 0; error < 5; error++) outliers.failed(0, nowMs);
@@ -210,7 +210,7 @@ describe("golden: Envoy's outlier ejection", () => {
     expect(eject(110_000)).toBe(30_000);
   });
 
-  it("never more than maxEjectionPercent", () => {
+  it("ejections never exceed maxEjectionPercent", () => {
     const { detector: outliers, log } = detector({ maxEjectionPercent: 10 }, 20);
     for (let slot = 0; slot < 20; slot++) {
       for (let error = 0; error < 9; error++) outliers.failed(slot, 0);
@@ -253,7 +253,7 @@ describe("phi accrual", () => {
 });
 
 describe("retry budget", () => {
-  it("a fifth of the requests, and the reserve; over 10 s", () => {
+  it("allows a fifth of the requests plus the reserve, over 10 s", () => {
     const budget = new RetryBudget({ ratio: 0.2, minPerSecond: 0 });
     expect(budget.withdraw(0)).toBe(false);
     for (let at = 0; at < 10; at++) budget.request(at);
@@ -264,7 +264,7 @@ describe("retry budget", () => {
     expect(reserve.withdraw(1_000)).toBe(true);
   });
 
-  it("never more than ratio × requests + reserve in any window, whatever the calls", () => {
+  it("never allows more than ratio × requests + reserve", () => {
     const call = fc.record({ afterMs: fc.nat(400), retry: fc.boolean() });
     fc.assert(
       fc.property(fc.array(call, { maxLength: 200 }), (calls) => {
@@ -286,7 +286,7 @@ describe("retry budget", () => {
 });
 
 describe("circuit breaker", () => {
-  it("closed, open after 3 failures, half-open with one trial, and by its result closed or open", () => {
+  it("opens after 3 failures, then allows one trial that closes or reopens it", () => {
     const breaker = new CircuitBreaker({ failures: 3, openMs: 100 });
     for (let failure = 0; failure < 3; failure++) {
       expect(breaker.state(0)).toBe("closed");

@@ -22,7 +22,7 @@ function adaptive(): { balancer: LoadBalancer; clock: VirtualClock } {
   };
 }
 
-/** All that the limit allows at once, each answered after `latencyMs`. */
+/** Sends as many concurrent requests as the limit allows, and finishes them after `latencyMs`. */
 async function round(
   balancer: LoadBalancer,
   clock: VirtualClock,
@@ -43,7 +43,7 @@ async function round(
 }
 
 describe("the adaptive concurrency limit (gradient2)", () => {
-  it("grows while latency stays, as far as its maximum; one more is overloaded", async () => {
+  it("grows to its maximum while latency is stable, and rejects requests beyond it", async () => {
     const { balancer, clock } = adaptive();
     expect(await round(balancer, clock, 10)).toBe(10);
     for (let at = 0; at < 20; at++) await round(balancer, clock, 10);
@@ -51,7 +51,7 @@ describe("the adaptive concurrency limit (gradient2)", () => {
     expect(balancer.metrics()).toMatchObject({ concurrencyLimit: 40, inFlight: 0, overloaded: 22 });
   });
 
-  it("shrinks as latency rises, as far as its minimum, and recovers", async () => {
+  it("shrinks when latency rises, and recovers", async () => {
     const { balancer, clock } = adaptive();
     for (let at = 0; at < 20; at++) await round(balancer, clock, 10);
     let least = Infinity;
@@ -61,7 +61,14 @@ describe("the adaptive concurrency limit (gradient2)", () => {
     expect(balancer.metrics().concurrencyLimit).toBe(40);
   });
 
-  it("is not used, so it does not grow", async () => {
+  it("stays valid when the clock measures 0 ms", () => {
+    const { balancer } = adaptive();
+    const picks = Array.from({ length: 10 }, () => balancer.pick());
+    for (const pick of picks) pick.done(SUCCESS);
+    expect(balancer.metrics().concurrencyLimit).toBeGreaterThanOrEqual(10);
+  });
+
+  it("does not grow while it is mostly unused", async () => {
     const { balancer, clock } = adaptive();
     for (let at = 0; at < 200; at++) {
       const pick = balancer.pick();
@@ -71,7 +78,7 @@ describe("the adaptive concurrency limit (gradient2)", () => {
     expect(balancer.metrics().concurrencyLimit).toBe(10);
   });
 
-  it("goes by answers only: failures, cancelled requests and upgrades say nothing of the load", async () => {
+  it("ignores failures, cancelled requests and upgrades", async () => {
     for (const outcome of [FAILURE, CANCELLED, { kind: "success", upgraded: true }] as const) {
       const { balancer, clock } = adaptive();
       for (let at = 0; at < 20; at++) {
@@ -81,7 +88,7 @@ describe("the adaptive concurrency limit (gradient2)", () => {
     }
   });
 
-  it("who waits gets the place that an end, or a higher limit, makes", async () => {
+  it("admits queued requests when others finish or the limit grows", async () => {
     const { balancer, clock } = adaptive();
     const picks = Array.from({ length: 10 }, () => balancer.pick());
     const waiting = [balancer.acquire(), balancer.acquire()];

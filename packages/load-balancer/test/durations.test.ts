@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { Durations } from "../src/durations.ts";
 
 describe("durations", () => {
-  it("percentiles are those of a sorted list, within 1 %, after any number of them", () => {
+  it("percentiles are within 1% of those of a sorted list", () => {
     const duration = fc.double({ min: 0.001, max: 3_600_000, noNaN: true });
     fc.assert(
       fc.property(fc.array(duration, { minLength: 1, maxLength: 300 }), (all) => {
@@ -27,7 +27,7 @@ describe("durations", () => {
     );
   });
 
-  it("nothing yet, and nothing after clear: all are 0", () => {
+  it("all statistics are 0 initially and after clear()", () => {
     const durations = new Durations();
     const empty = { count: 0, meanMs: 0, p50Ms: 0, p99Ms: 0, p999Ms: 0, maxMs: 0 };
     expect(durations.summary()).toEqual(empty);

@@ -1,6 +1,6 @@
 import { seededRandom } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import {
   CANCELLED,
   createLoadBalancer,
@@ -20,7 +20,7 @@ function endpoint(id: string, more: Partial<Endpoint> = {}): Endpoint {
   return { id, host: "127.0.0.1", port: 80, ...more };
 }
 
-function made(
+function setUp(
   endpoints: LoadBalancerOptions["endpoints"],
   options: Partial<LoadBalancerOptions> = {},
 ): { balancer: LoadBalancer; clock: VirtualClock; events: HealthEvent[] } {
@@ -51,8 +51,8 @@ function fail(balancer: LoadBalancer, id: string, times: number): void {
 }
 
 describe("picks", () => {
-  it("done counts once, whatever comes later", () => {
-    const { balancer } = made([endpoint("a")]);
+  it("only the first call of done() counts", () => {
+    const { balancer } = setUp([endpoint("a")]);
     const pick = balancer.pick();
     expect(balancer.endpoints[0]?.inFlight).toBe(1);
     pick.done(SUCCESS);
@@ -61,15 +61,15 @@ describe("picks", () => {
     expect(balancer.metrics().endpoints[0]).toMatchObject({ successes: 1, failures: 0 });
   });
 
-  it("no endpoint: no-endpoints; after stop: stopped", async () => {
-    const { balancer } = made([]);
+  it("pick() throws no-endpoints for an empty list, and stopped after stop()", async () => {
+    const { balancer } = setUp([]);
     expect(() => balancer.pick()).toThrow(expect.objectContaining({ code: "no-endpoints" }));
     await balancer.stop();
     expect(() => balancer.pick()).toThrow(expect.objectContaining({ code: "stopped" }));
   });
 
-  it("affinity: the session's endpoint as long as it is healthy and not tried", () => {
-    const { balancer } = made([endpoint("a"), endpoint("b"), endpoint("c")]);
+  it("affinity picks the session's endpoint unless it is unknown or excluded", () => {
+    const { balancer } = setUp([endpoint("a"), endpoint("b"), endpoint("c")]);
     for (let at = 0; at < 20; at++) {
       expect(balancer.pick({ affinity: "b" }).endpoint.id).toBe("b");
     }
@@ -78,19 +78,19 @@ describe("picks", () => {
     expect(balancer.pick({ affinity: "gone" }).endpoint.id).toMatch(/a|b|c/);
   });
 
-  it("exclude: another endpoint as long as there is one", () => {
-    const { balancer } = made([endpoint("a"), endpoint("b")], { policy: "round-robin" });
+  it("an excluded endpoint is picked only if no other is left", () => {
+    const { balancer } = setUp([endpoint("a"), endpoint("b")], { policy: "round-robin" });
     for (let at = 0; at < 20; at++) {
       expect(balancer.pick({ exclude: new Set(["a"]) }).endpoint.id).toBe("b");
     }
     expect(balancer.pick({ exclude: new Set(["a", "b"]) }).endpoint.id).toMatch(/a|b/);
   });
 
-  it("exclude: an endpoint of the next priority, when all of the first were tried", () => {
-    const { balancer } = made(["a", "b", "c"].map((id, priority) => endpoint(id, { priority })));
+  it("the next priority is used when all endpoints of the first are excluded", () => {
+    const { balancer } = setUp(["a", "b", "c"].map((id, priority) => endpoint(id, { priority })));
     const idOf = (...tried: string[]) => balancer.pick({ exclude: new Set(tried) }).endpoint.id;
     expect([idOf(), idOf("a"), idOf("a", "b"), idOf("a", "b", "c")]).toEqual(["a", "b", "c", "a"]);
-    // Where the retries went.
+    // Each endpoint received one retry.
     expect(balancer.metrics().endpoints.map(({ retries }) => retries)).toEqual([1, 1, 1]);
   });
 });
@@ -99,9 +99,9 @@ describe("one request at a time", () => {
   const endpoints = ["a", "b", "c"].map((id) => endpoint(id));
 
   it.each(["adaptive", "least-response-time"] as const)(
-    "%s: nearly all go to one endpoint, and explain() says why; at the same time they are spread",
+    "%s: most go to one endpoint and explain() reports it; concurrent ones are spread",
     async (policy) => {
-      const { balancer, clock } = made(endpoints, { policy });
+      const { balancer, clock } = setUp(endpoints, { policy });
       const counts = new Map<string, number>();
       for (let at = 0; at < 100; at++) {
         const pick = balancer.pick();
@@ -122,16 +122,16 @@ describe("one request at a time", () => {
     },
   );
 
-  it("round robin spreads them, and explain() has nothing to say", () => {
-    const { balancer } = made(endpoints, { policy: "round-robin" });
+  it("round robin spreads them, and explain() is empty", () => {
+    const { balancer } = setUp(endpoints, { policy: "round-robin" });
     expect(shares(balancer, 99)).toEqual({ a: 33, b: 33, c: 33 });
     expect(balancer.explain()).toEqual([]);
   });
 });
 
 describe("snapshots", () => {
-  it("what left drains: no more picks, removed with its last request", () => {
-    const { balancer, events } = made([endpoint("a"), endpoint("b")], { policy: "round-robin" });
+  it("a removed endpoint gets no picks, and disappears after its last request", () => {
+    const { balancer, events } = setUp([endpoint("a"), endpoint("b")], { policy: "round-robin" });
     const open = [balancer.pick(), balancer.pick()].find((pick) => pick.endpoint.id === "a");
     balancer.update([endpoint("b")]);
     expect(shares(balancer, 50)).toEqual({ b: 50 });
@@ -143,9 +143,9 @@ describe("snapshots", () => {
   });
 
   it.each(POLICY_NAMES.filter((name) => name !== "prequal"))(
-    "weight 0 drains, with %s: no new request, not even of its own session or a retry",
+    "with %s, weight 0 gets no new requests, including affinity and retries",
     (policy) => {
-      const { balancer } = made([endpoint("a"), endpoint("b"), endpoint("c")], { policy });
+      const { balancer } = setUp([endpoint("a"), endpoint("b"), endpoint("c")], { policy });
       const open = balancer.pick({ affinity: "a" });
       balancer.update([endpoint("a", { weight: 0 }), endpoint("b"), endpoint("c")]);
       for (let at = 0; at < 200; at++) {
@@ -163,11 +163,11 @@ describe("snapshots", () => {
   );
 
   it.each(POLICY_NAMES.filter((name) => name !== "prequal"))(
-    "weight 0 is better than nothing, with %s: used alike while no other endpoint is healthy",
+    "with %s, endpoints of weight 0 are used while no other endpoint is healthy",
     async (policy) => {
       const options = { policy, outlierDetection: { maxEjectionPercent: 100 } };
       const drained = [endpoint("a", { weight: 0 }), endpoint("b", { weight: 0 })];
-      const { balancer, clock } = made([...drained, endpoint("c")], options);
+      const { balancer, clock } = setUp([...drained, endpoint("c")], options);
       fail(balancer, "c", 5);
       const picked = new Set<string>();
       for (let at = 0; at < 200; at++) {
@@ -184,8 +184,8 @@ describe("snapshots", () => {
     },
   );
 
-  it("an id that comes back while it drains is a new endpoint", () => {
-    const { balancer } = made([endpoint("a")]);
+  it("an ID that is added again while draining is a new endpoint", () => {
+    const { balancer } = setUp([endpoint("a")]);
     const open = balancer.pick();
     balancer.update([]);
     balancer.update([endpoint("a")]);
@@ -194,20 +194,20 @@ describe("snapshots", () => {
     expect(balancer.endpoints.map(({ state }) => state)).toEqual(["healthy"]);
   });
 
-  it("a bad snapshot changes nothing", () => {
-    const { balancer } = made([endpoint("a")]);
+  it("an invalid snapshot changes nothing", () => {
+    const { balancer } = setUp([endpoint("a")]);
     expect(() => balancer.update([endpoint("b"), endpoint("b")])).toThrow(LoadBalancerError);
     expect(() => balancer.update([endpoint("c", { weight: -1 })])).toThrow("weight of c");
     expect(balancer.endpoints.map((status) => status.endpoint.id)).toEqual(["a"]);
   });
 
-  it("any AsyncIterable: start waits for the first snapshot, later ones follow", async () => {
+  it("start() waits for the first snapshot of an AsyncIterable, and later ones apply", async () => {
     let publish: (endpoints: readonly Endpoint[]) => void = () => undefined;
     async function* snapshots(): AsyncGenerator<readonly Endpoint[]> {
       yield [endpoint("a")];
       yield await new Promise<readonly Endpoint[]>((resolve) => (publish = resolve));
     }
-    const { balancer, clock } = made(snapshots());
+    const { balancer, clock } = setUp(snapshots());
     await balancer.start();
     expect(shares(balancer, 5)).toEqual({ a: 5 });
     await clock.advance(1);
@@ -221,8 +221,8 @@ describe("snapshots", () => {
 describe("health", () => {
   const fleet = Array.from({ length: 10 }, (_, at) => endpoint(`e${at}`));
 
-  it("5 consecutive errors eject for 30 s; it comes back by itself, and is told of", async () => {
-    const { balancer, clock, events } = made(fleet);
+  it("5 consecutive errors eject an endpoint for 30 s, and both events are emitted", async () => {
+    const { balancer, clock, events } = setUp(fleet);
     await balancer.start();
     fail(balancer, "e3", 5);
     expect(events).toMatchObject([{ type: "ejected", reason: "5 consecutive errors" }]);
@@ -242,7 +242,7 @@ describe("health", () => {
       checks++;
       if (sick.has(id)) throw new Error("sick");
     };
-    const { balancer, clock, events } = made(fleet, {
+    const { balancer, clock, events } = setUp(fleet, {
       healthCheck: { check, intervalMs: 1_000, jitterPercent: 0 },
     });
     await balancer.start();
@@ -263,8 +263,8 @@ describe("health", () => {
     expect(checks).toBe(stoppedAt);
   });
 
-  it("a check that takes longer than its timeout has failed", async () => {
-    const { balancer, clock, events } = made([endpoint("a")], {
+  it("a check fails at its timeout", async () => {
+    const { balancer, clock, events } = setUp([endpoint("a")], {
       healthCheck: {
         check: (_endpoint, signal) =>
           new Promise((_resolve, reject) =>
@@ -281,21 +281,21 @@ describe("health", () => {
     await balancer.stop();
   });
 
-  it("panic: below half healthy, health is ignored; without a threshold there is no endpoint", () => {
+  it("panic mode uses unhealthy endpoints; with it off, pick() throws no-endpoints", () => {
     const eject = { outlierDetection: { maxEjectionPercent: 100 } } as const;
     const two = [endpoint("a"), endpoint("b")];
-    const panicking = made(two, eject).balancer;
+    const panicking = setUp(two, eject).balancer;
     for (const id of ["a", "b"]) fail(panicking, id, 5);
     const picked = [panicking.pick(), panicking.pick()].map((pick) => pick.endpoint.id);
     expect(picked.toSorted()).toEqual(["a", "b"]);
     expect(panicking.metrics().panic).toBe(true);
-    const strict = made(two, { ...eject, panicThresholdPercent: 0 }).balancer;
+    const strict = setUp(two, { ...eject, panicThresholdPercent: 0 }).balancer;
     for (const id of ["a", "b"]) fail(strict, id, 5);
     expect(() => strict.pick()).toThrow(expect.objectContaining({ code: "no-endpoints" }));
   });
 
   it("priorities: half of P=0 healthy, 70 % stay, 30 % go to P=1 (factor 1.4)", () => {
-    const { balancer } = made(
+    const { balancer } = setUp(
       [0, 0, 1, 1].map((priority, at) => endpoint(`e${at}`, { priority })),
       { policy: "random", outlierDetection: { maxEjectionPercent: 100 } },
     );
@@ -306,9 +306,9 @@ describe("health", () => {
     expect(after["e1"]! / 10_000).toBeCloseTo(0.7, 1);
   });
 
-  it("zones: all local while healthy, spill-over beyond 1.4 times what is left", () => {
+  it("zones: requests stay local while healthy, and spill over by the factor 1.4", () => {
     const zones = ["here", "here", "there", "there"];
-    const { balancer } = made(
+    const { balancer } = setUp(
       zones.map((zone, at) => endpoint(`e${at}`, { zone })),
       { policy: "random", localZone: "here", outlierDetection: { maxEjectionPercent: 100 } },
     );
@@ -319,9 +319,9 @@ describe("health", () => {
     expect(after["e2"]! / 10_000).toBeCloseTo(0.15, 1);
   });
 
-  it("slow start: a new endpoint begins with a tenth of its share, and ends with all of it", async () => {
+  it("slow start ramps a new endpoint from a tenth of its share to all of it", async () => {
     const options = { policy: "weighted-random", slowStart: { windowMs: 20_000 } } as const;
-    const { balancer, clock } = made([endpoint("a")], options);
+    const { balancer, clock } = setUp([endpoint("a")], options);
     balancer.update([endpoint("a"), endpoint("b")]);
     expect((shares(balancer, 10_000)["b"] ?? 0) / 10_000).toBeCloseTo(0.1 / 1.1, 1);
     await clock.advance(10_000);
@@ -330,8 +330,8 @@ describe("health", () => {
     expect(shares(balancer, 10_000)["b"]! / 10_000).toBeCloseTo(0.5, 1);
   });
 
-  it("circuit breaker: opens, lets exactly one try, closes with its success", async () => {
-    const { balancer, clock, events } = made([endpoint("a")], {
+  it("a circuit opens, allows exactly one trial, and closes when that succeeds", async () => {
+    const { balancer, clock, events } = setUp([endpoint("a")], {
       circuitBreaker: { failures: 3, openMs: 1_000 },
       outlierDetection: false,
     });
@@ -350,9 +350,84 @@ describe("health", () => {
   });
 });
 
+describe("unavailable endpoints", () => {
+  const two = [endpoint("a"), endpoint("b")];
+  const REFUSED: Outcome = { kind: "failure", reason: "connect" };
+
+  it("are ejected for 1 s, and for 2 s if the next request fails too", async () => {
+    const { balancer, clock } = setUp(two);
+    for (let at = 0; at < 5; at++) balancer.pick({ affinity: "a" }).done(REFUSED);
+    expect(balancer.explain()).toEqual(["a is ejected for 1000 ms more"]);
+    await clock.advance(1_000);
+    balancer.pick({ affinity: "a" }).done(REFUSED);
+    expect(balancer.explain()).toEqual(["a is ejected for 2000 ms more"]);
+  });
+
+  it("are ejected for 30 s after connect timeouts", async () => {
+    const { balancer, clock } = setUp(two);
+    const picks = Array.from({ length: 5 }, () => balancer.pick({ affinity: "a" }));
+    await clock.advance(10_000);
+    for (const pick of picks) pick.done(REFUSED);
+    expect(balancer.explain()).toEqual(["a is ejected for 30000 ms more"]);
+  });
+
+  it("are readmitted by a success, unless the request predates the ejection", async () => {
+    const { balancer, clock } = setUp(two);
+    const old = balancer.pick({ affinity: "a" });
+    await clock.advance(1);
+    for (let at = 0; at < 5; at++) balancer.pick({ affinity: "a" }).done(REFUSED);
+    old.done(SUCCESS);
+    expect(balancer.endpoints[0]?.state).toBe("ejected");
+    balancer.pick({ exclude: new Set(["b"]) }).done(SUCCESS);
+    expect(balancer.endpoints[0]?.state).toBe("healthy");
+  });
+
+  it("are skipped in panic mode while another endpoint is reachable", () => {
+    const { balancer } = setUp([...two, endpoint("c")], { policy: "round-robin" });
+    for (const affinity of "aaaaabbbbb") balancer.pick({ affinity }).done(REFUSED);
+    expect(shares(balancer, 9)).toEqual({ c: 9 });
+    expect(balancer.metrics().panic).toBe(true);
+  });
+});
+
+describe("lifecycle", () => {
+  it("stop() releases a waiting start(), and lets a request in flight finish", async () => {
+    const never = { [Symbol.asyncIterator]: () => ({ next: () => new Promise<never>(() => {}) }) };
+    const { balancer } = setUp(never);
+    balancer.update([endpoint("a")]);
+    const starting = balancer.start();
+    const running = balancer.execute(async () => "finished");
+    await balancer.stop();
+    expect(await Promise.all([starting, running])).toEqual([undefined, "finished"]);
+  });
+
+  it("no health check runs after stop(), even if start() or update() is called", async () => {
+    const check = vi.fn(async () => {});
+    const { balancer, clock } = setUp([endpoint("a")], { healthCheck: { check } });
+    await balancer.start();
+    await balancer.stop();
+    await balancer.start();
+    balancer.update([endpoint("b")]);
+    await clock.advance(60_000);
+    expect(check).not.toHaveBeenCalled();
+  });
+
+  it("a listener that throws causes a warning and leaks no concurrency", () => {
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    const { balancer } = setUp([endpoint("a")], { concurrency: { limit: 1 } });
+    balancer.onChange(() => {
+      throw new Error("bug");
+    });
+    fail(balancer, "a", 5);
+    expect(balancer.metrics().inFlight).toBe(0);
+    expect(warn).toHaveBeenCalledOnce();
+  });
+});
+
 describe("limits", () => {
-  it("at the limit pick is overloaded, acquire waits in order, and is refused beyond the bound", async () => {
-    const { balancer, clock } = made([endpoint("a")], {
+  it("at the limit, pick() throws and acquire() waits in a bounded FIFO queue", async () => {
+    const { balancer, clock } = setUp([endpoint("a")], {
       concurrency: { limit: 1 },
       pending: { max: 2, timeoutMs: 100 },
     });
@@ -366,7 +441,7 @@ describe("limits", () => {
     first.done(SUCCESS);
     (await second).done(CANCELLED);
     expect(order).toEqual(["second"]);
-    // The third got the place that the second left.
+    // The third request now holds the place that the second released.
     const late = balancer.acquire(undefined, { timeoutMs: 10 });
     const tooLate = expect(late).rejects.toMatchObject({ code: "deadline" });
     await clock.advance(10);
@@ -375,8 +450,8 @@ describe("limits", () => {
     expect(balancer.metrics()).toMatchObject({ inFlight: 0, pending: 0, deadlines: 1 });
   });
 
-  it("aborted while it waits, a caller has taken nothing", async () => {
-    const { balancer } = made([endpoint("a")], { concurrency: { limit: 1 } });
+  it("a request that is aborted in the queue holds no place", async () => {
+    const { balancer } = setUp([endpoint("a")], { concurrency: { limit: 1 } });
     const first = balancer.pick();
     const gone = new AbortController();
     const waiting = balancer.acquire(undefined, { signal: gone.signal });
@@ -387,8 +462,8 @@ describe("limits", () => {
     expect(balancer.metrics().inFlight).toBe(0);
   });
 
-  it("sheds the less important first", () => {
-    const { balancer } = made([endpoint("a")], {
+  it("less important requests are shed first", () => {
+    const { balancer } = setUp([endpoint("a")], {
       concurrency: { limit: 10 },
       shedAbove: [1, 0.5],
     });
@@ -404,7 +479,7 @@ describe("execute", () => {
   const three = ["a", "b", "c"].map((id) => endpoint(id));
 
   it("an idempotent request is retried elsewhere; the first success wins", async () => {
-    const { balancer } = made(three);
+    const { balancer } = setUp(three);
     const tried: string[] = [];
     const result = await balancer.execute(
       async ({ endpoint: { id } }, { number }) => {
@@ -419,8 +494,8 @@ describe("execute", () => {
     expect(balancer.metrics().retries).toBe(1);
   });
 
-  it("one that is not idempotent is sent once, unless nothing was sent: then again", async () => {
-    const { balancer, clock } = made(three);
+  it("a request that is not idempotent is retried only after a failure to connect", async () => {
+    const { balancer, clock } = setUp(three);
     let calls = 0;
     const failing = (code: string) => async (): Promise<never> => {
       calls++;
@@ -437,8 +512,8 @@ describe("execute", () => {
     expect(balancer.metrics().retries).toBe(2);
   });
 
-  it("a result that classify calls a failure is retried, and returned if there is no better", async () => {
-    const { balancer, clock } = made(three);
+  it("a result classified as a failure is retried, and the last one is returned", async () => {
+    const { balancer, clock } = setUp(three);
     const running = balancer.execute(async () => 500, {
       idempotent: true,
       classify: (status) => (status === 500 ? FAILURE : SUCCESS),
@@ -448,8 +523,8 @@ describe("execute", () => {
     expect(balancer.metrics()).toMatchObject({ retries: 2, picks: 3, inFlight: 0 });
   });
 
-  it("the budget bounds retries: a fifth of the requests, when all fail", async () => {
-    const { balancer, clock } = made(three, {
+  it("when all attempts fail, the budget limits retries to a fifth of the requests", async () => {
+    const { balancer, clock } = setUp(three, {
       retry: { budget: { ratio: 0.2, minPerSecond: 0 } },
       outlierDetection: false,
     });
@@ -466,8 +541,8 @@ describe("execute", () => {
     expect(balancer.metrics().budgetExhausted).toBeGreaterThan(0);
   });
 
-  it("hedges after the percentile; the loser is aborted, and teaches nothing", async () => {
-    const { balancer, clock } = made(three, { hedge: { percentile: 50 } });
+  it("a hedge is sent after the percentile, and the loser is cancelled", async () => {
+    const { balancer, clock } = setUp(three, { hedge: { percentile: 50 } });
     for (let at = 0; at < 30; at++) {
       const pick = balancer.pick();
       await clock.advance(10);
@@ -497,8 +572,8 @@ describe("execute", () => {
     expect(endpoints.reduce((sum, { failures }) => sum + failures, 0)).toBe(0);
   });
 
-  it("a caller who gives up aborts the attempt, and gets his own reason", async () => {
-    const { balancer } = made(three);
+  it("an abort by the caller aborts the attempt and rejects with the caller's reason", async () => {
+    const { balancer } = setUp(three);
     const gone = new AbortController();
     let seen: AbortSignal | undefined;
     const running = balancer.execute(
@@ -518,8 +593,8 @@ describe("execute", () => {
 });
 
 describe("metrics", () => {
-  it("latency is queue + processing + transmission, each by itself", async () => {
-    const { balancer, clock } = made([endpoint("a")], { concurrency: { limit: 1 } });
+  it("latency is split into queue, processing and transmission time", async () => {
+    const { balancer, clock } = setUp([endpoint("a")], { concurrency: { limit: 1 } });
     const first = balancer.pick();
     const waiting = balancer.acquire();
     await clock.advance(30);

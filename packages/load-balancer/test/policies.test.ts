@@ -1,31 +1,31 @@
 import { describe, expect, it } from "vitest";
 import { POLICY_NAMES, type PolicyName } from "../src/core/policy-options.ts";
-import { policyCompliance, Table } from "./policy-compliance.ts";
+import { policyCompliance, PolicyHarness } from "./policy-compliance.ts";
 
 for (const kind of POLICY_NAMES) policyCompliance({ kind });
 
 describe("round robin", () => {
-  it("takes each in turn", () => {
-    const table = new Table({ kind: "round-robin" }, [5, 1, 1]);
-    expect(Array.from({ length: 7 }, () => table.pick(0))).toEqual([0, 1, 2, 0, 1, 2, 0]);
+  it("picks the endpoints in rotation", () => {
+    const harness = new PolicyHarness({ kind: "round-robin" }, [5, 1, 1]);
+    expect(Array.from({ length: 7 }, () => harness.pick(0))).toEqual([0, 1, 2, 0, 1, 2, 0]);
   });
 });
 
 describe("smooth weighted round robin", () => {
   const letters = (weights: readonly number[], count: number): string => {
-    const table = new Table({ kind: "weighted-round-robin" }, weights);
-    return Array.from({ length: count }, () => "abcdef"[table.pick(0)]).join("");
+    const harness = new PolicyHarness({ kind: "weighted-round-robin" }, weights);
+    return Array.from({ length: count }, () => "abcdef"[harness.pick(0)]).join("");
   };
 
   it("golden (nginx commit 52327e0627f4): {5, 1, 1} gives a a b a c a a", () => {
     expect(letters([5, 1, 1], 14)).toBe("aabacaaaabacaa");
   });
 
-  it("golden: {4, 3, 2, 1}, and the same again when it repeats", () => {
+  it("golden: {4, 3, 2, 1} gives the same sequence in each period", () => {
     expect(letters([4, 3, 2, 1], 20)).toBe("abcabdacbaabcabdacba");
   });
 
-  it("the sequence that is kept is the one that nginx's loop gives, also of weights not whole", () => {
+  it("the cached sequence matches nginx's loop, also with fractional weights", () => {
     for (const weights of [
       [7, 3, 5, 1, 4],
       [2, 4, 6],
@@ -33,9 +33,9 @@ describe("smooth weighted round robin", () => {
       [1, 1, 1],
       [2.5, 2.5],
     ]) {
-      const table = new Table({ kind: "weighted-round-robin" }, weights);
+      const harness = new PolicyHarness({ kind: "weighted-round-robin" }, weights);
       const loop = nginxLoop(weights);
-      for (let pick = 0; pick < 200; pick++) expect(table.pick(0)).toBe(loop());
+      for (let pick = 0; pick < 200; pick++) expect(harness.pick(0)).toBe(loop());
     }
   });
 });
@@ -54,10 +54,10 @@ function nginxLoop(weights: readonly number[]): () => number {
 
 describe("weights", () => {
   const byWeight: readonly PolicyName[] = ["weighted-random", "weighted-round-robin", "ring-hash"];
-  it.each(byWeight)("%s: shares are as the weights", (kind) => {
-    const table = new Table({ kind }, [1, 2, 5]);
+  it.each(byWeight)("%s: shares are proportional to weights", (kind) => {
+    const harness = new PolicyHarness({ kind }, [1, 2, 5]);
     const counts = [0, 0, 0];
-    for (let at = 0; at < 16_000; at++) counts[table.pick(0, `k${at}`)]!++;
+    for (let at = 0; at < 16_000; at++) counts[harness.pick(0, `k${at}`)]!++;
     for (const [at, weight] of [1, 2, 5].entries()) {
       expect(counts[at]! / 16_000).toBeGreaterThan((weight / 8) * 0.75);
       expect(counts[at]! / 16_000).toBeLessThan((weight / 8) * 1.25);
@@ -65,11 +65,11 @@ describe("weights", () => {
   });
 
   it.each(["least-requests", "two-choices", "adaptive"] as const)(
-    "%s: requests in flight settle as the weights do",
+    "%s: requests in flight are proportional to weights",
     (kind) => {
-      const table = new Table({ kind, bias: 1 }, [1, 3]);
-      for (let at = 0; at < 400; at++) table.pick(0);
-      const share = table.fleet.inFlight[1]! / 400;
+      const harness = new PolicyHarness({ kind, bias: 1 }, [1, 3]);
+      for (let at = 0; at < 400; at++) harness.pick(0);
+      const share = harness.fleet.inFlight[1]! / 400;
       expect(share).toBeGreaterThan(0.6);
       expect(share).toBeLessThan(0.9);
     },
@@ -78,18 +78,18 @@ describe("weights", () => {
 
 describe("least requests", () => {
   it("golden (Envoy): the greatest weight / (active + 1)^bias is picked", () => {
-    const table = new Table({ kind: "least-requests", bias: 2 }, [4, 1]);
-    // 4/1 > 1; 4/4 = 1 a tie; after it 4/9 < 1 and so on: nobody is above the other's next.
+    const harness = new PolicyHarness({ kind: "least-requests", bias: 2 }, [4, 1]);
+    // Every pick must have the highest score at that moment.
     for (let at = 0; at < 300; at++) {
-      const scores = [0, 1].map((slot) => [4, 1][slot]! / (table.fleet.inFlight[slot]! + 1) ** 2);
-      expect(scores[table.pick(0)]).toBe(Math.max(...scores));
+      const scores = [0, 1].map((slot) => [4, 1][slot]! / (harness.fleet.inFlight[slot]! + 1) ** 2);
+      expect(scores[harness.pick(0)]).toBe(Math.max(...scores));
     }
   });
 
-  it("of equals any is picked, not always the first", () => {
+  it("ties are broken at random", () => {
     const picked = new Set<number>();
     for (let seed = 0; seed < 40; seed++) {
-      picked.add(new Table({ kind: "least-requests" }, [1, 1, 1], seed).pick(0));
+      picked.add(new PolicyHarness({ kind: "least-requests" }, [1, 1, 1], seed).pick(0));
     }
     expect(picked.size).toBe(3);
   });
@@ -99,19 +99,19 @@ describe("fast failures", () => {
   it.each(["peak-ewma", "least-response-time", "adaptive", "prequal"] as const)(
     "%s: an endpoint that fails in a tenth of the time gets less than its fair share",
     (kind) => {
-      const table = new Table({ kind }, [1, 1, 1, 1]);
+      const harness = new PolicyHarness({ kind }, [1, 1, 1, 1]);
       let nowMs = 0;
       let toFailing = 0;
       for (let at = 0; at < 2_000; at++) {
-        const slot = table.pick(nowMs);
-        for (let probe = table.policy.nextProbe?.(nowMs) ?? -1; probe >= 0;) {
-          table.policy.probed?.(probe, nowMs, 0, probe === 0 ? 1 : 10);
-          probe = table.policy.nextProbe?.(nowMs) ?? -1;
+        const slot = harness.pick(nowMs);
+        for (let probe = harness.policy.nextProbe?.(nowMs) ?? -1; probe >= 0;) {
+          harness.policy.probed?.(probe, nowMs, 0, probe === 0 ? 1 : 10);
+          probe = harness.policy.nextProbe?.(nowMs) ?? -1;
         }
         const failed = slot === 0;
         nowMs += failed ? 1 : 10;
         if (failed) toFailing++;
-        table.finish(slot, nowMs, failed ? 1 : 10, failed);
+        harness.finish(slot, nowMs, failed ? 1 : 10, failed);
       }
       expect(toFailing).toBeLessThan(500);
     },
@@ -120,15 +120,15 @@ describe("fast failures", () => {
 
 describe("adaptive", () => {
   it("an endpoint that was slow is tried again after a time, and used once it is fast", () => {
-    const table = new Table({ kind: "adaptive", forgetMs: 1_000 }, [1, 1]);
+    const harness = new PolicyHarness({ kind: "adaptive", forgetMs: 1_000 }, [1, 1]);
     let nowMs = 0;
     const slotTries: number[] = [];
     for (let at = 0; at < 3_000; at++) {
-      const slot = table.pick(nowMs);
+      const slot = harness.pick(nowMs);
       if (slot === 0) slotTries.push(nowMs);
       const latencyMs = slot === 0 && nowMs < 5_000 ? 100 : 10;
       nowMs += 10;
-      table.finish(slot, nowMs, latencyMs);
+      harness.finish(slot, nowMs, latencyMs);
     }
     expect(slotTries.length).toBeGreaterThan(1);
     expect(slotTries.filter((atMs) => atMs > 20_000).length).toBeGreaterThan(5);
@@ -137,23 +137,25 @@ describe("adaptive", () => {
 
 describe("hashing", () => {
   it.each(["ring-hash", "maglev"] as const)(
-    "%s: one key, one endpoint; of an endpoint that leaves only its own keys move",
+    "%s: a key stays on its endpoint, and only a removed endpoint's keys move",
     (kind) => {
-      const table = new Table({ kind }, [1, 1, 1, 1]);
+      const harness = new PolicyHarness({ kind }, [1, 1, 1, 1]);
       const keys = Array.from({ length: 400 }, (_, at) => `session:${at}`);
-      const before = keys.map((key) => table.pick(0, key));
-      expect(keys.map((key) => table.pick(1, key))).toEqual(before);
-      table.use(table.slots.slice(0, 3));
-      const moved = keys.filter((key, at) => before[at] !== 3 && table.pick(2, key) !== before[at]);
+      const before = keys.map((key) => harness.pick(0, key));
+      expect(keys.map((key) => harness.pick(1, key))).toEqual(before);
+      harness.use(harness.slots.slice(0, 3));
+      const moved = keys.filter(
+        (key, at) => before[at] !== 3 && harness.pick(2, key) !== before[at],
+      );
       expect(moved.length).toBeLessThanOrEqual(kind === "ring-hash" ? 0 : 20);
     },
   );
 
   it("bounded load: a hot key spills over before its endpoint has more than the factor allows", () => {
-    const table = new Table({ kind: "bounded-load", loadFactor: 1.25 }, [1, 1, 1, 1]);
+    const harness = new PolicyHarness({ kind: "bounded-load", loadFactor: 1.25 }, [1, 1, 1, 1]);
     for (let at = 0; at < 100; at++) {
-      table.pick(0, "hot");
-      const most = Math.max(...table.fleet.inFlight.subarray(0, 4));
+      harness.pick(0, "hot");
+      const most = Math.max(...harness.fleet.inFlight.subarray(0, 4));
       expect(most).toBeLessThanOrEqual(Math.ceil((1.25 * (at + 1)) / 4));
     }
   });

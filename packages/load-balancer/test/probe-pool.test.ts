@@ -6,7 +6,7 @@ const SIZE = 5;
 const MAX_AGE_MS = 10;
 const SLOTS = 6;
 
-interface Answer {
+interface Entry {
   readonly slot: number;
   readonly atMs: number;
   readonly latencyMs: number;
@@ -14,42 +14,42 @@ interface Answer {
   uses: number;
 }
 
-/** The pool in an array, the oldest first, sorted anew for each question. */
+/** A reference implementation: an array, oldest first, that is sorted for every query. */
 class NaivePool {
-  answers: Answer[] = [];
+  entries: Entry[] = [];
 
   add(slot: number, atMs: number, inFlight: number, latencyMs: number): void {
-    this.answers.push({ slot, atMs, inFlight, latencyMs, uses: 0 });
-    if (this.answers.length > SIZE) this.answers.shift();
+    this.entries.push({ slot, atMs, inFlight, latencyMs, uses: 0 });
+    if (this.entries.length > SIZE) this.entries.shift();
   }
 
-  choose(hotAbove: number, aversion: Float64Array, isCandidate: Uint8Array): Answer | undefined {
-    if (this.answers.length < 2) return undefined;
-    const ranked = this.answers
+  choose(hotAbove: number, aversion: Float64Array, isCandidate: Uint8Array): Entry | undefined {
+    if (this.entries.length < 2) return undefined;
+    const ranked = this.entries
       .filter(({ slot }) => isCandidate[slot] === 1)
-      .map((answer) => {
-        const factor = aversion[answer.slot] as number;
-        const cold = answer.inFlight <= hotAbove && factor < 2;
-        return { answer, cold, cost: (cold ? answer.latencyMs : answer.inFlight + 1) * factor };
+      .map((entry) => {
+        const factor = aversion[entry.slot] as number;
+        const cold = entry.inFlight <= hotAbove && factor < 2;
+        return { entry, cold, cost: (cold ? entry.latencyMs : entry.inFlight + 1) * factor };
       });
-    // Sorting is stable, so the oldest of equals stays the first.
-    return ranked.sort((a, b) => Number(b.cold) - Number(a.cold) || a.cost - b.cost)[0]?.answer;
+    // The sort is stable, so the oldest wins a tie.
+    return ranked.sort((a, b) => Number(b.cold) - Number(a.cold) || a.cost - b.cost)[0]?.entry;
   }
 
-  use(answer: Answer, mostUses: number): void {
-    answer.inFlight++;
-    if (++answer.uses >= mostUses) this.#remove(answer);
+  use(entry: Entry, maxUses: number): void {
+    entry.inFlight++;
+    if (++entry.uses >= maxUses) this.#remove(entry);
   }
 
   removeOne(oldest: boolean, hotAbove: number): void {
-    const badness = ({ inFlight, latencyMs }: Answer): number =>
+    const badness = ({ inFlight, latencyMs }: Entry): number =>
       inFlight > hotAbove ? 1e6 + inFlight : latencyMs;
-    const [worst] = this.answers.toSorted((a, b) => badness(b) - badness(a));
-    this.#remove(oldest ? this.answers[0] : worst);
+    const [worst] = this.entries.toSorted((a, b) => badness(b) - badness(a));
+    this.#remove(oldest ? this.entries[0] : worst);
   }
 
-  #remove(gone: Answer | undefined): void {
-    this.answers = this.answers.filter((answer) => answer !== gone);
+  #remove(gone: Entry | undefined): void {
+    this.entries = this.entries.filter((entry) => entry !== gone);
   }
 }
 
@@ -65,11 +65,11 @@ const operation = fc.oneof(
     hotAbove: small,
     averse: slots,
     excluded: slots,
-    mostUses: fc.integer({ min: 1, max: 3 }),
+    maxUses: fc.integer({ min: 1, max: 3 }),
   }),
 );
 
-it("chooses, uses, expires and removes as an array that is sorted anew each time", () => {
+it("the pool picks, expires and evicts the same responses as a sorted array", () => {
   fc.assert(
     fc.property(fc.array(operation, { maxLength: 60 }), (operations) => {
       const pool = new ProbePool(SIZE, MAX_AGE_MS);
@@ -84,12 +84,12 @@ it("chooses, uses, expires and removes as an array that is sorted anew each time
         } else if (step.kind === "wait") {
           nowMs += step.ms;
           pool.expire(nowMs);
-          naive.answers = naive.answers.filter(({ atMs }) => nowMs - atMs <= MAX_AGE_MS);
+          naive.entries = naive.entries.filter(({ atMs }) => nowMs - atMs <= MAX_AGE_MS);
         } else if (step.kind === "forget") {
-          pool.forget(step.slot);
-          naive.answers = naive.answers.filter(({ slot }) => slot !== step.slot);
+          pool.removeSlot(step.slot);
+          naive.entries = naive.entries.filter(({ slot }) => slot !== step.slot);
         } else if (step.kind === "remove") {
-          pool.judge(step.hotAbove, indifferent, everyone);
+          pool.setCriteria(step.hotAbove, indifferent, everyone);
           if (step.oldest) pool.removeOldest();
           else pool.removeWorst();
           naive.removeOne(step.oldest, step.hotAbove);
@@ -98,12 +98,12 @@ it("chooses, uses, expires and removes as an array that is sorted anew each time
           aversion[step.averse] = 3;
           const isCandidate = new Uint8Array(SLOTS).fill(1);
           isCandidate[step.excluded] = 0;
-          pool.judge(step.hotAbove, aversion, isCandidate);
+          pool.setCriteria(step.hotAbove, aversion, isCandidate);
           const expected = naive.choose(step.hotAbove, aversion, isCandidate);
-          expect(pool.use(step.mostUses)).toBe(expected?.slot ?? -1);
-          if (expected !== undefined) naive.use(expected, step.mostUses);
+          expect(pool.use(step.maxUses)).toBe(expected?.slot ?? -1);
+          if (expected !== undefined) naive.use(expected, step.maxUses);
         }
-        expect(pool.size).toBe(naive.answers.length);
+        expect(pool.size).toBe(naive.entries.length);
       }
     }),
     { numRuns: 500 },

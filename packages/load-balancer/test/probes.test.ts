@@ -29,14 +29,14 @@ async function picked(balancer: LoadBalancer, clock: VirtualClock): Promise<stri
 }
 
 describe("prequal's probes", () => {
-  it("a balancer without a probe cannot be made", () => {
+  it("the policy is rejected without a probe", () => {
     expect(() => createLoadBalancer({ endpoints: [], policy: "prequal" })).toThrow("needs a probe");
   });
 
-  it("three for each pick, of random endpoints; the pick is the cold one of lowest latency", async () => {
-    const asked: Record<string, number> = {};
+  it("each pick probes three random endpoints, and takes the fastest cold one", async () => {
+    const probed: Record<string, number> = {};
     const { balancer, clock } = prequal(async ({ id }) => {
-      asked[id] = (asked[id] ?? 0) + 1;
+      probed[id] = (probed[id] ?? 0) + 1;
       return { inFlight: id === "b" ? 50 : 1, latencyMs: id === "c" ? 2 : 20 };
     });
     const counts: Record<string, number> = {};
@@ -44,8 +44,8 @@ describe("prequal's probes", () => {
       const id = await picked(balancer, clock);
       counts[id] = (counts[id] ?? 0) + 1;
     }
-    expect(Object.keys(asked).toSorted()).toEqual(ids);
-    expect(Object.values(asked).reduce((sum, count) => sum + count)).toBe(600);
+    expect(Object.keys(probed).toSorted()).toEqual(ids);
+    expect(Object.values(probed).reduce((sum, count) => sum + count)).toBe(600);
     expect(counts["c"]).toBeGreaterThan(150);
     expect(counts["b"] ?? 0).toBeLessThan(5);
     await balancer.stop();
@@ -53,10 +53,10 @@ describe("prequal's probes", () => {
 
   it.each([
     ["fails its probes", () => Promise.reject(new Error("gone"))],
-    ["answers them with a latency below 0", async () => ({ inFlight: 1, latencyMs: -1 })],
-  ])("who %s is not in the pool, so others are picked", async (_, ofA) => {
+    ["reports a negative latency", async () => ({ inFlight: 1, latencyMs: -1 })],
+  ])("an endpoint that %s is not picked", async (_, probeOfA) => {
     const { balancer, clock } = prequal(async ({ id }) =>
-      id === "a" ? ofA() : { inFlight: 1, latencyMs: 10 },
+      id === "a" ? probeOfA() : { inFlight: 1, latencyMs: 10 },
     );
     const late: string[] = [];
     for (let at = 0; at < 100; at++) {
@@ -67,33 +67,35 @@ describe("prequal's probes", () => {
     await balancer.stop();
   });
 
-  it("at most 64 at once; one that ignores its signal gives up its place after a second", async () => {
-    let asked = 0;
+  it("at most 64 are in flight, and one that ignores its signal times out after 1 s", async () => {
+    let probed = 0;
     const { balancer, clock } = prequal(() => {
-      asked++;
+      probed++;
       return new Promise(() => undefined);
     });
     for (let at = 0; at < 50; at++) balancer.pick().done(SUCCESS);
-    expect(asked).toBe(64);
+    expect(probed).toBe(64);
     await clock.advance(999);
     balancer.pick().done(SUCCESS);
-    expect(asked).toBe(64);
+    expect(probed).toBe(64);
     await clock.advance(2);
     balancer.pick().done(SUCCESS);
-    expect(asked).toBe(67);
+    expect(probed).toBe(67);
     await balancer.stop();
   });
 
-  it("stop aborts those under way; a late answer for an endpoint that left goes nowhere", async () => {
+  it("stop() aborts them, and a late response from a removed endpoint is ignored", async () => {
     const signals: AbortSignal[] = [];
-    const answers: (() => void)[] = [];
+    const responders: (() => void)[] = [];
     const { balancer, clock } = prequal((_endpoint, signal) => {
       signals.push(signal);
-      return new Promise((resolve) => answers.push(() => resolve({ inFlight: 0, latencyMs: 1 })));
+      return new Promise((resolve) =>
+        responders.push(() => resolve({ inFlight: 0, latencyMs: 1 })),
+      );
     });
     balancer.pick().done(SUCCESS);
     balancer.update([{ id: "new", host: "127.0.0.1", port: 80 }]);
-    for (const answer of answers) answer();
+    for (const respond of responders) respond();
     await clock.advance(1);
     expect(balancer.pick().endpoint.id).toBe("new");
     expect(signals).toHaveLength(6);

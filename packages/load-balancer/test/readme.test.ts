@@ -1,42 +1,39 @@
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { createServer } from "node:http";
-import { describe, expect, it } from "vitest";
+import { createServer, type RequestListener, type Server } from "node:http";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { createLoadBalancer } from "../src/index.ts";
 
 type Run = (...values: readonly unknown[]) => Promise<void>;
 const AsyncFunction = (async () => {}).constructor as new (...source: readonly string[]) => Run;
 
-/** The lines that the first example prints when its server c answers with `status`. */
-async function firstExample(status: number): Promise<readonly string[]> {
+/** Runs the first example with server c responding with `status`, and returns what it prints. */
+async function runFirstExample(status: number): Promise<unknown> {
   const readme = readFileSync(new URL("../README.md", import.meta.url), "utf8");
   const [, code = ""] = /^```js\n(.*?)^```/ms.exec(readme) ?? [];
   const source = code.replaceAll(/^import .*$/gm, "").replace("500 : 200", `${status} : 200`);
   expect(source).toContain(`${status} : 200`);
-  const lines: string[] = [];
-  const given = {
+  let printed: unknown;
+  const scope = {
     once,
-    createServer,
+    createServer: (listener: RequestListener): Server => {
+      const server = createServer(listener);
+      onTestFinished(() => server.close().closeAllConnections());
+      return server;
+    },
     createLoadBalancer,
-    console: { log: (line: string) => lines.push(line) },
+    console: { log: (value: unknown) => (printed = value) },
   };
-  await new AsyncFunction(...Object.keys(given), source)(...Object.values(given));
-  return lines;
+  await new AsyncFunction(...Object.keys(scope), source)(...Object.values(scope));
+  return printed;
 }
 
 describe("the README's first example", () => {
-  it.each([500, 503])(
-    "a server that answers %i has failed, and all calls succeed",
-    async (status) => {
-      expect(await firstExample(status)).toEqual([
-        expect.stringMatching(/^a: \d+ answered, 0 failed$/),
-        expect.stringMatching(/^b: \d+ answered, 0 failed$/),
-        expect.stringMatching(/^c: 0 answered, [1-9]\d* failed$/),
-      ]);
-    },
-  );
+  it.each([500, 503])("retries status %i on another server", async (status) => {
+    expect(String(await runFirstExample(status))).toMatch(/^[ab],[ab],[ab],[ab]$/);
+  });
 
-  it("a server that answers 404 has answered", async () => {
-    expect((await firstExample(404))[2]).toMatch(/^c: [1-9]\d* answered, 0 failed$/);
+  it("does not retry a 404", async () => {
+    expect(await runFirstExample(404)).toContain("c");
   });
 });

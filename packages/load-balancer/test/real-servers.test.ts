@@ -15,14 +15,14 @@ const CALLERS = 12;
 const FAULT_MS = 1_300;
 const CALM_MS = 700;
 const RECOVERY_DEADLINE_MS = 5_000;
-/** One request in so many is a POST. */
+/** One in this many requests is a POST. */
 const POST_EVERY = 5;
 
 function balancerOver(servers: readonly RealServer[]): LoadBalancer {
   return createLoadBalancer({
     endpoints: servers.map(({ port }, at) => ({ id: `s${at}`, host: "127.0.0.1", port })),
-    // By default a server that failed is tried again only after half a minute while the others, idle
-    // for the most part, do it all.
+    // With the default, a server that failed would be idle for half a minute, because the others
+    // have spare capacity.
     policy: { kind: "adaptive", forgetMs: 500 },
     outlierDetection: { intervalMs: 500, baseEjectionMs: 500, maxEjectionPercent: 40 },
     healthCheck: {
@@ -36,12 +36,12 @@ function balancerOver(servers: readonly RealServer[]): LoadBalancer {
 
 interface Tally {
   gets: number;
-  answered: number;
+  succeeded: number;
   readonly posts: string[];
   readonly failures: string[];
 }
 
-/** Asks until told to stop, and pauses for a moment after each answer. */
+/** Sends requests while `running()` is true, with a short pause after each. */
 async function caller(dispatcher: Dispatcher, name: string, tally: Tally, running: () => boolean) {
   for (let number = 0; running(); number++) {
     const isPost = number % POST_EVERY === 0;
@@ -54,7 +54,7 @@ async function caller(dispatcher: Dispatcher, name: string, tally: Tally, runnin
         ...(isPost && { body: "pay" }),
       });
       await body.dump();
-      if (!isPost && statusCode === 200) tally.answered++;
+      if (!isPost && statusCode === 200) tally.succeeded++;
       else if (!isPost) tally.failures.push(`${path}: ${statusCode}`);
     } catch (error) {
       if (!isPost) tally.failures.push(`${path}: ${String(error)}`);
@@ -75,27 +75,30 @@ const FAULTS: Faults = [
   ["killed", (server) => server.kill(), (server) => server.start()],
   ["paused", (server) => server.pause(), (server) => server.resume()],
   ["slow", (server) => server.behave("slow"), (server) => server.behave("well")],
-  ["answers 500", (server) => server.behave("fail"), (server) => server.behave("well")],
+  ["responds with 500", (server) => server.behave("fail"), (server) => server.behave("well")],
   ["killed again", (server) => server.kill(), (server) => server.start()],
 ];
 
 async function withServers(run: (servers: readonly RealServer[]) => Promise<void>): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), "quorate-real-servers-"));
-  const servers = Array.from({ length: SERVERS }, (_, at) => new RealServer(join(folder, `${at}`)));
+  const directory = await mkdtemp(join(tmpdir(), "quorate-real-servers-"));
+  const servers = Array.from(
+    { length: SERVERS },
+    (_, at) => new RealServer(join(directory, `${at}`)),
+  );
   try {
     await Promise.all(servers.map((server) => server.start()));
     await run(servers);
   } finally {
     await Promise.all(servers.map((server) => server.kill()));
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 }
 
-describe("five real servers under load, each in turn killed, paused, slow, answering 500", () => {
+describe("five server processes under load that are killed, paused, slow or failing", () => {
   it("≥ 99.9 % of idempotent requests succeed, and no other request is sent twice", async () => {
     await withServers(async (servers) => {
       const ledger = new Ledger();
-      const tally: Tally = { gets: 0, answered: 0, posts: [], failures: [] };
+      const tally: Tally = { gets: 0, succeeded: 0, posts: [], failures: [] };
       await using balancer = balancerOver(servers);
       balancer.onChange((event) => ledger.event(event));
       await balancer.start();
@@ -104,12 +107,12 @@ describe("five real servers under load, each in turn killed, paused, slow, answe
       const callers = Array.from({ length: CALLERS }, (_, at) =>
         caller(dispatcher, `c${at}`, tally, () => running),
       );
-      const watch = watchAnswers(balancer, ledger, () => running);
-      for (const [at, [name, strike, heal]] of FAULTS.entries()) {
+      const watch = watchSuccesses(balancer, ledger, () => running);
+      for (const [at, [name, inject, heal]] of FAULTS.entries()) {
         const server = servers[at] as RealServer;
         await sleep(CALM_MS);
         const fault = ledger.begin(name, `s${at}`);
-        await strike(server);
+        await inject(server);
         await sleep(FAULT_MS);
         await heal(server);
         fault.untilMs = performance.now();
@@ -122,23 +125,26 @@ describe("five real servers under load, each in turn killed, paused, slow, answe
       report(ledger, tally, balancer);
 
       expect(tally.gets).toBeGreaterThan(1_000);
-      expect(tally.answered / tally.gets).toBeGreaterThanOrEqual(0.999);
+      expect(tally.succeeded / tally.gets).toBeGreaterThanOrEqual(0.999);
       const arrived = servers.flatMap(({ posts }) => posts);
       expect(arrived.length).toBe(new Set(arrived).size);
       expect(arrived.length).toBeGreaterThan(tally.posts.length / 2);
       for (const fault of ledger.faults) {
-        expect(ledger.recoveryMs(fault), `${fault.name}: is asked again`).toBeGreaterThanOrEqual(0);
+        expect(
+          ledger.recoveryMs(fault),
+          `${fault.name}: receives requests again`,
+        ).toBeGreaterThanOrEqual(0);
       }
     });
   });
 });
 
-/** Successes of each endpoint, as the balancer counts them. */
-async function watchAnswers(balancer: LoadBalancer, ledger: Ledger, running: () => boolean) {
+/** Records in the ledger when each endpoint's success count increases. */
+async function watchSuccesses(balancer: LoadBalancer, ledger: Ledger, running: () => boolean) {
   const before = new Map<string, number>();
   while (running()) {
     for (const { id, successes } of balancer.metrics().endpoints) {
-      if (successes > (before.get(id) ?? 0)) ledger.answered(id);
+      if (successes > (before.get(id) ?? 0)) ledger.succeeded(id);
       before.set(id, successes);
     }
     await sleep(10);
@@ -150,14 +156,14 @@ function report(ledger: Ledger, tally: Tally, balancer: LoadBalancer): void {
   const lines = ledger.faults.map((fault) => {
     const ejection = Math.round(ledger.ejectionMs(fault));
     const recovery = Math.round(ledger.recoveryMs(fault));
-    const out = Number.isNaN(ejection) ? "not taken out" : `taken out after ${ejection} ms`;
-    return `${fault.endpoint} ${fault.name}: ${out}, asked again ${recovery} ms after its end`;
+    const out = Number.isNaN(ejection) ? "not ejected" : `ejected after ${ejection} ms`;
+    return `${fault.endpoint} ${fault.name}: ${out}, in use again ${recovery} ms after the fault`;
   });
-  const percent = ((100 * tally.answered) / tally.gets).toFixed(3);
+  const percent = ((100 * tally.succeeded) / tally.gets).toFixed(3);
   console.log(
     [
-      `${tally.answered} of ${tally.gets} GETs answered (${percent} %), ${retries} retries, ` +
-        `${budgetExhausted} refused by the budget; ${tally.posts.length} POSTs`,
+      `${tally.succeeded} of ${tally.gets} GETs succeeded (${percent} %), ${retries} retries, ` +
+        `${budgetExhausted} denied by the budget; ${tally.posts.length} POSTs`,
       ...lines,
       ...tally.failures,
     ].join("\n"),

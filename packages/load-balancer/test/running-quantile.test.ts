@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, it } from "vitest";
 import { RunningQuantile } from "../src/core/running-quantile.ts";
 
-it("is the quantile of the last full window, as sorting them finds it", () => {
+it("equals the quantile of the last complete window", () => {
   fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 20 }),
@@ -12,13 +12,16 @@ it("is the quantile of the last full window, as sorting them finds it", () => {
       }),
       (size, quantile, numbers) => {
         const running = new RunningQuantile(size, quantile);
-        let [window, length, expected] = [[] as number[], 1, 0];
+        let window: number[] = [];
+        let length = 1;
+        let expected = 0;
         for (const number of numbers) {
           running.add(number);
           if (window.push(number) === length) {
             const rank = Math.min(length - 1, Math.floor(length * quantile));
             expected = window.toSorted((a, b) => a - b)[rank]!;
-            [window, length] = [[], Math.min(size, 2 * length)];
+            window = [];
+            length = Math.min(size, 2 * length);
           }
           expect(running.value).toBe(expected);
         }
@@ -27,7 +30,7 @@ it("is the quantile of the last full window, as sorting them finds it", () => {
   );
 });
 
-it("counts numbers above 4,095 as that", () => {
+it("clamps values to 4,095", () => {
   const running = new RunningQuantile(4, 1);
   running.add(1_000_000);
   expect(running.value).toBe(4_095);

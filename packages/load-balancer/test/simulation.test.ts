@@ -7,7 +7,7 @@ import { SimulatedServer } from "../src/simulation/simulated-server.ts";
 const ADAPTIVE = policyOf({ kind: "adaptive" });
 
 describe("event heap", () => {
-  it("gives events back as a stable sort by time does", () => {
+  it("returns events in the order of a stable sort by time", () => {
     fc.assert(
       fc.property(fc.array(fc.nat(20), { maxLength: 300 }), (times) => {
         const heap = new EventHeap();
@@ -21,7 +21,7 @@ describe("event heap", () => {
 });
 
 describe("simulated server", () => {
-  it("works first come, first served, stands still in a pause, and goes on after it", () => {
+  it("serves requests in order, stops during a pause and resumes after it", () => {
     const changes = [
       { fromMs: 10, speed: 0 },
       { fromMs: 30, speed: 2 },
@@ -34,7 +34,7 @@ describe("simulated server", () => {
   });
 });
 
-/** One server, one client: M/M/1, whose percentiles are known. */
+/** An M/M/1 queue, whose percentiles are known exactly. */
 function single(load: number): Scenario {
   return {
     name: "M/M/1",
@@ -58,14 +58,14 @@ describe("simulation", () => {
     }
   });
 
-  it("the same seed gives the same result, another one another", () => {
+  it("the result depends only on the seed", () => {
     const scenario = { ...SCENARIOS[2]!(3), durationMs: 6_000 };
     const run = (seed: number): unknown => simulate(scenario, ADAPTIVE, { seed });
     expect(run(1)).toEqual(run(1));
     expect(run(1)).not.toEqual(run(2));
   });
 
-  it("every request of the measured time ends, well or not", { tags: "long" }, () => {
+  it("every measured request either succeeds or fails", { tags: "long" }, () => {
     for (const make of SCENARIOS) {
       const scenario = { ...make(1), durationMs: 12_000 };
       const expected = (scenario.requestsPerSecond * (12_000 - scenario.warmUpMs)) / 1_000;
@@ -90,7 +90,7 @@ describe("simulation", () => {
     }
   });
 
-  describe("black holes, which accept and never answer: a timeout of 250 ms each", () => {
+  describe("black holes, which accept requests and time out after 250 ms", () => {
     const named = (name: string): Scenario =>
       SCENARIOS.map((make) => make(1)).find((scenario) => scenario.name === name) as Scenario;
     const zoneShare = (shares: readonly number[]): number =>
@@ -112,8 +112,8 @@ describe("simulation", () => {
       }
     });
 
-    it("the default sends next to nothing there once it knows, round robin its full share", () => {
-      // The first third of the measured time, before the outage, is in these shares, too.
+    it("the default policy learns to avoid them, and round robin does not", () => {
+      // The shares include the first third of the measured time, before the outage.
       const ours = simulate(named("zone of black holes"), ADAPTIVE).shares;
       const round = simulate(
         named("zone of black holes"),
@@ -123,7 +123,7 @@ describe("simulation", () => {
       expect(zoneShare(round)).toBeGreaterThan(0.7);
     });
 
-    it("ejection takes one black hole from a policy that knows no health, and the p99 with it", () => {
+    it("ejecting one black hole lowers the p99 of round robin", () => {
       const scenario = named("one black hole");
       const policy = policyOf({ kind: "round-robin" });
       const without = simulate(scenario, policy);
@@ -133,7 +133,7 @@ describe("simulation", () => {
       expect(ejecting.shares[0]).toBeLessThan((without.shares[0] as number) / 2);
     });
 
-    it("where a quarter are black holes, Envoy's cap of 10 % ejected is too low for such a policy", () => {
+    it("with a quarter of black holes, the 10% ejection limit is too low for round robin", () => {
       const scenario = named("zone of black holes");
       const policy = policyOf({ kind: "round-robin" });
       const capped = simulate(scenario, policy, { outlierDetection: {} });

@@ -192,7 +192,7 @@ export class BalancerCore {
       if (member === undefined || member.draining) continue;
       if (member.breaker !== undefined) {
         this.#syncCircuit(slot, member, nowMs);
-        if (member.circuit === "open") next = Math.min(next, member.breaker.opensTrialAtMs);
+        if (member.circuit === "open") next = Math.min(next, member.breaker.halfOpenAtMs);
       }
       next = Math.min(next, this.#applySlowStart(slot, member, nowMs));
     }
@@ -280,7 +280,7 @@ export class BalancerCore {
 
   #drain(slot: number, member: Member): void {
     member.draining = true;
-    this.fleet.forget(slot);
+    this.fleet.unregister(slot);
     this.#outliers?.left(slot);
     this.#emit("draining", member.endpoint, this.#nowMs, "removed from the endpoint list");
     this.#freeIfIdle(slot, member);
@@ -313,7 +313,7 @@ export class BalancerCore {
     member.circuit = state;
     this.#changed(slot, `circuit-${state}`, nowMs, `the circuit is ${state}`);
     if (state === "open") {
-      const trialAtMs = (member.breaker as CircuitBreaker).opensTrialAtMs;
+      const trialAtMs = (member.breaker as CircuitBreaker).halfOpenAtMs;
       this.#wakeAtMs = Math.min(this.#wakeAtMs, trialAtMs);
     }
   }

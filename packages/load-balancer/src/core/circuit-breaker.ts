@@ -1,25 +1,27 @@
-/** When an endpoint's circuit opens. */
+/** Options for the circuit breaker of each endpoint. */
 export interface CircuitBreakerOptions {
-  /** Failures in a row that open it. From 1. @default 5 */
+  /** Number of consecutive failures that opens the circuit. At least 1. @default 5 */
   readonly failures?: number;
-  /** How long it stays open before one request may try, milliseconds. @default 5000 */
+  /** Time until an open circuit allows a trial request, in ms. @default 5000 */
   readonly openMs?: number;
 }
 
+/** The state of a circuit breaker. `half-open` allows one trial request. */
 export type CircuitState = "closed" | "open" | "half-open";
 
 /**
- * Closed: all pass. Open: none. Half-open: one request tries; its success closes the circuit, its
- * failure opens it again, and a request that was cancelled lets another one try.
+ * A closed circuit allows all requests, an open one none, and a half-open one a single trial. The
+ * trial's success closes the circuit and its failure reopens it. If the trial is cancelled, another
+ * one is allowed.
  *
  * Source: M. Nygard, "Release It!", 2007.
  */
 export class CircuitBreaker {
   readonly #failures: number;
   readonly #openMs: number;
-  #inRow = 0;
+  #consecutiveFailures = 0;
   #openUntilMs = -1;
-  #trying = false;
+  #isTrialInFlight = false;
 
   constructor({ failures = 5, openMs = 5_000 }: CircuitBreakerOptions = {}) {
     this.#failures = failures;
@@ -31,31 +33,31 @@ export class CircuitBreaker {
     return nowMs < this.#openUntilMs ? "open" : "half-open";
   }
 
-  /** Whether one more request may go there now. */
+  /** Whether another request is allowed now. */
   allows(nowMs: number): boolean {
     const state = this.state(nowMs);
-    return state === "closed" || (state === "half-open" && !this.#trying);
+    return state === "closed" || (state === "half-open" && !this.#isTrialInFlight);
   }
 
   started(nowMs: number): void {
-    if (this.state(nowMs) === "half-open") this.#trying = true;
+    if (this.state(nowMs) === "half-open") this.#isTrialInFlight = true;
   }
 
-  /** `trial`: this is the request that was let through to try. */
+  /** @param trial Whether this was the trial request of the half-open circuit. */
   finished(nowMs: number, result: "success" | "failure" | "cancelled", trial: boolean): void {
-    if (trial) this.#trying = false;
-    // What was sent before the circuit opened says nothing about how it is now.
+    if (trial) this.#isTrialInFlight = false;
+    // Requests that were sent before the circuit opened are outdated evidence.
     if (result === "cancelled" || (this.#openUntilMs >= 0 && !trial)) return;
     if (result === "success") {
-      this.#inRow = 0;
+      this.#consecutiveFailures = 0;
       this.#openUntilMs = -1;
-    } else if (++this.#inRow >= this.#failures || trial) {
+    } else if (++this.#consecutiveFailures >= this.#failures || trial) {
       this.#openUntilMs = nowMs + this.#openMs;
     }
   }
 
-  /** When an open circuit lets one try; Infinity when it is not open. */
-  get opensTrialAtMs(): number {
+  /** The time at which the circuit becomes half-open, or Infinity if it is closed. */
+  get halfOpenAtMs(): number {
     return this.#openUntilMs < 0 ? Infinity : this.#openUntilMs;
   }
 }

@@ -1,29 +1,29 @@
 import { type Endpoint, weightAsCandidate } from "../endpoint.ts";
 
-const FIRST_CAPACITY = 16;
+const INITIAL_CAPACITY = 16;
 
 /**
- * The endpoints by slot, in columns, so that a scan reads one after the other and a pick allocates
- * nothing. A slot is an endpoint's own until its last request is done; then another may have it. The
- * columns are replaced as the fleet grows: read them anew in each call.
+ * Stores endpoints in parallel arrays indexed by slot, so that scans read memory sequentially and
+ * picks allocate nothing. A slot is reused only after its endpoint's last request has finished. The
+ * typed arrays are replaced when they grow, so do not retain them between calls.
  */
 export class Fleet {
   readonly endpoints: (Endpoint | undefined)[] = [];
-  /** In force: what slow start leaves of `weightAsCandidate`. 0 in a free slot. */
-  weight: Float64Array = new Float64Array(FIRST_CAPACITY);
-  inFlight: Int32Array = new Int32Array(FIRST_CAPACITY);
+  /** The effective weight: `weightAsCandidate` reduced by slow start, or 0 for a free slot. */
+  weight: Float64Array = new Float64Array(INITIAL_CAPACITY);
+  inFlight: Int32Array = new Int32Array(INITIAL_CAPACITY);
   readonly #free: number[] = [];
   readonly #byId = new Map<string, number>();
 
-  /** All that is in flight, also at endpoints that drain. */
+  /** Number of requests in flight, including those on draining endpoints. */
   totalInFlight = 0;
 
-  /** One more than the greatest slot ever in use. */
+  /** One more than the highest slot that was ever used. */
   get slotLimit(): number {
     return this.endpoints.length;
   }
 
-  /** -1 for an unknown id, or one that is draining. */
+  /** Returns -1 if the ID is unknown or its endpoint was removed and is draining. */
   slotOf(id: string): number {
     return this.#byId.get(id) ?? -1;
   }
@@ -48,12 +48,12 @@ export class Fleet {
     this.totalInFlight--;
   }
 
-  /** The id may be added again, to another slot, while this one drains. */
-  forget(slot: number): void {
+  /** Releases the ID, which can then be added to another slot while this one drains. */
+  unregister(slot: number): void {
     this.#byId.delete((this.endpoints[slot] as Endpoint).id);
   }
 
-  /** The slot is free. Only of one that was forgotten and has nothing in flight. */
+  /** Frees a slot that is unregistered and has no requests in flight. */
   free(slot: number): void {
     this.endpoints[slot] = undefined;
     this.weight[slot] = 0;

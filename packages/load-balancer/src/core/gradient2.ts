@@ -1,4 +1,4 @@
-/** How the concurrency limit follows latency. */
+/** Options for the adaptive concurrency limit. */
 export interface Gradient2Options {
   /** @default 20 */
   readonly initialLimit?: number;
@@ -6,21 +6,21 @@ export interface Gradient2Options {
   readonly minLimit?: number;
   /** @default 200 */
   readonly maxLimit?: number;
-  /** What may queue: added to the limit at each step. @default 4 */
+  /** Headroom for queueing, which is added to the limit at each update. @default 4 */
   readonly queueSize?: number;
-  /** How much of each step is taken, 0 to 1. @default 0.2 */
+  /** The fraction of each update that is applied, from 0 to 1. @default 0.2 */
   readonly smoothing?: number;
-  /** Samples over which the long-term latency is averaged. @default 600 */
+  /** Number of samples in the long-term latency average. @default 600 */
   readonly longWindow?: number;
-  /** A latency so many times the long-term one is still good. From 1. @default 1.5 */
+  /** Latency up to this multiple of the long-term average is tolerated. At least 1. @default 1.5 */
   readonly tolerance?: number;
 }
 
-const LEAST_GRADIENT = 0.5;
+const MIN_GRADIENT = 0.5;
 
 /**
- * A limit on requests at once that shrinks as latency rises above its long-term average, and grows
- * while it does not, as long as the limit is used.
+ * An adaptive concurrency limit. It shrinks when latency rises above its long-term average, and
+ * otherwise grows as long as at least half of it is in use.
  *
  * Source: Netflix concurrency-limits, Gradient2Limit.
  */
@@ -43,26 +43,28 @@ export class Gradient2 {
     this.#limit = this.#options.initialLimit;
   }
 
-  /** A whole number from 1. */
+  /** The current limit, an integer of at least 1. */
   get limit(): number {
     return Math.max(1, Math.floor(this.#limit));
   }
 
-  /** One answer: how long it took, and how many requests were in flight when it was sent. */
+  /** Updates the limit from the latency of one response and the number of requests in flight. */
   sample(latencyMs: number, inFlight: number): void {
     const { minLimit, maxLimit, queueSize, smoothing, tolerance } = this.#options;
-    this.#averageIn(latencyMs);
-    // After a long time of overload the average would take long to come down again.
+    this.#updateAverage(latencyMs);
+    // Speeds up the recovery of the average after a long overload.
     if (this.#longMs / latencyMs > 2) this.#longMs *= 0.95;
     if (inFlight < this.#limit / 2) return;
-    const gradient = Math.max(LEAST_GRADIENT, Math.min(1, (tolerance * this.#longMs) / latencyMs));
+    // A coarse clock can measure 0 ms, and 0 / 0 would make the limit NaN permanently.
+    const ratio = latencyMs > 0 ? (tolerance * this.#longMs) / latencyMs : 1;
+    const gradient = Math.max(MIN_GRADIENT, Math.min(1, ratio));
     const next = this.#limit * gradient + queueSize;
     const smoothed = this.#limit * (1 - smoothing) + next * smoothing;
     this.#limit = Math.max(minLimit, Math.min(maxLimit, smoothed));
   }
 
-  /** The plain mean of the first ten, then an exponential average. */
-  #averageIn(latencyMs: number): void {
+  /** Uses the arithmetic mean for the first ten samples, then an exponential average. */
+  #updateAverage(latencyMs: number): void {
     this.#samples++;
     const weight = this.#samples <= 10 ? 1 / this.#samples : 2 / (this.#options.longWindow + 1);
     this.#longMs += (latencyMs - this.#longMs) * weight;

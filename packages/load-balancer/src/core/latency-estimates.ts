@@ -1,30 +1,31 @@
 import type { Fleet } from "./fleet.ts";
 
-/** How estimates of latency follow what is measured. */
+/** Options for `LatencyEstimates`. */
 export interface LatencyEstimateOptions {
-  /** After this time a measurement weighs 1/e of what it did. Milliseconds above 0. */
+  /** The time in which a sample's weight decays to 1/e, in ms. Greater than 0. */
   readonly decayMs: number;
-  /** Whether a latency above the estimate replaces it at once. */
+  /** Whether a sample above the estimate replaces it immediately. */
   readonly peak: boolean;
   /**
-   * What a failure counts as: this many times the greater of its latency and the fleet's mean. From
-   * 1; the remedy against hosts that attract requests by failing fast (linkerd2-proxy#4537).
+   * A failure counts as this multiple of its latency or the mean latency, whichever is greater.
+   * This stops endpoints from attracting requests by failing fast (linkerd2-proxy#4537).
    */
   readonly failurePenalty: number;
 }
 
 /**
- * Exponentially weighted moving averages of latency by time, not by count: rare answers weigh more.
+ * Exponentially weighted moving averages of latency. They decay with time instead of per sample, so
+ * infrequent samples have more weight.
  *
  * Source: Finagle's PeakEwma: cost·w + rtt·(1−w), w = e^(−Δt/τ).
  */
 export class LatencyEstimates {
   readonly #fleet: Fleet;
   readonly #options: LatencyEstimateOptions;
-  /** Milliseconds; 0 where nothing is known. */
+  /** By slot. 0 means that there is no sample yet. */
   #estimateMs: Float64Array = new Float64Array();
   #measuredAtMs: Float64Array = new Float64Array();
-  /** Over all endpoints, of successes, by count: each weighs 1 %. 0 before the first. */
+  /** Moving average of all successes, in which each new sample weighs 1%. Initially 0. */
   #meanMs = 0;
 
   constructor(fleet: Fleet, options: LatencyEstimateOptions) {
@@ -52,36 +53,37 @@ export class LatencyEstimates {
     if (estimateMs === 0 || (peak && sampleMs > estimateMs)) {
       this.#estimateMs[slot] = sampleMs;
     } else {
-      const kept = decay((nowMs - (this.#measuredAtMs[slot] as number)) / decayMs);
-      this.#estimateMs[slot] = estimateMs * kept + sampleMs * (1 - kept);
+      const retained = decay((nowMs - (this.#measuredAtMs[slot] as number)) / decayMs);
+      this.#estimateMs[slot] = estimateMs * retained + sampleMs * (1 - retained);
     }
     this.#measuredAtMs[slot] = nowMs;
   }
 
-  /** By slot, 0 where nothing is known; another array as the fleet grows. */
+  /** The estimates by slot, with 0 for unknown. The array is replaced when it grows. */
   get estimatesMs(): Float64Array {
     return this.#estimateMs;
   }
 
-  /** 0 where nothing is known. */
+  /** Returns 0 if there is no sample yet. */
   estimateMs(slot: number): number {
     return this.#estimateMs[slot] as number;
   }
 
-  /** The estimate, come down by time since it was measured. */
+  /** The estimate, decayed by the time since the last sample. */
   decayedMs(slot: number, nowMs: number): number {
     const idleMs = nowMs - (this.#measuredAtMs[slot] as number);
     return (this.#estimateMs[slot] as number) * decay(idleMs / this.#options.decayMs);
   }
 
-  /** By slot: when it was last measured, or given to an endpoint. */
+  /** By slot: the time of the last sample, or at which the endpoint was added. */
   get measuredAtMs(): Float64Array {
     return this.#measuredAtMs;
   }
 
   #grow(): void {
     const capacity = this.#fleet.weight.length;
-    const [estimateMs, measuredAtMs] = [new Float64Array(capacity), new Float64Array(capacity)];
+    const estimateMs = new Float64Array(capacity);
+    const measuredAtMs = new Float64Array(capacity);
     estimateMs.set(this.#estimateMs);
     measuredAtMs.set(this.#measuredAtMs);
     this.#estimateMs = estimateMs;
@@ -89,7 +91,7 @@ export class LatencyEstimates {
   }
 }
 
-/** e^−x for x from 0; below 0.01, as it mostly is, by four terms of its series: less than 5e-10 off. */
+/** Computes e^−x for x ≥ 0. Below 0.01, the common case, four Taylor terms are within 5e-10. */
 function decay(x: number): number {
   return x < 0.01 ? 1 - x * (1 - x * (0.5 - x / 6)) : Math.exp(-x);
 }

@@ -12,27 +12,31 @@ import { RoundRobin } from "./policies/round-robin.ts";
 import { SmoothWeightedRoundRobin } from "./policies/smooth-weighted-round-robin.ts";
 import type { Policy } from "./policy.ts";
 
-/** Of policies that follow latency. */
+/** Options for the policies that use latency. */
 export interface LatencyPolicyOptions {
-  /** After this time a measurement weighs 1/e of what it did, milliseconds. @default 10000 */
+  /** The time in which a latency sample's weight decays to 1/e, in ms. @default 10000 */
   readonly decayMs?: number;
   /**
-   * What a failure counts as: so many times its latency or the fleet's mean, whichever is greater.
-   * From 1. @default 10
+   * A failure counts as this multiple of its latency or the mean latency of all endpoints,
+   * whichever is greater. At least 1.
+   *
+   * @default 10
    */
   readonly failurePenalty?: number;
 }
 
-/** Of policies that count requests in flight. */
+/** Options for the policies that count requests in flight. */
 export interface LeastRequestsOptions {
   /**
-   * Exponent of the requests in flight: 0 goes by weights only, more than 1 shuns busy endpoints.
+   * The exponent applied to the number of requests in flight. With 0, only weights matter. Values
+   * above 1 avoid busy endpoints more strongly.
+   *
    * @default 1
    */
   readonly bias?: number;
 }
 
-/** The policies, by name; see each one's class for what it does and its source. */
+/** A policy and its options. */
 export type PolicyOptions =
   | ({ readonly kind: "adaptive" } & AdaptiveOptions)
   | { readonly kind: "round-robin" }
@@ -48,13 +52,14 @@ export type PolicyOptions =
   | { readonly kind: "maglev" }
   | {
       readonly kind: "bounded-load";
-      /** Most requests in flight at one, relative to its share of all. Above 1. @default 1.25 */
+      /** Maximum load of an endpoint, as a multiple of its fair share. Above 1. @default 1.25 */
       readonly loadFactor?: number;
     };
 
+/** The name of a policy, which selects it with default options. */
 export type PolicyName = PolicyOptions["kind"];
 
-/** All names, the default first. */
+/** The names of all policies, starting with the default. */
 export const POLICY_NAMES: readonly PolicyName[] = [
   "adaptive",
   "round-robin",
@@ -74,7 +79,7 @@ export const POLICY_NAMES: readonly PolicyName[] = [
 const DECAY_MS = 10_000;
 const FAILURE_PENALTY = 10;
 
-/** @throws {LoadBalancerError} `invalid-option` */
+/** Creates a policy from options that have been validated. */
 export function createPolicy(options: PolicyOptions, fleet: Fleet, source: Random): Policy {
   const random = new BufferedRandom(source);
   switch (options.kind) {

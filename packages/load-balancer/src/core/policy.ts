@@ -2,47 +2,41 @@ import type { Random } from "@quorate/runtime";
 import type { PickContext } from "../pick.ts";
 import type { Fleet } from "./fleet.ts";
 
-/** Slots that a chooser chooses among: the first `count` of `slots`. */
+/** The slots that a chooser picks from: the first `count` elements of `slots`. */
 export interface Candidates {
   readonly slots: Int32Array;
   readonly count: number;
 }
 
-/**
- * Picks among one set of candidates. A fleet with several priorities or zones has several choosers of
- * one policy.
- */
+/** Picks from one set of candidates. Each priority and zone has its own chooser. */
 export interface Chooser {
   /**
-   * The candidates have changed, or a weight has. The array stays as it is until the next call.
-   * Never empty.
+   * Called when the candidates or their weights change. There is at least one candidate, and the
+   * array is not modified before the next call.
    */
   update(candidates: Candidates): void;
-  /** One of the candidates' slots. Allocates nothing. */
+  /** Returns the slot of a candidate. Must not allocate. */
   pick(nowMs: number, context: PickContext | undefined): number;
 }
 
-/** Makes a policy for one client's fleet; `random` is that client's own. */
+/** Creates a policy for one client, with that client's own source of randomness. */
 export type MakePolicy = (fleet: Fleet, random: Random) => Policy;
 
 /**
- * What a policy learns from requests, for the whole fleet, and choosers that use it. Calls come in
- * the order of their time; `fleet.inFlight` is up to date in each.
+ * Holds a policy's statistics for all endpoints, and creates choosers that use them. Calls arrive
+ * in chronological order, and `fleet.inFlight` is current in each.
  */
 export interface Policy {
   chooser(): Chooser;
-  /** The slot belongs to a new endpoint: forget what was known. */
+  /** Called when a slot is assigned to a new endpoint. Resets the slot's statistics. */
   joined?(slot: number, nowMs: number): void;
   started?(slot: number, nowMs: number): void;
-  /** `failed`: the endpoint's fault. Cancelled requests have a `latencyMs` of -1: nothing learnt. */
+  /** Called when a request finishes. `latencyMs` is -1 if it yields no sample. */
   finished?(slot: number, nowMs: number, latencyMs: number, failed: boolean): void;
-  /**
-   * Asked after each pick until it says -1: a slot to be probed, asynchronously. Only of policies
-   * that use probes.
-   */
+  /** Returns the next slot to probe asynchronously. Called after each pick until it returns -1. */
   nextProbe?(nowMs: number): number;
-  /** A probe's answer: requests in flight there, from all clients, and the latency at such a load. */
+  /** Called with a probe response: the server's requests in flight and its latency at that load. */
   probed?(slot: number, nowMs: number, inFlight: number, latencyMs: number): void;
-  /** For `EndpointStatus`: undefined when unknown. */
+  /** The latency estimate for `EndpointStatus`, or `undefined` if there is none. */
   expectedMs?(slot: number, nowMs: number): number | undefined;
 }

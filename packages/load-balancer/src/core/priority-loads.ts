@@ -1,24 +1,24 @@
-/** How healthy one priority is. */
+/** The endpoint counts of one priority. */
 export interface PriorityHealth {
   readonly healthy: number;
   readonly total: number;
 }
 
-/** What one priority gets. */
+/** The share of requests for one priority. */
 export interface PriorityLoad {
-  /** Whole percent of all requests; those of all priorities sum up to 100. */
+  /** An integer percentage. The percentages of all priorities add up to about 100. */
   readonly percent: number;
-  /** Requests go to all of its endpoints, also to unhealthy ones. */
+  /** Whether the priority is in panic mode, and so also uses unhealthy endpoints. */
   readonly panic: boolean;
 }
 
 /**
- * Shares by priority, in Envoy's arithmetic: a priority of which `factor` × healthy / total is 1
- * or more takes all that those before it left; when the sum is below 1, there are not enough healthy
- * endpoints anywhere, and priorities below the panic threshold use all they have. When none is healthy
- * and there is a threshold, the first gets everything.
+ * Divides requests among priorities as Envoy does. A priority's health is `factor` × healthy /
+ * total. With a health of at least 1, it takes all requests that earlier priorities left. If the
+ * sum over all priorities is below 1, those under the panic threshold enter panic mode. If no
+ * endpoint is healthy and panic mode is enabled, the first priority gets all requests.
  *
- * Source: Envoy, "Priority levels" and "Panic threshold" of its architecture overview.
+ * Source: Envoy's architecture overview, "Priority levels" and "Panic threshold".
  */
 export function priorityLoads(
   priorities: readonly PriorityHealth[],

@@ -1,39 +1,38 @@
-/** Under so many answers a choice among them would be none. */
-const LEAST_TO_CHOOSE = 2;
+/** With fewer responses than this, there is no real choice. */
+const MIN_TO_CHOOSE = 2;
 
-/** More than any latency in milliseconds: what is hot comes after all that is cold. */
+/** An offset above any latency in ms, so that hot endpoints rank after all cold ones. */
 const HOT = 1e12;
 
-/** A constant, since V8 boxes what may be either a result or the global `Infinity`. */
+/** A module constant, because V8 boxes a value that may be the global `Infinity`. */
 const NEVER: number = Infinity;
 
-/** What a probe found out. The pool writes the next answer over one that it has removed. */
-class ProbeAnswer {
+/** A probe response. The pool reuses these objects. */
+class Entry {
   slot = -1;
   atMs: number = Number.NaN;
   inFlight = 0;
   latencyMs: number = Number.NaN;
   uses = 0;
-  /** The least is chosen; infinite where the endpoint is no candidate. */
+  /** The lowest cost is picked. Infinite if the endpoint is not a candidate. */
   cost: number = NEVER;
-  /** The greatest is the worst: the hot one of most requests, else the one of highest latency. */
+  /** The highest is evicted first: the busiest hot endpoint, or else the slowest cold one. */
   badness: number = NEVER;
-  younger: ProbeAnswer = this;
-  older: ProbeAnswer = this;
+  younger: Entry = this;
+  older: Entry = this;
 }
 
 /**
- * The latest answers to probes; at most `size`, a new one drives the oldest out. They are a ring by age,
- * so that removing one moves none: first the `#count` answers from the oldest on, then free places. What
- * each costs is kept as one number, so that a choice compares numbers only; `judge` says what the costs
- * go by.
+ * Holds the latest `size` probe responses; a new one evicts the oldest. They form a linked ring in
+ * order of age, so a removal moves nothing: `#count` responses from the oldest, then free entries.
+ * Each stores its cost as one number, computed from the criteria passed to `setCriteria`.
  */
 export class ProbePool {
   readonly #size: number;
   readonly #maxAgeMs: number;
-  #oldest = new ProbeAnswer();
-  /** Where the next answer goes, after the youngest. It is the oldest when the pool is full. */
-  #next: ProbeAnswer = this.#oldest;
+  #oldest = new Entry();
+  /** The entry for the next response. It is the oldest one when the pool is full. */
+  #next: Entry = this.#oldest;
   #count = 0;
   #hotAbove = 0;
   #aversion: Float64Array = new Float64Array();
@@ -42,7 +41,7 @@ export class ProbePool {
   constructor(size: number, maxAgeMs: number) {
     this.#size = size;
     this.#maxAgeMs = maxAgeMs;
-    for (let more = 1; more < size; more++) insert(new ProbeAnswer(), this.#oldest);
+    for (let more = 1; more < size; more++) insert(new Entry(), this.#oldest);
   }
 
   get size(): number {
@@ -50,66 +49,69 @@ export class ProbePool {
   }
 
   /**
-   * An endpoint is hot above so many requests in flight. By slot: `aversion` is a factor from 1, and
-   * whoever has 2 is hot as well; `isCandidate` is 1 for candidates. To be called after any change.
+   * Recomputes the costs. Call it whenever an argument changes.
+   *
+   * @param hotAbove An endpoint with more requests in flight than this is hot.
+   * @param aversion By slot, a cost factor of at least 1. From 2, the endpoint is also hot.
+   * @param isCandidate By slot, 1 for candidates.
    */
-  judge(hotAbove: number, aversion: Float64Array, isCandidate: Uint8Array): void {
+  setCriteria(hotAbove: number, aversion: Float64Array, isCandidate: Uint8Array): void {
     this.#hotAbove = hotAbove;
     this.#aversion = aversion;
     this.#isCandidate = isCandidate;
-    let answer = this.#oldest;
+    let entry = this.#oldest;
     for (let left = this.#count; left > 0; left--) {
-      this.#price(answer);
-      answer = answer.younger;
+      this.#updateCost(entry);
+      entry = entry.younger;
     }
   }
 
   add(slot: number, nowMs: number, inFlight: number, latencyMs: number): void {
-    const answer = this.#next;
-    this.#next = answer.younger;
-    if (this.#count === this.#size) this.#oldest = answer.younger;
+    const entry = this.#next;
+    this.#next = entry.younger;
+    if (this.#count === this.#size) this.#oldest = entry.younger;
     else this.#count++;
-    answer.slot = slot;
-    answer.atMs = nowMs;
-    answer.inFlight = inFlight;
-    answer.latencyMs = latencyMs;
-    answer.uses = 0;
-    this.#price(answer);
+    entry.slot = slot;
+    entry.atMs = nowMs;
+    entry.inFlight = inFlight;
+    entry.latencyMs = latencyMs;
+    entry.uses = 0;
+    this.#updateCost(entry);
   }
 
   expire(nowMs: number): void {
     while (this.#count > 0 && nowMs - this.#oldest.atMs > this.#maxAgeMs) this.removeOldest();
   }
 
-  forget(slot: number): void {
-    let answer = this.#oldest;
+  removeSlot(slot: number): void {
+    let entry = this.#oldest;
     for (let left = this.#count; left > 0; left--) {
-      const { younger } = answer;
-      if (answer.slot === slot) this.#remove(answer);
-      answer = younger;
+      const { younger } = entry;
+      if (entry.slot === slot) this.#remove(entry);
+      entry = younger;
     }
   }
 
   /**
-   * Takes the cold one of lowest latency × aversion, else the hot one of fewest requests × aversion, of
-   * equals the oldest, and returns its slot; -1 when there are too few to choose among. One more request
-   * is there then; after `mostUses` the answer is too old to go by.
+   * Returns the slot of the cold response with the lowest latency × aversion, or else of the hot
+   * one with the lowest requests × aversion. The oldest wins a tie. Returns -1 if there are too few
+   * responses. The new request is added to the response, which is evicted after `maxUses`.
    */
-  use(mostUses: number): number {
-    if (this.#count < LEAST_TO_CHOOSE) return -1;
+  use(maxUses: number): number {
+    if (this.#count < MIN_TO_CHOOSE) return -1;
     let best = this.#oldest;
     let least = best.cost;
-    for (let answer = best.younger, end = this.#next; answer !== end; answer = answer.younger) {
-      const { cost } = answer;
+    for (let entry = best.younger, end = this.#next; entry !== end; entry = entry.younger) {
+      const { cost } = entry;
       if (cost < least) {
         least = cost;
-        best = answer;
+        best = entry;
       }
     }
     if (least === NEVER) return -1;
     best.inFlight++;
-    if (++best.uses >= mostUses) this.#remove(best);
-    else this.#price(best);
+    if (++best.uses >= maxUses) this.#remove(best);
+    else this.#updateCost(best);
     return best.slot;
   }
 
@@ -123,43 +125,43 @@ export class ProbePool {
     if (this.#count === 0) return;
     let worst = this.#oldest;
     let most = worst.badness;
-    for (let answer = worst.younger, end = this.#next; answer !== end; answer = answer.younger) {
-      const { badness } = answer;
+    for (let entry = worst.younger, end = this.#next; entry !== end; entry = entry.younger) {
+      const { badness } = entry;
       if (badness > most) {
         most = badness;
-        worst = answer;
+        worst = entry;
       }
     }
     this.#remove(worst);
   }
 
-  #price(answer: ProbeAnswer): void {
-    const { slot, inFlight, latencyMs } = answer;
+  #updateCost(entry: Entry): void {
+    const { slot, inFlight, latencyMs } = entry;
     const factor = this.#aversion[slot] as number;
     const isHot = inFlight > this.#hotAbove;
     const cost = isHot || factor >= 2 ? HOT + (inFlight + 1) * factor : latencyMs * factor;
-    answer.cost = this.#isCandidate[slot] === 1 ? cost : NEVER;
-    answer.badness = isHot ? HOT + inFlight : latencyMs;
+    entry.cost = this.#isCandidate[slot] === 1 ? cost : NEVER;
+    entry.badness = isHot ? HOT + inFlight : latencyMs;
   }
 
-  #remove(answer: ProbeAnswer): void {
-    if (answer === this.#oldest) {
+  #remove(entry: Entry): void {
+    if (entry === this.#oldest) {
       this.removeOldest();
       return;
     }
     this.#count--;
-    answer.older.younger = answer.younger;
-    answer.younger.older = answer.older;
-    insert(answer, this.#oldest);
-    if (this.#next === this.#oldest) this.#next = answer;
+    entry.older.younger = entry.younger;
+    entry.younger.older = entry.older;
+    insert(entry, this.#oldest);
+    if (this.#next === this.#oldest) this.#next = entry;
   }
 }
 
 /** Puts `answer` between `next` and the one before it. */
-function insert(answer: ProbeAnswer, next: ProbeAnswer): void {
+function insert(entry: Entry, next: Entry): void {
   const { older } = next;
-  answer.older = older;
-  answer.younger = next;
-  older.younger = answer;
-  next.older = answer;
+  entry.older = older;
+  entry.younger = next;
+  older.younger = entry;
+  next.older = entry;
 }

@@ -1,18 +1,18 @@
-/** How many retries and hedges there may be. */
+/** Options for the retry budget, which retries and hedges share. */
 export interface RetryBudgetOptions {
-  /** So many for each request, 0 to 10: 0.2 is one for every five. @default 0.2 */
+  /** Retries allowed per request, from 0 to 10. 0.2 allows one per five requests. @default 0.2 */
   readonly ratio?: number;
-  /** Besides, so many a second, for clients with few requests. From 0. @default 10 */
+  /** Additional retries allowed per second, for clients with little traffic. @default 10 */
   readonly minPerSecond?: number;
-  /** How long a request counts, milliseconds. @default 10000 */
+  /** Length of the sliding window, in ms. @default 10000 */
   readonly windowMs?: number;
 }
 
 const BUCKETS = 10;
 
 /**
- * Retries as a share of requests over a sliding window, so that they cannot multiply the load of a
- * fleet that is failing already. One budget for retries and hedges.
+ * Limits retries and hedges to a share of the requests in a sliding window, so that they cannot
+ * multiply the load on servers that are already failing.
  *
  * Source: Finagle, com.twitter.finagle.service.RetryBudget.
  */
@@ -30,15 +30,15 @@ export class RetryBudget {
     this.#bucketMs = windowMs / BUCKETS;
   }
 
-  /** A first attempt. */
+  /** Records a new request. */
   request(nowMs: number): void {
-    const at = this.#at(nowMs);
+    const at = this.#bucketIndex(nowMs);
     this.#requests[at] = (this.#requests[at] as number) + 1;
   }
 
-  /** Whether there may be one more; if so, it is counted. */
+  /** Charges one retry if the budget allows it, and returns whether it did. */
   withdraw(nowMs: number): boolean {
-    const at = this.#at(nowMs);
+    const at = this.#bucketIndex(nowMs);
     if (this.#balance() < 1) return false;
     this.#retries[at] = (this.#retries[at] as number) + 1;
     return true;
@@ -49,11 +49,11 @@ export class RetryBudget {
     for (let at = 0; at < BUCKETS; at++) {
       balance += this.#ratio * (this.#requests[at] as number) - (this.#retries[at] as number);
     }
-    // A hair, because a fifth five times is not quite one in binary.
+    // Compensates for floating-point error, so that five requests at 0.2 earn a whole retry.
     return balance + 1e-9;
   }
 
-  #at(nowMs: number): number {
+  #bucketIndex(nowMs: number): number {
     const bucket = Math.floor(nowMs / this.#bucketMs);
     for (let old = Math.max(this.#bucket + 1, bucket - BUCKETS + 1); old <= bucket; old++) {
       this.#requests[old % BUCKETS] = 0;

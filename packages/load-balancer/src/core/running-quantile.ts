@@ -1,40 +1,40 @@
-/** Values from here on count as this one. */
-const GREATEST = 4_095;
+/** Larger values are counted as this one. */
+const MAX_VALUE = 4_095;
 
 /**
- * A quantile of recent whole numbers from 0, exact up to 4,095: that of the last full window of `size` of them. The
- * first windows have 1, 2, 4 and so on, so that it is known at once.
+ * The quantile of the last complete window of `size` non-negative integers, exact up to 4,095. The
+ * first windows have sizes 1, 2, 4 and so on, so that a value is available immediately.
  */
 export class RunningQuantile {
   readonly #size: number;
   readonly #quantile: number;
-  /** How often each number is in the window that is being filled. */
-  readonly #counts = new Int32Array(GREATEST + 1);
-  /** No number in it is greater: all their bits. */
+  /** A histogram of the current window. */
+  readonly #counts = new Int32Array(MAX_VALUE + 1);
+  /** An upper bound for the values in the window: their bitwise OR. */
   #bound = 0;
   #window = 1;
   #missing = 1;
   #value = 0;
 
-  /** `quantile`: 0 the least to 1 the greatest. */
+  /** @param quantile From 0 for the minimum to 1 for the maximum. */
   constructor(size: number, quantile: number) {
     this.#size = size;
     this.#quantile = quantile;
   }
 
-  /** 0 before the first number. */
+  /** The quantile, or 0 before the first value is added. */
   get value(): number {
     return this.#value;
   }
 
   add(number: number): void {
-    const added = Math.min(GREATEST, number);
+    const added = Math.min(MAX_VALUE, number);
     this.#counts[added]!++;
     this.#bound |= added;
-    if (--this.#missing === 0) this.#close();
+    if (--this.#missing === 0) this.#closeWindow();
   }
 
-  #close(): void {
+  #closeWindow(): void {
     const counts = this.#counts;
     const rank = Math.min(this.#window - 1, Math.floor(this.#window * this.#quantile));
     let value = 0;

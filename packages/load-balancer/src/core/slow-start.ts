@@ -1,16 +1,16 @@
-/** How an endpoint that is new, or back, gets its share by and by. */
+/** Options for slow start, which ramps up the weight of a new or recovered endpoint. */
 export interface SlowStartOptions {
-  /** How long it takes, milliseconds above 0. */
+  /** Duration of the ramp, in ms. At least 1. */
   readonly windowMs: number;
-  /** 1 is linear; above it the share rises faster at first. Above 0. @default 1 */
+  /** Shape of the ramp. 1 is linear, and higher values rise faster at first. @default 1 */
   readonly aggression?: number;
-  /** The share to begin with, 0 to 100. @default 10 */
+  /** The initial weight as a percentage of the full one, from 0.1 to 100. @default 10 */
   readonly minWeightPercent?: number;
 }
 
 /**
- * The factor on the weight after `elapsedMs`: max(minimum, (max(t, 1) / window)^(1/aggression)), in
- * seconds as Envoy has it, so that the first second counts as one.
+ * Returns the weight factor max(minimum, (t / window)^(1 / aggression)). As in Envoy, the elapsed
+ * time t counts as at least one second.
  */
 export function slowStartFactor(options: SlowStartOptions, elapsedMs: number): number {
   const { windowMs, aggression = 1, minWeightPercent = 10 } = options;

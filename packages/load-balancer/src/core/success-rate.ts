@@ -1,4 +1,4 @@
-/** What an outlier's success rate lies below. */
+/** The success rate below which an endpoint is an outlier, and the statistics behind it. */
 export interface SuccessRateThreshold {
   readonly mean: number;
   readonly deviation: number;
@@ -6,7 +6,7 @@ export interface SuccessRateThreshold {
 }
 
 /**
- * mean − factor / 1000 × standard deviation (of the population) of success rates in percent.
+ * Computes mean − factor / 1000 × population standard deviation, for success rates in percent.
  *
  * Source: Envoy, `DetectorImpl::successRateEjectionThreshold`.
  */

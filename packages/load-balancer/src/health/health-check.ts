@@ -1,23 +1,28 @@
 import type { Endpoint } from "../endpoint.ts";
 
 /**
- * Resolves when the endpoint is healthy, rejects with the reason when not. The signal aborts when its
- * time is up, or the endpoint has left: whoever goes on is not waited for, and has failed.
+ * Checks one endpoint. Resolves if it is healthy, and otherwise rejects with the reason. The signal
+ * aborts on timeout or when the endpoint is removed, and the result is then ignored.
  */
 export type HealthCheck = (endpoint: Endpoint, signal: AbortSignal) => Promise<void>;
 
-/** How endpoints are checked actively. */
+/** Options for active health checks. */
 export interface HealthCheckOptions {
   /** `tcpCheck()`, `httpCheck()`, or your own. */
   readonly check: HealthCheck;
-  /** From the end of one check to the next. @default 5000 */
+  /** Delay between the end of one check and the start of the next, in ms. @default 5000 */
   readonly intervalMs?: number;
-  /** A check that takes longer has failed, whether it minds its signal or not. @default 1000 */
+  /** Timeout in ms, after which a check fails even if it ignores its signal. @default 1000 */
   readonly timeoutMs?: number;
-  /** So much of the interval is added at random, so that clients do not check in step. @default 20 */
+  /**
+   * Maximum percentage that is randomly added to each interval, so that clients do not all check at
+   * the same time.
+   *
+   * @default 20
+   */
   readonly jitterPercent?: number;
-  /** Failures in a row until it is unhealthy. From 1. @default 3 */
+  /** Number of consecutive failures that marks an endpoint unhealthy. At least 1. @default 3 */
   readonly unhealthyThreshold?: number;
-  /** Successes in a row until it is healthy again. From 1. @default 2 */
+  /** Number of consecutive successes that marks it healthy again. At least 1. @default 2 */
   readonly healthyThreshold?: number;
 }

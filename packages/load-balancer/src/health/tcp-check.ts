@@ -1,7 +1,7 @@
 import { connect } from "node:net";
 import type { HealthCheck } from "./health-check.ts";
 
-/** Healthy when it accepts a connection, which is closed at once. */
+/** Creates a health check that opens a TCP connection and closes it immediately. */
 export function tcpCheck(): HealthCheck {
   return ({ host, port }, signal) =>
     new Promise((resolve, reject) => {

@@ -1,4 +1,4 @@
-/** Whole numbers by time, the earliest first; equal times in the order of their coming. */
+/** A priority queue of integers, ordered by time and then by insertion. */
 export class EventHeap {
   #atMs: Float64Array = new Float64Array(1_024);
   #order: Float64Array = new Float64Array(1_024);
@@ -10,7 +10,7 @@ export class EventHeap {
     return this.#count;
   }
 
-  /** Infinity when empty. */
+  /** The time of the earliest event, or Infinity if the heap is empty. */
   get nextAtMs(): number {
     return this.#count === 0 ? Infinity : (this.#atMs[0] as number);
   }
@@ -28,7 +28,7 @@ export class EventHeap {
     this.#set(at, atMs, order, payload);
   }
 
-  /** Takes the earliest; only when there is one. */
+  /** Removes and returns the earliest event. The heap must not be empty. */
   pop(): number {
     const earliest = this.#payload[0] as number;
     const last = --this.#count;
@@ -70,7 +70,9 @@ export class EventHeap {
   }
 
   #grow(): void {
-    const [atMs, order, payload] = [this.#atMs, this.#order, this.#payload];
+    const atMs = this.#atMs;
+    const order = this.#order;
+    const payload = this.#payload;
     this.#atMs = new Float64Array(atMs.length * 2);
     this.#order = new Float64Array(atMs.length * 2);
     this.#payload = new Int32Array(atMs.length * 2);

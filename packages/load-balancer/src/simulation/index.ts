@@ -1,6 +1,6 @@
 /**
- * A queueing simulation in which to try a policy on a fleet of your own: many clients, each with what
- * it knows itself, and servers with queues; beside an oracle that knows everything.
+ * A queueing simulation for comparing policies on a model of your own servers. Each client knows
+ * only its own requests. An oracle with complete knowledge provides the baseline.
  *
  * @example
  * ```ts

@@ -11,12 +11,12 @@ const MEAN_TIME_BETWEEN_PAUSES_MS = 60_000;
 const FAST_FAILURE_MS = 0.5;
 const TIMEOUT_MS = 250;
 
-/** A scenario for a seed. */
+/** Builds a scenario. Its random elements depend only on the seed. */
 export type MakeScenario = (seed: number) => Scenario;
 
 /**
- * The first eight are those by which the default was chosen; the black holes came later. What is
- * random in them depends on the seed only.
+ * The benchmark's scenarios. The default policy was tuned on the first eight, but not on the two
+ * with black holes.
  */
 export const SCENARIOS: readonly [MakeScenario, ...MakeScenario[]] = [
   homogeneous,
@@ -31,7 +31,7 @@ export const SCENARIOS: readonly [MakeScenario, ...MakeScenario[]] = [
   zoneBlackHole,
 ];
 
-/** All alike, at 90 %: nothing to learn, and little room. */
+/** Identical servers at 90% load, which leaves little spare capacity. */
 function homogeneous(): Scenario {
   return scenario(
     "homogeneous at 90 %",
@@ -40,7 +40,7 @@ function homogeneous(): Scenario {
   );
 }
 
-/** Half of the servers twice as fast as the others, at 60 % of what all can do. */
+/** Half of the servers are twice as fast as the others, at 60% load. */
 function heterogeneous(): Scenario {
   return scenario(
     "heterogeneous 2:1",
@@ -49,14 +49,14 @@ function heterogeneous(): Scenario {
   );
 }
 
-/** Each server stands still for half a second once a minute on average, at 70 %. */
+/** Each server pauses for 500 ms about once a minute, at 70% load. */
 function pauses(seed: number): Scenario {
   const random = seededRandom(seed).fork("pauses");
   const servers = fleet(() => ({ speed: 1, changes: pausesOf(random) }));
   return scenario("500-ms pauses", 0.7, servers);
 }
 
-/** One server 16 times as slow as the others, from the start, at 70 %. */
+/** One server is 16 times slower than the others, at 70% load. */
 function oneSlow(): Scenario {
   return scenario(
     "one server 16 × slower",
@@ -65,14 +65,14 @@ function oneSlow(): Scenario {
   );
 }
 
-/** One server answers every request at once, with an error, at 70 %. */
+/** One server fails every request immediately, at 70% load. */
 function oneFailsFast(): Scenario {
   const failures = [{ fromMs: 0, untilMs: Infinity, afterMs: FAST_FAILURE_MS }];
   const servers = fleet((at) => ({ speed: 1, ...(at === 0 && { failures }) }));
   return scenario("one server fails fast", 0.7, servers);
 }
 
-/** One after the other is gone for half a second, and slow for another: half as fast. At 60 %. */
+/** Each server in sequence is down for 500 ms and then at half speed for 500 ms, at 60% load. */
 function rollingRestart(): Scenario {
   const servers = fleet((at) => {
     const fromMs = WARM_UP_MS + (at * (DURATION_MS - WARM_UP_MS)) / SERVERS;
@@ -90,8 +90,8 @@ function rollingRestart(): Scenario {
 }
 
 /**
- * Clients that know nothing yet, counted from their first request, and a quarter of the servers cold:
- * a quarter as fast at first, warm after five seconds. At 60 %.
+ * New clients, measured from their first request, at 60% load. A quarter of the servers start at a
+ * quarter of their speed and warm up over five seconds.
  */
 function coldStart(): Scenario {
   const warming = [1, 2, 3, 4, 5].map((second) => ({
@@ -102,22 +102,22 @@ function coldStart(): Scenario {
   return { ...scenario("cold start", 0.6, servers), warmUpMs: 0, durationMs: DURATION_MS / 2 };
 }
 
-/** A quarter of the servers is gone after half of the time: connections are refused. At 60 %. */
+/** A quarter of the servers refuse connections in the second half of the run, at 60% load. */
 function zoneOutage(): Scenario {
   return scenario("zone outage", 0.6, failing(FAST_FAILURE_MS, 4));
 }
 
-/** One server accepts and never answers any more after half of the time. At 70 %. */
+/** One server accepts requests but never responds in the second half of the run, at 70% load. */
 function blackHole(): Scenario {
   return scenario("one black hole", 0.7, failing(TIMEOUT_MS, SERVERS));
 }
 
-/** A quarter of the servers does. At 60 %. */
+/** Same as `blackHole` for a quarter of the servers, at 60% load. */
 function zoneBlackHole(): Scenario {
   return scenario("zone of black holes", 0.6, failing(TIMEOUT_MS, 4));
 }
 
-/** Each `every`th server fails from half of the time on. */
+/** One in `every` servers fails during the second half of the run. */
 function failing(afterMs: number, every: number): readonly ServerPlan[] {
   const failures = [{ fromMs: DURATION_MS / 2, untilMs: Infinity, afterMs }];
   return fleet((at) => ({ speed: 1, ...(at % every === 0 && { failures }) }));

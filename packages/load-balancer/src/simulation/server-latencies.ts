@@ -1,28 +1,28 @@
-const KEPT = 32;
-const MOST = 64;
+const SAMPLES_PER_LEVEL = 32;
+const MAX_IN_FLIGHT = 64;
 
 /**
- * What a server answers probes with: the median of the latest latencies of requests that found about
- * as many others there. (Prequal, section 4.)
+ * The latency that a server reports to probes: the median over recent requests that arrived at a
+ * similar number of requests in flight (Prequal, section 4).
  */
 export class ServerLatencies {
   readonly #byInFlight: number[][] = [];
   readonly #nextAt: number[] = [];
 
   add(inFlight: number, latencyMs: number): void {
-    const at = Math.min(inFlight, MOST);
-    const kept = (this.#byInFlight[at] ??= []);
+    const at = Math.min(inFlight, MAX_IN_FLIGHT);
+    const samples = (this.#byInFlight[at] ??= []);
     const next = this.#nextAt[at] ?? 0;
-    kept[next] = latencyMs;
-    this.#nextAt[at] = (next + 1) % KEPT;
+    samples[next] = latencyMs;
+    this.#nextAt[at] = (next + 1) % SAMPLES_PER_LEVEL;
   }
 
-  /** 0 when there was no request yet. */
+  /** Returns 0 before the first request. */
   medianNear(inFlight: number): number {
-    const at = Math.min(inFlight, MOST);
-    for (let distance = 0; distance <= MOST; distance++) {
-      const kept = this.#byInFlight[at - distance] ?? this.#byInFlight[at + distance];
-      if (kept !== undefined) return median(kept);
+    const at = Math.min(inFlight, MAX_IN_FLIGHT);
+    for (let distance = 0; distance <= MAX_IN_FLIGHT; distance++) {
+      const samples = this.#byInFlight[at - distance] ?? this.#byInFlight[at + distance];
+      if (samples !== undefined) return median(samples);
     }
     return 0;
   }

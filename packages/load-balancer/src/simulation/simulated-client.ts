@@ -1,7 +1,7 @@
 import type { Random } from "@quorate/runtime";
 import { BalancerCore, type CoreOptions } from "../core/balancer-core.ts";
 
-/** A balancer's core with what one client knows: its own requests. Slot and server are one number. */
+/** A client with its own `BalancerCore`. Each server's slot equals its index. */
 export class SimulatedClient {
   readonly #core: BalancerCore;
 
@@ -15,7 +15,7 @@ export class SimulatedClient {
     this.#core.update(endpoints, 0);
   }
 
-  /** Not one of those tried (by id), as far as there are others. */
+  /** Picks a server whose ID is not in `tried`, if there is one. */
   pick(nowMs: number, tried: ReadonlySet<string>): number {
     return this.#core.pick(nowMs, tried.size === 0 ? undefined : { exclude: tried });
   }
@@ -31,7 +31,7 @@ export class SimulatedClient {
     );
   }
 
-  /** The slot that the policy wants to probe; -1 for none, or no more. */
+  /** Returns the next slot to probe, or -1 if there is none. */
   nextProbe(nowMs: number): number {
     return this.#core.policy.nextProbe?.(nowMs) ?? -1;
   }

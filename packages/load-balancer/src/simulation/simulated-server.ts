@@ -1,17 +1,17 @@
 import type { FailureSpan, ServerPlan, SpeedChange } from "./scenario.ts";
 
 /**
- * One worker and its queue, first come, first served, without a bound. Since what happens to it is
- * known beforehand, a request's end is computed as it arrives, and there are no events in between.
+ * A single worker with an unbounded first-in, first-out queue. Its plan is known in advance, so a
+ * request's completion time is computed on arrival, without intermediate events.
  */
 export class SimulatedServer {
   readonly #changes: readonly SpeedChange[];
   readonly #failures: readonly FailureSpan[];
   #freeAtMs = 0;
-  /** Of the last change that lies before `#freeAtMs`; the queue never goes back. */
+  /** Index of the speed change in effect when the latest request starts. It never decreases. */
   #changeAt = 0;
   #failureAt = 0;
-  /** Requests that are here. */
+  /** Number of requests that are queued or being served. */
   inFlight = 0;
 
   constructor({ speed, changes = [], failures = [] }: ServerPlan) {
@@ -19,19 +19,14 @@ export class SimulatedServer {
     this.#failures = failures;
   }
 
-  /** After how long a request that arrives now fails; 0 when it does not. Times must not go back. */
+  /** Returns the time until a request arriving now fails, or 0. `nowMs` must not decrease. */
   failsAfterMs(nowMs: number): number {
     while ((this.#failures[this.#failureAt]?.untilMs ?? Infinity) <= nowMs) this.#failureAt++;
     const failure = this.#failures[this.#failureAt];
     return failure !== undefined && failure.fromMs <= nowMs ? failure.afterMs : 0;
   }
 
-  /** Work still to be done is gone, as with a restart: nobody waits for it. */
-  clear(nowMs: number): void {
-    this.#freeAtMs = nowMs;
-  }
-
-  /** Takes a request in, and returns when it will be done. */
+  /** Enqueues a request and returns its completion time. */
   accept(nowMs: number, work: number): number {
     const startMs = Math.max(nowMs, this.#freeAtMs);
     while ((this.#changes[this.#changeAt + 1]?.fromMs ?? Infinity) <= startMs) this.#changeAt++;
@@ -39,7 +34,7 @@ export class SimulatedServer {
     return this.#freeAtMs;
   }
 
-  /** When a request would be done that arrived now: what only the oracle knows. */
+  /** Returns the completion time of a request without enqueuing it. Only the oracle uses this. */
   wouldEndAtMs(nowMs: number, work: number): number {
     return this.#endOf(Math.max(nowMs, this.#freeAtMs), work);
   }

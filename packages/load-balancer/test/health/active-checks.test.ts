@@ -25,16 +25,16 @@ function checking(check: HealthCheck): {
 const a: Endpoint = { id: "a", host: "127.0.0.1", port: 1 };
 
 describe("active checks", () => {
-  it("a check that ignores its signal has failed at its timeout, and the next one follows", async () => {
+  it("a check that ignores its signal fails at its timeout, and the next one runs", async () => {
     let hangs = true;
-    let begun = 0;
+    let started = 0;
     const { checks, clock, verdicts } = checking(() => {
-      begun++;
+      started++;
       return hangs ? new Promise(() => undefined) : Promise.resolve();
     });
     checks.watch([a]);
     await clock.advance(100 + 50 + 100 + 50);
-    expect(begun).toBe(2);
+    expect(started).toBe(2);
     expect(verdicts).toEqual(["a:1 false: 2 checks failed, the last one: timed out after 50 ms"]);
     hangs = false;
     await clock.advance(100);
@@ -42,7 +42,7 @@ describe("active checks", () => {
     checks.stop();
   });
 
-  it("what a late check finds is nobody's: neither a verdict nor an unhandled rejection", async () => {
+  it("a late result causes neither a verdict nor an unhandled rejection", async () => {
     const late: ((error: Error) => void)[] = [];
     const { checks, clock, verdicts } = checking(
       () => new Promise((_resolve, reject) => late.push(reject)),
@@ -55,7 +55,7 @@ describe("active checks", () => {
     checks.stop();
   });
 
-  it("a check that throws at once, or no Error at all, has failed with what it threw", async () => {
+  it("a check that throws a string synchronously fails with that string", async () => {
     const { checks, clock, verdicts } = checking(() => {
       throw "not even an Error";
     });
@@ -65,18 +65,18 @@ describe("active checks", () => {
     checks.stop();
   });
 
-  it("an endpoint that has moved is checked where it is now", async () => {
-    const asked: number[] = [];
-    const { checks, clock } = checking(async ({ port }) => void asked.push(port));
+  it("an endpoint whose address changed is checked at the new address", async () => {
+    const ports: number[] = [];
+    const { checks, clock } = checking(async ({ port }) => void ports.push(port));
     checks.watch([a]);
     await clock.advance(100);
     checks.watch([{ ...a, port: 2 }]);
     await clock.advance(100);
-    expect(asked).toEqual([1, 2]);
+    expect(ports).toEqual([1, 2]);
     checks.stop();
   });
 
-  it("one that left is told to stop, and gets no verdict", async () => {
+  it("the check of a removed endpoint is aborted and gives no verdict", async () => {
     const signals: AbortSignal[] = [];
     const { checks, clock, verdicts } = checking((_endpoint, given) => {
       signals.push(given);

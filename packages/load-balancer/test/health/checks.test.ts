@@ -22,7 +22,7 @@ async function listening(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** The first connection to the server is over. */
+/** Resolves when the first connection to the server closes. */
 function disconnected(server: Server): Promise<unknown> {
   return new Promise((resolve) =>
     server.once("connection", (socket: Socket) => socket.once("close", resolve)),
@@ -36,7 +36,7 @@ function at(port: number): Endpoint {
 const never = new AbortController().signal;
 
 describe("tcpCheck", () => {
-  it("healthy where a connection is accepted, which it closes at once", async () => {
+  it("succeeds if the connection is accepted, and closes it immediately", async () => {
     const server = createServer((socket) => socket.resume());
     const port = await listening(server);
     const gone = disconnected(server);
@@ -44,10 +44,10 @@ describe("tcpCheck", () => {
     await gone;
   });
 
-  it("unhealthy where it is refused, or when it is aborted", async () => {
+  it("fails if the connection is refused or the check is aborted", async () => {
     await expect(tcpCheck()(at(await deadPort()), never)).rejects.toThrow("ECONNREFUSED");
     const aborted = new AbortController();
-    // A connection is never there in the same turn of the event loop.
+    // A connection is never established in the same turn of the event loop.
     const checking = tcpCheck()(at(await listening(createServer())), aborted.signal);
     aborted.abort(new Error("too late"));
     await expect(checking).rejects.toThrow("too late");
@@ -55,7 +55,7 @@ describe("tcpCheck", () => {
 });
 
 describe("httpCheck", () => {
-  it("asks for what it is told to, and goes by the status", async () => {
+  it("sends the configured request and evaluates the status", async () => {
     const seen: string[] = [];
     const port = await listening(
       createHttpServer((request, response) => {
@@ -73,7 +73,7 @@ describe("httpCheck", () => {
     expect(seen).toEqual(["HEAD /well yes", "GET /sick undefined", "GET /sick undefined"]);
   });
 
-  it("a CA of one's own: healthy when told of it, and by the endpoint's name whatever Host says", async () => {
+  it("trusts a configured CA, and verifies the endpoint's name regardless of Host", async () => {
     const { endpoint, connections, ca } = await tlsEndpoint();
     await expect(httpCheck()(endpoint, never)).rejects.toThrow("certificate");
     const tls = { ca };
@@ -93,7 +93,7 @@ describe("httpCheck", () => {
     await gone;
   });
 
-  it("unhealthy where it is refused, where there is no HTTP, or when it is aborted", async () => {
+  it("fails on a refused connection, a response that is not HTTP, or an abort", async () => {
     await expect(httpCheck()(at(await deadPort()), never)).rejects.toThrow("ECONNREFUSED");
     const noHttp = await listening(createServer((socket) => socket.end("SSH-2.0\r\n\r\n")));
     await expect(httpCheck()(at(noHttp), never)).rejects.toThrow("Parse Error");

@@ -1,6 +1,6 @@
 import type { HealthEvent } from "../../src/index.ts";
 
-/** When what went wrong with which endpoint, by the wall's clock of the test process. */
+/** A fault injected into one endpoint. Times are from `performance.now()`. */
 export interface Fault {
   readonly name: string;
   readonly endpoint: string;
@@ -8,20 +8,20 @@ export interface Fault {
   untilMs: number;
 }
 
-/** Puts faults, the balancer's events and the answers together. */
+/** Correlates faults with the balancer's events and successful responses. */
 export class Ledger {
   readonly faults: Fault[] = [];
-  readonly #out: { readonly endpoint: string; readonly atMs: number }[] = [];
-  readonly #answers: { readonly endpoint: string; readonly atMs: number }[] = [];
+  readonly #ejections: { readonly endpoint: string; readonly atMs: number }[] = [];
+  readonly #successes: { readonly endpoint: string; readonly atMs: number }[] = [];
   #recovered: (() => void) | undefined;
 
   event({ type, endpoint }: HealthEvent): void {
     if (type !== "ejected" && type !== "unhealthy") return;
-    this.#out.push({ endpoint: endpoint.id, atMs: performance.now() });
+    this.#ejections.push({ endpoint: endpoint.id, atMs: performance.now() });
   }
 
-  answered(endpoint: string): void {
-    this.#answers.push({ endpoint, atMs: performance.now() });
+  succeeded(endpoint: string): void {
+    this.#successes.push({ endpoint, atMs: performance.now() });
     if (this.#recovered && this.#areAllRecovered()) this.#recovered();
   }
 
@@ -31,17 +31,17 @@ export class Ledger {
     return fault;
   }
 
-  /** From the fault to the balancer's taking the endpoint out; NaN when it did not. */
+  /** Time from the fault until the endpoint was ejected or marked unhealthy, or NaN. */
   ejectionMs({ endpoint, fromMs, untilMs }: Fault): number {
-    return first(this.#out, endpoint, fromMs, untilMs) - fromMs;
+    return first(this.#ejections, endpoint, fromMs, untilMs) - fromMs;
   }
 
-  /** From the fault's end to the endpoint's next answer; NaN when there was none. */
+  /** Time from the end of the fault until the endpoint's next success, or NaN. */
   recoveryMs({ endpoint, untilMs }: Fault): number {
-    return first(this.#answers, endpoint, untilMs, Infinity) - untilMs;
+    return first(this.#successes, endpoint, untilMs, Infinity) - untilMs;
   }
 
-  /** Resolves with the answer after which each endpoint has answered again. */
+  /** Resolves once every endpoint has succeeded again after its fault. */
   whenAllRecovered(): Promise<void> {
     return new Promise((resolve) => {
       this.#recovered = resolve;

@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 
 const SCRIPT = fileURLToPath(new URL("./server-process.ts", import.meta.url));
 
-/** A server in a process of its own, with the faults that a process can have. */
+/** A server in a child process, which can be killed, paused or made to misbehave. */
 export class RealServer {
   port = 0;
   readonly #file: string;
@@ -15,7 +15,7 @@ export class RealServer {
     this.#file = file;
   }
 
-  /** On the same port as before, once it has one. */
+  /** Starts the server. A restart reuses the port. */
   async start(): Promise<void> {
     this.#child = fork(SCRIPT, [String(this.port), this.#file], {
       execArgv: ["--import", "@oxc-node/core/register"],
@@ -44,7 +44,7 @@ export class RealServer {
     this.#child?.send(how);
   }
 
-  /** The URLs of the POSTs that arrived, in order, one for each time. */
+  /** The URL of every POST received, in order and including duplicates. */
   get posts(): string[] {
     if (!existsSync(this.#file)) return [];
     return readFileSync(this.#file, "utf8").split("\n").filter(Boolean);

@@ -1,8 +1,8 @@
 /**
- * One of the real servers. Writes down each POST before it answers, in a file of its own, so that
- * not even SIGKILL hides one. Told by its parent how to behave: `well`, `slow` or `fail`.
+ * The program of a `RealServer`. It appends each POST to a file before responding, so the record
+ * survives SIGKILL. The parent sets its behavior with the message `well`, `slow` or `fail`.
  *
- * Arguments: the port (0 for a free one), the file.
+ * Arguments: the port (0 for any free one) and the file.
  */
 import { appendFileSync } from "node:fs";
 import { createServer } from "node:http";
@@ -23,5 +23,5 @@ const server = createServer((request, response) => {
 server.listen(Number(port), "127.0.0.1", () => {
   process.send?.((server.address() as AddressInfo).port);
 });
-process.on("message", (told) => (behaviour = String(told)));
+process.on("message", (message) => (behaviour = String(message)));
 process.once("disconnect", () => process.exit());

@@ -3,26 +3,29 @@ import type { Fleet } from "../fleet.ts";
 import { LatencyEstimates } from "../latency-estimates.ts";
 import type { Candidates, Chooser, Policy } from "../policy.ts";
 
-/** What the default policy may be told. */
+/** Options for the default policy, `adaptive`. */
 export interface AdaptiveOptions {
-  /** After this time a measurement weighs 1/e of what it did, milliseconds. @default 10000 */
+  /** The time in which a latency sample's weight decays to 1/e, in ms. @default 10000 */
   readonly decayMs?: number;
-  /** After this time without an answer an idle endpoint is expected to be twice as fast. @default 10000 */
+  /** The idle time after which an endpoint's latency estimate is halved, in ms. @default 10000 */
   readonly forgetMs?: number;
-  /** What a failure counts as: so many times the fleet's mean latency. From 1. @default 10 */
+  /**
+   * A failure counts as this multiple of its latency or the mean latency of all endpoints,
+   * whichever is greater. At least 1.
+   *
+   * @default 10
+   */
   readonly failurePenalty?: number;
 }
 
 /**
- * The default: the least expected latency × ((in flight + 1) / weight)² of all. The expected latency
- * is a moving average of what this client measured there; of an idle endpoint it sinks with time, so
- * that one which was slow is tried again; one of which nothing is known is tried at once, with one
- * request. O(n).
+ * Picks the lowest expected latency × ((in flight + 1) / weight)², in O(n). The expected latency is
+ * a moving average of this client's samples. It decays while an endpoint is idle, so a slow
+ * endpoint is eventually tried again. An endpoint without samples gets one request immediately.
  *
- * That all are looked at is what makes it work: many clients, each with its own averages, come to
- * prefer different endpoints, and whoever has an endpoint mostly to himself knows its queue from his
- * own requests in flight. The square keeps a second request away from where one already waits. Chosen
- * by simulation; DESIGN.md has what else was tried.
+ * The full scan matters. Clients tend to prefer different endpoints, and a client that is an
+ * endpoint's main user can infer its queue from its own requests in flight. The square discourages
+ * a second request to a busy endpoint. DESIGN.md lists the alternatives that were simulated.
  */
 export class Adaptive implements Policy {
   readonly #fleet: Fleet;
@@ -62,7 +65,7 @@ class AdaptiveChooser implements Chooser {
   readonly #forgetMs: number;
   #slots: Int32Array = new Int32Array();
   #count = 0;
-  #least: Int32Array = new Int32Array();
+  #cheapest: Int32Array = new Int32Array();
 
   constructor(fleet: Fleet, random: Random, estimates: LatencyEstimates, forgetMs: number) {
     this.#fleet = fleet;
@@ -74,7 +77,7 @@ class AdaptiveChooser implements Chooser {
   update({ slots, count }: Candidates): void {
     this.#slots = slots;
     this.#count = count;
-    this.#least = new Int32Array(count);
+    this.#cheapest = new Int32Array(count);
   }
 
   pick(nowMs: number): number {
@@ -83,9 +86,9 @@ class AdaptiveChooser implements Chooser {
     const unknownMs = this.#estimates.meanMs || 1;
     const forgetMs = this.#forgetMs;
     const slots = this.#slots;
-    const least = this.#least;
-    let leastCost = Infinity;
-    let equals = 0;
+    const cheapest = this.#cheapest;
+    let minCost = Infinity;
+    let ties = 0;
     for (let index = 0; index < this.#count; index++) {
       const slot = slots[index] as number;
       const requests = (inFlight[slot] as number) + 1;
@@ -97,14 +100,14 @@ class AdaptiveChooser implements Chooser {
         const idle = (nowMs - (measuredAtMs[slot] as number)) / forgetMs;
         cost /= 1 + idle * idle;
       }
-      if (cost > leastCost) continue;
-      if (cost < leastCost) {
-        leastCost = cost;
-        equals = 0;
+      if (cost > minCost) continue;
+      if (cost < minCost) {
+        minCost = cost;
+        ties = 0;
       }
-      least[equals++] = slot;
+      cheapest[ties++] = slot;
     }
-    if (equals === 1) return least[0] as number;
-    return least[Math.floor(this.#random.next() * equals)] as number;
+    if (ties === 1) return cheapest[0] as number;
+    return cheapest[Math.floor(this.#random.next() * ties)] as number;
   }
 }

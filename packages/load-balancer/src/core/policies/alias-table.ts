@@ -1,5 +1,5 @@
 /**
- * Draws an index by weight in O(1), with one random number; built in O(n).
+ * Samples an index by weight in O(1) from one random number. Construction is O(n).
  *
  * Source: M. D. Vose, "A linear algorithm for generating random numbers with a given distribution",
  * IEEE Transactions on Software Engineering 17(9), 1991.
@@ -8,7 +8,7 @@ export class AliasTable {
   readonly #keep: Float64Array;
   readonly #alias: Int32Array;
 
-  /** At least one weight; all above 0. */
+  /** @param weights At least one weight, all greater than 0. */
   constructor(weights: ArrayLike<number>) {
     const count = weights.length;
     let total = 0;
@@ -19,14 +19,14 @@ export class AliasTable {
     this.#pair(scaled);
   }
 
-  /** `uniform`: at least 0, below 1. */
+  /** @param uniform A random number in [0, 1). */
   draw(uniform: number): number {
     const scaled = uniform * this.#keep.length;
     const index = Math.floor(scaled);
     return scaled - index < (this.#keep[index] as number) ? index : (this.#alias[index] as number);
   }
 
-  /** Each index below the mean is filled up by one above it. */
+  /** Tops up each index whose weight is below the mean from one whose weight is above it. */
   #pair(scaled: Float64Array): void {
     const small: number[] = [];
     const large: number[] = [];

@@ -4,25 +4,25 @@ import type { Candidates, Chooser } from "../policy.ts";
 import { WeightedRandomChooser } from "./random.ts";
 
 /**
- * Of two candidates drawn by weight the one that costs less; of equal ones the first. O(1). The cost
- * is a method for the reason that `FullScan` gives.
+ * Samples two candidates by weight and picks the cheaper one, or the first in a tie, in O(1). See
+ * `FullScan` for why the cost is a method.
  */
 export abstract class BetterOfTwo implements Chooser {
-  readonly #drawn: WeightedRandomChooser;
+  readonly #sampler: WeightedRandomChooser;
 
   constructor(fleet: Fleet, random: Random) {
-    this.#drawn = new WeightedRandomChooser(fleet, random);
+    this.#sampler = new WeightedRandomChooser(fleet, random);
   }
 
   protected abstract costOf(slot: number, nowMs: number): number;
 
   update(candidates: Candidates): void {
-    this.#drawn.update(candidates);
+    this.#sampler.update(candidates);
   }
 
   pick(nowMs: number): number {
-    const one = this.#drawn.pick();
-    const other = this.#drawn.another(one);
+    const one = this.#sampler.pick();
+    const other = this.#sampler.another(one);
     return this.costOf(other, nowMs) < this.costOf(one, nowMs) ? other : one;
   }
 }

@@ -7,13 +7,13 @@ import type { Candidates, Chooser, Policy } from "../policy.ts";
 import { WeightedRandom } from "./random.ts";
 
 /**
- * The endpoint that holds the request's `hashKey`, on a hash ring or in a Maglev table; any without a
- * key. As an endpoint becomes unhealthy only its own keys go elsewhere (with Maglev a few more). By
- * the weight that the endpoint was given: slow start moves no keys. O(1).
+ * Picks the owner of the request's `hashKey` on a hash ring or in a Maglev table, in O(1). Without
+ * a key it picks at random. When an endpoint becomes unhealthy, only its keys move (with Maglev, a
+ * few others too). It uses the configured weights, so slow start moves no keys.
  *
- * With a `loadFactor`, an endpoint with more than that times its share of all requests in flight
- * passes keys on to the next in their order ("Consistent hashing with bounded loads", Mirrokni,
- * Thorup, Zadimoghaddam, SODA 2018).
+ * With a `loadFactor`, a key skips endpoints that have more than that multiple of their share of
+ * the requests in flight ("Consistent hashing with bounded loads", Mirrokni, Thorup and
+ * Zadimoghaddam, SODA 2018).
  */
 export class Hashing implements Policy {
   readonly #fleet: Fleet;
@@ -84,14 +84,14 @@ class HashingChooser implements Chooser {
 
 class BoundedChooser extends HashingChooser {
   readonly #loadFactor: number;
-  readonly #hasRoom: (name: string) => boolean;
+  readonly #hasCapacity: (name: string) => boolean;
   #totalWeight = 0;
   #limitPerWeight = 0;
 
   constructor(fleet: Fleet, locator: Locator, keyless: Chooser, loadFactor: number) {
     super(fleet, locator, keyless);
     this.#loadFactor = loadFactor;
-    this.#hasRoom = (name) => {
+    this.#hasCapacity = (name) => {
       const slot = this.slotOf.get(name) as number;
       const limit = this.#limitPerWeight * weightAsCandidate(fleet.endpoints[slot] as Endpoint);
       return (fleet.inFlight[slot] as number) < limit;
@@ -106,7 +106,7 @@ class BoundedChooser extends HashingChooser {
 
   protected override slotFor(key: Key): number {
     this.#limitPerWeight = (this.#loadFactor * (this.fleet.totalInFlight + 1)) / this.#totalWeight;
-    // The limits sum up to more than all requests, so there is always one with room.
-    return this.slotOf.get(this.locator.locateWhere(key, this.#hasRoom) as string) as number;
+    // The limits add up to more than the requests in flight, so some endpoint has capacity.
+    return this.slotOf.get(this.locator.locateWhere(key, this.#hasCapacity) as string) as number;
   }
 }

@@ -4,16 +4,13 @@ import type { Chooser, Policy } from "../policy.ts";
 import { BetterOfTwo } from "./better-of-two.ts";
 import { FullScan } from "./full-scan.ts";
 
-/**
- * The fewest requests in flight for its weight: the greatest weight / (in flight + 1)^bias of all;
- * of equals any. O(n).
- */
+/** Picks the highest weight / (in flight + 1)^bias in O(n), and breaks ties at random. */
 export class LeastRequests implements Policy {
   readonly #fleet: Fleet;
   readonly #random: Random;
   readonly #bias: number;
 
-  /** A bias of 0 looks at weights only, of 1 shares requests in flight by weight. */
+  /** With bias 0 only weights matter. With 1, requests in flight are proportional to weight. */
   constructor(fleet: Fleet, random: Random, bias: number) {
     this.#fleet = fleet;
     this.#random = random;
@@ -41,10 +38,10 @@ class LeastRequestsChooser extends FullScan {
 }
 
 /**
- * The better of two drawn by weight, by the same measure. O(1).
+ * Samples two endpoints by weight and compares them like `LeastRequests`, in O(1).
  *
- * Source: M. Mitzenmacher, "The power of two choices in randomized load balancing", IEEE TPDS 12(10),
- * 2001; Envoy's least request.
+ * Source: M. Mitzenmacher, "The power of two choices in randomized load balancing", IEEE TPDS
+ * 12(10), 2001; Envoy's least request policy.
  */
 export class TwoChoices implements Policy {
   readonly #fleet: Fleet;

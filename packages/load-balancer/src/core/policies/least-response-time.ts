@@ -5,8 +5,8 @@ import type { Chooser, Policy } from "../policy.ts";
 import { FullScan } from "./full-scan.ts";
 
 /**
- * The least average response time × (in flight + 1) / weight of all; one of which nothing is known
- * first, as long as nothing is in flight there. O(n).
+ * Picks the lowest average response time × (in flight + 1) / weight, in O(n). An idle endpoint
+ * without samples is picked first.
  *
  * Source: nginx Plus, least_time.
  */

@@ -4,13 +4,13 @@ import { LatencyEstimates } from "../latency-estimates.ts";
 import type { Chooser, Policy } from "../policy.ts";
 import { BetterOfTwo } from "./better-of-two.ts";
 
-/** What an endpoint costs of which nothing is known but that requests to it are in flight. */
+/** The cost per request in flight on an endpoint that has no samples yet. */
 const UNKNOWN_MS = 1_000;
 
 /**
- * The better of two drawn by weight: the lower estimate × (in flight + 1). The estimate jumps to a
- * latency above it and comes down slowly, by time; here it comes down, too, while nothing is sent,
- * as Finagle has it, so that an endpoint which was slow once is tried again. O(1).
+ * Samples two endpoints by weight and picks the lower estimate × (in flight + 1), in O(1). The
+ * estimate jumps up to any higher sample and decays over time. As in Finagle, it also decays while
+ * the endpoint is idle, so that a slow endpoint is eventually tried again.
  *
  * Source: Finagle, com.twitter.finagle.loadbalancer.PeakEwma.
  */

@@ -5,57 +5,55 @@ import { ProbePool } from "../probe-pool.ts";
 import { RunningQuantile } from "../running-quantile.ts";
 import { RandomPolicy } from "./random.ts";
 
-/** How Prequal probes and chooses; the paper's values are the defaults. */
+/** Options for the `prequal` policy. The defaults are those of the paper. */
 export interface PrequalOptions {
-  /** Probes sent for each pick; above 0, maybe a fraction. @default 3 */
+  /** Number of probes sent per pick. May be a fraction. @default 3 */
   readonly probesPerPick?: number;
-  /** Probes removed for each pick, by turns the oldest and the worst. From 0. @default 1 */
+  /** Number of responses evicted per pick, alternating between oldest and worst. @default 1 */
   readonly removalsPerPick?: number;
-  /** Most answers kept. From 2. @default 16 */
+  /** Maximum number of probe responses in the pool. At least 2. @default 16 */
   readonly poolSize?: number;
-  /** How long an answer is used, milliseconds. @default 1000 */
+  /** Maximum age of a probe response, in ms. @default 1000 */
   readonly maxAgeMs?: number;
-  /** An endpoint is hot above this quantile of the latest in-flight counts. @default 0.84 */
+  /** An endpoint is hot above this quantile of the recent in-flight counts. @default 0.84 */
   readonly hotQuantile?: number;
-  /** How fast the pool may grow, as the paper's δ. @default 1 */
+  /** The net rate at which the pool fills, δ in the paper. @default 1 */
   readonly delta?: number;
 }
 
-const RECENT = 64;
-const MOST_AVERSE = 101;
+const QUANTILE_WINDOW = 64;
+const MAX_AVERSION = 101;
 const TARGETS_AHEAD = 64;
-/** A random number of 53 bits chooses several endpoints one after the other: 32 bits stay for the last. */
-const MOST_OUTCOMES: number = 2 ** 21;
+/** One 53-bit random number selects several endpoints, leaving 32 bits for the last one. */
+const MAX_OUTCOMES: number = 2 ** 21;
 
 /**
- * Asynchronous probes of random endpoints say how many requests each has in flight, from all clients,
- * and its latency at such a load; the pick is the cold one of lowest latency, or else the one of
- * fewest requests. Needs a `probe`. Per pick O(pool).
+ * Probes random endpoints asynchronously for their requests in flight from all clients and their
+ * latency at that load. Picks the cold endpoint with the lowest latency, or else the one with the
+ * fewest requests, in O(pool size). Requires a `probe`.
  *
- * An endpoint that failed is kept out of the choice as long as its share of failures is above its
- * fellows': the answer of a probe says nothing about errors (the paper's "sinkholing", section 4).
+ * Probes do not reveal errors, so a failing endpoint would attract requests ("sinkholing" in
+ * section 4 of the paper). Its cost is therefore raised according to its recent failure rate.
  *
- * Source: B. Wydrowski et al., "Load is not what you should balance: introducing Prequal", NSDI 2024.
+ * Source: B. Wydrowski et al., "Load is not what you should balance: introducing Prequal",
+ * NSDI 2024.
  */
 export class Prequal implements Policy {
   readonly #fleet: Fleet;
   readonly #random: Random;
   readonly #options: Required<PrequalOptions>;
   readonly #inFlight: RunningQuantile;
-  #mostUses = 2;
+  #maxUses = 2;
   #probesDue = 0;
-  /** Where the next probes go: the first `#targetsLeft`, from the last of them on. */
+  /** A stack of `#targetsLeft` slots to probe next. */
   readonly #targets = new Int32Array(TARGETS_AHEAD);
   #targetsLeft = 0;
   #removalsDue = 0;
   #removeOldest = false;
-  /**
-   * By slot: the factor on what the endpoint costs, 1 to 101 by its share of failures, which decays with
-   * each answer.
-   */
+  /** By slot: a cost factor from 1 to 101, following a moving average of the failure rate. */
   #aversion: Float64Array = new Float64Array();
-  /** Whether what the pool's answers are judged by has changed. */
-  #mustJudge = false;
+  /** Whether the pool's costs must be recomputed. */
+  #areCostsStale = false;
   #hotAbove = 0;
   #isCandidate: Uint8Array = new Uint8Array();
   #candidates: Candidates = { slots: new Int32Array(), count: 0 };
@@ -72,7 +70,7 @@ export class Prequal implements Policy {
       hotQuantile: options.hotQuantile ?? 0.84,
       delta: options.delta ?? 1,
     };
-    this.#inFlight = new RunningQuantile(RECENT, this.#options.hotQuantile);
+    this.#inFlight = new RunningQuantile(QUANTILE_WINDOW, this.#options.hotQuantile);
     this.pool = new ProbePool(this.#options.poolSize, this.#options.maxAgeMs);
   }
 
@@ -87,26 +85,28 @@ export class Prequal implements Policy {
       this.#aversion = grown;
     }
     this.#aversion[slot] = 1;
-    this.#mustJudge = true;
-    this.pool.forget(slot);
+    this.#areCostsStale = true;
+    this.pool.removeSlot(slot);
   }
 
   /**
-   * A slot among `candidates`, those of which `isCandidate` is 1; -1 when no answer helps. They are the
-   * ones to be probed as well. A change of them comes with another `isCandidate`.
+   * Picks one of `candidates`, or returns -1 if no probe response is usable. Later probes also go
+   * to these candidates.
+   *
+   * @param isCandidate By slot, 1 for candidates. Must be a new array whenever they change.
    */
   choose(nowMs: number, candidates: Candidates, isCandidate: Uint8Array): number {
     if (isCandidate !== this.#isCandidate) {
       this.#candidates = candidates;
       this.#isCandidate = isCandidate;
-      this.#mostUses = this.#reuses();
+      this.#maxUses = this.#reuses();
       this.#targetsLeft = 0;
-      this.#mustJudge = true;
+      this.#areCostsStale = true;
     }
     const { pool } = this;
     pool.expire(nowMs);
-    if (this.#mustJudge || this.#inFlight.value !== this.#hotAbove) this.#judge();
-    const slot = pool.use(this.#mostUses);
+    if (this.#areCostsStale || this.#inFlight.value !== this.#hotAbove) this.#updateCosts();
+    const slot = pool.use(this.#maxUses);
     this.#probesDue += this.#options.probesPerPick;
     this.#removalsDue += this.#options.removalsPerPick;
     while (this.#removalsDue >= 1) {
@@ -122,8 +122,8 @@ export class Prequal implements Policy {
     if (latencyMs < 0) return;
     const aversion = this.#aversion[slot] as number;
     if (aversion === 1 && !failed) return;
-    this.#aversion[slot] = aversion + ((failed ? MOST_AVERSE : 1) - aversion) * 0.2;
-    this.#mustJudge = true;
+    this.#aversion[slot] = aversion + ((failed ? MAX_AVERSION : 1) - aversion) * 0.2;
+    this.#areCostsStale = true;
   }
 
   nextProbe(): number {
@@ -137,20 +137,20 @@ export class Prequal implements Policy {
     this.#inFlight.add(inFlight);
   }
 
-  #judge(): void {
+  #updateCosts(): void {
     this.#hotAbove = this.#inFlight.value;
-    this.#mustJudge = false;
-    this.pool.judge(this.#hotAbove, this.#aversion, this.#isCandidate);
+    this.#areCostsStale = false;
+    this.pool.setCriteria(this.#hotAbove, this.#aversion, this.#isCandidate);
   }
 
-  /** False when there is nobody to probe. */
+  /** Returns false if there are no candidates to probe. */
   #drawTargets(): boolean {
     const { slots, count } = this.#candidates;
     if (count === 0) return false;
     const targets = this.#targets;
-    for (let drawn = 0, uniform = 0, outcomes = MOST_OUTCOMES + 1; drawn < TARGETS_AHEAD; drawn++) {
+    for (let drawn = 0, uniform = 0, outcomes = MAX_OUTCOMES + 1; drawn < TARGETS_AHEAD; drawn++) {
       outcomes *= count;
-      if (outcomes > MOST_OUTCOMES) {
+      if (outcomes > MAX_OUTCOMES) {
         uniform = this.#random.next();
         outcomes = count;
       }
@@ -162,7 +162,7 @@ export class Prequal implements Policy {
     return true;
   }
 
-  /** The paper's b_reuse; whole, as uses are. */
+  /** The paper's b_reuse, rounded up to an integer. */
   #reuses(): number {
     const { probesPerPick, removalsPerPick, poolSize, delta } = this.#options;
     const share = 1 - Math.min(1, poolSize / Math.max(1, this.#candidates.count));

@@ -3,7 +3,7 @@ import type { Fleet } from "../fleet.ts";
 import type { Candidates, Chooser, Policy } from "../policy.ts";
 import { AliasTable } from "./alias-table.ts";
 
-/** Any, all equally likely; weights are ignored. O(1). */
+/** Picks uniformly at random in O(1). Ignores weights. */
 export class RandomPolicy implements Policy {
   readonly #random: Random;
 
@@ -35,7 +35,7 @@ class RandomChooser implements Chooser {
   }
 }
 
-/** Any, each as likely as its weight says. O(1). */
+/** Picks at random in proportion to weight, in O(1). */
 export class WeightedRandom implements Policy {
   readonly #fleet: Fleet;
   readonly #random: Random;
@@ -50,13 +50,13 @@ export class WeightedRandom implements Policy {
   }
 }
 
-/** Also the first half of the policies that choose the better of a few. */
+/** Samples by weight. `BetterOfTwo` uses it as well. */
 export class WeightedRandomChooser implements Chooser {
   readonly #fleet: Fleet;
   readonly #random: Random;
   #slots: Int32Array = new Int32Array();
   #count = 0;
-  /** Undefined when all weights are equal. */
+  /** `undefined` if all weights are equal. */
   #table: AliasTable | undefined;
 
   constructor(fleet: Fleet, random: Random) {
@@ -81,7 +81,7 @@ export class WeightedRandomChooser implements Chooser {
     return this.#slots[index] as number;
   }
 
-  /** Another than `slot` where there is one, in a few draws; else `slot` itself. */
+  /** Tries a few times to sample a slot other than `slot`, and returns `slot` if that fails. */
   another(slot: number): number {
     for (let draw = 0; draw < 4; draw++) {
       const other = this.pick();

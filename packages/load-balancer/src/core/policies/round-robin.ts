@@ -1,6 +1,6 @@
 import type { Candidates, Chooser, Policy } from "../policy.ts";
 
-/** Each in turn; weights are ignored. O(1). */
+/** Picks the endpoints in rotation, in O(1). Ignores weights. */
 export class RoundRobin implements Policy {
   chooser(): Chooser {
     return new RoundRobinChooser();

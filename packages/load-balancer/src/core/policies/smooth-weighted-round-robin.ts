@@ -1,14 +1,14 @@
 import type { Fleet } from "../fleet.ts";
 import type { Candidates, Chooser, Policy } from "../policy.ts";
 
-/** The longest sequence that is kept: 256 KiB. */
+/** The longest sequence that is cached, which takes 256 KiB. */
 const MAX_PERIOD = 65_536;
 
 /**
- * In turn, each as often as its weight says, and as evenly spread as can be: {5, 1, 1} gives
- * a a b a c a a. The sequence repeats after the sum of the weights (over their greatest common
- * divisor), so it is kept as it is first played, and from then on a pick is O(1); O(n) before, and
- * with weights that are not whole or sum up to more than 65,536.
+ * Round robin in proportion to weight, interleaved as evenly as possible: weights {5, 1, 1} give a
+ * a b a c a a. The period is the sum of the weights divided by their greatest common divisor. The
+ * first period is cached, after which a pick is O(1). A pick is O(n) before that, and also with
+ * unequal fractional weights or a period above 65,536.
  *
  * Source: nginx, ngx_http_upstream_get_peer (2012).
  */
@@ -30,7 +30,7 @@ class SmoothWeightedChooser implements Chooser {
   #weights: Float64Array = new Float64Array();
   #current: Float64Array = new Float64Array();
   #total = 0;
-  /** The sequence, as far as it was played; empty if it is not kept. */
+  /** The cached sequence, filled up to `#recorded`. Empty if it is not cached. */
   #sequence: Int32Array = new Int32Array();
   #recorded = 0;
   #at = 0;
@@ -73,7 +73,7 @@ class SmoothWeightedChooser implements Chooser {
   }
 }
 
-/** After how many picks the sequence repeats; 0 when that is unknown or too long to keep. */
+/** Returns the length of the sequence, or 0 if it is unknown or too long to cache. */
 function period(weights: Float64Array, total: number): number {
   let divisor = 0;
   for (const weight of weights) {
