@@ -1,4 +1,4 @@
-/** The program that simulates a `Batch`, given as JSON, and prints the `Medians` of each subject. */
+/** Simulates a `Batch`, given as JSON, and prints the `Medians` of each subject. */
 import type { PolicyName } from "../src/core/policy-options.ts";
 import {
   policyOf,

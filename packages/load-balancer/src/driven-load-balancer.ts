@@ -107,7 +107,7 @@ export class DrivenLoadBalancer implements LoadBalancer {
       checkContext(checked.context);
       return new Execution(this, call, checked).run();
     } catch (error) {
-      return Promise.reject(error as Error);
+      return Promise.reject(error);
     }
   }
 

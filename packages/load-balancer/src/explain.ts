@@ -46,7 +46,8 @@ function explainEndpoint(status: EndpointStatus, nowMs: number): string | undefi
     return `${id} is ejected for ${Math.max(0, Math.ceil(ejectedUntilMs - nowMs))} ms more`;
   }
   if (state === "draining") {
-    return `${id} is draining${weight === 0 ? " because its weight is 0" : ""}: ${inFlight} in flight`;
+    const reason = weight === 0 ? " because its weight is 0" : "";
+    return `${id} is draining${reason}: ${inFlight} in flight`;
   }
   if (state === "unhealthy") return `${id} is failing its health checks`;
   return circuit === "closed" ? undefined : `the circuit of ${id} is ${circuit}`;

@@ -3,7 +3,7 @@ import { VirtualClock } from "@quorate/runtime/testing";
 import type { PolicyName } from "../src/core/policy-options.ts";
 import { createLoadBalancer, type Endpoint, type LoadBalancerOptions } from "../src/index.ts";
 
-/** A period in which one server is down. Its requests in flight are reset when the period starts. */
+/** A period in which one server is down. It starts by resetting the requests in flight. */
 export interface Downtime {
   readonly server: number;
   readonly fromMs: number;
@@ -14,7 +14,7 @@ export interface Downtime {
 export interface Deployment {
   readonly servers: number;
   readonly downtimes: readonly Downtime[];
-  /** The response of a server that is down. A port forwarder such as Docker's accepts and resets. */
+  /** How requests fail while a server is down. A port forwarder accepts and then resets. */
   readonly whileDown: "ECONNREFUSED" | "ECONNRESET" | 500 | 503;
   readonly requestsPerSecond: number;
   readonly meanServiceMs: number;

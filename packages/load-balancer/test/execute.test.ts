@@ -27,7 +27,7 @@ function failures(balancer: LoadBalancer): number {
 }
 
 function throwing(error: unknown): () => Promise<never> {
-  return () => Promise.reject(error as Error);
+  return () => Promise.reject(error);
 }
 
 describe("execute with axios", () => {

@@ -402,7 +402,7 @@ describe("lifecycle", () => {
   });
 
   it("no health check runs after stop(), even if start() or update() is called", async () => {
-    const check = vi.fn(async () => {});
+    const check = vi.fn<() => Promise<void>>(async () => {});
     const { balancer, clock } = setUp([endpoint("a")], { healthCheck: { check } });
     await balancer.start();
     await balancer.stop();
