@@ -1,5 +1,6 @@
 /** @module-tag long */
 import { join } from "node:path";
+import { type CoordinationStore, createLocks } from "@quorate/distributed-lock";
 import { createQuorateStore } from "@quorate/distributed-lock/quorate";
 import { createRedisStore } from "@quorate/distributed-lock/redis";
 import { createRegistry } from "@quorate/registry";
@@ -9,6 +10,19 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { expectLocksToHold } from "./held-locks.ts";
 import { releases, storedData } from "./releases.ts";
 import { openKv } from "./stored-kv.ts";
+
+async function openRedis(directory: string): Promise<CoordinationStore> {
+  const server = await startServer("redis", (_, port) => ({
+    command: ["redis-server", "--bind", "127.0.0.1", "--port", String(port), "--dir", directory],
+    ready: { says: "Ready to accept" },
+  }));
+  onTestFinished(() => server.stop());
+  const client = await createClient({ url: `redis://127.0.0.1:${server.port}` }).connect();
+  onTestFinished(() => client.destroy());
+  const store = createRedisStore(client);
+  onTestFinished(() => store.close());
+  return store;
+}
 
 describe.each(releases("coordination"))("a key-value store written by $release", (recording) => {
   it("has locks that are still held, and fencing tokens that keep growing", async () => {
@@ -52,15 +66,32 @@ describe.each(releases("redis"))("a Redis snapshot written by $release", (record
   it("has locks that are still held, and fencing tokens that keep growing", async ({ skip }) => {
     skip(!hasProgram("redis-server"), "no redis-server (apt-get install redis-server)");
     const directory = await storedData(recording);
-    const server = await startServer("redis", (_, port) => ({
-      command: ["redis-server", "--bind", "127.0.0.1", "--port", String(port), "--dir", directory],
-      ready: { says: "Ready to accept" },
-    }));
-    onTestFinished(() => server.stop());
-    const client = await createClient({ url: `redis://127.0.0.1:${server.port}` }).connect();
-    onTestFinished(() => client.destroy());
-    const store = createRedisStore(client);
-    onTestFinished(() => store.close());
-    await expectLocksToHold(store, directory);
+    await expectLocksToHold(await openRedis(directory), directory);
+  });
+});
+
+describe.each(releases("ticks"))("completed ticks and permits written by $release", (recording) => {
+  async function expectTicksAndPermits(store: CoordinationStore): Promise<void> {
+    await using locks = createLocks(store);
+    const kinds: string[] = [];
+    for (const tick of [7, "Köln", 8])
+      kinds.push((await locks.once("report", tick, () => {})).kind);
+    expect(kinds).toEqual(["skipped", "skipped", "completed"]);
+    const semaphore = locks.semaphore("gpu", 4);
+    expect(await semaphore.list()).toMatchObject([{ permits: 3, metadata: "training" }]);
+    expect(await semaphore.tryAcquire({ permits: 2 })).toBeNull();
+    expect(await semaphore.tryAcquire()).not.toBeNull();
+  }
+
+  it("open in a key-value store", async () => {
+    await using store = createQuorateStore(
+      await openKv(join(await storedData(recording), "store")),
+    );
+    await expectTicksAndPermits(store);
+  });
+
+  it("open in Redis", async ({ skip }) => {
+    skip(!hasProgram("redis-server"), "no redis-server (apt-get install redis-server)");
+    await expectTicksAndPermits(await openRedis(await storedData(recording)));
   });
 });
