@@ -134,7 +134,7 @@ export class LockOracle {
     }
   }
 
-  /** Reads the machine's clock directly, because `held.isValid` would run code in a paused process. */
+  /** Reads the clock directly, because `held.isValid` would run code in a paused process. */
   #isValid({ held, clock }: Grant): boolean {
     return clock.now() < held.validUntil && !this.#forced.has(key(held));
   }

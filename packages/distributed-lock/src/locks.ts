@@ -17,7 +17,7 @@ export interface Locks extends AsyncDisposable {
 
   /** Returns a lock with one holder at a time. */
   mutex(name: string): Lock;
-  /** Returns a lock for one writer or many readers. Callers are served in order, so none starves. */
+  /** Returns a lock for one writer or many readers. It is FIFO, so neither side starves. */
   readWriteLock(name: string): ReadWriteLock;
   /** Returns a semaphore with 1 to 1,000 permits. Every process must pass the same number. */
   semaphore(name: string, permits: number): Semaphore;

@@ -49,8 +49,8 @@ export interface HeldLock extends AsyncDisposable {
    * Releases the lock and resolves when the store confirms. Resolves immediately if the lock was
    * lost or this handle was already released.
    *
-   * @throws {LockError} `unreachable` or `refused`, with `mayBlockMs`. The release is retried in the
-   * background until the session ends.
+   * @throws {LockError} `unreachable` or `refused`, with `mayBlockMs`. The release is retried in
+   * the background until the session ends.
    */
   release(): Promise<void>;
 }

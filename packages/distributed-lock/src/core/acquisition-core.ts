@@ -58,7 +58,7 @@ export class AcquisitionCore {
   readonly #mayWait: boolean;
   #state: State = "joining";
   #joined: Pick<Standing, "token" | "ref"> | undefined;
-  /** A failed join can still arrive, even after its retry has succeeded and the lock is released. */
+  /** A failed join can still arrive, even after its retry was granted and released. */
   #hasUnknownJoin = false;
 
   constructor(isSemaphore: boolean, mayWait: boolean) {
