@@ -16,7 +16,14 @@ interface Grant {
 
 interface SessionRecord {
   readonly client: string;
+  readonly ttlMs: number;
   renewedAtMs: number;
+}
+
+/** The bounds on the rate of any machine's clock, relative to the simulator's. */
+interface ClockRates {
+  readonly slowest: number;
+  readonly fastest: number;
 }
 
 /** Maximum time for a healthy client to acquire a lock after it has become available to it. */
@@ -29,8 +36,7 @@ export class LockOracle {
   readonly #world: Clock;
   readonly #fail: (error: unknown) => void;
   readonly #cover: (what: LockCoverage) => void;
-  /** The highest rate of any machine's clock, relative to the simulator's. */
-  readonly #fastest: number;
+  readonly #rates: ClockRates;
   readonly #sessions = new Map<string, SessionRecord>();
   readonly #forced = new Set<string>();
   readonly #left = new Set<string>();
@@ -46,14 +52,14 @@ export class LockOracle {
 
   constructor(
     world: Clock,
-    fastest: number,
+    rates: ClockRates,
     queues: Queues,
     cover: (what: LockCoverage) => void,
     fail: (error: unknown) => void,
   ) {
     this.#world = world;
     this.#fail = fail;
-    this.#fastest = fastest;
+    this.#rates = rates;
     this.#cover = cover;
     this.#queues = queues;
     this.observe = {
@@ -119,9 +125,20 @@ export class LockOracle {
       const valid = [...this.#grants.values()].filter(
         (grant) => grant.held.name === queue && grant.isAlive() && this.#isValid(grant),
       );
-      for (const grant of valid) checkAdmitted(grant, contenders);
+      for (const grant of valid) this.#checkDeadline(grant, checkAdmitted(grant, contenders));
       checkTogether(queue, valid);
       if (this.#calm) this.#checkProgress(contenders);
+    }
+  }
+
+  /** A holder's deadline must come before the store's, even at the worst clock rates. */
+  #checkDeadline({ held, client, clock }: Grant, { sessionId }: Contender): void {
+    const { slowest, fastest } = this.#rates;
+    const { renewedAtMs, ttlMs } = this.#session(sessionId);
+    const holderDeadlineMs = this.#world.now() + (held.validUntil - clock.now()) / slowest;
+    const excessMs = holderDeadlineMs - (renewedAtMs + ttlMs / fastest);
+    if (excessMs > 1) {
+      throw new Error(`${client} may hold ${key(held)} for ${excessMs} ms after it expires`);
     }
   }
 
@@ -147,7 +164,7 @@ export class LockOracle {
   ): void {
     if (method === "openSession") {
       const { id } = result as { readonly id: string };
-      this.#sessions.set(id, { client, renewedAtMs: atMs });
+      this.#sessions.set(id, { client, ttlMs: values[0] as number, renewedAtMs: atMs });
     } else if (method === "keepAlive") {
       if (result === "expired") this.#cover("sessions ended by the store");
       else this.#renewed(values[0] as string, atMs);
@@ -210,7 +227,7 @@ export class LockOracle {
       const { renewedAtMs } = this.#session(sessionId);
       const requiredMs = SHORTEST_TTL_MS + (queue === "d" ? LOCK_DELAY_MS : 0);
       const elapsedMs = this.#world.now() - renewedAtMs;
-      if (elapsedMs < requiredMs / this.#fastest - 1) {
+      if (elapsedMs < requiredMs / this.#rates.fastest - 1) {
         throw new Error(`${name} expired only ${elapsedMs} ms after its last renewal`);
       }
     }
@@ -254,13 +271,14 @@ export class LockOracle {
   }
 }
 
-/** A holder must be in the queue, and the contenders ahead must not block it. */
-function checkAdmitted({ held, client }: Grant, contenders: readonly Contender[]): void {
+/** A holder must be in the queue, and the contenders ahead must not block it. Returns its entry. */
+function checkAdmitted({ held, client }: Grant, contenders: readonly Contender[]): Contender {
   const at = contenders.findIndex(({ ref }) => ref === held.ref);
   if (at < 0) throw new Error(`${client} holds ${key(held)}, which is not in the queue`);
   if (!mayHold(contenders[at]!, contenders.slice(0, at))) {
     throw new Error(`${client} holds ${key(held)} before its turn: ${at} are ahead`);
   }
+  return contenders[at]!;
 }
 
 /** The admission rules, implemented independently of the locks. */

@@ -28,7 +28,7 @@ export class LockRun implements SwarmRun<object> {
     this.#maxClockDrift = 1 - slowest / fastest;
     this.#oracle = new LockOracle(
       world.clock,
-      fastest,
+      { slowest, fastest },
       this.#backing.queues,
       (what) => this.#cover(what),
       (error) => world.fail(error),

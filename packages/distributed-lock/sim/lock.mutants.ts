@@ -14,14 +14,12 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a session's deadline counts from the response instead of the request",
-      firstSeed: 52,
       file: `${SRC}/session/driven-session.ts`,
       original: "this.#core.renewed(sentAtMs, renewal.ttlMs, clock.now())",
       planted: "this.#core.renewed(clock.now(), renewal.ttlMs, clock.now())",
     },
     {
       bug: "clock drift is ignored",
-      firstSeed: 52,
       file: `${SRC}/core/session-core.ts`,
       original: "* (1 - maxClockDrift);",
       planted: "* (1 - 0 * maxClockDrift);",
@@ -128,7 +126,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "the store accepts a late join after a leave without a token",
-      firstSeed: 22,
+      firstSeed: 69,
       file: `${SRC}/core/store-state.ts`,
       original: "if (token === undefined) session.refused.add(key);",
       planted: "",
