@@ -138,7 +138,7 @@ export class Forwarder {
     const settings = this.#settings;
     const head = parseClientHead(request);
     const offer = upgradeOffer(request);
-    // Node.js does not parse the body of an upgrade request.
+    // The server has stopped parsing this connection, so the body cannot be streamed.
     if (offer && head.hasBody) throw new RefusedRequest(400, "an upgrade must not have a body");
     if (isAddressedToProxy(request)) {
       response.writeHead(204);

@@ -6,7 +6,7 @@ import type { LoadBalancer } from "../load-balancer.ts";
 import { validate } from "../load-balancer-error.ts";
 import { Forwarder } from "./forwarder.ts";
 import { type ProxyHandlerOptions, resolveOptions } from "./options.ts";
-import { serveUpgrade } from "./upgrade.ts";
+import { listenForUpgrades, serveUpgrade } from "./upgrade.ts";
 
 /** Replaceable dependencies of a proxy handler. */
 export interface ProxyHandlerDependencies {
@@ -72,9 +72,11 @@ export function createProxyHandler(
     serveUpgrade(request, socket, head, handler);
   const attach: ProxyHandler["attach"] = (server) => {
     validate.argument("server", server, SERVER);
-    server.on("request", handler).on("upgrade", upgrade).on("checkContinue", checkContinue);
+    server.on("request", handler).on("checkContinue", checkContinue);
+    const stopUpgrades = listenForUpgrades(server, upgrade);
     return () => {
-      server.off("request", handler).off("upgrade", upgrade).off("checkContinue", checkContinue);
+      server.off("request", handler).off("checkContinue", checkContinue);
+      stopUpgrades();
     };
   };
   const close = (): Promise<void> => forwarder.close();

@@ -69,21 +69,46 @@ export function routeUpgrades(
 ): () => void {
   validate.argument("server", server, SERVER);
   const { filter } = validate.options("routeUpgrades", options, RULES);
-  const listener: UpgradeListener = (request, socket, head) => {
-    if (routed.has(request)) return;
+  const isSelected = (request: IncomingMessage): boolean => {
     const isShared = server.listeners("upgrade").some((other) => !routers.has(other));
     try {
-      if (isShared && filter && !filter(request)) return;
+      return !isShared || !filter || filter(request);
     } catch {
-      socket.destroy();
-      return;
+      request.socket.destroy();
+      return false;
     }
+  };
+  const listener: UpgradeListener = (request, socket, head) => {
+    if (routed.has(request) || !isSelected(request)) return;
     routed.add(request);
     serveUpgrade(request, socket, head, (_, response) => server.emit("request", request, response));
   };
   routers.add(listener);
+  return listenForUpgrades(server, listener, isSelected);
+}
+
+/**
+ * Adds an `upgrade` listener, and returns a function that removes it. If the server has
+ * `shouldUpgradeCallback`, as in recent versions of Node.js, selected requests that cannot be
+ * upgraded go straight to its `request` listeners.
+ */
+export function listenForUpgrades(
+  server: Pick<EventEmitter, "on" | "off">,
+  listener: UpgradeListener,
+  isSelected: (request: IncomingMessage) => boolean = () => true,
+): () => void {
+  const target = server as { shouldUpgradeCallback?: (request: IncomingMessage) => boolean };
+  const previous = target.shouldUpgradeCallback?.bind(server);
+  let isListening = true;
+  if (previous) {
+    target.shouldUpgradeCallback = (request) =>
+      !(isListening && !canUpgrade(request) && isSelected(request)) && previous(request);
+  }
   server.on("upgrade", listener);
-  return () => void server.off("upgrade", listener);
+  return () => {
+    isListening = false;
+    server.off("upgrade", listener);
+  };
 }
 
 /** Returns the connection of a request that came through `serveUpgrade`. */
@@ -115,15 +140,20 @@ export function serveUpgrade(
   const release = superviseSocket(socket, head);
   afterEarlierResponses(socket, () => {
     const { server } = socket;
-    const { host, "content-length": length = "0", "transfer-encoding": coding } = request.headers;
-    const isOrdinary = host === undefined || coding !== undefined || Number(length) !== 0;
-    if (isOrdinary && server && server.listenerCount("request") > 0) {
+    // Node.js 26 parses the body before this event, so it cannot be replayed there.
+    const canReplay = server && server.listenerCount("request") > 0 && request.readableLength === 0;
+    if (canReplay && !canUpgrade(request)) {
       release();
       replayWithoutUpgrade(request, socket, server);
     } else {
       listener(request, createResponse(request, socket, release));
     }
   });
+}
+
+function canUpgrade({ headers }: IncomingMessage): boolean {
+  const { host, "content-length": length = "0", "transfer-encoding": coding } = headers;
+  return host !== undefined && coding === undefined && Number(length) === 0;
 }
 
 /**

@@ -96,6 +96,8 @@ export async function expectGateway(port: number, upstreamPath: string): Promise
   const offersH2c =
     "POST /api/orders?x=1 HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n" +
     "Authorization: secret\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{}";
-  expect(await rawResponse(port, offersH2c)).toContain(`${seen} {}`);
-  expect(await rawResponse(port, offersH2c.replace("secret", "wrong"))).toContain(" 401 ");
+  expect(await rawResponse(port, offersH2c, "{}")).toContain(`${seen} {}`);
+  expect(await rawResponse(port, offersH2c.replace("secret", "wrong"), "\r\n\r\n")).toContain(
+    " 401 ",
+  );
 }

@@ -30,9 +30,6 @@ const AMBIGUOUS: Record<string, string> = {
   "two Hosts": `GET / HTTP/1.1\r\nHost: x\r\nHost: y\r\nConnection: close\r\n\r\n`,
   "no Host": `GET / HTTP/1.1\r\nConnection: close\r\n\r\n`,
   "a chunk size that overflows": `${HEAD}Transfer-Encoding: chunked\r\n\r\nfffffffffffffffff1\r\nx`,
-  "an upgrade with a body":
-    "POST / HTTP/1.1\r\nHost: x\r\nConnection: upgrade\r\nUpgrade: websocket\r\n" +
-    "Content-Length: 5\r\n\r\nhello",
   "a target without a path": "GET * HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n",
 };
 

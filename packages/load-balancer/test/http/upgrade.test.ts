@@ -34,7 +34,8 @@ const describeRequest: RequestListener = (request, response) => {
   void text(request).then((body) => response.end(`<${request.headers.upgrade} ${body}>`));
 };
 
-const H2C = "Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABk\r\n";
+const H2C =
+  "Connection: Upgrade, close, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABk\r\n";
 
 describe("tunnels", () => {
   it("carry a WebSocket both ways, and count as in flight until it closes", async () => {
@@ -141,6 +142,20 @@ describe("upgrade offers", () => {
     const socket = connectTls({ host: "127.0.0.1", port, servername: "localhost", ca });
     socket.write(`POST / HTTP/1.1\r\nHost: x\r\n${H2C}Content-Length: 5\r\n\r\nhello`);
     expect(await text(socket)).toContain("<undefined hello>");
+  });
+
+  it("a bare upgrade listener never leaves a POST that offers h2c waiting", async () => {
+    const { proxy } = await proxiedServer(describeRequest);
+    const port = await listen(createServer(proxy).on("upgrade", proxy.upgrade));
+    const request = `POST / HTTP/1.1\r\nHost: x\r\n${H2C}Content-Length: 5\r\n\r\nhello`;
+    // Node.js 26 has already parsed the body, and the proxy rejects the request.
+    expect(await rawResponse(port, request)).toMatch(/<undefined hello>|must not have a body/);
+  });
+
+  it("a request with a body is not upgraded, even to an allowed protocol", async () => {
+    const { front } = await proxiedServer(describeRequest);
+    const request = UPGRADE.replace("\r\n\r\n", "\r\nContent-Length: 5\r\n\r\nhello");
+    expect(await rawResponse(front.port, request, ">")).toContain("<undefined hello>");
   });
 
   it("RFC 9110 §7.8: an offer in an HTTP/1.0 request is ignored", async () => {
