@@ -56,7 +56,8 @@ export class EndpointPool {
     let options: PoolRequest = request;
     // By default, undici takes the server name from the Host header and reconnects when it changes.
     if (this.#servername !== undefined) options = { ...options, servername: this.#servername };
-    if (this.#canQueue) options = { ...options, [SCOPE]: attempt.scope };
+    // The key must come first. Adding it after the spread makes undici's reads much slower in V8.
+    if (this.#canQueue) options = { [SCOPE]: attempt.scope, ...options };
     return this.#raw.dispatch(options, attempt);
   }
 
