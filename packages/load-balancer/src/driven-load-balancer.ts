@@ -18,7 +18,13 @@ import type { CheckedOptions, SnapshotIterator } from "./options.ts";
 import type { Outcome } from "./outcome.ts";
 import type { Pick, PickContext } from "./pick.ts";
 import { type Probe, Probes } from "./probes.ts";
-import { ACQUIRE_RULES, checkContext, checkEndpoints, EXECUTE_RULES } from "./validation.ts";
+import {
+  ACQUIRE_RULES,
+  checkContext,
+  checkEndpoints,
+  checkRequestOptions,
+  EXECUTE_RULES,
+} from "./validation.ts";
 
 /** `LoadBalancerDependencies` with the defaults applied. */
 export interface Dependencies {
@@ -78,12 +84,11 @@ export class DrivenLoadBalancer implements LoadBalancer {
     return this.#open(context, 0);
   }
 
-  async acquire(context?: PickContext, options?: AcquireOptions): Promise<OpenPick> {
+  async acquire(context?: PickContext, options: AcquireOptions = {}): Promise<OpenPick> {
     checkContext(context);
-    const checked =
-      options === undefined ? {} : validate.options("acquire", options, ACQUIRE_RULES);
-    checked.signal?.throwIfAborted();
-    return this.enter(context, checked);
+    checkRequestOptions("acquire", options, ACQUIRE_RULES);
+    options.signal?.throwIfAborted();
+    return this.enter(context, options);
   }
 
   /** Same as `acquire`, without validation. Reads the signal only if the request has to wait. */
@@ -98,14 +103,13 @@ export class DrivenLoadBalancer implements LoadBalancer {
 
   execute<T>(
     call: (pick: Pick, attempt: Attempt) => Promise<T>,
-    options?: ExecuteOptions<T>,
+    options: ExecuteOptions<T> = {},
   ): Promise<T> {
     try {
       validate.argument("call", call, is.function);
-      const checked =
-        options === undefined ? {} : validate.options("execute", options, EXECUTE_RULES);
-      checkContext(checked.context);
-      return new Execution(this, call, checked).run();
+      checkRequestOptions("execute", options, EXECUTE_RULES);
+      checkContext(options.context);
+      return new Execution(this, call, options).run();
     } catch (error) {
       return Promise.reject(error);
     }

@@ -132,7 +132,10 @@ const POLICY_RULES: Partial<Record<PolicyName, Record<string, Rule>>> = {
 };
 
 /** `RequestInit.signal` may be null, and callers pass it on. */
-const SIGNAL = is.either(is.abortSignal, is.oneOf(null));
+const SIGNAL: Rule = {
+  expected: is.abortSignal.expected,
+  accepts: (value) => value === null || is.abortSignal.accepts(value),
+};
 
 export const ACQUIRE_RULES: OptionRules<AcquireOptions> = {
   signal: SIGNAL,
@@ -165,6 +168,24 @@ export function checkOptions(options: LoadBalancerOptions): CheckedOptions {
   const checked = validate.options("createLoadBalancer", options, RULES);
   const { policy = "adaptive" } = checked;
   return { ...checked, policy: checkPolicy(policy) };
+}
+
+/**
+ * Validates the options of one request. The shared validator costs a third of an `execute` call, so
+ * it runs only to report a problem.
+ */
+export function checkRequestOptions(
+  owner: string,
+  options: object,
+  rules: Readonly<Record<string, Rule>>,
+): void {
+  let isValid = options?.constructor === Object;
+  for (const key of isValid ? Object.keys(options) : []) {
+    const value: unknown = Reflect.get(options, key);
+    isValid &&=
+      value === undefined || (Object.hasOwn(rules, key) && rules[key]?.accepts(value) === true);
+  }
+  if (!isValid) validate.options(owner, options, rules);
 }
 
 /** Validates a policy and returns it in object form. */
