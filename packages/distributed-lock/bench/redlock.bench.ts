@@ -25,8 +25,8 @@ const TWO_SETS = "two SETs with ioredis";
 /** The contenders alternate after this many calls, so that a slow moment affects all of them. */
 const CALLS_PER_TURN = 50;
 /** Untimed turns before the first run, so that the JIT has compiled every contender. */
-const WARM_UP_TURNS = 60;
-const TURNS_PER_RUN = 30;
+const WARM_UP_TURNS = 20;
+const TURNS_PER_RUN = 10;
 
 /** Server arguments by name. `startRedis` syncs every write unless told otherwise. */
 const PERSISTENCE = {

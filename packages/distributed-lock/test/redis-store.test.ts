@@ -229,6 +229,8 @@ function connectionCases(bench: Workbench): void {
       const { queue, ref } = await joinQueue(store, `missed-${library}`);
       const gone = store.whenGone(queue, ref);
       await untilSubscribed(admin, ref);
+      // Two round trips let the waiter finish its first check, which must still find the contender.
+      for (let trip = 0; trip < 2; trip++) await store.contenders(queue, 1);
       await admin.zrem(`${BASE}:order:${queue}`, ref);
       await admin.client("KILL", "TYPE", "PUBSUB");
       await expect(gone).resolves.toBeUndefined();
