@@ -37,6 +37,8 @@ export interface ExchangeOptions {
 
 /** Streams an endpoint's response to the client, with backpressure. */
 export class Exchange implements RawHandler {
+  /** Position in the proxy's list of exchanges in flight. */
+  index = -1;
   readonly #request: IncomingMessage;
   readonly #response: ServerResponse;
   readonly #context: ExchangeContext;

@@ -29,7 +29,8 @@ export class Forwarder {
   readonly #settings: ProxySettings;
   readonly #context: ExchangeContext;
   readonly #dispatcher: Dispatcher;
-  readonly #inFlight = new Set<Exchange>();
+  /** An array with swap removal, which costs less per request than a `Set`. */
+  readonly #inFlight: Exchange[] = [];
   /** Number of pipelined requests that are waiting, by client socket. */
   readonly #pipelined = new WeakMap<object, number>();
   #onDrained: (() => void) | undefined;
@@ -60,8 +61,12 @@ export class Forwarder {
         ? new CookieAffinity(balancer, affinity.cookie, affinity.attributes)
         : undefined;
     const onFinished = (exchange: Exchange): void => {
-      this.#inFlight.delete(exchange);
-      if (this.#inFlight.size === 0) this.#onDrained?.();
+      const last = this.#inFlight.pop();
+      if (last && last !== exchange) {
+        last.index = exchange.index;
+        this.#inFlight[last.index] = last;
+      }
+      if (this.#inFlight.length === 0) this.#onDrained?.();
     };
     this.#context = { settings, clock, cookies, onFinished };
   }
@@ -95,7 +100,7 @@ export class Forwarder {
   }
 
   async #drain(): Promise<void> {
-    if (this.#inFlight.size > 0) {
+    if (this.#inFlight.length > 0) {
       for (const exchange of this.#inFlight) exchange.disableKeepAlive();
       await new Promise<void>((resolve) => {
         const timer = this.#context.clock.setTimer(this.#settings.drainTimeoutMs, resolve);
@@ -104,7 +109,7 @@ export class Forwarder {
           resolve();
         };
       });
-      for (const exchange of this.#inFlight) exchange.terminate();
+      for (const exchange of this.#inFlight.slice()) exchange.terminate();
     }
     this.#context.cookies?.close();
     await this.#dispatcher.destroy();
@@ -169,7 +174,7 @@ export class Forwarder {
       stickyId,
       upgrade: protocol === undefined ? undefined : offer,
     });
-    this.#inFlight.add(exchange);
+    exchange.index = this.#inFlight.push(exchange) - 1;
     this.#dispatcher.dispatch(options, exchange);
   }
 

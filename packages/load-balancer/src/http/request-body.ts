@@ -65,7 +65,7 @@ class Upload extends Readable {
     this.#maxBytes = maxBytes;
     this.#onStart = onStart;
     // A middleware's `data` listener would otherwise drain the body before an endpoint is ready.
-    request.pause();
+    if (request.readableFlowing) request.pause();
   }
 
   override _read(): void {
