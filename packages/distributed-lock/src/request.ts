@@ -1,3 +1,4 @@
+import { setMaxListeners } from "node:events";
 import type { BackoffOptions, Clock } from "@quorate/runtime";
 import { describeValue } from "@quorate/runtime/options";
 import type { Cancellation } from "./cancellation.ts";
@@ -118,7 +119,11 @@ class LazyCall implements Required<StoreCall> {
   #reason: Error | undefined;
 
   get signal(): AbortSignal {
-    this.#controller ??= new AbortController();
+    if (!this.#controller) {
+      this.#controller = new AbortController();
+      // A store may send many commands for one request, each of which listens to the signal.
+      setMaxListeners(Infinity, this.#controller.signal);
+    }
     if (this.#reason) this.#controller.abort(this.#reason);
     return this.#controller.signal;
   }

@@ -148,6 +148,15 @@ describe("ticks", () => {
     expect(resolveTick({ periodMs: 60_000 }, { wallTime: () => nowMs })).toBe(120_000);
   });
 
+  it("warns about the current time as a tick, but not about a rounded time", () => {
+    using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    const clock = { wallTime: () => 1_900_000_000_001 };
+    resolveTick(1_900_000_000_000, clock);
+    expect(warn).not.toHaveBeenCalled();
+    resolveTick(1_900_000_000_001, clock);
+    expect(String(warn.mock.calls[0][0])).toContain("looks like Date.now()");
+  });
+
   it("a completed number is never open again, and any other is never completed", () => {
     const ticks = fc.array(fc.integer({ min: 0, max: 150 }), { maxLength: 200, size: "max" });
     fc.assert(

@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/runtime";
+import { type Clock, emitWarning } from "@quorate/runtime";
 import { is, required, type Rule } from "@quorate/runtime/options";
 import { LockError } from "../lock-error.ts";
 import { validate } from "../options.ts";
@@ -9,8 +9,9 @@ import { validate } from "../options.ts";
  * - A `Date`: the scheduled time, in whole seconds. It equals the number `date.getTime()`.
  * - An integer that grows from run to run.
  * - A string of up to 64 bytes, such as `"2030-01-31"`.
- * - `{ periodMs }`: the current time, rounded down to a multiple of `periodMs` since 1970 UTC. Use
- *   it with a scheduler that does not pass the scheduled time.
+ * - `{ periodMs }`: the start of the current period, a multiple of `periodMs` since 1970 UTC. A call
+ *   up to 100 ms early counts as the next period. Use it with a scheduler that does not pass the
+ *   scheduled time.
  */
 export type Tick = Date | number | string | { readonly periodMs: number };
 
@@ -18,8 +19,12 @@ const MAX_STRING_BYTES = 64;
 /** A timer can fire slightly before its wall-clock time, which would select the previous period. */
 const MAX_EARLY_MS = 100;
 
+/** An integer tick that is this close to the wall clock was probably just read from it. */
+const JUST_NOW_MS = 2;
+let hasWarned = false;
+
 const TICK: Rule = {
-  expected: `a Date, an integer, a string of 1 to ${MAX_STRING_BYTES} bytes or { periodMs }`,
+  expected: `a valid Date, an integer, a string of 1 to ${MAX_STRING_BYTES} bytes as JSON, or { periodMs }`,
   accepts: (tick) => {
     if (tick instanceof Date) return !Number.isNaN(tick.getTime());
     if (typeof tick !== "string") return Number.isSafeInteger(tick);
@@ -41,11 +46,24 @@ export function resolveTick(tick: Tick, clock: Clock): number | string {
     return Math.floor(nowMs / periodMs) * periodMs;
   }
   validate.argument("tick", tick, TICK);
+  if (typeof tick === "number") warnIfCurrentTime(tick, clock);
   if (!(tick instanceof Date)) return tick;
   if (tick.getMilliseconds() === 0) return tick.getTime();
   throw new LockError(
     "invalid-option",
     `the tick ${tick.toISOString()} is not a whole second. The current time differs between ` +
       "instances, so each would run the job. Pass the scheduled time or { periodMs }",
+  );
+}
+
+/** Not an error, because instances can also share a fresh timestamp, for example of an event. */
+function warnIfCurrentTime(tick: number, clock: Clock): void {
+  const isRounded = tick % 10 === 0;
+  if (hasWarned || isRounded || Math.abs(clock.wallTime() - tick) > JUST_NOW_MS) return;
+  hasWarned = true;
+  emitWarning(
+    "QUORATE_LOCK_TICK",
+    `the tick ${tick} of once() looks like Date.now(), which differs between instances, so each ` +
+      "would run the job. Pass the scheduled time or { periodMs }",
   );
 }
