@@ -21,7 +21,8 @@ const MAX_EARLY_MS = 100;
 
 /** An integer tick that is this close to the wall clock was probably just read from it. */
 const JUST_NOW_MS = 2;
-let hasWarned = false;
+/** Smaller ticks are counters. Timestamps in ms have been larger since 2001. */
+const MIN_TIMESTAMP = 1e12;
 
 const TICK: Rule = {
   expected: `a valid Date, an integer, a string of 1 to ${MAX_STRING_BYTES} bytes as JSON, or { periodMs }`,
@@ -58,9 +59,8 @@ export function resolveTick(tick: Tick, clock: Clock): number | string {
 
 /** Not an error, because instances can also share a fresh timestamp, for example of an event. */
 function warnIfCurrentTime(tick: number, clock: Clock): void {
-  const isRounded = tick % 10 === 0;
-  if (hasWarned || isRounded || Math.abs(clock.wallTime() - tick) > JUST_NOW_MS) return;
-  hasWarned = true;
+  const isRawTimestamp = tick >= MIN_TIMESTAMP && tick % 10 !== 0;
+  if (!isRawTimestamp || Math.abs(clock.wallTime() - tick) > JUST_NOW_MS) return;
   emitWarning(
     "QUORATE_LOCK_TICK",
     `the tick ${tick} of once() looks like Date.now(), which differs between instances, so each ` +
