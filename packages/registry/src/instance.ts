@@ -15,11 +15,14 @@ export interface ServiceInstance {
   readonly service: string;
   /** Unique within the service: 1 to 128 letters, digits and the characters `._:@-`. */
   readonly id: string;
-  /** Host name or address at which clients can reach the instance. */
+  /** Host name or address at which clients can reach the instance, without a scheme or port. */
   readonly host: string;
   /** From 1 to 65535. */
   readonly port: number;
-  /** Origin of an HTTP service: scheme, host and port. */
+  /**
+   * Origin of an HTTP service: scheme, host and port. A path is stored too, but the load balancer's
+   * dispatcher and proxy cannot use such an instance.
+   */
   readonly url?: string;
   /** Relative share of requests. With 0, the instance is used only if no other is healthy. */
   readonly weight?: number;
@@ -59,10 +62,18 @@ export const SERVICE: Rule = matching(
   '1 to 64 letters, digits, ".", "_" and "-"',
 );
 
+/** Earlier versions registered hosts with a scheme or port, and their records must stay visible. */
+export const STORED_HOST: Rule = matching(/^\S+$/, "a name or address");
+/** An IPv6 address has at least two colons, so it has a port only after brackets. */
+const SCHEME_OR_PORT = /:\/\/|^(?:[^:]*|\[.*\]):\d+$/;
+
 export const INSTANCE_RULES: OptionRules<ServiceInstance> = {
   service: required(SERVICE),
   id: required(matching(/^[\w.:@-]{1,128}$/, '1 to 128 letters, digits and "._:@-"')),
-  host: required(matching(/^\S+$/, "a name or address that clients can reach")),
+  host: required({
+    expected: "a name or address that clients can reach, without a scheme or port",
+    accepts: (value) => STORED_HOST.accepts(value) && !SCHEME_OR_PORT.test(value as string),
+  }),
   port: required(is.integer({ min: 1, max: 65_535 })),
   url: is.string,
   weight: is.number({ min: 0 }),

@@ -1,5 +1,5 @@
 import { utf8 } from "@quorate/kv";
-import { HEALTH, type Instance, INSTANCE_RULES, isPlainRecord } from "./instance.ts";
+import { HEALTH, type Instance, INSTANCE_RULES, isPlainRecord, STORED_HOST } from "./instance.ts";
 import { RegistryError } from "./registry-error.ts";
 
 /** Maximum size of a record when it is registered or updated. Later health notes may add to it. */
@@ -48,7 +48,7 @@ export function decodeRecord(name: InstanceName, value: Uint8Array): InstanceRec
   const json = parseJson(value);
   if (!isPlainRecord(json)) return undefined;
   const { leaving, ...fields } = json;
-  const { host, port, weight, priority } = INSTANCE_RULES;
+  const { port, weight, priority } = INSTANCE_RULES;
   // Earlier versions stored null for an optional field, and did not check the types of strings.
   for (const key of Object.keys(INSTANCE_RULES)) if (fields[key] === null) delete fields[key];
   for (const key of ["url", "zone", "version"]) {
@@ -59,7 +59,7 @@ export function decodeRecord(name: InstanceName, value: Uint8Array): InstanceRec
     fields["metadata"] = Object.fromEntries(entries.map(([key, field]) => [key, asString(field)]));
   }
   const isValid =
-    host.accepts(fields["host"]) &&
+    STORED_HOST.accepts(fields["host"]) &&
     port.accepts(fields["port"]) &&
     weight.accepts(fields["weight"] ?? 1) &&
     priority.accepts(fields["priority"] ?? 0) &&

@@ -171,6 +171,24 @@ describe("a watch of a service", () => {
     await watch.return?.();
   });
 
+  it("rejects a host with a scheme or port, and still lists one that is stored", async () => {
+    const bed = await TestBed.open();
+    const { registry, client } = await bed.process();
+    for (const host of ["http://orders", "orders:80", "[::1]:80"]) {
+      const registering = bed.until(registry.register(orders("a", { host })));
+      await expect(registering).rejects.toThrow("without a scheme or port");
+    }
+    await bed.until(registry.register(orders("a", { host: "::1", url: "http://orders/v2" })));
+    const stored = { host: "http://orders", port: 80, url: "", health: "passing", checks: {} };
+    await bed.until(client.put("registry/orders/b", JSON.stringify(stored)));
+    const lists = registry.endpoints("orders");
+    expect((await bed.until(lists.next())).value).toEqual([
+      { id: "a", host: "::1", port: 8080, url: "http://orders/v2" },
+      { id: "b", host: "http://orders", port: 80 },
+    ]);
+    await lists.return?.();
+  });
+
   it("skips and reports invalid records", async () => {
     const bed = await TestBed.open();
     const { registry, client } = await bed.process();

@@ -67,7 +67,8 @@ function toEndpoint(instance: DiscoveredInstance): ServiceEndpoint {
   const metadata = { ...instance.metadata, ...(version !== undefined && { version }) };
   return {
     id,
-    ...(url !== undefined && { url }),
+    // A load balancer would reject the whole list for one empty `url`.
+    ...(url !== undefined && url !== "" && { url }),
     host,
     port,
     ...(weight !== undefined && { weight }),
