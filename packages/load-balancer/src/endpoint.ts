@@ -2,8 +2,12 @@
 export interface Endpoint {
   /** A unique ID. Hashing, affinity and metrics identify the endpoint by it. */
   readonly id: string;
-  /** The origin for HTTP: scheme, host and port. It takes precedence over `host` and `port`. */
+  /**
+   * The origin for HTTP: scheme, host and port. It takes precedence over `host` and `port`. With a
+   * path, the dispatcher and the proxy treat the endpoint as one that refuses connections.
+   */
   readonly url?: string;
+  /** A name or an IP address, without a scheme or port. */
   readonly host: string;
   readonly port: number;
   /**

@@ -5,6 +5,7 @@ import type { AcquireOptions, Attempt, ExecuteOptions } from "./load-balancer.ts
 import type { OpenPick } from "./open-pick.ts";
 import { CANCELLED, type Outcome, SUCCESS } from "./outcome.ts";
 import type { Pick, PickContext } from "./pick.ts";
+import { synchronous } from "./synchronous.ts";
 
 /** The parts of the balancer that an execution uses. */
 export interface ExecutionHost {
@@ -133,8 +134,9 @@ export class Execution<T> {
 
   #classify(settled: Settled<T>): Outcome {
     const { classify, classifyError } = this.#options;
-    if ("error" in settled) return classifyError?.(settled.error) ?? thrownOutcome(settled.error);
-    return classify?.(settled.value) ?? SUCCESS;
+    if ("value" in settled) return synchronous("classify", classify?.(settled.value)) ?? SUCCESS;
+    const { error } = settled;
+    return synchronous("classifyError", classifyError?.(error)) ?? thrownOutcome(error);
   }
 
   /** Returns `undefined` if no further attempt is allowed. */

@@ -233,6 +233,9 @@ export function checkEndpoints(endpoints: readonly Endpoint[]): void {
 export function checkContext(context: PickContext | undefined): void {
   if (!isPresent(context)) return;
   if (typeof context !== "object") validate.argument("context", context, OBJECT);
+  if (typeof (context as Partial<PromiseLike<unknown>>).then === "function") {
+    throw new LoadBalancerError("invalid-option", "context is a promise; await it first");
+  }
   const { hashKey, affinity, priority, exclude } = context;
   if (isPresent(hashKey)) validate.argument("context.hashKey", hashKey, HASH_KEY);
   if (isPresent(affinity)) validate.argument("context.affinity", affinity, is.string);

@@ -84,10 +84,13 @@ export class ActiveChecks {
     const { check, timeoutMs } = this.#options;
     checked.running = new AbortController();
     try {
-      await inTime(this.#clock, timeoutMs, checked.running, (signal) =>
+      const result: unknown = await inTime(this.#clock, timeoutMs, checked.running, (signal) =>
         check(checked.endpoint, signal),
       );
-      return undefined;
+      if (typeof result === "function") {
+        return "the check returned a function; pass httpCheck() or tcpCheck() with the parentheses";
+      }
+      return result === false ? "the check returned false" : undefined;
     } catch (error) {
       return errorMessage(error);
     } finally {

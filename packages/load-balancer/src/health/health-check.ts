@@ -1,8 +1,9 @@
 import type { Endpoint } from "../endpoint.ts";
 
 /**
- * Checks one endpoint. Resolves if it is healthy, and otherwise rejects with the reason. The signal
- * aborts on timeout or when the endpoint is removed, and the result is then ignored.
+ * Checks one endpoint. Resolves if it is healthy, and otherwise rejects with the reason. Resolving
+ * with `false` also fails the check. The signal aborts on timeout or when the endpoint is removed,
+ * and the result is then ignored.
  */
 export type HealthCheck = (endpoint: Endpoint, signal: AbortSignal) => Promise<void>;
 

@@ -4,6 +4,7 @@ import type { ConnectionOptions, SecureContextOptions } from "node:tls";
 import { is, type OptionRules, secret } from "@quorate/runtime/options";
 import { endpointOrigin, tlsServerName } from "../endpoint-origin.ts";
 import { validate } from "../load-balancer-error.ts";
+import { synchronous } from "../synchronous.ts";
 import type { HealthCheck } from "./health-check.ts";
 
 /** The request that an HTTP health check sends, and the statuses that count as healthy. */
@@ -16,7 +17,7 @@ export interface HttpCheckOptions {
   /** TLS options for `https` endpoints, such as `ca`, `cert` and `key`. */
   readonly tls?: SecureContextOptions &
     Pick<ConnectionOptions, "checkServerIdentity" | "rejectUnauthorized" | "servername">;
-  /** @default 200 to 299 */
+  /** Must be synchronous: a promise fails the check. @default 200 to 299 */
   readonly isHealthy?: (status: number) => boolean;
 }
 
@@ -51,7 +52,9 @@ export function httpCheck(options: HttpCheckOptions = {}): HealthCheck {
       request.on("error", reject);
       request.end();
     });
-    if (!isHealthy(status)) throw new Error(`the health check returned status ${status}`);
+    if (!synchronous("isHealthy", isHealthy(status))) {
+      throw new Error(`the health check returned status ${status}`);
+    }
   };
 }
 

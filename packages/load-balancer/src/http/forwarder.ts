@@ -5,14 +5,16 @@ import type { Dispatcher } from "undici";
 import type { LoadBalancer } from "../load-balancer.ts";
 import { LoadBalancerError } from "../load-balancer-error.ts";
 import type { PickContext } from "../pick.ts";
+import { synchronous } from "../synchronous.ts";
 import { createBalancedDispatcher } from "../undici/index.ts";
+import { checkContext } from "../validation.ts";
 import { endAfterUpload, RefusedRequest, sendError } from "./error-response.ts";
 import { Exchange, type ExchangeContext } from "./exchange.ts";
 import { type RequestParts, runRequestHook } from "./hooks.ts";
 import type { ProxySettings } from "./options.ts";
 import { requestBody } from "./request-body.ts";
 import { parseClientHead, upstreamHeaders } from "./request-headers.ts";
-import { isAddressedToProxy, requestTarget } from "./request-target.ts";
+import { isAddressedToProxy, rejectDotSegments, requestTarget } from "./request-target.ts";
 import { CookieAffinity, headerAffinity } from "./session-affinity.ts";
 import { withReplaceableTraceHeaders } from "./trace-headers.ts";
 import { chooseProtocol, upgradeOffer } from "./upgrade.ts";
@@ -42,15 +44,16 @@ export class Forwarder {
     this.#dispatcher = createBalancedDispatcher(
       balancer,
       {
-        ...(isFailure && { isFailure }),
+        ...(isFailure && { isFailure: failingWith500(isFailure) }),
         ...(maxDiscardedBytes !== undefined && { maxDiscardedBytes }),
         ...(waits !== undefined && { waits }),
         context: (request) => (request as DispatchOptions).pickContext,
         pool: {
           ...pool,
           connectTimeout: settings.connectTimeoutMs,
-          headersTimeout: settings.headersTimeoutMs,
-          bodyTimeout: settings.idleTimeoutMs,
+          // undici accepts only integers for these two.
+          headersTimeout: Math.ceil(settings.headersTimeoutMs),
+          bodyTimeout: Math.ceil(settings.idleTimeoutMs),
           maxHeaderSize: settings.maxResponseHeaderBytes,
         },
       },
@@ -150,11 +153,15 @@ export class Forwarder {
       endAfterUpload(request, response);
       return;
     }
+    const { url = "/" } = request;
+    if (!settings.allowDotSegments) rejectDotSegments(url);
     let parts: RequestParts = {
       path: requestTarget(request, settings.rewritePath),
       headers: upstreamHeaders(request, head, settings),
     };
     if (settings.rewriteRequest) parts = runRequestHook(settings.rewriteRequest, parts, request);
+    // A rewrite can create a dot segment from the client's input, or restore a mount path with one.
+    if (!settings.allowDotSegments && parts.path !== url) rejectDotSegments(parts.path);
     const onStart = sendsContinue ? () => response.writeContinue() : undefined;
     const body = parts.body ?? requestBody(request, head, settings.maxRequestBodyBytes, onStart);
     const length = parts.body ? parts.body.byteLength : head.contentLength;
@@ -180,7 +187,8 @@ export class Forwarder {
 
   #pickContext(request: IncomingMessage, stickyId: string | undefined): PickContext | undefined {
     const { context, affinity } = this.#settings;
-    const given = context?.(request);
+    const given = synchronous("context", context?.(request));
+    checkContext(given);
     if (!affinity) return given;
     if ("header" in affinity) return { ...headerAffinity(affinity.header, request), ...given };
     return stickyId === undefined ? given : { ...given, affinity: stickyId };
@@ -190,4 +198,15 @@ export class Forwarder {
     sendError(request, response, status, error);
     this.#settings.onError?.(error, request, status);
   }
+}
+
+/** An error of the application's callback must not look like one of the endpoint, which is 502. */
+function failingWith500(isFailure: (status: number) => boolean): (status: number) => boolean {
+  return (status) => {
+    try {
+      return synchronous("isFailure", isFailure(status));
+    } catch (cause) {
+      throw new RefusedRequest(500, "the isFailure callback failed", { cause });
+    }
+  };
 }

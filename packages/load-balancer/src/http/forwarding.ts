@@ -1,6 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import { isIPv6 } from "node:net";
 import type { TLSSocket } from "node:tls";
+import { synchronous } from "../synchronous.ts";
 import type { ForwardingOptions } from "./options.ts";
 
 const CLAIMS = [
@@ -41,7 +42,8 @@ export function addForwarding(
   // An IPv4 client of a server that listens on "::" has an IPv6 address (RFC 4291 §2.5.5.2).
   const address = request.socket.remoteAddress?.replace(/^::ffff:(?=[\d.]+$)/i, "") ?? "unknown";
   const { trust } = options;
-  const isTrusted = typeof trust === "function" ? trust(address) : trust;
+  const isTrusted =
+    typeof trust === "function" ? synchronous("forwarding.trust", trust(address)) : trust;
   const accepted = isTrusted ? claims : {};
   const protocol = (request.socket as Partial<TLSSocket>).encrypted ? "https" : "http";
   if (options.xForwarded) {

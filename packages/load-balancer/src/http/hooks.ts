@@ -1,6 +1,7 @@
 import { type IncomingMessage, validateHeaderValue } from "node:http";
 import { Headers } from "undici";
 import type { Endpoint } from "../endpoint.ts";
+import { synchronous } from "../synchronous.ts";
 import { RefusedRequest } from "./error-response.ts";
 import { HOP_BY_HOP } from "./hop-by-hop.ts";
 import { NOT_COPIED } from "./request-headers.ts";
@@ -46,7 +47,7 @@ export function runRequestHook(
 ): RequestParts {
   try {
     const message: UpstreamRequest = { path, headers: toHeaders(headers) };
-    callSynchronously(hook, message, request);
+    synchronous("rewriteRequest", hook(message, request));
     if (!PATH.test(message.path)) {
       throw new TypeError('path must start with "/" and be percent-encoded');
     }
@@ -72,7 +73,7 @@ export function runResponseHook(
 ): { readonly status: number; readonly headers: string[] } {
   try {
     const message: UpstreamResponse = { status, headers: toHeaders(headers), endpoint };
-    callSynchronously(hook, message, request);
+    synchronous("rewriteResponse", hook(message, request));
     const next = message.status;
     const isChanged = next !== status;
     if (isChanged && (status === 101 || !Number.isInteger(next) || next < 200 || next > 599)) {
@@ -87,18 +88,6 @@ export function runResponseHook(
   } catch (cause) {
     throw new RefusedRequest(500, "the rewriteResponse hook failed", { cause });
   }
-}
-
-/** Rejects an async hook, whose changes would come after the message was sent. */
-function callSynchronously<Message>(
-  hook: Hook<Message>,
-  message: Message,
-  request: IncomingMessage,
-): void {
-  const result: unknown = hook(message, request);
-  if (!(result instanceof Promise)) return;
-  result.catch(() => {});
-  throw new TypeError("the hook returned a promise; do asynchronous work in a middleware");
 }
 
 function toHeaders(list: readonly string[]): Headers {

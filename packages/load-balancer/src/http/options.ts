@@ -26,7 +26,10 @@ export interface ForwardingOptions {
   readonly via?: string;
 }
 
-/** Options for `createProxyHandler`. */
+/**
+ * Options for `createProxyHandler`. All callbacks except `onError` must be synchronous. If one
+ * throws or returns a promise, that request gets 500.
+ */
 export interface ProxyHandlerOptions extends Pick<
   BalanceOptions,
   "isFailure" | "maxDiscardedBytes" | "waits"
@@ -42,6 +45,13 @@ export interface ProxyHandlerOptions extends Pick<
    * @default "request"
    */
   readonly hostHeader?: "request" | "endpoint";
+  /**
+   * Whether to forward paths with a "." or ".." segment, in any encoding, instead of responding
+   * with 400. Such a path can bypass the gateway's prefixes and guards.
+   *
+   * @default false
+   */
+  readonly allowDotSegments?: boolean;
   /** Maps the path and query. The result must start with "/". @default unchanged */
   readonly rewritePath?: (path: string) => string;
   /**
@@ -136,6 +146,7 @@ const RULES: OptionRules<ProxyHandlerOptions> = {
     header: matching("a header name", /^[\w!#$%&'*+.^`|~-]+$/),
   }),
   hostHeader: is.oneOf("request", "endpoint"),
+  allowDotSegments: is.boolean,
   rewritePath: is.function,
   rewriteRequest: is.function,
   rewriteResponse: is.function,
@@ -145,7 +156,7 @@ const RULES: OptionRules<ProxyHandlerOptions> = {
   totalTimeoutMs: TIMEOUT,
   drainTimeoutMs: is.number({ min: 0, max: MAX_TIMEOUT_MS }),
   maxRequestBodyBytes: is.integer({ min: 0 }),
-  maxResponseHeaderBytes: is.integer({ min: 0 }),
+  maxResponseHeaderBytes: is.integer({ min: 1 }),
   upgrades: is.arrayOf(is.nonEmptyString),
   pool: is.object(),
   onError: is.function,

@@ -3,7 +3,7 @@ import type { Duplex } from "node:stream";
 import { type Clock, systemClock } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options";
 import type { LoadBalancer } from "../load-balancer.ts";
-import { validate } from "../load-balancer-error.ts";
+import { LoadBalancerError, validate } from "../load-balancer-error.ts";
 import { Forwarder } from "./forwarder.ts";
 import { type ProxyHandlerOptions, resolveOptions } from "./options.ts";
 import { listenForUpgrades, serveUpgrade } from "./upgrade.ts";
@@ -16,7 +16,7 @@ export interface ProxyHandlerDependencies {
 
 /**
  * A reverse proxy in the form of a `request` listener, which is also a valid Express or NestJS
- * middleware. It responds to every request and never throws.
+ * middleware. It responds to every request and never throws. For Fastify, see `fastifyProxy`.
  */
 export interface ProxyHandler {
   (request: IncomingMessage, response: ServerResponse): void;
@@ -64,8 +64,10 @@ export function createProxyHandler(
   validate.argument("balancer", balancer, BALANCER);
   const { clock } = validate.options("createProxyHandler", dependencies, DEPENDENCY_RULES);
   const forwarder = new Forwarder(balancer, resolveOptions(options), clock ?? systemClock);
-  const handler = (request: IncomingMessage, response: ServerResponse): void =>
-    forwarder.forward(request, response, false);
+  const handler = (request: IncomingMessage, response: ServerResponse): unknown =>
+    typeof response?.writeHead === "function"
+      ? forwarder.forward(request, response, false)
+      : rejectArguments();
   const checkContinue = (request: IncomingMessage, response: ServerResponse): void =>
     forwarder.forward(request, response, true);
   const upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer): void =>
@@ -82,4 +84,12 @@ export function createProxyHandler(
   const close = (): Promise<void> => forwarder.close();
   const lifecycle = { close, stop: close, [Symbol.asyncDispose]: close };
   return Object.assign(handler, { upgrade, checkContinue, attach }, lifecycle);
+}
+
+/** Fastify reports a plugin's rejected promise to the caller, but does not catch an exception. */
+function rejectArguments(): Promise<never> {
+  const message =
+    "a proxy handler takes the request and response of node:http; " +
+    "in Fastify, use fastify.register(fastifyProxy(proxy))";
+  return Promise.reject(new LoadBalancerError("invalid-option", message));
 }

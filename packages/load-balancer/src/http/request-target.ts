@@ -1,8 +1,15 @@
 import type { IncomingMessage } from "node:http";
+import { synchronous } from "../synchronous.ts";
 import { RefusedRequest } from "./error-response.ts";
 
 /** Matches an absolute URL. Captures the host and port without user information, and the rest. */
 const ABSOLUTE = /^https?:\/\/(?:[^/?#@]*@)?([^/?#@]+)(.*)$/i;
+
+/**
+ * Matches a "." or ".." segment before the query. The WHATWG URL parser reads `%2e` as a dot and a
+ * backslash as a slash. Some servers also decode slashes first, or drop parameters after ";".
+ */
+const DOT_SEGMENT = /^[^?]*?(?:[/\\]|%2f|%5c)(?:\.|%2e){1,2}(?:[/\\;?#]|%2f|%5c|$)/i;
 
 /**
  * Returns the path and query to request from the endpoint. The authority of an absolute target
@@ -19,11 +26,21 @@ export function requestTarget(
   if (request.method === "TRACE") throw new RefusedRequest(405, "TRACE is not forwarded");
   const path = originForm(request.url ?? "/");
   if (!rewritePath) return path;
-  const rewritten: unknown = rewritePath(path);
+  const rewritten: unknown = synchronous("rewritePath", rewritePath(path));
   if (typeof rewritten !== "string" || !rewritten.startsWith("/")) {
     throw new RefusedRequest(500, 'rewritePath must return a path that starts with "/"');
   }
   return rewritten;
+}
+
+/**
+ * An endpoint that resolves dot segments would serve another path than the one that the gateway's
+ * routes and guards have seen.
+ *
+ * @throws {RefusedRequest} 400 if the target's path has a dot segment.
+ */
+export function rejectDotSegments(target: string): void {
+  if (DOT_SEGMENT.test(target)) throw new RefusedRequest(400, 'the path has a "." or ".." segment');
 }
 
 /**

@@ -10,14 +10,18 @@ import { type IncomingMessage, type RequestListener, ServerResponse } from "node
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { Server as TlsServer } from "node:tls";
+import { emitWarning } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options";
+import { errorMessage } from "../failure-reason.ts";
 import { validate } from "../load-balancer-error.ts";
+import { synchronous } from "../synchronous.ts";
 
 /** Options for `routeUpgrades`. */
 export interface RouteUpgradesOptions {
   /**
    * Selects the upgrades to route when the server has other `upgrade` listeners, such as Socket.IO.
-   * The rest are left to those listeners. Without other listeners, all upgrades are routed.
+   * The rest are left to those listeners. Without other listeners, all upgrades are routed. If the
+   * filter throws or returns a promise, the connection is closed, with one process warning.
    *
    * @default all upgrades
    */
@@ -69,11 +73,15 @@ export function routeUpgrades(
 ): () => void {
   validate.argument("server", server, SERVER);
   const { filter } = validate.options("routeUpgrades", options, RULES);
+  let hasWarned = false;
   const isSelected = (request: IncomingMessage): boolean => {
     const isShared = server.listeners("upgrade").some((other) => !routers.has(other));
     try {
-      return !isShared || !filter || filter(request);
-    } catch {
+      return !isShared || !filter || synchronous("filter", filter(request));
+    } catch (error) {
+      const message = `routeUpgrades closed a connection: ${errorMessage(error)}`;
+      if (!hasWarned) emitWarning("QUORATE_UPGRADE_FILTER", message);
+      hasWarned = true;
       request.socket.destroy();
       return false;
     }

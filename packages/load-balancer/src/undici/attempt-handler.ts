@@ -3,6 +3,7 @@ import type { Duplex } from "node:stream";
 import { errors } from "undici";
 import { CANCELLED, type Outcome, SUCCESS } from "../outcome.ts";
 import type { Pick } from "../pick.ts";
+import { synchronous } from "../synchronous.ts";
 import type { BalancedRequest } from "./balanced-request.ts";
 import { bodyErrorOutcome } from "./error-outcome.ts";
 import type { RawHandler, RawHeaders } from "./raw-handler.ts";
@@ -162,7 +163,7 @@ export class AttemptHandler implements RawHandler {
   #shouldDeliver(status: number): boolean {
     this.pick.firstByte?.();
     try {
-      if (!this.#request.settings.isFailure(status)) return true;
+      if (!synchronous("isFailure", this.#request.settings.isFailure(status))) return true;
     } catch (cause) {
       const error = cause instanceof Error ? cause : new Error("isFailure threw", { cause });
       this.#request.abort(error);

@@ -7,7 +7,7 @@ import type { LoadBalancer } from "../load-balancer.ts";
 import { LoadBalancerError, validate } from "../load-balancer-error.ts";
 import type { AttemptHandler } from "./attempt-handler.ts";
 import type { Balancing, PendingWork } from "./balanced-request.ts";
-import { EndpointPool } from "./endpoint-pool.ts";
+import { checkPoolOptions, EndpointPool } from "./endpoint-pool.ts";
 import { rawHandler } from "./modern-handler.ts";
 import {
   BALANCE_RULES,
@@ -95,6 +95,7 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
     { clock = systemClock }: BalanceDependencies,
   ) {
     super();
+    if (options.pool) checkPoolOptions(options.pool);
     this.#options = options;
     this.#balancing = {
       balancer,
@@ -176,7 +177,7 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
     let pool: EndpointPool;
     try {
       if (this.#destroyed) throw new errors.ClientDestroyedError();
-      pool = this.#poolOf(endpoint); // Throws if the endpoint's `url` or a pool option is invalid.
+      pool = this.#poolOf(endpoint);
     } catch (error) {
       attempt.onError(error as Error);
       return false;

@@ -5,6 +5,8 @@ import type { LoadBalancer } from "../load-balancer.ts";
 import { LoadBalancerError } from "../load-balancer-error.ts";
 import { CANCELLED } from "../outcome.ts";
 import type { Pick, PickContext } from "../pick.ts";
+import { synchronous } from "../synchronous.ts";
+import { addressError } from "./address-error.ts";
 import { AttemptHandler } from "./attempt-handler.ts";
 import { errorOutcome, isCallerError } from "./error-outcome.ts";
 import type { BalanceSettings } from "./options.ts";
@@ -80,9 +82,10 @@ export class BalancedRequest {
     this.#options = options;
     this.#handler = handler;
     // The application's callbacks run here, where an exception reaches the caller.
-    const context = settings.context?.(options);
+    const context = synchronous("context", settings.context?.(options));
     this.#context = affinity === undefined ? context : { ...context, affinity };
-    this.#isRepeatable = isReplayable(options.body) && settings.isIdempotent(options);
+    this.#isRepeatable =
+      isReplayable(options.body) && synchronous("isIdempotent", settings.isIdempotent(options));
   }
 
   /** Sends the first attempt. Returns false if its pool is busy. Errors go to the handler. */
@@ -160,6 +163,11 @@ export class BalancedRequest {
     const attempt = new AttemptHandler(this, this.#handler, pick, ++this.#attemptCount, isHedge);
     if (this.#current === undefined) this.#current = attempt;
     else (this.#hedges ??= []).push(attempt);
+    const unusable = addressError(pick.endpoint);
+    if (unusable) {
+      attempt.onError(unusable);
+      return true;
+    }
     try {
       return this.#balancing.send(this.#options, attempt);
     } catch (error) {

@@ -2,6 +2,8 @@ import type { AsyncResource } from "node:async_hooks";
 import { isIP, type Socket } from "node:net";
 import { type buildConnector, Client, type Dispatcher, Pool } from "undici";
 import { tlsServer } from "../endpoint-origin.ts";
+import { errorMessage } from "../failure-reason.ts";
+import { LoadBalancerError } from "../load-balancer-error.ts";
 import type { AttemptHandler } from "./attempt-handler.ts";
 import { type RawDispatcher, rawDispatcher } from "./raw-handler.ts";
 
@@ -17,6 +19,25 @@ type WriteCallback = (error?: Error | null) => void;
 
 /** Write errors which mean that the peer has closed. Data that it sent may still be unread. */
 const PEER_CLOSED: ReadonlySet<unknown> = new Set(["EPIPE", "ECONNRESET"]);
+
+/**
+ * Lets undici validate the options, which it would otherwise do at the first request. Neither
+ * constructor opens a connection.
+ *
+ * @throws {LoadBalancerError} `invalid-option`.
+ */
+export function checkPoolOptions(options: Pool.Options): void {
+  const origin = "http://localhost";
+  // A pool applies `connectTimeout` itself, and a custom factory may accept other options.
+  const { connectTimeout: _, ...clientOptions } = options;
+  try {
+    void new Pool(origin, options);
+    if (options.factory === undefined) void new Client(origin, clientOptions);
+  } catch (cause) {
+    const message = `undici rejects the pool option: ${errorMessage(cause)}`;
+    throw new LoadBalancerError("invalid-option", message, { cause });
+  }
+}
 
 /** The connections to one endpoint: an undici `Pool`, adjusted for TLS, tracing and uploads. */
 export class EndpointPool {

@@ -3,7 +3,10 @@ import { critical, is, type OptionRules, type Rule } from "@quorate/runtime/opti
 import type { Dispatcher } from "undici";
 import type { PickContext } from "../pick.ts";
 
-/** Options for routing, retrying and classifying requests. */
+/**
+ * Options for routing, retrying and classifying requests. The callbacks must be synchronous. If one
+ * throws or returns a promise, the request fails and is not retried.
+ */
 export interface BalanceOptions {
   /**
    * The origins that stand for the balanced service, such as `["http://orders"]`. A request to any

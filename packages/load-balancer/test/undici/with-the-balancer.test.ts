@@ -92,9 +92,7 @@ describe("the dispatcher with a real balancer", () => {
     const { balancer, dispatcher } = balanced([], {
       endpoints: [{ id: "odd", url: "http://orders/with/a/path", host: "orders", port: 80 }],
     });
-    await expect(request("http://orders/", { dispatcher })).rejects.toMatchObject({
-      code: "UND_ERR_INVALID_ARG",
-    });
+    await expect(request("http://orders/", { dispatcher })).rejects.toThrow("its url must be");
     expect(balancer.metrics().inFlight).toBe(0);
   });
 });

@@ -1,0 +1,44 @@
+import type { RequestListener } from "node:http";
+import { describe, expect, it } from "vitest";
+import { proxiedServer, rawResponse } from "./proxied.ts";
+
+const ok: RequestListener = (_, response) => response.end();
+const CLOSE = "Connection: close";
+const WEB_SOCKET = "Connection: Upgrade\r\nUpgrade: websocket";
+
+async function statusOf(port: number, path: string, lines = CLOSE): Promise<string> {
+  const response = await rawResponse(port, `GET ${path} HTTP/1.1\r\nHost: x\r\n${lines}\r\n\r\n`);
+  return response.slice(9, 12);
+}
+
+describe("dot segments", () => {
+  it("result in 400 in any encoding, also for upgrades", async () => {
+    const { front, upstream } = await proxiedServer(ok);
+    const dots = ["..", ".", "%2e%2E", ".%2e", "%2e", "..;x", ".\t."];
+    const others = ["/a\\..\\b", "/a%2F..%5cb", "/a/..", "/a/..?b", "/a/..#b", "http://x/a/../b"];
+    for (const path of [...dots.map((segment) => `/a/${segment}/b`), ...others]) {
+      expect([path, await statusOf(front.port, path)]).toEqual([path, "400"]);
+      expect([path, await statusOf(front.port, path, WEB_SOCKET)]).toEqual([path, "400"]);
+    }
+    expect(upstream.requests).toEqual([]);
+  });
+
+  it("result in 400 if a rewrite removes or creates them", async () => {
+    const { front } = await proxiedServer(ok, { rewritePath: (path) => `/${path.slice(4)}` });
+    expect(await statusOf(front.port, "/../admin")).toBe("400");
+    expect(await statusOf(front.port, "/api../admin")).toBe("400");
+  });
+
+  it("do not include other dots, or the query", async () => {
+    const { front, upstream } = await proxiedServer(ok);
+    const paths = ["/.well-known/a", "/a../..b/...", "/a?next=/../b", "/a%2Fb.c"];
+    for (const path of paths) await statusOf(front.port, path);
+    expect(upstream.requests).toEqual(paths.map((path) => `GET ${path}`));
+  });
+
+  it("are forwarded unchanged with allowDotSegments", async () => {
+    const { front, upstream } = await proxiedServer(ok, { allowDotSegments: true });
+    await statusOf(front.port, "/a/../%2e/b");
+    expect(upstream.requests).toEqual(["GET /a/../%2e/b"]);
+  });
+});
