@@ -60,7 +60,8 @@ export type QuorateClient = Pick<
   "grantLease" | "range" | "revokeLease" | "timeToLive" | "transaction" | "watch"
 >;
 
-const CLIENT_METHODS = ["grantLease", "range", "revokeLease", "transaction", "watch"];
+/** Enough to recognize a client. A partial one works for callers that only list locks. */
+const CLIENT_METHODS = ["range", "transaction"];
 const CLIENT_REQUIREMENT =
   "createQuorateStore takes a client of @quorate/kv, such as `await connectKv(address)`";
 
