@@ -164,6 +164,7 @@ it("a node that reuses the name of the former sole voter does not elect itself",
   await cluster.settled(second.log.reconfigure({ addLearner: "n1" }));
   await cluster.pass(2_000);
   expect(back.log.status()).toMatchObject({ role: "follower", voters: ["n1"] });
+  expect(back.log.explain().join()).toContain("before the point at which it joined");
 
   cluster.isolate("n1");
   await back.stop();
@@ -203,5 +204,23 @@ it("voters that return after a node was replaced do not accuse it of losing its 
   );
   await cluster.pass(300);
   expect(failures).toEqual(["data-lost"]);
+  await cluster.stop();
+});
+
+it("a joining node that never received data can vote in another cluster", async () => {
+  const old = await new VirtualRaftCluster(1, () => new Ledger(), { bootstrap: true }).start();
+  const { log } = await old.leader();
+  for (let count = 0; count < 20; count++) await old.settled(log.propose(Uint8Array.of(1)));
+  await old.settled(log.reconfigure({ addLearner: "absent" }));
+  const { disk } = await old.boot("n2");
+  await old.pass(200);
+  await old.stop();
+
+  const cluster = await new VirtualRaftCluster(1, () => new Ledger(), { bootstrap: true }).start();
+  const first = await cluster.leader();
+  const second = await cluster.boot("n2", disk);
+  await cluster.settled(first.log.reconfigure({ voters: ["n2"] }));
+  await cluster.pass(2_000);
+  expect(second.log.status().role).toBe("leader");
   await cluster.stop();
 });

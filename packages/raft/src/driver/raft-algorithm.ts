@@ -34,7 +34,11 @@ export function raftAlgorithm(
       new RaftCore({ ...options, id: nodeId, joinedAt }, recovered, random),
     status: statusOf,
     stoppedStatus: () => ({ ...stoppedStatus(nodeId, options.voters), votedFor: undefined }),
-    explain: ({ diskPendingMs }, { status, isRestoring }) =>
-      explain(status, diskPendingMs, isRestoring),
+    explain: ({ diskPendingMs, server }, { status, isRestoring }) => {
+      const problems = explain(status, diskPendingMs, isRestoring);
+      if (!server.isVoter || !server.isBeforeJoin) return problems;
+      const reason = "its log ends before the point at which it joined the cluster";
+      return [...problems, `${nodeId} does not vote yet: ${reason}`];
+    },
   };
 }

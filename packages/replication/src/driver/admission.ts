@@ -15,13 +15,18 @@
  */
 import type { Random } from "@quorate/runtime";
 import { type Transport, TransportError, type Unsubscribe } from "@quorate/transport";
-import { ByteReader } from "../core/byte-reader.ts";
-import { ByteWriter } from "../core/byte-writer.ts";
 import type { LogPosition } from "../core/entry.ts";
 import { isOfLaterEra, outlived } from "../core/era.ts";
 import { randomId } from "../core/random-id.ts";
 import { ReplicationError } from "../replication-error.ts";
-import { JOIN_POSITION_KEYS, recordJoinPosition } from "./join-position.ts";
+import {
+  decodeAnnouncement,
+  decodeResponse,
+  encodeAnnouncement,
+  encodeResponse,
+  type Response,
+} from "./admission-messages.ts";
+import { clearJoinPosition, JOIN_POSITION_KEYS, recordJoinPosition } from "./join-position.ts";
 
 /**
  * The storage IDs that a node has recorded: its own, and those of the other voters. A storage ID is
@@ -66,12 +71,6 @@ export const NO_STORAGE_ID = 0;
 /** The name under which `Births` stores the cluster ID. @internal */
 export const CLUSTER_ID_KEY = "";
 
-/**
- * A voter's response to a storage ID: it knows another one; it accepts it and has no data itself,
- * or has data; or the cluster was recovered without the sender's data.
- */
-const RESPONSES = ["knows-other", "blank", "has-data", "outlived"] as const;
-type Response = (typeof RESPONSES)[number];
 /** Maximum number of nodes that a joining node asks in addition to its `voters`. */
 const MAX_CONTACTS = 256;
 
@@ -239,25 +238,19 @@ export class Admission {
 
   async #announce(other: string): Promise<void> {
     const { transport, protocol, timeoutMs, clusterId, births, withoutVote, failed } = this.#parts;
-    const request = new ByteWriter(4 * 8 + 3)
-      .number(this.#own.storageId)
-      .number(this.#own.term)
-      .number(clusterId() ?? 0)
-      .byte(this.#isConfirmed ? 1 : 0)
-      .byte(this.#isJoining ? 1 : 0)
+    const request = encodeAnnouncement({
+      storageId: this.#own.storageId,
+      term: this.#own.term,
+      clusterId: clusterId() ?? 0,
+      isConfirmed: this.#isConfirmed,
+      isJoining: this.#isJoining,
       // `term()` is 0 during the first call, while the node is still starting.
-      .number(Math.max(this.#own.term, this.#parts.term()))
-      .byte(births.known.get(other) === NO_STORAGE_ID ? 1 : 0)
-      .finish();
-    let response: Response | undefined;
-    let configuredAt: LogPosition | undefined;
-    const voters: string[] = [];
+      currentTerm: Math.max(this.#own.term, this.#parts.term()),
+      needsStorageId: births.known.get(other) === NO_STORAGE_ID,
+    });
+    let reply: ReturnType<typeof decodeResponse>;
     try {
-      const reply = await transport.request(other, protocol, request, { timeoutMs });
-      const reader = new ByteReader(reply);
-      response = RESPONSES[reader.byte()];
-      if (!reader.isAtEnd) configuredAt = { term: reader.number(), index: reader.number() };
-      while (!reader.isAtEnd) voters.push(reader.text());
+      reply = decodeResponse(await transport.request(other, protocol, request, { timeoutMs }));
     } catch (error) {
       // A node that sends consensus messages but has no handler does not record storage IDs.
       const isSender = this.#contacts.has(other) && this.#reportedVoters.size === 0;
@@ -266,9 +259,10 @@ export class Admission {
       this.#reportedVoters.set(other, []);
       return this.#evaluate();
     }
-    if (configuredAt && !this.#isStopped && !this.#parts.hasData()) {
+    const { response, configuration } = reply;
+    if (configuration && !this.#isStopped && !this.#parts.hasData()) {
       try {
-        await recordJoinPosition(births, configuredAt);
+        await recordJoinPosition(births, configuration.position);
       } catch (error) {
         return failed(error);
       }
@@ -278,6 +272,7 @@ export class Admission {
     if (response === "knows-other" && births.disown && withoutVote) return this.#disown();
     this.#responses.set(other, response);
     if (this.#isJoining && response === "has-data") {
+      const voters = configuration?.voters ?? [];
       this.#reportedVoters.set(other, voters);
       this.#contact(voters);
     }
@@ -321,55 +316,35 @@ export class Admission {
 
   async #respond(from: string, bytes: Uint8Array): Promise<Uint8Array> {
     const { births, hasData, voters, transport } = this.#parts;
-    const reader = new ByteReader(bytes);
-    const storageId = reader.number();
-    // Earlier releases omit the later fields.
-    const isEarlierRelease = reader.isAtEnd;
-    const term = isEarlierRelease ? 0 : reader.number();
-    const clusterId = reader.isAtEnd ? 0 : reader.number();
-    const isConfirmed = !reader.isAtEnd && reader.byte() === 1;
-    const isJoining = !reader.isAtEnd && reader.byte() === 1;
-    const currentTerm = reader.isAtEnd ? term : reader.number();
-    const needsOurId = !reader.isAtEnd && reader.byte() === 1;
+    const announcement = decodeAnnouncement(bytes);
+    const { storageId, term, currentTerm, clusterId, isConfirmed, isJoining } = announcement;
     if (clusterId !== 0 && clusterId !== (this.#parts.clusterId() ?? clusterId)) {
       const message = `${from} belongs to another cluster than ${transport.nodeId}`;
       throw new ReplicationError("wrong-directory", message);
     }
     // This ID is not recorded, so the node can return with an empty directory.
-    if (term > 0 && isOfLaterEra(this.#parts.term(), term)) return encode("outlived");
+    if (term > 0 && isOfLaterEra(this.#parts.term(), term)) return encodeResponse("outlived");
     // The IDs that this node recorded before a recovery say nothing about the recovered cluster.
     if (this.#parts.term() > 0 && isOfLaterEra(currentTerm, this.#parts.term())) {
       throw outlived(transport.nodeId, from);
     }
     this.#dropOutdatedIds();
-    if (needsOurId) this.#responses.delete(from);
+    if (announcement.needsStorageId) this.#responses.delete(from);
     const known = births.known.get(from) ?? NO_STORAGE_ID;
     if (known !== storageId) {
       // The promises of a node that was removed no longer count, so it may return with new data.
       const isReplaceable = known === NO_STORAGE_ID || isConfirmed || !voters().includes(from);
-      if (!isReplaceable) return encode("knows-other");
+      if (!isReplaceable) return encodeResponse("knows-other");
       // The peer's record of this node's ID was lost with its old data, so `ask` must send it again.
       if (births.known.has(from)) this.#responses.delete(from);
       this.#recorded = births.note(from, storageId);
     }
     await this.#recorded;
     const response = hasData() ? "has-data" : "blank";
-    if (isEarlierRelease || voters().includes(from)) return encode(response);
-    const configuredAt = this.#parts.configuredAt() ?? { term: 0, index: 0 };
-    return encode(response, { configuredAt, voters: isJoining ? voters() : [] });
+    if (announcement.isOldestFormat || voters().includes(from)) return encodeResponse(response);
+    const position = this.#parts.configuredAt() ?? { term: 0, index: 0 };
+    return encodeResponse(response, { position, voters: isJoining ? voters() : [] });
   }
-}
-
-/** @param cluster Sent only to a node that is not a voter. */
-function encode(
-  response: Response,
-  cluster?: { readonly configuredAt: LogPosition; readonly voters: readonly string[] },
-): Uint8Array {
-  const writer = new ByteWriter().byte(RESPONSES.indexOf(response));
-  if (!cluster) return writer.finish();
-  writer.number(cluster.configuredAt.term).number(cluster.configuredAt.index);
-  for (const voter of cluster.voters) writer.text(voter);
-  return writer.finish();
 }
 
 /**
@@ -396,6 +371,7 @@ export async function prepareAdmission<Recovered>(
     throw dataLost(transport.nodeId, "its directory is empty and `bootstrap` is false");
   }
   if (!births) return undefined;
+  if (!hadData) await clearJoinPosition(births);
   const own: OwnData = {
     storageId: await ensureStorageId(births, transport.nodeId, random),
     term: termOf(recovered),

@@ -24,3 +24,9 @@ export async function recordJoinPosition(births: Births, position: LogPosition):
   if (position.term < term || (position.term === term && position.index <= index)) return;
   await Promise.all([births.note(INDEX_KEY, position.index), births.note(TERM_KEY, position.term)]);
 }
+
+/** Called when a node starts without data, because it may now be joining another cluster. */
+export async function clearJoinPosition(births: Births): Promise<void> {
+  if (joinPositionIn(births).index === 0) return;
+  await Promise.all([births.note(TERM_KEY, 0), births.note(INDEX_KEY, 0)]);
+}

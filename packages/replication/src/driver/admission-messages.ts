@@ -1,0 +1,90 @@
+/** The wire format of `Admission`. New fields go at the end, because earlier releases omit them. */
+import { ByteReader } from "../core/byte-reader.ts";
+import { ByteWriter } from "../core/byte-writer.ts";
+import type { LogPosition } from "../core/entry.ts";
+
+/** The request with which a node sends its storage ID to a voter. */
+export interface Announcement {
+  readonly storageId: number;
+  /** The term in the sender's data when it started. */
+  readonly term: number;
+  /** 0 if the sender has none. */
+  readonly clusterId: number;
+  /** Whether enough voters with data have accepted the storage ID. */
+  readonly isConfirmed: boolean;
+  readonly isJoining: boolean;
+  readonly currentTerm: number;
+  /** Whether the sender has dropped its record of the receiver's storage ID. */
+  readonly needsStorageId: boolean;
+}
+
+/**
+ * A voter's response to a storage ID: it knows another one; it accepts it and has no data itself,
+ * or has data; or the cluster was recovered without the sender's data.
+ */
+const RESPONSES = ["knows-other", "blank", "has-data", "outlived"] as const;
+export type Response = (typeof RESPONSES)[number];
+
+/** The part of a response that only a node that is not a voter receives. */
+export interface ReportedConfiguration {
+  readonly position: LogPosition;
+  /** Empty unless the node is joining. */
+  readonly voters: readonly string[];
+}
+
+export function encodeAnnouncement(announcement: Announcement): Uint8Array {
+  return new ByteWriter(4 * 8 + 3)
+    .number(announcement.storageId)
+    .number(announcement.term)
+    .number(announcement.clusterId)
+    .byte(Number(announcement.isConfirmed))
+    .byte(Number(announcement.isJoining))
+    .number(announcement.currentTerm)
+    .byte(Number(announcement.needsStorageId))
+    .finish();
+}
+
+/** `isOldestFormat` is true if the request has only the storage ID. */
+export function decodeAnnouncement(bytes: Uint8Array): Announcement & { isOldestFormat: boolean } {
+  const reader = new ByteReader(bytes);
+  const flag = (): boolean => !reader.isAtEnd && reader.byte() === 1;
+  const numberOr = (absent: number): number => (reader.isAtEnd ? absent : reader.number());
+  const storageId = reader.number();
+  const isOldestFormat = reader.isAtEnd;
+  const term = numberOr(0);
+  return {
+    storageId,
+    isOldestFormat,
+    term,
+    clusterId: numberOr(0),
+    isConfirmed: flag(),
+    isJoining: flag(),
+    currentTerm: numberOr(term),
+    needsStorageId: flag(),
+  };
+}
+
+export function encodeResponse(
+  response: Response,
+  configuration?: ReportedConfiguration,
+): Uint8Array {
+  const writer = new ByteWriter().byte(RESPONSES.indexOf(response));
+  if (!configuration) return writer.finish();
+  writer.number(configuration.position.term).number(configuration.position.index);
+  for (const voter of configuration.voters) writer.text(voter);
+  return writer.finish();
+}
+
+/** `response` is undefined if it comes from a later release. */
+export function decodeResponse(bytes: Uint8Array): {
+  readonly response: Response | undefined;
+  readonly configuration?: ReportedConfiguration;
+} {
+  const reader = new ByteReader(bytes);
+  const response = RESPONSES[reader.byte()];
+  if (reader.isAtEnd) return { response };
+  const position = { term: reader.number(), index: reader.number() };
+  const voters: string[] = [];
+  while (!reader.isAtEnd) voters.push(reader.text());
+  return { response, configuration: { position, voters } };
+}
