@@ -4,6 +4,7 @@ import { describeValue } from "@quorate/runtime/options";
 import type { Cancellation } from "./cancellation.ts";
 import { LockError } from "./lock-error.ts";
 import type { StoreCall } from "./store/coordination-store.ts";
+import { isProgrammingError } from "./store/programming-error.ts";
 
 /** Delays between retries of a failed store request. */
 export const STORE_BACKOFF: BackoffOptions = {
@@ -106,11 +107,6 @@ function classify(cause: unknown): LockError {
     return new LockError("refused", `the lock store rejected the request: ${detail}`, { cause });
   }
   return new LockError("unreachable", `the lock store is unreachable: ${detail}`, { cause });
-}
-
-/** `fetch` reports network failures as a `TypeError` with a `cause`. Those are retried. */
-function isProgrammingError(error: unknown): boolean {
-  return error instanceof ReferenceError || (error instanceof TypeError && !("cause" in error));
 }
 
 /** An `AbortSignal` costs more than the rest of a request, so it is created on first use. */

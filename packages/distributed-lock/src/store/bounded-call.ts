@@ -1,5 +1,6 @@
 import { type Clock, emitWarning } from "@quorate/runtime";
 import { describeValue } from "@quorate/runtime/options";
+import { isProgrammingError } from "./programming-error.ts";
 import { StoreError } from "./store-error.ts";
 
 /** The limits of one call to a server, and how to classify its errors. */
@@ -65,7 +66,7 @@ function asStoreError(cause: unknown, isRefusal: CallBounds["isRefusal"]): Store
   if (cause instanceof StoreError) return cause;
   const message = messageOf(cause);
   if (isRefusal(cause)) return new StoreError("refused", message, { cause });
-  if (!isLanguageError(cause)) return new StoreError("unreachable", message, { cause });
+  if (!isProgrammingError(cause)) return new StoreError("unreachable", message, { cause });
   const problem = `the store's client threw a ${cause.name}: ${message}`;
   const advice = "check that the store was created with a supported client";
   if (!NULL_ACCESS.test(message)) {
@@ -76,15 +77,6 @@ function asStoreError(cause: unknown, isRefusal: CallBounds["isRefusal"]): Store
     emitWarning("QUORATE_LOCK_CLIENT_ERROR", `${problem}. Retrying; if this persists, ${advice}`);
   }
   return new StoreError("unreachable", problem, { cause });
-}
-
-/**
- * Matches a `TypeError` or `ReferenceError` from any realm, unless it has a `cause`: `fetch`, which
- * credential providers call, reports a network failure as a `TypeError` with one.
- */
-function isLanguageError(error: unknown): error is Error {
-  const { name, cause } = (error ?? {}) as Partial<Error>;
-  return (name === "TypeError" || name === "ReferenceError") && cause === undefined;
 }
 
 function messageOf(error: unknown): string {
