@@ -98,7 +98,7 @@ describe("a cluster on three machines", { timeout: TIMEOUT_MS }, () => {
   it("loses no order or cart, and doubles none, while one loses its disk, one is cut off and one replaced", async (context) => {
     context.skip(obstacle !== undefined, `there are no network namespaces: ${obstacle}`);
     for (const host of [1, 2, 3]) boot(host);
-    start(4, "gateway");
+    const gateway = start(4, "gateway");
     await untilWhole(["n1", "n2", "n3"]);
 
     let placed = 0;
@@ -126,6 +126,8 @@ describe("a cluster on three machines", { timeout: TIMEOUT_MS }, () => {
     await rm(join(folderOf(2), "data"), { recursive: true });
     await more();
     boot(2);
+    // n2 is up before it votes again. Until then, the cluster tolerates no further fault.
+    await vi.waitFor(() => expect(gateway.said.join("")).toContain("has it again from"), SOON);
     await untilWhole(["n1", "n2", "n3"]);
 
     hosts.get(3)!.wire("down");
