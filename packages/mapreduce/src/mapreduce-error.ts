@@ -1,4 +1,5 @@
 import { brandError, QuorateError } from "@quorate/runtime/errors";
+import { Validator } from "@quorate/runtime/options";
 
 /**
  * Why a job did not do what was asked. A closed list:
@@ -63,3 +64,8 @@ export class MapReduceError extends QuorateError<MapReduceErrorCode> {
     this.place = place;
   }
 }
+
+/** Validates options and arguments, and throws `invalid-job`. */
+export const validate: Validator = new Validator(
+  (message) => new MapReduceError("invalid-job", message),
+);

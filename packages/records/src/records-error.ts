@@ -1,4 +1,5 @@
 import { brandError, QuorateError } from "@quorate/runtime/errors";
+import { Validator } from "@quorate/runtime/options";
 
 /** Where something is in what was read, as far as it is known. */
 export interface RecordPlace {
@@ -42,3 +43,8 @@ export class RecordsError extends QuorateError<RecordsErrorCode> {
     this.place = place;
   }
 }
+
+/** Validates options and arguments, and throws `invalid-option`. */
+export const validate: Validator = new Validator(
+  (message) => new RecordsError("invalid-option", message),
+);

@@ -1,4 +1,5 @@
 import { brandError, QuorateError } from "@quorate/runtime/errors";
+import { Validator } from "@quorate/runtime/options";
 import type { RecordPlace } from "./core/record-place.ts";
 
 /**
@@ -75,3 +76,8 @@ export class StreamError extends QuorateError<StreamErrorCode> {
     this.place = options.place;
   }
 }
+
+/** Validates options and arguments, and throws `invalid-option`. */
+export const validate: Validator = new Validator(
+  (message) => new StreamError("invalid-option", message),
+);

@@ -30,3 +30,19 @@ export function describeKind(value: unknown): string {
     return "an object";
   }
 }
+
+/**
+ * Returns the message of a thrown value, whatever was thrown. Never throws.
+ *
+ * @internal
+ */
+export function messageOf(thrown: unknown): string {
+  try {
+    // Errors from another realm, such as a Jest sandbox, are not instances of `Error`.
+    const message = (thrown as Partial<Error> | null | undefined)?.message ?? thrown;
+    if (typeof message === "string" && message !== "") return message;
+  } catch {
+    // The value has a getter that throws, or is a revoked proxy.
+  }
+  return describeValue(thrown);
+}

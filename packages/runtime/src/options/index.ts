@@ -26,6 +26,6 @@
  *
  * @packageDocumentation
  */
-export { describeValue } from "./describe-value.ts";
+export { describeValue, messageOf } from "./describe-value.ts";
 export { critical, is, type OptionRules, required, type Rule, secret } from "./rules.ts";
 export { Validator } from "./validator.ts";
