@@ -1,96 +1,124 @@
-/** Records that were read together, and where to read on after them. */
+/** Records that were read together, with the position that follows them. */
 export interface Batch<T> {
   readonly records: readonly T[];
   /**
-   * Which split (partition, file) of the source: each has its own position and watermark.
+   * The split (partition or file) that the records came from. Each split has its own position and
+   * watermark.
    *
    * @default ""
    */
   readonly split?: string;
-  /** Where to read the split on after these: any plain value; it is kept in checkpoints. */
+  /** Where to resume the split after these records: any plain value. Checkpoints store it. */
   readonly position: unknown;
   /**
-   * Nothing more of this split: it no longer holds the watermark back.
+   * Marks the last batch of the split, which then no longer holds the watermark back.
    *
    * @default false
    */
   readonly isLast?: boolean;
   /**
-   * Of an empty batch: this reader has no split for now, and holds no watermark back until it announces
-   * one.
+   * Set on an empty batch when this reader currently has no split. The reader then does not hold
+   * the watermark back until it announces one.
    *
    * @default false
    */
   readonly isIdle?: boolean;
+  /**
+   * Input that the source left out between the split's previous position and `position`. The run
+   * counts and reports it, so a source should not emit warnings of its own for single records.
+   */
+  readonly dropped?: DroppedInput | undefined;
 }
 
+/** The records that a source left out of one batch. */
+export interface DroppedInput {
+  /** Number of records that could not be decoded. @default 0 */
+  readonly invalid?: number;
+  /** Number of records that were left out for any other reason. @default 0 */
+  readonly skipped?: number;
+  /** Location and cause of the first one. The run's warning quotes it. */
+  readonly reason?: string | undefined;
+}
+
+/** The argument of `Source.open`. */
 export interface SourceContext {
-  /** Of the source in the pipeline. */
+  /** The source's ID in the pipeline. */
   readonly id: string;
+  /** Index of the subtask that opens the source, from 0. */
   readonly subtask: number;
+  /** Total number of subtasks. */
   readonly subtasks: number;
   /**
-   * Where to read on, by split, as the checkpoint has it (of all subtasks); a split that is not in it
-   * is read from its start.
+   * The checkpointed position of each split, including the splits of other subtasks. Read a split
+   * that has no entry from its start.
    */
   readonly positions: ReadonlyMap<string, unknown>;
-  /** Aborts when nothing more is wanted: a read that waits should end. */
+  /** Aborted when the reader is no longer needed. A pending read should then return. */
   readonly signal: AbortSignal;
 }
 
 /**
- * Where records come from. Replayable: from one position of a split, always the same records follow.
+ * An input of a pipeline. It must be replayable: the same records always follow a given position.
  *
- * A split counts from its first batch, an empty one too: announce all known splits by empty batches
- * first, so that none runs ahead of another that was not read yet. One that is announced later holds the
- * watermark where it is until it has one, too, or is idle; it never goes back. Which subtask reads a split is the
- * source's choice, the same for as long as it is open.
+ * A split affects the watermark from its first batch on, even an empty one. Announce all known
+ * splits with empty batches first, so that the watermark does not pass a split that has not been
+ * read yet. A split that is announced later holds the watermark in place until the split catches
+ * up or becomes idle; the watermark never goes back. The source chooses which subtask reads each
+ * split, and must not change that choice while it is open.
  */
 export interface Source<T> {
-  /** Called once for each subtask, at the start and at each restart. */
+  /** Called once per subtask, at the start and at each restart. */
   open(context: SourceContext): SourceReader<T> | Promise<SourceReader<T>>;
 }
 
-/** Batches one after the other; `return()` of the iterator closes it. */
+/** A sequence of batches. The run closes it by calling the iterator's `return()`. */
 export type SourceReader<T> = (Iterable<Batch<T>> | AsyncIterable<Batch<T>>) & {
   /**
-   * A checkpoint with these positions (of the splits of this reader) is kept: to commit offsets for
-   * others to see, to acknowledge.
+   * Called with the positions of this reader's splits once a checkpoint has stored them. Use it to
+   * commit offsets or acknowledge messages.
    */
   checkpointed?(positions: ReadonlyMap<string, unknown>): void | Promise<void>;
 };
 
+/** The argument of `Sink.open`. */
 export interface SinkContext {
-  /** Of the sink in the pipeline. */
+  /** The sink's ID in the pipeline. */
   readonly id: string;
+  /** Index of the subtask that opens the sink, from 0. */
   readonly subtask: number;
+  /** Total number of subtasks. */
   readonly subtasks: number;
 }
 
 /**
- * Where results go, in transactions that are committed once the checkpoint that knows of them is kept
- * (two-phase commit). An idempotent sink writes at once and does nothing in the others.
+ * An output of a pipeline, written with two-phase commit: a transaction is committed once the
+ * checkpoint that lists it is stored. An idempotent sink can write immediately in `write` and do
+ * nothing in the other methods.
  */
 export interface Sink<T> {
   /**
-   * Once before any writer is opened, also at a fresh start: commits these transactions (those that
-   * are committed already have no effect) and drops all else that this sink left prepared or open.
+   * Called once before any writer is opened, even on a first start. It must commit `transactions`,
+   * some of which may already be committed, and abort every other transaction that this sink left
+   * prepared or open.
    */
   recover(context: Pick<SinkContext, "id">, transactions: readonly unknown[]): void | Promise<void>;
-  /** Called once for each subtask, at the start and at each restart. */
+  /** Called once per subtask, at the start and at each restart. */
   open(context: SinkContext): SinkWriter<T> | Promise<SinkWriter<T>>;
 }
 
+/** Writes the output of one subtask. */
 export interface SinkWriter<T> {
-  /** Adds to the open transaction. */
+  /** Adds records to the open transaction. */
   write(records: readonly T[]): void | Promise<void>;
   /**
-   * Closes it so that it can surely be committed; returns its name, a plain value (or a promise of
-   * it); undefined: nothing was written.
+   * Prepares the open transaction, so that a later commit is certain to be possible.
+   *
+   * @returns A plain value that identifies the transaction, or `undefined` if nothing was written.
+   * It may be wrapped in a promise.
    */
   prepare(checkpointId: number): unknown;
-  /** Makes a prepared transaction visible. Has no effect on one that is committed. */
+  /** Makes a prepared transaction visible. It must have no effect on a committed transaction. */
   commit(transaction: unknown): void | Promise<void>;
-  /** Gives up what it holds; what is open is dropped. */
+  /** Releases the writer's resources and aborts the open transaction. */
   close?(): void | Promise<void>;
 }
