@@ -40,6 +40,7 @@ export type { ConnectedKeyedStreams, ConnectedStreams } from "./connected-stream
 export type { Aggregate } from "./core/aggregate.ts";
 export type { Interval } from "./core/joins/interval-join.ts";
 export type { TemporalJoinOptions } from "./core/joins/temporal-join.ts";
+export type { DroppedRecords } from "./core/operator-counts.ts";
 export { type OutputTag, outputTag } from "./core/output-tag.ts";
 export type {
   BroadcastProcessFactory,

@@ -159,8 +159,11 @@ export class JobParts {
     const onTimerError = (error: unknown): never => {
       throw recordFailed(node.id, error, undefined);
     };
-    const observed = inputs.map((input) => new OperatorInput(input, handler, onTimerError));
-    (this.counters.get(node.id) as OperatorCounter).inputs = observed;
+    const counter = this.counters.get(node.id) as OperatorCounter;
+    const observed = inputs.map(
+      (input) => new OperatorInput(input, handler, onTimerError, () => counter.onBarrier()),
+    );
+    counter.inputs = observed;
     return observed;
   }
 
@@ -171,7 +174,7 @@ export class JobParts {
       policy: onError ?? this.#options.onError ?? "fail",
       place: this.#hooks.place,
       sideOutput: (tag) => context.sideOutput(tag),
-      countFailed: () => void counter.failedRecords++,
+      countFailed: (tag) => counter.countFailed(tag !== undefined && context.isRead(tag)),
     });
   }
 
@@ -193,8 +196,12 @@ export class JobParts {
       restoring: (filling) => void this.restoring.push(filling),
       ...(state && { pagedRows: () => state.rowsOf(id) }),
       flow,
-      keepPieces: (_, made, rows) => this.#hooks.keepPieces(id, made, rows),
-      countLate: () => void counter.lateRecords++,
+      keepPieces: (_, made, rows) => {
+        counter.onBarrier();
+        this.#hooks.keepPieces(id, made, rows);
+      },
+      countLate: (tag) => counter.countLate(tag !== undefined && context.isRead(tag)),
+      isRead: ({ name }) => outputs.isRead(name),
       observe: (look) => void (counter.look = look),
       stop: (resume) => {
         backpressure.set(true);
@@ -220,7 +227,10 @@ export class JobParts {
       subtask,
       subtasks,
       restored: layersOf(id, restored, keyGroups, subtask, subtasks),
-      keep: (_, layer) => this.#hooks.keep(id, layer),
+      keep: (_, layer) => {
+        this.counters.get(id)?.onBarrier();
+        this.#hooks.keep(id, layer);
+      },
     };
   }
 

@@ -1,3 +1,4 @@
+import { emitWarning } from "@quorate/runtime";
 import type { Channel } from "./core/channel.ts";
 import type { DeadLetter, ErrorPolicy } from "./core/record-place.ts";
 import type { StateMigration } from "./core/state/migrations.ts";
@@ -48,6 +49,30 @@ export class Pipeline {
 
   get graph(): Graph {
     return this.#deadLetters ? withDeadLetters(this.#nodes, this.#deadLetters) : this.#nodes;
+  }
+
+  /**
+   * Returns the graph for a run. Warns if the results of some operator reach no sink, which is not
+   * an error because a function may have side effects.
+   *
+   * @throws {StreamError} `invalid-graph` if the pipeline has no source
+   * @internal
+   */
+  checkedGraph(): Graph {
+    if (this.#nodes.length === 0) {
+      throw new StreamError("invalid-graph", "the pipeline has no source; add one with from()");
+    }
+    const { graph } = this;
+    const read = new Set(this.#nodes.flatMap(({ inputs }) => inputs.map(({ from }) => from)));
+    const unread = this.#nodes.filter(({ role }, at) => role !== "sink" && !read.has(at));
+    if (unread.length > 0) {
+      const ids = unread.map(({ id }) => id).join(", ");
+      emitWarning(
+        "QUORATE_STREAM_NO_SINK",
+        `the output of ${ids} reaches no sink and is discarded; end the stream with .to(sink, id)`,
+      );
+    }
+    return graph;
   }
 
   /**

@@ -11,7 +11,8 @@ export interface ErrorPolicyContext {
   readonly policy: ErrorPolicy;
   readonly place: () => RecordPlace | undefined;
   readonly sideOutput: <T>(tag: OutputTag<T>) => Channel<T>;
-  readonly countFailed: () => void;
+  /** Counts a failed record. `tag` is the side output that receives it, if any. */
+  readonly countFailed: (tag?: OutputTag<unknown>) => void;
 }
 
 /** What an operator's policy does about a record on which it threw. */
@@ -24,8 +25,8 @@ export function onRecordError(context: ErrorPolicyContext): OnRecordError {
     // A state that could not be read, or is another version's, is not the record's fault.
     const isOfState = error instanceof StreamError && OF_STATE.has(error.code);
     if (policy === "fail" || isOfState) throw recordFailed(id, error, place, record);
-    countFailed();
-    if (policy === "skip") return;
+    if (policy === "skip") return countFailed();
+    countFailed(policy.deadLetter);
     const letter = { record, timestampMs, operator: id, message: messageOf(error), place };
     sideOutput(policy.deadLetter).record(letter, timestampMs);
   };

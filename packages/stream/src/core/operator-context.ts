@@ -13,71 +13,82 @@ import type {
 } from "./state/layer.ts";
 import type { Filling, PagedRows } from "./state/row-store.ts";
 
-/** Processing time of a job. It stands still between two ticks: a record costs no clock call. */
+/** A job's processing time. It advances only at ticks, so a record costs no clock call. */
 export interface ProcessingTime {
   readonly nowMs: number;
-  /** `listener` is called at each tick, in the order of the graph. */
+  /** Calls `listener` at each tick. Operators are notified in graph order. */
   onTick(listener: (nowMs: number) => void): void;
 }
 
-/** How much state an operator has in its subtask. */
+/** The size of an operator's state in one subtask. */
 export interface StateSize {
-  /** Keys that have any. */
+  /** Number of keys that have state or timers. */
   readonly rows: number;
-  /** Those of them whose state is in memory. */
+  /** Number of those keys whose state is in memory. */
   readonly rowsInMemory: number;
   readonly timers: number;
 }
 
-/** What a running operator may touch besides its input and output. */
+/** The services that a job provides to a running operator. */
 export interface OperatorContext {
-  /** Unique in its pipeline, and the same in the next version of the program. */
+  /** The operator's ID. It is unique in the pipeline, and identifies the state in checkpoints. */
   readonly id: string;
-  /** Else its id is of its kind and number: that of another operator, in another version. */
+  /**
+   * False if the ID was generated from the kind and position of the operator. Another version of
+   * the program may give such an ID to a different operator.
+   */
   readonly isNamed: boolean;
   readonly subtask: number;
   readonly subtasks: number;
-  /** Into how many groups keys are hashed: the most subtasks there can ever be. */
+  /** Number of groups that keys are hashed into, which is also the maximum parallelism. */
   readonly keyGroups: number;
   readonly codec: StateCodec;
-  /** Of what is encoded at a time. */
+  /** Limits how much state is encoded in one step. */
   readonly pieces?: PieceLimits;
   readonly processingTime: ProcessingTime;
   /**
-   * What checkpoints hold of this operator, oldest first; none at a fresh start. Only the key groups
-   * of this subtask, but what belongs to no key of all subtasks that there were.
+   * This operator's checkpoint layers, oldest first; empty at a fresh start. They hold the key
+   * groups of this subtask, and the unkeyed state of all previous subtasks.
    */
   readonly restored: readonly StoredOperatorLayer[];
-  /** What is to be done before the first record comes. It throws what its operator throws. */
+  /**
+   * Registers restore work that must finish before the first record. It throws the
+   * operator's restore errors.
+   */
   restoring(filling: Filling): void;
-  /** The rows of this operator, if they are not all in memory. Called once. */
+  /** Opens the operator's rows, if a state backend stores them on disk. Call it only once. */
   readonly pagedRows?: <K extends Key>() => PagedRows<K>;
-  /** Of states whose values have changed their form since a version of the program before. */
+  /** Migrations for states whose values had another shape in an earlier program version. */
   readonly migrations: StateMigrations;
-  /** Called at a barrier, before it is forwarded, with one `own`: that of this subtask. */
+  /**
+   * Adds the operator's state to a checkpoint. Call it before forwarding the barrier, with this
+   * subtask's unkeyed state as the only entry of `own`.
+   */
   keep(checkpointId: number, layer: OperatorLayer): void;
   /**
-   * The same, of a layer that is made between the batches that follow. `rows`: to be told when the
-   * checkpoint is kept.
+   * Same as `keep`, for a layer that is encoded in pieces between the following batches. `rows` is
+   * notified when the checkpoint has been stored.
    */
   keepPieces(
     checkpointId: number,
     pieces: LayerPieces,
     rows?: Pick<PagedRows<never>, "kept">,
   ): void;
-  /** Counts a record that came too late to have its effect. */
-  countLate(): void;
-  /** Called once, at the start, by an operator that hands records on later than they come. */
+  /** Counts a late record. It also counts as dropped, unless `tag` has a reader. */
+  countLate(tag?: OutputTag<unknown>): void;
+  /** Whether any node reads this side output. */
+  isRead(tag: OutputTag<unknown>): boolean;
+  /** Registers an operator that emits records asynchronously. Call it once, at the start. */
   defer(deferred: Deferred): Deferral;
-  /** While it is blocked, what can wait should: timers that are due. */
+  /** Backpressure on this operator. While it is blocked, due timers should wait. */
   readonly flow: Flow;
   /**
-   * The operator stopped in the middle of firing its timers. Nothing more comes to it, but ticks, until
-   * `resume`, called once there is room, has returned true: all is through.
+   * Reports that backpressure paused the operator while it fired timers. It then receives only
+   * ticks. `resume` is called whenever there is capacity, until it returns true.
    */
   stop(resume: () => boolean): void;
-  /** `look` tells what is in the operator's state; asked for metrics, between two records. */
-  observe(look: () => StateSize): void;
-  /** Where records of a side output go; control events reach it with the main output's. */
+  /** Registers the function that measures the state for metrics. It runs between records. */
+  observe(measure: () => StateSize): void;
+  /** Returns the channel of a side output. Control events reach it through the main output. */
   sideOutput<T>(tag: OutputTag<T>): Channel<T>;
 }

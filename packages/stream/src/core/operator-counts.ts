@@ -2,15 +2,40 @@ import type { StateSize } from "./operator-context.ts";
 import type { OperatorInput } from "./operator-input.ts";
 import type { SlowestSplit } from "./source-splits.ts";
 
-/** What is counted of an operator in a subtask, since its start. */
+/** Numbers of records that were dropped, by cause. Records sent to a side output are not dropped. */
+export interface DroppedRecords {
+  /** Records that arrived too late for a window or join, and that no `lateTo` output received. */
+  readonly late: number;
+  /** Records that a source could not decode and left out. */
+  readonly invalid: number;
+  /** Records on which an operator threw under `"skip"`, and dead letters that nothing reads. */
+  readonly skipped: number;
+}
+
+export function sumDropped(counts: Iterable<DroppedRecords>): DroppedRecords {
+  const total = { late: 0, invalid: 0, skipped: 0 };
+  for (const { late, invalid, skipped } of counts) {
+    total.late += late;
+    total.invalid += invalid;
+    total.skipped += skipped;
+  }
+  return total;
+}
+
+/** The counters of one operator in one subtask, since the subtask started. */
 export interface OperatorCounts {
-  /** Records that came, by input. */
+  /** Records received on each input. */
   readonly recordsIn: readonly number[];
+  /** Late records, including those sent to a side output. */
   readonly lateRecords: number;
+  /** Skipped records and dead letters. */
   readonly failedRecords: number;
+  readonly dropped: DroppedRecords;
+  /** The value of `dropped` at the last barrier. A restart replays the records after it. */
+  readonly droppedAtBarrier: DroppedRecords;
   readonly watermarkMs: number;
   readonly state: StateSize;
-  /** Of a source. */
+  /** For a source, the split that holds back its watermark. */
   readonly slowestSplit?: SlowestSplit | undefined;
 }
 
@@ -18,13 +43,33 @@ interface CountedInput extends Pick<OperatorInput<unknown>, "records" | "waterma
   readonly slowestSplit?: SlowestSplit | undefined;
 }
 
-/** Gathers them as plain fields, to be looked at now and then. */
+/** Collects an operator's counters in plain fields, which are cheap to update for each record. */
 export class OperatorCounter {
   lateRecords = 0;
   failedRecords = 0;
+  readonly dropped: { -readonly [Cause in keyof DroppedRecords]: number } = sumDropped([]);
+  /** Measures the operator's state. */
   look: () => StateSize = () => ({ rows: 0, rowsInMemory: 0, timers: 0 });
-  /** What the operator is fed through, if that is counted. */
+  /** The operator's inputs. Empty if the run does not count records. */
   inputs: readonly CountedInput[] = [];
+  #droppedAtBarrier: DroppedRecords = sumDropped([]);
+
+  /** `isDelivered` is true if the record went to a side output that has a reader. */
+  countLate(isDelivered: boolean): void {
+    this.lateRecords++;
+    if (!isDelivered) this.dropped.late++;
+  }
+
+  /** `isDelivered` is true if the record became a dead letter that has a reader. */
+  countFailed(isDelivered: boolean): void {
+    this.failedRecords++;
+    if (!isDelivered) this.dropped.skipped++;
+  }
+
+  /** Called when a barrier reaches the operator. */
+  onBarrier(): void {
+    this.#droppedAtBarrier = { ...this.dropped };
+  }
 
   counts(): OperatorCounts {
     const { lateRecords, failedRecords, inputs } = this;
@@ -32,9 +77,11 @@ export class OperatorCounter {
       recordsIn: inputs.map(({ records }) => records),
       lateRecords,
       failedRecords,
-      // An operator is where its slowest input is.
+      dropped: { ...this.dropped },
+      droppedAtBarrier: this.#droppedAtBarrier,
+      // An operator's watermark is that of its slowest input.
       watermarkMs:
-        inputs.length > 0 ? Math.min(...inputs.map((one) => one.watermarkMs)) : -Infinity,
+        inputs.length > 0 ? Math.min(...inputs.map((input) => input.watermarkMs)) : -Infinity,
       state: this.look(),
       slowestSplit: inputs[0]?.slowestSplit,
     };

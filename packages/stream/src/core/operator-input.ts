@@ -1,25 +1,28 @@
 import type { Channel } from "./channel.ts";
 
-/** What is done about an error that an operator's function threw; throws what is not to be survived. */
+/** Applies the error policy to a record that failed. Throws if the run must fail. */
 export type OnRecordError = (error: unknown, value: unknown, timestampMs: number) => void;
 
-/** Before an operator: counts what comes, and catches what the operator throws at a record. */
+/** Wraps one input of an operator, to count its records and to catch the operator's errors. */
 export class OperatorInput<T> implements Channel<T> {
-  /** Since the start of the subtask. */
+  /** Records received since the subtask started. */
   records = 0;
   watermarkMs: number = -Infinity;
   readonly #operator: Channel<T>;
   readonly #onError: OnRecordError;
   readonly #onTimerError: (error: unknown) => never;
+  readonly #onBarrier: () => void;
 
   constructor(
     operator: Channel<T>,
     onError: OnRecordError,
     onTimerError: (error: unknown) => never,
+    onBarrier: () => void,
   ) {
     this.#operator = operator;
     this.#onError = onError;
     this.#onTimerError = onTimerError;
+    this.#onBarrier = onBarrier;
   }
 
   record(value: T, timestampMs: number): void {
@@ -45,6 +48,7 @@ export class OperatorInput<T> implements Channel<T> {
   }
 
   barrier(checkpointId: number): void {
+    this.#onBarrier();
     this.#operator.barrier(checkpointId);
   }
 

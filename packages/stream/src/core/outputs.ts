@@ -2,23 +2,24 @@ import type { Channel } from "./channel.ts";
 import { fanOut } from "./fan-out.ts";
 import { Leaf } from "./leaf.ts";
 
-/** Who reads one output of an operator. */
+/** A downstream node that reads one output of an operator. */
 export interface Reader {
-  /** Which side output; undefined: the main one. */
+  /** The name of the side output, or `undefined` for the main output. */
   readonly tag: string | undefined;
   readonly channel: Channel<unknown>;
 }
 
-/** The outputs of one operator. */
+/** The main output and the side outputs of one operator. */
 export class Outputs {
   readonly main: Channel<unknown>;
   readonly #sides = new Map<string, Channel<unknown>>();
-  readonly #nobody: Channel<unknown> = fanOut<unknown>([]);
+  readonly #discard: Channel<unknown> = fanOut<unknown>([]);
 
   constructor(readers: readonly Reader[], onBarrier: () => void) {
     const main = readers.filter(({ tag }) => tag === undefined);
     const sides = readers.filter(({ tag }) => tag !== undefined);
-    const channels = (of: readonly Reader[]): Channel<unknown>[] => of.map((one) => one.channel);
+    const channels = (list: readonly Reader[]): Channel<unknown>[] =>
+      list.map(({ channel }) => channel);
     this.main =
       readers.length === 0 ? new Leaf(onBarrier) : fanOut(channels(main), channels(sides));
     for (const { tag } of sides) {
@@ -27,7 +28,11 @@ export class Outputs {
     }
   }
 
+  isRead(tag: string): boolean {
+    return this.#sides.has(tag);
+  }
+
   side(tag: string): Channel<unknown> {
-    return this.#sides.get(tag) ?? this.#nobody;
+    return this.#sides.get(tag) ?? this.#discard;
   }
 }

@@ -1,13 +1,18 @@
-import type { OutputTag } from "./output-tag.ts";
+import type { Rule } from "@quorate/runtime/options";
+import { validate } from "../stream-error.ts";
+import { OUTPUT_TAG, type OutputTag } from "./output-tag.ts";
 
-/** Where a record was read. */
+/** The place in a source from which a record was read. */
 export interface RecordPlace {
-  /** Id of the source in the pipeline. */
+  /** The ID of the source in the pipeline. */
   readonly source: string;
   readonly split: string;
-  /** Of the batch: reading on from here, the record comes again. Undefined: from the split's start. */
+  /**
+   * The position before the record's batch, or `undefined` at the start of the split. Reading from
+   * this position returns the record again.
+   */
   readonly position: unknown;
-  /** The record's number in what is read from `position`, from 0. */
+  /** The zero-based index of the record among those read from `position`. */
   readonly index: number;
 }
 
@@ -15,24 +20,38 @@ export interface RecordPlace {
 export interface DeadLetter<T = unknown> {
   readonly record: T;
   readonly timestampMs: number;
-  /** The id of the operator that failed. */
+  /** The ID of the operator that failed. */
   readonly operator: string;
   readonly message: string;
-  /** Of the record of a source that led to it; undefined behind an exchange between subtasks. */
+  /**
+   * The place of the source record that led to this one. It is `undefined` after an
+   * exchange between subtasks.
+   */
   readonly place: RecordPlace | undefined;
 }
 
 /**
- * What becomes of a record on which an operator's function throws.
+ * How to handle a record on which an operator's function throws.
  *
- * - `fail`: the run fails with `record-failed`, and restarts as its strategy says.
- * - `skip`: the record is dropped, and counted.
- * - `deadLetter(tag)`: it goes to that side output of the operator, and is counted.
+ * - `"fail"`: the run fails with `record-failed`, and its restart strategy applies.
+ * - `"skip"`: the record is dropped and counted.
+ * - `deadLetter(tag)`: the record is counted and sent to that side output of the operator.
  *
- * What the operator did before it threw, to its state or by emitting, stays. What a timer throws fails.
+ * State changes and output from before the error are not rolled back. An error in a timer always
+ * fails the run.
  */
 export type ErrorPolicy = "fail" | "skip" | { readonly deadLetter: OutputTag<DeadLetter> };
 
+export const ERROR_POLICY: Rule = {
+  expected: '"fail", "skip" or deadLetter(tag)',
+  accepts: (value) =>
+    value === "fail" ||
+    value === "skip" ||
+    OUTPUT_TAG.accepts((value as { deadLetter?: unknown } | undefined)?.deadLetter),
+};
+
+/** An error policy that sends failed records to the operator's side output `tag`. */
 export function deadLetter<T>(tag: OutputTag<DeadLetter<T>>): ErrorPolicy {
+  validate.argument("the tag of deadLetter", tag, OUTPUT_TAG);
   return { deadLetter: tag };
 }

@@ -213,8 +213,8 @@ export class WindowOperator<K extends Key, In, Acc, Agg, Out> extends KeyedOpera
   }
 
   #late(value: In, timestampMs: number): void {
-    this.context.countLate();
     const { lateTag } = this.#spec;
+    this.context.countLate(lateTag);
     if (lateTag) this.context.sideOutput(lateTag).record(value, timestampMs);
   }
 
