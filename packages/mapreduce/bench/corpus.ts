@@ -3,23 +3,25 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { seededRandom } from "@quorate/runtime";
 
-const FOLDER = join(tmpdir(), "quorate-mapreduce-bench");
+const DIRECTORY = join(tmpdir(), "quorate-mapreduce-bench");
 const CHUNK_BYTES = 4 * 2 ** 20;
 const WORDS = 300_000;
 const WORDS_PER_LINE = 12;
 
 /**
- * Text whose words follow Zipf's law, as a language's do: the word of rank r comes 1/r as often as
- * the first. Made once; the same bytes for the same size on every machine.
+ * Returns the path of a text whose words follow Zipf's law, as in natural language: the word of
+ * rank r occurs 1/r as often as the first. The file is cached, and identical on every machine.
  */
 export function zipfText(megabytes: number): string {
   return cached(`zipf-${megabytes}mb.txt`, (write) => {
     const random = seededRandom("zipf").fork("text");
     const words = vocabulary();
     const chunk = Buffer.allocUnsafe(CHUNK_BYTES + 1_024);
-    let [filled, written, onLine] = [0, 0, 0];
+    let filled = 0;
+    let written = 0;
+    let onLine = 0;
     while (written + filled < megabytes * 1e6) {
-      // The inverse of the distribution's integral, which is a logarithm.
+      // Inverse transform sampling: the cumulative distribution is a logarithm.
       const rank = Math.floor(Math.exp(random.next() * Math.log(WORDS))) - 1;
       filled += chunk.write(words[rank]!, filled, "latin1");
       onLine = (onLine + 1) % WORDS_PER_LINE;
@@ -34,7 +36,7 @@ export function zipfText(megabytes: number): string {
   });
 }
 
-/** Records of 100 bytes with a newline, of printable characters; the first ten are the key. */
+/** Returns the path of a file of random 100-byte lines. The first ten characters are the key. */
 export function randomRecords(count: number): string {
   return cached(`records-${count}.txt`, (write) => {
     const random = seededRandom("records");
@@ -49,9 +51,9 @@ export function randomRecords(count: number): string {
 }
 
 function cached(name: string, make: (write: (bytes: Uint8Array) => void) => void): string {
-  const path = join(FOLDER, name);
+  const path = join(DIRECTORY, name);
   if (existsSync(path)) return path;
-  mkdirSync(FOLDER, { recursive: true });
+  mkdirSync(DIRECTORY, { recursive: true });
   const file = openSync(`${path}.${process.pid}`, "w");
   make((bytes) => writeSync(file, bytes));
   closeSync(file);
@@ -59,7 +61,7 @@ function cached(name: string, make: (write: (bytes: Uint8Array) => void) => void
   return path;
 }
 
-/** The more frequent, the shorter: 2 letters and up. */
+/** Words in order of frequency. Frequent words are shorter, down to 2 letters. */
 function vocabulary(): string[] {
   const random = seededRandom("zipf").fork("words");
   const words = new Set<string>();

@@ -3,9 +3,8 @@ import { closeSync, mkdtempSync, openSync, rmSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { seededRandom } from "@quorate/runtime";
-import { afterAll, afterEach, beforeEach, expect, it } from "vitest";
-import { removeBuilt } from "../../bench/built.ts";
-import { runBuilt } from "../../bench/in-process-of-its-own.ts";
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { runBuiltJob } from "../../bench/processes.ts";
 
 const MIB = 2 ** 20;
 
@@ -14,9 +13,8 @@ beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), "mapreduce-memory-"));
 });
 afterEach(() => rmSync(folder, { recursive: true }));
-afterAll(removeBuilt);
 
-/** Lines of 40 bytes, no two of which are likely to be the same. */
+/** Writes random lines of 40 bytes. */
 function writeLines(path: string, megabytes: number): void {
   const random = seededRandom("memory");
   const file = openSync(path, "w");
@@ -33,10 +31,10 @@ function writeLines(path: string, megabytes: number): void {
   closeSync(file);
 }
 
-it("sorts 100 MB on two threads within its memory: never more than 20 % beyond it", async () => {
+it("sorts 100 MB on two threads and exceeds memoryBytes by less than 20%", async () => {
   writeLines(join(folder, "in.txt"), 100);
   const memoryBytes = 160 * MIB;
-  const result = await runBuilt("sort-records", join(folder, "in.txt"), join(folder, "out"), {
+  const result = await runBuiltJob("sort-records", join(folder, "in.txt"), join(folder, "out"), {
     scratchFolder: folder,
     workers: 2,
     memoryBytes,

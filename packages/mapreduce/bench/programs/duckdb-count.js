@@ -1,13 +1,11 @@
-import { performance } from "node:perf_hooks";
+import { readFileSync } from "node:fs";
 import { DuckDBInstance } from "@duckdb/node-api";
-import { peakRssBytes } from "../src/executors/peak-rss.ts";
 
-/** Word count in DuckDB, with two threads: prints what it took. */
+// Counts words in DuckDB with two threads, and prints the peak memory of the process.
 const [input, output] = process.argv.slice(2);
 const instance = await DuckDBInstance.create(":memory:", { threads: "2" });
 const connection = await instance.connect();
-const startedAt = performance.now();
-// The delimiter is a byte that the text has none of, so that each line is one column.
+// The delimiter is a byte that does not occur in the text, so each line is one column.
 await connection.run(`
   copy (
     select word, count(*) as times
@@ -19,6 +17,5 @@ await connection.run(`
     group by word
   ) to '${output}' (format csv, delimiter '\t', header false)
 `);
-const seconds = (performance.now() - startedAt) / 1_000;
-const rssMegabytes = peakRssBytes() / 1e6;
-console.log(JSON.stringify({ seconds, rssMegabytes }));
+const kilobytes = /^VmHWM:\s*(\d+)/m.exec(readFileSync("/proc/self/status", "utf8"))[1];
+console.log(JSON.stringify({ peakRssBytes: 1_024 * Number(kilobytes) }));
