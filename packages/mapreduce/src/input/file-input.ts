@@ -4,74 +4,92 @@ import {
   type Compression,
   type RandomAccess,
 } from "@quorate/records";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import { type DfsBlock, dfsDisk, inDfs } from "../disk/dfs-disk.ts";
 import type { Disk, DiskReader } from "../disk/disk.ts";
 import { systemDisk } from "../disk/system-disk.ts";
-import { MapReduceError } from "../mapreduce-error.ts";
+import { MapReduceError, validate } from "../mapreduce-error.ts";
 import { invalidInput } from "./input-error.ts";
 import { inputFiles, STANDARD_INPUT } from "./input-files.ts";
-import type { CsvLines, Input, ReadOptions, RecordBatch, Split, SplitOptions } from "./input.ts";
+import {
+  type CsvLines,
+  type Input,
+  readMergedSplit,
+  type ReadOptions,
+  type RecordBatch,
+  type Split,
+  type SplitOptions,
+} from "./input.ts";
 import { standardInput } from "./standard-input.ts";
 
 export interface FileOptions {
   /**
-   * What the files are packed with. `"auto"`: what the name says (`.gz`, `.zst`), or a text's first
-   * bytes. A packed file is one split, whatever its size. Before Node 22.15, checksums of zstd are not
-   * looked at: a damaged file may give wrong records, though not one that is cut off.
+   * Compression of the files. `"auto"` detects it from the extension (`.gz`, `.zst`) and, for text
+   * formats, from the first bytes. A compressed file is one split, whatever its size. Before Node
+   * 22.15, zstd checksums are not verified, so a corrupt file can yield wrong records. Truncation
+   * is always detected.
    *
    * @default "auto"
    */
   readonly compression?: "auto" | Compression;
 }
 
-/** What an input needs from outside; each has a default. */
+/** Replaceable dependencies of a file input. */
 export interface FileInputDependencies {
   /** @default systemDisk */
   readonly disk?: Disk;
 }
 
-/** How the bytes of a file are records. */
+/** Converts the bytes of a file into records. */
 export interface FileFormat {
-  /** Splits begin at multiples of it. */
+  /** Splits start at multiples of this many bytes. */
   readonly alignment: number;
   readonly csv?: CsvLines | undefined;
   readonly ofRecords?: Input["ofRecords"];
-  /** Whether a file can be read from any place, by its name and its first bytes. */
+  readonly lines?: Input["lines"];
+  /** Whether reading can start in the middle of the file, given its path and first bytes. */
   canSplit(path: string, head: Uint8Array): boolean;
-  /** How a file is written, for people. */
+  /** Returns human-readable lines about the file's format. */
   describe?(file: OpenedFile, path: string): Promise<readonly string[]>;
-  /** The records that begin in a split of a file. */
+  /** Reads the records that start within the split. */
   read(file: OpenedFile, split: Split, options: ReadOptions): AsyncIterable<RecordBatch>;
 }
 
-/** A file that is open as long as it is read. */
+/** A file that stays open until the format has finished reading it. */
 export interface OpenedFile extends RandomAccess {
-  /** The bytes from `start` to before `end`, or to the end of the file. */
+  /** Streams the bytes from `start` up to `end` (exclusive), by default to the end of the file. */
   from(start: number, end?: number): ByteSource;
 }
 
-/** A file's rest is not cut off as a split of its own when it is smaller than this share of one. */
-const SMALLEST_REST = 0.1;
+/** A remainder up to this fraction of a split is added to the file's last split. */
+const MAX_REMAINDER = 0.1;
 const HEAD_BYTES = 16;
 
-/** Files, folders, globs and standard input (`-`) in one format. */
+const PATH: Rule = { ...is.nonEmptyString, expected: "a non-empty string or an array of them" };
+const PATHS = is.arrayOf(is.nonEmptyString);
+const DEPENDENCY_RULES: OptionRules<FileInputDependencies> = {
+  disk: is.object("a Disk", ["open", "list"]),
+};
+
+/** Reads files, directories, globs and standard input (`-`) in one format. */
 export class FileInput implements Input {
-  readonly #paths: readonly string[];
+  readonly paths: readonly string[];
   readonly #format: FileFormat;
   readonly #disk: Disk;
 
   constructor(
     paths: string | readonly string[],
     format: FileFormat,
-    { disk = systemDisk }: FileInputDependencies,
+    dependencies: FileInputDependencies,
   ) {
-    this.#paths = typeof paths === "string" ? [paths] : paths;
-    if (this.#paths.length === 0) throw new MapReduceError("invalid-job", "an input has no paths");
+    validate.argument("paths", paths, Array.isArray(paths) ? PATHS : PATH);
+    const { disk = systemDisk } = validate.options("a file input", dependencies, DEPENDENCY_RULES);
+    this.paths = typeof paths === "string" ? [paths] : paths;
+    if (this.paths.length === 0) throw new MapReduceError("invalid-job", "paths must not be empty");
     this.#format = format;
     this.#disk = disk;
   }
 
-  /** How its lines are CSV, if they are. */
   get csv(): CsvLines | undefined {
     return this.#format.csv;
   }
@@ -80,11 +98,15 @@ export class FileInput implements Input {
     return this.#format.ofRecords;
   }
 
+  get lines(): Input["lines"] {
+    return this.#format.lines;
+  }
+
   at(paths: readonly string[]): FileInput {
     return new FileInput(paths, this.#format, { disk: this.#disk });
   }
 
-  /** Of its first file; standard input cannot be looked at before it is read. */
+  /** Describes the first file. Standard input is not described, because that would consume it. */
   async describe({ file }: Split): Promise<readonly string[]> {
     if (file === STANDARD_INPUT || !this.#format.describe) return [];
     const reader = this.#open(file);
@@ -96,39 +118,31 @@ export class FileInput implements Input {
   }
 
   async splits({ splitBytes }: SplitOptions): Promise<readonly Split[]> {
-    return inputFiles(this.#disk, this.#paths).flatMap((file) => {
+    return inputFiles(this.#disk, this.paths).flatMap((file) => {
       if (file === STANDARD_INPUT) return [{ file, start: 0, end: null, once: true }];
-      const { size, canSplit, blocks } = this.#lookAt(file);
-      if (!canSplit) return located([{ file, start: 0, end: null, bytes: size }], blocks);
-      const blockBytes = blocks.reduce((most, { length }) => Math.max(most, length), 0) || Infinity;
-      return located(this.#cut(file, size, Math.min(splitBytes, blockBytes)), blocks);
+      const { size, canSplit, blocks } = this.#inspect(file);
+      if (!canSplit) return withHosts([{ file, start: 0, end: null, bytes: size }], blocks);
+      const blockBytes =
+        blocks.reduce((largest, { length }) => Math.max(largest, length), 0) || Infinity;
+      return withHosts(this.#cut(file, size, Math.min(splitBytes, blockBytes)), blocks);
     });
   }
 
-  async *read(split: Split, options: ReadOptions): AsyncIterable<RecordBatch> {
-    yield* this.#readOne(split, options);
-    const { onTooLarge } = options;
-    for (const next of split.more ?? []) {
-      const { file } = next;
-      const own = onTooLarge && {
-        onTooLarge: (offset: number, bytes: number) => onTooLarge(offset, bytes, file),
-      };
-      for await (const batch of this.#readOne(next, { ...options, ...own })) {
-        yield { ...batch, file };
-      }
-    }
+  read(split: Split, options: ReadOptions): AsyncIterable<RecordBatch> {
+    return readMergedSplit(split, options, this.#readOne.bind(this));
   }
 
   async *#readOne(split: Split, options: ReadOptions): AsyncIterable<RecordBatch> {
     const { file, start } = split;
     try {
-      if (file === STANDARD_INPUT) {
-        yield* this.#format.read(STANDARD_INPUT_FILE, split, options);
+      const stream = options.stream ?? (file === STANDARD_INPUT ? standardInput() : undefined);
+      if (stream) {
+        yield* this.#format.read(streamedFile(stream), split, options);
         return;
       }
       const reader = this.#open(file);
       try {
-        if (reader.size < (split.end ?? 0)) throw cutOff(reader.size);
+        if (reader.size < (split.end ?? 0)) throw truncated(reader.size);
         yield* this.#format.read(openedFile(reader), split, options);
       } finally {
         reader.close();
@@ -139,8 +153,8 @@ export class FileInput implements Input {
   }
 
   #open(file: string): DiskReader {
-    const within = inDfs(file);
-    return within === undefined ? this.#disk.open(file) : dfsDisk.open(within);
+    const dfsPath = inDfs(file);
+    return dfsPath === undefined ? this.#disk.open(file) : dfsDisk.open(dfsPath);
   }
 
   #cut(file: string, size: number, splitBytes: number): Split[] {
@@ -148,14 +162,14 @@ export class FileInput implements Input {
     const step = Math.max(1, Math.round(splitBytes / alignment)) * alignment;
     const splits: Split[] = [];
     for (let start = 0; start < size;) {
-      const end = size - start <= step * (1 + SMALLEST_REST) ? size : start + step;
+      const end = size - start <= step * (1 + MAX_REMAINDER) ? size : start + step;
       splits.push({ file, start, end, bytes: end - start });
       start = end;
     }
     return splits;
   }
 
-  #lookAt(file: string): {
+  #inspect(file: string): {
     readonly size: number;
     readonly canSplit: boolean;
     readonly blocks: readonly DfsBlock[];
@@ -166,11 +180,11 @@ export class FileInput implements Input {
         const head = new Uint8Array(HEAD_BYTES);
         const length = reader.read(head, 0);
         const canSplit = this.#format.canSplit(file, head.subarray(0, length));
-        const within = inDfs(file);
+        const dfsPath = inDfs(file);
         return {
           size: reader.size,
           canSplit,
-          blocks: within === undefined ? [] : dfsDisk.blocks(within),
+          blocks: dfsPath === undefined ? [] : dfsDisk.blocks(dfsPath),
         };
       } finally {
         reader.close();
@@ -181,8 +195,8 @@ export class FileInput implements Input {
   }
 }
 
-/** Each with the hosts of the block in its middle. */
-function located(splits: readonly Split[], blocks: readonly DfsBlock[]): Split[] {
+/** Adds to each split the hosts that store the block at its midpoint. */
+function withHosts(splits: readonly Split[], blocks: readonly DfsBlock[]): Split[] {
   let at = 0;
   return splits.map((split) => {
     while ((blocks[at + 1]?.offset ?? Infinity) <= split.start + split.bytes! / 2) at++;
@@ -191,11 +205,9 @@ function located(splits: readonly Split[], blocks: readonly DfsBlock[]): Split[]
   });
 }
 
-const STANDARD_INPUT_FILE: OpenedFile = {
-  size: 0,
-  read: () => 0,
-  from: () => chunkSource(standardInput()),
-};
+function streamedFile(stream: AsyncIterable<Uint8Array>): OpenedFile {
+  return { size: 0, read: () => 0, from: () => chunkSource(stream) };
+}
 
 function openedFile(reader: DiskReader): OpenedFile {
   return {
@@ -206,7 +218,7 @@ function openedFile(reader: DiskReader): OpenedFile {
       return {
         read(into) {
           const count = reader.read(into.subarray(0, end - at), at);
-          if (count === 0 && at < end) throw cutOff(at);
+          if (count === 0 && at < end) throw truncated(at);
           at += count;
           return count;
         },
@@ -216,6 +228,6 @@ function openedFile(reader: DiskReader): OpenedFile {
   };
 }
 
-function cutOff(size: number): Error {
-  return new Error(`the file was cut off while it was read: it has only ${size} bytes`);
+function truncated(size: number): Error {
+  return new Error(`the file was truncated while it was being read; it now has only ${size} bytes`);
 }

@@ -1,111 +1,156 @@
 import type { NumberFormat } from "@quorate/records";
 
 /**
- * Where records come from. An input is made in every worker by loading the job's module, so it holds
- * options, and no open files.
+ * A source of records. Every worker creates its own copy by loading the job's module, so an input
+ * holds only options and no open files.
  */
 export interface Input {
   /**
-   * The pieces that tasks read, in the input's order; none is larger than about `splitBytes`, as far
-   * as the format lets it be cut.
+   * Divides the input into splits, in input order. A split is at most about `splitBytes` long,
+   * unless the format cannot be split.
    *
-   * @throws {MapReduceError} `invalid-input` for what is missing or cannot be read.
+   * @throws {MapReduceError} `invalid-input` if the input is missing or unreadable.
    */
   splits(options: SplitOptions): Promise<readonly Split[]>;
   /**
-   * The records of one split, in order, each of them in exactly one split of its file. The engine
-   * asks for the next batch when it is done with the one before, which may then be reused.
+   * Reads the records of one split in order. Each record belongs to exactly one split. The engine
+   * finishes a batch before it requests the next, so the input may reuse the batch's buffers.
    *
-   * @throws {MapReduceError} `invalid-input`, `record-too-large`.
+   * @throws {MapReduceError} `invalid-input` or `record-too-large`.
    */
   read(split: Split, options: ReadOptions): AsyncIterable<RecordBatch>;
-  /** The same input of other paths; left out where there are none. */
+  /** Returns an input with the same options that reads other paths. Absent if it has no paths. */
   at?(paths: readonly string[]): Input;
-  /** Of CSV: what its lines are, for who reads them in its place (Hadoop). */
+  /** The CSV options, if this is a CSV input. Hadoop tasks use them to parse their lines. */
   readonly csv?: CsvLines | undefined;
-  /** What holds for all of its records, for who reads them in its place. */
+  /** Properties that all batches share. Hadoop tasks apply them to the lines that they receive. */
   readonly ofRecords?: Pick<RecordBatch, "isJson" | "numbers"> | undefined;
   /**
-   * How its records are written, in lines for people: format, encoding, delimiter. Asked before a job
-   * starts, with the first split, so it reads no more than a beginning.
+   * The paths of a file input, as they were given.
+   *
+   * @internal
+   */
+  readonly paths?: readonly string[];
+  /**
+   * Present if the records are lines of text. `encoding` is the input's option of that name.
+   *
+   * @internal
+   */
+  readonly lines?: { readonly encoding: string | undefined } | undefined;
+  /**
+   * Returns human-readable lines about the format, such as its encoding and delimiter. Called with
+   * the first split before the job starts, so it should read only the start of the data.
    */
   describe?(first: Split): readonly string[] | Promise<readonly string[]>;
 }
 
-/** How files of CSV are written. */
+/** The options of a CSV input. */
 export interface CsvLines {
   readonly delimiter: string;
-  /** Whether the first line of each file names the columns. */
+  /** Whether each file has a header row. */
   readonly header: boolean;
+  /** Whether quoted fields may contain line breaks. @default true */
+  readonly multiline?: boolean;
 }
 
 export interface SplitOptions {
+  /** Target size of one split. */
   readonly splitBytes: number;
 }
 
 export interface ReadOptions {
-  /** A longer record is an error, or skipped and told to `onTooLarge` when that is there. */
+  /** Size limit for one record. A longer record is an error, unless `onTooLarge` is set. */
   readonly maxRecordBytes: number;
-  /** Told of a record that was skipped: where it begins, how long it is, and in which file if not the split's. */
+  /**
+   * Called for each record that is skipped because it exceeds `maxRecordBytes`, with its offset and
+   * length. `file` is passed if it differs from the split's file.
+   */
   readonly onTooLarge?: (offset: number, bytes: number, file?: string) => void;
   readonly signal?: AbortSignal;
+  /**
+   * Makes a file input read these bytes, in the same way as standard input, instead of opening the
+   * split's file. The split must have `start: 0` and `end: null`.
+   *
+   * @internal
+   */
+  readonly stream?: AsyncIterable<Uint8Array>;
 }
 
-/** A piece of an input that one task reads. Plain data: it is sent to workers as JSON. */
+/** The part of an input that one task reads. It is sent to workers as JSON. */
 export interface Split {
-  /** The file, or what stands for one. */
+  /** The file's path, or another name for the data, such as a table name. */
   readonly file: string;
-  /** The first byte. */
+  /** Offset of the first byte. */
   readonly start: number;
-  /** The byte after the last; `null` for up to the end, where the size is not known before. */
+  /** Offset after the last byte, or `null` to read to the end when the size is not known. */
   readonly end: number | null;
   /**
-   * It can be read only once (standard input is gone when it was read): a task with such a split is
-   * neither tried again nor backed up, and runs where the job was started.
+   * Marks data that can be read only once, such as standard input. The task runs where the job was
+   * started, and gets no retries and no backup attempt.
    */
   readonly once?: true;
-  /** The nodes that have it at hand: a task runs there if it can. */
+  /** The nodes that store the data. The task runs on one of them if possible. */
   readonly hosts?: readonly string[];
   /**
-   * What it takes to read. Where an input tells it, small splits may be joined (see `more`), so that one
-   * task reads them.
+   * Size of the split. If it is set, the engine may merge small splits into one task; see `more`.
    */
   readonly bytes?: number;
-  /** What `read` gives after it, each batch with its `file`. */
+  /** Further splits that `read` must read after this one. Their batches must set `file`. */
   readonly more?: readonly Split[];
 }
 
-/** Records that stand in one buffer. */
+/** Records that share one buffer. */
 export interface RecordBatch {
   readonly bytes: Uint8Array;
-  /** Record `i` is `bytes` from `starts[i]` to before `ends[i]`. */
+  /** Record `i` is `bytes.subarray(starts[i], ends[i])`. */
   readonly starts: Uint32Array;
   readonly ends: Uint32Array;
   readonly count: number;
-  /** Where in the file `bytes` begins. */
+  /** Offset of `bytes[0]` in the file. */
   readonly offset: number;
-  /** @default the split's */
+  /** The file that contains the records. @default the split's file */
   readonly file?: string;
-  /** How the records of a CSV file become fields; `record.csv()` takes commas where there is none. */
+  /** The CSV format. Without it, `record.csv()` splits fields at commas. */
   readonly csv?: CsvFormat;
-  /** Whether they are JSON, whose fields `record.field()` reads. */
+  /** Whether the records are JSON objects, whose properties `record.field()` reads. */
   readonly isJson?: boolean;
-  /** How numbers are written. */
+  /** The format in which `record.number()` parses strings. */
   readonly numbers?: NumberFormat;
-  /** The line that a record begins in, from 1 on; to be asked when something is wrong with it. */
+  /** Returns the 1-based line on which a record starts. May be slow; called only for errors. */
   readonly lineOf?: (index: number) => number;
 }
 
 export interface CsvFormat {
-  /** The names in the header line, in their order; `undefined` without one. */
+  /** The column names in order, or `undefined` if there is no header. */
   readonly columns: readonly string[] | undefined;
-  /** Why there are none, where that is not because the files have no header line. */
+  /** Explains why `columns` is undefined although the files have a header. */
   readonly noColumns?: string;
-  /** @throws Error when a quoted field is not closed, or more follows its closing quote. */
+  /**
+   * Parses one row.
+   *
+   * @throws Error if a quoted field is not closed, or text follows its closing quote.
+   */
   fields(record: string): readonly string[];
 }
 
-/** Bytes that inputs ask for at once, and about as many as they give in a batch. */
+/** Size of one read, and the approximate size of a batch. */
 export const BATCH_BYTES: number = 1_024 * 1_024;
-/** A batch of short records is given before its arrays outgrow the bytes. */
+/** Limits a batch of short records, whose offset arrays would otherwise outgrow its bytes. */
 export const MAX_BATCH_RECORDS = 65_536;
+
+/** Reads a split that may be merged, by calling `readOne` for it and for each split in `more`. */
+export async function* readMergedSplit(
+  { more = [], ...first }: Split,
+  options: ReadOptions,
+  readOne: (split: Split, options: ReadOptions) => AsyncIterable<RecordBatch>,
+): AsyncIterable<RecordBatch> {
+  yield* readOne(first, options);
+  const { onTooLarge } = options;
+  for (const split of more) {
+    const { file } = split;
+    const forFile = onTooLarge && {
+      onTooLarge: (offset: number, bytes: number) => onTooLarge(offset, bytes, file),
+    };
+    for await (const batch of readOne(split, { ...options, ...forFile })) yield { ...batch, file };
+  }
+}

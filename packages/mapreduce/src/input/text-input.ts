@@ -124,7 +124,11 @@ class TextFormat implements FileFormat {
 
   get csv(): CsvLines | undefined {
     const { csv } = this.#kind;
-    return csv && { delimiter: csv.delimiter ?? ",", header: csv.header };
+    return csv && { delimiter: csv.delimiter ?? ",", header: csv.header, multiline: csv.multiline };
+  }
+
+  get lines(): Input["lines"] {
+    return { encoding: this.#options.encoding };
   }
 
   get ofRecords(): Required<Pick<RecordBatch, "isJson" | "numbers">> {

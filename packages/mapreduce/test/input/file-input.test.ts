@@ -407,7 +407,7 @@ describe("a file that changes while it is read", () => {
     expect(await readSplit(input(disk), splits[0]!)).toEqual(["one"]);
     await expect(readSplit(input(disk), splits[1]!)).rejects.toMatchObject({
       code: "invalid-input",
-      message: expect.stringContaining("was cut off while it was read"),
+      message: expect.stringContaining("was truncated while it was being read"),
     });
   });
 
