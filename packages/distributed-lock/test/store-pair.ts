@@ -34,7 +34,9 @@ export class StorePair {
   #nowMs = 0;
 
   take(step: Step): Answers {
-    const [state, naive, nowMs] = [this.#state, this.#naive, this.#nowMs];
+    const state = this.#state;
+    const naive = this.#naive;
+    const nowMs = this.#nowMs;
     state.expire(nowMs);
     naive.expire(nowMs);
     switch (step.op) {

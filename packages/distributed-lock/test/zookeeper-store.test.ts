@@ -21,7 +21,8 @@ onServer(ZOOKEEPER, (bench) => {
   });
 
   it("rejects the use of another store's session with `unsupported`", async () => {
-    const [ada, bob] = [(await bench.connect()).store, (await bench.connect()).store];
+    const ada = (await bench.connect()).store;
+    const bob = (await bench.connect()).store;
     const { id } = await ada.openSession(10_000);
     const place = { queue: "foreign", sessionId: id, id, role: "exclusive" } as const;
     const unsupported = { name: "StoreError", code: "unsupported" };

@@ -1,5 +1,5 @@
 import { type Clock, emitWarning, Listeners, type Random, type Timer } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { is, messageOf } from "@quorate/runtime/options";
 import type { BalancerMetrics } from "./balancer-metrics.ts";
 import { BudgetedAttempts } from "./budgeted-attempts.ts";
 import { ConcurrencyGate } from "./concurrency-gate.ts";
@@ -8,7 +8,6 @@ import type { Endpoint, EndpointStatus } from "./endpoint.ts";
 import { EndpointMeter } from "./endpoint-meter.ts";
 import { Execution } from "./execution.ts";
 import { explain } from "./explain.ts";
-import { errorMessage } from "./failure-reason.ts";
 import type { HealthEvent, HealthEventType } from "./health-event.ts";
 import { ActiveChecks } from "./health/active-checks.ts";
 import type { AcquireOptions, Attempt, ExecuteOptions, LoadBalancer } from "./load-balancer.ts";
@@ -278,7 +277,7 @@ export class DrivenLoadBalancer implements LoadBalancer {
       this.#listeners.emit({ type, endpoint, atMs, reason });
     } catch (error) {
       // The core is in the middle of a change, often on behalf of an unrelated request.
-      const message = `an onChange listener of a load balancer threw: ${errorMessage(error)}`;
+      const message = `an onChange listener of a load balancer threw: ${messageOf(error)}`;
       emitWarning("QUORATE_BALANCER_LISTENER", message);
     }
     if (this.#timer !== undefined) this.#scheduleWake();
@@ -315,7 +314,7 @@ export class DrivenLoadBalancer implements LoadBalancer {
       this.update(first.value);
       void this.#follow(source);
     } catch (error) {
-      this.#sourceProblem = `start() failed: ${errorMessage(error)}`;
+      this.#sourceProblem = `start() failed: ${messageOf(error)}`;
       // A second call reads the source again.
       this.#starting = undefined;
       throw error;
@@ -329,7 +328,7 @@ export class DrivenLoadBalancer implements LoadBalancer {
       try {
         next = await source.next();
       } catch (error) {
-        this.#sourceProblem = `the source of endpoints failed: ${errorMessage(error)}`;
+        this.#sourceProblem = `the source of endpoints failed: ${messageOf(error)}`;
         return;
       }
       if (next.done === true || this.#isStopped) return;
@@ -337,7 +336,7 @@ export class DrivenLoadBalancer implements LoadBalancer {
         this.update(next.value);
         this.#sourceProblem = undefined;
       } catch (error) {
-        this.#sourceProblem = `the latest snapshot was ignored: ${errorMessage(error)}`;
+        this.#sourceProblem = `the latest snapshot was ignored: ${messageOf(error)}`;
       }
     }
   }

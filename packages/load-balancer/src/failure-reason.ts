@@ -1,4 +1,3 @@
-import { describeValue } from "@quorate/runtime/options";
 import { CANCELLED, type Outcome } from "./outcome.ts";
 
 type Reason = (Outcome & { readonly kind: "failure" })["reason"];
@@ -86,12 +85,6 @@ export function thrownOutcome(error: unknown): Outcome {
   if (chain.some(isProgrammingError)) return CANCELLED;
   if (chain.some(({ code }) => code === "overloaded")) return OVERLOADED;
   return { kind: "failure", reason: failureReason(error) };
-}
-
-/** Returns the message of any thrown value. */
-export function errorMessage(error: unknown): string {
-  const message = typeof error === "string" ? error : causeChain(error)[0]?.message;
-  return typeof message === "string" ? message : describeValue(error);
 }
 
 function causeChain(error: unknown): readonly ErrorLike[] {

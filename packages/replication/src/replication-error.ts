@@ -1,5 +1,5 @@
 import { brandError, QuorateError } from "@quorate/runtime/errors";
-import { describeValue, Validator } from "@quorate/runtime/options";
+import { messageOf, Validator } from "@quorate/runtime/options";
 
 /**
  * The codes of a `ReplicationError`:
@@ -88,13 +88,6 @@ export function describeThrown(thrown: unknown): string {
     if (!text.includes(message)) text += `: ${message}`;
   }
   return text;
-}
-
-/** Returns the message of any thrown value, without its causes. */
-export function messageOf(thrown: unknown): string {
-  // Errors from another realm, such as a Jest sandbox, are not instances of `Error`.
-  const message = (thrown as { readonly message?: unknown } | null | undefined)?.message ?? thrown;
-  return typeof message === "string" && message !== "" ? message : describeValue(thrown);
 }
 
 /** Follows any advice to start a node with an empty directory. @internal */

@@ -1,7 +1,15 @@
 import { runInNewContext } from "node:vm";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { critical, describeValue, is, required, secret, Validator } from "../src/options/index.ts";
+import {
+  critical,
+  describeValue,
+  is,
+  messageOf,
+  required,
+  secret,
+  Validator,
+} from "../src/options/index.ts";
 
 class OwnError extends Error {}
 
@@ -148,5 +156,21 @@ describe("describeValue", () => {
     };
     for (const value of [proxy, Symbol("a"), Object.create(null), 10n ** 999n]) isShort(value);
     fc.assert(fc.property(fc.anything(), isShort));
+  });
+});
+
+describe("messageOf", () => {
+  it("describes whatever was thrown, and never throws", () => {
+    const revoked = Proxy.revocable({}, {});
+    revoked.revoke();
+    const thrown = [
+      new Error("a"),
+      { message: "b" },
+      "c",
+      undefined,
+      Object.create(null),
+      revoked.proxy,
+    ];
+    expect(thrown.map(messageOf)).toEqual(["a", "b", "c", "undefined", "an object", "an object"]);
   });
 });

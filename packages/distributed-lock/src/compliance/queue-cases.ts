@@ -14,7 +14,8 @@ export function queueCases(factory: StoreFactory): void {
       "contenders are ordered by arrival, and their tokens increase",
       withStore(factory, async (fixture) => {
         const queue = fixture.queue();
-        const [ada, bob] = [await fixture.member(), await fixture.member()];
+        const ada = await fixture.member();
+        const bob = await fixture.member();
         const first = await ada.join(ada.place(queue));
         const second = await bob.join(bob.place(queue));
         const third = await ada.join(ada.place(queue, 1));
@@ -50,7 +51,8 @@ export function queueCases(factory: StoreFactory): void {
       "a retried join returns the same place and token",
       withStore(factory, async (fixture) => {
         const queue = fixture.queue();
-        const [ada, bob] = [await fixture.member(), await fixture.member()];
+        const ada = await fixture.member();
+        const bob = await fixture.member();
         const place = ada.place(queue);
         const first = await ada.join(place);
         await bob.join(bob.place(queue));
@@ -106,7 +108,8 @@ export function queueCases(factory: StoreFactory): void {
       "other clients immediately see the contenders in order, with token, role and metadata",
       withStore(factory, async (fixture) => {
         const queue = fixture.queue();
-        const [ada, bob] = [await fixture.member(), await fixture.member()];
+        const ada = await fixture.member();
+        const bob = await fixture.member();
         const metadata = `über "order/7"\n${"é".repeat(2_000)}`;
         const first = await ada.join(ada.place(queue), { metadata });
         const second = await bob.join(bob.place(queue, 3, "shared"));
@@ -154,7 +157,8 @@ function leaveCases(factory: StoreFactory): void {
       withStore(factory, async (fixture) => {
         const queue = fixture.queue();
         const ada = await fixture.member();
-        const [first, second] = [ada.place(queue), ada.place(queue, 1)];
+        const first = ada.place(queue);
+        const second = ada.place(queue, 1);
         const { token } = await ada.join(first);
         await ada.join(second);
         await ada.store.leave(first, token);
@@ -183,7 +187,8 @@ function leaveCases(factory: StoreFactory): void {
       withStore(factory, async (fixture) => {
         const queue = fixture.queue();
         const ada = await fixture.member();
-        const [joined, late] = [ada.place(queue), ada.place(queue, 1)];
+        const joined = ada.place(queue);
+        const late = ada.place(queue, 1);
         await ada.join(joined);
         for (const place of [joined, late]) {
           await ada.store.leave(place, undefined);
@@ -200,7 +205,8 @@ function leaveCases(factory: StoreFactory): void {
 
 async function forcedOut(fixture: Fixture): Promise<void> {
   const queue = fixture.queue();
-  const [ada, bob] = [await fixture.member(), await fixture.member()];
+  const ada = await fixture.member();
+  const bob = await fixture.member();
   await ada.join(ada.place(queue));
   const { ahead } = await bob.join(bob.place(queue));
   expect(ahead).toHaveLength(1);

@@ -50,7 +50,8 @@ export function sessionCases(factory: StoreFactory): void {
     it(
       "closing a session removes its contenders immediately, and is idempotent",
       withStore(factory, async (fixture) => {
-        const [a, b] = [fixture.queue("a"), fixture.queue("b")];
+        const a = fixture.queue("a");
+        const b = fixture.queue("b");
         const watcher = await fixture.member();
         const closing = await fixture.member();
         await closing.join(closing.place(a));

@@ -33,7 +33,8 @@ export function waitingCases(factory: StoreFactory): void {
       "a leave wakes all watchers of that contender and no others",
       withStore(factory, async (fixture) => {
         const queue = fixture.queue();
-        const [ada, bob] = [await fixture.member(), await fixture.member()];
+        const ada = await fixture.member();
+        const bob = await fixture.member();
         const place = ada.place(queue);
         const { token, ref } = await ada.join(place);
         const other = await bob.join(bob.place(queue));
@@ -56,7 +57,8 @@ export function waitingCases(factory: StoreFactory): void {
       "whenGone resolves when the contender's session is closed",
       withStore(factory, async (fixture) => {
         const queue = fixture.queue();
-        const [ada, bob] = [await fixture.member(), await fixture.member()];
+        const ada = await fixture.member();
+        const bob = await fixture.member();
         const { ref } = await ada.join(ada.place(queue));
         const gone = bob.store.whenGone(queue, ref);
         await ada.store.closeSession(ada.session);
@@ -80,7 +82,8 @@ export function waitingCases(factory: StoreFactory): void {
       "whenJoined resolves as soon as the queue has a contender",
       withStore(factory, async (fixture) => {
         const queue = fixture.queue();
-        const [ada, bob] = [await fixture.member(), await fixture.member()];
+        const ada = await fixture.member();
+        const bob = await fixture.member();
         const joined = bob.store.whenJoined(queue);
         const place = ada.place(queue);
         const { token } = await ada.join(place);

@@ -1,5 +1,6 @@
 import { outliveErrors } from "../store/outlive-errors.ts";
 import { StoreError } from "../store/store-error.ts";
+import { hasMethods } from "../store/wrong-client.ts";
 import type { PostgresJs, PostgresJsSql, PostgresPool } from "./clients.ts";
 import type { Driver } from "./connection.ts";
 import { createBorrowingDriver, createPgDriver, type PgPool } from "./pg-driver.ts";
@@ -28,17 +29,16 @@ const UNSUPPORTED: readonly (readonly [methods: string[], name: string, advice: 
 
 /** Returns the driver for a supported client. Throws `invalid-option` for any other value. */
 export function selectDriver(client: unknown, postgres: PostgresJs | undefined): Driver {
-  const has = (...methods: string[]): boolean =>
-    methods.every((method) => typeof Reflect.get(Object(client), method) === "function");
-  if (has("unsafe", "listen", "end")) {
+  if (hasMethods(client, ["unsafe", "listen", "end"])) {
     return createPostgresJsDriver(client as PostgresJsSql, postgres);
   }
-  const mistake = UNSUPPORTED.find(([methods]) => has(...methods));
+  const mistake = UNSUPPORTED.find(([methods]) => hasMethods(client, methods));
   if (mistake) throw unsupportedClient(mistake[1], mistake[2]);
-  if (!has("query", "connect")) throw unsupportedClient(describe(client), NEW_POOL);
+  if (!hasMethods(client, ["query", "connect"]))
+    throw unsupportedClient(describe(client), NEW_POOL);
   const pool = client as PostgresPool;
   outliveErrors(pool);
-  const isPgPool = has("Client", "emit") && pool.options !== undefined;
+  const isPgPool = hasMethods(client, ["Client", "emit"]) && pool.options !== undefined;
   return isPgPool ? createPgDriver(pool as PgPool) : createBorrowingDriver(pool);
 }
 

@@ -1,3 +1,4 @@
+import { messageOf } from "@quorate/runtime/options";
 import type { ErrorEmitter } from "../store/outlive-errors.ts";
 
 /**
@@ -79,10 +80,4 @@ const PERMANENT_ERROR =
 
 export function isRefusal(error: unknown): boolean {
   return PERMANENT_ERROR.test(messageOf(error));
-}
-
-/** Avoids `instanceof`, because a client's errors can come from another realm, as under Jest. */
-export function messageOf(error: unknown): string {
-  const { message } = (error ?? {}) as Partial<Error>;
-  return typeof message === "string" ? message : "";
 }

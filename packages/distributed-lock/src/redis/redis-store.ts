@@ -1,5 +1,5 @@
 import { type Clock, systemClock } from "@quorate/runtime";
-import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { critical, is, messageOf, type OptionRules } from "@quorate/runtime/options";
 import { BackendCalls } from "../store/backend-calls.ts";
 import {
   BACKEND_DEPENDENCY_RULES,
@@ -25,7 +25,7 @@ import { type ErrorEmitter, outliveErrors } from "../store/outlive-errors.ts";
 import { StoreError } from "../store/store-error.ts";
 import { adaptClient } from "./adapt-client.ts";
 import { EvictionCheck } from "./eviction-check.ts";
-import { type ClientAdapter, isRefusal, messageOf } from "./redis-client.ts";
+import { type ClientAdapter, isRefusal } from "./redis-client.ts";
 import { RedisKeys } from "./redis-keys.ts";
 import { parseInteger, parsePair, parseRef, parseString, parseStrings } from "./replies.ts";
 import {

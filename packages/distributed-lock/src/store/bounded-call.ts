@@ -1,5 +1,5 @@
 import { type Clock, emitWarning } from "@quorate/runtime";
-import { describeValue } from "@quorate/runtime/options";
+import { messageOf } from "@quorate/runtime/options";
 import { isProgrammingError } from "./programming-error.ts";
 import { StoreError } from "./store-error.ts";
 
@@ -77,10 +77,4 @@ function asStoreError(cause: unknown, isRefusal: CallBounds["isRefusal"]): Store
     emitWarning("QUORATE_LOCK_CLIENT_ERROR", `${problem}. Retrying; if this persists, ${advice}`);
   }
   return new StoreError("unreachable", problem, { cause });
-}
-
-function messageOf(error: unknown): string {
-  if (typeof error === "string") return error;
-  const { message } = (error ?? {}) as Partial<Error>;
-  return typeof message === "string" ? message : `the client threw ${describeValue(error)}`;
 }

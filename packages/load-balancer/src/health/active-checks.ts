@@ -1,6 +1,6 @@
 import { type Clock, inTime, type Random, type Timer } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
 import type { Endpoint } from "../endpoint.ts";
-import { errorMessage } from "../failure-reason.ts";
 import type { HealthCheckOptions } from "./health-check.ts";
 
 interface Checked {
@@ -92,7 +92,7 @@ export class ActiveChecks {
       }
       return result === false ? "the check returned false" : undefined;
     } catch (error) {
-      return errorMessage(error);
+      return messageOf(error);
     } finally {
       checked.running = undefined;
     }

@@ -11,8 +11,7 @@ import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { Server as TlsServer } from "node:tls";
 import { emitWarning } from "@quorate/runtime";
-import { is, type OptionRules } from "@quorate/runtime/options";
-import { errorMessage } from "../failure-reason.ts";
+import { is, messageOf, type OptionRules } from "@quorate/runtime/options";
 import { validate } from "../load-balancer-error.ts";
 import { synchronous } from "../synchronous.ts";
 
@@ -79,7 +78,7 @@ export function routeUpgrades(
     try {
       return !isShared || !filter || synchronous("filter", filter(request));
     } catch (error) {
-      const message = `routeUpgrades closed a connection: ${errorMessage(error)}`;
+      const message = `routeUpgrades closed a connection: ${messageOf(error)}`;
       if (!hasWarned) emitWarning("QUORATE_UPGRADE_FILTER", message);
       hasWarned = true;
       request.socket.destroy();

@@ -1,8 +1,8 @@
 import type { AsyncResource } from "node:async_hooks";
 import { isIP, type Socket } from "node:net";
 import { type buildConnector, Client, type Dispatcher, Pool } from "undici";
+import { messageOf } from "@quorate/runtime/options";
 import { tlsServer } from "../endpoint-origin.ts";
-import { errorMessage } from "../failure-reason.ts";
 import { LoadBalancerError } from "../load-balancer-error.ts";
 import type { AttemptHandler } from "./attempt-handler.ts";
 import { type RawDispatcher, rawDispatcher } from "./raw-handler.ts";
@@ -34,7 +34,7 @@ export function checkPoolOptions(options: Pool.Options): void {
     void new Pool(origin, options);
     if (options.factory === undefined) void new Client(origin, clientOptions);
   } catch (cause) {
-    const message = `undici rejects the pool option: ${errorMessage(cause)}`;
+    const message = `undici rejects the pool option: ${messageOf(cause)}`;
     throw new LoadBalancerError("invalid-option", message, { cause });
   }
 }

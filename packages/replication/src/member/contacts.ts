@@ -1,7 +1,7 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import { TransportError } from "@quorate/transport";
 import { parseAddress } from "@quorate/transport/tcp";
-import { messageOf } from "../replication-error.ts";
+import { messageOf } from "@quorate/runtime/options";
 import { isAddress, LOCAL_ADDRESS } from "./member-options.ts";
 import {
   allMembers,

@@ -1,12 +1,12 @@
 import type { CleanupStack } from "@quorate/runtime";
-import { is, type OptionRules } from "@quorate/runtime/options";
+import { is, messageOf, type OptionRules } from "@quorate/runtime/options";
 import type { Transport } from "@quorate/transport";
 import type { TlsOptions } from "@quorate/transport/tcp";
 import { WAIT_RULES } from "../call-arguments.ts";
 import { requireThat } from "../driver/node-options.ts";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
 import type { WaitOptions } from "../replicated-log.ts";
-import { messageOf, ReplicationError, validate } from "../replication-error.ts";
+import { ReplicationError, validate } from "../replication-error.ts";
 import type { StateMachine } from "../state-machine.ts";
 import { type ClusterWatch, warn } from "./cluster-watch.ts";
 import { canonicalAddress } from "./member-options.ts";

@@ -1,5 +1,6 @@
 import { type Clock, pause } from "@quorate/runtime";
-import { messageOf, ReplicationError } from "../replication-error.ts";
+import { messageOf } from "@quorate/runtime/options";
+import { ReplicationError } from "../replication-error.ts";
 import { type Contacts, newestView } from "./contacts.ts";
 import {
   CHANGE_PROTOCOL,

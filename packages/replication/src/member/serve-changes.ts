@@ -1,6 +1,7 @@
 import type { Unsubscribe } from "@quorate/transport";
+import { messageOf } from "@quorate/runtime/options";
 import type { Change, ReconfigurableNode } from "../driver/reconfigurable-log.ts";
-import { KEEP_DIRECTORY, messageOf, ReplicationError } from "../replication-error.ts";
+import { KEEP_DIRECTORY, ReplicationError } from "../replication-error.ts";
 import type { Contacts } from "./contacts.ts";
 import {
   allMembers,

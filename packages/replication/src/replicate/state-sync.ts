@@ -4,9 +4,10 @@
  */
 import type { Clock, Random } from "@quorate/runtime";
 import type { Transport, Unsubscribe } from "@quorate/transport";
+import { messageOf } from "@quorate/runtime/options";
 import { randomName } from "../core/random-id.ts";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
-import { messageOf, ReplicationError } from "../replication-error.ts";
+import { ReplicationError } from "../replication-error.ts";
 import { copyState, type Program } from "./definition.ts";
 import { encodeEntry } from "./entry.ts";
 import type { Readiness } from "./readiness.ts";
