@@ -149,8 +149,8 @@ describe("MapReduce", () => {
     ];
     const count = (args) => run([...command, ...args.split(" ")]);
     await count("--input dfs:/texts/*.gz --output dfs:/out/words");
-    await expect(count("--output dfs:/out/words")).rejects.toThrow("is there already");
-    await expect(count("--output dfs:/texts --overwrite")).rejects.toThrow("no job's result");
+    await expect(count("--output dfs:/out/words")).rejects.toThrow("already exists");
+    await expect(count("--output dfs:/texts --overwrite")).rejects.toThrow("is not the output");
     await expect(count("--input dfs:/none --output dfs:/other")).rejects.toThrow("dfs:/none");
     await count("--input dfs:/texts/* --output dfs:/out/words --overwrite");
     expect(await linesIn("/out/words")).toEqual(COUNTS);

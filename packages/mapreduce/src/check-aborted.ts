@@ -1,6 +1,6 @@
 import { MapReduceError } from "./mapreduce-error.ts";
 
-/** @throws {MapReduceError} `aborted`, with the signal's reason as its cause. */
+/** Throws `aborted`, with the signal's reason as its cause, if the signal is aborted. */
 export function checkAborted(signal: AbortSignal | undefined): void {
   if (!signal?.aborted) return;
   throw new MapReduceError("aborted", "the job was aborted", { cause: signal.reason });

@@ -1,5 +1,5 @@
 /**
- * The command `quorate-mapreduce`.
+ * The `quorate-mapreduce` command.
  *
  * @packageDocumentation
  */

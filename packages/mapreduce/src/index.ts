@@ -1,7 +1,7 @@
 /**
- * MapReduce: typed jobs on all cores of this machine, within the memory that they are given, with a
- * result that is there as a whole or not at all. `./jobs` has ready ones, `./cluster` runs them on
- * many machines, and the command `quorate-mapreduce` on the command line and on Hadoop.
+ * Typed MapReduce jobs that use all cores, stay within a memory limit and commit their output
+ * atomically. `./jobs` has built-in jobs, and `./cluster` runs jobs on several machines. The
+ * `quorate-mapreduce` command runs them from a shell or on Hadoop.
  *
  * @example
  * ```ts

@@ -2,23 +2,23 @@ import { brandError, QuorateError } from "@quorate/runtime/errors";
 import { Validator } from "@quorate/runtime/options";
 
 /**
- * Why a job did not do what was asked. A closed list:
+ * The reason why a job failed:
  *
- * - `invalid-job`: the definition or an option is wrong; nothing was started.
- * - `invalid-input`: an input is missing, cannot be read, or is not what it was said to be (a gzip
- *   file that is cut off, a header without the column). `place` says where.
- * - `bad-record`: a record cannot be decoded (invalid UTF-8, broken JSON), gave a value that its codec
- *   does not take (text for a number), or the job's own code threw on it; `cause` has that error and
- *   `place` the record's.
- * - `record-too-large`: a record is longer than `maxRecordBytes`, or a pair does not fit into memory.
+ * - `invalid-job`: the job definition or an option is invalid.
+ * - `invalid-input`: an input is missing, unreadable or not in the expected format, such as a
+ *   truncated gzip file or a header without the requested column. `place` has the location.
+ * - `bad-record`: a record cannot be parsed (invalid UTF-8, malformed JSON), produced a value that
+ *   its codec rejects (a string for a number), or made the job's code throw. `cause` has the
+ *   original error and `place` the record's location.
+ * - `record-too-large`: a record exceeds `maxRecordBytes`, or a pair does not fit in memory.
  * - `no-space`: the disk is full. Nothing was committed.
- * - `output-exists`: the output's folder is there already, and `overwrite` was not asked for.
+ * - `output-exists`: the output directory exists, and `overwrite` is not set or does not apply.
  * - `output-failed`: the output could not be written or committed.
- * - `task-failed`: a task failed as often as is allowed; `cause` has its last error.
- * - `worker-lost`: no worker is left to run on.
- * - `journal-failed`: this master of a cluster cannot go on: its journal cannot be written, or another
- *   master has taken the job over. The job is not over: start a master again.
- * - `aborted`: the signal aborted; nothing was committed.
+ * - `task-failed`: a task failed on every allowed attempt. `cause` has its last error.
+ * - `worker-lost`: no workers remain.
+ * - `journal-failed`: this cluster master cannot continue, because it cannot write its journal or
+ *   another master has taken over. The job is unfinished; start a master to resume it.
+ * - `aborted`: the job's signal was aborted. Nothing was committed.
  */
 export type MapReduceErrorCode =
   | "invalid-job"
@@ -33,16 +33,16 @@ export type MapReduceErrorCode =
   | "journal-failed"
   | "aborted";
 
-/** Where in the input: a file (or what stands for one) and the record's first byte in it. */
+/** The location of a record in the input. */
 export interface Place {
   readonly file: string;
-  /** Bytes from the file's beginning; of a compressed file, of what it unpacks to. */
+  /** Byte offset of the record in the file, after any decompression and conversion to UTF-8. */
   readonly offset: number;
-  /** From 1 on, where it is known. */
+  /** The 1-based line number, if known. */
   readonly line?: number;
 }
 
-/** The only error that this package throws or rejects with. */
+/** The class of all errors that this package throws. */
 export class MapReduceError extends QuorateError<MapReduceErrorCode> {
   static {
     brandError(this, "MapReduceError");
@@ -59,7 +59,7 @@ export class MapReduceError extends QuorateError<MapReduceErrorCode> {
     const place = options?.place;
     const line = place?.line === undefined ? "" : `line ${place.line}, `;
     const where = place ? ` (${place.file}, ${line}byte ${place.offset})` : "";
-    // Not twice, in an error that is made of another one's message.
+    // A message copied from another error may already end with the location.
     super(code, message.endsWith(where) ? message : message + where, options);
     this.place = place;
   }

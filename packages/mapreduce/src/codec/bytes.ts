@@ -1,17 +1,18 @@
+import { is } from "@quorate/runtime/options";
 import { type OrderedCodec, refuse } from "./codec.ts";
 
-/** Bytes that grow at the end. Written to by codecs, reused from pair to pair. */
+/** A growable buffer that codecs append to. The engine reuses it for every pair. */
 export class ByteSink {
-  /** What is written stands before `length`; replaced by a larger one as it grows. */
+  /** The buffer, valid up to `length`. `reserve` may replace it with a larger one. */
   bytes: Uint8Array;
-  /** Bytes written. Whoever writes after `reserve` moves it on. */
+  /** Number of bytes written. Code that writes to `bytes` directly must advance it. */
   length = 0;
 
   constructor(capacity = 256) {
     this.bytes = new Uint8Array(capacity);
   }
 
-  /** Makes room for `count` more bytes after `length`. */
+  /** Ensures capacity for `count` more bytes after `length`. */
   reserve(count: number): void {
     const needed = this.length + count;
     if (needed <= this.bytes.length) return;
@@ -20,7 +21,7 @@ export class ByteSink {
     this.bytes = larger;
   }
 
-  /** Appends a copy of the bytes from `start` to before `end`. */
+  /** Appends a copy of `bytes` from `start` up to `end` (exclusive). */
   append(bytes: Uint8Array, start: number, end: number): void {
     this.reserve(end - start);
     copy(bytes, start, end, this.bytes, this.length);
@@ -28,10 +29,10 @@ export class ByteSink {
   }
 }
 
-/** A call of `set` costs as much as some eighty bytes copied in a loop. */
+/** A call to `set` costs about as much as copying 80 bytes in a loop. */
 const SHORT_BYTES = 80;
 
-/** Copies the bytes from `start` to before `end` to `at` of another array. */
+/** Copies `from`, from `start` up to `end` (exclusive), to position `at` of `into`. */
 export function copy(
   from: Uint8Array,
   start: number,
@@ -47,8 +48,8 @@ export function copy(
 }
 
 /**
- * Unsigned bytes, and a prefix before what it begins: below 0 when the first range stands before
- * the second, 0 when they are equal.
+ * Compares two ranges as unsigned bytes, with a prefix sorting first. The result is negative if the
+ * left range sorts first, and 0 if they are equal.
  */
 export function compareBytes(
   left: Uint8Array,
@@ -68,21 +69,21 @@ export function compareBytes(
   return leftLength - rightLength;
 }
 
-/** Of records that are all key: one for all costs less than a view for each. */
-const NOTHING = new Uint8Array(0);
+/** Shared by all empty values, to avoid allocating a view for each. */
+const EMPTY = new Uint8Array(0);
 
 /**
- * Bytes as they are. `read` gives a view of the engine's buffer and no copy: it is good until the
- * function that was given it returns, or takes the next value.
+ * Raw bytes. `read` returns a view of the engine's buffer, not a copy. The view is valid until the
+ * function that received it returns or takes the next value.
  */
 export const bytes: OrderedCodec<Uint8Array> = {
   name: "bytes",
   isOrdered: true,
   write(value: Uint8Array, into: ByteSink): void {
-    if (!ArrayBuffer.isView(value)) refuse("bytes takes a Uint8Array", value);
+    if (!is.bytes.accepts(value)) refuse("bytes takes a Uint8Array", value);
     into.append(value, 0, value.length);
   },
   read(from: Uint8Array, start: number, end: number): Uint8Array {
-    return start === end ? NOTHING : from.subarray(start, end);
+    return start === end ? EMPTY : from.subarray(start, end);
   },
 };

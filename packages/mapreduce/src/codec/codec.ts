@@ -1,61 +1,75 @@
 import { inspect } from "node:util";
+import { is, type Rule } from "@quorate/runtime/options";
 import { MapReduceError } from "../mapreduce-error.ts";
 import type { ByteSink } from "./bytes.ts";
 
 /**
- * How keys and values become bytes. Between map and reduce everything is bytes: pairs are sorted,
- * spilled, merged and sent without being decoded.
+ * Encodes keys or values as bytes. Between map and reduce, pairs are sorted, spilled, merged and
+ * sent without being decoded.
  */
 export interface Codec<T> {
-  /** For messages: "utf8", "float64". */
+  /** The name used in error messages, such as "utf8". */
   readonly name: string;
-  /** Appends the value. @throws what the value's type deserves; the engine adds the place. */
+  /** Appends the encoded value. Throws if it is invalid; the engine adds the record's location. */
   write(value: T, into: ByteSink): void;
-  /** The value in `bytes` from `start` to before `end`; those bytes are reused after the call. */
+  /** Decodes `bytes` from `start` up to `end` (exclusive). The buffer is reused after the call. */
   read(bytes: Uint8Array, start: number, end: number): T;
-  /** Every value takes so many bytes; left out where that differs. */
+  /** The encoded size, if it is the same for all values. */
   readonly fixedBytes?: number;
-  /** Values are numbers: while they are combined they need not be encoded. */
+  /** Marks a codec for numbers, which the engine can combine without encoding them. */
   readonly isNumeric?: true;
   /**
-   * Of numbers: which of them `write` takes. Each that is combined before it is encoded is compared
-   * with it; where it is left out, `write` is called to find out.
+   * The numbers that `write` accepts. The engine checks each number against this range before it
+   * combines it. Without a range, the engine has to call `write` to check.
    */
   readonly range?: NumberRange;
 }
 
 export interface NumberRange {
+  /** The minimum, inclusive. */
   readonly least: number;
+  /** The maximum, inclusive. */
   readonly most: number;
-  /** Only whole ones. */
+  /** Whether only integers are accepted. */
   readonly isWhole: boolean;
 }
 
 /**
- * A codec whose bytes, compared as unsigned bytes (and a prefix before what it begins), stand in the
- * order of the values. Keys need it, since they are sorted by their bytes.
+ * An order-preserving codec: comparing encodings as unsigned bytes, with a prefix sorting first,
+ * gives the order of the values. Keys need one, because they are sorted by their bytes.
  */
 export interface OrderedCodec<T> extends Codec<T> {
   readonly isOrdered: true;
 }
 
+export const CODEC: Rule = is.object("a codec such as json(), float64 or utf8", ["write", "read"]);
+export const ORDERED_CODEC: Rule = {
+  expected: "an ordered codec such as utf8, int, float64 or tuple(…)",
+  accepts: (value) => CODEC.accepts(value) && Boolean((value as OrderedCodec<unknown>).isOrdered),
+};
+
 /**
- * Refuses what is no value of a codec: written as if it were one, it would come back as another, and
- * `"30"` and `"10"` as numbers add up to `"3010"`.
+ * Rejects a value of the wrong type. Encoding it anyway would change it silently: for example, the
+ * strings `"30"` and `"10"` would add up to `"3010"`.
  *
- * @param takes "float64 takes numbers".
- * @throws {MapReduceError} `bad-record`; whoever knows the record adds its place.
+ * @param takes The start of the message, such as "float64 takes numbers".
+ * @throws {MapReduceError} `bad-record`. The caller that knows the record adds its location.
  */
 export function refuse(takes: string, value: unknown): never {
   throw new MapReduceError("bad-record", `${takes}, not ${shown(value)}`);
 }
 
-const MOST_SHOWN = 100;
+const MAX_SHOWN_CHARACTERS = 100;
 
-/** A value for a message, with its type where that is not plain to see. */
+/** Formats a record's value for an error message, and names the type of a string or a date. */
 export function shown(value: unknown): string {
-  const text = inspect(value, { depth: 1, maxStringLength: MOST_SHOWN, breakLength: Infinity });
-  const short = text.length > 2 * MOST_SHOWN ? `${text.slice(0, 2 * MOST_SHOWN)}…` : text;
-  if (typeof value === "string") return `the text ${short}`;
+  const text = inspect(value, {
+    depth: 1,
+    maxStringLength: MAX_SHOWN_CHARACTERS,
+    breakLength: Infinity,
+  });
+  const short =
+    text.length > 2 * MAX_SHOWN_CHARACTERS ? `${text.slice(0, 2 * MAX_SHOWN_CHARACTERS)}…` : text;
+  if (typeof value === "string") return `the string ${short}`;
   return value instanceof Date ? `the Date ${short}` : short;
 }

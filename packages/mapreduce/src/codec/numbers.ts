@@ -2,7 +2,7 @@ import type { ByteSink } from "./bytes.ts";
 import { type OrderedCodec, refuse } from "./codec.ts";
 
 const ZERO = 0x80;
-/** From -120 to 119 a number is one byte; others have a byte that tells sign and size before them. */
+/** Integers from -120 to 119 take one byte. Others start with a tag that encodes sign and size. */
 const LOWEST = -120;
 const HIGHEST = 119;
 
@@ -13,7 +13,7 @@ export const int: OrderedCodec<number> = {
   isNumeric: true,
   range: { least: -Number.MAX_SAFE_INTEGER, most: Number.MAX_SAFE_INTEGER, isWhole: true },
   write(value: number, into: ByteSink): void {
-    if (!Number.isSafeInteger(value)) refuse("int takes whole numbers up to 2^53 - 1", value);
+    if (!Number.isSafeInteger(value)) refuse("int takes integers up to 2^53 - 1", value);
     into.reserve(8);
     if (value >= LOWEST && value <= HIGHEST) {
       into.bytes[into.length++] = ZERO + value;
@@ -38,10 +38,10 @@ export const int: OrderedCodec<number> = {
   },
 };
 
-/** Below this a number is its own single byte; from it on a byte says how many follow. */
+/** Smaller numbers take one byte. Others start with a tag that encodes their size. */
 const ONE_BYTE = 0xf8;
 
-/** Whole numbers from 0 to `Number.MAX_SAFE_INTEGER`, in 1 to 8 bytes: one byte below 248. */
+/** Integers from 0 to `Number.MAX_SAFE_INTEGER`, in 1 to 8 bytes. Values below 248 take one. */
 export const uint: OrderedCodec<number> = {
   name: "uint",
   isOrdered: true,
@@ -49,7 +49,7 @@ export const uint: OrderedCodec<number> = {
   range: { least: 0, most: Number.MAX_SAFE_INTEGER, isWhole: true },
   write(value: number, into: ByteSink): void {
     if (!(Number.isSafeInteger(value) && value >= 0)) {
-      refuse("uint takes whole numbers from 0", value);
+      refuse("uint takes integers from 0 to 2^53 - 1", value);
     }
     into.reserve(8);
     if (value < ONE_BYTE) {
@@ -66,14 +66,14 @@ export const uint: OrderedCodec<number> = {
   },
 };
 
-/** How many bytes a whole number from 1 to 2^53 - 1 takes. */
+/** Returns the number of bytes needed for an integer from 1 to 2^53 - 1. */
 function sizeOf(value: number): number {
   let size = 1;
   for (let limit = 0x100; value >= limit; limit *= 0x100) size++;
   return size;
 }
 
-/** Appends a whole number, the highest byte first. */
+/** Appends a non-negative integer in big-endian order. */
 function writeMagnitude(value: number, size: number, into: ByteSink): void {
   into.reserve(size);
   let rest = value;
@@ -96,8 +96,8 @@ const LITTLE_ENDIAN = new Uint8Array(new Uint16Array([1]).buffer)[0] === 1;
 const HIGH = LITTLE_ENDIAN ? 1 : 0;
 
 /**
- * Any number but `NaN`, in 8 bytes: IEEE 754 with the sign bit flipped, and all bits of a negative
- * one. -0 is written as 0, so that equal numbers are one key.
+ * Any number except `NaN`, in 8 bytes. The encoding is IEEE 754 with the sign bit flipped, or with
+ * all bits flipped for a negative number. -0 is written as 0, so that the two are the same key.
  */
 export const float64: OrderedCodec<number> = {
   name: "float64",

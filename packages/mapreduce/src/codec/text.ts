@@ -2,23 +2,22 @@ import { isUtf8 } from "node:buffer";
 import type { ByteSink } from "./bytes.ts";
 import { type Codec, type OrderedCodec, refuse } from "./codec.ts";
 
-/** Buffer's own decoders, which take any Uint8Array, with no view made for the call. */
+/** Buffer's internal decoders, which accept any Uint8Array and need no view per call. */
 interface Slices {
   latin1Slice(this: Uint8Array, start: number, end: number): string;
   utf8Slice(this: Uint8Array, start: number, end: number): string;
 }
 const slices = Buffer.prototype as unknown as Slices;
 
-/** Up to here it pays to look for ASCII, whose decoder is several times faster. */
+/** Up to this length it pays to check for ASCII, which decodes several times faster. */
 const SHORT_BYTES = 64;
 
-/** The bytes from `start` to before `end` as text; what is not UTF-8 becomes U+FFFD. */
+/** Decodes a range of bytes as UTF-8. Invalid sequences become U+FFFD. */
 export function utf8Text(bytes: Uint8Array, start: number, end: number): string {
   if (end - start <= SHORT_BYTES && isAscii(bytes, start, end)) return asciiText(bytes, start, end);
   return slices.utf8Slice.call(bytes, start, end);
 }
 
-/** The same for what is known to be ASCII. */
 function asciiText(bytes: Uint8Array, start: number, end: number): string {
   return slices.latin1Slice.call(bytes, start, end);
 }
@@ -32,19 +31,19 @@ function isAscii(bytes: Uint8Array, start: number, end: number): boolean {
 
 const encoder = new TextEncoder();
 
-/** Up to here a loop is faster than a call into the encoder. */
+/** Up to this length, a loop is faster than a call to the encoder. */
 const SHORT_CHARACTERS = 64;
 
 /**
- * Strings, in the order of their code points (JavaScript's own `<` is by UTF-16 code units, which
- * differs above U+FFFF). A lone surrogate is written as U+FFFD, as the web platform does, so two
- * strings that differ in one only are the same key.
+ * Strings, ordered by code point. JavaScript's `<` compares UTF-16 code units, which differs above
+ * U+FFFF. As on the web platform, a lone surrogate is written as U+FFFD, so strings that differ only
+ * in a lone surrogate are the same key.
  */
 export const utf8: OrderedCodec<string> = {
   name: "utf8",
   isOrdered: true,
   write(value: string, into: ByteSink): void {
-    if (typeof value !== "string") refuse("utf8 takes text", value);
+    if (typeof value !== "string") refuse("utf8 takes strings", value);
     if (value.length <= SHORT_CHARACTERS) {
       into.reserve(3 * value.length);
       if (wroteAscii(value, into)) return;
@@ -55,16 +54,16 @@ export const utf8: OrderedCodec<string> = {
   },
   read(bytes, start, end) {
     const text = utf8Text(bytes, start, end);
-    if (text.includes(REPLACED) && !isUtf8(bytes.subarray(start, end))) {
-      refuse("utf8 reads UTF-8; the input may need its encoding, such as windows-1252", text);
+    if (text.includes(REPLACEMENT_CHARACTER) && !isUtf8(bytes.subarray(start, end))) {
+      refuse("set the input's encoding option: a utf8 key or value must be valid UTF-8", text);
     }
     return text;
   },
 };
 
-const REPLACED = "\ufffd";
+const REPLACEMENT_CHARACTER = "\ufffd";
 
-/** False at the first character that is not ASCII; what was written so far does not count then. */
+/** Returns false, and leaves the sink's length unchanged, if the string is not ASCII. */
 function wroteAscii(value: string, into: ByteSink): boolean {
   const { bytes, length } = into;
   const count = value.length;
@@ -78,15 +77,16 @@ function wroteAscii(value: string, into: ByteSink): boolean {
 }
 
 /**
- * What `JSON.stringify` makes of a value; `T` is the caller's claim about what comes back. Has no
- * order: keys need `utf8`, `int`, `float64`, `tuple` or the like.
+ * Any value that `JSON.stringify` accepts. The decoded value is not checked against `T`. This codec
+ * is not ordered, so keys need another one, such as `utf8`, `int`, `float64` or `tuple`.
  */
 export function json<T>(): Codec<T> {
   return {
     name: "json",
     write(value: T, into: ByteSink): void {
       const text: string | undefined = JSON.stringify(value);
-      if (text === undefined) throw new TypeError(`${typeof value} has no form in JSON`);
+      if (text === undefined)
+        throw new TypeError(`JSON cannot represent a value of type ${typeof value}`);
       utf8.write(text, into);
     },
     read: (bytes, start, end) => JSON.parse(utf8.read(bytes, start, end)) as T,

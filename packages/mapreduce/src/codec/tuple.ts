@@ -1,7 +1,12 @@
+import { is } from "@quorate/runtime/options";
+import { validate } from "../mapreduce-error.ts";
 import { ByteSink } from "./bytes.ts";
-import type { Codec, OrderedCodec } from "./codec.ts";
+import { type Codec, CODEC, ORDERED_CODEC, type OrderedCodec, refuse } from "./codec.ts";
 
-/** Several values as one, by the first, then the second and so on. Ordered if all of them are. */
+/**
+ * Encodes an array with one codec per element. If all the codecs are ordered, so is the tuple: by
+ * its first element, then its second, and so on.
+ */
 export function tuple<T extends readonly unknown[]>(
   ...parts: { readonly [I in keyof T]: OrderedCodec<T[I]> }
 ): OrderedCodec<T>;
@@ -9,8 +14,9 @@ export function tuple<T extends readonly unknown[]>(
   ...parts: { readonly [I in keyof T]: Codec<T[I]> }
 ): Codec<T>;
 export function tuple(...parts: readonly Codec<unknown>[]): Codec<readonly unknown[]> {
+  validate.argument("the arguments of tuple", parts, is.arrayOf(CODEC));
   const last = parts.length - 1;
-  // One for each part: what a part reads may be a view of it.
+  // Each element needs its own buffer, because its decoded value may be a view of that buffer.
   const scratches = parts.map(() => new ByteSink());
   const fixedBytes = sum(parts.map((part) => part.fixedBytes ?? Number.NaN));
   return {
@@ -18,6 +24,9 @@ export function tuple(...parts: readonly Codec<unknown>[]): Codec<readonly unkno
     ...(parts.every((part) => "isOrdered" in part) && { isOrdered: true }),
     ...(!Number.isNaN(fixedBytes) && { fixedBytes }),
     write(values: readonly unknown[], into: ByteSink): void {
+      if (typeof values !== "object" || values?.length !== parts.length) {
+        refuse(`this tuple takes arrays of ${parts.length} elements`, values);
+      }
       for (let index = 0; index <= last; index++) {
         const part = parts[index]!;
         const start = into.length;
@@ -48,7 +57,7 @@ function endOf(part: Codec<unknown>, bytes: Uint8Array, at: number, end: number)
   return part.fixedBytes === undefined ? endOfEscaped(bytes, at, end) : at + part.fixedBytes;
 }
 
-/** Reads a value that was escaped, by way of `scratch` where that changed its bytes. */
+/** Decodes an escaped value. Uses `scratch` if the bytes contain escape sequences. */
 export function readEscaped<T>(
   codec: Codec<T>,
   bytes: Uint8Array,
@@ -66,8 +75,9 @@ function sum(numbers: readonly number[]): number {
   return numbers.reduce((total, next) => total + next, 0);
 }
 
-/** The same values in the opposite order: the largest first. */
+/** Reverses the order of a codec, so that the largest value sorts first. */
 export function descending<T>(codec: OrderedCodec<T>): OrderedCodec<T> {
+  validate.argument("the argument of descending", codec, ORDERED_CODEC);
   const { fixedBytes } = codec;
   const flipped = new ByteSink();
   const scratch = new ByteSink();
@@ -80,7 +90,7 @@ export function descending<T>(codec: OrderedCodec<T>): OrderedCodec<T> {
     write(value: T, into: ByteSink): void {
       const start = into.length;
       codec.write(value, into);
-      // Without an end mark "a" would stand before "ab" in both orders.
+      // Without a terminator, "a" would sort before "ab" in both directions.
       if (fixedBytes === undefined) escapeFrom(start, into);
       for (let at = start; at < into.length; at++) into.bytes[at] = ~into.bytes[at]!;
     },
@@ -96,16 +106,16 @@ export function descending<T>(codec: OrderedCodec<T>): OrderedCodec<T> {
 }
 
 /**
- * Bytes that end where they say, with their order kept, so that others can follow: 0 is written as
- * 0 255, and the end as 0 1. What another begins with stands before it, since 0 1 is less than any
- * byte that could follow. (The encoding of FoundationDB's tuples and Bigtable's ordered keys.)
+ * Order-preserving escaping, which lets other bytes follow a variable-length value. A 0 byte is
+ * written as 0 255, and the terminator is 0 1. A prefix sorts first, because 0 1 is less than any
+ * continuation. FoundationDB's tuples and Bigtable's ordered keys use the same technique.
  */
 const ZERO = 0xff;
 const END = 0x01;
-/** Bytes that the end takes. */
+/** Length of the terminator. */
 const END_BYTES = 2;
 
-/** Escapes what was written to the sink since `start`, and ends it. */
+/** Escapes the sink's bytes from `start` in place, and appends the terminator. */
 export function escapeFrom(start: number, sink: ByteSink): void {
   let zeros = 0;
   for (let at = start; at < sink.length; at++) if (sink.bytes[at] === 0) zeros++;
@@ -121,7 +131,7 @@ export function escapeFrom(start: number, sink: ByteSink): void {
   }
 }
 
-/** Where what begins at `start` ends, after its end mark; `end` when it has none. */
+/** Returns the position after the terminator of the value at `start`, or `end` if it has none. */
 export function endOfEscaped(bytes: Uint8Array, start: number, end: number): number {
   for (let at = start; at < end - 1; at++) {
     if (bytes[at] !== 0) continue;
@@ -131,7 +141,7 @@ export function endOfEscaped(bytes: Uint8Array, start: number, end: number): num
   return end;
 }
 
-/** Appends what stood there before it was escaped; `start` to `end` includes the end mark. */
+/** Appends the original bytes of an escaped range, which includes the terminator. */
 function unescape(bytes: Uint8Array, start: number, end: number, into: ByteSink): void {
   into.reserve(end - start);
   for (let at = start; at < end - END_BYTES; at++) {
@@ -141,7 +151,7 @@ function unescape(bytes: Uint8Array, start: number, end: number, into: ByteSink)
   }
 }
 
-/** Whether it stands there just as it was before. */
+/** Whether an escaped range contains no escape sequences. */
 function isUnchanged(bytes: Uint8Array, start: number, end: number): boolean {
   for (let at = start; at < end - END_BYTES; at++) if (bytes[at] === 0) return false;
   return true;

@@ -7,15 +7,15 @@ import {
 } from "node:worker_threads";
 import type { Disk, DiskReader } from "./disk.ts";
 
-/** What paths begin with that are in the distributed file system. */
+/** The prefix of paths in the distributed file system. */
 export const DFS = "dfs:";
 const DEFAULT_SERVER = "http://127.0.0.1:9870";
 const TIMEOUT_MS = 120_000;
-/** A reader that goes on gets twice as much each time, up to the most. */
-const LEAST_AHEAD_BYTES = 64 * 1_024;
-const MOST_AHEAD_BYTES = 4 * 1_024 * 1_024;
+/** The read-ahead doubles with each sequential read, from the minimum to the maximum. */
+const MIN_READ_AHEAD_BYTES = 64 * 1_024;
+const MAX_READ_AHEAD_BYTES = 4 * 1_024 * 1_024;
 
-/** What inputs need of a disk. */
+/** The disk operations that inputs use. */
 export type ReadableDisk = Pick<Disk, "open" | "list" | "exists" | "isFolder" | "realPath">;
 
 interface Status {
@@ -24,76 +24,83 @@ interface Status {
   readonly pathSuffix: string;
 }
 
-/** A part of a file, and the machines that have it. */
+/** A block of a file and the hosts that store it. */
 export interface DfsBlock {
   readonly offset: number;
   readonly length: number;
   readonly hosts: readonly string[];
 }
 
-/** The path within the distributed file system; undefined for any other. */
+/** Strips the `dfs:` prefix from a path. Returns `undefined` for any other path. */
 export function inDfs(path: string): string | undefined {
   return path.startsWith(`${DFS}/`) ? path.slice(DFS.length) : undefined;
 }
 
-/** Of a request of WebHDFS, to the server that `QUORATE_DFS` names, with what that has as its query. */
+/** Builds a WebHDFS request URL for the server in `QUORATE_DFS`, preserving that URL's query. */
 export function dfsUrl(
   path: string,
   op: string,
   parameters: Readonly<Record<string, string | number>> = {},
 ): string {
   const server = process.env["QUORATE_DFS"] ?? DEFAULT_SERVER;
-  if (!/^https?:\/\//.test(server))
-    throw new Error(`QUORATE_DFS must be a URL such as ${DEFAULT_SERVER}`);
-  const url = new URL(server);
+  const url = /^https?:\/\//.test(server) ? URL.parse(server) : null;
+  // `fetch` rejects credentials in a URL, with a message that would reveal them.
+  if (!url || url.username !== "" || url.password !== "") {
+    throw new Error(`QUORATE_DFS must be a URL such as ${DEFAULT_SERVER}, without credentials`);
+  }
   url.pathname = `/webhdfs/v1${path.split("/").map(encodeURIComponent).join("/")}`;
-  for (const [name, value] of Object.entries<string | number>({ ...parameters, op }))
+  for (const [name, value] of Object.entries<string | number>({ ...parameters, op })) {
     url.searchParams.set(name, `${value}`);
+  }
   return url.href;
 }
 
-/** @param status 0 where no answer came */
-export function dfsFailure(path: string, status: number, said: string): FileSystemError {
-  const [, message = said.slice(0, 200)] = /"message":"((?:[^"\\]|\\[^n])*)/.exec(said) ?? [];
+/**
+ * Creates the error for a failed request.
+ *
+ * @param status The HTTP status, or 0 if there was no response.
+ * @param detail The response body, or the reason why there was no response.
+ */
+export function dfsFailure(path: string, status: number, detail: string): FileSystemError {
+  const [, message = detail.slice(0, 200)] = /"message":"((?:[^"\\]|\\[^n])*)/.exec(detail) ?? [];
   const server = new URL(dfsUrl("/", "")).origin;
-  const why =
+  const reason =
     status === 0
-      ? `${server} does not answer (${said}); QUORATE_DFS says where the file system is`
-      : `${server} says: ${message}`;
-  return new FileSystemError(status === 404 ? "not-found" : "io-error", DFS + path, why);
+      ? `${server} did not respond (${detail}); set QUORATE_DFS to the file system's address`
+      : `${server} responded: ${message}`;
+  return new FileSystemError(status === 404 ? "not-found" : "io-error", DFS + path, reason);
 }
 
-/** The files of a server of WebHDFS. Tasks read synchronously, so a thread asks while the caller waits. */
+/**
+ * Reads files from a WebHDFS server. Tasks read synchronously, so a helper thread sends each request
+ * while the calling thread blocks.
+ */
 export const dfsDisk: ReadableDisk & { blocks(path: string): readonly DfsBlock[] } = {
   exists: (path) => statusOf(path) !== undefined,
   isFolder: (path) => statusOf(path)?.type === "DIRECTORY",
-  list: (path) => {
-    const { FileStatuses } = jsonOf(path, "LISTSTATUS") as {
-      FileStatuses: { FileStatus: Status[] };
-    };
-    return FileStatuses.FileStatus.map(({ pathSuffix }) => pathSuffix).filter(
-      (name) => name !== "",
-    );
-  },
+  list: (path) =>
+    query(path, "LISTSTATUS", ["FileStatuses", "FileStatus"], arrayOf(isStatus))
+      .map(({ pathSuffix }) => pathSuffix)
+      .filter((name) => name !== ""),
   blocks: (path) =>
-    (jsonOf(path, "GETFILEBLOCKLOCATIONS") as { BlockLocations: { BlockLocation: DfsBlock[] } })
-      .BlockLocations.BlockLocation,
+    query(path, "GETFILEBLOCKLOCATIONS", ["BlockLocations", "BlockLocation"], arrayOf(isBlock)),
   open,
 };
 
 function open(path: string): DiskReader {
-  const { length: size } = (jsonOf(path, "GETFILESTATUS") as { FileStatus: Status }).FileStatus;
-  let [offset, ahead]: [number, Buffer] = [0, Buffer.alloc(0)];
+  const size = query(path, "GETFILESTATUS", ["FileStatus"], isStatus).length;
+  let offset = 0;
+  let ahead: Buffer = Buffer.alloc(0);
   const read = (into: Uint8Array, position: number): number => {
     const end = Math.min(size, position + into.length);
     let at = position;
     while (at < end) {
       if (at < offset || at >= offset + ahead.length) {
         const more =
-          at === offset + ahead.length ? Math.min(MOST_AHEAD_BYTES, 2 * ahead.length) : 0;
+          at === offset + ahead.length ? Math.min(MAX_READ_AHEAD_BYTES, 2 * ahead.length) : 0;
         ahead = get(path, "OPEN", {
           offset: at,
-          length: Math.min(size - at, Math.max(LEAST_AHEAD_BYTES, more, end - at)),
+          length: Math.min(size - at, Math.max(MIN_READ_AHEAD_BYTES, more, end - at)),
         });
         offset = at;
         if (ahead.length === 0) break;
@@ -107,20 +114,45 @@ function open(path: string): DiskReader {
 
 function statusOf(path: string): Status | undefined {
   try {
-    return (jsonOf(path, "GETFILESTATUS") as { FileStatus: Status }).FileStatus;
+    return query(path, "GETFILESTATUS", ["FileStatus"], isStatus);
   } catch (error) {
     if (error instanceof FileSystemError && error.code === "not-found") return undefined;
     throw error;
   }
 }
 
-function jsonOf(path: string, op: string): unknown {
-  return JSON.parse(get(path, op).toString());
+type Guard<T> = (value: unknown) => value is T;
+
+/** Requests JSON and returns the validated value that is nested under `keys`. */
+function query<T>(path: string, op: string, keys: readonly string[], isValid: Guard<T>): T {
+  const body = get(path, op).toString();
+  try {
+    let value: unknown = JSON.parse(body);
+    for (const key of keys) value = (value as Record<string, unknown>)[key];
+    if (isValid(value)) return value;
+  } catch {
+    // Reported below, like any other malformed response.
+  }
+  throw dfsFailure(path, 200, `an invalid ${op} result; is QUORATE_DFS a WebHDFS server?`);
 }
 
-/** As text, so that no bundler has to find a file. */
-const ASKING = `
-const { port, answered } = require("node:worker_threads").workerData;
+function arrayOf<T>(isItem: Guard<T>): Guard<T[]> {
+  return (value): value is T[] => Array.isArray(value) && value.every(isItem);
+}
+
+function isStatus(value: unknown): value is Status {
+  const { type, length, pathSuffix } = value as Partial<Status>;
+  return typeof type === "string" && Number.isSafeInteger(length) && typeof pathSuffix === "string";
+}
+
+function isBlock(value: unknown): value is DfsBlock {
+  const { offset, length, hosts } = value as Partial<DfsBlock>;
+  return Number.isSafeInteger(offset) && Number.isSafeInteger(length) && Array.isArray(hosts);
+}
+
+/** The helper thread's source. It is a string so that bundlers do not need to locate a file. */
+const REQUEST_THREAD_SOURCE = `
+const { port, responded } = require("node:worker_threads").workerData;
 port.on("message", async (url) => {
   try {
     const response = await fetch(url);
@@ -129,41 +161,45 @@ port.on("message", async (url) => {
   } catch (error) {
     port.postMessage({ status: 0, body: new TextEncoder().encode((error.cause ?? error).message).buffer });
   }
-  Atomics.store(answered, 0, 1);
-  Atomics.notify(answered, 0);
+  Atomics.store(responded, 0, 1);
+  Atomics.notify(responded, 0);
 });`;
 
-interface Asker {
+interface RequestThread {
   readonly thread: Worker;
   readonly port: MessagePort;
-  readonly answered: Int32Array;
+  readonly responded: Int32Array;
 }
 
-let asker: Asker | undefined;
+let requestThread: RequestThread | undefined;
 
-function startAsker(): Asker {
+function startRequestThread(): RequestThread {
   const { port1, port2: port } = new MessageChannel();
-  const answered = new Int32Array(new SharedArrayBuffer(4));
-  const thread = new Worker(ASKING, {
+  const responded = new Int32Array(new SharedArrayBuffer(4));
+  const thread = new Worker(REQUEST_THREAD_SOURCE, {
     eval: true,
     execArgv: [],
-    workerData: { port, answered },
+    workerData: { port, responded },
     transferList: [port],
   });
   thread.unref();
-  return { thread, port: port1, answered };
+  return { thread, port: port1, responded };
 }
 
 function get(path: string, op: string, parameters?: Readonly<Record<string, number>>): Buffer {
-  const { thread, port, answered } = (asker ??= startAsker());
-  Atomics.store(answered, 0, 0);
+  const { thread, port, responded } = (requestThread ??= startRequestThread());
+  Atomics.store(responded, 0, 0);
   port.postMessage(dfsUrl(path, op, parameters), []);
-  // The notice of the answer before may still come.
-  while (Atomics.load(answered, 0) === 0) {
-    if (Atomics.wait(answered, 0, 0, TIMEOUT_MS) !== "timed-out") continue;
-    asker = undefined;
+  // Loop, because a late notification for the previous response can end the wait early.
+  while (Atomics.load(responded, 0) === 0) {
+    if (Atomics.wait(responded, 0, 0, TIMEOUT_MS) !== "timed-out") continue;
+    requestThread = undefined;
     void thread.terminate();
-    throw dfsFailure(path, 0, "in two minutes; it cannot if it runs in the thread of the job");
+    throw dfsFailure(
+      path,
+      0,
+      "timed out after two minutes; the server must not run in the job's thread",
+    );
   }
   const { status, body } = receiveMessageOnPort(port)!.message as {
     status: number;

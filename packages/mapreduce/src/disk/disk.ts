@@ -1,48 +1,47 @@
 /**
- * The few operations on files that tasks need: spills, runs to merge, parts of the output. They are
- * synchronous, since `emit` is: a full table is written out before the next pair is taken, which
- * bounds memory whatever a job's code does. Tasks run on threads of their own for that.
+ * The file operations that tasks need for spills, merges and output parts. They are synchronous
+ * because `emit` is: a full buffer is written before the next pair is accepted, which bounds memory
+ * however much the job emits. This is why tasks run on their own threads.
  *
- * Every failure is a `FileSystemError` of `@quorate/runtime`. Durable is what that package's
- * `FileSystem` says: bytes after `sync`, names after `syncFolder`.
+ * Every failure is a `FileSystemError` from `@quorate/runtime`. As in that package's `FileSystem`,
+ * file contents are durable after `sync`, and directory entries after `syncFolder`.
  */
 export interface Disk {
-  /** Makes a file to be written from its beginning; `already-exists` when there is one. */
+  /** Creates a file for writing. Fails with `already-exists` if the path exists. */
   create(path: string): DiskWriter;
-  /** Opens a file for reading; `not-found` when there is none. */
+  /** Opens a file for reading. Fails with `not-found` if it is missing. */
   open(path: string): DiskReader;
-  /** Gives a file or folder another name in one step; a file that had that name is replaced. */
+  /** Atomically renames a file or directory. Replaces an existing file at `to`. */
   rename(from: string, to: string): void;
-  /** Removes a file, or a folder with all in it. Nothing there is no error. */
+  /** Removes a file, or a directory recursively. A missing path is not an error. */
   remove(path: string): void;
-  /** Makes a folder and those above it; one that exists is left as it is. */
+  /** Creates a directory and any missing parents. An existing directory is not an error. */
   makeFolder(path: string): void;
-  /** The names of what a folder holds, without the path, sorted; `not-found` when there is none. */
+  /** Returns the sorted entry names of a directory. Fails with `not-found` if it is missing. */
   list(folder: string): string[];
   exists(path: string): boolean;
-  /** False also when there is nothing. */
+  /** Returns false for a file or a missing path. */
   isFolder(path: string): boolean;
-  /**
-   * The path of what is there without any link in it: the same for all ways that lead to a folder. Left
-   * out where there are no links.
-   */
+  /** Resolves the symbolic links in an existing path. Omit it if the disk has no links. */
   realPath?(path: string): string;
-  /** Makes the names in a folder durable. */
+  /** Makes a directory's entries durable. */
   syncFolder(path: string): void;
 }
 
 export interface DiskWriter {
-  /** Writes all of it at the end; the bytes may change afterwards. */
+  /** Appends all the bytes. The caller may reuse the array afterwards. */
   append(bytes: Uint8Array): void;
-  /** Makes durable what was written. A failure is final. */
+  /** Makes the appended bytes durable. After a failure, treat them as lost and do not retry. */
   sync(): void;
   close(): void;
 }
 
 export interface DiskReader {
-  /** Bytes. */
+  /** File size in bytes. */
   readonly size: number;
-  /** Fills `into` from `position` on; returns the bytes read, fewer only at the file's end. */
+  /**
+   * Fills `into` from `position` and returns the byte count, which is short only at end of file.
+   */
   read(into: Uint8Array, position: number): number;
   close(): void;
 }

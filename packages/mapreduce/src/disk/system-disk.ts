@@ -1,5 +1,6 @@
 import {
   closeSync,
+  constants,
   existsSync,
   fdatasyncSync,
   fstatSync,
@@ -13,26 +14,23 @@ import {
   statSync,
   writeSync,
 } from "node:fs";
+import { devNull } from "node:os";
 import { FileSystemError, fileSystemError, makeDirectoriesSync } from "@quorate/runtime";
 import type { Disk, DiskReader, DiskWriter } from "./disk.ts";
 
-/** The machine's file system. */
+/** The local file system. */
 export const systemDisk: Disk = {
   create: (path) => new SystemWriter(path),
   open: (path) => new SystemReader(path),
   rename: (from, to) => attempt("rename", from, () => renameSync(from, to)),
   remove: (path) => attempt("remove", path, () => rmSync(path, { recursive: true, force: true })),
-  makeFolder: (path) => attempt("make folder", path, () => makeDirectoriesSync(path)),
+  makeFolder: (path) => attempt("create directory", path, () => makeDirectoriesSync(path)),
   list: (folder) => attempt("list", folder, () => readdirSync(folder).sort()),
   exists: (path) => existsSync(path),
   isFolder: (path) =>
-    attempt(
-      "look at",
-      path,
-      () => statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false,
-    ),
-  realPath: (path) => attempt("look at", path, () => realpathSync.native(path)),
-  syncFolder: (path) => attempt("sync folder", path, () => syncFolder(path)),
+    attempt("stat", path, () => statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false),
+  realPath: (path) => attempt("stat", path, () => realpathSync.native(path)),
+  syncFolder: (path) => attempt("sync directory", path, () => syncFolder(path)),
 };
 
 /** An open file; every call after `close` fails with `closed`. */
@@ -40,7 +38,7 @@ class SystemHandle {
   protected readonly path: string;
   #descriptor: number | undefined;
 
-  constructor(path: string, flags: "wx" | "r") {
+  constructor(path: string, flags: "wx" | number) {
     this.path = path;
     this.#descriptor = attempt("open", path, () => openSync(path, flags));
   }
@@ -83,12 +81,17 @@ class SystemReader extends SystemHandle implements DiskReader {
   readonly size: number;
 
   constructor(path: string) {
-    super(path, "r");
-    const stat = this.call("look at", (descriptor) => fstatSync(descriptor));
+    // O_NONBLOCK has no effect on files. Without it, opening a named pipe waits for a writer.
+    super(path, constants.O_RDONLY | constants.O_NONBLOCK);
+    const stat = this.call("stat", (descriptor) => fstatSync(descriptor));
     this.size = stat.size;
-    if (!stat.isDirectory()) return;
+    if (stat.isFile() || path === devNull) return;
     this.close();
-    throw new FileSystemError("io-error", path, `cannot open ${path}: it is a folder`);
+    // A pipe or a device reports a size of 0, so it would be read as an empty file.
+    const reason = stat.isDirectory()
+      ? "it is a directory"
+      : 'it is a pipe or a device, not a file; use the path "-" to read standard input';
+    throw new FileSystemError("io-error", path, `cannot open ${path}: ${reason}`);
   }
 
   read(into: Uint8Array, position: number): number {
@@ -106,7 +109,7 @@ class SystemReader extends SystemHandle implements DiskReader {
 }
 
 function syncFolder(path: string): void {
-  // Windows has no handle on a folder; NTFS journals its names by itself.
+  // Windows cannot open a directory for syncing; NTFS journals directory entries itself.
   if (process.platform === "win32") return;
   const descriptor = openSync(path, "r");
   try {

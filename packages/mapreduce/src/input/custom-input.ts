@@ -1,20 +1,23 @@
-import { MapReduceError, type Place } from "../mapreduce-error.ts";
+import { is, messageOf } from "@quorate/runtime/options";
+import { shown } from "../codec/codec.ts";
+import { MapReduceError, type Place, validate } from "../mapreduce-error.ts";
 import { checkAborted } from "../check-aborted.ts";
 import {
   BATCH_BYTES,
   MAX_BATCH_RECORDS,
   type Input,
+  readMergedSplit,
   type ReadOptions,
   type RecordBatch,
   type Split,
   type SplitOptions,
 } from "./input.ts";
 
-/** What is read through `customInput`: a table, a queue, an API. */
+/** Reads a data source such as a table, a queue or an API for `customInput`. */
 export interface CustomReader {
-  /** The pieces to be read, each by one task; their meaning is the reader's own. */
+  /** Divides the data into splits, each read by one task. The reader defines what a split means. */
   splits(options: SplitOptions): readonly Split[] | Promise<readonly Split[]>;
-  /** The records of one split, in an order that is the same each time. */
+  /** Yields the records of one split. The order must be the same on every call. */
   read(
     split: Split,
     options: { readonly signal?: AbortSignal },
@@ -22,21 +25,29 @@ export interface CustomReader {
 }
 
 /**
- * An input of whatever can be iterated: strings become UTF-8. A record's place counts the bytes of
- * the records before it in its split. What the reader throws becomes an `invalid-input`.
+ * Creates an input from async iterables of strings or bytes. Strings are encoded as UTF-8. A
+ * record's offset is the total size of the records before it in its split. An error that the
+ * reader throws becomes the `cause` of an `invalid-input` error.
  */
 export function customInput(reader: CustomReader): Input {
+  validate.argument("the argument of customInput", reader, READER);
+  const readOne = (split: Split, options: ReadOptions) => readBatches(reader, split, options);
   return {
     splits: async (options) => {
       try {
-        return await reader.splits(options);
+        const splits = await reader.splits(options);
+        validate.argument("splits()", splits, SPLITS);
+        return splits;
       } catch (error) {
-        throw failed("the custom input cannot be split", error);
+        throw readerError("cannot split the custom input", error);
       }
     },
-    read: (split, options) => readBatches(reader, split, options),
+    read: (split, options) => readMergedSplit(split, options, readOne),
   };
 }
+
+const READER = is.object("an object with the methods splits and read", ["splits", "read"]);
+const SPLITS = is.arrayOf(is.object("a split such as { file, start, end }"));
 
 async function* readBatches(
   reader: CustomReader,
@@ -49,9 +60,13 @@ async function* readBatches(
     for await (const record of reader.read(split, signal ? { signal } : {})) {
       checkAborted(signal);
       const bytes = typeof record === "string" ? Buffer.from(record) : record;
+      if (!is.bytes.accepts(bytes)) {
+        const advice = "convert objects with JSON.stringify";
+        throw new TypeError(`read() must yield strings or bytes, not ${shown(record)}; ${advice}`);
+      }
       const isTooLarge = bytes.length > maxRecordBytes;
       if (isTooLarge && !onTooLarge) throw tooLarge(split, offset, bytes.length, maxRecordBytes);
-      if ((isTooLarge || !batch.hasRoom(bytes.length)) && batch.count > 0) {
+      if ((isTooLarge || !batch.fits(bytes.length)) && batch.count > 0) {
         yield batch;
         batch.clear();
       }
@@ -60,12 +75,12 @@ async function* readBatches(
       offset += bytes.length;
     }
   } catch (error) {
-    throw failed(`cannot read ${split.file}`, error, { file: split.file, offset });
+    throw readerError(`cannot read ${split.file}`, error, { file: split.file, offset });
   }
   if (batch.count > 0) yield batch;
 }
 
-/** Records copied into one buffer, which grows only for one that is larger by itself. */
+/** Copies records into one buffer, which grows only for a single record that does not fit. */
 class GrowingBatch implements RecordBatch {
   bytes: Uint8Array = new Uint8Array(BATCH_BYTES);
   readonly starts: Uint32Array = new Uint32Array(MAX_BATCH_RECORDS);
@@ -74,7 +89,7 @@ class GrowingBatch implements RecordBatch {
   offset = 0;
   #filled = 0;
 
-  hasRoom(length: number): boolean {
+  fits(length: number): boolean {
     return this.count < MAX_BATCH_RECORDS && this.#filled + length <= this.bytes.length;
   }
 
@@ -102,8 +117,8 @@ function tooLarge(split: Split, offset: number, bytes: number, limit: number): M
   );
 }
 
-function failed(message: string, error: unknown, place?: Place): MapReduceError {
+function readerError(message: string, error: unknown, place?: Place): MapReduceError {
   if (error instanceof MapReduceError) return error;
-  const reason = error instanceof Error ? error.message : String(error);
-  return new MapReduceError("invalid-input", `${message}: ${reason}`, { cause: error, place });
+  const options = { cause: error, place };
+  return new MapReduceError("invalid-input", `${message}: ${messageOf(error)}`, options);
 }

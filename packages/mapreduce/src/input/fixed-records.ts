@@ -1,6 +1,7 @@
 import { type ByteSource, type Compression, unpacked } from "@quorate/records";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import { checkAborted } from "../check-aborted.ts";
-import { MapReduceError } from "../mapreduce-error.ts";
+import { MapReduceError, validate } from "../mapreduce-error.ts";
 import {
   type FileFormat,
   FileInput,
@@ -19,29 +20,29 @@ import {
 import { compressionNamed } from "./text-input.ts";
 
 export interface FixedRecordOptions extends FileOptions {
-  /** Bytes of each record. A whole number from 1 to 64 MiB. */
+  /** Size of each record: an integer from 1 to 64 MiB. */
   readonly recordBytes: number;
 }
 
 const MAX_RECORD_BYTES = 64 * 1_024 * 1_024;
 
+const RULES: OptionRules<FixedRecordOptions> = {
+  recordBytes: required(is.integer({ min: 1, max: MAX_RECORD_BYTES })),
+  compression: is.oneOf("auto", "none", "gzip", "zstd"),
+};
+
 /**
- * Records of one size, one after the other. Only a name tells that a file is packed, since its first
- * bytes may be anything. A file that ends within a record is an `invalid-input`.
+ * Reads files of consecutive fixed-size records. Compression is detected only from the file's
+ * extension, because a record can start with any bytes. A file that ends in the middle of a record
+ * fails with `invalid-input`.
  */
 export function fixedRecords(
   paths: string | readonly string[],
   options: FixedRecordOptions,
   dependencies: FileInputDependencies = {},
 ): Input {
-  const { recordBytes } = options;
-  if (!(Number.isInteger(recordBytes) && recordBytes >= 1 && recordBytes <= MAX_RECORD_BYTES)) {
-    throw new MapReduceError(
-      "invalid-job",
-      `recordBytes must be a whole number from 1 to ${MAX_RECORD_BYTES}, not ${recordBytes}`,
-    );
-  }
-  return new FileInput(paths, new FixedFormat(options), dependencies);
+  const format = new FixedFormat(validate.options("fixedRecords", options, RULES));
+  return new FileInput(paths, format, dependencies);
 }
 
 class FixedFormat implements FileFormat {
@@ -64,7 +65,6 @@ class FixedFormat implements FileFormat {
     return readFixed(source, split, this.alignment, options);
   }
 
-  /** Only a name tells it, since a file's first bytes may be anything. */
   #compressionOf(path: string): Compression {
     const compression = this.#compression === "auto" ? compressionNamed(path) : this.#compression;
     return compression === "auto" ? "none" : compression;
@@ -102,7 +102,7 @@ async function* readFixed(
       if (filled % recordBytes !== 0) {
         throw new MapReduceError(
           "invalid-input",
-          `the file ends within a record: ${filled % recordBytes} of ${recordBytes} bytes`,
+          `the file ends in the middle of a record, after ${filled % recordBytes} of ${recordBytes} bytes`,
           { place: { file: split.file, offset: offset + filled - (filled % recordBytes) } },
         );
       }
@@ -115,7 +115,7 @@ async function* readFixed(
   }
 }
 
-/** Fewer bytes than `into` has only at the end. */
+/** Fills `into` and returns the byte count, which is smaller only at the end of the source. */
 async function fill(source: ByteSource, into: Uint8Array): Promise<number> {
   let filled = 0;
   while (filled < into.length) {

@@ -3,41 +3,49 @@ import { posix, resolve, sep } from "node:path";
 import picomatch from "picomatch";
 import { DFS, dfsDisk, inDfs, type ReadableDisk } from "../disk/dfs-disk.ts";
 import type { Disk } from "../disk/disk.ts";
+import { rejectUrl } from "../disk/local-path.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
+import { SUCCESS_NAME } from "../output/output-names.ts";
 import { recoverOutput } from "../output/recover-output.ts";
 import { invalidInput } from "./input-error.ts";
 
-/** What stands for standard input among paths. */
+/** The path that means standard input. */
 export const STANDARD_INPUT = "-";
 
-/** Folders that the running job writes. Inputs that wrap others need not know of them. */
+/**
+ * The directories that the running job writes. They are passed as async context, so that an input
+ * that wraps another input does not have to forward them.
+ */
 const ownFolders = new AsyncLocalStorage<readonly string[]>();
 
 /**
- * Has `inputFiles`, called by `find` or by what it waits for, leave out what is in these folders: a job
- * must not count what an earlier run of it has written. A path that itself leads to one of them or into
- * it is read, so a result can be rewritten in its place.
+ * Calls `find` and makes every `inputFiles` call within it skip `folders`, so that a job does not
+ * read the output of its previous run. A path that points directly at or into one of the
+ * directories is still read, which allows a result to be rewritten in place.
  */
 export function leavingOut<T>(folders: readonly string[], find: () => T): T {
   return ownFolders.run(folders, find);
 }
 
 /**
- * The files that paths stand for, absolute, in the order of the paths; of a folder or a glob, sorted.
- * A folder stands for the files in it and in the folders in it, but for names that begin with `_` or
- * `.`, which tools keep for themselves (`_SUCCESS`); so one job's output is the next one's input. A name
- * with `=` is a partition's, as Spark has it, and is read: `_type=order`. Links are followed, and each
- * folder is read once for each path. What an interrupted job left half replaced is put right first, see
- * `recoverOutput`.
+ * Expands paths, directories and globs into absolute file paths. The order of `paths` is preserved,
+ * and the files of each directory or glob are sorted.
  *
- * @throws {MapReduceError} `invalid-input` for what is missing, cannot be read, or matches nothing.
+ * Directories are read recursively. Names that start with `_` or `.`, such as `_SUCCESS`, are
+ * skipped, so one job's output can be the next job's input. As in Spark, a name such as
+ * `_type=order` is a partition and is read. Symbolic links are followed, and each directory is read
+ * once per path. An interrupted replacement of an output is completed first; see `recoverOutput`.
+ *
+ * @throws {MapReduceError} `invalid-input` if a path is a URL, is missing or unreadable, or matches
+ *   no file.
  */
 export function inputFiles(disk: Disk, paths: readonly string[]): string[] {
   return paths.flatMap((path) => {
     if (path === STANDARD_INPUT) return [path];
     try {
-      const within = inDfs(path);
-      if (within !== undefined) return dfsFiles(within);
+      const dfsPath = inDfs(path);
+      if (dfsPath !== undefined) return dfsFiles(dfsPath);
+      rejectUrl("input", path, "invalid-input");
       recoverOutput(disk, resolve(path));
       return filesOf(disk, path, resolve);
     } catch (error) {
@@ -55,11 +63,13 @@ function dfsFiles(path: string): string[] {
 
 function filesOf(disk: ReadableDisk, path: string, absoluteOf: (path: string) => string): string[] {
   const absolute = absoluteOf(path);
-  // A name that is there is meant as it stands, also one with brackets in it.
+  // An existing path is taken literally, even if it contains glob characters.
   if (disk.isFolder(absolute)) {
     const search = new FileSearch(disk, absolute);
     if (search.files.length > 0) return search.files;
-    throw nothingFound(`the folder ${path} has no files to read`, search);
+    // A job that wrote no records may leave only the marker. Its result is empty, not missing.
+    if (disk.exists(`${absolute}/${SUCCESS_NAME}`)) return [];
+    throw nothingFound(`the directory ${path} has no files to read`, search);
   }
   if (disk.exists(absolute)) return [absolute];
   const { base, glob, negated } = picomatch.scan(path);
@@ -68,32 +78,32 @@ function filesOf(disk: ReadableDisk, path: string, absoluteOf: (path: string) =>
     return [absolute];
   }
   if (negated) {
-    const message = `${path} leaves nothing out of other paths; write such a pattern as !(old*).csv`;
+    const message = `cannot use the negated pattern ${path}; exclude files dfsPath one glob, such as !(old*).csv`;
     throw new MapReduceError("invalid-input", message);
   }
   const search = new FileSearch(disk, absoluteOf(base), new Glob(glob));
   if (search.files.length > 0) return search.files;
-  const advice = "check the pattern, it is relative to the folder that the job was started in";
+  const advice = "check the pattern, which is relative to the working directory";
   throw nothingFound(`no file matches ${path}; ${advice}`, search);
 }
 
-function nothingFound(message: string, { hasOwn }: FileSearch): MapReduceError {
-  const own = hasOwn ? ", and so is what the job itself writes" : "";
-  const leftOut = `(names that begin with _ or . are left out${own})`;
-  return new MapReduceError("invalid-input", `${message} ${leftOut}`);
+function nothingFound(message: string, { skippedOwnFiles }: FileSearch): MapReduceError {
+  const own = skippedOwnFiles ? ", and so are the job's own output files" : "";
+  const note = `(names that start with _ or . are skipped${own})`;
+  return new MapReduceError("invalid-input", `${message} ${note}`);
 }
 
-/** The files below a folder. */
+/** Collects the files below a directory, optionally filtered by a glob. */
 class FileSearch {
   readonly files: string[] = [];
-  /** Something was left out because the job writes it. */
-  hasOwn = false;
+  /** Whether a path was skipped because the job itself writes it. */
+  skippedOwnFiles = false;
   readonly #disk: ReadableDisk;
   readonly #glob: Glob | undefined;
-  /** Where paths in the folder begin. */
+  /** Length of the prefix to remove to make a path relative to the directory. */
   readonly #start: number;
   readonly #own: readonly string[];
-  /** Folders by their real paths, each with what could follow: links may lead to one by many ways. */
+  /** Visited pairs of real path and glob state. Symbolic links can reach a directory repeatedly. */
   readonly #entered = new Set<string>();
   readonly #found = new Set<string>();
 
@@ -116,15 +126,15 @@ class FileSearch {
     if (this.#entered.has(entry) || this.#isOwn(real)) return;
     this.#entered.add(entry);
     for (const name of this.#disk.list(folder)) {
-      if (!isHidden(name))
-        this.#lookAt(`${folder === "/" ? "" : folder}/${name}`, name, real, steps);
+      if (isHidden(name)) continue;
+      this.#visit(`${folder === "/" ? "" : folder}/${name}`, name, real, steps);
     }
   }
 
-  #lookAt(path: string, name: string, folder: string, steps: readonly number[]): void {
+  #visit(path: string, name: string, folder: string, steps: readonly number[]): void {
     const next = this.#glob?.after(steps, name);
     const isWanted = this.#glob?.matches(path.slice(this.#start)) ?? true;
-    // Nothing is asked of the disk about what the pattern does not name.
+    // Do not access entries that the pattern cannot match.
     if (!isWanted && next?.length === 0) return;
     if (this.#disk.isFolder(path)) {
       if (next?.length !== 0) this.#enter(path, next ?? []);
@@ -139,11 +149,11 @@ class FileSearch {
 
   #isOwn(real: string): boolean {
     const isOwn = this.#own.some((own) => isWithin(real, own));
-    this.hasOwn ||= isOwn;
+    this.skippedOwnFiles ||= isOwn;
     return isOwn;
   }
 
-  /** A link that leads nowhere is as it stands: opening it says so. */
+  /** Returns a dangling link unchanged, so that opening it reports the error. */
   #realPath(path: string): string {
     return this.#disk.exists(path) ? (this.#disk.realPath?.(path) ?? path) : path;
   }
@@ -161,37 +171,42 @@ function isWithin(path: string, folder: string): boolean {
   );
 }
 
-/** A part of a pattern between slashes; `deep` is `**`, `any` one that cannot be told apart so. */
+/**
+ * Matches one path segment. `deep` is `**`, `any` is a group that contains a slash and so can match
+ * at any depth, and `end` follows the last segment.
+ */
 type Step = ((name: string) => boolean) | "deep" | "any" | "end";
 
 /**
- * A pattern that also tells which folders it leads into. A place in it is the list of steps that the
- * next name may be for.
+ * A glob that also determines which directories can contain matches. The state of a search is the
+ * list of steps that the next path segment may match.
  */
 class Glob {
   readonly matches: (path: string) => boolean;
   readonly #steps: readonly Step[];
-  /** Where a search begins. */
+  /** The state in the base directory. */
   readonly first: readonly number[];
 
   constructor(pattern: string) {
     const matches = picomatch(pattern);
     this.matches = (path) => matches(path);
-    const ways = waysOf(pattern).map(stepsOf);
-    this.#steps = ways.flat();
+    const alternatives = expandBraces(pattern).map(stepsOf);
+    this.#steps = alternatives.flat();
     const first = new Set<number>();
     let start = 0;
-    for (const way of ways) {
+    for (const alternative of alternatives) {
       this.#add(start, first);
-      start += way.length;
+      start += alternative.length;
     }
     this.first = [...first];
   }
 
-  /** The place in a folder of this name; an empty one where the pattern does not lead into it. */
-  after(place: readonly number[], name: string): readonly number[] {
+  /**
+   * Returns the state inside the subdirectory `name`, which is empty if nothing there can match.
+   */
+  after(state: readonly number[], name: string): readonly number[] {
     const next = new Set<number>();
-    for (const at of place) {
+    for (const at of state) {
       const step = this.#steps[at]!;
       if (step === "deep" || step === "any") this.#add(at, next);
       else if (step !== "end" && step(name)) this.#add(at + 1, next);
@@ -199,7 +214,7 @@ class Glob {
     return [...next].sort((left, right) => left - right);
   }
 
-  /** `**` also stands for no folder at all. */
+  /** Adds a step to a state. `**` also matches zero directories, so the next step is added too. */
   #add(at: number, to: Set<number>): void {
     if (this.#steps[at] === "end") return;
     to.add(at);
@@ -218,9 +233,11 @@ function stepsOf(pattern: string): readonly Step[] {
   return [...steps, "end"];
 }
 
-/** `{2024/12,2025/01}/*.log` leads two ways, which have their slashes in different places. */
-function waysOf(pattern: string): readonly string[] {
+/** Expands braces that contain slashes, such as `{2024/12,2025/01}`, into separate patterns. */
+function expandBraces(pattern: string): readonly string[] {
   const [braces, inner] = /\{([^{}]*\/[^{}]*)\}/.exec(pattern) ?? [];
   if (braces === undefined || !inner!.includes(",") || /[\\[\]()]/.test(pattern)) return [pattern];
-  return inner!.split(",").flatMap((way) => waysOf(pattern.replace(braces, () => way)));
+  return inner!
+    .split(",")
+    .flatMap((alternative) => expandBraces(pattern.replace(braces, () => alternative)));
 }

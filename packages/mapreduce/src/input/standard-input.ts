@@ -3,17 +3,17 @@ import { Socket } from "node:net";
 import { ReadStream, isatty } from "node:tty";
 import { MapReduceError } from "../mapreduce-error.ts";
 
-let isTaken = false;
+let isConsumed = false;
 
 /**
- * The bytes of standard input, which can be read once. On any thread: `process.stdin` of a worker
- * thread is not the process's own.
+ * Streams standard input, which can be read only once. Opens descriptor 0 directly, because
+ * `process.stdin` in a worker thread is not connected to the process's standard input.
  *
- * @throws {MapReduceError} `invalid-input` when this thread has read it before.
+ * @throws {MapReduceError} `invalid-input` if this thread has already read it.
  */
 export async function* standardInput(): AsyncIterable<Uint8Array> {
-  if (isTaken) throw new MapReduceError("invalid-input", "standard input can be read only once");
-  isTaken = true;
+  if (isConsumed) throw new MapReduceError("invalid-input", "standard input can be read only once");
+  isConsumed = true;
   yield* openStandardInput();
 }
 

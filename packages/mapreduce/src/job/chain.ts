@@ -1,18 +1,20 @@
-import { MapReduceError } from "../mapreduce-error.ts";
+import { is, type Rule } from "@quorate/runtime/options";
+import { validate } from "../mapreduce-error.ts";
+import { SYNC_FUNCTION } from "./check-job.ts";
 import { isJob, type Job } from "./job.ts";
 
-/** Jobs that run one after the other: the output of each is the input of the next. */
+/** Jobs that run in sequence, each reading the output of the previous one. */
 export interface Chain {
   readonly kind: "chain";
   readonly name: string;
   readonly first: Job;
-  /** Each is given the folder that the job before it has written. */
+  /** Each function receives the previous job's output directory and returns the next job. */
   readonly next: readonly ((previous: string) => Job)[];
 }
 
 /**
- * Runs jobs one after the other. What is in between is written to temporary folders, each of which
- * is removed when it was read; the last job's output is the chain's.
+ * Defines jobs that run in sequence. Each intermediate result goes to a temporary directory, which
+ * is removed after the next job has read it. The last job writes the chain's output.
  *
  * @example
  * ```ts
@@ -27,16 +29,16 @@ export function defineChain(
   first: Job,
   ...next: readonly ((previous: string) => Job)[]
 ): Chain {
-  if (name === "") throw new MapReduceError("invalid-job", "a chain needs a name");
-  if (!isJob(first)) throw new MapReduceError("invalid-job", "a chain begins with a job");
-  if (next.some((step) => typeof step !== "function")) {
-    const message = "each further step of a chain is a function: (previous) => defineJob({ … })";
-    throw new MapReduceError("invalid-job", message);
-  }
+  validate.argument("name", name, is.nonEmptyString);
+  validate.argument("the first step of a chain", first, JOB);
+  for (const step of next) validate.argument("a later step of a chain", step, STEP);
   const chain: Chain = Object.freeze({ kind: "chain", name, first, next });
   chains.add(chain);
   return chain;
 }
+
+const JOB: Rule = { expected: "the result of defineJob or defineMapJob", accepts: isJob };
+const STEP: Rule = { ...SYNC_FUNCTION, expected: "a function: (previous) => defineJob({ … })" };
 
 const chains = new WeakSet<object>();
 

@@ -1,63 +1,61 @@
+import { is, required, type Rule } from "@quorate/runtime/options";
 import type { Input } from "../input/input.ts";
-import { MapReduceError } from "../mapreduce-error.ts";
+import { MapReduceError, validate } from "../mapreduce-error.ts";
 import type { JobSource } from "./job.ts";
 
-interface Basics {
-  readonly name: string;
-  readonly setup?: unknown;
-  readonly output: unknown;
-}
+type RequiredRule = Rule & { readonly required: true };
 
-/** What each kind of job has. */
-export function checkBasics({ name, setup, output }: Basics): void {
-  if (typeof name !== "string" || name === "") invalid("a job needs a name, which is not empty");
-  if (setup !== undefined && typeof setup !== "function") {
-    invalid(`setup of job "${name}" must be a function, which is called in each worker`);
-  }
-  if (!has(output, "open")) {
-    invalid(
-      `output of job "${name}" must be an output: textFiles(), jsonLinesFiles() or one of your own`,
-    );
-  }
-}
+export const INPUT: RequiredRule = required(
+  is.object('an input such as textLines("logs/*.txt")', ["splits", "read"]),
+);
+export const OUTPUT: Rule = is.object("an output such as textFiles()", ["open"]);
 
-/** One input with the job's map, or several that each have their own. */
+/**
+ * The engine ignores what a job's functions return, so it would silently lose the work of an async
+ * function or a generator.
+ */
+export const SYNC_FUNCTION: Rule = {
+  expected: "a function that is neither async nor a generator (load data in setup)",
+  accepts: (value) => Object.prototype.toString.call(value) === "[object Function]",
+};
+
+/** Rules for the keys that every kind of job has. `checkedSources` completes the checks. */
+export const JOB_RULES: {
+  readonly name: RequiredRule;
+  readonly input: RequiredRule;
+  readonly setup: Rule;
+  readonly map: Rule;
+  readonly output: RequiredRule;
+} = {
+  name: required(is.nonEmptyString),
+  input: required(
+    is.either(INPUT, { expected: "an array of { input, map }", accepts: Array.isArray }),
+  ),
+  setup: is.function,
+  map: SYNC_FUNCTION,
+  output: required(OUTPUT),
+};
+
+/** Normalizes one input with the job's `map`, or several inputs that each have their own. */
 export function checkedSources<M>(
-  input: Input | readonly { readonly input: Input; readonly map: M }[],
+  input: Input | readonly JobSource<M>[],
   map: M | undefined,
 ): readonly JobSource<M>[] {
   if (!isList(input)) {
-    if (map === undefined) invalid("a job with one input needs a map");
-    return [checkedSource({ input, map })];
+    if (map === undefined) invalid("a job with one input needs a map function");
+    return [{ input, map }];
   }
-  if (map !== undefined) invalid("where each input has a map of its own, the job has none");
-  if (input.length === 0) invalid("a job needs an input");
-  return input.map(checkedSource);
+  if (map !== undefined) invalid("remove the job's map: in a list, each input has its own");
+  if (input.length === 0) invalid("input must not be an empty array");
+  return input.map((source, index) => {
+    validate.argument(`input[${index}].input`, source?.input, INPUT);
+    validate.argument(`input[${index}].map`, source.map, SYNC_FUNCTION);
+    return { input: source.input, map: source.map };
+  });
 }
 
 function isList<T>(input: Input | readonly T[]): input is readonly T[] {
   return Array.isArray(input);
-}
-
-function checkedSource<M>({ input, map }: JobSource<M>): JobSource<M> {
-  if (!has(input, "splits") || !has(input, "read")) {
-    invalid('input must be an input, such as textLines("logs/*.txt"), or a list of { input, map }');
-  }
-  checkFunction("map", map);
-  return { input, map };
-}
-
-/** @throws {MapReduceError} also for an async one, whose record is gone when it goes on. */
-export function checkFunction(name: string, value: unknown): void {
-  if (typeof value !== "function") invalid(`${name} must be a function`);
-  if (value.constructor.name === "AsyncFunction") {
-    invalid(`${name} must not be async: it is not waited for. Load what it needs in setup`);
-  }
-}
-
-export function has(value: unknown, method: string): boolean {
-  if (typeof value !== "object" || value === null) return false;
-  return typeof (value as Record<string, unknown>)[method] === "function";
 }
 
 export function invalid(message: string): never {

@@ -1,62 +1,66 @@
-import type { Codec, OrderedCodec } from "../codec/codec.ts";
+import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { type Codec, CODEC, ORDERED_CODEC, type OrderedCodec } from "../codec/codec.ts";
+import type { Disk } from "../disk/disk.ts";
 import type { Input, RecordBatch } from "../input/input.ts";
+import { validate } from "../mapreduce-error.ts";
 import type { Output } from "../output/output.ts";
-import { checkBasics, checkedSources, checkFunction, has, invalid } from "./check-job.ts";
+import { checkedSources, invalid, JOB_RULES, SYNC_FUNCTION } from "./check-job.ts";
 import type { InputRecord } from "./input-record.ts";
 import { type Job, marked, type ReduceJob } from "./job.ts";
 import type { RangePartition } from "./partitioner.ts";
 
 /**
- * A job of map and reduce ("MapReduce: Simplified Data Processing on Large Clusters", Dean and
- * Ghemawat, OSDI 2004). `K` and `V` are what goes from map to reduce, `R` what reduce writes, `S`
- * side data.
+ * A job with a map and a reduce phase, as in "MapReduce: Simplified Data Processing on Large
+ * Clusters" (Dean and Ghemawat, OSDI 2004). `K` and `V` are the types of the intermediate keys and
+ * values, `R` is the type of the output records, and `S` is the type of the side data.
  *
- * Its functions run in many workers and may run more than once for the same record, so they depend
- * on nothing but their arguments.
+ * The functions run in many workers and may run more than once for the same record, so they must
+ * depend only on their arguments.
  */
 export interface JobDefinition<K, V, R, S = undefined> {
   readonly name: string;
-  /** Where records come from; several, each with a map of its own, for a join. */
+  /** One input, or several inputs that each have their own `map`, as a join needs. */
   readonly input: Input | readonly Source<K, V, S>[];
-  /** Side data, loaded once in each worker: a list of stop words, a table to join with. */
+  /** Loads side data, such as stop words or a lookup table, once in each worker. */
   readonly setup?: () => S | Promise<S>;
   readonly key: OrderedCodec<K>;
   readonly value: Codec<V>;
-  /** Called for each record in the order of its split. Left out where each source has its own. */
+  /** Called for each record of a split, in order. Omit it if each input has its own `map`. */
   readonly map?: MapFunction<K, V, S>;
   /**
-   * Joins two values of one key before they are sorted, written or sent; associative and
-   * commutative, since it is called any number of times (the paper, section 4.3).
+   * Merges two values of the same key before they are sorted, spilled or sent. It may be applied
+   * any number of times, so it must be associative and commutative (section 4.3 of the paper).
    */
   readonly combine?: (left: V, right: V) => V;
   /**
-   * Which of the parts of the result a key goes to, from 0; or `byRanges()`, so that the parts, one
-   * after the other, are sorted. By a hash of the key's bytes when left out (section 4.1).
+   * Selects the 0-based output partition of a key. With `byRanges()`, the concatenated partitions
+   * are sorted. The default is a hash of the key's bytes (section 4.1).
    */
   readonly partition?: PartitionFunction<K> | RangePartition;
   /**
-   * The order in which one key's values are given to reduce. When left out: the order of the input
-   * (its splits, and in a split its records), or any where there is a `combine`, which excludes this.
+   * The order in which `reduce` receives the values of a key. The default is input order. Cannot be
+   * used with `combine`, which leaves the order unspecified.
    */
   readonly sort?: ValueOrder<V>;
-  /** Called for each key of a partition in the order of the keys' bytes (section 4.2). */
+  /** Called once for each key of a partition, in the order of the encoded keys (section 4.2). */
   readonly reduce: ReduceFunction<K, V, R, S>;
   readonly output: Output<R>;
 }
 
-/** A whole number from 0 to before `partitions`, the same for the same key. */
+/** Returns an integer from 0 to `partitions - 1`, always the same one for the same key. */
 export type PartitionFunction<K> = (key: K, partitions: number) => number;
 
 export interface MapFunction<K, V, S = undefined> {
   (record: InputRecord, pairs: Emitter<K, V>, context: TaskContext<S>): void;
   /**
-   * Maps several records at once, from `first` on, to the same pairs; returns the first that it has not
-   * mapped, which is `first` itself where that cannot be done. Ready maps have it, see `eachWord`.
+   * An optional fast path that maps consecutive records, starting at `first`, to the same pairs as
+   * individual calls would. Returns the index of the first unmapped record, which is `first` if the
+   * fast path does not apply. `eachWord` implements it.
    */
   mapSeveral?(batch: RecordBatch, first: number, pairs: Emitter<K, V>): number;
 }
 
-/** `values` can be gone through once, during the call, and never stands in memory as a whole. */
+/** `values` is streamed, so it can be iterated only once and only during the call. */
 export type ReduceFunction<K, V, R, S = undefined> = (
   key: K,
   values: Iterable<V>,
@@ -70,59 +74,62 @@ export interface Source<K, V, S = undefined> {
 }
 
 /**
- * Checks a job, which is then ready to be run: by `runJob`, on a cluster, or on Hadoop.
+ * Validates a definition and returns a job that runs with `runJob`, on a cluster or on Hadoop.
  *
- * @throws {MapReduceError} `invalid-job`, which says what to do about it.
+ * @throws {MapReduceError} `invalid-job`.
  */
 export function defineJob<K, V, R, S = undefined>(definition: JobDefinition<K, V, R, S>): Job {
-  checkBasics(definition);
-  const { input, map, ...rest } = definition;
-  const { name, key, value, combine, partition, sort, reduce } = rest;
-  if (!isCodec(key) || !key.isOrdered) {
-    invalid(`key of job "${name}" must be a codec with an order: utf8, int, float64, tuple(…)`);
+  if (definition?.map && !definition.reduce) {
+    invalid(`job "${definition.name}" has no reduce; use defineMapJob for a map-only job`);
   }
-  if (!isCodec(value)) invalid(`value of job "${name}" must be a codec: json(), float64, utf8 …`);
-  if (typeof reduce !== "function") {
-    invalid(`job "${name}" has no reduce; one that needs none is made by defineMapJob`);
-  }
-  checkFunction("reduce", reduce);
-  if (combine !== undefined) checkFunction("combine", combine);
+  const { input, map, ...rest } = validate.options("defineJob", definition, RULES);
+  const { combine, partition, sort } = rest;
   if (combine && sort) {
-    invalid("a job has sort or combine: combined, a key has no values to be sorted; leave one out");
+    invalid("a job cannot have both sort and combine, because combine merges the values to sort");
   }
-  if (sort && !(typeof sort.by === "function" && isCodec(sort.codec) && sort.codec.isOrdered)) {
-    invalid("sort must be made by sortBy(by, codec), with a codec that has an order");
+  if (sort && !(typeof sort.by === "function" && ORDERED_CODEC.accepts(sort.codec))) {
+    invalid("sort must be the result of sortBy(by, codec), with an ordered codec");
   }
-  if (partition && typeof partition !== "function" && partition.kind !== "ranges") {
-    invalid("partition must be a function, or byRanges()");
+  if (partition && !SYNC_FUNCTION.accepts(partition) && !isRangePartition(partition)) {
+    invalid("partition must be a synchronous function or byRanges()");
   }
   const job = { kind: "reduce", ...rest, sources: checkedSources(input, map) };
   return marked(job as unknown as ReduceJob);
 }
 
-function isCodec(value: unknown): boolean {
-  return has(value, "write") && has(value, "read");
+const RULES: OptionRules<JobDefinition<unknown, unknown, unknown, unknown>> = {
+  ...JOB_RULES,
+  key: required(ORDERED_CODEC),
+  value: required(CODEC),
+  combine: SYNC_FUNCTION,
+  partition: critical(is.anything, ["partitioner"]),
+  sort: critical(is.anything, ["sortBy"]),
+  reduce: required(SYNC_FUNCTION),
+};
+
+function isRangePartition(partition: unknown): boolean {
+  return (partition as Partial<RangePartition>).kind === "ranges";
 }
 
-/** Takes the pairs that map gives. */
+/** Receives the pairs that `map` produces. */
 export interface Emitter<K, V> {
-  /** Both are encoded before it returns, or combined with what is there for the key. */
+  /** Emits a pair. It is encoded or combined before the call returns, so objects can be reused. */
   emit(key: K, value: V): void;
   /**
-   * The same with the key as its codec would write it, in `bytes` from `start` to before `end`:
-   * nothing is decoded or copied that does not need to be.
+   * Emits a pair whose key is already encoded in `bytes` from `start` up to `end` (exclusive). This
+   * avoids decoding the key and encoding it again.
    */
   emitBytes(bytes: Uint8Array, start: number, end: number, value: V): void;
   /**
-   * Emits all words of a text at once; false, and nothing is emitted, where that cannot be done. Call
-   * `emitWords`, which then does it one by one.
+   * An optional fast path that emits every word in the range. Returns false, and emits nothing, if
+   * it does not apply. Use the exported `emitWords` function, which handles that case.
    */
   emitWords?(text: Uint8Array, start: number, end: number, value: V): boolean;
 }
 
 /**
- * Secondary sort: the order of the values of one key, by something of theirs. It is appended to the
- * key's bytes, so that the sort that there is anyway does it, in any amount of memory.
+ * A secondary sort, which orders the values of a key by a derived sort key. The sort key is appended
+ * to the encoded key, so the regular external sort handles groups of any size.
  */
 export interface ValueOrder<V> {
   readonly by: (value: V) => unknown;
@@ -130,8 +137,7 @@ export interface ValueOrder<V> {
 }
 
 /**
- * Gives reduce the values of a key by what `by` returns of them, in the codec's order; equal ones
- * in the order of the input.
+ * Sorts the values of each key by the result of `by`, in the order of `codec`. The sort is stable.
  *
  * @example `sort: sortBy((visit) => visit.at, descending(float64))`
  */
@@ -139,13 +145,19 @@ export function sortBy<V, T>(by: (value: V) => T, codec: OrderedCodec<T>): Value
   return { by, codec };
 }
 
-/** What a job's own code has besides its records. */
+/** The last argument of `map` and `reduce`. */
 export interface TaskContext<S> {
-  /** What the job's `setup` returned in this worker. */
+  /** The value that the job's `setup` returned in this worker. */
   readonly side: S;
   /**
-   * Adds to a counter of the job, 1 by default. Counted once for each task, whatever was tried again:
-   * only what a committed attempt counted is in the result.
+   * Adds `by` (default 1) to a job counter. Only committed attempts contribute to the result, so
+   * retries are not counted twice.
    */
   count(name: string, by?: number): void;
+  /**
+   * The attempt's temporary directory, if the engine provides one.
+   *
+   * @internal
+   */
+  readonly scratch?: { readonly disk: Disk; readonly folder: string };
 }

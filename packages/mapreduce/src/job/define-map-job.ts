@@ -1,21 +1,22 @@
 import type { Input } from "../input/input.ts";
+import { validate } from "../mapreduce-error.ts";
 import type { Output } from "../output/output.ts";
-import { checkBasics, checkedSources } from "./check-job.ts";
+import { checkedSources, JOB_RULES } from "./check-job.ts";
 import type { InputRecord } from "./input-record.ts";
 import { type Job, type MapJob, marked } from "./job.ts";
 import type { TaskContext } from "./define-job.ts";
 
 /**
- * A job without a reduce: what map writes is the output, one part for each map task, in the order
- * of its records. For filters and conversions; nothing is sorted or sent.
+ * A map-only job, for filters and conversions. Each map task writes one output part in input order,
+ * and nothing is sorted or shuffled.
  */
 export interface MapJobDefinition<R, S = undefined> {
   readonly name: string;
-  /** Where records come from, or several such places, each with a map of its own. */
+  /** One input, or several inputs that each have their own `map`. */
   readonly input: Input | readonly RecordSource<R, S>[];
-  /** Side data, loaded once in each worker. */
+  /** Loads side data once in each worker. */
   readonly setup?: () => S | Promise<S>;
-  /** Called for each record in the order of its split. Left out where each source has its own. */
+  /** Called for each record of a split, in order. Omit it if each input has its own `map`. */
   readonly map?: RecordMapFunction<R, S>;
   readonly output: Output<R>;
 }
@@ -31,10 +32,17 @@ export interface RecordSource<R, S = undefined> {
   readonly map: RecordMapFunction<R, S>;
 }
 
-/** @throws {MapReduceError} `invalid-job`, which says what to do about it. */
+/**
+ * Validates a definition and returns a map-only job.
+ *
+ * @throws {MapReduceError} `invalid-job`.
+ */
 export function defineMapJob<R, S = undefined>(definition: MapJobDefinition<R, S>): Job {
-  checkBasics(definition);
-  const { name, setup, input, map, output } = definition;
+  const { name, setup, input, map, output } = validate.options(
+    "defineMapJob",
+    definition,
+    JOB_RULES,
+  );
   const job = { kind: "map", name, setup, sources: checkedSources(input, map), output };
   return marked(job as unknown as MapJob);
 }

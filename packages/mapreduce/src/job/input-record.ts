@@ -1,33 +1,50 @@
 import type { Place } from "../mapreduce-error.ts";
 
 /**
- * One record of the input: a range of bytes, decoded when asked. One object is used for all records
- * of a task; keep what you decoded, never the object.
+ * One input record: a range of bytes that is decoded on demand. A task reuses the same object for
+ * all its records, so retain decoded values and never the object itself.
  */
 export interface InputRecord {
-  /** The buffer that the record stands in, from `start` to before `end`. Not to be changed. */
+  /** The buffer that holds the record from `start` up to `end` (exclusive). Do not modify it. */
   readonly bytes: Uint8Array;
   readonly start: number;
   readonly end: number;
+  /** The record's file and byte offset. */
   readonly place: Place;
-  /** As text. @throws {MapReduceError} `bad-record` when it is not UTF-8. */
+  /**
+   * Decodes the record as a string.
+   *
+   * @throws {MapReduceError} `bad-record` if the bytes are invalid in the input's encoding.
+   */
   text(): string;
-  /** As JSON. @throws {MapReduceError} `bad-record` when broken. */
+  /**
+   * Parses the record as JSON.
+   *
+   * @throws {MapReduceError} `bad-record` if the JSON is malformed, or contains an integer that a
+   *   number cannot hold exactly and the input does not set `largeIntegers`.
+   */
   json(): unknown;
-  /** As the fields of a line of CSV. @throws {MapReduceError} `bad-record` when broken. */
+  /**
+   * Parses the record as a CSV row and returns all its fields. Unlike `field`, it does not compare
+   * their count with the header.
+   *
+   * @throws {MapReduceError} `bad-record` if the quoting is malformed.
+   */
   csv(): readonly string[];
   /**
-   * Of CSV the field in the column of that name, also if it is written in another case or with spaces
-   * around; of JSON lines the field of the object, as text.
+   * Returns a CSV column or a JSON property as a string. Column names match regardless of case and
+   * surrounding spaces. JSON integers keep all their digits.
    *
-   * @throws {MapReduceError} `invalid-input` when there is no such column; `bad-record` when the record
-   *   has no such field, or is broken.
+   * @throws {MapReduceError} `invalid-input` if the column does not exist. `bad-record` if the
+   *   record is malformed, has too few or too many fields, or the property is missing or `null`.
    */
   field(name: string): string;
   /**
-   * The same as a number, also where it is written as text; see `decimal` and `thousands` of the input.
+   * Returns a CSV column or a JSON property as a number. Strings are parsed according to the
+   * input's `decimal` and `thousands` options.
    *
-   * @throws {MapReduceError} the same, and `bad-record` for what is no number.
+   * @throws {MapReduceError} The same errors as `field`, and `bad-record` if the value is not a
+   *   number or is an integer that a number cannot hold exactly.
    */
   number(name: string): number;
 }

@@ -3,10 +3,10 @@ import type { Output } from "../output/output.ts";
 import type { JobDefinition, MapFunction } from "./define-job.ts";
 import type { MapJobDefinition, RecordMapFunction } from "./define-map-job.ts";
 
-/** A job that was checked, see `defineJob` and `defineMapJob`. */
+/** A validated job, returned by `defineJob` or `defineMapJob`. */
 export type Job = ReduceJob | MapJob;
 
-/** A job with a reduce. What its functions take and give is known to its definition alone. */
+/** A job with a reduce phase. The type parameters of its definition are erased. */
 export interface ReduceJob extends Omit<
   JobDefinition<unknown, unknown, unknown, unknown>,
   "input" | "map"
@@ -15,7 +15,7 @@ export interface ReduceJob extends Omit<
   readonly sources: readonly JobSource<MapFunction<unknown, unknown, unknown>>[];
 }
 
-/** A job whose map writes the output. */
+/** A map-only job. */
 export interface MapJob {
   readonly kind: "map";
   readonly name: string;
@@ -35,7 +35,7 @@ export function isJob(value: unknown): value is Job {
 
 const jobs = new WeakSet<object>();
 
-/** What `isJob` knows a job by. */
+/** Freezes a job and registers it, so that `isJob` recognizes it. */
 export function marked<J extends Job>(job: J): J {
   jobs.add(job);
   return Object.freeze(job);

@@ -1,37 +1,34 @@
+import { is, type OptionRules } from "@quorate/runtime/options";
 import { compareBytes } from "../codec/bytes.ts";
-import { MapReduceError } from "../mapreduce-error.ts";
+import { MapReduceError, validate } from "../mapreduce-error.ts";
 import { hashBytes, partitionOf } from "../table/hash.ts";
 import type { ReduceJob } from "./job.ts";
 
-/** Keys are split into ranges of about as many pairs each, found from a sample of the input. */
+/** Range partitioning: key ranges of similar size, estimated from a sample of the input. */
 export interface RangePartition {
   readonly kind: "ranges";
   readonly sampleRecords: number;
 }
 
-/** Records that are mapped before the job starts, to find the ranges. */
-const SAMPLE_RECORDS = 10_000;
+interface RangeOptions {
+  /** Number of records to sample, at least 1. @default 10000 */
+  readonly sampleRecords?: number;
+}
+
+const RULES: OptionRules<RangeOptions> = { sampleRecords: is.integer({ min: 1 }) };
 
 /**
- * A total order: each part is sorted, and all keys of a part stand before those of the next. Before
- * the job starts, `sampleRecords` records (10,000 by default) from all over the input are mapped, to
- * find ranges that are about even.
+ * Partitions keys by range, so that the concatenated output parts are sorted. Before the job starts,
+ * a sample from across the input is mapped to choose ranges of similar size.
  */
-export function byRanges({
-  sampleRecords = SAMPLE_RECORDS,
-}: { readonly sampleRecords?: number } = {}): RangePartition {
-  if (!(Number.isInteger(sampleRecords) && sampleRecords >= 1)) {
-    throw new MapReduceError(
-      "invalid-job",
-      `sampleRecords must be a whole number from 1, and is ${sampleRecords}`,
-    );
-  }
+export function byRanges(options: RangeOptions = {}): RangePartition {
+  const { sampleRecords = 10_000 } = validate.options("byRanges", options, RULES);
   return { kind: "ranges", sampleRecords };
 }
 
 /**
- * The first key of each partition but the first, from a sample. Fewer when the sample has fewer
- * different keys: then the last partitions stay empty.
+ * Returns the first key of every partition except partition 0. If the sample has too few distinct
+ * keys, fewer are returned and the last partitions stay empty.
  */
 export function rangesOf(sample: readonly Uint8Array[], partitions: number): Uint8Array[] {
   const sorted = [...sample].sort(compare);
@@ -44,7 +41,7 @@ export function rangesOf(sample: readonly Uint8Array[], partitions: number): Uin
   return ranges;
 }
 
-/** How many ranges begin at the key or before it: its partition. */
+/** Returns a key's partition: the number of ranges that start at or before the key. */
 function rangeOf(
   ranges: readonly Uint8Array[],
   bytes: Uint8Array,
@@ -66,17 +63,21 @@ function compare(left: Uint8Array, right: Uint8Array): number {
   return compareBytes(left, 0, left.length, right, 0, right.length);
 }
 
-/** Which partition a key goes to, by its bytes. */
+/** Returns the partition of an encoded key. */
 export type Partitioner = (bytes: Uint8Array, start: number, end: number) => number;
 
-/** @param ranges of a job that is partitioned by ranges: the first keys of all but the first. */
+/**
+ * Creates the partitioner of a job.
+ *
+ * @param ranges The result of `rangesOf`, if the job is partitioned by ranges.
+ */
 export function partitionerOf(
   { key, partition }: ReduceJob,
   partitions: number,
   ranges: readonly Uint8Array[],
 ): Partitioner {
   if (partitions === 1) return () => 0;
-  if (partition === undefined) {
+  if (!partition) {
     return (bytes, start, end) => partitionOf(hashBytes(bytes, start, end), partitions);
   }
   if (typeof partition !== "function") {
@@ -87,7 +88,7 @@ export function partitionerOf(
     if (Number.isInteger(number) && number >= 0 && number < partitions) return number;
     throw new MapReduceError(
       "invalid-job",
-      `partition returned ${number}; it must be a whole number from 0 to ${partitions - 1}`,
+      `partition returned ${number}; it must be an integer from 0 to ${partitions - 1}`,
     );
   };
 }

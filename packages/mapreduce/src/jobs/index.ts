@@ -1,6 +1,6 @@
 /**
- * Jobs that are often wanted, ready to be run, and examples of how jobs are written: each is a
- * short function. `distinct`, `grep`, `sortRecords` and `wordCount` never decode a record.
+ * Built-in jobs for common tasks. Their source also shows how to write a job. `distinct`,
+ * `sortRecords`, `wordCount` and `grep` with a string work on bytes and never decode a record.
  *
  * @example
  * ```ts

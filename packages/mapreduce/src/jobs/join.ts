@@ -1,22 +1,31 @@
-import { json, utf8 } from "../codec/text.ts";
+import { randomUUID } from "node:crypto";
+import { tmpdir } from "node:os";
+import { join as joinPath } from "node:path";
+import { critical, describeValue, is, type OptionRules, required } from "@quorate/runtime/options";
 import { uint } from "../codec/numbers.ts";
+import { utf8, utf8Text } from "../codec/text.ts";
+import { systemDisk } from "../disk/system-disk.ts";
 import type { Input } from "../input/input.ts";
-import { defineJob, sortBy, type Source } from "../job/define-job.ts";
+import { INPUT, OUTPUT, SYNC_FUNCTION } from "../job/check-job.ts";
+import { defineJob, sortBy, type Source, type TaskContext } from "../job/define-job.ts";
 import type { InputRecord } from "../job/input-record.ts";
 import type { Job } from "../job/job.ts";
+import { validate } from "../mapreduce-error.ts";
+import { outputError } from "../output/output-error.ts";
 import type { Output } from "../output/output.ts";
 import { jsonLinesFiles } from "../output/text-files.ts";
+import { GroupSpool } from "../streaming/group-spool.ts";
 
 /** One of the two inputs of a join. */
 export interface JoinSide<T> {
   readonly input: Input;
-  /** What records are joined by. `undefined` leaves the record out, as SQL does with NULL. */
+  /** Returns the record's join key. `undefined` excludes the record from the result. */
   readonly key: (record: InputRecord) => string | undefined;
-  /** What is wanted of a record, as JSON can hold it. */
+  /** Returns the data to output for the record. It must be serializable as JSON. */
   readonly value: (record: InputRecord) => T;
 }
 
-/** One record of each side with the same key; `null` stands for a side that has none. */
+/** A pair of values with the same key. A side without a matching record is `null`. */
 export interface Joined<L, R> {
   readonly key: string;
   readonly left: L | null;
@@ -24,12 +33,15 @@ export interface Joined<L, R> {
 }
 
 export interface JoinOptions<L, R> {
-  /** The side with few records of the same key: those of one key are kept in memory. */
+  /**
+   * Preferably the side with fewer records per key. The values of one key are buffered in memory
+   * up to about 2 MiB, and in a temporary file beyond that.
+   */
   readonly left: JoinSide<L>;
   readonly right: JoinSide<R>;
   /**
-   * Which records come out without one on the other side: `inner` none, `left` and `right` those of
-   * that side, `outer` those of both.
+   * Selects the unmatched records to output: none (`inner`), those of one side (`left`, `right`),
+   * or those of both (`outer`).
    *
    * @default "inner"
    */
@@ -38,57 +50,141 @@ export interface JoinOptions<L, R> {
   readonly output?: Output<Joined<L, R>>;
 }
 
-type Tagged<L, R> = readonly [side: 0, value: L] | readonly [side: 1, value: R];
+const SIDE = required(
+  is.options<JoinSide<unknown>>({
+    input: INPUT,
+    key: required(SYNC_FUNCTION),
+    value: required(SYNC_FUNCTION),
+  }),
+);
+const RULES: OptionRules<JoinOptions<unknown, unknown>> = {
+  left: SIDE,
+  right: SIDE,
+  kind: critical(is.oneOf("inner", "left", "right", "outer"), ["type", "how"]),
+  output: OUTPUT,
+};
+
+const LEFT = 0;
+const RIGHT = 1;
 
 /**
- * Every record of one side with every one of the other that has the same key: a join in reduce, by a
- * secondary sort that puts the left side before the right one, which then only streams by.
+ * Pairs every left record with every right record that has the same key. This is a reduce-side
+ * join: a secondary sort delivers a key's left values first, and the right values are streamed.
  */
-export function join<L, R>({
-  left,
-  right,
-  kind = "inner",
-  output = jsonLinesFiles(),
-}: JoinOptions<L, R>): Job {
+export function join<L, R>(options: JoinOptions<L, R>): Job {
+  validate.options("join", options, RULES);
+  const { left, right, kind = "inner", output = jsonLinesFiles() } = options;
   const keepsLeft = kind === "left" || kind === "outer";
   const keepsRight = kind === "right" || kind === "outer";
-  return defineJob<string, Tagged<L, R>, Joined<L, R>>({
+  // A value is the JSON text of `[side, value]`. Reduce parses it, so that it knows the size.
+  return defineJob<string, string, Joined<L, R>>({
     name: "join",
-    input: [
-      source<L, R, L>(left, (value) => [0, value]),
-      source<L, R, R>(right, (value) => [1, value]),
-    ],
+    input: [source(left, LEFT), source(right, RIGHT)],
     key: utf8,
-    value: json(),
-    sort: sortBy(([side]) => side, uint),
-    reduce: (key, values, write) => {
-      const lefts: L[] = [];
-      let hasRight = false;
-      for (const [side, value] of values) {
-        if (side === 0) {
-          lefts.push(value);
-          continue;
+    value: utf8,
+    sort: sortBy(sideOf, uint),
+    reduce: (key, values, write, { scratch }) => {
+      const lefts = new LeftValues<L>(key, scratch);
+      try {
+        let hasRight = false;
+        for (const tagged of values) {
+          if (sideOf(tagged) === LEFT) {
+            lefts.add(tagged);
+            continue;
+          }
+          hasRight = true;
+          const value = valueOf(tagged) as R;
+          for (const leftValue of lefts.all()) write({ key, left: leftValue, right: value });
+          if (lefts.isEmpty && keepsRight) write({ key, left: null, right: value });
         }
-        hasRight = true;
-        for (const leftValue of lefts) write({ key, left: leftValue, right: value });
-        if (lefts.length === 0 && keepsRight) write({ key, left: null, right: value });
+        if (hasRight || !keepsLeft) return;
+        for (const leftValue of lefts.all()) write({ key, left: leftValue, right: null });
+      } finally {
+        lefts.close();
       }
-      if (hasRight || !keepsLeft) return;
-      for (const leftValue of lefts) write({ key, left: leftValue, right: null });
     },
     output,
   });
 }
 
-function source<L, R, T>(
-  { input, key, value }: JoinSide<T>,
-  tagged: (value: T) => Tagged<L, R>,
-): Source<string, Tagged<L, R>> {
+function source<T>({ input, key, value }: JoinSide<T>, side: number): Source<string, string> {
   return {
     input,
     map: (record, pairs) => {
-      const by = key(record);
-      if (by !== undefined) pairs.emit(by, tagged(value(record)));
+      const joinKey = key(record);
+      if (joinKey !== undefined) pairs.emit(joinKey, JSON.stringify([side, value(record)]));
     },
   };
+}
+
+function sideOf(tagged: string): number {
+  return tagged[1] === "0" ? LEFT : RIGHT;
+}
+
+function valueOf(tagged: string): unknown {
+  return (JSON.parse(tagged) as readonly unknown[])[1];
+}
+
+/** Limit for the parsed left values of one key, measured as JSON. Also the size of disk writes. */
+const MAX_BUFFERED_BYTES = 2 * 1_024 * 1_024;
+/** Added to the size of each value, so that tiny values also reach the limit. */
+const VALUE_OVERHEAD_BYTES = 16;
+
+/** The left values of one key. Values beyond the memory limit go to a temporary file. */
+class LeftValues<L> {
+  readonly #key: string;
+  readonly #scratch: TaskContext<unknown>["scratch"];
+  readonly #buffered: L[] = [];
+  #bufferedBytes = 0;
+  #spool: GroupSpool | undefined;
+
+  constructor(key: string, scratch: TaskContext<unknown>["scratch"]) {
+    this.#key = key;
+    this.#scratch = scratch;
+  }
+
+  get isEmpty(): boolean {
+    return this.#buffered.length === 0;
+  }
+
+  add(tagged: string): void {
+    if (this.#bufferedBytes < MAX_BUFFERED_BYTES) {
+      this.#buffered.push(valueOf(tagged) as L);
+      this.#bufferedBytes += tagged.length + VALUE_OVERHEAD_BYTES;
+      return;
+    }
+    const spool = (this.#spool ??= this.#createSpool());
+    const bytes = Buffer.from(tagged);
+    try {
+      spool.add(bytes, 0, bytes.length);
+    } catch (error) {
+      throw outputError(
+        `cannot spill the left values of join key ${describeValue(this.#key)}`,
+        error,
+      );
+    }
+  }
+
+  /** Returns the values in the order in which they were added. Can be called repeatedly. */
+  all(): Iterable<L> {
+    return this.#spool ? this.#withSpilled(this.#spool) : this.#buffered;
+  }
+
+  close(): void {
+    this.#spool?.close();
+  }
+
+  #createSpool(): GroupSpool {
+    const { disk, folder } = this.#scratch ?? { disk: systemDisk, folder: tmpdir() };
+    return new GroupSpool(
+      disk,
+      joinPath(folder, `quorate-join-${randomUUID()}`),
+      MAX_BUFFERED_BYTES,
+    );
+  }
+
+  *#withSpilled(spool: GroupSpool): Iterable<L> {
+    yield* this.#buffered;
+    for (const bytes of spool.values()) yield valueOf(utf8Text(bytes, 0, bytes.length)) as L;
+  }
 }

@@ -1,14 +1,16 @@
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import { shown } from "../codec/codec.ts";
 import { float64, uint } from "../codec/numbers.ts";
 import { tuple } from "../codec/tuple.ts";
 import { json, utf8 } from "../codec/text.ts";
 import type { Input } from "../input/input.ts";
+import { INPUT, OUTPUT, SYNC_FUNCTION } from "../job/check-job.ts";
 import { defineJob } from "../job/define-job.ts";
 import type { InputRecord } from "../job/input-record.ts";
 import type { Job } from "../job/job.ts";
 import type { Output } from "../output/output.ts";
 import { jsonLinesFiles } from "../output/text-files.ts";
-import { MapReduceError } from "../mapreduce-error.ts";
+import { MapReduceError, validate } from "../mapreduce-error.ts";
 
 export interface Average {
   readonly key: string;
@@ -19,22 +21,26 @@ export interface Average {
 export interface AverageByKeyOptions {
   readonly input: Input;
   readonly key: (record: InputRecord) => string;
-  /** `undefined` leaves the record out; what is no finite number, as text is not, is a bad record. */
+  /** Returns a finite number, or `undefined` to skip the record. Anything else is a bad record. */
   readonly value: (record: InputRecord) => number | undefined;
   /** @default jsonLinesFiles() */
   readonly output?: Output<Average>;
 }
 
+const AVERAGE_RULES: OptionRules<AverageByKeyOptions> = {
+  input: INPUT,
+  key: required(SYNC_FUNCTION),
+  value: required(SYNC_FUNCTION),
+  output: OUTPUT,
+};
+
 /**
- * The average of a number by a key. Averages cannot be combined, so sums and counts are. Sums of
- * fractions are rounded at each step, so their last digits depend on how the input was split.
+ * Computes the average of a number for each key, by combining sums and counts. Floating-point sums
+ * are rounded at each step, so their last digits depend on how the input was split.
  */
-export function averageByKey({
-  input,
-  key,
-  value,
-  output = jsonLinesFiles(),
-}: AverageByKeyOptions): Job {
+export function averageByKey(options: AverageByKeyOptions): Job {
+  validate.options("averageByKey", options, AVERAGE_RULES);
+  const { input, key, value, output = jsonLinesFiles() } = options;
   return defineJob<string, readonly [sum: number, count: number], Average>({
     name: "average by key",
     input,
@@ -67,28 +73,34 @@ export interface Ranked {
 
 export interface TopKOptions {
   readonly input: Input;
-  /** How many. A whole number from 1 to 10,000: so many are kept in memory by each task. */
+  /** Number of records to select, from 1 to 10,000. Each task holds up to twice as many. */
   readonly k: number;
-  /** The larger, the higher it ranks. `undefined` leaves the record out, the rest as of `averageByKey`. */
+  /** Returns a finite number, or `undefined` to skip the record. Anything else is a bad record. */
   readonly score: (record: InputRecord) => number | undefined;
   /** @default jsonLinesFiles() */
   readonly output?: Output<Ranked>;
 }
 
-const MAX_K = 10_000;
+const TOP_K_RULES: OptionRules<TopKOptions> = {
+  input: INPUT,
+  k: required(is.integer({ min: 1, max: 10_000 })),
+  score: required(SYNC_FUNCTION),
+  output: OUTPUT,
+};
+
+/** The only key, so that one reduce call sees all candidates. */
 const ALL = 0;
 
 /**
- * The `k` records with the largest scores, from the largest on; of equal ones those whose text stands
- * first. Each task sends only its own `k`, and one part of the output has them all.
+ * Selects the `k` records with the highest scores, and writes them to one output part in descending
+ * order. Ties are ordered by the record's text.
  */
-export function topK({ input, k, score, output = jsonLinesFiles() }: TopKOptions): Job {
-  if (!(Number.isInteger(k) && k >= 1 && k <= MAX_K)) {
-    throw new MapReduceError(
-      "invalid-job",
-      `k must be a whole number from 1 to ${MAX_K}, not ${k}`,
-    );
-  }
+export function topK(options: TopKOptions): Job {
+  validate.options("topK", options, TOP_K_RULES);
+  const { input, k, score, output = jsonLinesFiles() } = options;
+  // Each map attempt, identified by its emitter, skips records that rank below `k` it has emitted.
+  // A combiner would instead decode and encode the whole list of `k` records for every record.
+  const emitted = new WeakMap<object, Ranking>();
   return defineJob<number, readonly Ranked[], Ranked>({
     name: `top ${k}`,
     input,
@@ -98,34 +110,59 @@ export function topK({ input, k, score, output = jsonLinesFiles() }: TopKOptions
       const value = score(record);
       if (value === undefined) return;
       checkNumber("score", value, record);
-      pairs.emit(ALL, [{ score: value, text: record.text() }]);
+      let ranking = emitted.get(pairs);
+      if (!ranking) emitted.set(pairs, (ranking = new Ranking(k)));
+      const candidate = { score: value, text: record.text() };
+      if (!ranking.admits(candidate)) return;
+      pairs.emit(ALL, [candidate]);
+      ranking.add(candidate);
     },
-    combine: (left, right) => merged(left, right, k),
     reduce: (_, lists, write) => {
-      let best: readonly Ranked[] = [];
-      for (const list of lists) best = merged(best, list, k);
-      for (const ranked of best) write(ranked);
+      const ranking = new Ranking(k);
+      for (const list of lists) {
+        for (const candidate of list) if (ranking.admits(candidate)) ranking.add(candidate);
+      }
+      for (const ranked of ranking.best()) write(ranked);
     },
     output,
   });
 }
 
-/** The first `k` of two ranked lists. */
-function merged(left: readonly Ranked[], right: readonly Ranked[], k: number): readonly Ranked[] {
-  const [lowest, highest] = [left.at(-1), right[0]];
-  if (!lowest || !highest) return lowest ? left : right;
-  // Most records rank below all that are kept.
-  if (left.length >= k && comesBefore(lowest, highest)) return left;
-  return [...left, ...right].sort((one, other) => (comesBefore(one, other) ? -1 : 1)).slice(0, k);
+/** Tracks the best `k` records. It sorts only after `k` additions, so each costs O(log k). */
+class Ranking {
+  readonly #k: number;
+  readonly #candidates: Ranked[] = [];
+  /** The record that ranked `k`th at the last sort. */
+  #cutoff: Ranked | undefined;
+
+  constructor(k: number) {
+    this.#k = k;
+  }
+
+  /** Returns false if the record is known not to be among the best `k`. */
+  admits(candidate: Ranked): boolean {
+    return !this.#cutoff || !comesBefore(this.#cutoff, candidate);
+  }
+
+  add(candidate: Ranked): void {
+    this.#candidates.push(candidate);
+    if (this.#candidates.length === 2 * this.#k) this.#cutoff = this.best().at(-1);
+  }
+
+  best(): readonly Ranked[] {
+    this.#candidates.sort((one, other) => (comesBefore(one, other) ? -1 : 1));
+    this.#candidates.splice(this.#k);
+    return this.#candidates;
+  }
 }
 
 function comesBefore(one: Ranked, other: Ranked): boolean {
   return one.score === other.score ? one.text <= other.text : one.score > other.score;
 }
 
-/** Infinity is refused, too: the result is JSON, which has none. */
+/** Also rejects Infinity, which the JSON output cannot represent. */
 function checkNumber(name: string, value: unknown, { place }: InputRecord): void {
   if (Number.isFinite(value)) return;
-  const message = `its ${name} must be a finite number, not ${shown(value)}`;
+  const message = `the record's ${name} must be a finite number, not ${shown(value)}`;
   throw new MapReduceError("bad-record", message, { place });
 }

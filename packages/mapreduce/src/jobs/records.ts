@@ -1,19 +1,22 @@
+import { isRegExp } from "node:util/types";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import { bytes as bytesCodec } from "../codec/bytes.ts";
-import type { OrderedCodec } from "../codec/codec.ts";
+import { ORDERED_CODEC, type OrderedCodec } from "../codec/codec.ts";
 import type { Input } from "../input/input.ts";
 import { byRanges } from "../job/partitioner.ts";
+import { INPUT, OUTPUT, SYNC_FUNCTION } from "../job/check-job.ts";
 import { defineJob } from "../job/define-job.ts";
 import type { InputRecord } from "../job/input-record.ts";
 import type { Job } from "../job/job.ts";
 import type { Output } from "../output/output.ts";
 import { textFiles } from "../output/text-files.ts";
 import { defineMapJob } from "../job/define-map-job.ts";
-import { MapReduceError } from "../mapreduce-error.ts";
+import { validate } from "../mapreduce-error.ts";
 
 export interface SortOptions {
   readonly input: Input;
   /**
-   * Takes the records as bytes.
+   * Receives the records as bytes.
    *
    * @default textFiles()
    */
@@ -21,25 +24,38 @@ export interface SortOptions {
 }
 
 export interface SortByOptions<K> extends SortOptions {
-  /** What records are sorted by; those with the same stay in the order of the input. */
+  /** Returns a record's sort key. Records with equal keys stay in input order. */
   readonly by: (record: InputRecord) => K;
-  /** The order: `utf8`, `float64`, `descending(…)`, `tuple(…)`. */
+  /** The codec that orders the keys, such as `utf8`, `float64`, `descending(…)` or `tuple(…)`. */
   readonly codec: OrderedCodec<K>;
 }
 
-const NOTHING = new Uint8Array(0);
+const RULES: OptionRules<SortOptions> = { input: INPUT, output: OUTPUT };
+const SORT_BY_RULES: OptionRules<SortByOptions<unknown>> = {
+  ...RULES,
+  by: required(SYNC_FUNCTION),
+  codec: required(ORDERED_CODEC),
+};
+const GREP_RULES: OptionRules<GrepOptions> = {
+  ...RULES,
+  pattern: required(is.either(is.nonEmptyString, { expected: "a RegExp", accepts: isRegExp })),
+  invert: is.boolean,
+};
+
+const EMPTY = new Uint8Array(0);
 
 /**
- * All records in one order through all parts, by their bytes, as `LC_ALL=C sort` has them. A record
- * is its own key, and is neither decoded nor copied more than the sort itself needs.
+ * Sorts all records by their bytes, like `LC_ALL=C sort`. The concatenated output parts are sorted.
+ * Each record is its own key, so it is never decoded.
  */
-export function sortRecords({ input, output = textFiles() }: SortOptions): Job {
+export function sortRecords(options: SortOptions): Job {
+  const { input, output = textFiles() } = validate.options("sortRecords", options, RULES);
   return defineJob<Uint8Array, Uint8Array, Uint8Array>({
     name: "sort",
     input,
     key: bytesCodec,
     value: bytesCodec,
-    map: ({ bytes, start, end }, pairs) => pairs.emitBytes(bytes, start, end, NOTHING),
+    map: ({ bytes, start, end }, pairs) => pairs.emitBytes(bytes, start, end, EMPTY),
     partition: byRanges(),
     reduce: (record, times, write) => {
       for (const _ of times) write(record);
@@ -48,13 +64,10 @@ export function sortRecords({ input, output = textFiles() }: SortOptions): Job {
   });
 }
 
-/** All records in one order through all parts, by something of theirs. */
-export function sortRecordsBy<K>({
-  input,
-  by,
-  codec,
-  output = textFiles(),
-}: SortByOptions<K>): Job {
+/** Sorts all records by a derived key. The concatenated output parts are sorted. */
+export function sortRecordsBy<K>(options: SortByOptions<K>): Job {
+  validate.options("sortRecordsBy", options, SORT_BY_RULES);
+  const { input, by, codec, output = textFiles() } = options;
   return defineJob<K, Uint8Array, Uint8Array>({
     name: "sort",
     input,
@@ -74,21 +87,22 @@ export function sortRecordsBy<K>({
 export interface DistinctOptions {
   readonly input: Input;
   /**
-   * Takes the records as bytes.
+   * Receives the records as bytes.
    *
    * @default textFiles()
    */
   readonly output?: Output<Uint8Array>;
 }
 
-/** Each record once, by its bytes. */
-export function distinct({ input, output = textFiles() }: DistinctOptions): Job {
+/** Removes duplicate records, comparing their bytes. */
+export function distinct(options: DistinctOptions): Job {
+  const { input, output = textFiles() } = validate.options("distinct", options, RULES);
   return defineJob<Uint8Array, Uint8Array, Uint8Array>({
     name: "distinct",
     input,
     key: bytesCodec,
     value: bytesCodec,
-    map: ({ bytes, start, end }, pairs) => pairs.emitBytes(bytes, start, end, NOTHING),
+    map: ({ bytes, start, end }, pairs) => pairs.emitBytes(bytes, start, end, EMPTY),
     combine: (first) => first,
     reduce: (record, _, write) => write(record),
     output,
@@ -97,16 +111,16 @@ export function distinct({ input, output = textFiles() }: DistinctOptions): Job 
 
 export interface GrepOptions {
   readonly input: Input;
-  /** What a record must have in it: text, not empty, or what a regular expression matches. */
+  /** A non-empty substring, or a regular expression, to search for in each record. */
   readonly pattern: string | RegExp;
   /**
-   * Takes the records without it instead.
+   * Selects the records that do not match.
    *
    * @default false
    */
   readonly invert?: boolean;
   /**
-   * Takes the records as bytes.
+   * Receives the records as bytes.
    *
    * @default textFiles()
    */
@@ -114,17 +128,18 @@ export interface GrepOptions {
 }
 
 /**
- * The records that a pattern is in, a part for each split, in the input's order. Text is looked for
- * in the bytes; with a regular expression each record is decoded.
+ * Selects the records that match a pattern, in input order, with one output part per map task. A
+ * string is searched for in the bytes, whereas a regular expression requires decoding each record.
  */
-export function grep({ input, pattern, invert = false, output = textFiles() }: GrepOptions): Job {
-  if (pattern === "") throw new MapReduceError("invalid-job", "pattern must not be empty");
-  const isIn = typeof pattern === "string" ? containing(pattern) : matching(pattern);
+export function grep(options: GrepOptions): Job {
+  validate.options("grep", options, GREP_RULES);
+  const { input, pattern, invert = false, output = textFiles() } = options;
+  const matches = typeof pattern === "string" ? containing(pattern) : matching(pattern);
   return defineMapJob<Uint8Array>({
     name: "grep",
     input,
     map: (record, write) => {
-      if (isIn(record) !== invert) write(record.bytes.subarray(record.start, record.end));
+      if (matches(record) !== invert) write(record.bytes.subarray(record.start, record.end));
     },
     output,
   });
@@ -138,7 +153,7 @@ function containing(text: string): (record: InputRecord) => boolean {
 }
 
 function matching(pattern: RegExp): (record: InputRecord) => boolean {
-  // A global or sticky one would begin where it matched in the record before.
+  // With the g or y flag, a search would start where the previous record's match ended.
   const stateless = new RegExp(pattern.source, pattern.flags.replace(/[gy]/g, ""));
   return (record) => stateless.test(record.text());
 }

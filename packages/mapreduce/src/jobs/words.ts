@@ -1,9 +1,12 @@
+import { is, type OptionRules } from "@quorate/runtime/options";
 import { uint } from "../codec/numbers.ts";
 import { utf8 } from "../codec/text.ts";
 import type { Input } from "../input/input.ts";
+import { INPUT, OUTPUT, SYNC_FUNCTION } from "../job/check-job.ts";
 import { defineJob, sortBy } from "../job/define-job.ts";
 import { eachWord } from "../job/each-word.ts";
 import type { Job } from "../job/job.ts";
+import { validate } from "../mapreduce-error.ts";
 import type { Output } from "../output/output.ts";
 import { jsonLinesFiles, textFiles } from "../output/text-files.ts";
 import { sum } from "../table/folds.ts";
@@ -12,7 +15,7 @@ import type { InputRecord } from "../job/input-record.ts";
 export interface WordCountOptions {
   readonly input: Input;
   /**
-   * Takes lines of a word, a tab and its count.
+   * Receives one string per word: the word, a tab and the count.
    *
    * @default textFiles()
    */
@@ -20,10 +23,12 @@ export interface WordCountOptions {
 }
 
 /**
- * How often each word occurs, words being what stands between white space (the paper, section 2.1).
- * Words stay bytes from the input to the output: none is decoded before it is counted.
+ * Counts the occurrences of each whitespace-separated word (section 2.1 of the MapReduce paper).
+ * Words are counted as bytes, and are decoded only for the output.
  */
-export function wordCount({ input, output = textFiles() }: WordCountOptions): Job {
+export function wordCount(options: WordCountOptions): Job {
+  const rules = { input: INPUT, output: OUTPUT };
+  const { input, output = textFiles() } = validate.options("wordCount", options, rules);
   return defineJob<string, number, string>({
     name: "word count",
     input,
@@ -42,38 +47,47 @@ export function wordCount({ input, output = textFiles() }: WordCountOptions): Jo
 
 export interface Posting {
   readonly word: string;
-  /** Those that it is in, sorted, each once. */
+  /** The documents that contain the word, sorted and without duplicates. */
   readonly documents: readonly string[];
 }
 
 export interface InvertedIndexOptions {
   readonly input: Input;
   /**
-   * The document that a record is of.
+   * Returns the name of the document that a record belongs to.
    *
-   * @default the name of its file
+   * @default the record's file path
    */
   readonly document?: (record: InputRecord) => string;
   /**
-   * The words of a record.
+   * Splits a record into words.
    *
-   * @default runs of letters, digits and what stands above them, in lower case
+   * @default lowercased runs of letters, digits and combining marks
    */
   readonly words?: (text: string) => Iterable<string>;
   /** @default jsonLinesFiles() */
   readonly output?: Output<Posting>;
 }
 
+const INDEX_RULES: OptionRules<InvertedIndexOptions> = {
+  input: INPUT,
+  document: SYNC_FUNCTION,
+  // A generator is a valid way to return the words.
+  words: is.function,
+  output: OUTPUT,
+};
+
 /**
- * Which documents each word is in (the paper, section 2.3). A word's documents come to reduce sorted,
- * so that those written twice stand beside each other; its list of them must fit into memory.
+ * Lists the documents that contain each word (section 2.3 of the MapReduce paper). Reduce receives
+ * a word's documents sorted, so duplicates are adjacent. One word's list must fit in memory.
  */
-export function invertedIndex({
-  input,
-  document = (record) => record.place.file,
-  words = wordsOf,
-  output = jsonLinesFiles(),
-}: InvertedIndexOptions): Job {
+export function invertedIndex(options: InvertedIndexOptions): Job {
+  const {
+    input,
+    document = (record: InputRecord) => record.place.file,
+    words = wordsOf,
+    output = jsonLinesFiles(),
+  } = validate.options("invertedIndex", options, INDEX_RULES);
   return defineJob<string, string, Posting>({
     name: "inverted index",
     input,

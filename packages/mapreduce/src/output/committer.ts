@@ -1,52 +1,53 @@
 import { dirname, join, relative, resolve } from "node:path";
 import type { Disk } from "../disk/disk.ts";
+import { rejectUrl } from "../disk/local-path.ts";
 import { systemDisk } from "../disk/system-disk.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { writing } from "./output-error.ts";
-import { outputNames, type OutputNames, SUCCESS_NAME } from "./output-names.ts";
+import { JOB_ID, outputNames, type OutputNames, SUCCESS_NAME } from "./output-names.ts";
 import { finishReplacement, isOutputOf, recoverOutput, writeIntent } from "./recover-output.ts";
 
 export interface CommitterOptions {
-  /** The output's folder, absolute or relative to the process's. */
+  /** The output directory, absolute or relative to the working directory. */
   readonly output: string;
   /**
-   * Names the job among all that ever write to this output: letters, digits, `_`, `-`, up to 64. A
-   * job that is taken up again after a crash has the same one.
+   * A job ID that is unique among all jobs that ever write this output: 1 to 64 letters, digits,
+   * `_` or `-`. A job that resumes after a crash must use the same ID.
    */
   readonly job: string;
   /**
-   * Whether the output takes the place of one that is there; else that is an `output-exists`.
+   * Replaces an existing output instead of failing with `output-exists`.
    *
    * @default false
    */
   readonly overwrite?: boolean;
 }
 
-/** What a committer needs from outside; each has a default. */
+/** Replaceable dependencies of a committer. */
 export interface CommitterDependencies {
   /** @default systemDisk */
   readonly disk?: Disk;
 }
 
-/** One attempt of one task. Each that runs has a folder to itself. */
+/** Identifies one attempt of a task. Each attempt has its own directory. */
 export interface AttemptId {
   readonly task: number;
   readonly attempt: number;
 }
 
 /**
- * Makes one output of what tasks write, all or nothing. Attempts write beside the output's folder and
- * never into it: two attempts of a task that run at once cannot mix (SPARK-9899). Who calls
- * `commitTask` is the one arbiter of which attempt counts.
+ * Commits the files of all tasks as one output, atomically. Attempts write to a staging directory
+ * and never into the output, so concurrent attempts of a task cannot mix their files (SPARK-9899).
+ * The caller of `commitTask` alone decides which attempt wins.
  *
- * A crash at any point leaves the old output or the new one. A fresh output appears by one rename. An
- * old one is replaced by two, after a durable note of that; when a crash comes between them, there is
- * nothing at the output's name until `recoverOutput`, which every job that reads or writes it calls.
+ * A crash at any point leaves either the old output or the new one. A new output appears in one
+ * rename. Replacing an output takes a durable intent file and two renames. After a crash between
+ * the renames, the path does not exist until the next job that uses it calls `recoverOutput`.
  *
- * Of a job that was killed, the hidden folder `.<output>.<job>.new` stays beside the output. Nothing
- * reads it; `abort` of a committer of the same job removes it, and of a `runJob` the next one.
+ * A killed job leaves the hidden directory `.<output>.<job>.new` next to the output. Nothing reads
+ * it. It is removed by `abort` with the same job ID, or by the next `runJob` if `runJob` made it.
  *
- * All methods throw `output-failed`, or `no-space`, when the disk fails.
+ * All methods throw `output-failed` or `no-space` if the disk fails.
  */
 export class OutputCommitter {
   readonly #disk: Disk;
@@ -61,10 +62,11 @@ export class OutputCommitter {
     { output, job, overwrite = false }: CommitterOptions,
     { disk = systemDisk }: CommitterDependencies = {},
   ) {
-    if (!/^[\w-]{1,64}$/.test(job)) {
+    rejectUrl("output", output, "invalid-job");
+    if (!JOB_ID.test(job)) {
       throw new MapReduceError(
         "invalid-job",
-        `job must be letters, digits, _ and -, up to 64, and is ${JSON.stringify(job)}`,
+        `job must be 1 to 64 letters, digits, _ or -, not ${JSON.stringify(job)}`,
       );
     }
     this.#disk = disk;
@@ -76,18 +78,18 @@ export class OutputCommitter {
     this.#committed = join(this.#staging, "_committed");
   }
 
-  /** Whether the output is this job's already: it was committed before a crash. */
+  /** Whether this job has already committed the output, for example before a crash. */
   isCommitted(): boolean {
     const { output } = this.#names;
-    return writing(`cannot look at the output ${output}`, () => {
+    return writing(`cannot inspect the output ${output}`, () => {
       recoverOutput(this.#disk, output);
       return isOutputOf(this.#disk, output, this.#job);
     });
   }
 
   /**
-   * Puts an interrupted replacement right and makes room for attempts. Called again for the same job,
-   * also after a crash, it keeps what was committed; when that is all of it, there is nothing to do.
+   * Completes any interrupted replacement and creates the staging directory. Calling it again for
+   * the same job, even after a crash, preserves the tasks or the output already committed.
    *
    * @throws {MapReduceError} `output-exists`.
    */
@@ -96,7 +98,7 @@ export class OutputCommitter {
       const { output, parent } = this.#names;
       this.#disk.makeFolder(parent);
       recoverOutput(this.#disk, output);
-      this.#checkFree();
+      this.#checkAvailable();
       if (isOutputOf(this.#disk, output, this.#job)) return;
       this.#disk.makeFolder(this.#attempts);
       this.#disk.makeFolder(this.#committed);
@@ -105,25 +107,25 @@ export class OutputCommitter {
     });
   }
 
-  /** Makes an attempt's folder, empty; one of the same number has been before. */
+  /** Creates an empty directory for an attempt, replacing any earlier one with the same number. */
   makeAttemptFolder(id: AttemptId): string {
     const folder = this.#attemptFolder(id);
-    writing(`cannot make ${folder}`, () => {
+    writing(`cannot create ${folder}`, () => {
       this.#disk.remove(folder);
       this.#disk.makeFolder(folder);
     });
     return folder;
   }
 
-  /** Removes what an attempt wrote: it failed, or another one was faster. */
+  /** Removes the files of an attempt that failed or lost to another attempt. */
   dropAttempt(id: AttemptId): void {
     const folder = this.#attemptFolder(id);
     writing(`cannot remove ${folder}`, () => this.#disk.remove(folder));
   }
 
   /**
-   * Makes an attempt, whose writers have closed, the one that counts for its task, durably. False
-   * when another one is that already; this one is dropped then.
+   * Durably commits an attempt whose writers are closed. If the task already has a committed
+   * attempt, removes this one and returns false.
    */
   commitTask(id: AttemptId): boolean {
     const committed = join(this.#committed, String(id.task));
@@ -141,16 +143,16 @@ export class OutputCommitter {
   }
 
   /**
-   * Makes the output of all tasks, from 0 to before `tasks`, visible at once and durable. Called
-   * again after a crash, it goes on from where it was.
+   * Atomically and durably publishes the output of tasks 0 to `tasks - 1`. After a crash, calling
+   * it again resumes the commit.
    *
-   * @throws {MapReduceError} `output-exists` when it has come to be since `begin`.
+   * @throws {MapReduceError} `output-exists` if the output was created after `begin`.
    */
   commitJob(tasks: number): void {
     writing(`cannot commit the output ${this.#names.output}`, () => {
       const { output, parent } = this.#names;
       if (this.isCommitted()) return this.#disk.syncFolder(parent);
-      this.#checkFree();
+      this.#checkAvailable();
       this.#gather(tasks);
       if (this.#disk.exists(output)) {
         writeIntent(this.#disk, this.#names, this.#job);
@@ -163,8 +165,8 @@ export class OutputCommitter {
   }
 
   /**
-   * Removes all that the job wrote, and what was there before stays; unless the commit came so far
-   * that the new output counts: then it is finished.
+   * Removes everything that the job wrote and leaves the previous output intact. If the commit has
+   * already passed its commit point, completes it instead.
    */
   abort(): void {
     writing(`cannot remove ${this.#staging}`, () => {
@@ -178,24 +180,24 @@ export class OutputCommitter {
     return join(this.#attempts, `${task}-${attempt}`);
   }
 
-  #checkFree(): void {
+  #checkAvailable(): void {
     const { output } = this.#names;
     if (!this.#disk.exists(output) || isOutputOf(this.#disk, output, this.#job)) return;
     if (!this.#overwrite) {
       throw new MapReduceError(
         "output-exists",
-        `${output} is there already; choose another folder, or allow overwrite`,
+        `${output} already exists; choose another directory, or set overwrite`,
       );
     }
     const isEmpty = this.#disk.isFolder(output) && this.#disk.list(output).length === 0;
     if (isEmpty || this.#disk.exists(join(output, SUCCESS_NAME))) return;
     throw new MapReduceError(
       "output-exists",
-      `${output} has no ${SUCCESS_NAME}, so it is no job's output, and is not overwritten`,
+      `cannot overwrite ${output}: it has no ${SUCCESS_NAME} file, so it is not the output of a job`,
     );
   }
 
-  /** Brings the parts of all tasks together in the staging folder, which becomes the output. */
+  /** Moves the parts of all tasks to the top of the staging directory, which becomes the output. */
   #gather(tasks: number): void {
     const success = join(this.#staging, SUCCESS_NAME);
     if (!this.#disk.exists(success)) {
@@ -211,7 +213,7 @@ export class OutputCommitter {
   #moveParts(task: number): void {
     const folder = join(this.#committed, String(task));
     if (!this.#disk.exists(folder)) {
-      throw new MapReduceError("output-failed", `task ${task} has committed no attempt`);
+      throw new MapReduceError("output-failed", `task ${task} has no committed attempt`);
     }
     for (const file of filesBelow(this.#disk, folder)) {
       const part = join(this.#staging, relative(folder, file));
@@ -220,18 +222,20 @@ export class OutputCommitter {
     }
   }
 
-  /** Under another name until it is whole: who finds it here after a crash goes by it. */
+  /**
+   * Writes the marker under a temporary name first, because recovery trusts any marker it finds.
+   */
   #writeSuccess(path: string, tasks: number): void {
-    const unnamed = join(this.#attempts, SUCCESS_NAME);
-    this.#disk.remove(unnamed);
-    const file = this.#disk.create(unnamed);
+    const temporary = join(this.#attempts, SUCCESS_NAME);
+    this.#disk.remove(temporary);
+    const file = this.#disk.create(temporary);
     try {
       file.append(Buffer.from(`${JSON.stringify({ job: this.#job, tasks })}\n`));
       file.sync();
     } finally {
       file.close();
     }
-    this.#disk.rename(unnamed, path);
+    this.#disk.rename(temporary, path);
     this.#disk.syncFolder(this.#staging);
   }
 

@@ -1,62 +1,96 @@
 import { checkDelimiter, csvRecord, type CsvValue } from "@quorate/records";
+import { critical, is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
 import { checkJob } from "../input/input-error.ts";
-import { MapReduceError } from "../mapreduce-error.ts";
+import { MapReduceError, validate } from "../mapreduce-error.ts";
 import type { Output } from "./output.ts";
-import type { PartFileOptions } from "./part-file.ts";
-import { lineOutput } from "./text-files.ts";
+import { PART_FILE_RULES, type PartFileOptions } from "./part-file.ts";
+import { lineOutput, unwritable } from "./text-files.ts";
 
 export interface CsvOutputOptions extends PartFileOptions {
-  /** The columns, in their order. */
+  /** The column names, in order. */
   readonly columns: readonly string[];
   /**
-   * Whether each file begins with the names of the columns.
+   * Whether each file starts with a row of column names.
    *
    * @default true
    */
   readonly header?: boolean;
   /**
-   * One character, not a quote or a newline.
+   * One character other than a quote or a line break.
    *
    * @default ","
    */
   readonly delimiter?: string;
   /**
-   * For files that are opened as spreadsheets: a cell that such a program would take for a formula gets
-   * an apostrophe before it, which makes it text. Those begin with `=`, `+`, `-`, `@`, a tab or a line
-   * end. Negative numbers stay numbers; `+39 06 1234` is text. Other programs read the apostrophe as a
-   * part of the cell.
+   * Starts each file with a UTF-8 byte-order mark. Without it, Excel assumes the system's legacy
+   * encoding and garbles non-ASCII text such as Chinese.
+   *
+   * @default false
+   */
+  readonly byteOrderMark?: boolean;
+  /**
+   * Prevents formula injection in files that are opened as spreadsheets. A cell that starts with
+   * `=`, `+`, `-`, `@`, a tab or a line break gets a leading apostrophe, which makes it text.
+   * Negative numbers are unchanged, but `+39 06 1234` is escaped. Programs other than spreadsheets
+   * read the apostrophe as part of the cell.
    *
    * @default false
    */
   readonly escapeFormulas?: boolean;
 }
 
+const RULES: OptionRules<CsvOutputOptions> = {
+  ...PART_FILE_RULES,
+  columns: required({
+    expected: "a non-empty array of column names",
+    accepts: (value) => Array.isArray(value) && value.length > 0,
+    items: is.string,
+  }),
+  header: is.boolean,
+  delimiter: is.string,
+  byteOrderMark: critical(is.boolean, ["bom"]),
+  escapeFormulas: critical(is.boolean),
+};
+
 /**
- * Records as lines of CSV (RFC 4180, ended with LF): of an object the fields named as the columns
- * are, of an array its elements in their order.
+ * Writes records as CSV rows (RFC 4180, with LF line ends). A record is an object, whose properties
+ * are looked up by column name, or an array with one element per column. Nested objects and arrays
+ * are written as JSON, dates in ISO 8601 format, and `null` and `undefined` as empty cells.
  */
 export function csvOutput<R extends object>(options: CsvOutputOptions): Output<R> {
-  if (!options?.columns?.length) {
-    throw new MapReduceError("invalid-job", 'csvOutput needs { columns: ["name", "cents"] }');
-  }
-  const { columns, header = true, delimiter = ",", escapeFormulas = false } = options;
+  const {
+    columns,
+    header = true,
+    delimiter = ",",
+    byteOrderMark = false,
+    escapeFormulas = false,
+  } = validate.options("csvOutput", options, RULES);
   checkJob(() => checkDelimiter(delimiter));
-  const line = (values: readonly CsvValue[]): string =>
-    csvRecord(values, delimiter, { escapeFormulas });
+  const rowOptions = { escapeFormulas };
+  const row = (values: readonly CsvValue[]): string => {
+    try {
+      return csvRecord(values, delimiter, rowOptions);
+    } catch (cause) {
+      const message = `cannot write a record as CSV: ${messageOf(cause)}`;
+      throw new MapReduceError("output-failed", message, { cause });
+    }
+  };
   return lineOutput<R>(options, {
     extension: ".csv",
-    ...(header && { header: line(columns) }),
-    write: (record, file) => {
-      const values = Array.isArray(record)
-        ? (record as CsvValue[])
-        : columns.map((column) => (record as Readonly<Record<string, CsvValue>>)[column]);
-      if (values.length !== columns.length) {
-        throw new MapReduceError(
-          "output-failed",
-          `a record has ${values.length} fields for ${columns.length} columns`,
-        );
-      }
-      file.writeText(line(values));
-    },
+    preamble: (byteOrderMark ? "\ufeff" : "") + (header ? `${row(columns)}\n` : ""),
+    write: (record, file) => file.writeText(row(cellsOf(record, columns))),
   });
+}
+
+function cellsOf(record: object, columns: readonly string[]): readonly CsvValue[] {
+  if (Array.isArray(record)) {
+    if (record.length === columns.length) return record as CsvValue[];
+    const message = `a record has ${record.length} fields, but csvOutput has ${columns.length} columns`;
+    throw new MapReduceError("output-failed", message);
+  }
+  // Looking up the columns in any of these would silently produce a row of empty cells.
+  if (typeof record !== "object" || record === null || Symbol.iterator in record) {
+    throw unwritable("csvOutput takes plain objects or arrays", record);
+  }
+  return columns.map((column) => (record as Readonly<Record<string, CsvValue>>)[column]);
 }

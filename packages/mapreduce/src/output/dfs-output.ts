@@ -2,78 +2,105 @@ import { randomUUID } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join, posix } from "node:path";
+import { is, messageOf } from "@quorate/runtime/options";
+import { checkAborted } from "../check-aborted.ts";
 import { DFS, dfsDisk, dfsFailure, dfsUrl, inDfs } from "../disk/dfs-disk.ts";
-import { MapReduceError } from "../mapreduce-error.ts";
+import { MapReduceError, validate } from "../mapreduce-error.ts";
 import { SUCCESS_NAME } from "./output-names.ts";
 
 export interface DfsOutputOptions {
-  /** Whether it takes the place of an earlier result; between two renames there is then none. @default false */
+  /**
+   * Replaces an earlier result. This takes two renames, between which the path does not exist.
+   *
+   * @default false
+   */
   readonly overwrite?: boolean | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Returns whether something is there. @throws {MapReduceError} `output-exists`: that is not to be replaced. */
+/**
+ * Checks that a result may be written to `path`, and returns whether it would replace one.
+ *
+ * @throws {MapReduceError} `output-exists` if the path exists and must not be replaced.
+ */
 export function requireDfsOutput(path: string, overwrite: boolean): boolean {
   try {
     if (!dfsDisk.exists(path)) return false;
     if (overwrite && dfsDisk.isFolder(path) && dfsDisk.exists(posix.join(path, SUCCESS_NAME)))
       return true;
   } catch (cause) {
-    throw failed(path, cause);
+    throw uploadError(path, cause);
   }
   const advice = overwrite
-    ? `it has no ${SUCCESS_NAME}, and so is no job's result`
-    : "choose another folder, or allow overwrite";
-  throw new MapReduceError("output-exists", `${DFS}${path} is there already; ${advice}`);
+    ? `it has no ${SUCCESS_NAME} file, so it is not the output of a job and is never overwritten`
+    : "choose another directory, or set overwrite";
+  throw new MapReduceError("output-exists", `${DFS}${path} already exists; ${advice}`);
 }
 
 /**
- * Copies a job's result to the distributed file system, where it appears by one rename. `runJob` does so by itself for
- * an output such as `dfs:/words`.
+ * Uploads a local result to the distributed file system and publishes it with one rename. `runJob`
+ * does this automatically for an output such as `dfs:/words`.
  *
- * @throws {MapReduceError} `output-exists`, `output-failed`.
+ * @throws {MapReduceError} `invalid-job`, `output-exists`, `output-failed` or `aborted`.
  */
 export async function copyToDfs(
   folder: string,
   output: string,
-  { overwrite = false, signal }: DfsOutputOptions = {},
+  options: DfsOutputOptions = {},
 ): Promise<void> {
+  validate.argument("folder", folder, is.nonEmptyString);
+  validate.argument("output", output, is.string);
+  // Unknown keys are allowed, because callers pass their `runJob` options.
+  validate.argument("options", options, is.object());
+  const { overwrite = false, signal } = options;
+  validate.argument("overwrite", overwrite, is.boolean);
   const path = inDfs(output);
-  if (path === undefined)
-    throw new MapReduceError("invalid-job", `${output} does not begin with ${DFS}/`);
-  // Inputs leave out what begins so.
-  const made = posix.join(posix.dirname(path), `_temporary-${randomUUID()}`);
-  const old = `${made}-old`;
-  const rename = (from: string, destination: string) =>
-    ask(from, dfsUrl(from, "RENAME", { destination, renameoptions: "NONE" }));
-  const remove = (what: string) =>
-    ask(what, dfsUrl(what, "DELETE", { recursive: "true" }), { method: "DELETE" }).catch(() => {});
-  let isAside = false;
-  try {
-    await upload(folder, made, signal);
-    isAside = requireDfsOutput(path, overwrite);
-    if (isAside) await rename(path, old);
-    await rename(made, path);
-  } catch (cause) {
-    if (isAside) await rename(old, path).catch(() => {}); // then it stays under its other name
-    await remove(made);
-    throw failed(path, cause);
+  if (path === undefined) {
+    throw new MapReduceError("invalid-job", `output must start with ${DFS}/, not ${output}`);
   }
-  if (isAside) await remove(old);
+  // Inputs skip names that start with an underscore.
+  const staging = posix.join(posix.dirname(path), `_temporary-${randomUUID()}`);
+  const old = `${staging}-old`;
+  const rename = (from: string, destination: string) =>
+    send(from, dfsUrl(from, "RENAME", { destination, renameoptions: "NONE" }));
+  const remove = (target: string) =>
+    send(target, dfsUrl(target, "DELETE", { recursive: "true" }), { method: "DELETE" }).catch(
+      () => {},
+    );
+  let isReplacing = false;
+  try {
+    await upload(folder, staging, signal);
+    checkAborted(signal);
+    isReplacing = requireDfsOutput(path, overwrite);
+    if (isReplacing) await rename(path, old);
+    await rename(staging, path);
+  } catch (cause) {
+    let note = "";
+    if (isReplacing) {
+      await rename(old, path).catch(() => {
+        note = `; the path may hold either result, or the previous one may be at ${DFS}${old}`;
+      });
+    }
+    await remove(staging);
+    if (!isReplacing) checkAborted(signal);
+    throw uploadError(path, cause, note);
+  }
+  if (isReplacing) await remove(old);
 }
 
 async function upload(folder: string, to: string, signal: AbortSignal | undefined): Promise<void> {
   for (const entry of await readdir(folder, { withFileTypes: true })) {
-    const [local, path] = [join(folder, entry.name), posix.join(to, entry.name)];
+    const local = join(folder, entry.name);
+    const path = posix.join(to, entry.name);
     if (entry.isDirectory()) {
       await upload(local, path, signal);
       continue;
     }
-    const { Location } = JSON.parse(
-      await ask(path, dfsUrl(path, "CREATE", { noredirect: "true" })),
-    ) as { Location: string };
-    // If it might have to follow a redirect, `fetch` would keep all of the body in memory.
-    await ask(path, Location, {
+    const response = await send(path, dfsUrl(path, "CREATE", { noredirect: "true" }));
+    const { Location } = JSON.parse(response) as { readonly Location?: unknown };
+    if (typeof Location !== "string") throw new Error("the CREATE response has no Location");
+    // Unless redirects are disabled, `fetch` buffers the whole body so that it can resend it.
+    await send(path, Location, {
       body: createReadStream(local),
       duplex: "half",
       redirect: "error",
@@ -83,20 +110,21 @@ async function upload(folder: string, to: string, signal: AbortSignal | undefine
   }
 }
 
-async function ask(path: string, url: string, request?: RequestInit): Promise<string> {
+/** Sends one request. `fetch` times out after five minutes without a response. */
+async function send(path: string, url: string, request?: RequestInit): Promise<string> {
   const response = await fetch(url, { method: "PUT", ...request }).catch((error: Error) => {
-    throw dfsFailure(path, 0, ((error.cause ?? error) as Error).message);
+    throw dfsFailure(path, 0, messageOf(error.cause ?? error));
   });
-  const said = await response.text();
-  if (response.ok) return said;
-  throw dfsFailure(path, response.status, said);
+  const body = await response.text();
+  if (response.ok) return body;
+  throw dfsFailure(path, response.status, body);
 }
 
-function failed(path: string, cause: unknown): MapReduceError {
+function uploadError(path: string, cause: unknown, note = ""): MapReduceError {
   if (cause instanceof MapReduceError) return cause;
   return new MapReduceError(
     "output-failed",
-    `cannot write ${DFS}${path}: ${(cause as Error).message}`,
+    `cannot write ${DFS}${path}: ${messageOf(cause)}${note}`,
     { cause },
   );
 }

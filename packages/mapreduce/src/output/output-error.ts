@@ -1,22 +1,31 @@
 import { FileSystemError } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
 import { MapReduceError } from "../mapreduce-error.ts";
 
 const ADVICE: Partial<Record<FileSystemError["code"], string>> = {
-  "no-space": "the disk is full; free some, or choose another one",
-  "not-permitted": "this process may not write there; change its permissions, or choose another",
+  "no-space": "the disk is full; free some space, or choose another disk",
+  "not-permitted": "permission denied; change the directory's permissions, or choose another one",
 };
 
-/** Runs `operation`; what the disk throws becomes a `no-space` or `output-failed` of this package. */
-export function writing<T>(what: string, operation: () => T): T {
+/**
+ * Runs `operation`, and converts a disk error into `no-space` or `output-failed`.
+ *
+ * @param context The start of the error message, such as "cannot write /out/part-00000".
+ */
+export function writing<T>(context: string, operation: () => T): T {
   try {
     return operation();
   } catch (error) {
-    if (error instanceof MapReduceError) throw error;
-    const code = error instanceof FileSystemError ? error.code : undefined;
-    const advice = code && ADVICE[code];
-    const reason = advice ?? (error instanceof Error ? error.message : String(error));
-    throw new MapReduceError(code === "no-space" ? code : "output-failed", `${what}: ${reason}`, {
-      cause: error,
-    });
+    throw outputError(context, error);
   }
+}
+
+/** Converts a disk error in the same way as `writing`. */
+export function outputError(context: string, error: unknown): MapReduceError {
+  if (error instanceof MapReduceError) return error;
+  const code = error instanceof FileSystemError ? error.code : undefined;
+  const message = `${context}: ${(code && ADVICE[code]) ?? messageOf(error)}`;
+  return new MapReduceError(code === "no-space" ? code : "output-failed", message, {
+    cause: error,
+  });
 }

@@ -1,41 +1,44 @@
 import { basename, dirname, join } from "node:path";
 
-/** What is written beside an output's folder: hidden, and named after it. */
+/** The paths used to commit an output. Temporary ones are hidden siblings of the output. */
 export interface OutputNames {
   readonly output: string;
-  /** The folder that the output's is in, whose names make a commit atomic. */
+  /** The parent directory, in which the commit's atomic renames happen. */
   readonly parent: string;
-  /** The file that says that a new output takes an old one's place, and which. */
+  /** The intent file, which records which job's output is replacing the old output. */
   readonly intent: string;
-  /** The intent of a job before it has its name. */
+  /** The intent file while it is being written. */
   draft(job: string): string;
-  /** The new output of a job until it is committed. */
+  /** The staging directory, which holds the new output until it is committed. */
   staging(job: string): string;
-  /** The old output while the new one takes its place. */
+  /** The old output while it is being replaced. */
   replaced(job: string): string;
-  /** What a chain's steps have written for the next one each: a folder of each step, by its number. */
+  /** A chain's intermediate results, with one numbered subdirectory per step. */
   steps(job: string): string;
 }
 
 export function outputNames(output: string): OutputNames {
   const parent = dirname(output);
-  const beside = (suffix: string): string => join(parent, `.${basename(output)}.${suffix}`);
+  const sibling = (suffix: string): string => join(parent, `.${basename(output)}.${suffix}`);
   return {
     output,
     parent,
-    intent: beside("replacing"),
-    draft: (job) => beside(`${job}.replacing`),
-    staging: (job) => beside(`${job}.new`),
-    replaced: (job) => beside(`${job}.old`),
-    steps: (job) => beside(`${job}.steps`),
+    intent: sibling("replacing"),
+    draft: (job) => sibling(`${job}.replacing`),
+    staging: (job) => sibling(`${job}.new`),
+    replaced: (job) => sibling(`${job}.old`),
+    steps: (job) => sibling(`${job}.steps`),
   };
 }
 
-/** `part-00007`, and `part-00007-0001` for a second piece: sorted by their numbers up to 99,999. */
+/** Returns `part-00007`, or `part-00007-0001` for piece 1. Names sort numerically up to 99,999. */
 export function partName(part: number, piece = 0): string {
   const name = `part-${String(part).padStart(5, "0")}`;
   return piece === 0 ? name : `${name}-${String(piece).padStart(4, "0")}`;
 }
 
-/** Written last into an output, as Hadoop's jobs do: who finds it finds all of the output. */
+/** The marker of a complete output, as in Hadoop. It is written last. */
 export const SUCCESS_NAME = "_SUCCESS";
+
+/** The form of a job ID, which becomes part of file names. */
+export const JOB_ID: RegExp = /^[\w-]{1,64}$/;

@@ -1,19 +1,19 @@
 import type { Disk } from "../disk/disk.ts";
 
-/** How records of a result become files. Like an input, it holds options and nothing open. */
+/** Writes result records to files. Like an input, it holds only options and no open files. */
 export interface Output<R> {
-  /** Opens one part in the folder of one attempt; nobody sees it before it is committed. */
+  /** Opens one part in a task attempt's directory. Readers cannot see it until the job commits. */
   open(target: PartTarget): RecordWriter<R>;
 }
 
 export interface PartTarget {
   readonly disk: Disk;
-  /** The attempt's own folder, which is there. */
+  /** The attempt's private directory, which already exists. */
   readonly folder: string;
-  /** The part's number, from 0: of the reduce task, or of the map task where nothing is reduced. */
+  /** The 0-based number of the reduce task, or of the map task in a map-only job. */
   readonly part: number;
   /**
-   * Of several files of one part in one folder, the how manieth, from 0.
+   * The 0-based index of the file, if one part has several files in the same directory.
    *
    * @default 0
    */
@@ -24,8 +24,8 @@ export interface RecordWriter<R> {
   write(record: R): void;
   /** Bytes written so far. */
   readonly bytes: number;
-  /** Writes what is left, makes it durable and closes. */
+  /** Flushes buffered records, syncs the file to disk and closes it. */
   close(): void;
-  /** Closes without writing; what is there is removed with the attempt's folder. */
+  /** Closes without flushing. The file is later removed with the attempt's directory. */
   abandon(): void;
 }

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import type { DiskWriter } from "../disk/disk.ts";
 import { writing } from "./output-error.ts";
 import { partName } from "./output-names.ts";
@@ -7,22 +8,24 @@ import type { PartTarget } from "./output.ts";
 
 export interface PartFileOptions {
   /**
-   * Packs the files, which get `.gz` to their names.
+   * Compresses the files with gzip and appends `.gz` to their names.
    *
    * @default false
    */
   readonly gzip?: boolean;
 }
 
+export const PART_FILE_RULES: OptionRules<PartFileOptions> = { gzip: is.boolean };
+
 const BUFFER_BYTES = 256 * 1_024;
-/** Packed in pieces of this size, each a gzip member of its own, as the format allows. */
+/** Each block of this size is compressed as a separate gzip member, which the format allows. */
 const MEMBER_BYTES = 1_024 * 1_024;
-/** Up to here a loop writes a string faster than a call into the engine does. */
+/** Up to this length, a loop encodes a string faster than a native call. */
 const SHORT_TEXT = 48;
 
 /**
- * One part's file, written in few large pieces. What the disk throws comes out as `no-space` or
- * `output-failed`. Nothing is done with it after `close` or `abandon`.
+ * Buffers writes to one part file. Disk errors are thrown as `no-space` or `output-failed`. Do not
+ * use it after `close` or `abandon`.
  */
 export class PartFile {
   readonly #path: string;
@@ -43,12 +46,12 @@ export class PartFile {
     this.#buffer = Buffer.allocUnsafe(gzip ? MEMBER_BYTES : BUFFER_BYTES);
   }
 
-  /** Bytes written so far, before they are packed. */
+  /** Bytes written so far, before compression. */
   get bytes(): number {
     return this.#written + this.#filled;
   }
 
-  /** Copies them. */
+  /** Appends a copy of the bytes. */
   write(bytes: Uint8Array): void {
     if (bytes.length > this.#buffer.length - this.#filled) {
       this.#flush();
@@ -58,7 +61,7 @@ export class PartFile {
     this.#filled += bytes.length;
   }
 
-  /** Writes it as UTF-8. */
+  /** Appends the string as UTF-8. */
   writeText(text: string): void {
     // No UTF-16 code unit takes more than three bytes.
     if (3 * text.length > this.#buffer.length - this.#filled) {
@@ -76,9 +79,11 @@ export class PartFile {
     this.#filled += 1;
   }
 
-  /** Writes what is left, makes it durable and closes. */
+  /** Flushes the buffer, syncs the file to disk and closes it. */
   close(): void {
     this.#flush();
+    // A file of zero bytes is not valid gzip, so an empty part needs one empty member.
+    if (this.#gzip && this.#written === 0) this.#append(new Uint8Array(0));
     this.#try(() => {
       this.#file.sync();
       this.#file.close();
@@ -89,7 +94,7 @@ export class PartFile {
     this.#try(() => this.#file.close());
   }
 
-  /** False when there is more than ASCII in it; then nothing counts as written. */
+  /** Returns false, and leaves the buffer's length unchanged, if the string is not ASCII. */
   #writeAscii(text: string): boolean {
     for (let index = 0; index < text.length; index += 1) {
       const unit = text.charCodeAt(index);

@@ -1,44 +1,47 @@
 import { join } from "node:path";
-import { MapReduceError } from "../mapreduce-error.ts";
+import { is, type OptionRules } from "@quorate/runtime/options";
+import { MapReduceError, validate } from "../mapreduce-error.ts";
 import { writing } from "./output-error.ts";
 import type { Output, PartTarget, RecordWriter } from "./output.ts";
+import { unwritable } from "./text-files.ts";
 
-/** The fields by which a record is put into a folder, outermost first. */
+/** The fields that select a record's directory, outermost first. */
 export type FolderFields = Readonly<Record<string, string | number | boolean | null>>;
 
 export interface PartitionedOptions {
   /**
-   * Files that one task may have open at once. One more closes the one not written to for longest;
-   * what comes for it later goes into a further piece (`part-00000-0001`). A whole number from 1.
+   * Maximum number of files that one task holds open, at least 1. At the limit, the least recently
+   * used file is closed, and later records for its directory go to a new file such as
+   * `part-00000-0001`.
    *
    * @default 64
    */
   readonly maxOpenFiles?: number;
 }
 
-/** The name for a field that is null or empty, as Hive and Spark write it. */
+/** The name that Hive and Spark use for a null or empty value. */
 const NO_VALUE = "__HIVE_DEFAULT_PARTITION__";
 const ESCAPED = /[\p{Cc}"#%'*/:=?\\{[\]^]/gu;
 
+const RULES: OptionRules<PartitionedOptions> = { maxOpenFiles: is.integer({ min: 1 }) };
+
 /**
- * Records in folders by fields of theirs, `district=4/part-00000`, in the way of Hive: characters
- * that a path or a reader could take amiss are written as `%2F`. Within folders, files are what
- * `output` makes of them.
+ * Writes records to Hive-style partition directories such as `district=4/part-00000`. Characters
+ * that are special in paths are percent-encoded (`%2F`).
+ *
+ * @param by Returns the partition fields of a record.
+ * @param output Writes the files within each directory.
  */
 export function partitionedFolders<R>(
   by: (record: R) => FolderFields,
   output: Output<R>,
-  { maxOpenFiles = 64 }: PartitionedOptions = {},
+  options: PartitionedOptions = {},
 ): Output<R> {
-  if (!(Number.isInteger(maxOpenFiles) && maxOpenFiles >= 1)) {
-    throw new MapReduceError(
-      "invalid-job",
-      `maxOpenFiles must be a whole number from 1, not ${maxOpenFiles}`,
-    );
-  }
+  const { maxOpenFiles = 64 } = validate.options("partitionedFolders", options, RULES);
   if (typeof by !== "function" || typeof output?.open !== "function") {
     const example = "partitionedFolders((order) => ({ day: order.day }), jsonLinesFiles())";
-    throw new MapReduceError("invalid-job", `folders need fields and an output: ${example}`);
+    const message = `partitionedFolders takes a function that returns fields, and an output: ${example}`;
+    throw new MapReduceError("invalid-job", message);
   }
   return { open: (target) => new FoldersWriter(by, output, target, maxOpenFiles) };
 }
@@ -48,9 +51,9 @@ class FoldersWriter<R> implements RecordWriter<R> {
   readonly #output: Output<R>;
   readonly #target: PartTarget;
   readonly #maxOpenFiles: number;
-  /** By folder, those written to last at the end. */
+  /** Open writers by directory, least recently used first. */
   readonly #open = new Map<string, RecordWriter<R>>();
-  /** Pieces begun, by folder. */
+  /** Number of files created in each directory. */
   readonly #pieces = new Map<string, number>();
   #closedBytes = 0;
   #lastName = "";
@@ -99,22 +102,22 @@ class FoldersWriter<R> implements RecordWriter<R> {
     } else {
       const [oldest] = this.#open.keys();
       if (oldest !== undefined && this.#open.size >= this.#maxOpenFiles) this.#close(oldest);
-      writer = this.#begin(name);
+      writer = this.#openFile(name);
     }
     this.#open.set(name, writer);
     return writer;
   }
 
-  #begin(name: string): RecordWriter<R> {
+  #openFile(name: string): RecordWriter<R> {
     const { disk } = this.#target;
     const folder = join(this.#target.folder, name);
     const piece = this.#pieces.get(name) ?? 0;
     this.#pieces.set(name, piece + 1);
-    if (piece === 0) writing(`cannot make ${folder}`, () => disk.makeFolder(folder));
+    if (piece === 0) writing(`cannot create ${folder}`, () => disk.makeFolder(folder));
     return this.#output.open({ ...this.#target, folder, piece });
   }
 
-  /** Forgets it only when it is closed: what fails to close is abandoned later. */
+  /** Removes the writer only after it has closed, so that `abandon` still finds one that failed. */
   #close(name: string): void {
     const writer = this.#open.get(name);
     writer?.close();
@@ -125,12 +128,19 @@ class FoldersWriter<R> implements RecordWriter<R> {
 }
 
 function folderName(fields: FolderFields): string {
-  const names = Object.entries(fields).map(([field, value]) => {
-    const text = value === null || value === "" ? NO_VALUE : escaped(String(value));
-    return `${escaped(field)}=${text}`;
-  });
-  if (names.length > 0) return names.join("/");
-  throw new MapReduceError("output-failed", "a record has no field to choose its folder by");
+  const entries = typeof fields === "object" && fields !== null ? Object.entries(fields) : [];
+  if (entries.length === 0) {
+    throw unwritable("partitionedFolders needs an object with at least one field", fields);
+  }
+  return entries.map(([field, value]) => `${escaped(field)}=${valueName(field, value)}`).join("/");
+}
+
+function valueName(field: string, value: FolderFields[string] | undefined): string {
+  if (value === null || value === undefined || value === "") return NO_VALUE;
+  if (typeof value === "object" || typeof value === "function") {
+    throw unwritable(`partition field "${field}" must be a string, a number or a boolean`, value);
+  }
+  return escaped(String(value));
 }
 
 function escaped(text: string): string {

@@ -1,19 +1,19 @@
 import { join, resolve } from "node:path";
 import { FileSystemError } from "@quorate/runtime";
 import type { Disk } from "../disk/disk.ts";
-import { outputNames, type OutputNames, SUCCESS_NAME } from "./output-names.ts";
+import { JOB_ID, outputNames, type OutputNames, SUCCESS_NAME } from "./output-names.ts";
 
 /**
- * Finishes the replacement of an output that a crash interrupted. Called at the start of each job
- * that writes or reads the folder; without an interrupted replacement it does nothing.
+ * Completes an output replacement that a crash interrupted, and otherwise does nothing. Every job
+ * calls it before reading or writing the directory.
  *
- * From the moment that the intent is durable the new output is the one that counts; it takes the old
- * one's name in two renames, between which there is nothing of that name. Any process may carry that
- * on, also beside another one that is at it: each step is one rename that does nothing when it was
- * done before, and what was replaced is looked at before it is removed.
+ * The new output is committed as soon as the intent file is durable. It then replaces the old output
+ * in two renames, between which the path does not exist. Any process can resume the replacement,
+ * even concurrently with another: each step is a rename that has no effect if it is repeated, and
+ * the replaced directory is checked before it is removed.
  *
- * @param output the output's folder, absolute or relative to the process's.
- * @throws {FileSystemError} when the disk fails; it may be called again.
+ * @param output The output directory, absolute or relative to the working directory.
+ * @throws {FileSystemError} if the disk fails. The call can be retried.
  */
 export function recoverOutput(disk: Disk, output: string): void {
   const names = outputNames(resolve(output));
@@ -21,7 +21,7 @@ export function recoverOutput(disk: Disk, output: string): void {
   if (job !== undefined) finishReplacement(disk, names, job);
 }
 
-/** Makes the replacement by `job` durable; nothing is changed before it returns. */
+/** Durably records that `job` replaces the output. The output itself is not changed yet. */
 export function writeIntent(disk: Disk, names: OutputNames, job: string): void {
   const draft = names.draft(job);
   disk.remove(draft);
@@ -36,45 +36,46 @@ export function writeIntent(disk: Disk, names: OutputNames, job: string): void {
   disk.syncFolder(names.parent);
 }
 
-/** Carries out what the intent says, from wherever it was left, and removes it in the end. */
+/** Performs the remaining steps of a replacement, then removes the intent file. */
 export function finishReplacement(disk: Disk, names: OutputNames, job: string): void {
   const staging = names.staging(job);
   const replaced = names.replaced(job);
   if (disk.exists(staging)) {
     moveAside(disk, names.output, replaced);
-    renameIfThere(disk, staging, names.output);
+    renameIfExists(disk, staging, names.output);
   }
-  // Somebody else was faster by both renames, so that ours moved the new output away: undo it.
-  if (!disk.exists(names.output)) renameIfThere(disk, replaced, names.output);
-  // Before anything is removed: programs that know no note must not find half of the old output.
+  // If another process finished both renames first, ours moved the new output away. Undo that.
+  if (!disk.exists(names.output)) renameIfExists(disk, replaced, names.output);
+  // Sync before removing, so that programs that ignore the intent file never see a partly deleted
+  // old output after a crash.
   disk.syncFolder(names.parent);
   removeReplaced(disk, names, job);
-  disk.syncFolder(names.parent); // who finds no note looks for no rest of the old output
+  disk.syncFolder(names.parent); // without the intent file, nothing would remove the leftovers
   disk.remove(names.intent);
   disk.syncFolder(names.parent);
 }
 
 function moveAside(disk: Disk, output: string, replaced: string): void {
   try {
-    renameIfThere(disk, output, replaced);
+    renameIfExists(disk, output, replaced);
   } catch (error) {
-    // The old output is there already: it was moved by somebody else.
+    // Another process has already moved the old output.
     if (!disk.exists(replaced)) throw error;
   }
 }
 
-/** By a name of its own, so that nothing can be moved into what is being removed. */
+/** Renames the directory first, so that no process can move data into it during the removal. */
 function removeReplaced(disk: Disk, names: OutputNames, job: string): void {
   const replaced = names.replaced(job);
-  const doomed = `${replaced}.removed`;
+  const trash = `${replaced}.removed`;
   if (disk.exists(replaced) && !isOutputOf(disk, replaced, job)) {
-    disk.remove(doomed);
-    renameIfThere(disk, replaced, doomed);
+    disk.remove(trash);
+    renameIfExists(disk, replaced, trash);
   }
-  disk.remove(doomed);
+  disk.remove(trash);
 }
 
-function renameIfThere(disk: Disk, from: string, to: string): void {
+function renameIfExists(disk: Disk, from: string, to: string): void {
   try {
     disk.rename(from, to);
   } catch (error) {
@@ -82,22 +83,22 @@ function renameIfThere(disk: Disk, from: string, to: string): void {
   }
 }
 
-/** Whether a folder is what `job` committed. */
+/** Whether `folder` is the output that `job` committed. */
 export function isOutputOf(disk: Disk, folder: string, job: string): boolean {
-  const success = readIfThere(disk, join(folder, SUCCESS_NAME));
-  return success !== undefined && jobIn(success) === job;
+  const success = readIfExists(disk, join(folder, SUCCESS_NAME));
+  return success !== undefined && parseJobId(success) === job;
 }
 
 function readIntent(disk: Disk, path: string): string | undefined {
-  const intent = readIfThere(disk, path);
+  const intent = readIfExists(disk, path);
   if (intent === undefined) return undefined;
-  const job = jobIn(intent);
-  if (job !== undefined) return job;
-  throw new FileSystemError("io-error", path, `${path} is damaged: it names no job`);
+  const job = parseJobId(intent);
+  if (job !== undefined && JOB_ID.test(job)) return job;
+  throw new FileSystemError("io-error", path, `${path} is corrupt: it contains no valid job ID`);
 }
 
-/** `undefined` for what another program wrote. */
-function jobIn(text: string): string | undefined {
+/** Returns the job ID in a marker or intent file, or `undefined` if another program wrote it. */
+function parseJobId(text: string): string | undefined {
   try {
     const { job } = JSON.parse(text) as { readonly job?: unknown };
     return typeof job === "string" ? job : undefined;
@@ -106,7 +107,7 @@ function jobIn(text: string): string | undefined {
   }
 }
 
-function readIfThere(disk: Disk, path: string): string | undefined {
+function readIfExists(disk: Disk, path: string): string | undefined {
   if (!disk.exists(path)) return undefined;
   try {
     const file = disk.open(path);
@@ -118,7 +119,7 @@ function readIfThere(disk: Disk, path: string): string | undefined {
       file.close();
     }
   } catch (error) {
-    // Another process was faster than this one by a moment.
+    // Another process removed the file after the check above.
     if (error instanceof FileSystemError && error.code === "not-found") return undefined;
     throw error;
   }

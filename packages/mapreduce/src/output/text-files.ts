@@ -1,45 +1,58 @@
+import { is } from "@quorate/runtime/options";
+import { shown } from "../codec/codec.ts";
+import { MapReduceError, validate } from "../mapreduce-error.ts";
 import type { Output, RecordWriter } from "./output.ts";
-import { PartFile, type PartFileOptions } from "./part-file.ts";
+import { PART_FILE_RULES, PartFile, type PartFileOptions } from "./part-file.ts";
 
 const NEWLINE = 0x0a;
 
-/** How records of one kind become lines of a part's file. */
+/** Converts records into the lines of a part file. */
 export interface LineFormat<R> {
-  /** Of the files' names: `.csv`. */
+  /** The file name extension, such as `.csv`. */
   readonly extension: string;
-  /** The first line of each file that has records, if any. */
-  readonly header?: string;
-  /** Writes a record without the newline after it. */
+  /** Text at the start of every file, even one without records. No line feed is added to it. */
+  readonly preamble?: string;
+  /** Writes one record, without the line feed that follows it. */
   write(record: R, file: PartFile): void;
 }
 
 /**
- * Each record as a line, ended with LF: text, or bytes as they are, which is the fast way. A newline
- * within a record is not looked for; it makes two lines of it.
+ * Writes each string or `Uint8Array` as a line that ends with LF. Bytes are written unchanged, which
+ * is fastest. Line breaks inside a record are not escaped, so such a record becomes several lines.
  */
 export function textFiles(options: PartFileOptions = {}): Output<string | Uint8Array> {
-  return lineOutput<string | Uint8Array>(options, {
+  return lineOutput<string | Uint8Array>(validate.options("textFiles", options, PART_FILE_RULES), {
     extension: "",
     write: (record, file) => {
       if (typeof record === "string") file.writeText(record);
-      else file.write(record);
+      else if (is.bytes.accepts(record)) file.write(record);
+      else
+        throw unwritable(
+          "textFiles takes strings or bytes (jsonLinesFiles takes any value)",
+          record,
+        );
     },
   });
 }
 
-/** Each record as a line of JSON. */
+/** Writes each record as one line, formatted by `JSON.stringify`. `undefined` becomes `null`. */
 export function jsonLinesFiles<R>(options: PartFileOptions = {}): Output<R> {
-  return lineOutput<R>(options, {
+  return lineOutput<R>(validate.options("jsonLinesFiles", options, PART_FILE_RULES), {
     extension: ".jsonl",
     write: (record, file) => file.writeText(JSON.stringify(record) ?? "null"),
   });
+}
+
+/** Creates the error for a record that an output cannot write. */
+export function unwritable(expectation: string, record: unknown): MapReduceError {
+  return new MapReduceError("output-failed", `${expectation}, not ${shown(record)}`);
 }
 
 export function lineOutput<R>(options: PartFileOptions, format: LineFormat<R>): Output<R> {
   return {
     open: (target): RecordWriter<R> => {
       const file = new PartFile(target, format.extension, options);
-      if (format.header !== undefined) file.writeText(`${format.header}\n`);
+      file.writeText(format.preamble ?? "");
       return {
         write: (record) => {
           format.write(record, file);

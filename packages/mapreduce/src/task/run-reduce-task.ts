@@ -38,7 +38,7 @@ export async function runReduceTask(
   try {
     merge = mergeRuns(work.segments, mergeOptions(job, environment));
     out = job.output.open({ disk, folder: outputFolder, part: work.task });
-    const context = { side, count: counters.count };
+    const context = { side, count: counters.count, scratch: { disk, folder: environment.folder } };
     const reducer = new Reducer(job, merge, out, context);
     await reduceAll(reducer, environment);
     out.close();

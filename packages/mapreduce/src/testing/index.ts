@@ -1,6 +1,5 @@
 /**
- * For tests of jobs, and of what is built from this package's parts: a disk in memory that fails and
- * crashes when told to.
+ * An in-memory disk with injectable failures and crashes, for testing jobs, inputs and outputs.
  *
  * @packageDocumentation
  */

@@ -1,22 +1,24 @@
 import { FileSystemError, type FileSystemErrorCode } from "@quorate/runtime";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import type { Disk, DiskReader, DiskWriter } from "../disk/disk.ts";
+import { validate } from "../mapreduce-error.ts";
 import { MemoryFile, MemoryFolder, type MemoryNode, sizeOf, type Survival } from "./memory-tree.ts";
 
 export interface MemoryDiskOptions {
   /**
-   * Bytes that its files may have together; one more fails with `no-space`.
+   * Limit for the total size of all files. A write beyond it fails with `no-space`.
    *
    * @default Infinity
    */
   readonly capacityBytes?: number;
 }
 
-/** One call that changes the disk or reads from it, as faults are told it. */
+/** A read or write operation, as passed to the predicate of `fail`. */
 export interface DiskOperation {
-  /** From 1, counted over the disk's life. */
+  /** The 1-based sequence number of the operation. A crash does not reset it. */
   readonly number: number;
   readonly kind: DiskOperationKind;
-  /** Of a rename, where it leads to. */
+  /** For a rename, the destination. */
   readonly path: string;
 }
 
@@ -32,6 +34,10 @@ export type DiskOperationKind =
   | "list"
   | "syncFolder";
 
+const RULES: OptionRules<MemoryDiskOptions> = {
+  capacityBytes: is.number({ min: 0, max: Infinity }),
+};
+
 interface Fault {
   readonly matches: (operation: DiskOperation) => boolean;
   readonly code: FileSystemErrorCode;
@@ -39,9 +45,9 @@ interface Fault {
 }
 
 /**
- * A disk in memory for tests and simulations, with the faults that disks have. What a crash takes:
- * bytes that were not synced and names whose folder was not. It is as strict as
- * POSIX lets a disk be, but that a rename from one folder to another is done as a whole or not at all.
+ * An in-memory disk with fault injection, for tests and simulations. A crash loses unsynced bytes
+ * and unsynced directory entries. The disk guarantees no more than POSIX does, except that a rename
+ * between directories is atomic.
  */
 export class MemoryDisk implements Disk {
   readonly #capacityBytes: number;
@@ -50,23 +56,24 @@ export class MemoryDisk implements Disk {
   #operations = 0;
   #stopsAt = Infinity;
   #usedBytes = 0;
-  #life = 0;
+  #incarnation = 0;
 
-  constructor({ capacityBytes = Infinity }: MemoryDiskOptions = {}) {
+  constructor(options: MemoryDiskOptions = {}) {
+    const { capacityBytes = Infinity } = validate.options("MemoryDisk", options, RULES);
     this.#capacityBytes = capacityBytes;
   }
 
-  /** Operations so far, see `DiskOperation`. */
+  /** Number of operations so far; see `DiskOperation`. */
   get operations(): number {
     return this.#operations;
   }
 
-  /** Bytes of all files. */
+  /** Total size of all files. */
   get usedBytes(): number {
     return this.#usedBytes;
   }
 
-  /** The next `times` operations that match fail, and are not done. */
+  /** Makes the next `times` matching operations fail without taking effect. */
   fail(
     matches: (operation: DiskOperation) => boolean,
     code: FileSystemErrorCode = "io-error",
@@ -75,28 +82,28 @@ export class MemoryDisk implements Disk {
     this.#faults.push({ matches, code, timesLeft: times });
   }
 
-  /** The operation of this number fails, and so does each after it: the process is dead by then. */
+  /** Makes the operation with this number and all later ones fail, as if the process had died. */
   stopAt(operation: number): void {
     this.#stopsAt = operation;
   }
 
   /**
-   * The machine stops and comes up again: what was durable is there, and of the rest what `survival`
-   * says (by draws, when it is a `Random`). What was open is closed, faults are forgotten.
+   * Simulates a power failure and a restart. Durable data remains, and `survival` selects which
+   * other changes do. Open files are closed and injected faults are cleared.
    */
   crash(survival: Survival = "nothing"): void {
     for (const { folder, name } of this.#root.crash(survival)) {
       const node = folder.names.get(name);
-      if (node && this.#root.occurrences(node) > 1) folder.forget(name);
+      if (node && this.#root.occurrences(node) > 1) folder.removeDurably(name);
     }
     this.#usedBytes = sizeOf(this.#root);
     this.#faults = [];
     this.#stopsAt = Infinity;
-    this.#life += 1;
+    this.#incarnation += 1;
   }
 
   create(path: string): DiskWriter {
-    this.#begin("create", path);
+    this.#startOperation("create", path);
     const [folder, name] = this.#parent("create", path);
     if (folder.names.has(name)) throw failure("already-exists", "create", path);
     const file = new MemoryFile();
@@ -105,14 +112,14 @@ export class MemoryDisk implements Disk {
   }
 
   open(path: string): DiskReader {
-    this.#begin("open", path);
+    this.#startOperation("open", path);
     const file = this.#existing("open", path);
     if (file instanceof MemoryFolder) throw failure("io-error", "open", path);
     return this.#reader(path, file);
   }
 
   rename(from: string, to: string): void {
-    this.#begin("rename", to);
+    this.#startOperation("rename", to);
     const node = this.#existing("rename", from);
     const [oldFolder, oldName] = this.#parent("rename", from);
     const [newFolder, newName] = this.#parent("rename", to);
@@ -136,7 +143,7 @@ export class MemoryDisk implements Disk {
   }
 
   remove(path: string): void {
-    this.#begin("remove", path);
+    this.#startOperation("remove", path);
     const node = this.#find(path);
     if (!node) return;
     const [folder, name] = this.#parent("remove", path);
@@ -146,7 +153,7 @@ export class MemoryDisk implements Disk {
   }
 
   makeFolder(path: string): void {
-    this.#begin("makeFolder", path);
+    this.#startOperation("makeFolder", path);
     let folder = this.#root;
     for (const name of namesOf(path)) {
       let node = folder.names.get(name);
@@ -154,13 +161,13 @@ export class MemoryDisk implements Disk {
         node = new MemoryFolder();
         folder.change({ names: [[name, node]] });
       }
-      if (node instanceof MemoryFile) throw failure("already-exists", "make folder", path);
+      if (node instanceof MemoryFile) throw failure("already-exists", "create directory", path);
       folder = node;
     }
   }
 
   list(folder: string): string[] {
-    this.#begin("list", folder);
+    this.#startOperation("list", folder);
     return [...this.#folder("list", folder).names.keys()].sort();
   }
 
@@ -173,15 +180,15 @@ export class MemoryDisk implements Disk {
   }
 
   syncFolder(path: string): void {
-    this.#begin("syncFolder", path);
+    this.#startOperation("syncFolder", path);
     this.#folder("sync", path).sync();
   }
 
   #writer(path: string, file: MemoryFile): DiskWriter {
-    const begin = this.#handle(path);
+    const start = this.#handle(path);
     return {
       append: (bytes) => {
-        begin("append");
+        start("append");
         const free = this.#capacityBytes - this.#usedBytes;
         const fitting = bytes.length <= free ? bytes : bytes.subarray(0, free);
         file.append(fitting);
@@ -190,43 +197,43 @@ export class MemoryDisk implements Disk {
       },
       sync: () => {
         try {
-          begin("sync");
+          start("sync");
         } catch (error) {
           file.isLost ||= (error as FileSystemError).code !== "closed";
           throw error;
         }
         file.sync();
       },
-      close: () => begin.close(),
+      close: () => start.close(),
     };
   }
 
   #reader(path: string, file: MemoryFile): DiskReader {
-    const begin = this.#handle(path);
+    const start = this.#handle(path);
     return {
       size: file.size,
       read: (into, position) => {
-        begin("read");
+        start("read");
         const bytes = file.bytes.subarray(position, position + into.length);
         into.set(bytes);
         return bytes.length;
       },
-      close: () => begin.close(),
+      close: () => start.close(),
     };
   }
 
-  /** What the calls of an open file begin with. */
+  /** Returns the check that precedes every operation on an open file. */
   #handle(path: string): ((kind: DiskOperationKind) => void) & { readonly close: () => void } {
-    const life = this.#life;
+    const incarnation = this.#incarnation;
     let isClosed = false;
-    const begin = (kind: DiskOperationKind): void => {
-      if (isClosed || life !== this.#life) throw failure("closed", kind, path);
-      this.#begin(kind, path);
+    const start = (kind: DiskOperationKind): void => {
+      if (isClosed || incarnation !== this.#incarnation) throw failure("closed", kind, path);
+      this.#startOperation(kind, path);
     };
-    return Object.assign(begin, { close: () => void (isClosed = true) });
+    return Object.assign(start, { close: () => void (isClosed = true) });
   }
 
-  #begin(kind: DiskOperationKind, path: string): void {
+  #startOperation(kind: DiskOperationKind, path: string): void {
     this.#operations += 1;
     const operation = { number: this.#operations, kind, path };
     if (this.#operations >= this.#stopsAt) throw failure("io-error", kind, path);
@@ -258,7 +265,7 @@ export class MemoryDisk implements Disk {
     return node;
   }
 
-  /** The folder that a name stands in, or is to stand in. */
+  /** Returns the parent directory of a path and the path's last segment. */
   #parent(operation: string, path: string): [folder: MemoryFolder, name: string] {
     const names = namesOf(path);
     const name = names.pop();

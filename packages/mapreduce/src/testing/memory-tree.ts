@@ -2,16 +2,16 @@ import type { Random } from "@quorate/runtime";
 
 export type MemoryNode = MemoryFile | MemoryFolder;
 
-/** What of the changes that were not made durable a crash leaves behind. */
+/** Selects the unsynced changes that survive a crash: none, all or a random subset. */
 export type Survival = "nothing" | "all" | Random;
 
 const EMPTY = new Uint8Array(0);
 
-/** The bytes of a file that only grows, and how many of them a crash cannot take. */
+/** An append-only file, and the length of its durable prefix. */
 export class MemoryFile {
   size = 0;
   durableSize = 0;
-  /** A failed sync has dropped what was not durable: no later one brings it back. */
+  /** Set when a sync fails. The unsynced bytes are then lost, even if a later sync succeeds. */
   isLost = false;
   #bytes: Uint8Array = EMPTY;
 
@@ -45,23 +45,23 @@ export class MemoryFile {
   }
 }
 
-/** One step in which names of a folder change: one of them, or both of a rename. */
+/** An atomic change to a directory: one entry, or both entries of a rename. */
 export interface Change {
   readonly names: readonly (readonly [name: string, node: MemoryNode | undefined])[];
-  /** Of a name that went to that folder: it is gone from here when it is there. */
+  /** The directory that the entry was moved to. The entry disappears here once it exists there. */
   readonly movedTo?: MemoryFolder;
 }
 
-/** A name that a crash leaves in the old folder, unless it leaves it in the new one. */
+/** A moved entry. After a crash it stays in its old directory unless it survives in the new one. */
 export interface Moved {
   readonly folder: MemoryFolder;
   readonly name: string;
 }
 
 /**
- * The names of a folder. Its changes are kept until they are durable, and a crash leaves any of them,
- * also a later one without those before it, as POSIX allows. A rename is one change, though, from
- * one folder to another, too: as file systems with a journal do it.
+ * A directory with a log of its unsynced changes. As POSIX allows, any subset of them can survive a
+ * crash, including a later change without an earlier one. A rename is atomic even between
+ * directories, as on journaling file systems.
  */
 export class MemoryFolder {
   readonly names: Map<string, MemoryNode> = new Map();
@@ -80,7 +80,7 @@ export class MemoryFolder {
     for (const { movedTo } of changes) movedTo?.sync();
   }
 
-  /** What survives, here and below, but that names moved away are still here: they are returned. */
+  /** Crashes this subtree. Entries that were moved away stay, and are returned for the caller. */
   crash(survival: Survival): Moved[] {
     const survives = (): boolean =>
       survival === "all" || (survival !== "nothing" && survival.next() < 0.5);
@@ -99,7 +99,7 @@ export class MemoryFolder {
     return moved;
   }
 
-  /** Removes what is in it, and in the folders in it: a crash may leave any of that. */
+  /** Removes all entries recursively, as separate changes that a crash can undo in any subset. */
   empty(): void {
     for (const [name, node] of [...this.names]) {
       if (node instanceof MemoryFolder) node.empty();
@@ -107,13 +107,13 @@ export class MemoryFolder {
     }
   }
 
-  /** Removes a name for good. */
-  forget(name: string): void {
+  /** Removes an entry durably. */
+  removeDurably(name: string): void {
     this.names.delete(name);
     this.#durable.delete(name);
   }
 
-  /** How often a node is here and below: twice, when a crash left it in both folders of a rename. */
+  /** Counts a node in this subtree. It is 2 if a crash left it on both sides of a rename. */
   occurrences(node: MemoryNode): number {
     let count = 0;
     for (const child of this.names.values()) {
@@ -124,7 +124,7 @@ export class MemoryFolder {
   }
 }
 
-/** Bytes of a file, or of all files in a folder and below. */
+/** Returns the size of a file, or the total size of the files below a directory. */
 export function sizeOf(node: MemoryNode): number {
   if (node instanceof MemoryFile) return node.size;
   let size = 0;

@@ -8,7 +8,7 @@ import { json, utf8 } from "../../src/codec/text.ts";
 
 function encoded<T>(codec: Codec<T>, value: T): Uint8Array {
   const sink = new ByteSink(1);
-  sink.append(Uint8Array.of(9, 9, 9), 0, 3); // codecs append: what stands before is not theirs
+  sink.append(Uint8Array.of(9, 9, 9), 0, 3); // a codec must not touch earlier bytes
   codec.write(value, sink);
   expect(sink.bytes.subarray(0, 3)).toEqual(Uint8Array.of(9, 9, 9));
   return sink.bytes.slice(3, sink.length);
@@ -46,7 +46,8 @@ const manyZeros = fc.array(fc.constantFrom(0, 1, 2, 254, 255)).map((some) => Uin
 function prove<T>(codec: OrderedCodec<T>, values: fc.Arbitrary<T>, order: Order<T>): void {
   fc.assert(
     fc.property(values, values, (left, right) => {
-      const [a, b] = [encoded(codec, left), encoded(codec, right)];
+      const a = encoded(codec, left);
+      const b = encoded(codec, right);
       expect(decoded(codec, a)).toEqual(left);
       expect(Math.sign(Buffer.compare(a, b))).toBe(Math.sign(order(left, right)));
       if (codec.fixedBytes !== undefined) expect(a.length).toBe(codec.fixedBytes);
@@ -55,15 +56,15 @@ function prove<T>(codec: OrderedCodec<T>, values: fc.Arbitrary<T>, order: Order<
   );
 }
 
-describe("an ordered codec gives back what it was given, and its bytes stand in the values' order", () => {
+describe("an ordered codec round-trips its values, and its bytes sort in the same order", () => {
   it("utf8, by code point", () => prove(utf8, anyText, byCodePoint));
   it("bytes", () => prove(bytes, anyBytes, (left, right) => Buffer.compare(left, right)));
   it("float64, with infinities", () => prove(float64, anyNumber, byNumber));
   it("int", () => prove(int, anyInt, byNumber));
   it("uint", () => prove(uint, anyUint, byNumber));
-  it("descending, of what has a fixed size", () =>
+  it("descending, with a fixed-size codec", () =>
     prove(descending(float64), anyNumber, (left, right) => byNumber(right, left)));
-  it("descending, of what has none", () =>
+  it("descending, with a variable-size codec", () =>
     prove(descending(bytes), manyZeros, (left, right) => byItems(byNumber)([...right], [...left])));
   it("a tuple, by its first part, then its second and so on", () => {
     const parts = fc.tuple(manyZeros, anyNumber, anyText, manyZeros);
@@ -96,7 +97,7 @@ describe("codecs", () => {
     }
   });
 
-  it("utf8 writes just what TextEncoder does", () => {
+  it("utf8 produces the same bytes as TextEncoder", () => {
     fc.assert(
       fc.property(fc.string({ unit: "binary", maxLength: 200 }), (text) => {
         expect(encoded(utf8, text)).toEqual(new TextEncoder().encode(text));
@@ -104,17 +105,17 @@ describe("codecs", () => {
     );
   });
 
-  it("json gives back what JSON can hold, and refuses what it cannot", () => {
+  it("json round-trips JSON values and rejects undefined", () => {
     fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         const copy: unknown = JSON.parse(JSON.stringify(value));
         expect(decoded(json(), encoded(json(), value))).toEqual(copy);
       }),
     );
-    expect(() => encoded(json<unknown>(), undefined)).toThrow("undefined has no form in JSON");
+    expect(() => encoded(json<unknown>(), undefined)).toThrow("JSON cannot represent");
   });
 
-  it("int and uint refuse what they would change", () => {
+  it("int and uint reject numbers that they cannot represent", () => {
     expect(() => encoded(int, 1.5)).toThrow("not 1.5");
     expect(() => encoded(int, 2 ** 53)).toThrow("up to 2^53 - 1");
     expect(() => encoded(uint, -1)).toThrow("not -1");
@@ -122,11 +123,26 @@ describe("codecs", () => {
     expect(encoded(float64, -0)).toEqual(encoded(float64, 0));
   });
 
-  it("float64 reads the NaN of runs that have one", () => {
+  it("float64 decodes a NaN that is already stored in a run", () => {
     expect(decoded(float64, Uint8Array.of(0xff, 0xf8, 0, 0, 0, 0, 0, 0))).toBeNaN();
   });
 
-  it("a tuple with a part that has no order has none, and gives back its values", () => {
+  it("a tuple rejects a value of another length, which would merge different keys", () => {
+    for (const value of [["a"], ["a", "b", "c"], "ab", null]) {
+      expect(() => encoded(tuple(utf8, utf8), value as never)).toThrow("arrays of 2 elements");
+    }
+  });
+
+  it("bytes rejects other typed arrays, whose elements it would truncate", () => {
+    expect(() => encoded(bytes, Float64Array.of(0.5) as never)).toThrow("takes a Uint8Array");
+  });
+
+  it("tuple and descending validate their codecs", () => {
+    expect(() => tuple(utf8, json as never)).toThrow("must be a codec");
+    expect(() => descending(json() as never)).toThrow("must be an ordered codec");
+  });
+
+  it("a tuple with an unordered element is unordered, and round-trips its values", () => {
     const codec: Codec<[number, { a: string }]> = tuple(float64, json<{ a: string }>());
     expect("isOrdered" in codec).toBe(false);
     expect(decoded(codec, encoded(codec, [1, { a: "\0" }]))).toEqual([1, { a: "\0" }]);

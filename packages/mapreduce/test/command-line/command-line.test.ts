@@ -138,7 +138,7 @@ describe("quorate-mapreduce run", () => {
     expect((await run(args)).code).toBe(0);
     const again = await run(args);
     expect(again.code).toBe(2);
-    expect(again.stderr).toContain("is there already");
+    expect(again.stderr).toContain("already exists");
     expect((await run([...args, "--overwrite"])).code).toBe(0);
   });
 

@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,9 +8,9 @@ import type { Disk } from "../../src/disk/disk.ts";
 import { systemDisk } from "../../src/disk/system-disk.ts";
 import { MemoryDisk } from "../../src/testing/index.ts";
 
-interface World {
+interface Fixture {
   readonly disk: Disk;
-  /** An empty folder. */
+  /** An empty directory. */
   readonly folder: string;
 }
 
@@ -18,13 +19,13 @@ afterEach(() => {
   for (const cleanUp of cleanUps.splice(0)) cleanUp();
 });
 
-function systemWorld(): World {
+function systemFixture(): Fixture {
   const folder = mkdtempSync(join(tmpdir(), "quorate-mapreduce-"));
   cleanUps.push(() => rmSync(folder, { recursive: true, force: true }));
   return { disk: systemDisk, folder };
 }
 
-function memoryWorld(): World {
+function memoryFixture(): Fixture {
   const disk = new MemoryDisk();
   disk.makeFolder("/folder");
   return { disk, folder: "/folder" };
@@ -54,12 +55,18 @@ function codeOf(run: () => unknown): string {
   return "nothing thrown";
 }
 
+it.skipIf(process.platform === "win32")("systemDisk does not read a pipe as an empty file", () => {
+  const pipe = join(systemFixture().folder, "pipe");
+  execFileSync("mkfifo", [pipe]);
+  expect(() => systemDisk.open(pipe)).toThrow("it is a pipe or a device");
+});
+
 describe.each([
-  ["systemDisk", systemWorld],
-  ["MemoryDisk", memoryWorld],
-])("%s", (_, newWorld) => {
-  it("appends, and reads by position; fewer bytes than asked only at the end", () => {
-    const { disk, folder } = newWorld();
+  ["systemDisk", systemFixture],
+  ["MemoryDisk", memoryFixture],
+])("%s", (_, createFixture) => {
+  it("appends and reads by position, with short reads only at the end of the file", () => {
+    const { disk, folder } = createFixture();
     const file = disk.create(`${folder}/a`);
     const part = Buffer.from("abc");
     file.append(part);
@@ -78,22 +85,22 @@ describe.each([
     reader.close();
   });
 
-  it("create refuses a name that is taken, and a folder that is not there", () => {
-    const { disk, folder } = newWorld();
+  it("create rejects an existing file and a missing directory", () => {
+    const { disk, folder } = createFixture();
     write(disk, `${folder}/a`, "old");
     expect(codeOf(() => disk.create(`${folder}/a`))).toBe("already-exists");
     expect(contentOf(disk, `${folder}/a`)).toBe("old");
     expect(codeOf(() => disk.create(`${folder}/none/a`))).toBe("not-found");
   });
 
-  it("open refuses what is not there, and folders", () => {
-    const { disk, folder } = newWorld();
+  it("open rejects a missing file and a directory", () => {
+    const { disk, folder } = createFixture();
     expect(codeOf(() => disk.open(`${folder}/none`))).toBe("not-found");
     expect(codeOf(() => disk.open(folder))).toBe("io-error");
   });
 
-  it("rename moves a file, over another one too, or a folder with all in it", () => {
-    const { disk, folder } = newWorld();
+  it("rename moves a directory, or a file that may replace another", () => {
+    const { disk, folder } = createFixture();
     disk.makeFolder(`${folder}/from/deep`);
     write(disk, `${folder}/from/deep/a`, "a");
     write(disk, `${folder}/from/b`, "b");
@@ -105,8 +112,8 @@ describe.each([
     expect(codeOf(() => disk.rename(`${folder}/none`, `${folder}/x`))).toBe("not-found");
   });
 
-  it("rename never mixes two folders", () => {
-    const { disk, folder } = newWorld();
+  it("rename never merges two directories", () => {
+    const { disk, folder } = createFixture();
     disk.makeFolder(`${folder}/one`);
     disk.makeFolder(`${folder}/two`);
     write(disk, `${folder}/two/kept`, "kept");
@@ -115,8 +122,8 @@ describe.each([
     expect(disk.list(`${folder}/two`)).toEqual(["kept"]);
   });
 
-  it("remove takes files, and folders with all in them; nothing there is no error", () => {
-    const { disk, folder } = newWorld();
+  it("remove is recursive and ignores a missing path", () => {
+    const { disk, folder } = createFixture();
     disk.makeFolder(`${folder}/a/b`);
     write(disk, `${folder}/a/b/c`, "c");
     disk.remove(`${folder}/a`);
@@ -124,8 +131,8 @@ describe.each([
     expect(disk.list(folder)).toEqual([]);
   });
 
-  it("makeFolder makes those above, and leaves what is there", () => {
-    const { disk, folder } = newWorld();
+  it("makeFolder creates parents and preserves existing contents", () => {
+    const { disk, folder } = createFixture();
     disk.makeFolder(`${folder}/a/b`);
     write(disk, `${folder}/a/b/c`, "c");
     disk.makeFolder(`${folder}/a/b`);
@@ -133,8 +140,8 @@ describe.each([
     expect(codeOf(() => disk.makeFolder(`${folder}/a/b/c`))).toBe("already-exists");
   });
 
-  it("lists sorted names; tells files from folders and from nothing", () => {
-    const { disk, folder } = newWorld();
+  it("lists sorted names, and distinguishes files, directories and missing paths", () => {
+    const { disk, folder } = createFixture();
     disk.makeFolder(`${folder}/b`);
     for (const name of ["c", "B", "a"]) write(disk, `${folder}/${name}`, "");
     disk.syncFolder(folder);
@@ -152,8 +159,8 @@ describe.each([
     expect(codeOf(() => disk.list(`${folder}/none`))).toBe("not-found");
   });
 
-  it("what is closed stays closed, and may be closed again", () => {
-    const { disk, folder } = newWorld();
+  it("a closed file rejects operations, and can be closed again", () => {
+    const { disk, folder } = createFixture();
     const writer = disk.create(`${folder}/a`);
     writer.close();
     writer.close();

@@ -9,7 +9,7 @@ function contentOf(disk: MemoryDisk, path: string): string {
   return into.toString("utf8", 0, disk.open(path).read(into, 0));
 }
 
-/** A file of five bytes of which three are durable, in a folder whose name is. */
+/** Creates a file with three synced and two unsynced bytes, in a durable directory. */
 function diskWithFile(): MemoryDisk {
   const disk = new MemoryDisk();
   disk.makeFolder("/a");
@@ -22,7 +22,7 @@ function diskWithFile(): MemoryDisk {
 }
 
 describe("MemoryDisk", () => {
-  it("a crash takes the bytes that were not synced", () => {
+  it("a crash loses unsynced bytes", () => {
     const disk = diskWithFile();
     disk.syncFolder("/a");
     disk.crash();
@@ -30,7 +30,7 @@ describe("MemoryDisk", () => {
     expect(disk.usedBytes).toBe(3);
   });
 
-  it("a crash takes names whose folder was not synced, with synced bytes and all", () => {
+  it("a crash loses an entry of an unsynced directory, even if the file was synced", () => {
     const disk = diskWithFile();
     disk.crash();
     expect(disk.list("/a")).toEqual([]);
@@ -56,7 +56,7 @@ describe("MemoryDisk", () => {
     expect(disk.list("/a")).toEqual(["other"]);
   });
 
-  it("by draws, a crash leaves any of a folder's changes, and the first few of a file's bytes", () => {
+  it("a random crash preserves any subset of directory changes and any prefix of appends", () => {
     const seen = new Set<string>();
     const random: Random = seededRandom("survival");
     for (let run = 0; run < 200; run += 1) {
@@ -81,7 +81,7 @@ describe("MemoryDisk", () => {
     );
   });
 
-  it("after a crash, what was renamed to another folder is in one of them", () => {
+  it("after a crash, a file that was moved between directories is in exactly one of them", () => {
     const seen = new Set<string>();
     const random = seededRandom("renamed");
     for (let run = 0; run < 50; run += 1) {
@@ -97,7 +97,7 @@ describe("MemoryDisk", () => {
     expect([...seen].sort()).toEqual(["0 0 1", "1 0 1", "1 1 0"]);
   });
 
-  it("a crash closes what was open", () => {
+  it("a crash closes open files", () => {
     const disk = diskWithFile();
     const file = disk.create("/a/open");
     disk.crash("all");
@@ -105,7 +105,7 @@ describe("MemoryDisk", () => {
     expect(contentOf(disk, "/a/file")).toBe("abcde");
   });
 
-  it("a full disk writes what fits; removing and replacing makes room", () => {
+  it("a full disk writes the bytes that fit, and removing or replacing files frees space", () => {
     const disk = new MemoryDisk({ capacityBytes: 5 });
     const file = disk.create("/a");
     file.append(bytes("abc"));
@@ -119,7 +119,7 @@ describe("MemoryDisk", () => {
     expect(disk.usedBytes).toBe(0);
   });
 
-  it("after a failed sync, what was not durable is lost, though a later sync succeeds", () => {
+  it("a failed sync loses the unsynced bytes, even if a later sync succeeds", () => {
     const disk = diskWithFile();
     disk.syncFolder("/a");
     const file = disk.create("/a/b");
@@ -132,7 +132,7 @@ describe("MemoryDisk", () => {
     expect(contentOf(disk, "/a/b")).toBe("");
   });
 
-  it("from the operation that it stops at, nothing is done until the crash", () => {
+  it("after stopAt, no operation takes effect until the crash", () => {
     const disk = diskWithFile();
     disk.syncFolder("/a");
     disk.stopAt(disk.operations + 2);

@@ -1,4 +1,5 @@
 import { execFileSync } from "node:child_process";
+import { Readable } from "node:stream";
 import * as zlib from "node:zlib";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -39,17 +40,17 @@ async function readAll(input: Input, splitBytes = 1e6): Promise<string[]> {
 const filesOf = async (input: Input): Promise<string[]> =>
   (await input.splits({ splitBytes: 1e6 })).map(({ file }) => file);
 
-it("a split of several files tells of records that are too long by the files that they are in", async () => {
+it("a merged split reports each oversized record with its own file", async () => {
   const disk = diskWith({ "/a": "one\ntoo long\n", "/b": "two\nthree\nalso too long\n" });
   const input = textLines(["/a", "/b"], {}, { disk });
   const [first, second] = await input.splits({ splitBytes: 1e6 });
-  const told: unknown[] = [];
-  const onTooLarge = (...of: unknown[]): void => void told.push(of);
+  const reported: unknown[] = [];
+  const onTooLarge = (...of: unknown[]): void => void reported.push(of);
   const batches = input.read({ ...first!, more: [second!] }, { maxRecordBytes: 5, onTooLarge });
   const records: string[] = [];
   for await (const batch of batches) records.push(...textsOf(batch));
   expect(records).toEqual(["one", "two", "three"]);
-  expect(told).toEqual([
+  expect(reported).toEqual([
     [4, 8],
     [10, 13, "/b"],
   ]);
@@ -64,11 +65,12 @@ describe("paths of inputs", () => {
     "/logs/_SUCCESS": "{}",
     "/logs/.hidden/e.log": "e",
     "/logs/[odd].log": "odd",
-    "/empty/_SUCCESS": "{}",
+    "/empty/.hidden": "",
+    "/empty-result/_SUCCESS": "{}",
   });
   const lines = (paths: string | string[]): Input => textLines(paths, {}, { disk });
 
-  it("a folder stands for the files in it and below, sorted, but for _ and . names", async () => {
+  it("a directory expands recursively to its sorted files, except _ and . names", async () => {
     expect(await filesOf(lines("/logs"))).toEqual([
       "/logs/[odd].log",
       "/logs/a.log",
@@ -78,7 +80,7 @@ describe("paths of inputs", () => {
     ]);
   });
 
-  it("globs match below their base; a name that is there is meant as it stands", async () => {
+  it("globs match below their base, and an existing path is taken literally", async () => {
     expect(await filesOf(lines("/logs/*.log"))).toEqual([
       "/logs/[odd].log",
       "/logs/a.log",
@@ -102,11 +104,14 @@ describe("paths of inputs", () => {
   });
 
   it.each([
-    ["/logs/none.log", "cannot read /logs/none.log: there is no such file or folder"],
-    ["/none/*.log", "cannot read /none/*.log: there is no such file or folder"],
+    ["/logs/none.log", "cannot read /logs/none.log: no such file or directory"],
+    ["/none/*.log", "cannot read /none/*.log: no such file or directory"],
     ["/logs/*.csv", "no file matches /logs/*.csv; check the pattern"],
-    ["/empty", "the folder /empty has no files to read"],
-  ])("says what is wrong with %s", async (path, message) => {
+    ["/empty", "the directory /empty has no files to read"],
+    ["s3://bucket/logs", "the input is a URL (s3://...)"],
+    ["hdfs://name-node/logs", "QUORATE_DFS"],
+    ["file:///logs", "fileURLToPath"],
+  ])("explains why %s cannot be read", async (path, message) => {
     const splitting = lines(path).splits({ splitBytes: 1e6 });
     await expect(splitting).rejects.toMatchObject({
       code: "invalid-input",
@@ -114,18 +119,22 @@ describe("paths of inputs", () => {
     });
   });
 
-  it.each(["list", "open"])("says what to do when it may not %s", async (kind) => {
+  it("a job's result without any part is an empty input", async () => {
+    expect(await readAll(lines("/empty-result"))).toEqual([]);
+  });
+
+  it.each(["list", "open"])("reports a missing permission to %s", async (kind) => {
     const forbidding = diskWith({ "/logs/a.log": "a" });
     forbidding.fail((operation) => operation.kind === kind, "not-permitted");
     await expect(
       textLines("/logs", {}, { disk: forbidding }).splits({ splitBytes: 1 }),
     ).rejects.toMatchObject({
       code: "invalid-input",
-      message: expect.stringMatching(/cannot read \/logs.*: this process may not read it/),
+      message: expect.stringMatching(/cannot read \/logs.*: permission denied/),
     });
   });
 
-  it("what an interrupted job left half replaced is put right before it is read", async () => {
+  it("an interrupted replacement is completed before the directory is read", async () => {
     const half = diskWith({
       "/.out.new.old/part-00000": "old",
       "/.out.new.new/part-00000": "new",
@@ -136,13 +145,13 @@ describe("paths of inputs", () => {
     expect(half.list("/")).toEqual(["out"]);
   });
 
-  it("refuses an input without paths", () => {
-    expect(() => lines([])).toThrow(expect.objectContaining({ code: "invalid-job" }));
+  it.each([[[]], [""], [undefined], [["/logs", 1]]])("rejects the paths %j", (paths) => {
+    expect(() => lines(paths as never)).toThrow(expect.objectContaining({ code: "invalid-job" }));
   });
 });
 
 describe("splits of files", () => {
-  it("cover a file in order, and cut off no rest smaller than a tenth", async () => {
+  it("cover a file in order, and the last one absorbs a remainder of up to a tenth", async () => {
     const disk = diskWith({ "/a": "x".repeat(211), "/b": "", "/c": "x".repeat(109) });
     const splits = await textLines(["/a", "/b", "/c"], {}, { disk }).splits({ splitBytes: 100 });
     expect(splits).toEqual([
@@ -153,7 +162,7 @@ describe("splits of files", () => {
     ]);
   });
 
-  it("a file that vanishes before it is read is told by its name", async () => {
+  it("a file that is deleted before it is read is named in the error", async () => {
     const disk = diskWith({ "/a": "a" });
     const input = textLines("/a", {}, { disk });
     const [split] = await input.splits({ splitBytes: 1 });
@@ -165,7 +174,7 @@ describe("splits of files", () => {
   });
 });
 
-it("each line is in exactly one split, whatever the ends of lines", async () => {
+it("each line is in exactly one split, with every kind of line end", async () => {
   const piece = fc.constantFrom("a", "\u00e4", "long line", "");
   const lineEnd = fc.constantFrom("\n", "\r\n", "\r");
   await fc.assert(
@@ -184,35 +193,35 @@ it("each line is in exactly one split, whatever the ends of lines", async () => 
 });
 
 describe("jsonLines", () => {
-  it("leaves out empty lines", async () => {
+  it("skips empty lines", async () => {
     const disk = diskWith({ "/a": '\ufeff{"a":1}\r\n\r\n\n[2]\n' });
     expect(await readAll(jsonLines("/a", {}, { disk }))).toEqual(['{"a":1}', "[2]"]);
   });
 });
 
-describe("packed files", () => {
+describe("compressed files", () => {
   const text = Array.from({ length: 50_000 }, (_, index) => `line ${index} ${index ** 2 % 977}`);
   const plain = Buffer.from(`${text.join("\n")}\n`);
   const zstd = (input: Uint8Array): Buffer => {
     return execFileSync("zstd", ["-c"], { input, maxBuffer: 1e8 });
   };
-  const isThere = (() => {
+  const hasZstd = (() => {
     try {
       execFileSync("zstd", ["--version"]);
       return true;
     } catch {
-      console.log("zstd left out: there is no zstd to pack with (apt-get install zstd)");
+      console.log("skipping zstd: the zstd command is missing (apt-get install zstd)");
       return false;
     }
   })();
-  const packings: [string, string, (input: Uint8Array) => Buffer][] = [
+  const compressions: [string, string, (input: Uint8Array) => Buffer][] = [
     ["gzip", ".gz", (input) => zlib.gzipSync(input)],
-    ...(isThere ? [["zstd", ".zst", zstd] satisfies [string, string, typeof zstd]] : []),
+    ...(hasZstd ? [["zstd", ".zst", zstd] satisfies [string, string, typeof zstd]] : []),
   ];
 
-  describe.each(packings)("%s", (_, extension, pack) => {
-    it("is read as one split, known by its name or its first bytes", { tags: "long" }, async () => {
-      const disk = diskWith({ [`/a${extension}`]: pack(plain), "/b": pack(plain) });
+  describe.each(compressions)("%s", (_, extension, compress) => {
+    it("is detected by name or content, and read as one split", { tags: "long" }, async () => {
+      const disk = diskWith({ [`/a${extension}`]: compress(plain), "/b": compress(plain) });
       const input = textLines([`/a${extension}`, "/b"], {}, { disk });
       const splits = await input.splits({ splitBytes: 1_000 });
       expect(splits.map(({ file, end }) => [file, end])).toEqual([
@@ -222,17 +231,24 @@ describe("packed files", () => {
       expect(await readAll(input)).toEqual([...text, ...text]);
     });
 
-    it("may be several packed files one after the other", async () => {
+    it("may consist of several concatenated streams", async () => {
       const half = plain.length >> 1;
-      const parts = [plain.subarray(0, half), plain.subarray(half)].map((part) => pack(part));
+      const parts = [plain.subarray(0, half), plain.subarray(half)].map((part) => compress(part));
       const disk = diskWith({ "/a": Buffer.concat(parts) });
       expect(await readAll(textLines("/a", {}, { disk }))).toEqual(text);
     });
 
-    it("cut off, wherever, or not packed at all, it is an invalid-input with its place", async () => {
-      const packed = pack(plain);
-      for (const length of [0, 3, 10, packed.length >> 1, packed.length - 9, packed.length - 1]) {
-        const disk = diskWith({ [`/a${extension}`]: packed.subarray(0, length) });
+    it("fails with invalid-input and a location if truncated or not compressed", async () => {
+      const compressed = compress(plain);
+      for (const length of [
+        0,
+        3,
+        10,
+        compressed.length >> 1,
+        compressed.length - 9,
+        compressed.length - 1,
+      ]) {
+        const disk = diskWith({ [`/a${extension}`]: compressed.subarray(0, length) });
         await expect(readAll(textLines(`/a${extension}`, {}, { disk }))).rejects.toMatchObject({
           code: "invalid-input",
           message: expect.stringContaining("cut off or damaged"),
@@ -246,19 +262,19 @@ describe("packed files", () => {
       });
     });
 
-    it("damaged in one bit, it is an invalid-input", { tags: "long" }, async ({ skip }) => {
+    it("fails with invalid-input if one bit is flipped", { tags: "long" }, async ({ skip }) => {
       skip(
         extension === ".zst" && !("createZstdDecompress" in zlib),
-        "zstd of this Node is JavaScript, which does not look at checksums",
+        "on this Node version, zstd is decoded in JavaScript without verifying checksums",
       );
-      const packed = pack(plain);
+      const compressed = compress(plain);
       const bits = Array.from({ length: 16 }, (__, index) =>
-        Math.floor((packed.length * index) / 16),
+        Math.floor((compressed.length * index) / 16),
       );
       for (const at of bits) {
-        const damaged = Buffer.from(packed);
-        damaged[at + 20] = (damaged[at + 20] ?? 0) ^ 4;
-        const disk = diskWith({ [`/a${extension}`]: damaged });
+        const corrupt = Buffer.from(compressed);
+        corrupt[at + 20] = (corrupt[at + 20] ?? 0) ^ 4;
+        const disk = diskWith({ [`/a${extension}`]: corrupt });
         await expect(readAll(textLines(`/a${extension}`, {}, { disk }))).rejects.toMatchObject({
           code: "invalid-input",
         });
@@ -278,7 +294,7 @@ describe("packed files", () => {
 });
 
 describe("fixedRecords", () => {
-  it("gives each record once, whatever the size of splits; begins none within one", async () => {
+  it("yields each record once for every split size", async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.integer({ min: 1, max: 9 }),
@@ -296,7 +312,7 @@ describe("fixedRecords", () => {
     );
   });
 
-  it("a file that ends within a record is an invalid-input, at that record", async () => {
+  it("an incomplete last record fails with invalid-input at its offset", async () => {
     const disk = diskWith({ "/a": "aaabbbcc" });
     await expect(readAll(fixedRecords("/a", { recordBytes: 3 }, { disk }))).rejects.toMatchObject({
       code: "invalid-input",
@@ -304,11 +320,11 @@ describe("fixedRecords", () => {
     });
   });
 
-  it("bytes that look packed are records all the same; a name that says so is believed", async () => {
-    const packed = zlib.gzipSync("abcdef");
-    const disk = diskWith({ "/a": packed, "/b.gz": packed });
-    const [found] = await readAll(fixedRecords("/a", { recordBytes: packed.length }, { disk }));
-    expect(found).toBe(packed.toString());
+  it("detects compression from the file name only", async () => {
+    const compressed = zlib.gzipSync("abcdef");
+    const disk = diskWith({ "/a": compressed, "/b.gz": compressed });
+    const [found] = await readAll(fixedRecords("/a", { recordBytes: compressed.length }, { disk }));
+    expect(found).toBe(compressed.toString());
     expect(await readAll(fixedRecords("/b.gz", { recordBytes: 2 }, { disk }))).toEqual([
       "ab",
       "cd",
@@ -316,8 +332,8 @@ describe("fixedRecords", () => {
     ]);
   });
 
-  it.each([0, 1.5, -1, 1e9])("refuses records of %s bytes", (recordBytes) => {
-    expect(() => fixedRecords("/a", { recordBytes })).toThrow("recordBytes must be a whole number");
+  it.each([0, 1.5, -1, 1e9])("rejects records of %s bytes", (recordBytes) => {
+    expect(() => fixedRecords("/a", { recordBytes })).toThrow("recordBytes must be an integer");
   });
 });
 
@@ -334,7 +350,7 @@ describe("csvFiles", () => {
     return found;
   }
 
-  it("names the columns in every split, and takes the header as a record in none", async () => {
+  it("every split knows the columns, and none yields the header as a record", async () => {
     const text = '\ufeff\r\nid,"full name"\r\n1,Ada\r\n2,"Hopper, Grace"\r\n\r\n3,"say ""hi"""\r\n';
     const disk = diskWith({ "/a.csv": text });
     for (let splitBytes = 1; splitBytes <= text.length; splitBytes += 1) {
@@ -349,7 +365,7 @@ describe("csvFiles", () => {
     }
   });
 
-  it("fields may hold newlines, wherever a file is split", async () => {
+  it("fields may contain line breaks, wherever the file is split", async () => {
     const text = 'a;b\n"one\ntwo";3\n"\r\n";4\n';
     const input = csvFiles("/a.csv", {}, { disk: diskWith({ "/a.csv": text }) });
     const columns = ["a", "b"];
@@ -365,7 +381,7 @@ describe("csvFiles", () => {
     expect(found).toEqual([[], ["1", "2"], [], ["3", "4"]]);
   });
 
-  it("a field that is not closed is told with its line", async () => {
+  it("an unclosed quote is reported with its location", async () => {
     const disk = diskWith({ "/a.csv": 'a,b\n\n1,"2\n3,4\n' });
     await expect(fieldsOf(csvFiles("/a.csv", {}, { disk }), 99)).rejects.toMatchObject({
       code: "invalid-input",
@@ -375,7 +391,7 @@ describe("csvFiles", () => {
     await expect(fieldsOf(lines, 99)).rejects.toThrow("its quote is not closed");
   });
 
-  it("packed files have headers, too; one may be longer than a record", async () => {
+  it("compressed files have headers too, and a header may exceed maxRecordBytes", async () => {
     const disk = diskWith({
       "/a.csv.gz": zlib.gzipSync("x,y\n1,2\n"),
       "/b.csv": `${"x".repeat(50)}\n1\n`,
@@ -400,7 +416,7 @@ describe("a file that changes while it is read", () => {
     file.close();
   };
 
-  it("is an invalid-input when it is shorter than it was", async () => {
+  it("fails with invalid-input if it shrinks", async () => {
     const disk = diskWith({ "/a": "one\ntwo\nthree\n" });
     const splits = await input(disk).splits({ splitBytes: 4 });
     write(disk, "one\n");
@@ -411,7 +427,7 @@ describe("a file that changes while it is read", () => {
     });
   });
 
-  it("gives what was there when it grows, and the last line as a whole", async () => {
+  it("yields its original lines if it grows, and completes the last one", async () => {
     const disk = diskWith({ "/a": "one\ntw" });
     const [split] = await input(disk).splits({ splitBytes: 99 });
     write(disk, "one\ntwo\nthree\n");
@@ -430,7 +446,7 @@ describe("customInput", () => {
       },
     });
 
-  it("makes batches of strings and bytes, however many or large", { tags: "long" }, async () => {
+  it("batches strings and bytes of any number and size", { tags: "long" }, async () => {
     const records = fc.array(
       fc.oneof(
         fc.string({ unit: "grapheme" }),
@@ -448,7 +464,7 @@ describe("customInput", () => {
     expect(await readSplit(inputOf(Array(70_000).fill("a")), split)).toHaveLength(70_000);
   });
 
-  it("a record that is too large is told by its place, or skipped without moving the others'", async () => {
+  it("an oversized record fails with its location, or is skipped without shifting offsets", async () => {
     const input = inputOf(["ab", "too large", "cd"]);
     const place = { file: "table", offset: 2 };
     await expect(readSplit(input, split, 5)).rejects.toMatchObject({
@@ -467,7 +483,20 @@ describe("customInput", () => {
     expect(places).toEqual([0, 11]);
   });
 
-  it("what the reader throws is an invalid-input with its cause", async () => {
+  it("reads every split that the engine merged into one task", async () => {
+    const input = customInput({
+      splits: () => [],
+      read: ({ file }) => Readable.from([file]),
+    });
+    const more = [{ ...split, file: "other", bytes: 1 }];
+    expect(await readSplit(input, { ...split, bytes: 1, more })).toEqual(["table", "other"]);
+  });
+
+  it("rejects a record that is neither a string nor bytes", async () => {
+    await expect(readSplit(inputOf([{ id: 1 } as never]), split)).rejects.toThrow("JSON.stringify");
+  });
+
+  it("an error from the reader becomes the cause of an invalid-input", async () => {
     const cause = new Error("the table is gone");
     const input = customInput({
       splits: () => Promise.reject(cause),

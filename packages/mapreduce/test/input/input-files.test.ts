@@ -18,7 +18,7 @@ function diskWith(files: Iterable<string>): MemoryDisk {
   return disk;
 }
 
-/** Fails as soon as a folder is listed that is not one of these. */
+/** Makes listing fail for every directory except `folders`. */
 function onlyListing(disk: MemoryDisk, folders: readonly string[]): MemoryDisk {
   disk.fail(({ kind, path }) => kind === "list" && !folders.includes(path), "not-permitted");
   return disk;
@@ -35,7 +35,7 @@ describe("a glob", () => {
     .array(name, { minLength: 1, maxLength: 4 })
     .map((names) => `/in/${names.join("/")}/file.c`);
 
-  it("finds what picomatch does among all files", () => {
+  it("finds the same files as picomatch applied to every path", () => {
     fc.assert(
       fc.property(fc.array(file, { minLength: 1 }), pattern, (paths, glob) => {
         const { base, glob: rest } = picomatch.scan(`/in/${glob}`);
@@ -67,17 +67,17 @@ describe("a glob", () => {
     ["/in/20{24,25}/*1/*.log", ["/in", "/in/2024", "/in/2024/11", "/in/2025", "/in/2025/01"]],
     ["/in/{2024/12,2025/01}/*", ["/in", "/in/2024", "/in/2024/12", "/in/2025", "/in/2025/01"]],
     ["/in/2*/**", ["/in", "/in/2024", "/in/2024/11", "/in/2024/12", "/in/2025", "/in/2025/01"]],
-  ])("looks only where its pattern leads: %s", (path, folders) => {
+  ])("lists only directories that can contain matches: %s", (path, folders) => {
     expect(inputFiles(onlyListing(disk(), folders), [path])).not.toEqual([]);
   });
 
-  it("that would leave files out of other paths is refused, and says how that is written", () => {
+  it("is rejected if it is negated, with the syntax to use instead", () => {
     expect(() => inputFiles(disk(), ["/in/LIC*", "!/in/LIC*"])).toThrow("!(old*).csv");
     expect(inputFiles(disk(), ["/in/2024/!(11)/*"])).toEqual(["/in/2024/12/a.log"]);
   });
 });
 
-it("a folder that begins with _ is read if it is a partition, in folders and by globs", () => {
+it("a directory that starts with _ is read if it is a partition", () => {
   const files = ["/in/_type=order/part-00000", "/in/_type=visit/_day=1/part-00000"];
   const disk = diskWith([...files, "/in/_SUCCESS", "/in/_temporary/a=1/part", "/in/.x=1/part"]);
   expect(inputFiles(disk, ["/in"])).toEqual(files);
@@ -85,7 +85,7 @@ it("a folder that begins with _ is read if it is a partition, in folders and by 
   expect(inputFiles(disk, ["/in/_type=o*/*"])).toEqual(files.slice(0, 1));
 });
 
-describe("links", () => {
+describe("symbolic links", () => {
   let folder: string;
   beforeEach(() => {
     folder = realpathSync(mkdtempSync(join(tmpdir(), "mapreduce-links-")));
@@ -106,7 +106,7 @@ describe("links", () => {
       paths.map((path) => join(folder, path)),
     ).map((path) => path.slice(folder.length + 1));
 
-  it("in a circle end; each folder is read once, by whichever name comes first", () => {
+  it("may form a cycle; each directory is read once, under its first name", () => {
     put("in/b/file", "in/c/d/file");
     link("in", "in/b/up");
     link("in/c/d", "in/a");
@@ -125,10 +125,10 @@ describe("links", () => {
     expect(found(systemDisk, "in/*/*/file")).toEqual(["in/c/d/file"]);
   });
 
-  it("to folders are followed, and a glob does not look at those that it does not name", () => {
+  it("to directories are followed, and a glob ignores links that it cannot match", () => {
     put("elsewhere/file", "in/a.csv");
     link("elsewhere", "in/linked");
-    link("in/itself", "in/itself"); // not even its kind can be told
+    link("in/itself", "in/itself"); // even stat fails on this link
     expect(found(systemDisk, "in/linked", "in/link*/*", "in/*.csv")).toEqual([
       "in/linked/file",
       "in/linked/file",
@@ -136,7 +136,7 @@ describe("links", () => {
     ]);
   });
 
-  it("to what the job itself writes are left out, in folders, by globs, and to single files", () => {
+  it("to the job's own output are skipped, whether to a directory or to a file", () => {
     put("in/file", "out/part-0");
     link("out", "in/results");
     link("out/part-0", "in/latest");
@@ -150,12 +150,12 @@ describe("links", () => {
   });
 });
 
-describe("what the job itself writes", () => {
+describe("the job's own output", () => {
   const disk = diskWith(["/in/file", "/in/out/part-0", "/in/output/file"]);
   const own = (...paths: string[]): string[] =>
     leavingOut(["/in/out"], () => inputFiles(disk, paths));
 
-  it("is no input of it, by whatever path from above; its neighbours are", () => {
+  it("is skipped by every path above it, but its siblings are read", () => {
     const others = ["/in/file", "/in/output/file"];
     expect(own("/in")).toEqual(others);
     expect(own("/")).toEqual(others);
@@ -163,11 +163,11 @@ describe("what the job itself writes", () => {
     expect(own("/in/*/*", "/in/file")).toEqual(["/in/output/file", "/in/file"]);
   });
 
-  it("is read where a path leads there by itself: a result can be rewritten in its place", () => {
+  it("is read if a path points at it, so that a result can be rewritten in place", () => {
     expect(own("/in/out", "/in/out/*", "/in/out/part-0")).toEqual(Array(3).fill("/in/out/part-0"));
   });
 
-  it("is named as a reason when there is nothing else", () => {
-    expect(() => own("/in/o?t/*")).toThrow("and so is what the job itself writes");
+  it("is mentioned in the error if no other file matches", () => {
+    expect(() => own("/in/o?t/*")).toThrow("and so are the job's own output files");
   });
 });

@@ -1,4 +1,4 @@
-/** `read-standard-input.ts process|thread [first]`: see the test. */
+/** The child process of standard-input.test.ts. Arguments: `process|thread [first]`. */
 import { isMainThread, Worker } from "node:worker_threads";
 import { threadProgram } from "@quorate/runtime/threads";
 import type { RecordBatch } from "../../src/input/input.ts";
@@ -35,7 +35,7 @@ if (process.argv[2] === "thread" && isMainThread) {
     source: "./read-standard-input.ts",
     built: "./read-standard-input.js",
   });
-  // oxlint-disable-next-line no-new -- it ends by itself
+  // oxlint-disable-next-line no-new -- the worker exits on its own
   new Worker(program, { ...own, argv: process.argv.slice(2) });
 } else {
   void main();

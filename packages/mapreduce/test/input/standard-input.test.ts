@@ -13,7 +13,7 @@ const packageFolder = join(here, "..", "..");
 const flags = "--conditions=@quorate/source --import @oxc-node/core/register";
 const TIME_MS = 60_000;
 
-/** A program that reads standard input as lines, and says how many there are and what it meets. */
+/** The command for a program that reads standard input twice and prints the outcome. */
 const program = (where: "thread" | "process"): string =>
   `${process.execPath} ${flags} ${join(here, "read-standard-input.ts")} ${where}`;
 
@@ -36,7 +36,7 @@ describe.each(["process", "thread"] as const)("standard input, read in a %s", (w
     ],
     ["from a file", () => `${program(where)} <${lines()}`],
   ])(
-    "%s, has all of its lines, and can be read once",
+    "%s, yields all lines and can be read only once",
     async (_, command) => {
       const { stdout } = await run("bash", ["-c", command()], { cwd: packageFolder });
       expect(JSON.parse(stdout)).toEqual({
@@ -60,11 +60,11 @@ describe.each(["process", "thread"] as const)("standard input, read in a %s", (w
   );
 
   it(
-    "does not keep the process when it is never ended",
+    "does not keep the process alive if the writer never closes it",
     async () => {
       const [file = "", ...rest] = `${program(where)} first`.split(" ");
       const child = spawn(file, rest, { cwd: packageFolder, stdio: ["pipe", "pipe", "inherit"] });
-      child.stdin.on("error", () => undefined); // it has gone, as it should
+      child.stdin.on("error", () => undefined); // the child is expected to exit first
       child.stdin.write("line\n".repeat(300_000));
       const code = await new Promise((resolve) => child.once("exit", resolve));
       child.stdin.destroy();

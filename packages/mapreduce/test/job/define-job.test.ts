@@ -1,5 +1,13 @@
 import { describe, expect, it } from "vitest";
-import { defineJob, defineMapJob, textFiles, textLines, uint, utf8 } from "../../src/index.ts";
+import {
+  defineJob,
+  defineMapJob,
+  json,
+  textFiles,
+  textLines,
+  uint,
+  utf8,
+} from "../../src/index.ts";
 
 const WORDS = {
   name: "words",
@@ -11,18 +19,31 @@ const WORDS = {
   output: textFiles(),
 };
 
-/** As JavaScript has it, whose authors no type warns. */
-const later: () => unknown = async () => {};
+/** Typed loosely, because JavaScript callers get no compiler warning. */
+const asyncFunction: () => unknown = async () => {};
 
 describe("defineJob", () => {
-  it("refuses async functions, whose record would be another one when they go on", () => {
-    const refused = expect.objectContaining({
+  it.each([
+    [{ sortBy: {} }, 'did you mean "sort"'],
+    [{ partitioner: () => 0 }, 'did you mean "partition"'],
+    [{ reduce: undefined }, "use defineMapJob"],
+    [{ reduce: function* () {} }, "neither async nor a generator"],
+    [{ key: json() }, "key must be an ordered codec"],
+    [{ input: "text" }, "input must be an input such as"],
+    [{ input: [{ input: WORDS.input }], map: undefined }, "input[0].map must be"],
+    [{ output: "counts" }, "output must be an output such as"],
+  ])("rejects %o", (change, message) => {
+    expect(() => defineJob({ ...WORDS, ...change } as never)).toThrow(message);
+  });
+
+  it("rejects async functions, which would resume on another record", () => {
+    const rejected = expect.objectContaining({
       code: "invalid-job",
-      message: expect.stringContaining("must not be async"),
+      message: expect.stringContaining("neither async"),
     });
-    expect(() => defineJob({ ...WORDS, map: later })).toThrow(refused);
-    expect(() => defineJob({ ...WORDS, reduce: later })).toThrow(refused);
+    expect(() => defineJob({ ...WORDS, map: asyncFunction })).toThrow(rejected);
+    expect(() => defineJob({ ...WORDS, reduce: asyncFunction })).toThrow(rejected);
     const { name, input, output } = WORDS;
-    expect(() => defineMapJob({ name, input, output, map: later })).toThrow(refused);
+    expect(() => defineMapJob({ name, input, output, map: asyncFunction })).toThrow(rejected);
   });
 });

@@ -12,7 +12,7 @@ import { sum } from "../../src/table/folds.ts";
 import { MemoryDisk } from "../../src/testing/index.ts";
 import { putFile, runByHand, SMALL } from "../task/run-by-hand.ts";
 
-/** As Latin-1, in which each character is a byte. */
+/** Encoded as Latin-1, so that each character is one byte. */
 const character = fc.constantFrom(
   "a",
   "b",
@@ -27,7 +27,7 @@ const character = fc.constantFrom(
   "\r",
 );
 const records = fc.array(fc.string({ unit: character, maxLength: 200 }), { maxLength: 100 });
-/** Too little for texts to be taken at once, and enough. */
+/** One limit that is too small for the fast path, and one that is large enough. */
 const memory = fc.constantFrom(16_384, 16_000_000);
 const combines = fc.constantFrom(undefined, sum, (left: number, right: number) => left + right);
 
@@ -64,7 +64,7 @@ function expected(texts: readonly string[]): Map<string, number> {
   return counts;
 }
 
-it("emits what stands between white space, whatever else the bytes are", { tags: "long" }, () =>
+it("emits every whitespace-separated run of bytes", { tags: "long" }, () =>
   fc.assert(
     fc.asyncProperty(records, memory, combines, async (lines, memoryBytes, combine) => {
       const disk = new MemoryDisk();
@@ -75,7 +75,7 @@ it("emits what stands between white space, whatever else the bytes are", { tags:
   ),
 );
 
-it("a word ends with its record, though the next one stands beside it", { tags: "long" }, () =>
+it("a word ends with its record, even if the next record is adjacent", { tags: "long" }, () =>
   fc.assert(
     fc.asyncProperty(records, memory, combines, async (texts, memoryBytes, combine) => {
       const input = customInput({

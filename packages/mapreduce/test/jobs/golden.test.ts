@@ -30,12 +30,12 @@ describe.skipIf(bible.missing !== "")(`the King James Bible${bible.missing}`, ()
   const input = textLines(bible.path);
   const options = () => ({ output: join(folder, "out"), splitBytes: 1_000_000 });
 
-  it("is the text of Debian's bible-kjv-text that the figures below are of", () => {
+  it("is the version of Debian's bible-kjv-text that the other tests expect", () => {
     const sum = createHash("sha256").update(readFileSync(bible.path)).digest("hex");
     expect(sum).toBe("6f74f5589333c56c263963e6347dba662bae2d96861302e690aaae0b4a855eda");
   });
 
-  it("has so many words, counted on two threads", async () => {
+  it("wordCount on two threads gives the known counts", async () => {
     const job = join(jobs, "word-count.ts");
     await runJob(job, { ...options(), input: bible.path, workers: 2, partitions: 3 });
     const counts = outputLines().map((line) => line.split("\t"));
@@ -51,20 +51,20 @@ describe.skipIf(bible.missing !== "")(`the King James Bible${bible.missing}`, ()
     ]);
   });
 
-  it("has so many lines about shepherds, in their order", async () => {
+  it("grep finds the lines about shepherds, in order", async () => {
     await runJob(grep({ input, pattern: /\bshepherds?\b/i }), options());
     const lines = outputLines();
     expect(lines).toHaveLength(74);
     expect(lines[0]).toMatch(/^ +32 And the men are shepherds, for their trade/);
   });
 
-  it("sorted, is as GNU sort has it", async () => {
+  it("sortRecords sorts the lines by their bytes", async () => {
     await runJob(sortRecords({ input }), { ...options(), partitions: 3 });
     const text = readFileSync(bible.path, "latin1").split("\n").slice(0, -1);
     expect(outputLines()).toEqual(text.sort());
   });
 
-  it("has these as its longest verses, and names Melchizedek in two", async () => {
+  it("topK finds the longest verses, and invertedIndex the two that name Melchizedek", async () => {
     const ranked = topK({ input, k: 3, score: (record) => record.text().length });
     await runJob(ranked, options());
     const best = outputLines().map((line) => JSON.parse(line) as { score: number; text: string });

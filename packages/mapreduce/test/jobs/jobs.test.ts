@@ -23,7 +23,7 @@ import { runInMemory, type Sizes } from "./run-in-memory.ts";
 
 const MIB = 1_024 * 1_024;
 
-/** Any number of splits and parts, and memory so little that tasks spill now and then. */
+/** Varies the splits and partitions, with little enough memory that tasks sometimes spill. */
 const anySizes: fc.Arbitrary<Sizes> = fc.record({
   splitBytes: fc.integer({ min: 20, max: 2_000 }),
   partitions: fc.integer({ min: 1, max: 4 }),
@@ -34,7 +34,7 @@ const word = fc.constantFrom("the", "of", "Öl", "a", "in\tand", "wörd", "x".re
 const line = fc.array(word, { maxLength: 8 }).map((words) => words.join(" "));
 const text = fc.array(line, { maxLength: 60 });
 
-/** The lines of all parts of the output, one after the other. */
+/** Runs a job on in-memory files and returns the lines of all its output parts. */
 async function outputOf(
   files: Readonly<Record<string, string>>,
   jobOf: (disk: MemoryDisk) => Job,
@@ -62,7 +62,7 @@ const parsed = (lines: readonly string[]): unknown[] => lines.map((one) => JSON.
 const byBytes = (one: string, other: string): number =>
   Buffer.compare(Buffer.from(one), Buffer.from(other));
 
-describe("built-in jobs give what a naive program does, whatever the splits, parts and memory", () => {
+describe("built-in jobs match a naive implementation for any splits, partitions and memory", () => {
   it("wordCount", { tags: "long" }, async () => {
     await fc.assert(
       fc.asyncProperty(text, anySizes, async (lines, sizes) => {
@@ -128,7 +128,7 @@ describe("built-in jobs give what a naive program does, whatever the splits, par
   });
 
   it(
-    "sortRecords: one order through all parts, equal records as often as they are",
+    "sortRecords: a total order across parts that preserves duplicates",
     { tags: "long" },
     async () => {
       const ranges = fc.subarray(
@@ -147,7 +147,7 @@ describe("built-in jobs give what a naive program does, whatever the splits, par
     },
   );
 
-  it("sortRecordsBy: equal ones stay in the order of the input", async () => {
+  it("sortRecordsBy: records with equal keys stay in input order", async () => {
     await fc.assert(
       fc.asyncProperty(text, anySizes, async (lines, sizes) => {
         const found = await outputOf(
@@ -241,7 +241,7 @@ describe("built-in jobs give what a naive program does, whatever the splits, par
     );
   });
 
-  it("averageByKey, of a column of CSV", async () => {
+  it("averageByKey, on a CSV column", async () => {
     const row = fc.record({ name: fc.constantFrom("a", "b,c", 'd"'), price: fc.integer() });
     await fc.assert(
       fc.asyncProperty(fc.array(row), anySizes, async (rows, sizes) => {
@@ -273,8 +273,55 @@ describe("built-in jobs give what a naive program does, whatever the splits, par
   });
 });
 
+describe("built-in jobs at their limits", () => {
+  const sizes = { splitBytes: 16 * MIB, partitions: 1, memoryBytes: 16 * MIB };
+
+  it("join spills the left values of a hot key, and removes the file afterwards", async () => {
+    const lefts = Array.from({ length: 50 }, (_, index) => `${index}é`.padEnd(100_000, "x"));
+    const spilled = new Set<string>();
+    let jobDisk = new MemoryDisk();
+    const found = await outputOf(
+      { a: joined(lefts), b: "first\nsecond\n" },
+      (disk) => {
+        jobDisk = disk;
+        disk.fail(({ kind, path }) => {
+          if (kind === "append" && path.includes("quorate-join-")) spilled.add(path);
+          return false;
+        });
+        const side = { key: () => "hot", value: (record: InputRecord) => record.text() };
+        const left = { ...side, input: file(disk) };
+        return join({ left, right: { ...side, input: file(disk, "b") } });
+      },
+      sizes,
+    );
+    const expected = ["first", "second"].flatMap((right) =>
+      lefts.map((left) => JSON.stringify({ key: "hot", left, right })),
+    );
+    expect(joined(found) === joined(expected)).toBe(true);
+    expect([...spilled].map((path) => jobDisk.exists(path))).toEqual([false]);
+  });
+
+  it("topK handles the largest k when every record outranks the previous ones", async () => {
+    const lines = Array.from({ length: 25_000 }, (_, index) => String(index));
+    const found = await outputOf(
+      { a: joined(lines) },
+      (disk) => topK({ input: file(disk), k: 10_000, score: (record) => Number(record.text()) }),
+      sizes,
+    );
+    const texts = found.map((one) => (JSON.parse(one) as { readonly text: string }).text);
+    expect(texts).toEqual(lines.slice(-10_000).reverse());
+  });
+});
+
 describe("options of built-in jobs", () => {
   const input = textLines("/none");
+
+  it("join rejects a misspelled kind instead of running an inner join", () => {
+    const side = { input, key: () => "", value: () => 0 };
+    const sides = { left: side, right: side };
+    expect(() => join({ ...sides, kind: "full" as never })).toThrow('kind must be "inner" or');
+    expect(() => join({ ...sides, how: "outer" } as never)).toThrow('did you mean "kind"');
+  });
 
   it("are checked before anything runs", () => {
     const invalid = expect.objectContaining({ code: "invalid-job" });
@@ -284,7 +331,7 @@ describe("options of built-in jobs", () => {
     }
   });
 
-  it("a score that is no number is a bad record, with its place", async () => {
+  it("a score that is not a number is a bad record, with its location", async () => {
     const sizes = { splitBytes: 100, partitions: 1, memoryBytes: MIB };
     const running = outputOf(
       { a: "fine\nbad\n" },

@@ -9,11 +9,11 @@ export interface Sizes {
   readonly splitBytes: number;
   readonly partitions: number;
   readonly memoryBytes: number;
-  /** First keys of the partitions but the first, of a job that is partitioned by ranges. */
+  /** The first key of each partition except partition 0, for range partitioning. */
   readonly ranges?: readonly string[];
 }
 
-/** Runs the tasks of a job one after the other, as an executor would; the output is `/out`. */
+/** Runs a job's tasks sequentially and commits the output to `/out`. */
 export async function runInMemory(disk: MemoryDisk, job: Job, sizes: Sizes): Promise<void> {
   const loaded = await setUp(job);
   const committer = new OutputCommitter({ output: "/out", job: "test" }, { disk });

@@ -21,7 +21,7 @@ function contentOf(disk: MemoryDisk, path: string): string {
   return bytes.toString();
 }
 
-/** All files below a folder with what they hold, and none for `_SUCCESS`, which says who wrote it. */
+/** Returns the contents of all files below a directory, by relative path. */
 function filesIn(disk: MemoryDisk, folder: string): Record<string, string> {
   const files: Record<string, string> = {};
   for (const name of disk.list(folder)) {
@@ -36,7 +36,7 @@ function filesIn(disk: MemoryDisk, folder: string): Record<string, string> {
   return files;
 }
 
-/** What stands at the output's name: the text of its parts, checked to be of one job, or nothing. */
+/** Returns the job whose parts are at the output path, or "nothing". Fails if they are mixed. */
 function outputOf(disk: MemoryDisk): string {
   if (!disk.exists(OUTPUT)) return "nothing";
   const { _SUCCESS: success, ...parts } = filesIn(disk, OUTPUT);
@@ -48,12 +48,12 @@ function outputOf(disk: MemoryDisk): string {
   return text;
 }
 
-/** A job of two tasks, one of which was tried twice; each part holds the job's name. */
+/** Runs a job of two tasks, one of which has two attempts. Each part contains the job's ID. */
 function runJob(disk: MemoryDisk, job: string, overwrite: boolean): void {
   const committer = new OutputCommitter({ output: OUTPUT, job, overwrite }, { disk });
   committer.begin();
   const first = committer.makeAttemptFolder({ task: 0, attempt: 0 });
-  write(disk, `${first}/part-00000`, "of an attempt that does not count");
+  write(disk, `${first}/part-00000`, "written by a losing attempt");
   const second = committer.makeAttemptFolder({ task: 0, attempt: 1 });
   write(disk, `${second}/part-00000`, job);
   committer.commitTask({ task: 0, attempt: 1 });
@@ -81,7 +81,9 @@ const SURVIVALS: [name: string, survival: () => Survival][] = [
   ]),
 ];
 
-/** Runs `action` on a disk as `prepare` makes it, stopped at its first operation, its second …. */
+/**
+ * Runs `action` on a fresh disk repeatedly, crashing at its first operation, its second, and so on.
+ */
 function crashingEverywhere(
   prepare: () => MemoryDisk,
   action: (disk: MemoryDisk) => void,
@@ -104,13 +106,13 @@ function crashingEverywhere(
 }
 
 describe("OutputCommitter", () => {
-  it("makes one output of the attempts that were committed, and leaves nothing else", () => {
+  it("publishes the committed attempts as one output, and leaves nothing else", () => {
     const disk = diskWith("first");
     expect(outputOf(disk)).toBe("first");
     expect(disk.list("/data")).toEqual(["out"]);
   });
 
-  it("SPARK-9899: no attempt writes into the output's folder, and one attempt of a task counts", () => {
+  it("SPARK-9899: attempts never write into the output, and only one per task is committed", () => {
     const disk = diskWith(undefined);
     const committer = new OutputCommitter({ output: OUTPUT, job: "j" }, { disk });
     committer.begin();
@@ -126,7 +128,7 @@ describe("OutputCommitter", () => {
     expect(filesIn(disk, OUTPUT)).toMatchObject({ "part-00000": "attempt 1" });
   });
 
-  it("output-exists: without overwrite at the beginning, and also when it comes to be later", () => {
+  it("without overwrite, fails if the output exists at the start or appears later", () => {
     const disk = diskWith("first");
     const exists = expect.objectContaining({ code: "output-exists" });
     expect(() => runJob(disk, "second", false)).toThrow(exists);
@@ -140,27 +142,38 @@ describe("OutputCommitter", () => {
     expect(disk.list("/data")).toEqual(["late", "out"]);
   });
 
-  it("overwrites outputs of jobs, and no folder that is something else", () => {
+  it("rejects a URL instead of creating a local directory named after it", () => {
+    const options = { output: "s3://bucket/out", job: "j" };
+    expect(() => new OutputCommitter(options)).toThrow("the output is a URL (s3://...)");
+  });
+
+  it("does not build paths from a corrupt intent file", () => {
+    const disk = diskWith("first");
+    write(disk, "/data/.out.replacing", '{"job":"x/../other"}');
+    expect(() => recoverOutput(disk, OUTPUT)).toThrow("is corrupt");
+  });
+
+  it("overwrites only job outputs and empty directories", () => {
     const disk = diskWith(undefined);
     disk.makeFolder(OUTPUT);
     runJob(disk, "over-an-empty-folder", true);
     runJob(disk, "second", true);
     expect(outputOf(disk)).toBe("second");
     disk.remove(`${OUTPUT}/_SUCCESS`);
-    expect(() => runJob(disk, "third", true)).toThrow("is no job's output, and is not overwritten");
+    expect(() => runJob(disk, "third", true)).toThrow("is not the output of a job");
     expect(disk.list(OUTPUT)).toEqual(["part-00000", "place=far"]);
   });
 
-  it("a job whose task has committed nothing is not committed", () => {
+  it("a job cannot commit while a task has no committed attempt", () => {
     const disk = diskWith(undefined);
     const committer = new OutputCommitter({ output: OUTPUT, job: "j" }, { disk });
     committer.begin();
-    expect(() => committer.commitJob(1)).toThrow("task 0 has committed no attempt");
+    expect(() => committer.commitJob(1)).toThrow("task 0 has no committed attempt");
     committer.abort();
     expect(disk.list("/data")).toEqual([]);
   });
 
-  it("a task that was committed stays so after a crash", () => {
+  it("a committed task survives a crash", () => {
     const disk = diskWith(undefined);
     const options = { output: OUTPUT, job: "j" };
     const committer = new OutputCommitter(options, { disk });
@@ -176,7 +189,7 @@ describe("OutputCommitter", () => {
     expect(filesIn(disk, OUTPUT)).toMatchObject({ "place=far/part-00000": "j" });
   });
 
-  it("a full disk is no-space, and abort leaves what was there before", () => {
+  it("a full disk fails with no-space, and abort preserves the previous output", () => {
     const disk = diskWith("first");
     disk.fail(({ kind, path }) => kind === "append" && path.endsWith("_SUCCESS"), "no-space");
     const committer = new OutputCommitter(
@@ -191,9 +204,9 @@ describe("OutputCommitter", () => {
   });
 
   describe.each(SURVIVALS)(
-    "a crash at any operation, of what is not durable survives %s",
+    "a crash at any operation (surviving unsynced changes: %s)",
     (_, survival) => {
-      it("leaves nothing or the whole new output, where there was none", () => {
+      it("leaves no output or the complete new one, if none existed", () => {
         const prepare = (): MemoryDisk => diskWith(undefined);
         const seen = new Set<string>();
         const operations = crashingEverywhere(
@@ -210,7 +223,7 @@ describe("OutputCommitter", () => {
         expect([...seen].sort()).toEqual(["new", "nothing"]);
       });
 
-      it("leaves the old or the new output, and once that is the new one it stays", () => {
+      it("leaves the old or the new output, and a second crash does not change which", () => {
         const prepare = (): MemoryDisk => diskWith("old");
         const seen = new Set<string>();
         crashingEverywhere(
@@ -231,7 +244,7 @@ describe("OutputCommitter", () => {
       });
 
       it(
-        "crashing once more at any operation of the recovery changes nothing of that",
+        "followed by a crash at any operation of the recovery still leaves the new output",
         { tags: "long" },
         () => {
           const prepare = (): MemoryDisk => diskWith("old");
@@ -266,7 +279,7 @@ describe("OutputCommitter", () => {
         },
       );
 
-      it("the same job can be taken up again from what it had committed", () => {
+      it("lets the same job resume from its committed tasks", () => {
         crashingEverywhere(
           () => diskWith("old"),
           (disk) => runJob(disk, "new", true),
@@ -283,7 +296,7 @@ describe("OutputCommitter", () => {
     },
   );
 
-  it("abort after a failure at any operation leaves the old or the new output, and no more", () => {
+  it("abort after a failure at any operation leaves only the old or the new output", () => {
     for (let at = 1; ; at += 1) {
       const disk = diskWith("old");
       const failing = disk.operations + at;
@@ -299,7 +312,7 @@ describe("OutputCommitter", () => {
     }
   });
 
-  it("two processes that finish the same replacement do not get into each other's way", () => {
+  it("two processes can complete the same replacement concurrently", () => {
     const steps = crashingEverywhere(
       () => diskWith("old"),
       (disk) => runJob(disk, "new", true),
@@ -309,7 +322,7 @@ describe("OutputCommitter", () => {
     for (let at = 1; at < steps; at += 1) {
       const disk = diskWith("old");
       const start = disk.operations;
-      // Another process finishes it, just before this one does its operation number `at`.
+      // Another process runs the recovery just before this one's operation number `at`.
       let isOther = false;
       disk.fail(({ number }) => {
         if (!isOther && number === start + at) {

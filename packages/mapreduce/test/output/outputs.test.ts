@@ -15,7 +15,7 @@ function bytesOf(disk: MemoryDisk, path: string): Buffer {
   return bytes;
 }
 
-/** Writes `records` as part 7, crashes so that only what is durable stays, and reads its file. */
+/** Writes `records` as part 7, crashes the disk, and returns the durable contents of the file. */
 function written<R>(output: Output<R>, records: readonly R[], name: string): Buffer {
   const disk = new MemoryDisk();
   const writer = output.open({ disk, folder: "/", part: 7 });
@@ -35,7 +35,7 @@ const text = fc.oneof(
 
 describe("textFiles", () => {
   it(
-    "writes each record as a line, durable once closed, text and bytes of any size alike",
+    "writes strings and bytes of any size as lines that are durable after close",
     { tags: "long" },
     () => {
       fc.assert(
@@ -50,7 +50,7 @@ describe("textFiles", () => {
   );
 
   it(
-    "packs with gzip in members, which gunzip of Node and of the system take as one",
+    "writes gzip members that both zlib and the gzip command read as one stream",
     { tags: "long" },
     () => {
       const records = Array.from({ length: 300_000 }, (_, index) => `record ${index}`);
@@ -62,7 +62,17 @@ describe("textFiles", () => {
     },
   );
 
-  it("counts bytes before they are packed, and writes in few large pieces", () => {
+  it("an empty compressed part is a valid gzip file", () => {
+    const compressed = written(textFiles({ gzip: true }), [], "part-00007.gz");
+    expect(compressed.length).toBeGreaterThan(0);
+    expect(gunzipSync(compressed)).toHaveLength(0);
+  });
+
+  it.each([[5], [{ a: 1 }], [[1, 2]], [undefined]])("rejects the record %j", (record) => {
+    expect(() => written(textFiles(), [record as never], "")).toThrow("takes strings or bytes");
+  });
+
+  it("counts uncompressed bytes, and buffers its writes", () => {
     const disk = new MemoryDisk();
     const writer = textFiles({ gzip: true }).open({ disk, folder: "/", part: 0 });
     for (let index = 0; index < 100_000; index += 1) writer.write("0123456789");
@@ -72,7 +82,7 @@ describe("textFiles", () => {
     expect(disk.operations).toBeLessThan(6);
   });
 
-  it("a full disk is no-space, a failing one output-failed; abandon then closes quietly", () => {
+  it("a full disk is no-space, other errors are output-failed, and abandon still works", () => {
     const disk = new MemoryDisk({ capacityBytes: 100 });
     const writer = textFiles().open({ disk, folder: "/", part: 0 });
     writer.write("x".repeat(100));
@@ -85,7 +95,7 @@ describe("textFiles", () => {
 });
 
 describe("jsonLinesFiles", () => {
-  it("writes what JSON.parse reads, a line each", () => {
+  it("writes one line of JSON per record", () => {
     fc.assert(
       fc.property(fc.array(fc.jsonValue()), (records) => {
         const lines = written(jsonLinesFiles(), records, "part-00007.jsonl").toString().split("\n");
@@ -96,13 +106,15 @@ describe("jsonLinesFiles", () => {
   });
 });
 
-it("outputs that lack what they need say so when the job is defined, not when it writes", () => {
-  const says = (message: string): unknown =>
+it("outputs validate their arguments when the job is defined", () => {
+  const invalidJob = (message: string): unknown =>
     expect.objectContaining({ code: "invalid-job", message: expect.stringContaining(message) });
-  expect(() => csvOutput(undefined as never)).toThrow(says("columns"));
-  expect(() => csvOutput({ columns: [] })).toThrow(says("columns"));
-  expect(() => partitionedFolders(undefined as never, jsonLinesFiles())).toThrow(says("fields"));
-  expect(() => partitionedFolders(() => ({}), undefined as never)).toThrow(says("an output"));
+  expect(() => csvOutput(undefined as never)).toThrow(invalidJob("columns"));
+  expect(() => csvOutput({ columns: [] })).toThrow(invalidJob("columns"));
+  expect(() => partitionedFolders(undefined as never, jsonLinesFiles())).toThrow(
+    invalidJob("fields"),
+  );
+  expect(() => partitionedFolders(() => ({}), undefined as never)).toThrow(invalidJob("an output"));
 });
 
 describe("csvOutput", () => {
@@ -120,9 +132,22 @@ describe("csvOutput", () => {
     );
   });
 
-  it("an empty field alone in its line is quoted, so that no reader leaves it out", () => {
+  it("a row of one empty field is quoted, so that readers do not skip it", () => {
     const single = csvOutput<object>({ columns: ["a"], header: false });
     expect(written(single, [{ a: "" }, {}], "part-00007.csv").toString()).toBe('""\n""\n');
+  });
+
+  it("with byteOrderMark, each file starts with the mark, with or without a header", () => {
+    const file = (header: boolean): string => {
+      const marked = csvOutput({ columns: ["城市"], header, byteOrderMark: true });
+      return written(marked, [["北京"]], "part-00007.csv").toString();
+    };
+    expect(file(true)).toBe("\ufeff城市\n北京\n");
+    expect(file(false)).toBe("\ufeff北京\n");
+  });
+
+  it.each([["a,b"], [5], [null], [new Map([["a", 1]])]])("rejects the record %o", (record) => {
+    expect(() => written(output, [record as never], "")).toThrow("takes plain objects or arrays");
   });
 
   const cells = (value: CsvValue, options: Partial<CsvOutputOptions> = {}): string => {
@@ -130,7 +155,7 @@ describe("csvOutput", () => {
     return written(single, [[value, 0]], "part-00007.csv").toString();
   };
 
-  it("with escapeFormulas, no cell is a formula to a spreadsheet, and numbers stay numbers", () => {
+  it("with escapeFormulas, formulas become text and numbers are unchanged", () => {
     const escaped = (value: CsvValue): string => cells(value, { escapeFormulas: true });
     for (const sign of ["=", "+", "-", "@", "\t", "\r", "\n", "\0", "＝", "＋", "－", "＠"]) {
       expect(escaped(`${sign}SUM(A1)`)).toBe(`"'${sign}SUM(A1)",0\n`);
@@ -140,7 +165,7 @@ describe("csvOutput", () => {
     expect(escaped("=1\nmore lines")).toBe(`"'=1\nmore lines",0\n`);
     expect(escaped("+39 06 1234")).toBe(`"'+39 06 1234",0\n`);
     expect(escaped("-5+cmd|' /C calc'!A0")).toBe(`"'-5+cmd|' /C calc'!A0",0\n`);
-    expect(escaped("a;=1+1")).toBe('"a;=1+1",0\n'); // a spreadsheet may take ; for the delimiter
+    expect(escaped("a;=1+1")).toBe('"a;=1+1",0\n'); // a spreadsheet may split cells at ;
     for (const number of [-5, -0.25, -1e-9, -7n, "-5", "-1.5e3", 5, "5"]) {
       expect(escaped(number)).toBe(`${number},0\n`);
     }
@@ -150,7 +175,7 @@ describe("csvOutput", () => {
     }
   });
 
-  it("without escapeFormulas, cells are as they are", () => {
+  it("without escapeFormulas, cells are unchanged", () => {
     fc.assert(
       fc.property(fc.constantFrom("=", "+", "-", "@", ""), fc.nat(), (sign, number) => {
         expect(cells(`${sign}${number}`)).toBe(`${sign}${number},0\n`);
@@ -158,9 +183,9 @@ describe("csvOutput", () => {
     );
   });
 
-  it("refuses records with more or fewer fields, and delimiters that cannot be one", () => {
+  it("rejects an array of the wrong length, and invalid delimiters", () => {
     const writer = output.open({ disk: new MemoryDisk(), folder: "/", part: 0 });
-    expect(() => writer.write([1])).toThrow("1 fields for 2 columns");
+    expect(() => writer.write([1])).toThrow("1 fields, but csvOutput has 2 columns");
     for (const delimiter of ['"', "\n", "", ";;"]) {
       expect(() => csvOutput({ columns: ["a"], delimiter })).toThrow("delimiter must be");
     }
@@ -176,7 +201,15 @@ describe("partitionedFolders", () => {
     maxOpenFiles: 2,
   });
 
-  it("puts records into folders by their fields, names escaped as Hive does", () => {
+  it("treats a missing field as null, and rejects an object as a directory name", () => {
+    const disk = new MemoryDisk();
+    const writer = byPlace.open({ disk, folder: "/", part: 0 });
+    writer.write({ year: 1 } as Sale);
+    expect(disk.list("/")).toEqual(["place=__HIVE_DEFAULT_PARTITION__"]);
+    expect(() => writer.write({ place: {} } as never)).toThrow('partition field "place" must be');
+  });
+
+  it("writes records to directories named after their fields, escaped as in Hive", () => {
     const disk = new MemoryDisk();
     const output = partitionedFolders<Sale>(({ place, year }) => ({ place, year }), placesAsText());
     const writer = output.open({ disk, folder: "/", part: 3 });
@@ -197,7 +230,7 @@ describe("partitionedFolders", () => {
     );
   });
 
-  it("has no more files open than it may; later records of a closed one make a further piece", () => {
+  it("respects maxOpenFiles, and starts a new file for a directory that it closed", () => {
     const open = new Set<string>();
     let most = 0;
     const disk = new MemoryDisk();
@@ -237,7 +270,7 @@ describe("partitionedFolders", () => {
     expect(disk.list("/place=b")).toEqual(["part-00000-0001.jsonl", "part-00000.jsonl"]);
   });
 
-  it("every record is in its folder, whatever their order", () => {
+  it("every record reaches its directory, in any order of records", () => {
     const places = fc.array(fc.constantFrom("a", "b", "c", "d", "e"), { maxLength: 40 });
     fc.assert(
       fc.property(places, (order) => {
@@ -259,7 +292,7 @@ describe("partitionedFolders", () => {
   });
 });
 
-/** Only the places, as text. */
+/** An output that writes only the place of each record. */
 function placesAsText(): Output<{ readonly place: string | null }> {
   return {
     open: (target) => {

@@ -15,8 +15,8 @@ import { putFile, runByHand, SMALL } from "./run-by-hand.ts";
 
 /** Each with what a message calls it. */
 const NO_NUMBERS: readonly (readonly [value: unknown, name: string])[] = [
-  ["30", "the text '30'"],
-  ["", "the text ''"],
+  ["30", "the string '30'"],
+  ["", "the string ''"],
   [null, "null"],
   [undefined, "undefined"],
   [Number.NaN, "NaN"],
@@ -112,7 +112,7 @@ describe("what is no number is no number: a bad record that names the value and 
       read: (from, start, end) => float64.read(from, start, end),
     };
     for (const [wrong, name] of [
-      ["30", "the text '30'"],
+      ["30", "the string '30'"],
       [null, "null"],
     ] as const) {
       const jobOf = (disk: MemoryDisk): Job =>
@@ -189,7 +189,7 @@ describe("a value that its codec would change", () => {
     [utf8, "a", 7, "7"],
     [utf8, "a", null, "null"],
     [utf8, "a", [], "[]"],
-    [bytes, Uint8Array.of(1), "1", "the text '1'"],
+    [bytes, Uint8Array.of(1), "1", "the string '1'"],
   ];
   it.each(cases)("of $name is a bad record, combined or not", async (value, right, wrong, name) => {
     for (const isCombined of [false, true]) {
@@ -214,7 +214,7 @@ describe("a value that its codec would change", () => {
     });
     await expect(runByHand(job, disk, ONE)).rejects.toMatchObject({
       code: "bad-record",
-      message: expect.stringContaining("not the text '1'"),
+      message: expect.stringContaining("not the string '1'"),
     });
   });
 
@@ -235,7 +235,7 @@ describe("a value that its codec would change", () => {
       output: textFiles(),
     });
     await expect(runByHand(job, disk, ONE)).rejects.toThrow(
-      "combine returned what cannot be written: uint takes whole numbers from 0, not NaN",
+      "combine returned what cannot be written: uint takes integers from 0 to 2^53 - 1, not NaN",
     );
   });
 });
