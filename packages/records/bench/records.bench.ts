@@ -15,15 +15,18 @@ interface Order {
 
 function orders(count: number): Order[] {
   return Array.from({ length: count }, (_, id) => ({
-    ...{ id, city: CITIES[id % 5]!, total: ((id * 7_919) % 100_000) / 100 },
-    ...{ note: `left, at the ${id % 3 ? "door" : '"red" door'}`, at: "2024-05-01T12:00:00.000Z" },
+    id,
+    city: CITIES[id % 5]!,
+    total: ((id * 7_919) % 100_000) / 100,
+    note: `left, at the ${id % 3 ? "door" : '"red" door'}`,
+    at: "2024-05-01T12:00:00.000Z",
   }));
 }
 
 const quoted = (text: string): string => `"${text.replaceAll('"', '""')}"`;
 const FIELDS = { city: "text", total: "number" } as const;
 
-/** Megabytes per second of processor time, since others use the machine. */
+/** Measures megabytes per second of CPU time, which other load on the machine barely affects. */
 function rate(bytes: Uint8Array, read: () => Promise<number> | number): () => Promise<Sample> {
   return async () => {
     const before = process.cpuUsage();
@@ -35,19 +38,19 @@ function rate(bytes: Uint8Array, read: () => Promise<number> | number): () => Pr
 
 async function sumOf(bytes: Uint8Array, format: RecordFormat<{ total: number }>): Promise<number> {
   let sum = 0;
-  for await (const { total } of readRecords(piecesOf(bytes), format)) sum += total;
+  for await (const { total } of readRecords(chunksOf(bytes), format)) sum += total;
   return sum;
 }
 
-/** As a file is read. */
-async function* piecesOf(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+/** Yields chunks of the size that a file stream has. */
+async function* chunksOf(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   for (let at = 0; at < bytes.length; at += 65_536) yield bytes.subarray(at, at + 65_536);
 }
 
 const sum = (rows: readonly { readonly total: string | number }[]): number =>
   rows.reduce((total, row) => total + Number(row.total), 0);
 
-/** Two of five fields, from bytes to their sum. */
+/** Reads two of five fields from bytes, and sums one of them. */
 const bench: Bench = defineBench(async (options) => {
   const all = orders(options.quick ? 1_000 : 200_000);
   const line = ({ id, city, total, note, at }: Order): string =>

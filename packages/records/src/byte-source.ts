@@ -1,83 +1,61 @@
-/** Bytes in their order. */
+import { describeValue } from "@quorate/runtime/options";
+import { RecordsError } from "./records-error.ts";
+
+/** A sequence of bytes that the reader pulls. */
 export interface ByteSource {
   /**
-   * Puts bytes at the beginning of `into`; returns how many, 0 only at the end. A promise only where it
-   * must wait: what comes from a disk does not, and costs none.
+   * Copies the next bytes to the start of `into` and returns their number, which is 0 only at the
+   * end. A source that does not have to wait may return the number without a promise.
    */
   read(into: Uint8Array): number | Promise<number>;
   close(): void;
 }
 
-/** Chunks of any size, in which an empty one means nothing; text becomes UTF-8. Closing it ends the iteration. */
+/**
+ * Creates a source from chunks of any size. Strings are encoded as UTF-8, and empty chunks are
+ * ignored. Closing the source stops the iteration.
+ */
 export function chunkSource(chunks: AsyncIterable<Uint8Array | string>): ByteSource {
   const iterator = chunks[Symbol.asyncIterator]();
   let chunk: Uint8Array = new Uint8Array(0);
+  /** The first half of a surrogate pair that ended the previous string. */
+  let highSurrogate = "";
+  const encode = (value: unknown): Uint8Array => {
+    if (ArrayBuffer.isView(value)) return value as Uint8Array;
+    if (typeof value !== "string") {
+      const message = `each chunk must be a Uint8Array or a string, not ${describeValue(value)}`;
+      throw new RecordsError("invalid-option", message);
+    }
+    const text = highSurrogate + value;
+    highSurrogate = /[\ud800-\udbff]/.test(text.slice(-1)) ? text.slice(-1) : "";
+    return Buffer.from(highSurrogate ? text.slice(0, -1) : text);
+  };
   return {
     read: async (into) => {
       while (chunk.length === 0) {
         const next = await iterator.next();
-        if (next.done) return 0;
-        chunk = typeof next.value === "string" ? Buffer.from(next.value) : next.value;
+        if (next.done && !highSurrogate) return 0;
+        chunk = next.done ? Buffer.from(highSurrogate) : encode(next.value);
+        if (next.done) highSurrogate = "";
       }
       const count = Math.min(chunk.length, into.length);
       into.set(chunk.subarray(0, count));
       chunk = chunk.subarray(count);
       return count;
     },
-    // Who closes early has no use for an error of it.
+    // A caller that closes early has no use for an error from the iterator.
     close: () => void iterator.return?.().then(undefined, () => undefined),
   };
 }
 
-/** A source whose first bytes were looked at, and are read again. */
-export interface Begun {
-  readonly head: Uint8Array;
-  /** There are no more. */
-  readonly isWhole: boolean;
-  readonly source: ByteSource;
-}
-
-/** `headBytes`, or all there are; of what is live, no more than it takes to have a line. */
-export async function begun(source: ByteSource, headBytes: number, isLive = false): Promise<Begun> {
-  const into = new Uint8Array(headBytes);
-  let length = 0;
-  let isWhole = false;
-  while (length < headBytes) {
-    const read = source.read(into.subarray(length));
-    const count = typeof read === "number" ? read : await read;
-    length += count;
-    isWhole = count === 0;
-    if (isWhole || (isLive && into.subarray(0, length).includes(LINE_FEED))) break;
-  }
-  const head = into.subarray(0, length);
-  return { head, isWhole, source: withHead(head, source) };
-}
-
-const LINE_FEED = 0x0a;
-
-/** `head`, then what `source` has. */
-function withHead(head: Uint8Array, source: ByteSource): ByteSource {
-  let rest = head;
-  return {
-    read: (into) => {
-      if (rest.length === 0) return source.read(into);
-      const count = Math.min(rest.length, into.length);
-      into.set(rest.subarray(0, count));
-      rest = rest.subarray(count);
-      return count;
-    },
-    close: () => source.close(),
-  };
-}
-
-/** The bytes of a source, piece by piece; closes it in the end. */
+/** Yields the bytes of a source in chunks, and closes the source afterwards. */
 export async function* chunksOf(
   source: ByteSource,
   chunkBytes: number,
 ): AsyncGenerator<Uint8Array> {
   try {
     for (;;) {
-      // Each chunk is one of its own: a stream may hold several.
+      // The buffer cannot be reused, because a stream may hold several chunks.
       const chunk = Buffer.allocUnsafe(chunkBytes);
       const read = source.read(chunk);
       const count = typeof read === "number" ? read : await read;
@@ -89,15 +67,16 @@ export async function* chunksOf(
   }
 }
 
-/** Passes over so many bytes, or to the end. */
-export async function skip(source: ByteSource, bytes: number): Promise<void> {
-  const into = new Uint8Array(Math.min(bytes, SKIPPED_BYTES));
+const SKIP_BUFFER_BYTES = 64 * 1_024;
+
+/** Discards the given number of bytes. Returns how many were missing at the end of the source. */
+export async function skip(source: ByteSource, bytes: number): Promise<number> {
+  const into = new Uint8Array(Math.min(bytes, SKIP_BUFFER_BYTES));
   for (let left = bytes; left > 0;) {
     const read = source.read(into.subarray(0, left));
     const count = typeof read === "number" ? read : await read;
-    if (count === 0) return;
+    if (count === 0) return left;
     left -= count;
   }
+  return 0;
 }
-
-const SKIPPED_BYTES = 64 * 1_024;

@@ -1,193 +1,276 @@
-import { begun, type ByteSource } from "./byte-source.ts";
-import { checkDelimiter, csvFields } from "./csv.ts";
-import { HEAD_BYTES, type OpenedText } from "./open-text.ts";
-import { type RecordBatch, RecordCutter } from "./record-cutter.ts";
-import { RecordsError } from "./records-error.ts";
+import { isUtf8 } from "node:buffer";
+import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { checkDelimiter } from "./csv.ts";
+import { AmbiguousCsv, detectDelimiter, detectHeader, type Hints } from "./csv-detect.ts";
+import { type Extent, type HeadRow, HeadRows, NeedMoreBytes } from "./csv-head-rows.ts";
+import { describeInvalidText } from "./invalid-text.ts";
+import { RecordsError, validate } from "./records-error.ts";
 
 export interface CsvOptions {
   /**
-   * One character; with a space behind it (`", "`), spaces before a field are none of it.
+   * The field delimiter, one character. If a space follows it (`", "`), spaces before a field are
+   * ignored.
    *
-   * @default what an Excel line `sep=;` says, or the first rows look like; else ","
+   * @default taken from Excel's `sep=;` line, or detected from the first rows
    */
   readonly delimiter?: string | undefined;
-  /** Whether a row above the records names the columns. @default true */
+  /**
+   * Whether the file has a header. If this is not set, a first row that looks like a record is an
+   * error.
+   *
+   * @default true, or false if `columns` is set
+   */
   readonly header?: boolean | undefined;
+  /**
+   * The number of rows to skip at the start of the file, such as titles. Blank rows count, and
+   * Excel's `sep=;` line does not. Any value, including 0, turns off the detection of titles.
+   *
+   * @default titles are detected
+   */
+  readonly skipRows?: number | undefined;
+  /**
+   * The number of rows in the header. The cells of a column are joined with spaces, and a merged
+   * cell applies to each column that it spans: `Sales` above `Q1` becomes `Sales Q1`.
+   *
+   * @default 1
+   */
+  readonly headerRows?: number | undefined;
+  /** Column names for a file without a header. With `header: true`, they replace the header's. */
+  readonly columns?: readonly string[] | undefined;
 }
 
-/** What the beginning of a CSV file tells of the rest. */
+/** @internal */
+export const CSV_OPTION_RULES: OptionRules<CsvOptions> = {
+  delimiter: is.string,
+  header: critical(is.boolean, ["hasHeader"]),
+  skipRows: critical(is.integer({ min: 0 }), ["skipLines"]),
+  headerRows: is.integer({ min: 1 }),
+  columns: is.arrayOf(is.nonEmptyString),
+};
+
+/** The layout of a CSV file, as determined from its first rows and the options. */
 export interface CsvHead {
   readonly delimiter: string;
-  /** Nobody said it: it is what the first rows look like. */
+  /** Whether the delimiter was detected, as opposed to set by an option or a `sep=;` line. */
   readonly isDelimiterGuessed: boolean;
-  /** Trimmed, each different from the others; undefined without a header. */
+  /** The line end to cut records with. */
+  readonly lineEnd: "\n" | "\r";
+  /** Unique column names. Empty for an empty file, and undefined if the columns have no names. */
   readonly columns: readonly string[] | undefined;
-  /** What begins before is no record: it is the header, or stands above it. */
+  /** Offset at which the titles and the header end, before the last line end. */
   readonly offset: number;
-  /** Ends of lines before that. */
+  /** The number of line ends before `offset`. */
   readonly line: number;
+  /** The number of titles and other rows skipped above the header, not counting blank rows. */
+  readonly skippedRows: number;
 }
 
-interface Row {
-  readonly fields: readonly string[];
-  readonly end: number;
+/** The options of `readCsvHead`. */
+export interface CsvHeadOptions extends CsvOptions {
+  /** Columns that the caller will read. A row that has them all is the header. */
+  readonly expectedNames?: readonly string[] | undefined;
+  /** Takes the first row as the header if in doubt, for formats that have no options to set. */
+  readonly isLenient?: boolean | undefined;
 }
-
-const DELIMITERS = [",", ";", "\t", "|"];
-const LOOKED_AT_ROWS = 20;
-
-const LARGEST_HEAD_BYTES = 32 * 1_024 * 1_024;
 
 /**
- * What `readCsvHead` says of a text, and the text behind that. A header is looked for in up to 32 MiB.
+ * Validates the CSV options, and ignores other keys.
  *
- * @throws {RecordsError} the same; `source` is left open then.
+ * @throws {RecordsError} `invalid-option`
+ * @internal
  */
-export async function openCsv(
-  { source, head, isWhole, lineEnd }: OpenedText,
-  options: CsvOptions = {},
-): Promise<{ readonly csv: CsvHead; readonly source: ByteSource }> {
-  let text = { source, head, isWhole };
-  for (let bytes = 8 * HEAD_BYTES; ; bytes *= 8) {
-    try {
-      const csv = readCsvHead(text.head, text.isWhole, lineEnd, options);
-      // What was looked at is there at once.
-      if (csv.offset > 0) void text.source.read(new Uint8Array(csv.offset));
-      return { csv, source: text.source };
-    } catch (error) {
-      if (text.isWhole || bytes > LARGEST_HEAD_BYTES) throw error;
-    }
-    text = await begun(text.source, bytes);
+export function checkCsvOptions(options: CsvOptions): void {
+  const { delimiter, header, skipRows, headerRows, columns } = options;
+  validate.options(
+    "openCsv",
+    { delimiter, header, skipRows, headerRows, columns },
+    CSV_OPTION_RULES,
+  );
+  if (delimiter !== undefined) checkDelimiter(delimiter);
+  if (columns && (columns.length === 0 || new Set(columns).size < columns.length)) {
+    const message = `columns must be one or more distinct names, not ${JSON.stringify(columns)}`;
+    throw new RecordsError("invalid-option", message);
+  }
+  if (headerRows !== undefined && header === false) {
+    throw new RecordsError("invalid-option", "headerRows cannot be combined with header: false");
   }
 }
 
 /**
- * Finds the header and the delimiter in the first bytes of a file, which are UTF-8 without a byte-order
- * mark. Empty rows and titles are passed over: a title is a row with one cell above a row of names.
+ * Determines the layout of a CSV file from its first bytes, which are UTF-8 without a byte-order
+ * mark. Returns undefined if more bytes are needed.
  *
- * @param isWhole Whether `head` is all of the file.
- * @throws {RecordsError} `invalid-input` when the header is longer than `head`, or broken.
+ * @throws {RecordsError} `invalid-input` if the layout is ambiguous or the header is invalid.
  */
 export function readCsvHead(
-  head: Uint8Array,
-  isWhole: boolean,
-  lineEnd: "\n" | "\r",
-  { delimiter: wanted, header = true }: CsvOptions,
-): CsvHead {
-  if (wanted !== undefined) checkDelimiter(wanted);
-  const excel = /^"?sep=([^"\r\n])"?(?=[\r\n])/u.exec(Buffer.from(head.subarray(0, 16)).toString());
-  const from = excel ? excel[0].length : 0;
-  const rows = (delimiter: string): readonly Row[] =>
-    rowsOf(head, from, isWhole, lineEnd, delimiter);
-  const delimiter = wanted ?? excel?.[1] ?? guessDelimiter(rows);
-  const told = { delimiter, isDelimiterGuessed: wanted === undefined && !excel };
-  if (!header) return { ...told, columns: undefined, offset: from, line: 0 };
-  const all = rows(delimiter);
-  const row = all[titlesAbove(all)];
-  if (row) {
-    const line =
-      Buffer.from(head.subarray(0, row.end)).toString("latin1").split(lineEnd).length - 1;
-    return { ...told, columns: columnNames(row.fields), offset: row.end, line };
-  }
-  if (isWhole) return { ...told, columns: [], offset: from, line: 0 };
-  const message = `there is no header in the first ${head.length} bytes`;
-  throw new RecordsError("invalid-input", message, { place: { offset: 0, line: 1 } });
-}
-
-function rowsOf(
-  head: Uint8Array,
-  from: number,
-  isWhole: boolean,
-  lineEnd: "\n" | "\r",
-  delimiter: string,
-): readonly Row[] {
-  const length = head.length - from;
-  const cutter = new RecordCutter({
-    ...{ maxRecordBytes: length, skipsBlank: true },
-    ...{ lineEnd, delimiter, offset: from },
-  });
-  cutter.room(length).set(head.subarray(from));
-  cutter.filled(length);
-  const rows: Row[] = [];
-  const take = ({ bytes, starts, ends, count, offset }: RecordBatch): void => {
-    for (let at = 0; at < count && rows.length < LOOKED_AT_ROWS; at++) {
-      const text = Buffer.from(bytes.subarray(starts[at], ends[at])).toString();
-      rows.push({ fields: csvFields(text, delimiter), end: offset + (ends[at] as number) });
-    }
-  };
+  head: Buffer,
+  extent: Extent,
+  options: CsvHeadOptions,
+): CsvHead | undefined {
   try {
-    take(cutter.cut());
-    if (isWhole && rows.length < LOOKED_AT_ROWS) take(cutter.last());
+    return parseHead(head, extent, options);
   } catch (error) {
-    // What is wrong with a later record is told when that is read.
-    if (rows.length === 0) throw error;
+    if (error instanceof NeedMoreBytes) return undefined;
+    if (!(error instanceof AmbiguousCsv && options.isLenient)) throw error;
+    return readCsvHead(head, extent, { ...options, skipRows: 0, isLenient: false });
   }
-  return rows;
 }
 
-/**
- * The delimiter by which all rows have the same number of fields, with as few titles above as can be; else
- * a comma, if the first rows have one, or else what they have.
- */
-function guessDelimiter(rowsBy: (delimiter: string) => readonly Row[]): string {
-  const found = DELIMITERS.flatMap((delimiter) => {
-    try {
-      const rows = rowsBy(delimiter);
-      const titles = titlesAbove(rows);
-      const widths = new Set(rows.slice(titles).map(({ fields }) => fields.length));
-      if (Math.max(0, ...widths) < 2) return [];
-      const names = rows[titles]!.fields.slice(1);
-      const isSpaced = delimiter !== "\t" && names.every((name) => name.startsWith(" "));
-      const unlikely = titles + (widths.size === 1 ? 0 : LOOKED_AT_ROWS);
-      return [{ delimiter: isSpaced ? `${delimiter} ` : delimiter, unlikely }];
-    } catch {
-      // By this one, a field is misquoted.
-      return [];
+const SEPARATOR_LINE = /^"?sep=([^"\r\n])"?(?=[\r\n])/u;
+
+function parseHead(head: Buffer, extent: Extent, options: CsvHeadOptions): CsvHead {
+  const { skipRows, headerRows = 1, columns } = options;
+  const header = options.header ?? (!columns || options.headerRows !== undefined);
+  const lineEnd = detectLineEnd(head, extent);
+  const excel = SEPARATOR_LINE.exec(head.toString("utf8", 0, 16));
+  const from = excel ? Buffer.byteLength(excel[0]) : 0;
+  const layout = { head, extent, lineEnd, from, skipRows: skipRows ?? 0 };
+  const parsed = new Map<string, HeadRows>();
+  const rowsBy = (delimiter: string): HeadRows => {
+    const rows = parsed.get(delimiter) ?? new HeadRows(layout, delimiter);
+    parsed.set(delimiter, rows);
+    return rows;
+  };
+  const known = options.delimiter ?? excel?.[1];
+  const hints: Hints = {
+    hasNoTitles: !header || skipRows !== undefined,
+    hasHeader: header && (options.header === true || skipRows !== undefined),
+    headerRows,
+    isDelimiterKnown: known !== undefined,
+    width: columns?.length,
+    names: columns ? [] : (options.expectedNames ?? []),
+  };
+  const separator = known ?? detectDelimiter(rowsBy, hints);
+  const isEmpty = !rowsBy(separator).at(0);
+  const first = header && !isEmpty ? detectHeader(rowsBy(separator), separator, hints) : 0;
+  const sample = rowsBy(separator).at(first);
+  const isSpaced =
+    known === undefined && separator !== "\t" && sample?.isSpaced && sample.cells.length > 1;
+  const delimiter = isSpaced ? `${separator} ` : separator;
+
+  const rows = rowsBy(delimiter);
+  if (!rows.at(0) && header && extent === "final") {
+    const message = `no complete header found in the first ${head.length} bytes`;
+    throw new RecordsError("invalid-input", message, { place: { offset: 0, line: 1 } });
+  }
+  const names = header && !isEmpty ? takeHeader(rows, first, headerRows, lineEnd, head) : [];
+  const offset = names.at(-1)?.end ?? rows.skippedEnd;
+  return {
+    delimiter,
+    isDelimiterGuessed: known === undefined,
+    lineEnd,
+    columns: columns ?? (header ? csvColumnNames(joinHeaderRows(names)) : undefined),
+    offset,
+    line: countLines(head, offset, lineEnd),
+    skippedRows: rows.skippedCount + first,
+  };
+}
+
+const QUOTE = 0x22;
+const LINE_FEED = 0x0a;
+const RETURN = 0x0d;
+
+/** Returns the kind of the first line end outside quotes. Any CRs before an LF belong to it. */
+function detectLineEnd(head: Buffer, extent: Extent): "\n" | "\r" {
+  let isQuoted = false;
+  let isAfterReturn = false;
+  for (const [at, byte] of head.entries()) {
+    if (!isQuoted && byte === LINE_FEED) return "\n";
+    if (isAfterReturn && byte !== RETURN) return "\r";
+    isAfterReturn = !isQuoted && byte === RETURN;
+    if (byte !== QUOTE) continue;
+    // The delimiter is not known yet. After any other character, a quote is an inch mark.
+    isQuoted = !isQuoted && (at === 0 || ',;\t| "'.includes(String.fromCharCode(head[at - 1]!)));
+  }
+  if (extent === "partial") throw new NeedMoreBytes();
+  return isAfterReturn ? "\r" : "\n";
+}
+
+function countLines(head: Buffer, end: number, lineEnd: string): number {
+  return head.toString("latin1", 0, end).split(lineEnd).length - 1;
+}
+
+/** Returns the rows of the header, after checking that they exist and can be read. */
+function takeHeader(
+  rows: HeadRows,
+  first: number,
+  count: number,
+  lineEnd: string,
+  head: Buffer,
+): HeadRow[] {
+  const header: HeadRow[] = [];
+  while (header.length < count) {
+    const row = rows.at(first + header.length);
+    if (!row) {
+      const message = `headerRows is ${count}, but the input ends after ${header.length}`;
+      throw new RecordsError("invalid-input", message);
     }
-  });
-  return found.toSorted((one, other) => one.unlikely - other.unlikely)[0]?.delimiter ?? ",";
+    const problem = isUtf8(row.bytes)
+      ? row.error && `is not valid CSV: ${row.error.message}`
+      : describeInvalidText(row.bytes);
+    if (problem) {
+      const offset = row.end - row.bytes.length;
+      const place = { offset, line: countLines(head, offset, lineEnd) + 1 };
+      throw new RecordsError("invalid-input", `the header ${problem}`, { place });
+    }
+    header.push(row);
+  }
+  return header;
 }
 
-/** How many rows above the header are titles. */
-function titlesAbove(rows: readonly Row[]): number {
-  // `Report,` may as well be a header, of which one name is missing.
-  const isTitle = ({ fields: [first = "", ...others] }: Row): boolean =>
-    first.trim() !== "" && others.length !== 1 && others.every((field) => field.trim() === "");
-  const titles = rows.findIndex((row) => !isTitle(row));
-  if (titles <= 0) return 0;
-  const [header, next] = rows.slice(titles) as [Row, Row | undefined];
-  const names = header.fields.map((field) => field.trim()).filter((field) => field !== "");
-  const isHeader =
-    new Set(names).size === names.length && !names.some((name) => /^[\d.,-]+$/.test(name));
-  const isEven = next === undefined || next.fields.length === header.fields.length;
-  return isHeader && isEven ? titles : 0;
-}
-
-/** Trimmed; the second `score` is `score_2`, the third column without a name `column_3`. */
-function columnNames(fields: readonly string[]): string[] {
+/** A spreadsheet saves a merged cell as its text followed by empty cells. */
+function joinHeaderRows(rows: readonly HeadRow[]): string[] {
+  const width = Math.max(0, ...rows.map(({ cells }) => cells.length));
   const names: string[] = [];
-  for (const [index, field] of fields.entries()) {
-    const name = field.trim() || `column_${index + 1}`;
-    let unique = name;
-    for (let copy = 2; names.includes(unique); copy++) unique = `${name}_${copy}`;
-    names.push(unique);
+  let previous: string[] = [];
+  for (let column = 0; column < width; column++) {
+    const cells = rows.map((row) => row.cells[column] ?? "");
+    const top = cells.findIndex((cell) => cell !== "");
+    // A cell with nothing below it spans rows, not columns.
+    const isSpanned = top > 0 && previous[top] !== "";
+    previous = isSpanned ? [...previous.slice(0, top), ...cells.slice(top)] : cells;
+    names.push(previous.filter((cell) => cell !== "").join(" "));
   }
   return names;
 }
 
 /**
- * Where a column is: the one of that name, or the only one of that name but for case and spaces.
+ * Turns header fields into unique, trimmed names. A second `score` becomes `score_2`, and a third
+ * column without a name becomes `column_3`.
  *
- * @throws {RecordsError} `invalid-input` when there is none or more than one; it names those there are.
+ * @internal
+ */
+export function csvColumnNames(fields: readonly string[]): string[] {
+  const names = new Set<string>();
+  const copies = new Map<string, number>();
+  for (const [index, field] of fields.entries()) {
+    const name = field.trim() || `column_${index + 1}`;
+    let unique = name;
+    let copy = copies.get(name) ?? 1;
+    while (names.has(unique)) unique = `${name}_${++copy}`;
+    copies.set(name, copy);
+    names.add(unique);
+  }
+  return [...names];
+}
+
+const MAX_LISTED_COLUMNS = 50;
+
+/**
+ * Returns the index of a column. Without an exact match, case and surrounding spaces are ignored.
+ *
+ * @throws {RecordsError} `invalid-input` if no column or more than one matches.
  * @internal
  */
 export function columnIndex(columns: readonly string[], name: string): number {
   const index = columns.indexOf(name);
   if (index >= 0) return index;
-  const plain = name.trim().toLowerCase();
-  const alike = columns.filter((column) => column.toLowerCase() === plain);
-  if (alike.length === 1) return columns.indexOf(alike[0] as string);
-  const what = alike.length === 0 ? "there is no column" : "more than one column could be";
-  const message = `${what} ${JSON.stringify(name)}, only ${columns.join(", ")}`;
+  const normalized = name.trim().toLowerCase();
+  const [match, ...others] = columns.filter((column) => column.toLowerCase() === normalized);
+  if (match !== undefined && others.length === 0) return columns.indexOf(match);
+  const problem = match === undefined ? "not found" : "matches more than one column";
+  const more = columns.length > MAX_LISTED_COLUMNS ? ", ..." : "";
+  const listed = columns.slice(0, MAX_LISTED_COLUMNS).join(", ") + more;
+  const message = `column ${JSON.stringify(name)} ${problem}; the columns are ${listed}`;
   throw new RecordsError("invalid-input", message);
 }

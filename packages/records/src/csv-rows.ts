@@ -1,73 +1,96 @@
+import { messageOf } from "@quorate/runtime/options";
 import { csvFields } from "./csv.ts";
 import { columnIndex, type CsvHead } from "./csv-head.ts";
-import type { Fields, FieldType, RowOf } from "./json/json-fields.ts";
+import { type Fields, type FieldSpec, parseFields, type RowOf } from "./fields.ts";
+import { type JsonOptions, type LargeIntegers, parseJson } from "./json/parse-json.ts";
 import { type NumberFormat, numberReader } from "./number.ts";
 import { RecordsError } from "./records-error.ts";
 
-/** Makes objects of the records of a CSV file with a header, by the names of its columns. */
+interface Column extends FieldSpec {
+  readonly index: number;
+}
+
+/** Converts CSV records to objects whose keys are the column names. */
 export class CsvRows<F extends Fields = Record<string, "text">> {
   readonly #delimiter: string;
-  readonly #columns: readonly string[];
-  readonly #wanted: readonly Wanted[];
+  readonly #width: number;
+  readonly #selected: readonly Column[];
   readonly #toNumber: (text: string) => number;
+  readonly #largeIntegers: LargeIntegers | undefined;
+  /** Copied for each row. Its own properties make a column named `__proto__` an ordinary one. */
+  readonly #template: Readonly<Record<string, undefined>>;
 
-  /** @throws {RecordsError} `invalid-input` when a wanted field has no column. */
-  constructor({ delimiter, columns = [] }: CsvHead, fields?: F, numbers?: NumberFormat) {
+  /** @throws {RecordsError} `invalid-input` if a field has no column. */
+  constructor(
+    { delimiter, columns = [] }: CsvHead,
+    fields: F | undefined,
+    options: NumberFormat & JsonOptions,
+  ) {
     this.#delimiter = delimiter;
-    this.#columns = columns;
-    this.#toNumber = numberReader(numbers);
-    this.#wanted = fields
-      ? Object.entries(fields).map(([name, type]) => ({
-          ...{ name, index: columnIndex(columns, name) },
-          ...{ type: type.replace("?", "") as FieldType, isOptional: type.endsWith("?") },
-        }))
-      : columns.map((name, index) => ({ name, index, type: "text", isOptional: false }));
+    this.#width = columns.length;
+    this.#toNumber = numberReader(options);
+    this.#largeIntegers = options.largeIntegers;
+    // An empty file has no columns, and no records that could lack a field.
+    this.#selected =
+      fields && columns.length > 0
+        ? parseFields(fields).map((field) => ({
+            ...field,
+            index: columnIndex(columns, field.name),
+          }))
+        : columns.map((name, index) => ({ name, type: "text", isOptional: false, index }));
+    this.#template = Object.fromEntries(this.#selected.map(({ name }) => [name, undefined]));
   }
 
-  /** @throws {RecordsError} `invalid-record`, which names the column and its value. */
+  /** @throws {RecordsError} `invalid-record`, with the column and its value. */
   row(record: string): RowOf<F> {
     const values = csvFields(record, this.#delimiter);
-    const { length } = this.#columns;
-    if (values.length < length || isWider(values, length)) {
-      const message = `${values.length} fields, where the header has ${length}`;
-      throw new RecordsError("invalid-record", message);
+    checkRowWidth(values, this.#width);
+    const row: Record<string, unknown> = { ...this.#template };
+    for (const column of this.#selected) {
+      row[column.name] = this.#convert(values[column.index]!, column);
     }
-    const row: Record<string, unknown> = {};
-    for (const wanted of this.#wanted)
-      row[wanted.name] = this.#value(values[wanted.index]!, wanted);
     return row as RowOf<F>;
   }
 
-  #value(text: string, { name, type, isOptional }: Wanted): unknown {
+  #convert(text: string, { name, type, isOptional }: Column): unknown {
     if (isOptional && text.trim() === "") return undefined;
     try {
       if (type === "number") return this.#toNumber(text);
-      if (type === "json") return JSON.parse(text);
-      if (type === "boolean") return booleanOf(text);
+      if (type === "json") return parseJson(text, this.#largeIntegers);
+      if (type === "boolean") return parseBoolean(text);
       return text;
     } catch (error) {
-      throw new RecordsError("invalid-record", `column ${name}: ${(error as Error).message}`);
+      throw new RecordsError("invalid-record", `column ${name}: ${messageOf(error)}`);
     }
   }
 }
 
-interface Wanted {
-  readonly name: string;
-  readonly index: number;
-  readonly type: FieldType;
-  readonly isOptional: boolean;
-}
-
-function booleanOf(text: string): boolean {
-  const plain = text.trim().toLowerCase();
-  if (plain !== "true" && plain !== "false") {
+function parseBoolean(text: string): boolean {
+  const normalized = text.trim().toLowerCase();
+  if (normalized !== "true" && normalized !== "false") {
     throw new RecordsError("invalid-record", `${JSON.stringify(text)} is neither true nor false`);
   }
-  return plain === "true";
+  return normalized === "true";
 }
 
 /**
- * Whether a row has more than its columns hold: a spreadsheet writes empty cells behind the last one.
+ * Checks that a row has one field per column. Extra fields are accepted if they are empty, because
+ * spreadsheets write them.
+ *
+ * @throws {RecordsError} `invalid-record`
+ * @internal
+ */
+export function checkRowWidth(fields: readonly string[], columns: number): void {
+  if (fields.length === columns || (fields.length > columns && !isWider(fields, columns))) return;
+  const count = `${fields.length} ${fields.length === 1 ? "field" : "fields"}`;
+  const message =
+    `the row has ${count}, but the header has ${columns}; ` +
+    "correct the row, or check delimiter and skipRows";
+  throw new RecordsError("invalid-record", message);
+}
+
+/**
+ * Whether a row has a non-empty field after the last column.
  *
  * @internal
  */

@@ -1,13 +1,17 @@
-import { RecordsError } from "./records-error.ts";
+import { describeValue, is, messageOf, type Rule } from "@quorate/runtime/options";
+import { RecordsError, validate } from "./records-error.ts";
 
 /**
- * The fields of a record as RFC 4180 has them: a field that begins with a quote ends with one, and may
- * have delimiters, ends of lines and doubled quotes in it. Elsewhere a quote is a character like others.
+ * Splits a CSV record into fields, following RFC 4180. A field that starts with a quote must end
+ * with one, and may contain delimiters, line ends and doubled quotes. Anywhere else, a quote is an
+ * ordinary character.
  *
- * @param delimiter One character; with a space behind it (`", "`), spaces before a field are none of it.
- * @throws {RecordsError} `invalid-record` when a field's quote is not closed, or text follows it.
+ * @param delimiter One character. If a space follows it (`", "`), spaces before a field are ignored.
+ * @throws {RecordsError} `invalid-record` if a quote is not closed or text follows a closing quote.
  */
 export function csvFields(record: string, delimiter: string): string[] {
+  if (typeof record !== "string") validate.argument("record", record, is.string);
+  if (delimiter !== lastValidDelimiter) checkDelimiter(delimiter);
   const [separator, isSpaced] = separatorOf(delimiter);
   if (!record.includes('"')) {
     const fields = record.split(separator);
@@ -20,7 +24,7 @@ export function csvFields(record: string, delimiter: string): string[] {
     const next = record.indexOf(separator, end);
     const until = next < 0 ? record.length : next;
     if (end > at) {
-      if (until > end) throw misquoted(record, at, "there is text behind its closing quote");
+      if (until > end) throw misquoted(record, at, "has text after its closing quote");
       fields.push(record.slice(at + 1, end - 1).replaceAll('""', '"'));
     } else {
       fields.push(record.slice(at, until));
@@ -30,7 +34,7 @@ export function csvFields(record: string, delimiter: string): string[] {
   }
 }
 
-/** The character itself, and whether spaces behind it count for nothing. */
+/** Splits a delimiter into its character and whether spaces after it are ignored. */
 export function separatorOf(delimiter: string): readonly [separator: string, isSpaced: boolean] {
   const isSpaced = delimiter.length > 1 && delimiter.endsWith(" ");
   return [isSpaced ? delimiter.slice(0, -1) : delimiter, isSpaced];
@@ -39,60 +43,102 @@ export function separatorOf(delimiter: string): readonly [separator: string, isS
 function closingQuote(record: string, start: number): number {
   for (let at = start + 1; ; at += 2) {
     at = record.indexOf('"', at);
-    if (at < 0) throw misquoted(record, start, "its quote is not closed");
+    if (at < 0) throw misquoted(record, start, "has no closing quote");
     if (record[at + 1] !== '"') return at;
   }
 }
 
-function misquoted(record: string, at: number, what: string): RecordsError {
+function misquoted(record: string, at: number, problem: string): RecordsError {
   const field = record.slice(at, at + SHOWN_CHARACTERS);
-  return new RecordsError("invalid-record", `the field ${JSON.stringify(field)}: ${what}`);
+  return new RecordsError("invalid-record", `the field ${JSON.stringify(field)} ${problem}`);
 }
 
 const SHOWN_CHARACTERS = 40;
 
-/** What a field may be: `null` and `undefined` are empty. */
-export type CsvValue = string | number | bigint | boolean | null | undefined;
+/** Write this at the start of a UTF-8 file, so that Excel recognizes the encoding. */
+export const BYTE_ORDER_MARK = "\ufeff";
+
+/**
+ * A value that `csvRecord` can write. `null` and `undefined` become empty fields, a `Date` becomes
+ * ISO 8601 text, and arrays and plain objects become JSON.
+ */
+export type CsvValue = string | number | bigint | boolean | null | undefined | object;
 
 export interface CsvRecordOptions {
   /**
-   * For files that are opened as spreadsheets: a cell that such a program would take for a formula gets
-   * an apostrophe before it, which makes it text. Those begin with `=`, `+`, `-`, `@`, a tab or a line
-   * end. Negative numbers stay numbers; `+39 06 1234` is text. Other programs read the apostrophe as a
-   * part of the cell.
+   * Prefixes an apostrophe to each cell that a spreadsheet would evaluate as a formula, which makes
+   * it text. Such cells start with `=`, `+`, `-`, `@`, a tab or a line end. Negative numbers stay
+   * numbers, but `+39 06 1234` is escaped. Other programs read the apostrophe as part of the cell.
    *
    * @default false
    */
   readonly escapeFormulas?: boolean;
 }
 
-/** Values as a record of CSV, without an end of line; reading it gives the same fields. */
+/**
+ * Formats values as one CSV record, without a line end. `csvFields` reads it back unchanged.
+ *
+ * @throws {RecordsError} `invalid-record` for a value that has no text form, such as a `Map`.
+ */
 export function csvRecord(
   values: readonly CsvValue[],
   delimiter: string,
   { escapeFormulas = false }: CsvRecordOptions = {},
 ): string {
-  // Else it would be an empty line, which readers leave out.
+  if (!Array.isArray(values)) validate.argument("values", values, is.arrayOf(is.anything));
+  if (delimiter !== lastValidDelimiter) checkDelimiter(delimiter);
+  if (typeof escapeFormulas !== "boolean") {
+    validate.argument("escapeFormulas", escapeFormulas, is.boolean);
+  }
+  // Without quotes, this record would be an empty line, which readers skip.
   if (values.length === 1 && (values[0] ?? "") === "") return '""';
   const cell = escapeFormulas ? spreadsheetCell : csvCell;
   const [separator] = separatorOf(delimiter);
-  return values.map((value) => cell(value, separator)).join(delimiter);
+  return values.map((value) => cell(cellText(value), separator)).join(delimiter);
 }
 
-function csvCell(value: CsvValue, separator: string): string {
+function cellText(value: unknown): string {
+  if (typeof value === "string") return value;
   if (value === null || value === undefined) return "";
-  const text = String(value);
+  if (typeof value === "number" || typeof value === "boolean" || typeof value === "bigint") {
+    return String(value);
+  }
+  try {
+    if (value instanceof Date) return value.toISOString();
+    if (hasTextForm(value)) return (value as { toString(): string }).toString();
+    return JSON.stringify(value, rejectLossyJson);
+  } catch (cause) {
+    const message = `cannot write ${describeValue(value)} as a CSV field: ${messageOf(cause)}`;
+    throw new RecordsError("invalid-record", message, { cause });
+  }
+}
+
+/** Whether an object defines its own `toString`, as URLs and decimal types do. */
+function hasTextForm(value: unknown): boolean {
+  if (typeof value !== "object" || Array.isArray(value)) return false;
+  const { toString } = value as { readonly toString?: () => unknown };
+  return typeof toString === "function" && !String(toString.call(value)).startsWith("[object ");
+}
+
+/** A replacer for `JSON.stringify`, which would write a `Map` as `{}` and omit a function. */
+function rejectLossyJson(_key: string, value: unknown): unknown {
+  if (typeof value === "bigint") return String(value);
+  const tag = Object.prototype.toString.call(value).slice("[object ".length, -1);
+  if (/^(Object|Array|String|Number|Boolean|Null|Undefined)$/.test(tag)) return value;
+  throw new TypeError(`JSON cannot represent ${describeValue(value)}; convert it first`);
+}
+
+function csvCell(text: string, separator: string): string {
   return /["\r\n]|^ /.test(text) || text.includes(separator) ? quoted(text) : text;
 }
 
-/** As OWASP lists them ("CSV Injection"), with their full-width forms, which some locales take, too. */
+/** The prefixes that OWASP lists under "CSV Injection", and the full-width forms of some locales. */
 const FORMULA = /^[=+\-@\t\r\n\0＝＋－＠]/;
 const NEGATIVE = /^-\d+([.,]\d+)*(e[+-]?\d+)?$/i;
-/** A spreadsheet may split cells at these, whatever the delimiter is, and find a formula behind one. */
+/** A spreadsheet may split a cell at any of these characters, and find a formula after it. */
 const DELIMITERS = /[,;\t|]/;
 
-function spreadsheetCell(value: CsvValue, separator: string): string {
-  const text = String(value ?? "");
+function spreadsheetCell(text: string, separator: string): string {
   if (FORMULA.test(text) && !NEGATIVE.test(text)) return quoted(`'${text}`);
   return DELIMITERS.test(text) ? quoted(text) : csvCell(text, separator);
 }
@@ -101,13 +147,21 @@ function quoted(text: string): string {
   return `"${text.replaceAll('"', '""')}"`;
 }
 
+const DELIMITER: Rule = {
+  expected: "one character other than a quote or a line end",
+  accepts: (value) => typeof value === "string" && /^[^"\r\n] ?$/u.test(value),
+};
+
+/** Lets the per-record functions validate their delimiter with one comparison. */
+let lastValidDelimiter = ",";
+
 /**
- * One character that separates fields, and maybe a space. @throws {RecordsError} `invalid-option`.
+ * Checks that a delimiter is one character, optionally followed by a space.
  *
+ * @throws {RecordsError} `invalid-option`
  * @internal
  */
 export function checkDelimiter(delimiter: string): void {
-  if (/^[^"\r\n] ?$/u.test(delimiter)) return;
-  const message = `delimiter must be one character, not a quote or an end of line, and is ${JSON.stringify(delimiter)}`;
-  throw new RecordsError("invalid-option", message);
+  validate.argument("delimiter", delimiter, DELIMITER);
+  lastValidDelimiter = delimiter;
 }

@@ -1,63 +1,92 @@
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import type { ByteSource } from "./byte-source.ts";
-import { checkDelimiter } from "./csv.ts";
-import { openCsv, readCsvHead } from "./csv-head.ts";
+import { csvRecord } from "./csv.ts";
+import { checkCsvOptions, CSV_OPTION_RULES, type CsvOptions, readCsvHead } from "./csv-head.ts";
 import { CsvRows } from "./csv-rows.ts";
-import { checkFields, type Fields, JsonFields, parseJson, type RowOf } from "./json/json-fields.ts";
-import { type NumberFormat, numberReader } from "./number.ts";
-import { checkTextOptions, type OpenedText, type TextOptions } from "./open-text.ts";
+import { checkFields, type Fields, type RowOf } from "./fields.ts";
+import { JsonFields } from "./json/json-fields.ts";
+import { JSON_OPTION_RULES, type JsonOptions, parseJson } from "./json/parse-json.ts";
+import { NUMBER_FORMAT_RULES, type NumberFormat, numberReader } from "./number.ts";
+import { CsvOpening, type OpenedCsv } from "./open-csv.ts";
+import {
+  checkTextOptions,
+  type OpenedText,
+  TEXT_OPTION_RULES,
+  type TextOptions,
+} from "./open-text.ts";
 import type { RecordBatch } from "./record-cutter.ts";
+import { RecordsError, validate } from "./records-error.ts";
 import { RecordTexts } from "./text.ts";
 
 /**
- * How records are cut out of a text and decoded. `textLines`, `jsonLines` and `csvRows` are ready; for
- * others, an object with these three will do.
+ * Defines how text is split into records and how each record is decoded. Use `textLines`,
+ * `jsonLines` or `csvRows`, or write an object with these three members.
  */
 export interface RecordFormat<T> {
-  /** Whether a line feed between quotes belongs to the record. */
+  /** Whether a line end inside a quoted CSV field belongs to the record. */
   readonly isQuoted: boolean;
-  /** Whether the first record of a file names the columns. */
+  /** Whether the first record of a file is a header. */
   readonly hasHeader: boolean;
-  /** `header`: the first record of the file, if it is one. Undefined: no record, as an empty line. */
+  /**
+   * Decodes one record. Return undefined to skip it, or throw if it is invalid.
+   *
+   * @param header The header of the file, or `""` if the format has none.
+   */
   decode(record: string, header: string): T | undefined;
 }
 
-/** The records of a text, and how they become values. */
+/** @internal */
+export const RECORD_FORMAT: Rule = is.object("a format such as csvRows()", ["decode"]);
+
+/** The records of one text, and the means to decode them. */
 export interface RecordReader<T> {
-  /** The text from the first record on. */
+  /** The text after the titles and the header. */
   readonly source: ByteSource;
-  /** What stands above it, a header: bytes, and ends of lines in them. */
+  /** The size of the titles and the header, in bytes and in line ends. */
   readonly above: { readonly bytes: number; readonly lines: number };
   readonly skipsBlank?: boolean;
   readonly delimiter?: string | undefined;
+  /** Overrides the line end of the text. */
+  readonly lineEnd?: "\n" | "\r";
+  /** The number of non-blank rows skipped above the header. */
+  readonly skippedRows?: number;
+  /** Selects the batch that `value` reads from. */
   use(batch: RecordBatch): void;
-  /** Undefined: no record. @throws Error when it cannot be read. */
+  /** Decodes a record. Returns undefined to skip it, and throws if it is invalid. */
   value(index: number): T | undefined;
 }
 
-const NOTHING = { bytes: 0, lines: 0 };
+const NO_HEADER = { bytes: 0, lines: 0 };
 
-/** A format that reads batches at once. What is made of a copy of it reads records by its `decode`. */
+/** The key of a built-in format's options. It survives `{ ...format, decode }`. */
+const OPTIONS: unique symbol = Symbol.for("quorate.records.formatOptions");
+
+interface FormatOptions {
+  readonly text: TextOptions;
+  readonly csv?: CsvRowsOptions;
+}
+
+function optionsOf(format: RecordFormat<unknown>): FormatOptions | undefined {
+  return (format as { readonly [OPTIONS]?: FormatOptions })[OPTIONS];
+}
+
+/** A built-in format, which decodes whole batches. A copy of it falls back to its `decode`. */
 class BatchFormat<T> implements RecordFormat<T> {
   readonly isQuoted: boolean;
   readonly hasHeader: boolean;
   readonly decode: (record: string, header: string) => T | undefined;
-  readonly #textOptions: TextOptions;
+  readonly [OPTIONS]: FormatOptions;
   readonly #read: (text: OpenedText) => Promise<RecordReader<T>>;
 
   constructor(
-    kind: RecordFormat<T>,
-    textOptions: TextOptions,
+    decode: RecordFormat<T>["decode"],
+    options: FormatOptions,
     read: (text: OpenedText) => Promise<RecordReader<T>>,
   ) {
-    this.isQuoted = kind.isQuoted;
-    this.hasHeader = kind.hasHeader;
-    this.decode = (record, header) => kind.decode(record, header);
-    this.#textOptions = textOptions;
+    this.isQuoted = this.hasHeader = options.csv !== undefined;
+    this.decode = decode;
+    this[OPTIONS] = options;
     this.#read = read;
-  }
-
-  get textOptions(): TextOptions {
-    return this.#textOptions;
   }
 
   read(text: OpenedText): Promise<RecordReader<T>> {
@@ -65,136 +94,186 @@ class BatchFormat<T> implements RecordFormat<T> {
   }
 }
 
-/** Of any format. */
+/** Returns the compression and encoding that a format was created with. */
 export function textOptionsOf(format: RecordFormat<unknown>): TextOptions {
-  return format instanceof BatchFormat ? format.textOptions : {};
+  return optionsOf(format)?.text ?? {};
 }
 
-/** @throws {RecordsError} `invalid-input` when the text is not of the format. */
+/** @throws {RecordsError} `invalid-input` if the text does not have the format. */
 export async function recordReader<T>(
   format: RecordFormat<T>,
   text: OpenedText,
 ): Promise<RecordReader<T>> {
   if (format instanceof BatchFormat) return (format as BatchFormat<T>).read(text);
-  const delimiter = format.isQuoted ? "," : undefined;
   if (!format.hasHeader) {
     return {
       source: text.source,
-      above: NOTHING,
-      delimiter,
-      ...byText((record) => format.decode(record, "")),
+      above: NO_HEADER,
+      delimiter: format.isQuoted ? "," : undefined,
+      ...decodeEach((record) => format.decode(record, "")),
     };
   }
-  const { csv, source } = await openCsv(text, { delimiter: "," });
-  const header = Buffer.from(text.head.subarray(0, csv.offset)).toString();
+  const csvOptions = optionsOf(format)?.csv;
+  const opened = await (csvOptions
+    ? openRows(text, csvOptions)
+    : new CsvOpening(text, { delimiter: ",", header: true, isLenient: true }).open());
+  const { columns = [], delimiter, offset } = opened.csv;
+  const header = csvOptions ? csvRecord(columns, delimiter) : opened.above.toString();
+  // The source starts with the line end of the header, which is cut as an empty record.
+  const headerEnd = offset > 0 ? (text.start ?? 0) + offset : -1;
   return {
-    ...{ source, above: { bytes: csv.offset, lines: csv.line }, delimiter },
-    ...byText((record) => format.decode(record, header)),
+    ...csvLayout(opened),
+    delimiter: format.isQuoted ? delimiter : undefined,
+    ...decodeEach((record) => format.decode(record, header), headerEnd),
   };
 }
 
-function byText<T>(decode: (record: string) => T): Pick<RecordReader<T>, "use" | "value"> {
+/** Decodes each record from its text, except a record that starts at `skippedOffset`. */
+function decodeEach<T>(
+  decode: (record: string) => T,
+  skippedOffset = -1,
+): Pick<RecordReader<T>, "use" | "value"> {
   const texts = new RecordTexts();
-  let records: RecordBatch | undefined;
+  let records: RecordBatch;
+  let skippedIndex = -1;
   return {
     use(batch) {
       records = batch;
+      skippedIndex = batch.offset + batch.starts[0]! === skippedOffset ? 0 : -1;
       texts.use(batch);
     },
-    value: (index) => decode(texts.text(records!.starts[index]!, records!.ends[index]!)),
+    value: (index) =>
+      index === skippedIndex
+        ? undefined
+        : decode(texts.text(records.starts[index]!, records.ends[index]!)),
   };
 }
 
-/** Lines as they are. */
-export function textLines(options: TextOptions = {}): RecordFormat<string> {
-  checkTextOptions(options);
+const TEXT_RULES: OptionRules<TextOptions> = { ...TEXT_OPTION_RULES, isLive: is.boolean };
+
+/**
+ * The format of plain text. Each line is a record, including empty lines.
+ *
+ * @throws {RecordsError} `invalid-option`
+ */
+export function textLines(options?: TextOptions): RecordFormat<string> {
+  const text = validate.options("textLines", options, TEXT_RULES);
+  checkTextOptions(text);
   const decode = (line: string): string => line;
-  return new BatchFormat(
-    { isQuoted: false, hasHeader: false, decode },
-    options,
-    async ({ source }) => ({
-      ...{ source, above: NOTHING },
-      ...byText(decode),
-    }),
-  );
+  return new BatchFormat(decode, { text }, async ({ source }) => ({
+    source,
+    above: NO_HEADER,
+    ...decodeEach(decode),
+  }));
 }
 
-/** What is wrong is told where it is written, not once there is a record. */
-function check(options: TextOptions & NumberFormat, fields: Fields = {}): void {
+export interface JsonLinesOptions<F extends Fields> extends TextOptions, NumberFormat, JsonOptions {
+  /**
+   * The fields to read from each object, with their types:
+   * `{ id: "text", total: "number", note: "text?" }`. Skipping the others makes reading faster.
+   *
+   * @default the whole value
+   */
+  readonly fields?: F;
+}
+
+const JSON_LINES_RULES: OptionRules<JsonLinesOptions<Fields>> = {
+  ...TEXT_RULES,
+  ...NUMBER_FORMAT_RULES,
+  ...JSON_OPTION_RULES,
+  fields: is.anything,
+};
+
+/** Rejects invalid options when the format is created, instead of at the first record. */
+function checkValueOptions(options: JsonLinesOptions<Fields>): void {
   checkTextOptions(options);
   numberReader(options);
-  checkFields(fields);
-}
-
-export interface JsonLinesOptions<F extends Fields> extends TextOptions, NumberFormat {
-  /**
-   * What is wanted of each object, and as what: `{ id: "text", total: "number", note: "text?" }`. The
-   * rest is passed over, which is several times as fast. @default the whole value
-   */
-  readonly fields?: F;
-}
-
-/** A JSON value a line; blank lines are left out. */
-export function jsonLines<F extends Fields>(
-  options: JsonLinesOptions<F> & { readonly fields: F },
-): RecordFormat<RowOf<F>>;
-export function jsonLines<T>(options?: TextOptions): RecordFormat<T>;
-export function jsonLines(options: JsonLinesOptions<Fields> = {}): RecordFormat<unknown> {
-  const { fields } = options;
-  check(options, fields);
-  const decode = (line: string): unknown => (line.trim() === "" ? undefined : parseJson(line));
-  return new BatchFormat(
-    { isQuoted: false, hasHeader: false, decode },
-    options,
-    async ({ source }) => {
-      const text = { source, above: NOTHING, skipsBlank: true };
-      if (!fields) return { ...text, ...byText(parseJson) };
-      const reader = new JsonFields(fields, options);
-      const read = {
-        use: (batch: RecordBatch) => reader.use(batch),
-        value: (index: number) => reader.row(index),
-      };
-      return { ...text, ...read };
-    },
-  );
-}
-
-export interface CsvRowsOptions<F extends Fields = Fields> extends TextOptions, NumberFormat {
-  /** One character. @default what an Excel line `sep=;` says, or the first rows look like; else "," */
-  readonly delimiter?: string;
-  /**
-   * Which columns are wanted, and as what: `{ city: "text", total: "number", note: "text?" }`.
-   * @default all, as text
-   */
-  readonly fields?: F;
+  if (options.fields !== undefined) checkFields(options.fields);
 }
 
 /**
- * Rows of CSV (RFC 4180, and as spreadsheets write it) by the names of the columns; a field in quotes may
- * hold line feeds. Empty rows, and titles above the header, are passed over.
+ * The format of JSON lines: one JSON value per line. Blank lines are skipped.
+ *
+ * @throws {RecordsError} `invalid-option`
+ */
+export function jsonLines<F extends Fields>(
+  options: JsonLinesOptions<F> & { readonly fields: F },
+): RecordFormat<RowOf<F>>;
+export function jsonLines<T>(options?: TextOptions & JsonOptions): RecordFormat<T>;
+export function jsonLines(given?: JsonLinesOptions<Fields>): RecordFormat<unknown> {
+  const options = validate.options("jsonLines", given, JSON_LINES_RULES);
+  checkValueOptions(options);
+  const { fields, largeIntegers } = options;
+  const parse = (line: string): unknown => parseJson(line, largeIntegers);
+  let lineReader: JsonFields<Fields> | undefined;
+  const decode = (line: string): unknown => {
+    if (line.trim() === "") return undefined;
+    if (!fields) return parse(line);
+    lineReader ??= new JsonFields(fields, options);
+    return lineReader.parse(Buffer.from(line));
+  };
+  return new BatchFormat(decode, { text: options }, async ({ source }) => {
+    const layout = { source, above: NO_HEADER, skipsBlank: true };
+    if (!fields) return { ...layout, ...decodeEach(parse) };
+    const reader = new JsonFields(fields, options);
+    return { ...layout, use: (batch) => reader.use(batch), value: (index) => reader.row(index) };
+  });
+}
+
+export interface CsvRowsOptions<F extends Fields = Fields>
+  extends TextOptions, NumberFormat, JsonOptions, CsvOptions {
+  /**
+   * The columns to read, with their types: `{ city: "text", total: "number", note: "text?" }`.
+   *
+   * @default all columns, as text
+   */
+  readonly fields?: F;
+}
+
+const CSV_ROWS_RULES: OptionRules<CsvRowsOptions> = { ...JSON_LINES_RULES, ...CSV_OPTION_RULES };
+
+/**
+ * The format of CSV, as RFC 4180 defines it and as spreadsheets write it. Each row becomes an
+ * object whose keys are the column names. Quoted fields may span lines. Blank rows and titles above
+ * the header are skipped.
+ *
+ * @throws {RecordsError} `invalid-option`
  */
 export function csvRows<F extends Fields>(
   options: CsvRowsOptions<F> & { readonly fields: F },
 ): RecordFormat<RowOf<F>>;
 export function csvRows(options?: CsvRowsOptions): RecordFormat<Record<string, string>>;
-export function csvRows(options: CsvRowsOptions = {}): RecordFormat<unknown> {
+export function csvRows(given?: CsvRowsOptions): RecordFormat<unknown> {
+  const options = validate.options("csvRows", given, CSV_ROWS_RULES);
+  checkValueOptions(options);
+  checkCsvOptions(options);
   const { delimiter, fields } = options;
-  check(options, fields);
-  if (delimiter !== undefined) checkDelimiter(delimiter);
-  let last: { readonly header: string; readonly rows: CsvRows<Fields> } | undefined;
+  if (options.header === false && !options.columns) {
+    const message = 'csvRows needs names with header: false; set columns: ["first", "second"]';
+    throw new RecordsError("invalid-option", message);
+  }
+  let cached: { readonly header: string; readonly rows: CsvRows<Fields> } | undefined;
   const decode = (record: string, header: string): unknown => {
     if (record === "") return undefined;
-    if (last?.header !== header) {
-      const head = readCsvHead(Buffer.from(header), true, "\n", { delimiter });
-      last = { header, rows: new CsvRows(head, fields, options) };
+    if (cached?.header !== header) {
+      const head = readCsvHead(Buffer.from(header), "whole", { delimiter, isLenient: true })!;
+      cached = { header, rows: new CsvRows(head, fields, options) };
     }
-    return last.rows.row(record);
+    return cached.rows.row(record);
   };
-  return new BatchFormat({ isQuoted: true, hasHeader: true, decode }, options, async (text) => {
-    const { csv, source } = await openCsv(text, { delimiter });
-    const rows = new CsvRows(csv, fields, options);
-    const above = { bytes: csv.offset, lines: csv.line };
-    const head = { source, above, delimiter: csv.delimiter, skipsBlank: true };
-    return { ...head, ...byText((record) => rows.row(record)) };
+  return new BatchFormat(decode, { text: options, csv: options }, async (text) => {
+    const opened = await openRows(text, options);
+    const rows = new CsvRows(opened.csv, fields, options);
+    return { ...csvLayout(opened), skipsBlank: true, ...decodeEach((record) => rows.row(record)) };
   });
+}
+
+function openRows(text: OpenedText, options: CsvRowsOptions): Promise<OpenedCsv> {
+  const expectedNames = Object.keys(options.fields ?? {});
+  return new CsvOpening(text, { ...options, expectedNames }).open();
+}
+
+function csvLayout({ csv, source }: OpenedCsv): Omit<RecordReader<unknown>, "use" | "value"> {
+  const { delimiter, lineEnd, skippedRows } = csv;
+  return { source, above: { bytes: csv.offset, lines: csv.line }, delimiter, lineEnd, skippedRows };
 }

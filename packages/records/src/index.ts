@@ -1,7 +1,7 @@
 /**
- * Records of files as people have them: CSV, JSON lines and text, packed or not, in any encoding, with
- * any ends of lines. `readRecords` reads a stream of bytes; the rest is what engines are built from that
- * read many files at once, from any place in them. Nothing here opens a file.
+ * Reads CSV, JSON lines and plain text, compressed or not, in any encoding and with any line ends.
+ * `readRecords` reads a stream of bytes. The other exports are building blocks for engines that
+ * read many files in parallel or resume in the middle of a file. This package opens no files.
  *
  * @packageDocumentation
  */
@@ -11,18 +11,20 @@ export {
   type CsvRowsOptions,
   jsonLines,
   type JsonLinesOptions,
+  RECORD_FORMAT,
   type RecordFormat,
   textLines,
 } from "./formats.ts";
-export type { Fields, FieldType, RowOf } from "./json/json-fields.ts";
+export type { Fields, FieldType, RowOf } from "./fields.ts";
 export {
+  BYTE_ORDER_MARK,
   checkDelimiter,
   csvFields,
   csvRecord,
   type CsvRecordOptions,
   type CsvValue,
 } from "./csv.ts";
-export { type NumberFormat, numberReader } from "./number.ts";
+export { NUMBER_FORMAT_RULES, type NumberFormat, numberReader } from "./number.ts";
 export { RecordsError, type RecordsErrorCode, type RecordPlace } from "./records-error.ts";
 
 export { type ByteSource, chunkSource } from "./byte-source.ts";
@@ -32,14 +34,31 @@ export {
   isPlainText,
   type OpenedText,
   openText,
+  TEXT_OPTION_RULES,
   type TextOptions,
 } from "./open-text.ts";
-export { isWider } from "./csv-rows.ts";
-export { columnIndex, type CsvHead, type CsvOptions, openCsv } from "./csv-head.ts";
+export type { DecodingAnchor } from "./decoding.ts";
+export { checkRowWidth, isWider } from "./csv-rows.ts";
+export {
+  checkCsvOptions,
+  columnIndex,
+  CSV_OPTION_RULES,
+  csvColumnNames,
+  type CsvHead,
+  type CsvOptions,
+} from "./csv-head.ts";
+export { openCsv } from "./open-csv.ts";
 export { type CutOptions, lineOf, type RecordBatch, RecordCutter } from "./record-cutter.ts";
 export { type RandomAccess, type RecordBorders, recordStart } from "./record-start.ts";
 export { type BatchOptions, readBatches } from "./read-batches.ts";
-export { JsonFields, parseJson } from "./json/json-fields.ts";
+export { JsonFields } from "./json/json-fields.ts";
+export { JsonRecord } from "./json/json-record.ts";
+export {
+  JSON_OPTION_RULES,
+  type JsonOptions,
+  type LargeIntegers,
+  parseJson,
+} from "./json/parse-json.ts";
 export { RecordTexts } from "./text.ts";
 export {
   type BytesFrom,
@@ -47,3 +66,4 @@ export {
   TextReading,
   type TextReadingOptions,
 } from "./text-reading.ts";
+export { isHiddenFileName } from "./hidden-file.ts";

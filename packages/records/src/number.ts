@@ -1,67 +1,81 @@
-import { RecordsError } from "./records-error.ts";
+import { is, type OptionRules } from "@quorate/runtime/options";
+import { RecordsError, validate } from "./records-error.ts";
 
-/** How numbers are written. */
+/** The separators of numbers in text. */
 export interface NumberFormat {
-  /** Between the whole part and the rest. @default "." */
+  /** The decimal separator. @default "." */
   readonly decimal?: "." | ",";
   /**
-   * Between groups of three digits. A space stands for all kinds of spaces. By default there is none, so
-   * `1,234` is refused: it could be either.
+   * The separator between groups of three digits. `" "` matches any kind of space. By default there
+   * is none, and `1,234` is rejected as ambiguous.
    */
   readonly thousands?: "." | "," | " " | "'";
 }
 
+/** @internal */
+export const NUMBER_FORMAT_RULES: OptionRules<NumberFormat> = {
+  decimal: is.oneOf(".", ","),
+  thousands: is.oneOf(".", ",", " ", "'"),
+};
+
+/** Full-width signs, separators, digits and the exponent letter, as East Asian keyboards type them. */
+const FULL_WIDTH = /[\uff0b-\uff0e\uff10-\uff19\uff25\uff45]/g;
 const PLAIN = /^[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?$/;
 const SPACES = /[\s\u00a0\u2009\u202f]/g;
 
 /**
- * Reads numbers as people and spreadsheets write them. What it returns throws `invalid-record` for what is
- * no number.
+ * Returns a function that parses numbers as people and spreadsheets write them. That function throws
+ * `invalid-record` for text that is not a number, and for an integer beyond 2^53.
  *
- * @throws {RecordsError} `invalid-option`.
+ * @throws {RecordsError} `invalid-option`
  */
-export function numberReader({ decimal = ".", thousands }: NumberFormat = {}): (
-  text: string,
-) => number {
+export function numberReader(format: NumberFormat = {}): (text: string) => number {
+  validate.argument("the number format", format, is.object());
+  const { decimal = ".", thousands } = format;
+  validate.argument("decimal", decimal, NUMBER_FORMAT_RULES.decimal);
+  if (thousands) validate.argument("thousands", thousands, NUMBER_FORMAT_RULES.thousands);
   if (thousands === decimal) {
     throw new RecordsError(
       "invalid-option",
-      `decimal and thousands are both ${JSON.stringify(decimal)}`,
+      `decimal and thousands must differ, but both are ${JSON.stringify(decimal)}`,
     );
   }
   const escaped = thousands === "." ? "\\." : thousands;
   const groups = thousands && new RegExp(`^[+-]?\\d{1,3}(${escaped}\\d{3})+(?![\\d${escaped}])`);
-  return (text) => {
+  const read = (text: string): number => {
     let plain = text.trim().replace("\u2212", "-");
     if (thousands) {
       if (thousands === " ") plain = plain.replace(SPACES, " ");
       if (thousands === "'") plain = plain.replaceAll("\u2019", "'");
       if ((groups as RegExp).test(plain)) plain = plain.replaceAll(thousands, "");
     }
-    // A point where a comma is the decimal one stays wrong.
+    // With a decimal comma, any remaining point makes the number invalid.
     if (decimal === ",") plain = plain.includes(".") ? "" : plain.replace(",", ".");
-    if (!PLAIN.test(plain)) throw notNumber(text, thousands);
-    return exact(Number(plain), plain, text);
+    if (PLAIN.test(plain)) return exact(Number(plain), plain, text);
+    const narrow = text.replace(FULL_WIDTH, (character) => character.normalize("NFKC"));
+    if (narrow === text) throw notNumber(text, thousands);
+    return read(narrow);
   };
+  return read;
 }
 
-/** Whole numbers beyond 2^53 would silently become others. */
+/** Rejects integers beyond 2^53, which would be rounded, and numbers that overflow. */
 function exact(value: number, plain: string, text: string): number {
   if (Number.isSafeInteger(value) || /[.eE]/.test(plain)) {
     if (Number.isFinite(value)) return value;
   }
-  const message = `${text.trim()} has more digits than a number holds exactly; read it as text`;
+  const message = `${text.trim().slice(0, SHOWN_CHARACTERS)} has more digits than a number can hold exactly; read it as text`;
   throw new RecordsError("invalid-record", message);
 }
 
 function notNumber(text: string, thousands: string | undefined): RecordsError {
-  const what =
+  const shown =
     text.trim() === "" ? "an empty field" : JSON.stringify(text.slice(0, SHOWN_CHARACTERS));
   const hint =
     !thousands && /^\s*[+-]?[\d.,' ]*\d\s*$/.test(text)
-      ? "; say how numbers are written: decimal, thousands"
+      ? "; set the decimal and thousands options to the separators that the file uses"
       : "";
-  return new RecordsError("invalid-record", `${what} is not a number${hint}`);
+  return new RecordsError("invalid-record", `${shown} is not a number${hint}`);
 }
 
 const SHOWN_CHARACTERS = 40;

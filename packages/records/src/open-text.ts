@@ -1,160 +1,217 @@
-import { type Begun, begun, type ByteSource, chunksOf, chunkSource } from "./byte-source.ts";
-import { RecordsError } from "./records-error.ts";
+import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { isSignatureIncomplete, rejectBinaryData, rejectBinaryFormat } from "./binary.ts";
+import type { ByteSource } from "./byte-source.ts";
+import { createDecoder, DecodingSource } from "./decoding.ts";
+import { type Arrival, IncompleteHead, Lookahead } from "./lookahead.ts";
+import { validate } from "./records-error.ts";
 import { type Compression, compressionOf, unpacked } from "./unpack.ts";
 
 export interface TextOptions {
-  /** What it is packed with. @default "auto": what the first bytes say */
+  /**
+   * Compression of the input. An explicit `"none"` also turns off the check for binary data.
+   *
+   * @default "auto", which detects gzip and zstd from the first bytes
+   */
   readonly compression?: "auto" | Compression | undefined;
   /**
-   * How letters are written, by any name that `TextDecoder` knows: "windows-1252", "utf-16le",
-   * "shift_jis". @default what a byte-order mark says, else UTF-8
+   * Character encoding, by any name that `TextDecoder` supports: `"gb18030"`, `"windows-1252"`,
+   * `"shift_jis"`. A byte-order mark in the input takes precedence.
+   *
+   * @default UTF-8, or UTF-16 if detected
    */
   readonly encoding?: string | undefined;
   /**
-   * Whether bytes come as they are made, by a pipe or a socket: then all is told from what is there once
-   * there is a line. @default false
+   * Whether the bytes come from a pipe or socket. If so, opening reads only as far as it must. The
+   * records are the same either way.
+   *
+   * @default false
    */
   readonly isLive?: boolean | undefined;
 }
 
-/** Text from its beginning: UTF-8, without a byte-order mark. */
+/** @internal */
+export const TEXT_OPTION_RULES: OptionRules<Omit<TextOptions, "isLive">> = {
+  compression: is.oneOf("auto", "none", "gzip", "zstd"),
+  encoding: critical(is.nonEmptyString, ["charset"]),
+};
+
+/** An input that has been decompressed and decoded to UTF-8 without a byte-order mark. */
 export interface OpenedText {
+  /** The text from its start. */
   readonly source: ByteSource;
-  /** Its first bytes, at most `HEAD_BYTES`, which `source` begins with. */
+  /** The first bytes of `source`, at most 64 KiB. */
   readonly head: Uint8Array;
-  /** There is no more text than that. */
+  /** Whether `head` is the entire text. */
   readonly isWhole: boolean;
   readonly compression: Compression;
-  /** As `TextDecoder` names it. */
+  /** The canonical name of the input's encoding. */
   readonly encoding: string;
-  /** A lone carriage return where there is no line feed. */
+  /** CR if `head` has a CR and no LF. For CSV, use the `lineEnd` that `openCsv` returns. */
   readonly lineEnd: "\n" | "\r";
   /**
-   * Where the text begins in its file, behind the mark; undefined when it was unpacked or decoded, so
-   * that it can be read only from its beginning.
+   * Offset of the text in its file, after the byte-order mark. Undefined if the text was
+   * decompressed or decoded, in which case it can only be read from its start.
    */
   readonly start: number | undefined;
+  /** @internal */
+  readonly arrival?: Arrival | undefined;
+  /**
+   * The decoder underneath `source`, if the input is not UTF-8.
+   *
+   * @internal
+   */
+  readonly decoder?: DecodingSource | undefined;
 }
 
-/** As much is looked at to tell how a text is written. */
+/** The most bytes that are inspected to detect the encoding and the line ends. */
 export const HEAD_BYTES: number = 64 * 1_024;
 
 /**
- * Opens what people have as text: unpacked, decoded, without its byte-order mark. The source that is
- * returned closes `bytes`; if this throws, they are left open.
+ * Opens an input as text: decompresses it, decodes it and removes its byte-order mark. Closing the
+ * returned source closes `bytes`. If this function throws, `bytes` stays open.
  *
- * @throws {RecordsError} `invalid-input` for what is no text, named by its first bytes; `invalid-option`
- *   for an encoding that nobody knows.
+ * @throws {RecordsError} `invalid-input` for binary data, with the name of its format if known, or
+ *   `invalid-option` for an unknown encoding.
  */
 export async function openText(bytes: ByteSource, options: TextOptions = {}): Promise<OpenedText> {
-  const { compression: wanted = "auto", isLive } = options;
-  const begin = (source: ByteSource): Promise<Begun> => begun(source, HEAD_BYTES, isLive);
-  let { head, isWhole, source } = await begin(bytes);
-  const compression = wanted === "auto" ? compressionOf(head) : wanted;
-  if (wanted === "auto") refuseBinary(head);
-  if (compression !== "none") {
-    ({ head, isWhole, source } = await begin(unpacked(source, compression)));
-  }
-  const { encoding, mark } = encodingOf(head, options.encoding);
-  // What was looked at is there at once.
-  if (mark > 0) void source.read(new Uint8Array(mark));
-  head = head.subarray(mark);
-  if (encoding !== "utf-8") {
-    ({ head, isWhole, source } = await begin(chunkSource(decoded(source, encoding))));
-  }
-  const lineEnd = head.includes(RETURN) && !head.includes(LINE_FEED) ? "\r" : "\n";
-  const start = compression === "none" && encoding === "utf-8" ? mark : undefined;
-  return { source, head, isWhole, compression, encoding, lineEnd, start };
+  checkTextOptions(options);
+  return openArrivingText(bytes, options, options.isLive ? "live" : "complete");
 }
 
 /**
- * @throws {RecordsError} `invalid-option`
+ * Same as `openText`, also for growing files. Every decision depends only on bytes that a live
+ * input waits for, so chunk boundaries cannot change it.
  *
- * @internal
+ * @throws {IncompleteHead} if a growing file has no complete line yet.
  */
-export function checkTextOptions({ encoding }: TextOptions): void {
-  if (encoding !== undefined) decoderOf(encoding);
+export async function openArrivingText(
+  bytes: ByteSource,
+  options: TextOptions,
+  inputArrival: Arrival,
+): Promise<OpenedText> {
+  const { compression: specified = "auto" } = options;
+  const detectCompression = (head: Buffer): Compression =>
+    specified === "auto" ? compressionOf(head) : specified;
+  const isEnough = (head: Buffer): boolean =>
+    hasLineFeed(head) &&
+    !isSignatureIncomplete(head) &&
+    (options.encoding !== undefined || canDetectUtf16(head));
+
+  let arrival = inputArrival;
+  let text = await peek(
+    bytes,
+    arrival,
+    (head) => detectCompression(head) !== "none" || isEnough(head),
+  );
+  const compression = detectCompression(text.head);
+  if (compression !== "none") {
+    // A decompressor cannot continue after the end of its input.
+    if (arrival !== "live") arrival = "complete";
+    text = await peek(unpacked(text, compression), arrival, isEnough);
+  }
+  if (specified !== "none") rejectBinaryFormat(text.head);
+
+  const { encoding, markBytes } = detectEncoding(text.head, options.encoding);
+  text.discard(markBytes);
+  let head = text.head.subarray(markBytes);
+  let decoder: DecodingSource | undefined;
+  if (encoding !== "utf-8") {
+    const canGrow = arrival === "growing" || arrival === "quiet";
+    decoder = new DecodingSource(text, encoding, { at: 0, fileAt: markBytes }, canGrow);
+    text = await peek(decoder, arrival, hasLineFeed);
+    head = text.head;
+  }
+  if (specified !== "none") rejectBinaryData(head);
+  return {
+    source: text,
+    head,
+    isWhole: text.isAtEnd,
+    compression,
+    encoding,
+    lineEnd: detectLineEnd(head),
+    start: compression === "none" && !decoder ? markBytes : undefined,
+    arrival: arrival === "complete" ? undefined : arrival,
+    decoder,
+  };
 }
 
-/** Whether a file can be read from any place, as its text is what its bytes are. `head`: 16 bytes at least. */
+/**
+ * Validates `compression` and `encoding`, and ignores other keys.
+ *
+ * @throws {RecordsError} `invalid-option`
+ * @internal
+ */
+export function checkTextOptions({ compression, encoding }: TextOptions): void {
+  validate.options("openText", { compression, encoding }, TEXT_OPTION_RULES);
+  if (encoding !== undefined) createDecoder(encoding);
+}
+
+/**
+ * Whether a file is uncompressed UTF-8, and can therefore be read from any offset.
+ *
+ * @param head At least the first 16 bytes of the file, or all of a shorter one.
+ */
 export function isPlainText(
   head: Uint8Array,
-  { compression, encoding }: TextOptions = {},
+  { compression = "auto", encoding }: TextOptions = {},
 ): boolean {
-  const isPacked = compression && compression !== "auto" ? compression : compressionOf(head);
-  return isPacked === "none" && encodingOf(head, encoding).encoding === "utf-8";
+  const actual = compression === "auto" ? compressionOf(head) : compression;
+  return actual === "none" && detectEncoding(head, encoding).encoding === "utf-8";
 }
 
 const LINE_FEED = 0x0a;
 const RETURN = 0x0d;
 
-/** So many bytes tell UTF-16 that has no mark. */
-const ZEROS_BYTES = 16;
+async function peek(
+  source: ByteSource,
+  arrival: Arrival,
+  isEnough: (head: Buffer) => boolean,
+): Promise<Lookahead> {
+  const lookahead = new Lookahead(source);
+  await lookahead.fill(HEAD_BYTES, arrival === "live" ? isEnough : undefined);
+  const { head, isAtEnd } = lookahead;
+  if (!isAtEnd || isEnough(head) || arrival === "complete" || arrival === "live") return lookahead;
+  if (arrival === "quiet" && (hasLineFeed(head) || head.includes(RETURN))) return lookahead;
+  throw new IncompleteHead();
+}
 
-/** Of byte-order marks, and of UTF-16 without one: every other byte of its ASCII is 0. */
-function encodingOf(
+function hasLineFeed(head: Buffer): boolean {
+  return head.includes(LINE_FEED);
+}
+
+function detectLineEnd(head: Buffer): "\n" | "\r" {
+  const firstReturn = head.indexOf(RETURN);
+  const firstLineFeed = head.indexOf(LINE_FEED);
+  if (firstReturn < 0) return "\n";
+  if (firstLineFeed < 0) return "\r";
+  // A CR inside a line of plain text belongs to it, as in a progress bar. Between two JSON objects
+  // it can only be a line end.
+  const around = head.toString("latin1", firstReturn - 1, firstReturn + 2);
+  return firstReturn < firstLineFeed && around === "}\r{" ? "\r" : "\n";
+}
+
+/** Bytes that are inspected to recognize UTF-16 without a byte-order mark. */
+const UTF16_SAMPLE_BYTES = 16;
+
+function canDetectUtf16(head: Buffer): boolean {
+  return head.length >= (head[0] === 0 || head[1] === 0 ? UTF16_SAMPLE_BYTES : 2);
+}
+
+function detectEncoding(
   head: Uint8Array,
-  wanted: string | undefined,
-): { readonly encoding: string; readonly mark: number } {
+  specified: string | undefined,
+): { readonly encoding: string; readonly markBytes: number } {
   const [first, second, third] = head;
-  if (first === 0xef && second === 0xbb && third === 0xbf) return { encoding: "utf-8", mark: 3 };
-  if (first === 0xff && second === 0xfe) return { encoding: "utf-16le", mark: 2 };
-  if (first === 0xfe && second === 0xff) return { encoding: "utf-16be", mark: 2 };
-  if (wanted !== undefined) return { encoding: decoderOf(wanted).encoding, mark: 0 };
-  const [even, odd] = [0, 1].map((from) =>
-    head.subarray(0, ZEROS_BYTES).filter((byte, at) => at % 2 === from && byte === 0),
-  );
-  const isHalfZero = head.length >= ZEROS_BYTES && even!.length + odd!.length === ZEROS_BYTES / 2;
-  if (isHalfZero && even!.length === 0) return { encoding: "utf-16le", mark: 0 };
-  if (isHalfZero && odd!.length === 0) return { encoding: "utf-16be", mark: 0 };
-  return { encoding: "utf-8", mark: 0 };
-}
-
-function decoderOf(encoding: string): InstanceType<typeof TextDecoder> {
-  try {
-    return new TextDecoder(encoding, { fatal: true, ignoreBOM: true });
-  } catch (cause) {
-    const message = `encoding is ${JSON.stringify(encoding)}, which TextDecoder does not know`;
-    throw new RecordsError("invalid-option", message, { cause });
+  if (first === 0xef && second === 0xbb && third === 0xbf) {
+    return { encoding: "utf-8", markBytes: 3 };
   }
-}
-
-const CHUNK_BYTES = 256 * 1_024;
-
-async function* decoded(source: ByteSource, encoding: string): AsyncGenerator<Uint8Array> {
-  const decoder = decoderOf(encoding);
-  let offset = 0;
-  try {
-    for await (const chunk of chunksOf(source, CHUNK_BYTES)) {
-      const text = Buffer.from(decoder.decode(chunk, { stream: true }));
-      offset += text.length;
-      yield text;
-    }
-    yield Buffer.from(decoder.decode());
-  } catch (cause) {
-    if (!(cause instanceof TypeError)) throw cause;
-    const message = `the text is not ${encoding}`;
-    throw new RecordsError("invalid-input", message, { cause, place: { offset } });
-  }
-}
-
-/** Formats that are no text, by how they begin; what people took for text, or for gzip. */
-const BINARIES: readonly (readonly [beginning: string, name: string])[] = [
-  ["PK\x03\x04", "a ZIP archive or an Excel workbook: unpack it, or save the sheet as CSV"],
-  ["\xd0\xcf\x11\xe0", "an old Excel workbook: save the sheet as CSV"],
-  ["BZh91AY&SY", "packed with bzip2: unpack it first"],
-  ["\xfd7zXZ", "packed with xz: unpack it first"],
-  ["7z\xbc\xaf", "a 7z archive: unpack it first"],
-  ["\x04\x22\x4d\x18", "packed with LZ4: unpack it first"],
-  ["%PDF-", "a PDF"],
-  ["PAR1\x15", "a Parquet file"],
-  ["ORC\x01", "an ORC file"],
-  ["Obj\x01", "an Avro file"],
-  ["SQLite format 3\0", "an SQLite database"],
-];
-
-function refuseBinary(head: Uint8Array): void {
-  const beginning = Buffer.from(head.subarray(0, 16)).toString("latin1");
-  const binary = BINARIES.find(([bytes]) => beginning.startsWith(bytes));
-  if (binary) throw new RecordsError("invalid-input", `it is no text but ${binary[1]}`);
+  if (first === 0xff && second === 0xfe) return { encoding: "utf-16le", markBytes: 2 };
+  if (first === 0xfe && second === 0xff) return { encoding: "utf-16be", markBytes: 2 };
+  if (specified !== undefined) return { encoding: createDecoder(specified).encoding, markBytes: 0 };
+  // In UTF-16, every other byte of ASCII text is zero.
+  const sample = head.subarray(0, UTF16_SAMPLE_BYTES);
+  const hasZerosAt = (parity: number): boolean =>
+    sample.length >= 4 && sample.every((byte, at) => (byte === 0) === (at % 2 === parity));
+  if (hasZerosAt(1)) return { encoding: "utf-16le", markBytes: 0 };
+  return { encoding: hasZerosAt(0) ? "utf-16be" : "utf-8", markBytes: 0 };
 }

@@ -1,21 +1,24 @@
+import { is } from "@quorate/runtime/options";
 import type { ByteSource } from "./byte-source.ts";
 import { type CutOptions, type RecordBatch, RecordCutter } from "./record-cutter.ts";
+import { validate } from "./records-error.ts";
 
 export interface BatchOptions extends CutOptions {
-  /** Bytes asked for at once. @default 1 MiB */
+  /** Bytes requested per read. @default 1 MiB */
   readonly chunkBytes?: number;
-  /** Called between chunks: to give up by throwing. */
+  /** Called before each read. Throw from it to abort. */
   readonly onChunk?: () => void;
 }
 
-/** The records of a source, batch by batch; each is valid until the next. Closes the source in the end. */
+/** Yields batches of records, each valid until the next. Closes the source afterwards. */
 export async function* readBatches(
   source: ByteSource,
   options: BatchOptions,
 ): AsyncGenerator<RecordBatch> {
   const { chunkBytes = 1_024 * 1_024, onChunk } = options;
-  const cutter = new RecordCutter(options);
   try {
+    validate.argument("chunkBytes", chunkBytes, is.integer({ min: 1 }));
+    const cutter = new RecordCutter(options);
     for (;;) {
       onChunk?.();
       const read = source.read(cutter.room(chunkBytes));

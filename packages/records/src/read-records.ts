@@ -1,17 +1,34 @@
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import { chunkSource } from "./byte-source.ts";
-import type { RecordFormat } from "./formats.ts";
-import type { RecordsError } from "./records-error.ts";
-import { TextReading } from "./text-reading.ts";
+import { RECORD_FORMAT, type RecordFormat } from "./formats.ts";
+import { RECORD_BYTES } from "./record-cutter.ts";
+import { type RecordsError, validate } from "./records-error.ts";
+import { TextReading, type TextReadingOptions } from "./text-reading.ts";
 
 export interface ReadOptions {
-  /** Bytes beyond which a record is refused, before it is held. @default 1 MiB */
+  /** A longer record is rejected without being held in memory. @default 1 MiB */
   readonly maxRecordBytes?: number;
-  /** Told of a record that cannot be read, which is left out. @default that is thrown */
+  /**
+   * Called for each record that is invalid or too large, which is then skipped. `raw` is the text
+   * of the record, or empty if it is too large.
+   *
+   * @default the error is thrown
+   */
   readonly onInvalid?: (error: RecordsError, raw: string) => void;
 }
 
+const RULES: OptionRules<ReadOptions> = { maxRecordBytes: RECORD_BYTES, onInvalid: is.function };
+
+const CHUNKS: Rule = {
+  expected: "an async iterable of bytes, such as createReadStream(path)",
+  accepts: (value) => typeof value === "object" && value !== null && Symbol.asyncIterator in value,
+};
+
+const READ_BYTES = 64 * 1_024;
+
 /**
- * The records of a file's or a stream's bytes, whatever they are packed with and however they are written.
+ * Reads the records of a file or stream, decompressing and decoding it as needed. The input is
+ * closed when the iteration ends, fails or is abandoned.
  *
  * @example
  * ```ts
@@ -20,22 +37,38 @@ export interface ReadOptions {
  *   console.log(city, total);
  * }
  * ```
- * @throws {RecordsError} with the line that cannot be read
+ * @throws {RecordsError} `invalid-option` immediately. The iteration throws the other codes.
  */
-export async function* readRecords<T>(
+export function readRecords<T>(
   bytes: AsyncIterable<Uint8Array | string>,
   format: RecordFormat<T>,
-  { maxRecordBytes = 1_024 * 1_024, onInvalid }: ReadOptions = {},
+  options?: ReadOptions,
 ): AsyncGenerator<T, void> {
-  const options = { format, maxRecordBytes, onInvalid, readBytes: READ_BYTES, isLive: true };
+  validate.argument("bytes", bytes, CHUNKS);
+  validate.argument("format", format, RECORD_FORMAT);
+  const { maxRecordBytes = 2 ** 20, onInvalid } = validate.options("readRecords", options, RULES);
+  return iterate(bytes, { format, maxRecordBytes, onInvalid, readBytes: READ_BYTES, isLive: true });
+}
+
+async function* iterate<T>(
+  bytes: AsyncIterable<Uint8Array | string>,
+  options: TextReadingOptions<T>,
+): AsyncGenerator<T, void> {
   const reading = await TextReading.open(() => chunkSource(bytes), { at: 0 }, options);
   try {
-    for (let records = await reading.read(); records; records = await reading.read())
+    for (;;) {
+      const records: T[] = [];
+      try {
+        if (!(await reading.read(records))) break;
+      } catch (error) {
+        // The records before an invalid one are delivered whether or not they share its chunk.
+        yield* records;
+        throw error;
+      }
       yield* records;
+    }
     yield* reading.last();
   } finally {
     reading.close();
   }
 }
-
-const READ_BYTES = 64 * 1_024;

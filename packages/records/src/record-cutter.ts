@@ -1,39 +1,44 @@
+import { is, type Rule } from "@quorate/runtime/options";
 import { separatorOf } from "./csv.ts";
-import { type RecordPlace, RecordsError } from "./records-error.ts";
+import { type RecordPlace, RecordsError, validate } from "./records-error.ts";
 
-/** Records that are ranges of one buffer. */
+/** Records as byte ranges of one buffer. */
 export interface RecordBatch {
   readonly bytes: Uint8Array;
-  /** Record `i` is `bytes` from `starts[i]` to before `ends[i]`. */
+  /** Record `i` is `bytes.subarray(starts[i], ends[i])`. */
   readonly starts: Uint32Array;
   readonly ends: Uint32Array;
   readonly count: number;
-  /** Where in what is read `bytes` begins. */
+  /** Offset of `bytes` in the input. */
   readonly offset: number;
-  /** Ends of lines before the first record; NaN if nobody knows. */
+  /** The number of line ends before the first record, or NaN if unknown. */
   readonly line: number;
 }
 
 export interface CutOptions {
-  /** A longer record is an error, or left out and told to `onTooLarge` when that is there. */
+  /** A longer record throws `record-too-large`, or is skipped if `onTooLarge` is set. */
   readonly maxRecordBytes: number;
-  readonly onTooLarge?: ((offset: number, bytes: number) => void) | undefined;
+  /** Called for each skipped record. `line` starts at 1, and is NaN if unknown. */
+  readonly onTooLarge?: ((offset: number, bytes: number, line: number) => void) | undefined;
   /**
-   * What ends a line: a line feed, with or without a carriage return before it, or a carriage return
-   * alone, as old spreadsheets of Macs write it.
+   * The line end. `"\n"` includes any CRs before it. `"\r"` is for files from classic Mac OS, and
+   * also accepts LF or CR LF as the end of a line that is not empty.
    *
    * @default "\n"
    */
   readonly lineEnd?: "\n" | "\r";
-  /** Of CSV whose quoted fields may have ends of lines in them; else each line is a record. */
+  /** The delimiter of CSV whose quoted fields may span lines. Without it, each line is a record. */
   readonly delimiter?: string | undefined;
-  /** Leaves out records of nothing but spaces, tabs and delimiters. @default false */
+  /** Skips records that contain only spaces, tabs and delimiters. @default false */
   readonly skipsBlank?: boolean;
-  /** Where in what is read the bytes begin. @default 0 */
+  /** Offset of the first byte in the input. @default 0 */
   readonly offset?: number;
-  /** Ends of lines before that; NaN if nobody knows. @default 0 */
+  /** The number of line ends before the first byte, or NaN if unknown. @default 0 */
   readonly line?: number;
 }
+
+/** The rule for `maxRecordBytes`. */
+export const RECORD_BYTES: Rule = is.number({ min: 0, max: Infinity });
 
 const LINE_FEED = 0x0a;
 const RETURN = 0x0d;
@@ -44,12 +49,13 @@ const MAX_BATCH_RECORDS = 65_536;
 const FIRST_CAPACITY = 1_024;
 
 /**
- * Cuts bytes into records, wherever the pieces begin in which they come. It does no I/O: put bytes into
- * `room()`, say how many with `filled()`, then take batches with `cut()` until one is empty, and at the
- * very end `last()`. A batch is valid until the next call. Memory: the largest piece and one record.
+ * Splits bytes into records, regardless of chunk boundaries and without I/O. Write bytes into
+ * `room()`, report their number with `filled()`, then call `cut()` until it returns an empty batch.
+ * At the end of the input, call `last()`. A batch is valid until the next call. The cutter holds at
+ * most one chunk and one record.
  *
- * In CSV, a quote opens a field only at its beginning (RFC 4180); elsewhere it is a character like any
- * other, so an inch mark swallows nothing.
+ * In CSV, a quote starts a quoted field only at the start of a field (RFC 4180). Anywhere else it
+ * is an ordinary character, so an inch mark does not swallow the following lines.
  */
 export class RecordCutter {
   readonly #options: CutOptions;
@@ -59,24 +65,28 @@ export class RecordCutter {
   #starts = new Uint32Array(FIRST_CAPACITY);
   #ends = new Uint32Array(FIRST_CAPACITY);
   #bytes: Buffer = Buffer.alloc(0);
-  /** The part of `#bytes` that is filled. */
+  /** The filled part of `#bytes`. */
   #view: Buffer = this.#bytes;
-  /** Where in what is read `#bytes` begins. */
+  /** Offset of `#bytes` in the input. */
   #offset: number;
-  /** Where the next record begins, and the ends of lines up to there. */
+  /** The start of the next record, and the number of line ends before it. */
   #start = 0;
   #lines = 0;
-  /** All before it was looked at. */
+  /** The scan position. All earlier bytes have been scanned. */
   #at = 0;
-  /** The next end of a line and the next quote from `#at` on, if they were looked for. */
+  /** Cached positions of the next line end and the next quote. Stale if less than `#at`. */
   #nextEnd = -1;
   #nextQuote = -1;
+  /** The same for each kind of line end, in a file whose lines end with CR. */
+  #nextReturn = -1;
+  #nextLineFeed = -1;
   #isInQuotes = false;
   #linesInRecord = 0;
-  /** Bytes of the record that were dropped as it is too large; they lie before `#start`. */
+  /** Bytes of an oversized record that were dropped. They preceded `#start`. */
   #dropped = 0;
 
   constructor(options: CutOptions) {
+    validate.argument("maxRecordBytes", options.maxRecordBytes, RECORD_BYTES);
     this.#options = options;
     this.#end = options.lineEnd === "\r" ? RETURN : LINE_FEED;
     if (options.delimiter !== undefined) {
@@ -88,27 +98,27 @@ export class RecordCutter {
     this.#lines = options.line ?? 0;
   }
 
-  /** Where the next record begins: to read on from there. */
+  /** Offset of the next record, from which reading can resume. */
   get position(): number {
     return this.#offset + this.#start - this.#dropped;
   }
 
-  /** Ends of lines before the next record; NaN if nobody knows. */
+  /** The number of line ends before the next record, or NaN if unknown. */
   get line(): number {
     return this.#lines;
   }
 
-  /** Whether there are bytes of a record that is not complete. */
+  /** Whether the cutter holds part of an incomplete record. */
   get isInRecord(): boolean {
     return this.#view.length > this.#start || this.#dropped > 0;
   }
 
-  /** Where the next bytes are to be put, at most `bytes` of them. Ends the last batch. */
+  /** Returns a buffer of the given size for the next bytes. Invalidates the previous batch. */
   room(bytes: number): Uint8Array {
     const { maxRecordBytes } = this.#options;
     const filled = this.#view.length;
-    // A CR may yet be part of the line's end: one byte more is not too large for certain.
-    if (this.#dropped > 0 || filled - this.#start > maxRecordBytes + 1) this.#drop();
+    // The last two bytes may turn out to be the CRs of a line end.
+    if (this.#dropped > 0 || filled - this.#start > maxRecordBytes + 2) this.#drop();
     if (this.#start > 0) this.#shift();
     const left = this.#view.length;
     if (this.#bytes.length - left < bytes) {
@@ -119,24 +129,25 @@ export class RecordCutter {
     return this.#bytes.subarray(left, left + bytes);
   }
 
-  /** So many bytes were put into `room()`. */
+  /** Reports how many bytes were written into the buffer from `room()`. */
   filled(count: number): void {
     this.#view = this.#bytes.subarray(0, this.#view.length + count);
-    this.#nextEnd = this.#nextQuote = -1;
+    this.#nextEnd = this.#nextQuote = this.#nextReturn = this.#nextLineFeed = -1;
   }
 
-  /** The next records that are complete; none when bytes are needed. */
+  /** Returns the next complete records. An empty batch means that more bytes are needed. */
   cut(): RecordBatch {
     const { skipsBlank = false, maxRecordBytes } = this.#options;
     const bytes = this.#bytes;
     let count = 0;
     let line = 0;
     while (count < MAX_BATCH_RECORDS) {
+      if (this.#end === RETURN) this.#skipLineFeed();
       const lineEnd = this.#separator ? this.#nextOutsideQuotes(false) : this.#nextLineEnd();
       if (lineEnd < 0) break;
       const start = this.#start;
-      const hasReturn = this.#end === LINE_FEED && lineEnd > start && bytes[lineEnd - 1] === RETURN;
-      const end = hasReturn ? lineEnd - 1 : lineEnd;
+      let end = lineEnd;
+      while (end > start && bytes[end - 1] === RETURN) end--;
       if (this.#dropped > 0 || end - start > maxRecordBytes) this.#tooLarge(start, end);
       else if (!skipsBlank || !this.#isBlank(start, end)) {
         if (count === 0) line = this.#lines;
@@ -145,27 +156,29 @@ export class RecordCutter {
         this.#ends[count] = end;
         count += 1;
       }
-      this.#begin(lineEnd + 1);
+      this.#startRecord(lineEnd + 1);
+      // Line numbers count only the file's own kind of line end, as `lineOf` does.
+      if (bytes[lineEnd] !== this.#end) this.#lines -= 1;
     }
     return this.#batch(count, line);
   }
 
-  /** What is left at the end: a record without an end of line. */
+  /** Returns the last record if it has no line end. Call this at the end of the input. */
   last(): RecordBatch {
-    // A quote as the last byte closes its field.
+    // A quote that is the last byte of the input closes its field.
     if (this.#isInQuotes) this.#nextOutsideQuotes(true);
     const start = this.#start;
     const end = this.#view.length;
     if (start === end && this.#dropped === 0) return this.#batch(0, 0);
     if (this.#isInQuotes) {
-      const message = "a field begins with a quote that is not closed up to the end";
+      const message = "a quoted field is still open at the end of the input; add its closing quote";
       throw new RecordsError("invalid-input", message, { place: this.#place() });
     }
     const line = this.#lines;
     const { skipsBlank = false, maxRecordBytes } = this.#options;
     const isTooLarge = this.#dropped > 0 || end - start > maxRecordBytes;
     if (isTooLarge) this.#tooLarge(start, end);
-    this.#begin(end);
+    this.#startRecord(end);
     if (isTooLarge || (skipsBlank && this.#isBlank(start, end))) return this.#batch(0, 0);
     this.#starts[0] = start;
     this.#ends[0] = end;
@@ -181,31 +194,47 @@ export class RecordCutter {
     return true;
   }
 
-  #begin(start: number): void {
+  #startRecord(start: number): void {
     this.#start = this.#at = start;
     this.#lines += 1 + this.#linesInRecord;
     this.#linesInRecord = 0;
   }
 
-  #nextLineEnd(): number {
-    const lineEnd = this.#view.indexOf(this.#end, this.#at);
-    if (lineEnd < 0) this.#at = this.#view.length;
-    return lineEnd;
+  /** Skips the LF of a CR LF, whose CR has already ended the previous record. */
+  #skipLineFeed(): void {
+    if (this.#at > this.#start || this.#dropped > 0) return;
+    while (this.#view[this.#start] === LINE_FEED) this.#start = ++this.#at;
   }
 
-  /** The end of a line that is in no quoted field. Positions beyond the view mean: none is there. */
+  /** Returns the position of the next line end, or the length of the view if it has none. */
+  #findLineEnd(from: number): number {
+    const view = this.#view;
+    if (this.#end === LINE_FEED) return find(view, LINE_FEED, from);
+    if (this.#nextReturn < from) this.#nextReturn = find(view, RETURN, from);
+    if (this.#nextLineFeed < from) this.#nextLineFeed = find(view, LINE_FEED, from);
+    return Math.min(this.#nextReturn, this.#nextLineFeed);
+  }
+
+  #nextLineEnd(): number {
+    const lineEnd = this.#findLineEnd(this.#at);
+    if (lineEnd < this.#view.length) return lineEnd;
+    this.#at = lineEnd;
+    return -1;
+  }
+
+  /** Returns the position of the next line end outside quoted fields, or -1. */
   #nextOutsideQuotes(isLast: boolean): number {
     const view = this.#view;
     for (;;) {
-      if (this.#nextQuote < this.#at) this.#nextQuote = found(view, QUOTE, this.#at);
-      if (this.#nextEnd < this.#at) this.#nextEnd = found(view, this.#end, this.#at);
+      if (this.#nextQuote < this.#at) this.#nextQuote = find(view, QUOTE, this.#at);
+      if (this.#nextEnd < this.#at) this.#nextEnd = this.#findLineEnd(this.#at);
       const quote = this.#nextQuote;
       if (this.#isInQuotes) {
         while (this.#nextEnd < quote) {
-          this.#linesInRecord += 1;
-          this.#nextEnd = found(view, this.#end, this.#nextEnd + 1);
+          if (view[this.#nextEnd] === this.#end) this.#linesInRecord += 1;
+          this.#nextEnd = this.#findLineEnd(this.#nextEnd + 1);
         }
-        // Whether it is a doubled one is told by what follows.
+        // Only the next byte shows whether the quote is doubled.
         if (quote >= view.length - (isLast ? 0 : 1)) {
           this.#at = quote;
           return -1;
@@ -232,7 +261,7 @@ export class RecordCutter {
     return from >= this.#start && separator.every((byte, at) => this.#view[from + at] === byte);
   }
 
-  /** Moves what is left of a record to the beginning. */
+  /** Moves the incomplete record to the start of the buffer. */
   #shift(): void {
     const start = this.#start;
     this.#bytes.copyWithin(0, start, this.#view.length);
@@ -240,26 +269,26 @@ export class RecordCutter {
     this.#offset += start;
     this.#at -= start;
     this.#start = 0;
-    this.#nextEnd = this.#nextQuote = -1;
+    this.#nextEnd = this.#nextQuote = this.#nextReturn = this.#nextLineFeed = -1;
   }
 
-  /** Forgets the beginning of a record that is too large, but for what tells how it goes on. */
+  /** Drops the scanned bytes of an oversized record, except those needed to continue the scan. */
   #drop(): void {
     if (!this.#options.onTooLarge) this.#tooLarge(this.#start, this.#view.length);
-    const kept = Math.max(this.#start, Math.min(this.#at, this.#view.length) - KEPT_BYTES);
-    this.#dropped += kept - this.#start;
-    this.#start = kept;
+    const retained = Math.max(this.#start, Math.min(this.#at, this.#view.length) - CONTEXT_BYTES);
+    this.#dropped += retained - this.#start;
+    this.#start = retained;
   }
 
   #tooLarge(start: number, end: number): void {
     const { onTooLarge, maxRecordBytes } = this.#options;
     const bytes = this.#dropped + end - start;
     if (!onTooLarge) {
-      const why = this.#isInQuotes ? "; it has a field whose quote is not closed" : "";
-      const message = `a record of ${bytes} bytes or more is longer than maxRecordBytes, ${maxRecordBytes}${why}`;
+      const hint = this.#isInQuotes ? "; one of its fields has no closing quote" : "";
+      const message = `a record of ${bytes} bytes or more is longer than maxRecordBytes, ${maxRecordBytes}${hint}`;
       throw new RecordsError("record-too-large", message, { place: this.#place() });
     }
-    onTooLarge(this.#offset + start - this.#dropped, bytes);
+    onTooLarge(this.#offset + start - this.#dropped, bytes, this.#lines + 1);
     this.#dropped = 0;
   }
 
@@ -269,7 +298,8 @@ export class RecordCutter {
   }
 
   #grow(): void {
-    const [starts, ends] = [this.#starts, this.#ends];
+    const starts = this.#starts;
+    const ends = this.#ends;
     this.#starts = new Uint32Array(Math.min(4 * starts.length, MAX_BATCH_RECORDS));
     this.#ends = new Uint32Array(this.#starts.length);
     this.#starts.set(starts);
@@ -279,7 +309,7 @@ export class RecordCutter {
   #batch(count: number, line: number): RecordBatch {
     const { buffer, byteOffset, length } = this.#bytes;
     return {
-      // No Buffer, whose parts cost more to make: each copy of a longer record makes one.
+      // Subarrays of a plain Uint8Array are cheaper to create than those of a Buffer.
       bytes: new Uint8Array(buffer, byteOffset, length),
       starts: this.#starts,
       ends: this.#ends,
@@ -291,7 +321,7 @@ export class RecordCutter {
 }
 
 /**
- * The line that a record begins in, from 1 on; NaN if nobody knows.
+ * Returns the line on which a record starts, counting from 1, or NaN if unknown.
  *
  * @internal
  */
@@ -308,10 +338,10 @@ export function lineOf(
   return lines;
 }
 
-/** A delimiter of any character before a quote, or a CR before the line feed. */
-const KEPT_BYTES = 4;
+/** Enough for a delimiter of any character before a quote, or for the CRs before an LF. */
+const CONTEXT_BYTES = 4;
 
-function found(view: Buffer, byte: number, from: number): number {
+function find(view: Buffer, byte: number, from: number): number {
   const at = view.indexOf(byte, from);
   return at < 0 ? view.length : at;
 }

@@ -1,19 +1,20 @@
 import { brandError, QuorateError } from "@quorate/runtime/errors";
 import { Validator } from "@quorate/runtime/options";
 
-/** Where something is in what was read, as far as it is known. */
+/** The location of an error in the input. */
 export interface RecordPlace {
-  /** Bytes from the beginning, of what it was unpacked and decoded to. */
+  /** Offset in bytes. In a compressed or decoded input, it counts bytes of the resulting UTF-8. */
   readonly offset: number;
-  /** From 1 on, where the bytes begin that were given to be read. */
+  /** Line number, if known. The first line that was read is 1. */
   readonly line?: number;
 }
 
 /**
- * - `invalid-option`: the caller's mistake.
- * - `invalid-input`: the data cannot be read at all: damaged, no text, another format or encoding.
- * - `invalid-record`: one record cannot be read; the others can.
- * - `record-too-large`: it has more bytes than `maxRecordBytes`.
+ * - `invalid-option`: an option or argument is invalid.
+ * - `invalid-input`: the input cannot be read at all, for example because it is corrupt or binary,
+ *   or because its header is ambiguous.
+ * - `invalid-record`: one record cannot be read or written. Other records are not affected.
+ * - `record-too-large`: a record is longer than `maxRecordBytes`.
  */
 export type RecordsErrorCode =
   | "invalid-option"
@@ -21,6 +22,7 @@ export type RecordsErrorCode =
   | "invalid-record"
   | "record-too-large";
 
+/** The error that this package throws. */
 export class RecordsError extends QuorateError<RecordsErrorCode> {
   static {
     brandError(this, "RecordsError");

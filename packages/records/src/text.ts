@@ -1,14 +1,15 @@
 import { isAscii, isUtf8 } from "node:buffer";
+import { describeInvalidText } from "./invalid-text.ts";
 import { RecordsError } from "./records-error.ts";
 
-/** Buffer's own decoders, which take any Uint8Array, with no view made for the call. */
+/** Buffer's decoding methods. They accept any Uint8Array, which saves creating a view per call. */
 interface Slices {
   latin1Slice(this: Uint8Array, start: number, end: number): string;
   utf8Slice(this: Uint8Array, start: number, end: number): string;
 }
 const slices = Buffer.prototype as unknown as Slices;
 
-/** Ranges of bytes that stand in one buffer, in their order. */
+/** Byte ranges of one buffer, in ascending order. */
 export interface Ranges {
   readonly bytes: Uint8Array;
   readonly starts: Uint32Array;
@@ -17,16 +18,16 @@ export interface Ranges {
 }
 
 /**
- * Decodes the records of a batch. What they are is told once for all of them, which costs a fraction of
- * telling it for each.
+ * Decodes the records of a batch to strings. The batch is validated as a whole, which costs a
+ * fraction of validating each record.
  */
 export class RecordTexts {
   #bytes: Uint8Array = new Uint8Array();
   #limit = 0;
-  /** What the batch is; if "other", some of its records may still be UTF-8. */
+  /** The encoding of the batch. With "other", some of its records may still be valid UTF-8. */
   encoding: "ascii" | "utf8" | "other" = "ascii";
 
-  /** Has to be called with a batch before its texts are read. */
+  /** Selects the batch that `text` reads from. */
   use({ bytes, starts, ends, count }: Ranges): void {
     this.#bytes = bytes;
     this.#limit = count === 0 ? 0 : ends[count - 1]!;
@@ -34,36 +35,34 @@ export class RecordTexts {
     this.encoding = isAscii(all) ? "ascii" : isUtf8(all) ? "utf8" : "other";
   }
 
-  /** @throws {RecordsError} `invalid-record` when the bytes are not UTF-8. */
+  /** @throws {RecordsError} `invalid-record` if the bytes are not UTF-8, with the likely encoding. */
   text(start: number, end: number): string {
     const bytes = this.#bytes;
     if (this.encoding === "ascii") return slices.latin1Slice.call(bytes, start, end);
     const isText =
-      this.encoding === "utf8" ? this.#isWhole(start, end) : isUtf8(bytes.subarray(start, end));
+      this.encoding === "utf8" ? this.#isAligned(start, end) : isUtf8(bytes.subarray(start, end));
     if (isText) return slices.utf8Slice.call(bytes, start, end);
-    const message = 'it is not UTF-8; say what it is: encoding: "windows-1252", or another';
+    const message = `the record ${describeInvalidText(bytes.subarray(start, end))}`;
     throw new RecordsError("invalid-record", message);
   }
 
-  /** Of other bytes that are written as the batch is, and begin and end with whole characters. */
+  /** Decodes whole characters from a copy of the batch's bytes, without validating them. */
   decoded(bytes: Uint8Array, start: number, end: number): string {
     return this.encoding === "ascii"
       ? slices.latin1Slice.call(bytes, start, end)
       : slices.utf8Slice.call(bytes, start, end);
   }
 
-  /**
-   * A part of what is UTF-8 is UTF-8, too, if neither it nor what follows it begins within a character.
-   */
-  #isWhole(start: number, end: number): boolean {
+  /** A range of valid UTF-8 is itself valid if it starts and ends at character boundaries. */
+  #isAligned(start: number, end: number): boolean {
     const bytes = this.#bytes;
     return (
-      (start === end || !isWithinCharacter(bytes[start]!)) &&
-      (end === this.#limit || !isWithinCharacter(bytes[end]!))
+      (start === end || !isContinuationByte(bytes[start]!)) &&
+      (end === this.#limit || !isContinuationByte(bytes[end]!))
     );
   }
 }
 
-function isWithinCharacter(byte: number): boolean {
+function isContinuationByte(byte: number): boolean {
   return (byte & 0xc0) === 0x80;
 }

@@ -1,13 +1,15 @@
 import { pipeline, Readable, type Transform } from "node:stream";
 import * as zlib from "node:zlib";
+import { messageOf } from "@quorate/runtime/options";
 import { type ByteSource, chunksOf, chunkSource } from "./byte-source.ts";
 import { RecordsError } from "./records-error.ts";
 import { ZstdFrames } from "./zstd-frames.ts";
 
+/** A supported compression format. */
 export type Compression = "none" | "gzip" | "zstd";
 
 /**
- * What the first bytes look like.
+ * Detects the compression from the first four bytes.
  *
  * @internal
  */
@@ -20,67 +22,67 @@ export function compressionOf(head: Uint8Array): Compression {
 const CHUNK_BYTES = 256 * 1_024;
 
 /**
- * What gzip or zstd unpacks to; of several members or frames, all of them one after the other. Before
- * Node 22.15, checksums of zstd are not looked at.
+ * Decompresses a source, including all of its gzip members or zstd frames. Before Node 22.15, zstd
+ * checksums are not verified. Reading truncated or corrupt data throws `invalid-input`, with the
+ * offset in the decompressed bytes.
  *
- * @throws {RecordsError} From its `read`: `invalid-input` when it is cut off or damaged, with the place
- *   in what was unpacked.
  * @internal
  */
 export function unpacked(source: ByteSource, compression: "gzip" | "zstd"): ByteSource {
-  return chunkSource(unpackedChunks(source, compression));
+  return chunkSource(decompress(source, compression));
 }
 
-async function* unpackedChunks(
+async function* decompress(
   source: ByteSource,
   compression: "gzip" | "zstd",
 ): AsyncGenerator<Uint8Array> {
   let offset = 0;
   try {
-    const packed = chunksOf(source, CHUNK_BYTES);
+    const compressed = chunksOf(source, CHUNK_BYTES);
     const chunks =
       compression === "gzip"
-        ? throughStream(packed, zlib.createGunzip({ chunkSize: CHUNK_BYTES }))
-        : unpackedZstd(packed);
+        ? throughStream(compressed, zlib.createGunzip({ chunkSize: CHUNK_BYTES }))
+        : decompressZstd(compressed);
     for await (const chunk of chunks) {
       offset += chunk.length;
       yield chunk;
     }
   } catch (error) {
     if (error instanceof RecordsError) throw error;
-    const reason = error instanceof Error ? error.message : String(error);
-    const message = `the ${compression} data is cut off or damaged: ${reason}`;
+    const message = `the ${compression} data is truncated or corrupt: ${messageOf(error)}`;
     throw new RecordsError("invalid-input", message, { cause: error, place: { offset } });
   }
 }
 
 function throughStream(
-  packed: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  compressed: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   stream: Transform,
 ): AsyncIterable<Uint8Array> {
-  // An error of the source destroys `stream` with it, and so comes out of its iteration.
-  pipeline(Readable.from(packed, { objectMode: false }), stream, () => undefined);
+  // An error in the source destroys `stream`, whose iteration then throws it.
+  pipeline(Readable.from(compressed, { objectMode: false }), stream, () => undefined);
   return stream;
 }
 
 type ZstdFactory = (options: { readonly chunkSize: number }) => Transform;
 
-/** Node's own from 22.15 on; before, a decoder in JavaScript. */
-async function* unpackedZstd(packed: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8Array> {
+/** Uses Node's decoder from version 22.15 on, and a JavaScript decoder before that. */
+async function* decompressZstd(compressed: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8Array> {
   const { createZstdDecompress } = zlib as { readonly createZstdDecompress?: ZstdFactory };
-  if (!createZstdDecompress) return yield* unpackedByFzstd(packed);
-  const frames = new ZstdFrames(packed);
+  if (!createZstdDecompress) return yield* decompressWithFzstd(compressed);
+  const frames = new ZstdFrames(compressed);
   do {
     yield* throughStream(frames.frame(), createZstdDecompress({ chunkSize: CHUNK_BYTES }));
   } while (await frames.next());
 }
 
-async function* unpackedByFzstd(packed: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* decompressWithFzstd(
+  compressed: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
   const { Decompress } = await import("fzstd");
   const pieces: Uint8Array[] = [];
   const decoder = new Decompress((piece) => void pieces.push(piece));
   let isEmpty = true;
-  for await (const chunk of packed) {
+  for await (const chunk of compressed) {
     isEmpty = false;
     decoder.push(chunk);
     yield* pieces.splice(0);

@@ -1,11 +1,12 @@
 const MAGIC = 0xfd2fb528;
-/** What may stand between frames; the last four bits are anything. */
+/** Starts a skippable frame. The lowest four bits may have any value. */
 const SKIPPABLE_MAGIC = 0x184d2a50;
-const REPEATED_BYTE = 1;
+/** The type of a block that stores one byte, whatever its size field is. */
+const RLE_BLOCK = 1;
 
 /**
- * The frames of zstd data, one at a time, by the lengths in its headers and blocks (RFC 8878, section
- * 3.1): Node 22 and 24 unpack the first frame, and say nothing of others.
+ * Splits zstd data into frames, using the lengths in frame and block headers (RFC 8878, section
+ * 3.1). Node 22 and 24 decompress only the first frame of their input and silently drop the rest.
  */
 export class ZstdFrames {
   readonly #chunks: AsyncIterator<Uint8Array>;
@@ -15,7 +16,7 @@ export class ZstdFrames {
     this.#chunks = chunks[Symbol.asyncIterator]();
   }
 
-  /** Whether there is another frame. */
+  /** Resolves to whether any bytes remain. */
   async next(): Promise<boolean> {
     while (this.#chunk.length === 0) {
       const { done, value } = await this.#chunks.next();
@@ -25,7 +26,7 @@ export class ZstdFrames {
     return true;
   }
 
-  /** The bytes of the frame that begins here. @throws Error when it is cut off, or no frame. */
+  /** Yields the bytes of the next frame. Throws if the frame is truncated or invalid. */
   async *frame(): AsyncGenerator<Uint8Array> {
     const magic = await this.#take(4);
     yield magic;
@@ -35,7 +36,7 @@ export class ZstdFrames {
       yield length;
       return yield* this.#pass(length.readUInt32LE());
     }
-    if (kind !== MAGIC) throw new Error("there is no zstd frame where one must begin");
+    if (kind !== MAGIC) throw new Error("expected the start of a zstd frame");
     const descriptor = await this.#take(1);
     yield descriptor;
     const bits = descriptor.readUInt8();
@@ -45,7 +46,7 @@ export class ZstdFrames {
       yield block;
       const header = block.readUIntLE(0, 3);
       isLast = (header & 1) === 1;
-      yield* this.#pass(((header >> 1) & 3) === REPEATED_BYTE ? 1 : header >> 3);
+      yield* this.#pass(((header >> 1) & 3) === RLE_BLOCK ? 1 : header >> 3);
     }
     const hasChecksum = (bits & 0x04) !== 0;
     if (hasChecksum) yield* this.#pass(4);
@@ -68,7 +69,7 @@ export class ZstdFrames {
   }
 }
 
-/** Of what follows the descriptor. */
+/** Returns the length of the frame header after its descriptor byte. */
 function headerBytes(descriptor: number): number {
   const isSingleSegment = (descriptor & 0x20) !== 0;
   const dictionaryBytes = [0, 1, 2, 4][descriptor & 3] ?? 0;

@@ -1,11 +1,11 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { csvFields, csvRecord } from "../src/csv.ts";
-import { columnIndex, readCsvHead } from "../src/csv-head.ts";
+import { columnIndex } from "../src/csv-head.ts";
 import { RecordCutter } from "../src/record-cutter.ts";
 
-describe("a record of CSV", () => {
-  it("any texts that are written come back as they were, through any cuts", () => {
+describe("csvFields", () => {
+  it("reads back any written strings, in chunks of any size", () => {
     const piece = fc.constantFrom(
       '"',
       '""',
@@ -45,91 +45,47 @@ describe("a record of CSV", () => {
     );
   });
 
-  it("a quote is a character like others where it does not begin a field", () => {
+  it("treats a quote inside a field as an ordinary character", () => {
     expect(csvFields('5" pipe,"6"" pipe",a "b" c', ",")).toEqual(['5" pipe', '6" pipe', 'a "b" c']);
   });
 
   it.each([
-    ['1,"two', 'the field "\\"two": its quote is not closed'],
-    ['1,"two"x,3', "there is text behind its closing quote"],
-  ])("%s is refused by name", (record, message) => {
+    ['1,"two', 'the field "\\"two" has no closing quote'],
+    ['1,"two"x,3', "has text after its closing quote"],
+  ])("rejects %s and names the field", (record, message) => {
     expect(() => csvFields(record, ",")).toThrow(message);
   });
 });
 
-describe("readCsvHead", () => {
-  const headOf = (text, options = {}, lineEnd = "\n") => {
-    const found = readCsvHead(Buffer.from(text), true, lineEnd, options);
-    const { delimiter, columns, offset, line } = found;
-    expect(line).toBe(text.slice(0, offset).split(lineEnd).length - 1);
-    return { delimiter, columns, rest: text.slice(offset) };
-  };
-
-  it.each([
-    ["commas", "city,n\nRome,1\n", ","],
-    ["semicolons, with decimal commas", "city;n\nRome;1,5\nOslo;2,5\n", ";"],
-    ["semicolons, with a comma in a name", "Name, Vorname;n\nMeier;1\n", ";"],
-    ["tabs", "city\tn\nRome\t1\n", "\t"],
-    ["bars", "city|n\nRome|1\n", "|"],
-    ["one column", "city\nRome\nOslo\n", ","],
-    ["a space behind each", 'city, n, note\nRome, 1, "a, b"\nOslo,, x\n', ", "],
-    ["the same, but for what is quoted", 'city, n, note\nRome, 1,"a, b"\nOslo, 2, x\n', ", "],
-    ["tabs, with commas in numbers", "city\tn\nRome\t1\nOslo\t1,200\n", "\t"],
-    ["a header alone", "city;n\n", ";"],
-    ["an Excel line that says it", "sep=;\ncity;n\nRome;1\n", ";"],
-  ])("tells the delimiter: %s", (_, text, delimiter) => {
-    expect(headOf(text).delimiter).toBe(delimiter);
-  });
-
-  it.each([
-    ["an empty first line", "\ncity,n\nRome,1\n"],
-    ["an empty row of a spreadsheet", ",\ncity,n\nRome,1\n"],
-    ["a title", "Sales of May\n\ncity,n\nRome,1\n"],
-    ["names with spaces", " city ,n \nRome,1\n"],
-    ["quoted names", '"city","n"\nRome,1\n'],
-  ])("finds the header: %s", (_, text) => {
-    expect(headOf(text)).toEqual({ delimiter: ",", columns: ["city", "n"], rest: "\nRome,1\n" });
-  });
-
-  it("passes over a title that a spreadsheet filled up", () => {
-    expect(headOf("Sales,,\ncity,n,note\nRome,1,x\n").columns).toEqual(["city", "n", "note"]);
-  });
-
-  it.each([
-    ["one name above rows of two", "name\nAnn,5\nBob,6\n", ["name"]],
-    ["the index of a data frame", ",name\n0,Ann\n1,Bob\n", ["column_1", "name"]],
-    ["a name that is missing", "name,\nAnn,x\nBob,y\n", ["name", "column_2"]],
-  ])("takes no header for a title: %s", (_, text, columns) => {
-    expect(headOf(text, { delimiter: "," }).columns).toEqual(columns);
-  });
-
-  it("gives each column a name of its own", () => {
-    expect(headOf("id,score,score,\n1,2,3,4\n").columns).toEqual([
-      "id",
-      "score",
-      "score_2",
-      "column_4",
+describe("csvRecord", () => {
+  it("writes objects and arrays as JSON, and dates as ISO 8601", () => {
+    const values = [{ city: "Rome", id: 1n }, [1, "a"], new Date(0), new URL("file:///a"), null];
+    expect(csvFields(csvRecord(values, ","), ",")).toEqual([
+      '{"city":"Rome","id":"1"}',
+      '[1,"a"]',
+      "1970-01-01T00:00:00.000Z",
+      "file:///a",
+      "",
     ]);
   });
 
-  it("a header may have ends of lines in its names", () => {
-    expect(headOf('"first\nname",n\nAnn,1\n')).toEqual({
-      ...{ delimiter: ",", columns: ["first\nname", "n"], rest: "\nAnn,1\n" },
-    });
-  });
+  it.each([[new Map()], [{ tags: new Set() }], [() => 1], [Symbol("a")], [new Date(NaN)]])(
+    "rejects %o, which has no text form",
+    (value) => expect(() => csvRecord([value], ",")).toThrow("as a CSV field"),
+  );
 
-  it("is refused when no header is within what is looked at", () => {
-    expect(() => readCsvHead(Buffer.from("a,b,c"), false, "\n", {})).toThrow("there is no header");
+  it("rejects a missing delimiter", () => {
+    expect(() => csvRecord(["a"])).toThrow("delimiter must be one character");
   });
 });
 
 describe("columnIndex", () => {
-  it("finds a column by its name, and without case and spaces where only one is meant", () => {
+  it("ignores case and spaces if only one column matches", () => {
     const columns = ["City", "n", "N "];
     expect([columnIndex(columns, "city"), columnIndex(columns, "n")]).toEqual([0, 1]);
-    expect(() => columnIndex(["Total", "TOTAL"], "total")).toThrow("more than one column could be");
+    expect(() => columnIndex(["Total", "TOTAL"], "total")).toThrow("matches more than one column");
     expect(() => columnIndex(columns, "town")).toThrow(
-      'there is no column "town", only City, n, N',
+      'column "town" not found; the columns are City, n, N',
     );
   });
 });

@@ -23,9 +23,9 @@ function batchOf(texts) {
   };
 }
 
-/** The rows of texts, or the error of each. */
-function rowsOf(fields, texts, numbers) {
-  const reader = new JsonFields(fields, numbers);
+/** Returns the row or the error code of each JSON text. */
+function rowsOf(fields, texts, options) {
+  const reader = new JsonFields(fields, options);
   reader.use(batchOf(texts));
   return texts.map((_, index) => {
     try {
@@ -36,7 +36,7 @@ function rowsOf(fields, texts, numbers) {
   });
 }
 
-/** By `JSON.parse` and nothing else. */
+/** The expected result, using only `JSON.parse`. */
 function naive(text) {
   try {
     const value = JSON.parse(text);
@@ -76,16 +76,16 @@ const object = fc.array(fc.tuple(name, value), { maxLength: 6 }).chain((members)
 );
 
 describe("JsonFields", () => {
-  it("finds what JSON.parse finds, of any objects in a row", () => {
+  it("reads the same values as JSON.parse from any sequence of objects", () => {
     fc.assert(
       fc.property(fc.array(object, { minLength: 1, maxLength: 6 }), (texts) => {
-        expect(rowsOf(ALL, texts)).toEqual(texts.map(naive));
+        expect(rowsOf(ALL, texts, { largeIntegers: "round" })).toEqual(texts.map(naive));
       }),
       { numRuns: 1_000 },
     );
   });
 
-  it("refuses what JSON.parse refuses: objects that are cut off, or have another character", () => {
+  it("agrees with JSON.parse on truncated and corrupted objects", () => {
     const broken = fc.tuple(
       object,
       fc.nat(),
@@ -99,7 +99,7 @@ describe("JsonFields", () => {
           letters.splice(place, character === "" ? letters.length : 1, character);
           return letters.join("");
         });
-        expect(rowsOf(ALL, texts)).toEqual(texts.map(naive));
+        expect(rowsOf(ALL, texts, { largeIntegers: "round" })).toEqual(texts.map(naive));
       }),
       { numRuns: 2_000 },
     );
@@ -116,12 +116,21 @@ describe("JsonFields", () => {
     ["{}", "field total is missing"],
     ['{"total":true}', "field total is true, not a number"],
     ['{"total":"n/a"}', 'field total cannot be read: "n/a" is not a number'],
-    ["[1,2]", "it is a list, where an object is wanted"],
-    ["[", "this seems to be one document over several lines"],
-  ])("%s: says that %s", (text, message) => {
+    ["[1,2]", "to read each element as a record, use jsonArray"],
+    ["[", "one document that spans several lines"],
+  ])("rejects %s: %s", (text, message) => {
     const reader = new JsonFields({ total: "number" });
     reader.use(batchOf([text]));
     expect(() => reader.row(0)).toThrow(message);
+  });
+
+  it("an invalid record does not leave a stale string for the next one", () => {
+    const texts = ['{"n":1,"city":"Rome"}', '{"n":null,"city":"Oslo"}', '{"n":3,"city":"Oslo"}'];
+    expect(rowsOf({ n: "number", city: "text" }, texts)).toEqual([
+      { n: 1, city: "Rome" },
+      "invalid-record",
+      { n: 3, city: "Oslo" },
+    ]);
   });
 
   it("reads single messages", () => {
@@ -133,11 +142,11 @@ describe("JsonFields", () => {
       { id: 3, city: "Z\u00fcrich" },
     ]);
     expect(() => reader.parse(Buffer.from("null"))).toThrow(
-      "it is null, where an object is wanted",
+      "the record is null, not a JSON object",
     );
   });
 
-  it("a record that is not UTF-8 is refused, and those around it are read", () => {
+  it("rejects a record that is not UTF-8 and reads its neighbors", () => {
     const batch = batchOf(['{"a":"x"}', '{"a":"?"}', '{"a":"\u00e4"}']);
     batch.bytes[batch.bytes.indexOf("?")] = 0xe4;
     const reader = new JsonFields({ a: "text" });

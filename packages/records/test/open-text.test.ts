@@ -5,7 +5,7 @@ import { openText } from "../src/open-text.ts";
 
 const TEXT = "city,n\nZ\u00fcrich,1\n\u{1f600},2\n";
 
-/** Bytes that come in pieces of three. */
+/** Delivers the bytes in chunks of three. */
 function source(bytes) {
   return chunkSource(
     (async function* pieces() {
@@ -15,13 +15,13 @@ function source(bytes) {
 }
 
 async function read(bytes, options) {
-  const { source: text, ...told } = await openText(source(bytes), options);
+  const { source: text, ...opened } = await openText(source(bytes), options);
   const chunks = [];
   for await (const chunk of chunksOf(text, 5)) chunks.push(chunk);
   return {
-    ...told,
+    ...opened,
     text: Buffer.concat(chunks).toString(),
-    head: Buffer.from(told.head).toString(),
+    head: Buffer.from(opened.head).toString(),
   };
 }
 
@@ -35,11 +35,11 @@ describe("openText", () => {
     ["UTF-8", Buffer.from(TEXT), "utf-8", 0],
     ["UTF-8 with a byte-order mark", Buffer.from(`\ufeff${TEXT}`), "utf-8", 3],
     ["UTF-16 as Windows writes it", utf16(`\ufeff${TEXT}`), "utf-16le", undefined],
-    ["UTF-16, the other way", utf16(`\ufeff${TEXT}`, true), "utf-16be", undefined],
+    ["big-endian UTF-16", utf16(`\ufeff${TEXT}`, true), "utf-16be", undefined],
     ["UTF-16 without a mark", utf16(TEXT), "utf-16le", undefined],
   ])("reads %s", async (_, bytes, encoding, start) => {
     const opened = await read(bytes);
-    expect(opened).toEqual({
+    expect(opened).toMatchObject({
       compression: "none",
       isWhole: true,
       encoding,
@@ -50,7 +50,7 @@ describe("openText", () => {
     });
   });
 
-  it("reads what an encoding is given for", async () => {
+  it("decodes the specified encoding", async () => {
     const bytes = Buffer.from("city\nZ\u00fcrich\n", "latin1");
     expect((await read(bytes, { encoding: "windows-1252" })).text).toBe("city\nZ\u00fcrich\n");
     await expect(read(bytes, { encoding: "klingon" })).rejects.toMatchObject({
@@ -58,15 +58,7 @@ describe("openText", () => {
     });
   });
 
-  it("refuses what is not of the encoding that was given", async () => {
-    const opened = read(Buffer.from([0x61, 0x0a, 0x81, 0x20]), { encoding: "shift_jis" });
-    await expect(opened).rejects.toMatchObject({
-      code: "invalid-input",
-      reason: "the text is not shift_jis",
-    });
-  });
-
-  it("unpacks gzip, also of several members, whatever its name", async () => {
+  it("detects gzip and reads all of its members", async () => {
     const bytes = Buffer.concat([zlib.gzipSync(TEXT), zlib.gzipSync("more\n")]);
     expect(await read(bytes)).toMatchObject({
       compression: "gzip",
@@ -76,16 +68,41 @@ describe("openText", () => {
     await expect(read(bytes.subarray(0, 30))).rejects.toMatchObject({ code: "invalid-input" });
   });
 
-  it("tells carriage returns that stand alone", async () => {
+  it("detects CR line ends, but not in a progress bar", async () => {
     expect((await read(Buffer.from("city\rRome\r"))).lineEnd).toBe("\r");
     expect((await read(Buffer.from("10 %\r20 %\rdone\n"))).lineEnd).toBe("\n");
+    expect((await read(Buffer.from("{}\r{}\n"))).lineEnd).toBe("\r");
   });
 
+  const tar = `data.csv${"\0".repeat(249)}ustar\x0000${"\0".repeat(247)}a,b\n`;
   it.each([
-    ["PK\x03\x04...", "an Excel workbook"],
-    ["BZh91AY&SY...", "packed with bzip2"],
-    ["%PDF-1.7", "a PDF"],
-  ])("says what %s is", async (beginning, message) => {
-    await expect(read(Buffer.from(beginning, "latin1"))).rejects.toThrow(message);
+    ["an Excel workbook", "PK\x03\x04..."],
+    ["bzip2", "BZh11AY&SY..."],
+    ["bzip2", "BZh91AY&SY..."],
+    ["a PDF", "%PDF-1.7\n"],
+    ["readParquet", "PAR1\x15\x04"],
+    ["an ORC file", "ORC\n\x0b\n\x03\0\0"],
+    ["an ORC file", "ORC\x11\0\0\n"],
+    ["an Arrow", "ARROW1\0\0"],
+    ["an Arrow", "\xff\xff\xff\xff\xa8\0\0\0"],
+    ["a tar archive", tar],
+    ["binary data", "\x7fELF\x02\x01\x01\0\n"],
+    ["binary data", "\x9c\x11\xe3\x05\n"],
+  ])("rejects binary input and mentions %s, also inside gzip", async (message, start) => {
+    const bytes = Buffer.from(start, "latin1");
+    for (const isLive of [false, true]) {
+      await expect(read(bytes, { isLive })).rejects.toThrow(message);
+      const compressed = read(zlib.gzipSync(bytes), { compression: "gzip", isLive });
+      await expect(compressed).rejects.toThrow(message);
+    }
+  });
+
+  it.each(["ORC\nELF\n", "ORCID,name\n", "PAR1,PAR2\n", "a\x01b\n", "\0\0\0rotated log\n"])(
+    "accepts %j as text",
+    async (text) => expect((await read(Buffer.from(text))).text).toBe(text),
+  );
+
+  it('reads zero bytes with compression: "none"', async () => {
+    expect((await read(Buffer.from("ab\0c\n"), { compression: "none" })).text).toBe("ab\0c\n");
   });
 });

@@ -5,7 +5,7 @@ import { csvRows, jsonLines, readRecords, textLines } from "../src/index.ts";
 
 async function all(text, format, options) {
   const records = [];
-  // One byte at a time, as a slow pipe may bring them.
+  // One byte at a time, as a slow pipe may deliver them.
   const bytes = Readable.from([...Buffer.from(text)].map((byte) => Uint8Array.of(byte)));
   for await (const record of readRecords(bytes, format, options)) records.push(record);
   return records;
@@ -14,7 +14,7 @@ async function all(text, format, options) {
 const FIELDS = { city: "text", total: "number", note: "text?" };
 
 describe("readRecords", () => {
-  it("reads rows of CSV as what is wanted of them", async () => {
+  it("converts CSV columns to the requested types", async () => {
     const text =
       '\ufeffsep=;\r\nCity ; Total;note\r\nZ\u00fcrich;"1.234,50";\r\n;;\r\n"two\nlines";2;"x"\r\n';
     const format = csvRows({ fields: FIELDS, decimal: ",", thousands: "." });
@@ -24,7 +24,7 @@ describe("readRecords", () => {
     ]);
   });
 
-  it("reads packed lines of JSON, whole or some fields", async () => {
+  it("reads compressed JSON lines, as whole values or selected fields", async () => {
     const text = gzipSync('{"city":"Rome","total":"30","more":[1]}\n\n{"city":"Oslo","total":2}');
     expect(await all(text, jsonLines())).toEqual([
       { city: "Rome", total: "30", more: [1] },
@@ -36,26 +36,26 @@ describe("readRecords", () => {
     ]);
   });
 
-  it("a record that cannot be read is thrown with its line, or told and left out", async () => {
+  it("throws for an invalid record with its line, or reports and skips it", async () => {
     const text = "city,total\nRome,1\n\nOslo,n/a\nBern,3,4\nParis,5\n";
     const format = csvRows({ fields: { city: "text", total: "number" } });
     await expect(all(text, format)).rejects.toMatchObject({
       code: "invalid-record",
       message: 'column total: "n/a" is not a number: Oslo,n/a (line 4)',
     });
-    const told = [];
-    const onInvalid = (error, raw) => void told.push([error.place.line, raw]);
+    const reported = [];
+    const onInvalid = (error, raw) => void reported.push([error.place.line, raw]);
     expect((await all(text, format, { onInvalid })).map(({ city }) => city)).toEqual([
       "Rome",
       "Paris",
     ]);
-    expect(told).toEqual([
+    expect(reported).toEqual([
       [4, "Oslo,n/a"],
       [5, "Bern,3,4"],
     ]);
   });
 
-  it("gives a live stream's records as they come", async () => {
+  it("yields the records of a live stream as they arrive", async () => {
     let ended = false;
     async function* live() {
       yield "one\ntwo\n";
@@ -68,8 +68,68 @@ describe("readRecords", () => {
     await records.return();
   });
 
-  it("a format with another way to decode is one of one's own", async () => {
+  it("uses the decode function of a derived format", async () => {
     const upper = { ...textLines(), decode: (line) => line.toUpperCase() };
     expect(await all("a\nb", upper)).toEqual(["A", "B"]);
+  });
+
+  it("a derived format keeps the options of its base", async () => {
+    const base = csvRows({ encoding: "windows-1252", skipRows: 1, fields: { city: "text" } });
+    const cities = { ...base, decode: (record, header) => base.decode(record, header)?.city };
+    const bytes = Buffer.from("Sales\nn;city\n1;K\u00f6ln\n", "latin1");
+    expect(await all(bytes, cities)).toEqual(["K\u00f6ln"]);
+  });
+
+  it("a custom format receives its header and only the records after it", async () => {
+    const format = { isQuoted: true, hasHeader: true, decode: (...given) => given };
+    expect(await all("name\r\nAnn,Lee\r\n", format)).toEqual([["Ann,Lee", "name"]]);
+  });
+
+  it("reports an oversized record to onInvalid and continues", async () => {
+    const errors = [];
+    const options = { maxRecordBytes: 10, onInvalid: (error) => void errors.push(error) };
+    expect(await all(`a\n${"x".repeat(50)}\nb\n`, textLines(), options)).toEqual(["a", "b"]);
+    expect(errors).toMatchObject([{ code: "record-too-large", place: { offset: 2, line: 2 } }]);
+  });
+
+  it("yields the records before an invalid one in the same chunk", async () => {
+    const records = readRecords(Readable.from(["1\n2\nx\n"]), jsonLines());
+    expect([(await records.next()).value, (await records.next()).value]).toEqual([1, 2]);
+    await expect(records.next()).rejects.toMatchObject({ place: { line: 3 } });
+  });
+
+  it("joins a surrogate pair that is split between two strings", async () => {
+    const records = readRecords(Readable.from(["a\ud83d", "\ude00\n"]), textLines());
+    expect((await records.next()).value).toBe("a\u{1f600}");
+  });
+
+  it("closes the input when opening fails", async () => {
+    let isClosed = false;
+    async function* endless() {
+      try {
+        for (;;) yield "%PDF-1.7\n";
+      } finally {
+        isClosed = true;
+      }
+    }
+    await expect(readRecords(endless(), textLines()).next()).rejects.toThrow("a PDF");
+    await expect.poll(() => isClosed).toBe(true);
+  });
+
+  it.each([
+    [() => readRecords("sales.csv", csvRows()), "bytes must be an async iterable"],
+    [() => readRecords(Readable.from([]), csvRows), "format must be a format such as csvRows()"],
+    [() => readRecords(Readable.from([]), csvRows(), { maxRecordBytes: NaN }), "maxRecordBytes"],
+    [() => csvRows("sales.csv"), "csvRows takes an options object"],
+    [() => csvRows({ skipRows: "2" }), "skipRows must be an integer"],
+    [() => csvRows({ skiprows: 2 }), 'did you mean "skipRows"'],
+    [() => csvRows({ columns: ["a", "a"] }), "distinct names"],
+    [() => csvRows({ header: false }), "set columns"],
+    [() => csvRows({ fields: ["city"] }), "fields must be an object"],
+    [() => jsonLines({ fields: { id: String } }), "fields.id must be"],
+    [() => jsonLines({ decimal: ";" }), "decimal must be"],
+    [() => textLines({ compression: "zip" }), "compression must be"],
+  ])("rejects invalid arguments immediately (%#)", (call, message) => {
+    expect(call).toThrow(message);
   });
 });

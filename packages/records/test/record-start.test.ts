@@ -20,7 +20,7 @@ function recordsOf(bytes, options) {
   return [...textsOf(cutter.cut()), ...textsOf(cutter.last())];
 }
 
-/** As a program writes it that quotes nothing but what it must. */
+/** Fields from a program that does not quote a field for an inch mark. */
 const unquoted = fc.constantFrom('5" pipe', '24"', "a", "", 'so "called"', "1");
 const cell = fc.oneof(
   fc.constantFrom(
@@ -42,8 +42,8 @@ const cell = fc.oneof(
 describe("recordStart", () => {
   it.each([
     ["lines", undefined],
-    ["CSV with ends of lines in quoted fields", ","],
-  ])("%s: each record is in exactly one part, wherever a file is cut", (_, delimiter) => {
+    ["CSV with line ends in quoted fields", ","],
+  ])("%s: each record is in exactly one split, wherever the file is split", (_, delimiter) => {
     const rows = fc.array(fc.array(cell, { minLength: 1, maxLength: 4 }), { maxLength: 12 });
     fc.assert(
       fc.property(
@@ -69,7 +69,31 @@ describe("recordStart", () => {
     );
   });
 
-  it("a file without quotes is cut at the next end of a line", () => {
+  it.each([undefined, ","])(
+    "scans a long line through a small buffer (delimiter %s)",
+    (delimiter) => {
+      const size = 40_000_000;
+      let largestRead = 0;
+      const read = (into, position) => {
+        largestRead = Math.max(largestRead, into.length);
+        into.fill(0x78);
+        if (position + into.length > size - 10) into[size - 10 - position] = 0x0a;
+        return into.length;
+      };
+      expect(recordStart({ size, read }, 5, { lineEnd: "\n", delimiter })).toBe(size - 9);
+      expect(largestRead).toBeLessThanOrEqual(64 * 1_024);
+    },
+  );
+
+  it("follows a quoted field across many buffers", () => {
+    const bytes = Buffer.from(`a,b\n1,"${"line\n".repeat(50_000)}end"\n2,x\n`);
+    for (const position of [5, 100, 70_000]) {
+      const start = recordStart(inMemory(bytes), position, { lineEnd: "\n", delimiter: "," });
+      expect(start).toBe(bytes.length - 4);
+    }
+  });
+
+  it("splits a file without quotes at the next line end", () => {
     const bytes = Buffer.from("a,b\n1,2\n3,4\n");
     const starts = [0, 1, 4, 5, 8, 9, 12].map((at) =>
       recordStart(inMemory(bytes), at, { lineEnd: "\n", delimiter: "," }),

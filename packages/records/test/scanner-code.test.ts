@@ -8,7 +8,7 @@ import { expect, it } from "vitest";
 const file = (path) => fileURLToPath(new URL(`../${path}`, import.meta.url));
 
 it(
-  "has the program that its source compiles to; if not: pnpm assemble",
+  "the embedded scanner matches its source (if not, run pnpm assemble)",
   { tags: "long" },
   async () => {
     const compile = createRequire(import.meta.url).resolve("@quorate/assembly/compile");

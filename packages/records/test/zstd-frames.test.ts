@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { describe, expect, it } from "vitest";
 import { ZstdFrames } from "../src/zstd-frames.ts";
 
-const isThere = (() => {
+const hasZstd = (() => {
   try {
     execFileSync("zstd", ["--version"]);
     return true;
@@ -26,8 +26,8 @@ async function framesOf(bytes, size) {
   return found;
 }
 
-describe.skipIf(!isThere)(`ZstdFrames${isThere ? "" : " (left out: there is no zstd)"}`, () => {
-  it("finds frames of any kind, one behind the other", { tags: "long" }, async () => {
+describe.skipIf(!hasZstd)(`ZstdFrames${hasZstd ? "" : " (skipped: zstd is not installed)"}`, () => {
+  it("splits consecutive frames of every kind", { tags: "long" }, async () => {
     const text = Array.from({ length: 60_000 }, (_, index) => `${index ** 2 % 977} `).join("");
     const inputs = ["", "x", "x".repeat(1_000_000), text];
     const options = [[], ["--no-check"], ["-19"], ["--no-content-size"], ["--fast=5"]];
@@ -40,7 +40,7 @@ describe.skipIf(!isThere)(`ZstdFrames${isThere ? "" : " (left out: there is no z
     const all = [...frames, skippable, ...frames.slice(0, 3)];
     const bytes = Buffer.concat(all);
     for (const size of [7, 64 * 1_024]) expect(await framesOf(bytes, size)).toEqual(all);
-    await expect(framesOf(bytes.subarray(1), 100)).rejects.toThrow("no zstd frame");
+    await expect(framesOf(bytes.subarray(1), 100)).rejects.toThrow("start of a zstd frame");
     await expect(framesOf(bytes.subarray(0, -1), 100)).rejects.toThrow("unexpected end of file");
   });
 });

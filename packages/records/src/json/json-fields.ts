@@ -1,160 +1,11 @@
+import { type Fields, type FieldType, parseFields, type RowOf } from "../fields.ts";
 import { type NumberFormat, numberReader } from "../number.ts";
-import { RecordsError } from "../records-error.ts";
 import { type Ranges, RecordTexts } from "../text.ts";
+import { JsonRecord, missingField, numberField, wrongType } from "./json-record.ts";
 import { Found, JsonScanner } from "./json-scanner.ts";
+import { type JsonOptions, type LargeIntegers, parseJson } from "./parse-json.ts";
 
-/** What a field is to be; with `?`, it may be missing, null or empty in CSV, and is undefined then. */
-export type FieldType = "text" | "number" | "boolean" | "json";
-export type Fields = Readonly<Record<string, FieldType | `${FieldType}?`>>;
-
-interface TypeOf {
-  text: string;
-  number: number;
-  boolean: boolean;
-  json: unknown;
-}
-
-/** The object that a record becomes. */
-export type RowOf<F extends Fields> = {
-  readonly [Name in keyof F]: F[Name] extends `${infer T extends FieldType}?`
-    ? TypeOf[T] | undefined
-    : TypeOf[F[Name] & FieldType];
-};
-
-/**
- * Reads the wanted fields of JSON objects, and makes nothing of the others: several times as fast as
- * `JSON.parse`, with the same result. Numbers that are written as text are numbers, too.
- */
-export class JsonFields<F extends Fields> {
-  readonly #names: readonly string[];
-  readonly #types: readonly FieldType[];
-  readonly #isOptional: readonly boolean[];
-  readonly #none: Readonly<Record<string, undefined>>;
-  readonly #scanner: JsonScanner;
-  readonly #texts = new RecordTexts();
-  readonly #toNumber: (text: string) => number;
-  /** The last short text of each field, which often comes again. */
-  readonly #last: string[];
-  readonly #one = { starts: new Uint32Array(1), ends: new Uint32Array(1) };
-  #batch: Ranges = NOTHING;
-
-  constructor(fields: F, numbers?: NumberFormat) {
-    this.#names = Object.keys(fields);
-    const types = Object.values(fields);
-    checkFields(fields);
-    this.#types = types.map((type) => type.replace("?", "") as FieldType);
-    this.#isOptional = types.map((type) => type.endsWith("?"));
-    this.#none = Object.fromEntries(this.#names.map((name) => [name, undefined]));
-    this.#last = this.#names.map(() => "");
-    this.#scanner = new JsonScanner(this.#names);
-    this.#toNumber = numberReader(numbers);
-  }
-
-  /** Has to be called with a batch before its rows are read. */
-  use(batch: Ranges): void {
-    this.#batch = batch;
-    this.#texts.use(batch);
-    this.#scanner.load(batch);
-  }
-
-  /** @throws {RecordsError} `invalid-record`, which names the field and its value. */
-  row(index: number): RowOf<F> {
-    const { starts, ends } = this.#batch;
-    const isPlain = this.#texts.encoding !== "other";
-    if (!isPlain || !this.#scanner.scan(starts[index]!, ends[index]!)) {
-      return this.#parsed(this.#texts.text(starts[index]!, ends[index]!));
-    }
-    const { found, values, bytes } = this.#scanner;
-    const row: Record<string, unknown> = { ...this.#none };
-    const names = this.#names;
-    for (let field = 0, at = 0; field < names.length; field++, at += JsonScanner.STEP) {
-      const what = found[at]!;
-      const type = this.#types[field]!;
-      if (what === Found.NUMBER && type === "number") {
-        const value = values[at >> 1]!;
-        // Small whole numbers take no memory of their own, and are found faster as keys.
-        const whole = value | 0;
-        row[names[field]!] = whole === value ? whole : value;
-      } else if (what === Found.TEXT && type === "text") {
-        const text = this.#texts.decoded(bytes, found[at + 1]!, found[at + 2]!);
-        row[names[field]!] = this.#last[field] = text;
-      } else if (what === Found.SAME_TEXT && type === "text")
-        row[names[field]!] = this.#last[field];
-      else row[names[field]!] = this.#other(field, at);
-    }
-    return row as RowOf<F>;
-  }
-
-  /** Of one JSON text alone, such as a message of a queue. @throws {RecordsError} `invalid-record` */
-  parse(bytes: Uint8Array): RowOf<F> {
-    const { starts, ends } = this.#one;
-    ends[0] = bytes.length;
-    this.use({ bytes, starts, ends, count: 1 });
-    return this.row(0);
-  }
-
-  /** What is not of the wanted type at once. */
-  #other(field: number, at: number): unknown {
-    const { found, bytes } = this.#scanner;
-    const what = found[at]!;
-    if (what === Found.ABSENT) return this.#converted(field, undefined);
-    const written = this.#texts.decoded(bytes, found[at + 1]!, found[at + 2]!);
-    if (what !== Found.TEXT && what !== Found.SAME_TEXT) {
-      return this.#converted(field, JSON.parse(written), written);
-    }
-    if (what === Found.TEXT) this.#last[field] = written;
-    return this.#converted(field, written);
-  }
-
-  #parsed(text: string): RowOf<F> {
-    const object = parseJson(text);
-    if (typeof object !== "object" || object === null || Array.isArray(object)) {
-      const what = Array.isArray(object) ? "a list" : String(object).slice(0, 40);
-      throw new RecordsError("invalid-record", `it is ${what}, where an object is wanted`);
-    }
-    const values = object as Readonly<Record<string, unknown>>;
-    const row: Record<string, unknown> = { ...this.#none };
-    for (const [field, name] of this.#names.entries()) {
-      row[name] = this.#converted(field, Object.hasOwn(values, name) ? values[name] : undefined);
-    }
-    return row as RowOf<F>;
-  }
-
-  #converted(field: number, value: unknown, written?: string): unknown {
-    const type = this.#types[field]!;
-    if (value === undefined || (value === null && type !== "json")) {
-      if (this.#isOptional[field]) return undefined;
-      throw this.#wrong(field, value === null ? "is null" : "is missing");
-    }
-    if (type === "json" || typeof value === (type === "text" ? "string" : type)) return value;
-    if (type === "text" && typeof value !== "object") return written ?? JSON.stringify(value);
-    if (type !== "number" || typeof value !== "string") {
-      throw this.#wrong(field, `is ${JSON.stringify(value).slice(0, 40)}, not a ${type}`);
-    }
-    try {
-      return this.#toNumber(value);
-    } catch (error) {
-      throw this.#wrong(field, `cannot be read: ${(error as Error).message}`);
-    }
-  }
-
-  #wrong(field: number, what: string): RecordsError {
-    return new RecordsError("invalid-record", `field ${this.#names[field]} ${what}`);
-  }
-}
-
-const TYPES: readonly string[] = ["text", "number", "boolean", "json"];
-
-/** @throws {RecordsError} `invalid-option` */
-export function checkFields(fields: Fields): void {
-  for (const [name, type] of Object.entries(fields)) {
-    if (TYPES.includes(type.replace(/\?$/, ""))) continue;
-    const message = `field ${name} must be one of ${TYPES.join(", ")}, or that with a "?", not ${type}`;
-    throw new RecordsError("invalid-option", message);
-  }
-}
-
-const NOTHING: Ranges = {
+const EMPTY_BATCH: Ranges = {
   bytes: new Uint8Array(),
   starts: new Uint32Array(),
   ends: new Uint32Array(),
@@ -162,19 +13,136 @@ const NOTHING: Ranges = {
 };
 
 /**
- * @throws {RecordsError} `invalid-record`, which knows a document that has more than a line.
- *
- * @internal
+ * Reads selected fields of JSON objects. This is faster than `JSON.parse`, because the other fields
+ * are only validated. A number read as text keeps its digits, a string read as a number is
+ * converted, and an integer is never rounded silently.
  */
-export function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (cause) {
-    const isOfDocument = /^\s*([[{]\s*$|[\]}],?\s*$|"[^"]*"\s*:|.*,\s*$)/.test(text);
-    const hint = isOfDocument
-      ? "; this seems to be one document over several lines, not a value a line (jq -c '.[]' makes them)"
-      : "";
-    const message = `it is not JSON: ${(cause as Error).message}${hint}`;
-    throw new RecordsError("invalid-record", message, { cause });
+export class JsonFields<F extends Fields> {
+  readonly #names: readonly string[];
+  readonly #types: readonly FieldType[];
+  readonly #isOptional: readonly boolean[];
+  /** Copied for each row, so that all rows have the same shape. */
+  readonly #template: Readonly<Record<string, undefined>>;
+  readonly #scanner: JsonScanner;
+  readonly #texts = new RecordTexts();
+  readonly #toNumber: (text: string) => number;
+  readonly #largeIntegers: LargeIntegers | undefined;
+  /** The previous string of each field. Short strings often repeat, and are then reused. */
+  readonly #previous: string[];
+  readonly #single = { starts: new Uint32Array(1), ends: new Uint32Array(1) };
+  #batch: Ranges = EMPTY_BATCH;
+
+  /** @throws {RecordsError} `invalid-option` */
+  constructor(fields: F, options?: NumberFormat & JsonOptions) {
+    const specs = parseFields(fields);
+    this.#names = specs.map(({ name }) => name);
+    this.#types = specs.map(({ type }) => type);
+    this.#isOptional = specs.map(({ isOptional }) => isOptional);
+    this.#template = Object.fromEntries(this.#names.map((name) => [name, undefined]));
+    this.#previous = this.#names.map(() => "");
+    this.#scanner = new JsonScanner(this.#names);
+    this.#toNumber = numberReader(options);
+    this.#largeIntegers = options?.largeIntegers;
+  }
+
+  /** Selects the batch that `row` reads from. */
+  use(batch: Ranges): void {
+    this.#batch = batch;
+    this.#texts.use(batch);
+    this.#scanner.load(batch);
+  }
+
+  /** @throws {RecordsError} `invalid-record`, with the field and its value. */
+  row(index: number): RowOf<F> {
+    const { starts, ends } = this.#batch;
+    const isUtf8 = this.#texts.encoding !== "other";
+    if (!isUtf8 || !this.#scanner.scan(starts[index]!, ends[index]!)) {
+      return this.#parseRow(this.#texts.text(starts[index]!, ends[index]!));
+    }
+    const { found, values, bytes } = this.#scanner;
+    const row: Record<string, unknown> = { ...this.#template };
+    const names = this.#names;
+    try {
+      for (let field = 0, at = 0; field < names.length; field++, at += JsonScanner.STEP) {
+        const kind = found[at]!;
+        const type = this.#types[field]!;
+        if (kind === Found.NUMBER && type === "number") {
+          const value = values[at >> 1]!;
+          // V8 stores a small integer without an allocation, and looks it up faster as a key.
+          const integer = value | 0;
+          row[names[field]!] = integer === value ? integer : value;
+        } else if (kind === Found.TEXT && type === "text") {
+          const text = this.#texts.decoded(bytes, found[at + 1]!, found[at + 2]!);
+          row[names[field]!] = this.#previous[field] = text;
+        } else if (kind === Found.SAME_TEXT && type === "text") {
+          row[names[field]!] = this.#previous[field];
+        } else {
+          row[names[field]!] = this.#convertFound(field, at);
+        }
+      }
+    } catch (error) {
+      // The scanner has seen the strings of the remaining fields, but `#previous` has not.
+      this.#scanner.resetPreviousTexts();
+      throw error;
+    }
+    return row as RowOf<F>;
+  }
+
+  /**
+   * Reads a single JSON object, such as a queue message.
+   *
+   * @throws {RecordsError} `invalid-record`
+   */
+  parse(bytes: Uint8Array): RowOf<F> {
+    const { starts, ends } = this.#single;
+    ends[0] = bytes.length;
+    this.use({ bytes, starts, ends, count: 1 });
+    return this.row(0);
+  }
+
+  /** Converts a scanned value that does not already have the field's type. */
+  #convertFound(field: number, at: number): unknown {
+    const { found, bytes } = this.#scanner;
+    const kind = found[at]!;
+    if (kind === Found.ABSENT) return this.#convert(field, undefined, () => "");
+    const text = this.#texts.decoded(bytes, found[at + 1]!, found[at + 2]!);
+    if (kind === Found.TEXT || kind === Found.SAME_TEXT) {
+      return this.#convert(field, text, () => JSON.stringify(text));
+    }
+    return this.#convert(field, JSON.parse(text), () => text);
+  }
+
+  /** The slow path, for records that the scanner does not handle. */
+  #parseRow(text: string): RowOf<F> {
+    const record = new JsonRecord(text);
+    const row: Record<string, unknown> = { ...this.#template };
+    for (const [field, name] of this.#names.entries()) {
+      row[name] = this.#convert(field, record.value(name), () => record.source(name));
+    }
+    return row as RowOf<F>;
+  }
+
+  /** @param source Returns the value as it is written in the record. */
+  #convert(field: number, value: unknown, source: () => string): unknown {
+    const name = this.#names[field]!;
+    const type = this.#types[field]!;
+    if (value === undefined || (value === null && type !== "json")) {
+      if (this.#isOptional[field]) return undefined;
+      throw missingField(name, value);
+    }
+    switch (type) {
+      case "json":
+        if (typeof value === "string" || typeof value === "boolean") return value;
+        return parseJson(source(), this.#largeIntegers);
+      case "number":
+        if (typeof value === "number" && this.#largeIntegers === "round") return value;
+        return numberField(name, value, source, this.#toNumber);
+      case "text":
+        if (typeof value === "object") throw wrongType(name, source(), "text");
+        return typeof value === "string" ? value : source();
+      case "boolean":
+        if (typeof value !== "boolean") throw wrongType(name, source(), "a boolean");
+        return value;
+    }
   }
 }

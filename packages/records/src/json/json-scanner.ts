@@ -1,18 +1,18 @@
 import type { Ranges } from "../text.ts";
 import { SCANNER_CODE } from "./scanner-code.ts";
 
-/** What a field's value is; as `assembly/json-scanner.ts` has it. */
+/** The kinds of value that the scanner reports. Must match `assembly/json-scanner.ts`. */
 export const Found = {
   ABSENT: 0,
   NUMBER: 1,
   TEXT: 2,
-  /** The same short text as in the record before. */
+  /** The same short string as in the previous record. */
   SAME_TEXT: 3,
-  /** Anything else, to be parsed. */
+  /** Any other value, which the caller passes to `JSON.parse`. */
   JSON: 4,
 } as const;
 
-/** What is used of WebAssembly, of which Node's types say nothing. */
+/** The parts of the WebAssembly API that are used here. Node's types do not declare them. */
 interface WebAssemblyApi {
   readonly Memory: new (size: { readonly initial: number }) => ProgramMemory;
   readonly Module: new (code: Uint8Array) => object;
@@ -37,39 +37,43 @@ const PAGE_BYTES = 65_536;
 const FIELD_BYTES = 48;
 const BUCKETS_AT = 16;
 const FIELDS_AT: number = BUCKETS_AT + 64 * 4;
-/** The program reads up to so many bytes at once, also behind the end. */
-const BEHIND_BYTES = 32;
+/** The offset of a field's previous string length, in 32-bit words from its entry in `found`. */
+const PREVIOUS_LENGTH = 3;
+const NO_LENGTH = 0xffff_ffff;
+/** The program reads in blocks, and may read this many bytes past the end of its input. */
+const PADDING_BYTES = 32;
 
-/** Compiled once for all scanners of a thread. */
+/** Compiled once per thread and shared by its scanners. */
 let module: object | undefined;
 
-/** Finds fields of JSON objects in a copy of their bytes. */
+/** Locates fields in JSON objects, in a copy of their bytes in WebAssembly memory. */
 export class JsonScanner {
-  /** From the numbers of a field to those of the next. */
+  /** The distance between the entries of two fields in `found`. */
   static readonly STEP: number = FIELD_BYTES / 4;
   readonly #memory: ProgramMemory;
   readonly #program: Program;
   readonly #names: readonly string[];
   readonly #dataAt: number;
-  /** Where the batch's bytes were, less where they are. */
-  #moved = 0;
+  /** A byte's offset in the batch minus its offset in `bytes`. */
+  #shift = 0;
+  /** Offset of the free memory after the batch. */
   #spare = 0;
   bytes: Uint8Array = new Uint8Array();
-  /** Of each field: what it is, and where it starts and ends in `bytes`. */
+  /** For each field: the kind of its value, and the value's start and end in `bytes`. */
   found: Uint32Array = new Uint32Array();
-  /** Of each field the number that was found, at half the index. */
+  /** For each field: its numeric value, at half of its index in `found`. */
   values: Float64Array = new Float64Array();
 
   constructor(names: readonly string[]) {
     module ??= new WebAssembly.Module(Buffer.from(SCANNER_CODE, "base64"));
     this.#names = names;
     const nameBytes = Buffer.byteLength(names.join(""));
-    this.#dataAt = FIELDS_AT + names.length * FIELD_BYTES + nameBytes + BEHIND_BYTES;
-    const initial = Math.ceil((this.#dataAt + BEHIND_BYTES) / PAGE_BYTES);
+    this.#dataAt = FIELDS_AT + names.length * FIELD_BYTES + nameBytes + PADDING_BYTES;
+    const initial = Math.ceil((this.#dataAt + PADDING_BYTES) / PAGE_BYTES);
     this.#memory = new WebAssembly.Memory({ initial });
     const { exports } = new WebAssembly.Instance(module, { env: { memory: this.#memory } });
     this.#program = exports as Program;
-    this.#view();
+    this.#createViews();
     this.#writeNames();
     this.#program.useFields(FIELDS_AT, names.length, BUCKETS_AT);
   }
@@ -77,25 +81,32 @@ export class JsonScanner {
   load({ bytes, starts, ends, count }: Ranges): void {
     const start = starts[0] ?? 0;
     const length = count === 0 ? 0 : ends[count - 1]! - start;
-    // Texts without their escapes are written behind.
-    const needed = this.#dataAt + 2 * (length + BEHIND_BYTES);
+    // The program writes unescaped copies of strings after the batch.
+    const needed = this.#dataAt + 2 * (length + PADDING_BYTES);
     if (needed > this.bytes.length) {
       this.#memory.grow(Math.ceil((needed - this.bytes.length) / PAGE_BYTES));
-      this.#view();
+      this.#createViews();
     }
     this.bytes.set(bytes.subarray(start, start + length), this.#dataAt);
-    // It ends whatever is cut off.
+    // A zero byte stops the scan of a truncated last record.
     this.bytes[this.#dataAt + length] = 0;
-    this.#moved = start - this.#dataAt;
-    this.#spare = this.#dataAt + length + BEHIND_BYTES;
+    this.#shift = start - this.#dataAt;
+    this.#spare = this.#dataAt + length + PADDING_BYTES;
   }
 
-  /** Whether the bytes are an object that `found` is of; if not, that may still be one. */
+  /** Scans one record into `found`. Returns false if it is invalid or needs `JSON.parse`. */
   scan(start: number, end: number): boolean {
-    return this.#program.scan(start - this.#moved, end - this.#moved, this.#spare) !== 0;
+    return this.#program.scan(start - this.#shift, end - this.#shift, this.#spare) !== 0;
   }
 
-  #view(): void {
+  /** Prevents `SAME_TEXT` for the next record, after the caller abandoned the current one. */
+  resetPreviousTexts(): void {
+    for (let field = 0; field < this.#names.length; field++) {
+      this.found[field * JsonScanner.STEP + PREVIOUS_LENGTH] = NO_LENGTH;
+    }
+  }
+
+  #createViews(): void {
     const { buffer } = this.#memory;
     const count = this.#names.length;
     this.bytes = new Uint8Array(buffer);

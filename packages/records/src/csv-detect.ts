@@ -1,0 +1,248 @@
+/**
+ * Detects the delimiter and the header of a CSV file, and rejects a file that has two plausible
+ * readings. The rules request rows one at a time and stop as soon as they can decide, so a live
+ * input gives the same result as a file and is not held up longer than necessary.
+ */
+import { isUtf8 } from "node:buffer";
+import type { HeadRow, HeadRows } from "./csv-head-rows.ts";
+import { describeInvalidText } from "./invalid-text.ts";
+import { RecordsError } from "./records-error.ts";
+
+const DELIMITERS = [",", ";", "\t", "|"];
+/** The most rows that detection inspects, not counting blank and skipped ones. */
+const MAX_ROWS = 20;
+const SHOWN_CHARACTERS = 40;
+
+/** Facts that the caller knows about the file. */
+export interface Hints {
+  /** Whether the first row is known to be the header, or the file to have none. */
+  readonly hasNoTitles: boolean;
+  /** Whether the file is known to have a header. */
+  readonly hasHeader: boolean;
+  readonly headerRows: number;
+  readonly isDelimiterKnown: boolean;
+  /** The number of columns, if known. */
+  readonly width: number | undefined;
+  /** Names that the header must contain. May be empty. */
+  readonly names: readonly string[];
+}
+
+/** An error for a file with two plausible readings. */
+export class AmbiguousCsv extends RecordsError {
+  constructor(row: HeadRow, question: string, advice: string) {
+    // In the wrong encoding, part of a character can look like a delimiter.
+    const reason = isUtf8(row.bytes)
+      ? `cannot determine ${question}; ${advice}`
+      : `row ${row.rowsAbove + 1} ${describeInvalidText(row.bytes)}`;
+    super("invalid-input", reason);
+  }
+}
+
+/** @throws {AmbiguousCsv} */
+export function detectDelimiter(rowsBy: (delimiter: string) => HeadRows, hints: Hints): string {
+  const splitting = (index: number): string[] =>
+    DELIMITERS.filter((delimiter) => rowsBy(delimiter).width(index) > 1);
+  const byComma = rowsBy(",");
+  if (hints.width === 1) return ",";
+  const fitting = splitting(0).filter((one) => rowsBy(one).width(0) === hints.width);
+  if (fitting.length === 1) return fitting[0]!;
+  if (hints.hasNoTitles && splitting(0).length === 1) return splitting(0)[0]!;
+
+  let first = 0;
+  while (splitting(first).length === 0) {
+    if (hints.hasNoTitles && hints.hasHeader && hints.headerRows === 1) return ",";
+    if (first === 1 && hasNames(byComma.at(0), hints)) return ",";
+    if (!byComma.at(first) || ++first === MAX_ROWS) return ",";
+  }
+  const delimiter = chooseDelimiter(rowsBy, splitting, first);
+  if (first > 0 && hints.hasNoTitles && !hints.hasHeader && delimiter !== ",") {
+    throw singleColumnOr(byComma.at(0)!, delimiter);
+  }
+  return delimiter;
+}
+
+/** Chooses among the delimiters from row `first` on, which is the first row that has any. */
+function chooseDelimiter(
+  rowsBy: (delimiter: string) => HeadRows,
+  splitting: (index: number) => string[],
+  first: number,
+): string {
+  const consistent = splitting(first).filter((delimiter) => {
+    const rows = rowsBy(delimiter);
+    return !rows.at(first + 1) || rows.width(first + 1) === rows.width(first);
+  });
+  if (consistent.length === 1) return consistent[0]!;
+  const present = new Set([...splitting(first), ...splitting(first + 1)]);
+  if (present.size === 1 && splitting(first + 1).length === 1) return splitting(first)[0]!;
+
+  const scored = (consistent.length > 0 ? consistent : DELIMITERS).map((delimiter) => ({
+    delimiter,
+    score: longestEvenRun(rowsBy(delimiter)),
+  }));
+  const best = Math.max(...scored.map(({ score }) => score));
+  const tied = scored.filter(({ score }) => score === best).map(({ delimiter }) => delimiter);
+  if (tied.length === 1) return tied[0]!;
+  const choices = tied.map((delimiter) => JSON.stringify(delimiter)).join(" or ");
+  throw new AmbiguousCsv(
+    rowsBy(",").at(0)!,
+    "the delimiter, because several fit the first rows equally well",
+    `set delimiter to ${choices}`,
+  );
+}
+
+/** Returns the length of the longest run of rows with the same number of fields, two or more. */
+function longestEvenRun(rows: HeadRows): number {
+  let longest = 0;
+  for (let index = 0, run = 0; index < MAX_ROWS && rows.at(index); index++) {
+    const width = rows.width(index);
+    if (width < 2) run = 0;
+    else run = index > 0 && width === rows.width(index - 1) ? run + 1 : 1;
+    longest = Math.max(longest, run);
+  }
+  return longest;
+}
+
+/**
+ * Returns the index of the first header row in `rows`, which must not be empty.
+ *
+ * @throws {AmbiguousCsv}
+ */
+export function detectHeader(rows: HeadRows, delimiter: string, hints: Hints): number {
+  if (hints.hasNoTitles) return 0;
+  const first = rows.at(0)!;
+  if (hints.headerRows > 1) {
+    if (filledCount(first) > 1 || first.cells[0] === "") return 0;
+    throw titleOrHeader(first, rows.at(1));
+  }
+  const index = isTitleLike(first) ? countTitles(rows, delimiter, hints) : 0;
+  const header = rows.at(index)!;
+  if (hasNames(header, hints)) return index;
+  rejectSecondHeaderRow(rows, index);
+  if (!hints.hasHeader) rejectDataAsHeader(rows, index);
+  return index;
+}
+
+/** Counts the title rows of a file whose first row has only one cell with content. */
+function countTitles(rows: HeadRows, delimiter: string, hints: Hints): number {
+  const first = rows.at(0)!;
+  let index = 1;
+  for (; ; index++) {
+    const row = rows.at(index);
+    if (!row || index === MAX_ROWS) return 0;
+    if (filledCount(row) > 1) break;
+    if (hasNames(first, hints)) return 0;
+  }
+  const header = rows.at(index)!;
+  if (hasNames(header, hints) && !hasNames(first, hints)) return index;
+
+  const width = first.cells.length;
+  const names = header.cells.filter((cell) => cell !== "");
+  if (!names.some(isData) && new Set(names).size === names.length) {
+    const next = rows.at(index + 1);
+    const isPadded = width > 2 && width === header.cells.length;
+    const followsBlankRow = header.rowsAbove > rows.at(index - 1)!.rowsAbove + 1;
+    const isEven = !next || next.cells.length === header.cells.length;
+    if (isEven && (isPadded || followsBlankRow || hasDataBelow(header, next))) return index;
+  }
+  if (width === 1 && delimiter !== "," && !hints.isDelimiterKnown) {
+    throw singleColumnOr(first, delimiter, header);
+  }
+  // Directly above a record, the first row is a header that lacks names.
+  if (width <= 2 && names.some(isDataButNoYear)) return 0;
+  throw titleOrHeader(first, header);
+}
+
+/** Rejects a header with gaps if the next row fills them with names and has data below it. */
+function rejectSecondHeaderRow(rows: HeadRows, index: number): void {
+  const header = rows.at(index)!;
+  const next = rows.at(index + 1);
+  if (!next || next.cells.some(isDataButNoYear)) return;
+  const gaps = next.cells.filter((cell, at) => cell !== "" && !header.cells[at]);
+  // The index column of a data frame has no name.
+  if (gaps.length === 0 || (gaps.length === 1 && header.cells[0] === "" && isData(gaps[0]!)))
+    return;
+  if (!hasDataBelow(next, rows.at(index + 2), isDataButNoYear)) return;
+  throw new AmbiguousCsv(
+    header,
+    `whether the header is ${describeRow(header)}, ${describeRow(next)} or both`,
+    `set skipRows: ${header.rowsAbove} for the former, skipRows: ${next.rowsAbove} for the ` +
+      `latter, or skipRows: ${header.rowsAbove} and headerRows: 2 for both`,
+  );
+}
+
+/** Rejects a header that has numbers above numbers, unless they are years or count the columns. */
+function rejectDataAsHeader(rows: HeadRows, index: number): void {
+  const header = rows.at(index)!;
+  const below = rows.at(index + 1)?.cells ?? [];
+  const isNumber = (cell = ""): boolean => NUMBER.test(cell) && !YEAR.test(cell);
+  const numbers = header.cells.filter((cell) => isNumber(cell)).map(Number);
+  const isCounting = numbers.length > 1 && numbers.every((one, at) => one === numbers[0]! + at);
+  if (isCounting || !header.cells.some((cell, at) => isNumber(cell) && isNumber(below[at]))) return;
+  throw new AmbiguousCsv(
+    header,
+    `whether ${describeRow(header)} is a header or a record, because it contains numbers`,
+    "set header: true if it is the header; otherwise set header: false or name the columns " +
+      "with the columns option",
+  );
+}
+
+function titleOrHeader(first: HeadRow, header: HeadRow | undefined): AmbiguousCsv {
+  const other = header
+    ? `, or skipRows: ${header.rowsAbove} to start at ${describeRow(header)}`
+    : "";
+  return new AmbiguousCsv(
+    first,
+    `whether ${describeRow(first)} is a title or the header`,
+    `set skipRows: ${first.rowsAbove} if it is the header${other}`,
+  );
+}
+
+function singleColumnOr(first: HeadRow, delimiter: string, header?: HeadRow): AmbiguousCsv {
+  const shown = JSON.stringify(delimiter);
+  const other = header
+    ? `skipRows: ${header.rowsAbove} if the header is ${describeRow(header)}`
+    : `delimiter: ${shown}`;
+  return new AmbiguousCsv(
+    first,
+    `whether ${shown} is the delimiter or part of the values in a single column`,
+    `set delimiter: "," for a single column, or ${other}`,
+  );
+}
+
+function describeRow({ rowsAbove, bytes }: HeadRow): string {
+  return `row ${rowsAbove + 1} (${JSON.stringify(bytes.toString().slice(0, SHOWN_CHARACTERS))})`;
+}
+
+const NUMBER = /^[+-]?\d+([.,]\d+)*$/;
+const YEAR = /^(19|20)\d\d$/;
+/** A number, amount, percentage, date or time. */
+const DATA = /^[\p{Sc}+\u2212(-]*\s?\p{Nd}[\p{Nd}\s.,:/'TZ+-]*[%\p{Sc})]?$/u;
+
+function isData(cell: string): boolean {
+  return DATA.test(cell);
+}
+
+/** Years are common both as values and as column names. */
+function isDataButNoYear(cell: string): boolean {
+  return isData(cell) && !YEAR.test(cell);
+}
+
+/** Whether `below` has data in a column in which `row` has a name. */
+function hasDataBelow(row: HeadRow, below: HeadRow | undefined, isValue = isData): boolean {
+  return row.cells.some((cell, at) => cell !== "" && isValue(below?.cells[at] ?? ""));
+}
+
+function filledCount({ cells }: HeadRow): number {
+  return cells.filter((cell) => cell !== "").length;
+}
+
+/** `,name` is not a title, but the header of a data frame with an index and one column. */
+function isTitleLike(row: HeadRow): boolean {
+  return filledCount(row) === 1 && !(row.cells.length === 2 && row.cells[0] === "");
+}
+
+function hasNames(row: HeadRow | undefined, { names }: Hints): boolean {
+  if (!row || names.length === 0) return false;
+  const cells = new Set(row.cells.map((cell) => cell.toLowerCase()));
+  return names.every((name) => cells.has(name.trim().toLowerCase()));
+}
