@@ -139,7 +139,7 @@ function decodeEach<T>(
   return {
     use(batch) {
       records = batch;
-      skippedIndex = batch.offset + batch.starts[0]! === skippedOffset ? 0 : -1;
+      skippedIndex = batch.starts[0] === skippedOffset - batch.offset ? 0 : -1;
       texts.use(batch);
     },
     value: (index) =>

@@ -18,8 +18,8 @@ export interface RecordBatch {
 export interface CutOptions {
   /** A longer record throws `record-too-large`, or is skipped if `onTooLarge` is set. */
   readonly maxRecordBytes: number;
-  /** Called for each skipped record. `line` starts at 1, and is NaN if unknown. */
-  readonly onTooLarge?: ((offset: number, bytes: number, line: number) => void) | undefined;
+  /** Called for each skipped record, while the cutter's `line` still refers to that record. */
+  readonly onTooLarge?: ((offset: number, bytes: number) => void) | undefined;
   /**
    * The line end. `"\n"` includes any CRs before it. `"\r"` is for files from classic Mac OS, and
    * also accepts LF or CR LF as the end of a line that is not empty.
@@ -288,7 +288,7 @@ export class RecordCutter {
       const message = `a record of ${bytes} bytes or more is longer than maxRecordBytes, ${maxRecordBytes}${hint}`;
       throw new RecordsError("record-too-large", message, { place: this.#place() });
     }
-    onTooLarge(this.#offset + start - this.#dropped, bytes, this.#lines + 1);
+    onTooLarge(this.#offset + start - this.#dropped, bytes);
     this.#dropped = 0;
   }
 

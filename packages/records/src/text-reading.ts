@@ -94,9 +94,9 @@ export class TextReading<T> {
       maxRecordBytes,
       onTooLarge:
         onInvalid &&
-        ((offset, bytes, line) => {
+        ((offset, bytes) => {
           const reason = `a record of ${bytes} bytes is longer than maxRecordBytes, ${maxRecordBytes}`;
-          const place = placeAt(offset, line);
+          const place = placeAt(offset, this.#cutter.line + 1);
           onInvalid(new RecordsError("record-too-large", reason, { place }), "");
         }),
     });

@@ -251,7 +251,7 @@ describe("compressed files", () => {
         const disk = diskWith({ [`/a${extension}`]: compressed.subarray(0, length) });
         await expect(readAll(textLines(`/a${extension}`, {}, { disk }))).rejects.toMatchObject({
           code: "invalid-input",
-          message: expect.stringContaining("cut off or damaged"),
+          message: expect.stringContaining("truncated or corrupt"),
           place: { file: `/a${extension}` },
         });
       }
@@ -388,7 +388,7 @@ describe("csvFiles", () => {
       place: { file: "/a.csv", offset: 5 },
     });
     const lines = csvFiles("/a.csv", { multiline: false }, { disk });
-    await expect(fieldsOf(lines, 99)).rejects.toThrow("its quote is not closed");
+    await expect(fieldsOf(lines, 99)).rejects.toThrow("has no closing quote");
   });
 
   it("compressed files have headers too, and a header may exceed maxRecordBytes", async () => {
