@@ -29,7 +29,7 @@ const ENDS = ["crash", "crash in a commit", "kill", "stop", "savepoint"] as cons
 const FAULTS = ["throws", "sources", "sinks", "store", "disk", "again", "clock", "pauses"] as const;
 
 /** Draws lives; each kind of fault is left out of half of the runs. */
-export function drawLives(random: Random): readonly PlannedLife[] {
+export function drawLives(random: Random, firstNumber = 0): readonly PlannedLife[] {
   const enabled = FAULTS.filter(() => random.next() < 0.5);
   const spanMs = pick(random, [30, 100, 400]);
   const isRescaled = random.next() < 0.6;
@@ -37,7 +37,7 @@ export function drawLives(random: Random): readonly PlannedLife[] {
   return Array.from({ length: integerBetween(random, 0, 6) }, (_, number) => {
     const own = random.fork(`life ${number}`);
     return {
-      number,
+      number: firstNumber + number,
       subtasks: isRescaled ? integerBetween(own, 1, 4) : mostSubtasks,
       end: pick(own, ENDS),
       afterMs: spanMs * own.next(),
@@ -45,6 +45,12 @@ export function drawLives(random: Random): readonly PlannedLife[] {
       failureProbability: pick(own, [0.01, 0.05, 0.3]),
     };
   });
+}
+
+/** A life without faults, which runs until the sources end. */
+export function lastLife(random: Random, number: number): PlannedLife {
+  const subtasks = integerBetween(random.fork("last life"), 1, 4);
+  return { number, subtasks, end: "stop", afterMs: Infinity, faults: [], failureProbability: 0 };
 }
 
 export function describeLife(life: PlannedLife): string {

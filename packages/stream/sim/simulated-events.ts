@@ -23,6 +23,8 @@ export interface SimulatedSplit {
 
 /** What a run reads, and how far its records are out of order. */
 export interface SimulatedData {
+  /** The start of every ID and key, which keeps the inputs of two runs apart. */
+  readonly prefix: string;
   readonly sources: readonly (readonly SimulatedSplit[])[];
   readonly keyGroups: number;
   readonly disorderMs: number;
@@ -34,15 +36,21 @@ export interface SimulatedData {
 
 const OWN_KEYS = 3;
 
-export function drawData(random: Random): SimulatedData {
-  const keyGroups = pick(random, [8, 16, 128]);
-  const disorderMs = pick(random, [0, 5, 20]);
-  const isLate = random.next() < 0.3;
+/**
+ * Generates the input of a run. With `earlier`, it generates new input for the same program: other
+ * keys, but the same range of event time.
+ */
+export function drawData(random: Random, earlier?: SimulatedData): SimulatedData {
+  const prefix = earlier ? "new " : "";
+  const keyGroups = earlier?.keyGroups ?? pick(random, [8, 16, 128]);
+  const disorderMs = earlier?.disorderMs ?? pick(random, [0, 5, 20]);
+  const isLate = earlier?.isLate ?? random.next() < 0.3;
   const mostEvents = pick(random, [10, 30, 60]);
   const spanMs = pick(random, [100, 300, 1_000]);
-  const sources = Array.from({ length: integerBetween(random, 1, 3) }, (_, source) =>
+  const sourceCount = earlier?.sources.length ?? integerBetween(random, 1, 3);
+  const sources = Array.from({ length: sourceCount }, (_, source) =>
     Array.from({ length: integerBetween(random, 1, 4) }, (__, split) => {
-      const name = `${source}.${split}`;
+      const name = `${prefix}${source}.${split}`;
       const bundle = bundleOf(name, keyGroups);
       const count = integerBetween(random, 0, mostEvents);
       const drawn = Array.from({ length: count }, () => {
@@ -57,7 +65,7 @@ export function drawData(random: Random): SimulatedData {
           id: `${name}.${number}`,
           source,
           split: name,
-          key: `k${integerBetween(random, 0, 4)}`,
+          key: `${prefix}k${integerBetween(random, 0, 4)}`,
           own: `${name}/${own}`,
           bundled: bundle[own] as string,
           atMs,
@@ -68,7 +76,7 @@ export function drawData(random: Random): SimulatedData {
     }),
   );
   const idleAfterMs = isLate && random.next() < 0.5 ? pick(random, [20, 100]) : Infinity;
-  return { sources, keyGroups, disorderMs, isLate, idleAfterMs };
+  return { prefix, sources, keyGroups, disorderMs, isLate, idleAfterMs };
 }
 
 /** Names that are all of the key group of the first. */

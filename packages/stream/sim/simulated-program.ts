@@ -20,8 +20,9 @@ export class SimulatedProgram {
   readonly sinkOf: readonly number[];
   readonly #everyMs: number;
 
-  constructor(random: Random) {
-    this.data = drawData(random.fork("data"));
+  /** With `earlier` and the same `random`, it is the same pipeline with new input. */
+  constructor(random: Random, earlier?: SimulatedData) {
+    this.data = drawData(random.fork(earlier ? "new data" : "data"), earlier);
     this.branches = drawBranches(this.data, random.fork("branches"));
     this.sinkOf = this.branches.map((_, at) => integerBetween(random, 0, Math.min(at, 1)));
     this.#everyMs = pick(random, [1, 1, 7]);

@@ -19,11 +19,21 @@ export interface SourceWorld {
  * ever begin before.
  */
 export class SimulatedSource {
-  readonly #splits: readonly SimulatedSplit[];
+  readonly #splits: SimulatedSplit[];
   readonly #told = new Map<string, number>();
 
   constructor(splits: readonly SimulatedSplit[]) {
-    this.#splits = splits;
+    this.#splits = [...splits];
+  }
+
+  /** Adds input between two runs. Each split is appended to an existing one or added as new. */
+  extend(splits: readonly SimulatedSplit[], random: Random): void {
+    const count = this.#splits.length;
+    for (const [at, split] of splits.entries()) {
+      const old = at < count && random.next() < 0.5 ? this.#splits[at] : undefined;
+      if (old) this.#splits[at] = { name: old.name, events: [...old.events, ...split.events] };
+      else this.#splits.push(split);
+    }
   }
 
   in(world: SourceWorld): Source<SimulatedEvent> {

@@ -1,6 +1,7 @@
 /** What runs of the target must have exercised. */
 export const STREAM_COVERAGE = [
   "finished runs",
+  "runs with new input after a finished run",
   "crashes with a checkpoint",
   "crashes while a commit was made",
   "restores",

@@ -68,6 +68,7 @@ export class StreamLife {
       minPauseMs: pick(random, [0, 10]),
       checkpointTimeoutMs: this.#isHurried ? pick(random, [1_000, 600_000]) : 600_000,
       maxFailedCheckpoints: pick(random, [0, 5, 20]),
+      stopTimeoutMs: Infinity,
       restart: exponentialDelay({ firstMs: 1, maxMs: 20 }),
       keyGroups: program.data.keyGroups,
       sinkRecords,

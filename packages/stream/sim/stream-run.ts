@@ -12,14 +12,14 @@ import { fileCheckpoints } from "../src/checkpoint/file-checkpoints.ts";
 import type { RunEnd } from "../src/run/pipeline-run.ts";
 import { StreamError } from "../src/stream-error.ts";
 import { ModelledCheckpoints } from "./modelled-checkpoints.ts";
-import { describeLife, drawLives, type PlannedLife } from "./planned-life.ts";
+import { describeLife, drawLives, lastLife, type PlannedLife } from "./planned-life.ts";
 import { SimulatedProgram } from "./simulated-program.ts";
 import { SimulatedSource } from "./simulated-source.ts";
 import { stateLeft } from "./state-left.ts";
 import { type Cover, STREAM_COVERAGE, type StreamCoverage } from "./stream-coverage.ts";
 import { StreamLife, type StreamWorld } from "./stream-life.ts";
 import { textCodec } from "./text-codec.ts";
-import { TransactionalLog } from "./transactional-log.ts";
+import { type Line, TransactionalLog } from "./transactional-log.ts";
 
 /**
  * Virtual time in which a run must come to its end once nothing goes wrong. Most take a second; where
@@ -33,10 +33,11 @@ export class StreamRun {
   readonly #random: Random;
   readonly #world: Simulation;
   readonly #node: SimulatedNode<StreamLife>;
-  readonly #lives: readonly PlannedLife[];
+  /** The lives of all runs so far, without the fault-free one that ends each run. */
+  readonly #lives: PlannedLife[] = [];
   readonly #only: readonly number[] | undefined;
   readonly #coverage = Object.fromEntries(STREAM_COVERAGE.map((name) => [name, 0]));
-  readonly #program: SimulatedProgram;
+  #program: SimulatedProgram;
   readonly #logs: readonly TransactionalLog[];
   readonly #sources: readonly SimulatedSource[];
   #checkpoints = new ModelledCheckpoints();
@@ -54,8 +55,7 @@ export class StreamRun {
     this.#random = seededRandom(seed).fork("stream");
     this.#program = new SimulatedProgram(this.#random.fork("program"));
     this.#isOnDisk = this.#random.fork("store").next() < 0.5;
-    this.#lives = drawLives(this.#random.fork("lives"));
-    this.#planned = this.#lastLife();
+    this.#planned = lastLife(this.#random, 0);
     this.#logs = Array.from({ length: this.#program.sinks }, () => new TransactionalLog());
     this.#sources = this.#program.data.sources.map((splits) => new SimulatedSource(splits));
     this.#world = createSimulation({ seed, disk: { latencyMs: { min: 0.05, max: 2 } } });
@@ -67,9 +67,9 @@ export class StreamRun {
   async run(): Promise<TargetResult> {
     let failure: TargetFailure | undefined;
     try {
-      for (const life of this.#lives) if (this.#end !== "finished") await this.#live(life);
-      if (this.#end !== "finished") await this.#live(this.#lastLife());
-      this.#checkEnd();
+      await this.#runToEnd(this.#random, 0);
+      this.#cover("finished runs");
+      await this.#runWithNewInput(this.#random.fork("new input"));
     } catch (error) {
       failure = this.#explain(error);
     }
@@ -86,6 +86,28 @@ export class StreamRun {
     };
     await this.#world[Symbol.asyncDispose]();
     return failure ? { ...result, failure } : result;
+  }
+
+  /** Runs the program through its planned lives until it finishes, and checks the new output. */
+  async #runToEnd(random: Random, firstNumber: number): Promise<void> {
+    const linesBefore = this.#logs.map(({ lines }) => lines.length);
+    const lives = drawLives(random.fork("lives"), firstNumber);
+    this.#lives.push(...lives);
+    for (const life of [...lives, lastLife(random, firstNumber + lives.length)]) {
+      if (this.#end !== "finished") await this.#live(life);
+    }
+    this.#checkEnd(this.#logs.map(({ lines }, at) => lines.slice(linesBefore[at])));
+  }
+
+  /** In half of the seeds, the sources receive new records and the program is run again. */
+  async #runWithNewInput(random: Random): Promise<void> {
+    if (random.next() < 0.5) return;
+    this.#program = new SimulatedProgram(this.#random.fork("program"), this.#program.data);
+    this.#program.data.sources.forEach((splits, at) => this.#sources[at]?.extend(splits, random));
+    if (random.next() < 0.3) this.#switchToSavepoint();
+    this.#end = undefined;
+    await this.#runToEnd(random, this.#lives.length + 1);
+    this.#cover("runs with new input after a finished run");
   }
 
   get #isRestored(): boolean {
@@ -130,20 +152,8 @@ export class StreamRun {
     return this.#only?.includes(number) ?? true;
   }
 
-  #lastLife(): PlannedLife {
-    const random = this.#random.fork("last life");
-    return {
-      number: this.#lives.length,
-      subtasks: integerBetween(random, 1, 4),
-      end: "stop",
-      afterMs: Infinity,
-      faults: [],
-      failureProbability: 0,
-    };
-  }
-
   async #live(planned: PlannedLife): Promise<void> {
-    const isLast = planned.number === this.#lives.length;
+    const isLast = planned.afterMs === Infinity;
     this.#planned = this.#happens(planned.number) ? planned : { ...planned, faults: [] };
     if (this.#isRestored) this.#cover("restores");
     if (this.#isRestored && planned.subtasks !== this.#subtasksBefore) {
@@ -182,7 +192,11 @@ export class StreamRun {
     void life.run.stop().catch(() => {});
     await this.#world.runUntil(isOver, { withinMs: MOST_MS });
     this.#cover("stops");
-    if (end !== "savepoint" || this.#end !== "stopped") return;
+    if (end === "savepoint" && this.#end === "stopped") this.#switchToSavepoint();
+  }
+
+  /** The next life starts from a savepoint of the last checkpoint, with an empty store. */
+  #switchToSavepoint(): void {
     this.#cover("savepoints");
     const layers = this.#checkpoints.latest?.layers ?? [];
     this.#from = { read: async () => layers };
@@ -234,17 +248,14 @@ export class StreamRun {
     return { cancel: () => timer?.cancel() };
   }
 
-  #checkEnd(): void {
+  #checkEnd(linesOfSinks: readonly (readonly Line[])[]): void {
     if (this.#end !== "finished") throw new Error(`the last life ended ${this.#end}`);
-    this.#cover("finished runs");
-    for (const { key } of this.#logs.flatMap(({ lines }) => lines)) {
+    for (const { key } of linesOfSinks.flat()) {
       if (key.startsWith("late ")) this.#cover("late records");
     }
     const wrong =
-      this.#program.check(
-        this.#logs.map(({ lines }) => lines),
-        this.#wasRescaled,
-      ) ?? stateLeft(this.#program, this.#checkpoints.latest?.layers ?? []);
+      this.#program.check(linesOfSinks, this.#wasRescaled) ??
+      stateLeft(this.#program, this.#checkpoints.latest?.layers ?? []);
     if (wrong) throw new Error(wrong);
   }
 

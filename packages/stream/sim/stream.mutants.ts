@@ -108,8 +108,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a restored split that no batch came of yet is forgotten",
       file: `${SRC}/core/source-splits.ts`,
-      original: "    if (this.#handsOn) {\n",
-      planted: "    if (!this.#handsOn) {\n",
+      original: "    if (this.#copiesRestored) {\n",
+      planted: "    if (!this.#copiesRestored) {\n",
     },
     {
       bug: "key groups are read by nobody when the number of subtasks changes",
@@ -178,11 +178,22 @@ const mutants: MutantsOfTarget = {
       planted: "      isComplete &&= port.isIdle;\n      if (port.isIdle)",
     },
     {
-      bug: "the end of all event time is not told again after a restore",
+      bug: "after a finished run, the infinite watermark is restored and new records are late",
+      file: `${SRC}/core/time/resumed-watermark.ts`,
+      original: "checkpointedMs === Infinity ? -Infinity : checkpointedMs;",
+      planted: "checkpointedMs;",
+    },
+    {
+      bug: "after a finished run, splits keep their watermarks and older new records are late",
+      file: `${SRC}/core/source-splits.ts`,
+      original: "hadEnded ? { ...split, watermarkMs: -Infinity } : split",
+      planted: "split",
+    },
+    {
+      bug: "after a finished run, an operator with several inputs emits no more watermarks",
       file: `${SRC}/core/inputs.ts`,
-      original: "    if (watermarkMs < Infinity) this.#watermarkMs = watermarkMs;\n",
+      original: "    this.#watermarkMs = resumedWatermarkMs(watermarkMs);\n",
       planted: "    this.#watermarkMs = watermarkMs;\n",
-      firstSeed: 2610,
     },
     {
       bug: "a checkpoint's name may be lost: the folder is not synced",

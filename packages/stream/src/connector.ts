@@ -24,6 +24,13 @@ export interface Batch<T> {
    */
   readonly isIdle?: boolean;
   /**
+   * The split has records that have not been read yet. It does not become idle by `idleAfterMs`
+   * until one of its batches arrives without this flag.
+   *
+   * @default false
+   */
+  readonly hasMore?: boolean;
+  /**
    * Input that the source left out between the split's previous position and `position`. The run
    * counts and reports it, so a source should not emit warnings of its own for single records.
    */

@@ -99,6 +99,7 @@ export type { Window } from "./core/windows/window.ts";
 export type { WindowOf } from "./core/windows/window-operator.ts";
 export type {
   Batch,
+  DroppedInput,
   Sink,
   SinkContext,
   SinkWriter,
@@ -134,6 +135,7 @@ export {
 export type { StateMigration } from "./core/state/migrations.ts";
 export type { CheckpointLayer, OperatorLayer, StateCodec } from "./core/state/layer.ts";
 export type { StateBackend } from "./core/state/state-backend.ts";
+export type { DropReport, OperatorDrops } from "./run/dropped-records.ts";
 export type { CheckpointMetrics, OperatorMetrics, PipelineMetrics } from "./run/metrics.ts";
 export type { PipelineRun, RunEnd, SavepointTarget } from "./run/pipeline-run.ts";
 export {

@@ -1,3 +1,4 @@
+import { messageOf } from "@quorate/runtime/options";
 import type { Channel } from "./core/channel.ts";
 import { onRecordError, recordFailed } from "./core/error-policy.ts";
 import { ExchangeGate } from "./core/exchange/exchange-gate.ts";
@@ -54,6 +55,8 @@ export class JobParts {
   /** In the order of the graph. */
   readonly deferred: { readonly flow: Flow; readonly deferred: Deferred }[] = [];
   readonly counters: Map<string, OperatorCounter> = new Map();
+  /** Why each operator dropped its first invalid or skipped record, by operator ID. */
+  readonly dropReasons: Map<string, string> = new Map();
   /** What is to be done before the first record comes. */
   readonly restoring: Filling[] = [];
   /** How many ends the chains have. */
@@ -63,11 +66,18 @@ export class JobParts {
   readonly #hooks: JobHooks;
   readonly #wiring: Wiring;
   readonly #state: OpenState | undefined;
+  /**
+   * Whether operators get an `OperatorInput`. If one skips errors, all need it, or that one would
+   * also swallow the errors of the operators after it.
+   */
+  readonly #wrapsInputs: boolean;
 
   constructor(graph: Graph, options: JobOptions, hooks: JobHooks) {
     this.#graph = graph;
     this.#options = options;
     this.#hooks = hooks;
+    const { isObserved = false, onError = "fail" } = options;
+    this.#wrapsInputs = isObserved || graph.some((node) => (node.onError ?? onError) !== "fail");
     this.time = new TickedTime(options.nowMs);
     this.#wiring = new Wiring(graph, options.subtasks ?? 1);
     for (const { id } of graph) this.counters.set(id, new OperatorCounter());
@@ -124,13 +134,19 @@ export class JobParts {
     outputs: Outputs,
   ): SourceInput<unknown> {
     const context = this.#contextOf(node.id, at, outputs);
+    const counter = this.counters.get(node.id) as OperatorCounter;
     const source = new SourceInput<unknown>(
       context,
       outputs.main,
       node.watermarks as never,
       this.#onError(node, context),
+      ({ invalid = 0, skipped = 0, reason }) => {
+        counter.dropped.invalid += invalid;
+        counter.dropped.skipped += skipped;
+        if (reason && !this.dropReasons.has(node.id)) this.dropReasons.set(node.id, reason);
+      },
     );
-    (this.counters.get(node.id) as OperatorCounter).inputs = [source];
+    counter.inputs = [source];
     return source;
   }
 
@@ -153,8 +169,7 @@ export class JobParts {
     inputs.forEach((input, number) => {
       if (input instanceof Port) input.backpressure = this.#wiring.backpressureOnInput(at, number);
     });
-    const { isObserved, onError = "fail" } = this.#options;
-    if (!isObserved && (node.onError ?? onError) === "fail") return inputs;
+    if (!this.#wrapsInputs) return inputs;
     const handler = this.#onError(node, context);
     const onTimerError = (error: unknown): never => {
       throw recordFailed(node.id, error, undefined);
@@ -169,13 +184,18 @@ export class JobParts {
 
   #onError({ id, onError }: GraphNode, context: OperatorContext): OnRecordError {
     const counter = this.counters.get(id) as OperatorCounter;
-    return onRecordError({
+    const applyPolicy = onRecordError({
       id,
       policy: onError ?? this.#options.onError ?? "fail",
       place: this.#hooks.place,
       sideOutput: (tag) => context.sideOutput(tag),
       countFailed: (tag) => counter.countFailed(tag !== undefined && context.isRead(tag)),
     });
+    return (error, record, timestampMs) => {
+      applyPolicy(error, record, timestampMs);
+      if (counter.dropped.skipped === 0 || this.dropReasons.has(id)) return;
+      this.dropReasons.set(id, messageOf(error));
+    };
   }
 
   #contextOf(id: string, at: number, outputs: Outputs): OperatorContext {

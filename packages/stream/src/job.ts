@@ -19,6 +19,7 @@ import { checkFits } from "./core/state/restored-layers.ts";
 import type { StateBackend } from "./core/state/state-backend.ts";
 import type { Graph } from "./graph.ts";
 import { JobParts, type KeptRows, type Stopped } from "./job-parts.ts";
+import type { DroppedByOperator, OperatorDrops } from "./run/dropped-records.ts";
 
 export interface JobOptions {
   readonly codec: StateCodec;
@@ -139,6 +140,16 @@ export class Job {
   /** By operator. Records of operators are counted only if the job is observed. */
   counts(): ReadonlyMap<string, OperatorCounts> {
     return new Map([...this.#parts.counters].map(([id, counter]) => [id, counter.counts()]));
+  }
+
+  /** Returns the records that each operator had dropped when the last barrier reached it. */
+  dropped(): DroppedByOperator {
+    const dropped = new Map<string, OperatorDrops>();
+    for (const [id, { droppedAtBarrier: counts }] of this.counts()) {
+      if (counts.late + counts.invalid + counts.skipped === 0) continue;
+      dropped.set(id, { ...counts, reason: this.#parts.dropReasons.get(id) });
+    }
+    return dropped;
   }
 
   /** Processing time moves on, never back; timers and idle sources that are due follow at once. */

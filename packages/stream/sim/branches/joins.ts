@@ -123,7 +123,9 @@ export const broadcast: BranchKind = (branch, data, random) => {
               state.set(id, value);
             },
             onTimer() {
-              const ids = [...known.keys()].toSorted().join();
+              // Broadcast state also holds the rules of an earlier run.
+              const current = [...known.keys()].filter((id) => id.startsWith(data.prefix));
+              const ids = current.toSorted().join();
               context.emit({ branch, key: context.key, text: `${count.get()} with ${ids}` });
             },
           };

@@ -253,7 +253,8 @@ export class AsyncMapOperator<In, Out> implements Channel<In>, Deferred {
       for (const entry of entries) {
         if (!("watermarkMs" in entry)) this.#add(entry.value as In, entry.timestampMs);
         // Those of several subtasks have no common order; later ones follow.
-        else if (states.length === subtasks) this.#queue.push(entry);
+        else if (states.length === subtasks && entry.watermarkMs < Infinity)
+          this.#queue.push(entry);
       }
     });
     // A watermark that waited for room waits for no call.

@@ -1,14 +1,15 @@
 import { setImmediate } from "node:timers/promises";
 import { type FileSystem, FileSystemError, systemFileSystem } from "@quorate/runtime";
 import { lockFolder } from "@quorate/runtime/folder-lock";
+import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import type { StateCodec, StoredLayer } from "../core/state/layer.ts";
-import { mergeLayers } from "./merge-keyed.ts";
-import { StreamError } from "../stream-error.ts";
+import { StreamError, validate } from "../stream-error.ts";
 import { v8Codec } from "../v8-codec.ts";
 import type { Checkpoint, StoredCheckpoint } from "./checkpoint.ts";
 import type { CheckpointStore, NewCheckpoint, SavedCheckpoint } from "./checkpoint-store.ts";
 import { readWhole, removeIfThere, UNFINISHED, writeWhole } from "./durable-files.ts";
 import { encodeLayer, isWhole, openLayer } from "./layer-file.ts";
+import { mergeLayers } from "./merge-keyed.ts";
 import { MAX_LAYERS, mergeFrom } from "./merge-rule.ts";
 import {
   decodeManifest,
@@ -17,7 +18,7 @@ import {
   type Manifest,
 } from "./manifest-file.ts";
 import { readIfWhole } from "./read-layers.ts";
-import { checkNumbers } from "../check-numbers.ts";
+import { CODEC, FILE_SYSTEM } from "./storage-rules.ts";
 
 export interface FileCheckpointsOptions {
   /** Made if it is not there. For one run at a time: a second one on the same machine is refused. */
@@ -43,6 +44,16 @@ export interface FileCheckpointsOptions {
   readonly giveWay?: () => Promise<void>;
 }
 
+const RULES: OptionRules<FileCheckpointsOptions> = {
+  dir: critical(required(is.nonEmptyString), ["directory", "folder", "path"]),
+  retain: is.integer({ min: 1 }),
+  maxLayers: is.integer({ min: 2 }),
+  codec: CODEC,
+  fileSystem: FILE_SYSTEM,
+  lock: is.function,
+  giveWay: is.function,
+};
+
 /**
  * Checkpoints as files: of each what changed since the one before (a layer), and a manifest that names
  * its layers and transactions. All have checksums and are durable before `save` resolves.
@@ -50,14 +61,12 @@ export interface FileCheckpointsOptions {
  * @throws {StreamError} `invalid-option`
  */
 export function fileCheckpoints(options: FileCheckpointsOptions): CheckpointStore {
-  const { retain = 3, maxLayers = MAX_LAYERS } = options;
-  checkNumbers({ retain }, { from: 1, isWhole: true });
-  checkNumbers({ maxLayers }, { from: 2, isWhole: true });
-  const { fileSystem = systemFileSystem } = options;
+  const given = validate.options("fileCheckpoints", options, RULES);
+  const { retain = 3, maxLayers = MAX_LAYERS, fileSystem = systemFileSystem } = given;
   return new FileCheckpoints({
     codec: v8Codec,
     ...(fileSystem === systemFileSystem && { lock: lockFolder }),
-    ...options,
+    ...given,
     fileSystem,
     retain,
     maxLayers,
@@ -73,7 +82,7 @@ class FileCheckpoints implements CheckpointStore {
   readonly #manifests = new Map<number, Manifest>();
   #isDirMade = false;
   /** Settles with what is being written. */
-  #writing: Promise<unknown> | undefined;
+  readonly #inFlight = new Set<Promise<unknown>>();
 
   constructor(options: CheckedOptions) {
     this.#options = options;
@@ -93,11 +102,13 @@ class FileCheckpoints implements CheckpointStore {
   }
 
   async latest(): Promise<Checkpoint | undefined> {
-    return this.#newest(readIfWhole);
+    return this.#observed(this.#newest(readIfWhole));
   }
 
   async open(verify: boolean): Promise<StoredCheckpoint | undefined> {
-    return this.#newest(async (layer) => (!verify || (await isWhole(layer)) ? layer : undefined));
+    return this.#observed(
+      this.#newest(async (layer) => (!verify || (await isWhole(layer)) ? layer : undefined)),
+    );
   }
 
   /** The newest of which `take` says of no layer that it is damaged. */
@@ -133,12 +144,12 @@ class FileCheckpoints implements CheckpointStore {
   }
 
   /** One at a time. */
-  async #observed<T>(writing: Promise<T>): Promise<T> {
-    this.#writing = writing;
+  async #observed<T>(operation: Promise<T>): Promise<T> {
+    this.#inFlight.add(operation);
     try {
-      return await writing;
+      return await operation;
     } finally {
-      this.#writing = undefined;
+      this.#inFlight.delete(operation);
     }
   }
 
@@ -172,8 +183,8 @@ class FileCheckpoints implements CheckpointStore {
   /** What a run gave up on may still be written: the folder is held until that is through. */
   async #release(held: AsyncDisposable | undefined): Promise<void> {
     const release = async (): Promise<void> => held?.[Symbol.asyncDispose]();
-    if (!this.#writing) return release();
-    void this.#writing.then(release, release);
+    if (this.#inFlight.size === 0) return release();
+    void Promise.allSettled(this.#inFlight).then(release);
   }
 
   /** The newest layers as one, if there are too many. */
@@ -255,12 +266,11 @@ class FileCheckpoints implements CheckpointStore {
     }
     for (const id of this.#manifests.keys()) if (!kept.includes(id)) this.#manifests.delete(id);
     const newestCommit = highest(names, COMMITTING);
-    const isOurs = (name: string): boolean =>
-      [LAYER, MANIFEST, COMMITTING].some((kind) => name.startsWith(kind));
     // Manifests first: none may name a layer that is gone.
     const order = (name: string): number => (name.startsWith(MANIFEST) ? 0 : 1);
     for (const name of names.toSorted((a, b) => order(a) - order(b))) {
-      if (!isOurs(name) || needed.has(name) || name === nameOf(COMMITTING, newestCommit)) continue;
+      if (!OWN_FILE.test(name) || needed.has(name) || name === nameOf(COMMITTING, newestCommit))
+        continue;
       await removeIfThere(fileSystem, this.#path(name));
     }
   }
@@ -281,6 +291,9 @@ const MANIFEST = "checkpoint-";
 const LAYER = "layer-";
 const COMMITTING = "committing-";
 const ID_DIGITS = 12;
+/** Names of the store's files. Other files in the directory are never read or deleted. */
+const OWN_FILE =
+  /^(?:(?:checkpoint|committing)-\d{12,}|layer-\d{12,}-(?:\d+|merged))(?:\.unfinished)?$/;
 
 function nameOf(kind: string, id: number): string {
   return `${kind}${String(id).padStart(ID_DIGITS, "0")}`;
@@ -289,7 +302,7 @@ function nameOf(kind: string, id: number): string {
 /** Rising. */
 function idsOf(names: readonly string[], kind: string): number[] {
   return names
-    .filter((name) => name.startsWith(kind) && !name.endsWith(UNFINISHED))
+    .filter((name) => OWN_FILE.test(name) && name.startsWith(kind) && !name.endsWith(UNFINISHED))
     .map((name) => Number(name.slice(kind.length)))
     .toSorted((a, b) => a - b);
 }

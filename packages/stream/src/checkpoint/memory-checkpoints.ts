@@ -1,12 +1,14 @@
 import { setImmediate } from "node:timers/promises";
 import type { CheckpointLayer, StateCodec } from "../core/state/layer.ts";
-import { mergeLayers } from "./merge-keyed.ts";
+import { validate } from "../stream-error.ts";
 import { v8Codec } from "../v8-codec.ts";
 import type { Checkpoint } from "./checkpoint.ts";
 import type { CheckpointStore, NewCheckpoint, SavedCheckpoint } from "./checkpoint-store.ts";
 import { bytesOfLayers } from "./layer-bytes.ts";
+import { mergeLayers } from "./merge-keyed.ts";
 import { MAX_LAYERS, mergeFrom } from "./merge-rule.ts";
 import { readLayer } from "./read-layers.ts";
+import { CODEC } from "./storage-rules.ts";
 
 /**
  * Keeps the newest checkpoint in memory: it outlives a failure of the job, not of the process.
@@ -14,6 +16,7 @@ import { readLayer } from "./read-layers.ts";
  * @param codec The run's, if it has one of its own; by default V8's structured clone.
  */
 export function memoryCheckpoints(codec: StateCodec = v8Codec): CheckpointStore {
+  validate.argument("codec", codec, CODEC);
   return new MemoryCheckpoints(codec);
 }
 

@@ -1,13 +1,15 @@
 import { setImmediate } from "node:timers/promises";
 import { type FileSystem, systemFileSystem } from "@quorate/runtime";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import type { StateCodec, StoredLayer } from "../core/state/layer.ts";
-import { mergeLayers } from "./merge-keyed.ts";
-import { StreamError } from "../stream-error.ts";
+import { StreamError, validate } from "../stream-error.ts";
 import { v8Codec } from "../v8-codec.ts";
 import { readPart, writeWhole } from "./durable-files.ts";
 import { encodeLayer, isWhole, openLayer } from "./layer-file.ts";
+import { mergeLayers } from "./merge-keyed.ts";
 import { readLayer } from "./read-layers.ts";
 import type { Savepoint } from "./savepoint.ts";
+import { CODEC, FILE_SYSTEM } from "./storage-rules.ts";
 
 export interface SavepointFolderOptions {
   /** The run's, if it has one of its own. @default V8's structured clone */
@@ -23,12 +25,13 @@ export interface SavepointFolder extends Savepoint {
 }
 
 const NAME = "savepoint";
+const RULES: OptionRules<SavepointFolderOptions> = { codec: CODEC, fileSystem: FILE_SYSTEM };
 
 /** A folder that a savepoint is written to, or read from. */
-export function savepointFolder(
-  dir: string,
-  { codec = v8Codec, fileSystem = systemFileSystem }: SavepointFolderOptions = {},
-): SavepointFolder {
+export function savepointFolder(dir: string, options?: SavepointFolderOptions): SavepointFolder {
+  validate.argument("dir", dir, is.nonEmptyString);
+  const given = validate.options("savepointFolder", options, RULES);
+  const { codec = v8Codec, fileSystem = systemFileSystem } = given;
   const path = `${dir}/${NAME}`;
   const open = async (): Promise<readonly StoredLayer[]> => {
     const layer = await openLayer(fileSystem, path);

@@ -1,5 +1,6 @@
 import type { Channel } from "./channel.ts";
 import type { Backpressure } from "./flow.ts";
+import { resumedWatermarkMs } from "./time/resumed-watermark.ts";
 
 /** What an operator of several inputs hears of all of them together. */
 export type Control = Omit<Channel<never>, "record">;
@@ -44,11 +45,14 @@ export class Inputs {
   restore(states: readonly InputsState[], subtask: number, subtasks: number): void {
     const own = states.length === subtasks ? states[subtask] : undefined;
     const watermarkMs = own?.watermarkMs ?? Math.min(...states.map((one) => one.watermarkMs));
-    if (watermarkMs < Infinity) this.#watermarkMs = watermarkMs;
+    this.#watermarkMs = resumedWatermarkMs(watermarkMs);
     const isSame = states.every(({ ports }) => ports.length === this.#ports.length);
     this.#ports.forEach((port, at) => {
-      if (own) Object.assign(port, own.ports[at]);
-      else if (isSame) port.restore(states.map(({ ports }) => ports[at] as PortState));
+      const ownPort = own?.ports[at];
+      if (ownPort) {
+        port.restore([ownPort]);
+        port.isIdle = ownPort.isIdle;
+      } else if (!own && isSame) port.restore(states.map(({ ports }) => ports[at] as PortState));
     });
   }
 
@@ -126,9 +130,8 @@ export class Port implements Channel<never> {
   /** As it was in all subtasks: the least that some were at, if not all were at their end. */
   restore(states: readonly PortState[]): void {
     const open = states.filter(({ isComplete }) => !isComplete);
-    this.isComplete = open.length === 0;
-    const least = this.isComplete ? states : open;
-    this.watermarkMs = Math.min(...least.map(({ watermarkMs }) => watermarkMs));
+    if (open.length === 0) return;
+    this.watermarkMs = Math.min(...open.map(({ watermarkMs }) => watermarkMs));
   }
 
   watermark(ms: number): void {

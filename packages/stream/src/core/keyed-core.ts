@@ -8,6 +8,7 @@ import { misfit, type StateDefinition, versionsOf } from "./state/migrations.ts"
 import type { Filling } from "./state/row-store.ts";
 import { KeyTimers } from "./time/key-timers.ts";
 import type { KeyTimer } from "./time/key-timer.ts";
+import { resumedWatermarkMs } from "./time/resumed-watermark.ts";
 
 /**
  * State and timers by key, and what control events do to them: all of a keyed operator but its
@@ -85,10 +86,11 @@ export abstract class KeyedCore<K extends Key, Out> {
           throw failed(cause);
         }
       };
-      this.watermarkMs = restoreKeyed(this.rows, this.timers, restored, codec, (filling) => {
+      const checkpointedMs = restoreKeyed(this.rows, this.timers, restored, codec, (filling) => {
         isFilling = true;
         this.context.restoring(filled(filling, () => this.#checkFits(own[0])));
       });
+      this.watermarkMs = resumedWatermarkMs(checkpointedMs);
       if (!isFilling) this.#checkFits(own[0]);
       if (own.some(({ more }) => more !== undefined)) this.restoreOwn(own.map(({ more }) => more));
     } catch (cause) {

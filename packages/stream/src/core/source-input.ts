@@ -1,4 +1,4 @@
-import type { Batch } from "../connector.ts";
+import type { Batch, DroppedInput } from "../connector.ts";
 import { checkTime, invalidTime } from "../check-numbers.ts";
 import type { Channel } from "./channel.ts";
 import type { OperatorContext } from "./operator-context.ts";
@@ -22,6 +22,7 @@ export class SourceInput<T> {
   readonly #next: Channel<T>;
   readonly #strategy: WatermarkStrategy<T>;
   readonly #onError: OnRecordError;
+  readonly #onDropped: (dropped: DroppedInput) => void;
   readonly #splits: SourceSplits;
   #isIdle = false;
   #tickedAtMs: number;
@@ -36,12 +37,14 @@ export class SourceInput<T> {
     next: Channel<T>,
     strategy: WatermarkStrategy<T>,
     onError: OnRecordError,
+    onDropped: (dropped: DroppedInput) => void,
   ) {
     const { codec, restored, subtask, processingTime } = context;
     this.#context = context;
     this.#next = next;
     this.#strategy = strategy;
     this.#onError = onError;
+    this.#onDropped = onDropped;
     const states = (restored.at(-1)?.own ?? []).map((own) => codec.decode(own) as SourceState);
     this.#splits = new SourceSplits(states, subtask, processingTime.nowMs);
     this.#tickedAtMs = processingTime.nowMs;
@@ -97,18 +100,20 @@ export class SourceInput<T> {
    */
   push(batch: Batch<T>): void {
     if (!this.isReady) throw new Error(`${this.#context.id} is read while it is held`);
-    const { records, split: name = "", isLast = false } = batch;
+    const { records, split: name = "", isLast = false, hasMore = false } = batch;
     const { nowMs } = this.#context.processingTime;
     const split = this.#splits.of(name, nowMs);
     this.#batch = batch;
     this.#split = split;
     this.#at = 0;
-    if (records.length > 0) {
-      split.lastRecordAtMs = nowMs;
+    const isActive = records.length > 0 || hasMore;
+    if (records.length > 0) split.lastRecordAtMs = nowMs;
+    if (isActive || split.hasMore) {
       split.activeAtMs = nowMs;
       split.isIdle = false;
     }
-    if (records.length > 0 || (!split.isKnown && !isLast)) this.#wake();
+    split.hasMore = hasMore;
+    if (isActive || (!split.isKnown && !isLast)) this.#wake();
     this.resume();
   }
 
@@ -148,6 +153,7 @@ export class SourceInput<T> {
   /** Whether it came to the end of the batch. */
   #pushRecords(split: Split): boolean {
     const { records } = this.#batch;
+    if (records.length === 0) return true;
     const { timestampOf, after } = this.#strategy;
     const { flow } = this.#context;
     const next = this.#next;
@@ -183,14 +189,15 @@ export class SourceInput<T> {
   }
 
   #finish(split: Split): void {
-    const { records, position, isLast = false, isIdle = false } = this.#batch;
+    const { records, position, isLast = false, isIdle = false, dropped } = this.#batch;
     this.#split = undefined;
     this.records += records.length;
+    if (dropped) this.#onDropped(dropped);
     split.position = position;
     // An announcement moves nothing: others may not be announced yet.
     const mayAdvance = split.isKnown;
     split.isKnown = true;
-    split.isEnded = isLast;
+    this.#splits.setEnded(split, isLast);
     if (mayAdvance && isLast) this.#advance();
     if (isIdle) this.#goIdle();
   }

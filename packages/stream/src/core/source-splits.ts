@@ -1,25 +1,29 @@
-/** A split (partition, file) of a source as a subtask reads it. */
+import { resumedWatermarkMs } from "./time/resumed-watermark.ts";
+
+/** A split (partition or file) of a source, as tracked by the subtask that reads it. */
 export interface Split {
   readonly name: string;
   position: unknown;
   watermarkMs: number;
+  /** Processing time of the last record. */
   lastRecordAtMs: number;
-  /** The same, less the time since in which nobody could read it. */
+  /** Start of the idle timeout. It is moved forward by any time in which reading was blocked. */
   activeAtMs: number;
   isIdle: boolean;
-  isEnded: boolean;
-  /** Had a batch since the start; before, its records are yet to come and it holds nothing back. */
+  /** The source reported unread records, so the split cannot become idle. */
+  hasMore: boolean;
+  /** Whether a batch of this split has been fully processed since the subtask started. */
   isKnown: boolean;
 }
 
-/** The split that a source's watermark waits for. */
+/** The split that holds a source's watermark back. */
 export interface SlowestSplit {
-  /** "" if the source has no splits. */
+  /** Name of the split, or "" if the source has no splits. */
   readonly split: string;
   readonly watermarkMs: number;
-  /** Processing time; of the start, if it had none. */
+  /** Processing time of its last record, or of its first batch if it has had no record. */
   readonly lastRecordAtMs: number;
-  /** That of the source's fastest split: the same if it is the only one. */
+  /** Watermark of the source's fastest split, which may be this one. */
   readonly highestWatermarkMs: number;
 }
 
@@ -27,40 +31,48 @@ interface SplitState {
   readonly name: string;
   readonly position: unknown;
   readonly watermarkMs: number;
-  /** Read by the subtask that says so; else handed on from the checkpoint before. */
+  /** True if this subtask reads the split; false if it was copied from the previous checkpoint. */
   readonly isOwn: boolean;
 }
 
-/** What a checkpoint has of a source in one subtask. */
+/** The checkpointed state of a source in one subtask. */
 export interface SourceState {
   readonly watermarkMs: number;
   readonly splits: readonly SplitState[];
 }
 
 /**
- * The splits of a source in one subtask: positions, and the watermark, which is the least of those
- * that are neither idle nor at their end. A restored split that no batch came of yet is handed on by
- * subtask 0, so none is forgotten by a checkpoint that comes before its first batch.
+ * Tracks the positions and watermarks of a source's splits in one subtask. A split is active unless
+ * it is idle or has ended, and the source's watermark is the minimum over the active splits.
+ *
+ * Subtask 0 copies restored splits that it has not read into each checkpoint, so that a checkpoint
+ * taken before a split's first batch does not lose its position.
  */
 export class SourceSplits {
-  /** Of the source: never goes back. */
+  /** The source's watermark. It never decreases. */
   watermarkMs: number = -Infinity;
   readonly #known = new Map<string, Split>();
+  /** The known splits that have not ended. */
+  readonly #open = new Set<Split>();
   readonly #restored = new Map<string, SplitState>();
-  readonly #handsOn: boolean;
+  readonly #copiesRestored: boolean;
+  #highestEndedMs = -Infinity;
   #startedAtMs: number;
 
   constructor(states: readonly SourceState[], subtask: number, nowMs: number) {
-    this.#handsOn = subtask === 0;
+    this.#copiesRestored = subtask === 0;
     this.#startedAtMs = nowMs;
     if (states.length === 0) return;
-    this.watermarkMs = Math.min(...states.map((state) => state.watermarkMs));
+    const checkpointedMs = Math.min(...states.map((state) => state.watermarkMs));
+    this.watermarkMs = resumedWatermarkMs(checkpointedMs);
+    const hadEnded = checkpointedMs === Infinity;
     for (const split of states.flatMap(({ splits }) => splits)) {
-      if (split.isOwn || !this.#restored.has(split.name)) this.#restored.set(split.name, split);
+      if (!split.isOwn && this.#restored.has(split.name)) continue;
+      this.#restored.set(split.name, hadEnded ? { ...split, watermarkMs: -Infinity } : split);
     }
   }
 
-  /** The split of that name, as the checkpoint has it if this, at `nowMs`, is its first batch. */
+  /** Returns the named split. On first use, it is created from its checkpointed state. */
   of(name: string, nowMs: number): Split {
     const known = this.#known.get(name);
     if (known) return known;
@@ -72,70 +84,79 @@ export class SourceSplits {
       lastRecordAtMs: nowMs,
       activeAtMs: nowMs,
       isIdle: false,
-      isEnded: false,
+      hasMore: false,
       isKnown: false,
     };
     this.#known.set(name, split);
+    this.#open.add(split);
     return split;
   }
 
-  /** The least watermark of all other splits that count. */
-  othersMs(but: Split): number {
+  /** Records whether a split has ended. A later batch can reopen it. */
+  setEnded(split: Split, isEnded: boolean): void {
+    if (!isEnded) return void this.#open.add(split);
+    this.#open.delete(split);
+    this.#highestEndedMs = Math.max(this.#highestEndedMs, split.watermarkMs);
+  }
+
+  /** Returns the lowest watermark of the active splits other than `except`, or `Infinity`. */
+  othersMs(except?: Split): number {
     let leastMs = Infinity;
-    if (this.#known.size === 1) return leastMs;
-    for (const split of this.#known.values()) {
-      if (split === but || split.isIdle || split.isEnded) continue;
+    for (const split of this.#open) {
+      if (split === except || split.isIdle) continue;
+      // With thousands of files, this ends the scan at the first one that is waiting to be read.
+      if (split.watermarkMs === -Infinity) return -Infinity;
       leastMs = Math.min(leastMs, split.watermarkMs);
     }
     return leastMs;
   }
 
-  /** The least of all that count; if none does, the highest: so it would had it been the last to. */
+  /**
+   * Returns the lowest watermark of the active splits. If none is active, it returns the highest of
+   * all, so that the result does not depend on the order in which they became inactive.
+   */
   leastMs(): number {
-    let highestMs = -Infinity;
-    let leastMs = Infinity;
-    for (const split of this.#known.values()) {
-      highestMs = Math.max(highestMs, split.watermarkMs);
-      if (!split.isIdle && !split.isEnded) leastMs = Math.min(leastMs, split.watermarkMs);
-    }
-    return leastMs === Infinity ? highestMs : leastMs;
+    const leastMs = this.othersMs();
+    return leastMs === Infinity ? this.#highestMs() : leastMs;
   }
 
-  /** Undefined if none counts. */
+  /** Returns the active split with the lowest watermark, or `undefined` if none is active. */
   slowest(): SlowestSplit | undefined {
     let slowest: Split | undefined;
-    let highestWatermarkMs = -Infinity;
-    for (const split of this.#known.values()) {
-      highestWatermarkMs = Math.max(highestWatermarkMs, split.watermarkMs);
-      if (split.isIdle || split.isEnded) continue;
+    for (const split of this.#open) {
+      if (split.isIdle) continue;
       if (!slowest || split.watermarkMs < slowest.watermarkMs) slowest = split;
     }
     if (!slowest) return undefined;
     const { name: split, watermarkMs, lastRecordAtMs } = slowest;
-    return { split, watermarkMs, lastRecordAtMs, highestWatermarkMs };
+    return { split, watermarkMs, lastRecordAtMs, highestWatermarkMs: this.#highestMs() };
   }
 
-  /** Nobody read for so long: that makes no split idle. */
+  /** Excludes a period in which reading was blocked from the idle timeouts. */
   notRead(forMs: number): void {
     this.#startedAtMs += forMs;
-    for (const split of this.#known.values()) split.activeAtMs += forMs;
+    for (const split of this.#open) split.activeAtMs += forMs;
   }
 
-  /** Splits without a record since `sinceMs` go idle; whether any did, or none is known. */
+  /**
+   * Marks the splits that have had no record since `sinceMs` as idle.
+   *
+   * @returns Whether a split became idle, or no split is known yet.
+   */
   goIdle(sinceMs: number): boolean {
-    let hasNew = this.#known.size === 0;
-    for (const split of this.#known.values()) {
-      if (split.isIdle || split.isEnded || split.activeAtMs > sinceMs) continue;
+    let hasChanged = this.#known.size === 0;
+    for (const split of this.#open) {
+      if (split.isIdle || split.hasMore || split.activeAtMs > sinceMs) continue;
       split.isIdle = true;
-      hasNew = true;
+      hasChanged = true;
     }
-    return hasNew;
+    return hasChanged;
   }
 
-  /** No split counts, and there was time enough for a first one. */
+  /** Whether no split is active. With no known split, the source must have started by `sinceMs`. */
   isIdle(sinceMs: number): boolean {
     if (this.#known.size === 0) return this.#startedAtMs <= sinceMs;
-    for (const split of this.#known.values()) if (!split.isIdle && !split.isEnded) return false;
+    for (const split of this.#open) if (!split.isIdle) return false;
     return true;
   }
 
@@ -155,11 +176,17 @@ export class SourceSplits {
     for (const { name, position, watermarkMs } of this.#known.values()) {
       splits.push({ name, position, watermarkMs, isOwn: true });
     }
-    if (this.#handsOn) {
+    if (this.#copiesRestored) {
       for (const split of this.#restored.values()) {
         if (!this.#known.has(split.name)) splits.push({ ...split, isOwn: false });
       }
     }
     return { watermarkMs: this.watermarkMs, splits };
+  }
+
+  #highestMs(): number {
+    let highestMs = this.#highestEndedMs;
+    for (const split of this.#open) highestMs = Math.max(highestMs, split.watermarkMs);
+    return highestMs;
   }
 }

@@ -1,4 +1,5 @@
-import { transactionInWords } from "./writing.ts";
+import type { Abortable } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
 import type { StoredCheckpoint } from "../checkpoint/checkpoint.ts";
 import type { StoredLayer } from "../core/state/layer.ts";
 import type { Graph } from "../graph.ts";
@@ -7,6 +8,7 @@ import { Checkpointing, type CheckpointLedger, type CheckpointRequest } from "./
 import type { SubtaskMetrics } from "./metrics.ts";
 import type { CheckedRunOptions } from "./run-options.ts";
 import type { SubtaskEvents, SubtaskHandle } from "./subtask-handle.ts";
+import { transactionInWords } from "./writing.ts";
 
 /** `finished`: all sources have ended. `stopped`: by `stop`. */
 export type AttemptEnd = "finished" | "stopped";
@@ -28,6 +30,7 @@ export class Attempt {
   #end: (end: AttemptEnd) => void = () => {};
   #fail: (error: unknown) => void = () => {};
   #isStarted = false;
+  #isClosed = false;
 
   /** `savepoint`: the state to begin with where there is no checkpoint. */
   constructor(
@@ -69,7 +72,7 @@ export class Attempt {
   /** Sinks commit what the checkpoint promised and drop the rest; then all subtasks begin. */
   async start(): Promise<void> {
     for (const node of this.#graph) {
-      if (node.role !== "sink") continue;
+      if (node.role !== "sink" || this.#isClosed) continue;
       const { id } = node;
       const transactions = this.#from?.transactions.get(id) ?? [];
       try {
@@ -78,11 +81,15 @@ export class Attempt {
         const which = transactions.map(transactionInWords).join(", ");
         const promised = which && `, with transactions to be committed: ${which}`;
         // Node gives a connection that is refused a code, and no message.
-        const { message, code } = cause as NodeJS.ErrnoException;
-        const reason = `sink ${id} failed before the run began${promised}: ${message || code}`;
+        const detail =
+          (cause as NodeJS.ErrnoException)?.message === ""
+            ? (cause as NodeJS.ErrnoException).code
+            : messageOf(cause);
+        const reason = `sink ${id} failed before the run began${promised}: ${detail}`;
         throw new StreamError("commit-failed", reason, { cause });
       }
     }
+    if (this.#isClosed) return;
     await Promise.all(this.#subtasks.map((subtask) => subtask.start()));
     this.#isStarted = true;
     this.#checkpointing.start();
@@ -94,17 +101,20 @@ export class Attempt {
   }
 
   /** Takes a last checkpoint, after which nothing is read; `onKept` is waited for. */
-  stop(onKept: () => Promise<void>): void {
-    this.request({ isFinal: true, onKept: () => onKept().then(() => this.#end("stopped")) });
+  stop(): void {
+    this.request({ isFinal: true, onStored: () => this.#end("stopped") });
   }
 
   metrics(): Promise<SubtaskMetrics[]> {
     return Promise.all(this.#subtasks.map((subtask) => subtask.metrics()));
   }
 
-  async close(): Promise<void> {
+  /** Closes the subtasks and waits for a checkpoint that is being stored, until `signal` aborts. */
+  async close(signal: Abortable): Promise<void> {
+    this.#isClosed = true;
+    this.#fail(new StreamError("closed", "the attempt was closed"));
     const closing = this.#subtasks.map((subtask) => subtask.close());
-    await Promise.all([this.#checkpointing.close(), ...closing]);
+    await Promise.all([this.#checkpointing.close(signal), ...closing]);
   }
 
   #onEnded(subtask: number): void {
@@ -114,6 +124,6 @@ export class Attempt {
 
   #finishIfEnded(): void {
     if (!this.#isStarted || this.#endedSubtasks.size < this.#subtasks.length) return;
-    this.request({ isFinal: true, onKept: () => this.#end("finished") });
+    this.request({ isFinal: true, onStored: () => this.#end("finished") });
   }
 }

@@ -1,9 +1,11 @@
-import { type Clock, pause, type Timer } from "@quorate/runtime";
+import { type Abortable, type Clock, pause, type Timer } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
 import type { CheckpointStore } from "../checkpoint/checkpoint-store.ts";
 import { bytesById } from "../checkpoint/layer-bytes.ts";
 import { layerOfSubtasks } from "../checkpoint/merge-layers.ts";
 import type { StoredLayer } from "../core/state/layer.ts";
 import { StreamError } from "../stream-error.ts";
+import { type DroppedByOperator, type DropReport, dropReport } from "./dropped-records.ts";
 import type { CheckpointMetrics, StateBytes } from "./metrics.ts";
 import { type CheckpointPart, transactionsOf } from "./subtask.ts";
 import type { SubtaskHandle } from "./subtask-handle.ts";
@@ -22,6 +24,10 @@ export interface CheckpointLedger {
   nextId: number;
   metrics: CheckpointMetrics;
   stateBytes: StateBytes;
+  /** The records dropped up to the last stored checkpoint. */
+  dropped: DropReport;
+  /** Called after each completed checkpoint. */
+  readonly onCompleted: () => void;
 }
 
 /** Asked for by someone, besides those by the clock. */
@@ -29,7 +35,7 @@ export interface CheckpointRequest {
   /** Nothing is read after it. */
   readonly isFinal: boolean;
   /** Called when it is kept and committed, before there is a next one. */
-  readonly onKept: () => void | Promise<void>;
+  readonly onStored: () => void | Promise<void>;
 }
 
 interface Pending {
@@ -56,6 +62,8 @@ export class Checkpointing {
   readonly #subtasks: readonly SubtaskHandle[];
   readonly #onFailed: (error: unknown) => void;
   readonly #requests: CheckpointRequest[] = [];
+  /** The records that the run's earlier attempts dropped. */
+  readonly #droppedBefore: DroppedByOperator;
   /** The kept one that layers are added to. */
   #base: number | undefined;
   /** What that one added, if it was kept by this attempt. */
@@ -81,6 +89,7 @@ export class Checkpointing {
     this.#options = options;
     this.#ledger = ledger;
     this.#subtasks = subtasks;
+    this.#droppedBefore = ledger.dropped.operators;
     this.#base = base;
     this.#unkept = [...unkept];
     this.#onFailed = onFailed;
@@ -110,15 +119,15 @@ export class Checkpointing {
    *
    * @throws {StreamError} `checkpoint-failed`
    */
-  async close(): Promise<void> {
+  async close(signal: Abortable): Promise<void> {
     this.#isClosed = true;
     this.#timer?.cancel();
     this.#pending?.timeout.cancel();
     const { clock, checkpointTimeoutMs: timeoutMs } = this.#options;
     let isStored = false;
     const stored = this.#stored.then(() => (isStored = true));
-    await pause(clock, timeoutMs, [], stored);
-    if (isStored) return;
+    await pause(clock, timeoutMs, [signal], stored);
+    if (isStored || signal.aborted) return;
     const message = `what is being stored took longer than ${timeoutMs} ms; start the program again`;
     throw new StreamError("checkpoint-failed", message);
   }
@@ -153,7 +162,8 @@ export class Checkpointing {
     const parts = pending.parts as CheckpointPart[];
     this.#unkept.push(layerOfSubtasks(parts.map(({ layer }) => layer)));
     this.#unkeptTransactions = joined(this.#unkeptTransactions, transactionsOf(parts));
-    const storing = this.#store(id, request?.isFinal ?? false);
+    const dropped = dropReport([this.#droppedBefore, ...parts.map((part) => part.dropped)]);
+    const storing = this.#store(id, request?.isFinal ?? false, dropped);
     this.#stored = storing.catch(() => {});
     const bytes = await storing;
     if (this.#isClosed) return;
@@ -166,7 +176,7 @@ export class Checkpointing {
       if (request) this.#requests.unshift(request);
     } else {
       this.#count(id, tookMs, bytes);
-      await request?.onKept();
+      await request?.onStored();
     }
     this.#pending = undefined;
     const isWaiting = this.#requests.length > 0;
@@ -177,16 +187,18 @@ export class Checkpointing {
   }
 
   /** How many bytes it added; undefined if it failed, and may. */
-  async #store(id: number, isFinal: boolean): Promise<number | undefined> {
+  async #store(id: number, isFinal: boolean, dropped: DropReport): Promise<number | undefined> {
     const { checkpoints, maxFailedCheckpoints } = this.#options;
     const transactions = this.#unkeptTransactions;
     const layers = this.#unkept;
     if (transactions.size === 0 && this.#kept && layers.every(repeats(this.#kept))) {
       this.#unkept = [];
+      this.#ledger.dropped = dropped;
       return 0;
     }
     try {
       const { bytes } = await checkpoints.save({ id, base: this.#base, layers, transactions });
+      this.#ledger.dropped = dropped;
       if (transactions.size > 0) await checkpoints.committing(id);
       this.#base = id;
       this.#kept = layers.at(-1);
@@ -201,7 +213,7 @@ export class Checkpointing {
       this.#ledger.metrics = { ...metrics, failed: metrics.failed + 1 };
       this.#failedInARow++;
       if (!isFinal && this.#failedInARow <= maxFailedCheckpoints) return undefined;
-      const message = `checkpoint ${id} could not be stored: ${(cause as Error)?.message ?? cause}`;
+      const message = `checkpoint ${id} could not be stored: ${messageOf(cause)}`;
       throw new StreamError("checkpoint-failed", message, { cause });
     }
   }
@@ -216,6 +228,7 @@ export class Checkpointing {
       lastMs: tookMs,
       lastBytes: bytes,
     };
+    this.#ledger.onCompleted();
   }
 
   #fail(error: unknown): void {

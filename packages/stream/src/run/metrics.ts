@@ -2,6 +2,7 @@ import type { OperatorCounts } from "../core/operator-counts.ts";
 import type { SlowestSplit } from "../core/source-splits.ts";
 import { gateId } from "../core/state/restored-layers.ts";
 import type { Graph } from "../graph.ts";
+import type { DropReport } from "./dropped-records.ts";
 
 /** What one operator has done since the run's last (re)start, over all subtasks. */
 export interface OperatorMetrics {
@@ -58,7 +59,10 @@ export interface PipelineMetrics {
   readonly backpressureShare: number;
   readonly busyShare: number;
   readonly checkpoints: CheckpointMetrics;
+  /** Number of restarts since the run started. */
   readonly restarts: number;
+  /** Same as `PipelineRun.dropped`. */
+  readonly dropped: DropReport;
 }
 
 /** What a subtask tells of itself. */
@@ -74,7 +78,7 @@ export function pipelineMetrics(
   subtasks: readonly SubtaskMetrics[],
   nowMs: number,
   stateBytes: StateBytes,
-  rest: Pick<PipelineMetrics, "checkpoints" | "restarts">,
+  rest: Pick<PipelineMetrics, "checkpoints" | "restarts" | "dropped">,
 ): PipelineMetrics {
   const operators = new Map<string, OperatorMetrics>();
   graph.forEach(({ id, inputs }, at) => {

@@ -1,267 +1,350 @@
 import { type Abortable, pause, type Timer } from "@quorate/runtime";
+import { is, messageOf } from "@quorate/runtime/options";
 import type { StoredCheckpoint } from "../checkpoint/checkpoint.ts";
 import { bytesById } from "../checkpoint/layer-bytes.ts";
 import type { SavepointFolder } from "../checkpoint/savepoint-folder.ts";
+import type { StoredLayer } from "../core/state/layer.ts";
 import type { Graph } from "../graph.ts";
-import { StreamError } from "../stream-error.ts";
+import { StreamError, validate } from "../stream-error.ts";
 import { Attempt, type AttemptEnd, type SubtaskFactory } from "./attempt.ts";
 import type { CheckpointLedger } from "./checkpointing.ts";
+import { type DropReport, dropReport } from "./dropped-records.ts";
 import { type PipelineMetrics, pipelineMetrics, type SubtaskMetrics } from "./metrics.ts";
+import { isPermanentFailure } from "./permanent-failure.ts";
 import type { CheckedRunOptions } from "./run-options.ts";
 
-/** `finished`: all sources have ended. `stopped`, `cancelled`: as was asked for. */
+/** How a run ended: all sources `finished`, or the caller `stopped` or `cancelled` it. */
 export type RunEnd = AttemptEnd | "cancelled";
 
-/** Where a savepoint is written: what `savepointFolder(dir)` returns. */
+/** The destination of a savepoint, such as `savepointFolder(dir)`. */
 export type SavepointTarget = Pick<SavepointFolder, "write">;
 
-/** A pipeline that runs, and is run again from its last checkpoint when it fails. */
+const TARGET = is.object("a savepoint target such as savepointFolder(dir)", ["write"]);
+
+/** Dropped records are not reported before this, so that a short run reports only its totals. */
+const FIRST_DROP_REPORT_MS = 10_000;
+const DROP_REPORT_INTERVAL_MS = 600_000;
+
+/** A running pipeline. After a failure, it restarts from its last checkpoint. */
 export class PipelineRun implements AsyncDisposable {
   /**
-   * Rejects with what failed when the restart strategy gives up.
+   * Resolves when the run has ended and released its checkpoint store. Rejects on a failure that a
+   * restart cannot fix, or when the restart strategy allows no more restarts.
    *
    * @throws {StreamError}
    */
   readonly done: Promise<RunEnd>;
   readonly #graph: Graph;
   readonly #options: CheckedRunOptions;
-  readonly #make: SubtaskFactory;
+  readonly #createSubtasks: SubtaskFactory;
   readonly #cancelled = new AbortController();
+  readonly #stopping = new AbortController();
+  /** Aborted with an error that ends the run immediately, without waiting for the store. */
+  readonly #failed = new AbortController();
   readonly #ledger: CheckpointLedger = {
     nextId: 1,
     metrics: { completed: 0, failed: 0, lastId: -1, lastMs: 0, lastBytes: 0 },
     stateBytes: { restored: new Map(), lastLayer: new Map() },
+    dropped: dropReport([]),
+    onCompleted: () => this.#reportDroppedIfDue(),
   };
+  /** Savepoints to write after the last checkpoint. */
+  readonly #finalSavepoints: SavepointTarget[] = [];
   #attempt: Attempt | undefined;
-  /** What its subtasks told last, once it has ended. */
-  #atEnd: readonly SubtaskMetrics[] = [];
-  /** Where the last checkpoint goes as well, once it was asked for. */
-  #stopping: { readonly target: SavepointTarget | undefined } | undefined;
-  #isOver = false;
+  #finalMetrics: readonly SubtaskMetrics[] = [];
+  #stopTimer: Timer | undefined;
+  #metricsTimer: Timer | undefined;
+  #hasEnded = false;
   #restarts = 0;
-  /** Of restarts since a checkpoint was completed. */
+  /** Failures since the last completed checkpoint. */
   #failures = 0;
-  /** State could not be read or written since then: nothing is trusted without a look. */
-  #isDoubtful = false;
+  /** Set after a `state-failed` error: the next restore verifies the whole checkpoint first. */
+  #mustVerify = false;
+  #reportedDrops = 0;
+  #nextDropReportAtMs: number;
 
   /** @internal */
-  constructor(graph: Graph, options: CheckedRunOptions, make: SubtaskFactory) {
+  constructor(graph: Graph, options: CheckedRunOptions, createSubtasks: SubtaskFactory) {
     this.#graph = graph;
     this.#options = options;
-    this.#make = make;
+    this.#createSubtasks = createSubtasks;
+    this.#nextDropReportAtMs = options.clock.now() + FIRST_DROP_REPORT_MS;
     this.done = this.#run();
   }
 
   /**
-   * Takes a last checkpoint, commits it, writes it to `target` as well if there is one, and ends: the
-   * next run goes on from there.
+   * The late, invalid and skipped records that this run has dropped, up to its last checkpoint.
+   * After the run has finished or stopped, these are the totals.
    */
-  async stop(target?: SavepointTarget): Promise<RunEnd> {
-    this.#stopping = { target };
-    this.#attempt?.stop(() => this.#writeSavepoint(target));
-    return this.done;
+  get dropped(): DropReport {
+    return this.#ledger.dropped;
   }
 
   /**
-   * A checkpoint whose whole state goes to `target` as well. Resolves when it is there.
+   * Stops reading, takes and commits a last checkpoint, and ends the run. Open windows stay open,
+   * and the next run resumes from that checkpoint. Returns the same result as `done`.
    *
-   * @throws {StreamError} `closed` if the run ends before
+   * @param target Also receives the last checkpoint as a savepoint, unless the run was cancelled.
+   * @throws {StreamError} `timeout` if the checkpoint is not committed within `stopTimeoutMs`. The
+   * run still ends, and the next run resumes from the last stored checkpoint.
    */
-  async savepoint(target: SavepointTarget): Promise<void> {
-    const attempt = this.#attempt;
-    if (!attempt) throw new StreamError("closed", "the pipeline is not running");
-    const written = new Promise<void>((resolve, reject) => {
-      const onKept = async (): Promise<void> => {
-        try {
-          await this.#writeSavepoint(target);
-          resolve();
-        } catch (error) {
-          reject(error);
-        }
-      };
-      attempt.request({ isFinal: false, onKept });
-      const over = (): void => reject(new StreamError("closed", "the run ended before"));
-      attempt.ended.then(over, over);
-    });
-    await written;
+  async stop(target?: SavepointTarget): Promise<RunEnd> {
+    if (target !== undefined) validate.argument("target", target, TARGET);
+    if (!this.#hasEnded) {
+      if (target) this.#finalSavepoints.push(target);
+      this.#startStopping();
+      return this.done;
+    }
+    const end = await this.done;
+    if (!target || end === "cancelled") return end;
+    const lock = await this.#options.checkpoints.acquire?.();
+    try {
+      await this.#writeSavepoint(target);
+    } finally {
+      await lock?.[Symbol.asyncDispose]();
+    }
+    return end;
   }
 
-  /** Ends at once: what was not committed is left to the next run. */
+  /**
+   * Takes a checkpoint and writes its whole state to `target`. The run continues.
+   *
+   * @throws {StreamError} `closed` if the run is not running, or ends or restarts first.
+   */
+  async savepoint(target: SavepointTarget): Promise<void> {
+    validate.argument("target", target, TARGET);
+    const attempt = this.#attempt;
+    if (!attempt) throw new StreamError("closed", "the pipeline is not running");
+    await new Promise<void>((resolve, reject) => {
+      const onStored = (): Promise<void> => this.#writeSavepoint(target).then(resolve, reject);
+      attempt.request({ isFinal: false, onStored });
+      const onEnd = (): void =>
+        reject(new StreamError("closed", "the run ended before the savepoint was written"));
+      attempt.ended.then(onEnd, onEnd);
+    });
+  }
+
+  /** Ends the run without a last checkpoint. The next run repeats the uncommitted work. */
   async cancel(): Promise<void> {
     this.#cancelled.abort();
     await this.done.catch(() => {});
   }
 
+  /** Returns the current metrics, or the final ones after the run has finished or stopped. */
   async metrics(): Promise<PipelineMetrics> {
-    const subtasks = (await this.#attempt?.metrics()) ?? this.#atEnd;
-    const { metrics: checkpoints, stateBytes } = this.#ledger;
+    const subtasks = (await this.#attempt?.metrics()) ?? this.#finalMetrics;
+    const { metrics: checkpoints, stateBytes, dropped } = this.#ledger;
     const nowMs = this.#options.clock.wallTime();
-    const rest = { checkpoints, restarts: this.#restarts };
-    return pipelineMetrics(this.#graph, subtasks, nowMs, stateBytes, rest);
+    const ofRun = { checkpoints, restarts: this.#restarts, dropped };
+    return pipelineMetrics(this.#graph, subtasks, nowMs, stateBytes, ofRun);
   }
 
+  /** Same as `cancel()`. To commit the work in flight, await `stop()` or `done` first. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.cancel();
   }
 
   async #run(): Promise<RunEnd> {
-    const { signal } = this.#options;
+    const { signal, checkpoints } = this.#options;
     const cancel = (): void => this.#cancelled.abort();
     signal?.addEventListener("abort", cancel);
     if (signal?.aborted) cancel();
-    const told = this.#tellMetrics();
-    let held: AsyncDisposable | undefined;
+    this.#scheduleMetrics();
+    let lock: AsyncDisposable | undefined;
     try {
-      held = await this.#options.checkpoints.acquire?.();
-      for (;;) {
-        const outcome = await this.#runOnce();
-        if (typeof outcome === "string") return outcome;
-        await this.#decide(outcome);
-      }
+      lock = await checkpoints.acquire?.();
+      const end = await this.#runAttempts();
+      if (end === "cancelled") return end;
+      for (const target of this.#finalSavepoints) await this.#writeSavepoint(target);
+      return end;
     } finally {
-      this.#isOver = true;
-      this.#attempt = undefined;
-      told?.cancel();
+      this.#hasEnded = true;
+      this.#stopTimer?.cancel();
+      this.#metricsTimer?.cancel();
       signal?.removeEventListener("abort", cancel);
-      await held?.[Symbol.asyncDispose]();
+      await lock?.[Symbol.asyncDispose]();
+      this.#reportDropped();
     }
   }
 
-  /** How it ended, or what failed. */
-  async #runOnce(): Promise<RunEnd | Failure> {
+  async #runAttempts(): Promise<RunEnd> {
+    for (;;) {
+      const outcome = await this.#runAttempt();
+      this.#failed.signal.throwIfAborted();
+      if (typeof outcome === "string") return outcome;
+      await this.#prepareRestart(outcome);
+    }
+  }
+
+  async #runAttempt(): Promise<RunEnd | Failure> {
     let attempt: Attempt | undefined;
     let isAtStart = true;
-    const cancel = cancellation(this.#cancelled.signal);
+    const cancel = watch(this.#cancelled.signal);
+    const failure = watch(this.#failed.signal);
     try {
       if (this.#cancelled.signal.aborted) return "cancelled";
-      attempt = await this.#begin();
+      const start = await Promise.race([this.#loadStart(), failure.aborted]);
+      if (start === "cancelled") return start;
+      attempt = new Attempt(
+        this.#graph,
+        this.#options,
+        this.#ledger,
+        start.checkpoint,
+        start.savepoint,
+        this.#createSubtasks,
+      );
       this.#attempt = attempt;
-      const started = attempt.start();
-      const failed = attempt.ended.then(() => undefined);
-      const early = await Promise.race([started, cancel.cancelled, failed]);
+      const early = await Promise.race([attempt.start(), cancel.aborted, attempt.ended]);
       if (early === "cancelled") return early;
       isAtStart = false;
-      const { target } = this.#stopping ?? {};
-      if (this.#stopping) attempt.stop(() => this.#writeSavepoint(target));
-      const end = await Promise.race([attempt.ended, cancel.cancelled]);
-      if (end !== "cancelled") this.#atEnd = await attempt.metrics();
+      if (this.#stopping.signal.aborted) attempt.stop();
+      const end = await Promise.race([attempt.ended, cancel.aborted]);
+      if (end === "cancelled") return end;
+      this.#stopTimer?.cancel();
+      this.#finalMetrics = await attempt.metrics();
       return end;
     } catch (error) {
       return { error, isAtStart };
     } finally {
-      cancel.forget();
+      cancel.unsubscribe();
+      failure.unsubscribe();
       this.#attempt = undefined;
-      await attempt?.close();
+      await attempt?.close(this.#failed.signal);
       if (attempt && attempt.completed > 0) {
         this.#failures = 0;
-        this.#isDoubtful = false;
+        this.#mustVerify = false;
       }
     }
   }
 
-  async #begin(): Promise<Attempt> {
+  /** Loads the newest checkpoint, or the savepoint if there is no checkpoint. */
+  async #loadStart(): Promise<StartingPoint> {
     const { checkpoints, from, state } = this.#options;
-    const latest = await this.#latest(this.#isDoubtful);
-    // Sinks are about to commit again, or for the first time, what a crash left.
-    if (latest && latest.transactions.size > 0) await checkpoints.committing(latest.id);
-    const isStored = state !== undefined && from?.open !== undefined;
-    const savepoint = latest || !from ? [] : await (isStored ? from.open?.() : from.read());
-    this.#ledger.nextId = Math.max(this.#ledger.nextId, (latest?.id ?? 0) + 1);
-    const restored = bytesById(latest?.layers ?? savepoint ?? []);
+    const checkpoint = await this.#latest(this.#mustVerify);
+    this.#failed.signal.throwIfAborted();
+    // The sinks are about to commit this checkpoint's transactions, possibly for the first time.
+    if (checkpoint && checkpoint.transactions.size > 0) await checkpoints.committing(checkpoint.id);
+    let savepoint: readonly StoredLayer[] = [];
+    if (from && !checkpoint) savepoint = await (state && from.open ? from.open() : from.read());
+    this.#ledger.nextId = Math.max(this.#ledger.nextId, (checkpoint?.id ?? 0) + 1);
+    const restored = bytesById(checkpoint?.layers ?? savepoint);
     this.#ledger.stateBytes = { ...this.#ledger.stateBytes, restored };
-    return new Attempt(
-      this.#graph,
-      this.#options,
-      this.#ledger,
-      latest,
-      savepoint ?? [],
-      this.#make,
-    );
+    return { checkpoint, savepoint };
   }
 
-  /** Rows that will not all be in memory are not read all at once either, if the store can do so. */
-  async #latest(verify: boolean): Promise<StoredCheckpoint | undefined> {
+  /** State on disk may not fit in memory, so it is read lazily if the store supports that. */
+  #latest(verify: boolean): Promise<StoredCheckpoint | undefined> {
     const { checkpoints, state } = this.#options;
-    const isStored = state !== undefined && checkpoints.open !== undefined;
-    return isStored ? checkpoints.open?.(verify) : checkpoints.latest();
+    return state && checkpoints.open ? checkpoints.open(verify) : checkpoints.latest();
   }
 
-  /** Waits as the restart strategy says, or throws what failed. */
-  async #decide({ error, isAtStart }: Failure): Promise<void> {
+  /** Waits for the restart delay, or throws if the run must not restart. */
+  async #prepareRestart({ error, isAtStart }: Failure): Promise<void> {
     const { restart, clock, onRestart } = this.#options;
-    const isOfState = error instanceof StreamError && error.code === "state-failed";
-    const isFirst = isOfState && !this.#isDoubtful;
-    this.#isDoubtful ||= isOfState;
-    if (isFirst && isAtStart) {
-      // A part of a checkpoint was damaged that is not looked at before it is used. All of it is now,
-      // which mends it or says what is wrong.
-      this.#restarts++;
-      return onRestart(error);
+    if (error instanceof StreamError && error.code === "state-failed" && !this.#mustVerify) {
+      this.#mustVerify = true;
+      if (isAtStart) {
+        // A lazily read part of the checkpoint is corrupt. Verifying all of it either falls back to
+        // an older checkpoint or reports the corrupt file, so this restart needs no strategy.
+        this.#restarts++;
+        return onRestart(error);
+      }
     }
-    if (error instanceof StreamError && NEVER_BETTER.has(error.code)) throw error;
+    if (isPermanentFailure(error, this.#ledger.metrics.completed > 0)) throw error;
     this.#failures++;
     const delayMs = restart.delayMs(this.#failures);
     if (delayMs === undefined) {
       if (this.#failures === 1) throw error;
-      const message = `gave up after ${this.#failures} failures in a row: ${(error as Error)?.message ?? error}`;
+      const message = `the run failed ${this.#failures} times in a row: ${messageOf(error)}`;
       throw new StreamError("restarts-exhausted", message, { cause: error });
     }
     this.#restarts++;
     onRestart(error);
-    await pause(clock, delayMs, [this.#cancelled.signal]);
+    // A call of `stop()` cuts this delay short, but not the later ones.
+    const stopping = this.#stopping.signal.aborted ? undefined : this.#stopping.signal;
+    await pause(clock, delayMs, [this.#cancelled.signal, stopping]);
   }
 
-  async #writeSavepoint(target: SavepointTarget | undefined): Promise<void> {
-    if (!target) return;
+  #startStopping(): void {
+    if (this.#stopping.signal.aborted) return;
+    this.#stopping.abort();
+    this.#attempt?.stop();
+    const { clock, stopTimeoutMs } = this.#options;
+    if (stopTimeoutMs === Infinity) return;
+    this.#stopTimer = clock.setTimer(stopTimeoutMs, () => {
+      const message =
+        `stop() could not commit a last checkpoint within ${stopTimeoutMs} ms (stopTimeoutMs); ` +
+        "the next run resumes from the last stored checkpoint";
+      this.#fail(new StreamError("timeout", message));
+    });
+  }
+
+  #fail(error: unknown): void {
+    this.#failed.abort(error);
+    this.#cancelled.abort();
+  }
+
+  async #writeSavepoint(target: SavepointTarget): Promise<void> {
     const latest = await this.#latest(false);
     await target.write(latest?.layers ?? []);
   }
 
-  #tellMetrics(): { cancel(): void } | undefined {
-    const { onMetrics, metricsIntervalMs, clock } = this.#options;
-    if (!onMetrics) return undefined;
-    let timer: Timer | undefined;
-    const next = (): void => {
-      timer = clock.setTimer(metricsIntervalMs, () => void tell());
-    };
-    const tell = async (): Promise<void> => {
-      const metrics = await this.metrics().catch(() => undefined);
-      if (this.#isOver) return;
-      if (metrics) onMetrics(metrics);
-      next();
-    };
-    next();
-    return { cancel: () => timer?.cancel() };
+  #reportDroppedIfDue(): void {
+    if (this.#options.clock.now() < this.#nextDropReportAtMs) return;
+    try {
+      this.#reportDropped();
+    } catch (error) {
+      this.#fail(error);
+    }
   }
+
+  #reportDropped(): void {
+    const { clock, onDropped } = this.#options;
+    if (this.dropped.total === this.#reportedDrops) return;
+    this.#reportedDrops = this.dropped.total;
+    this.#nextDropReportAtMs = clock.now() + DROP_REPORT_INTERVAL_MS;
+    onDropped(this.dropped);
+  }
+
+  #scheduleMetrics(): void {
+    const { onMetrics, metricsIntervalMs, clock } = this.#options;
+    if (!onMetrics) return;
+    const report = async (): Promise<void> => {
+      const metrics = await this.metrics().catch(() => undefined);
+      if (this.#hasEnded) return;
+      if (metrics) onMetrics(metrics);
+      this.#scheduleMetrics();
+    };
+    this.#metricsTimer = clock.setTimer(metricsIntervalMs, () => {
+      report().catch((error: unknown) => this.#fail(error));
+    });
+  }
+}
+
+interface StartingPoint {
+  readonly checkpoint: StoredCheckpoint | undefined;
+  readonly savepoint: readonly StoredLayer[];
 }
 
 interface Failure {
   readonly error: unknown;
-  /** Nothing had been read yet. */
+  /** The attempt failed before it read any record. */
   readonly isAtStart: boolean;
 }
 
-/** What a restart cannot mend. */
-const NEVER_BETTER: ReadonlySet<string> = new Set([
-  "invalid-option",
-  "invalid-graph",
-  "incompatible-state",
-  "damaged-checkpoint",
-]);
-
-interface Cancellation {
-  readonly cancelled: Promise<"cancelled">;
-  /** The signal outlives attempts: none is to be kept by it. */
-  forget(): void;
+interface SignalWatch {
+  readonly aborted: Promise<"cancelled">;
+  /** Removes the listener. The signal outlives the attempt and would keep it in memory. */
+  unsubscribe(): void;
 }
 
-function cancellation(signal: Abortable): Cancellation {
-  let forget = (): void => {};
-  const cancelled = new Promise<"cancelled">((resolve) => {
-    const cancel = (): void => resolve("cancelled");
-    if (signal.aborted) cancel();
-    else signal.addEventListener("abort", cancel);
-    forget = () => signal.removeEventListener("abort", cancel);
+function watch(signal: Abortable): SignalWatch {
+  let unsubscribe = (): void => {};
+  const aborted = new Promise<"cancelled">((resolve) => {
+    const onAbort = (): void => resolve("cancelled");
+    if (signal.aborted) onAbort();
+    else signal.addEventListener("abort", onAbort);
+    unsubscribe = () => signal.removeEventListener("abort", onAbort);
   });
-  return { cancelled, forget };
+  return { aborted, unsubscribe };
 }

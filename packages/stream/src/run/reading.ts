@@ -1,3 +1,4 @@
+import { messageOf } from "@quorate/runtime/options";
 import type { Batch, SourceReader } from "../connector.ts";
 import type { SourceInput } from "../core/source-input.ts";
 import { StreamError } from "../stream-error.ts";
@@ -41,6 +42,7 @@ export class Reading {
     if (this.#error) throw this.#error;
     const ready = this.#ready ?? this.#read();
     this.#ready = undefined;
+    if (ready && !ready.done) this.#check(ready.value);
     if (ready?.done) this.isDone = true;
     // What is waited for is asked for at once: it comes while this batch is worked on.
     else if (ready && this.#isAsync) this.#read();
@@ -68,6 +70,12 @@ export class Reading {
     } catch {}
   }
 
+  #check(batch: Batch<unknown> | undefined): void {
+    if (typeof batch?.records?.length === "number" && typeof batch.records !== "string") return;
+    const message = `source ${this.id} must yield batches such as { records: [...], position }`;
+    throw new StreamError("invalid-option", message);
+  }
+
   #read(): Next | undefined {
     if (this.#isWaiting) return undefined;
     try {
@@ -92,7 +100,7 @@ export class Reading {
   }
 
   #failed(cause: unknown): StreamError {
-    const message = `source ${this.id} failed: ${(cause as Error)?.message ?? cause}`;
+    const message = `source ${this.id} failed: ${messageOf(cause)}`;
     return new StreamError("source-failed", message, { cause });
   }
 }

@@ -1,58 +1,81 @@
-import { checkNumbers } from "../check-numbers.ts";
+import { is, type OptionRules } from "@quorate/runtime/options";
+import { validate } from "../stream-error.ts";
 
-/** Whether a run that failed resumes from its last checkpoint, and when. */
+/**
+ * Decides whether and when a failed run restarts from its last checkpoint. It is not consulted for
+ * programming and configuration errors, which always end the run.
+ */
 export interface RestartStrategy {
   /**
-   * Milliseconds to wait before a restart; undefined: the run fails.
+   * Returns the delay before the restart in ms, or `undefined` to fail the run.
    *
-   * @param failure Its number: how many there were, this one included, since the run last completed a
-   *   checkpoint that was not its restored one.
+   * @param failure Number of failures since the run last completed a checkpoint, including this one.
    */
   delayMs(failure: number): number | undefined;
 }
 
-/** The first failure is the run's. */
+/** Fails the run on the first failure. */
 export const noRestart: RestartStrategy = { delayMs: () => undefined };
 
+const NOT_NEGATIVE = is.number({ min: 0, max: Infinity });
+
+/** Options for `fixedDelay`. */
 export interface FixedDelayOptions {
-  /** Restarts without a checkpoint between them. @default 10 */
+  /** Maximum number of restarts without a completed checkpoint between them. @default 10 */
   readonly maxRestarts?: number;
-  /** @default 1000 */
+  /** Delay before each restart, in ms. @default 1000 */
   readonly delayMs?: number;
 }
 
-/** Always the same pause. @throws {StreamError} `invalid-option` */
-export function fixedDelay({
-  maxRestarts = 10,
-  delayMs = 1_000,
-}: FixedDelayOptions = {}): RestartStrategy {
-  checkNumbers({ maxRestarts, delayMs }, { from: 0 });
+const FIXED_RULES: OptionRules<FixedDelayOptions> = {
+  maxRestarts: NOT_NEGATIVE,
+  delayMs: NOT_NEGATIVE,
+};
+
+/**
+ * Restarts after a constant delay.
+ *
+ * @throws {StreamError} `invalid-option`
+ */
+export function fixedDelay(options?: FixedDelayOptions): RestartStrategy {
+  const checked = validate.options("fixedDelay", options, FIXED_RULES);
+  const { maxRestarts = 10, delayMs = 1_000 } = checked;
   return { delayMs: (failure) => (failure > maxRestarts ? undefined : delayMs) };
 }
 
+/** Options for `exponentialDelay`. */
 export interface ExponentialDelayOptions {
-  /** Restarts without a checkpoint between them. @default Infinity */
+  /** Maximum number of restarts without a completed checkpoint between them. @default Infinity */
   readonly maxRestarts?: number;
-  /** @default 100 */
+  /** Delay before the first restart, in ms. @default 100 */
   readonly firstMs?: number;
-  /** By which the pause grows each time, at least 1. @default 2 */
+  /** Multiplier for each further delay, at least 1. @default 2 */
   readonly factor?: number;
-  /** @default 60000 */
+  /** Longest delay, in ms. @default 60000 */
   readonly maxMs?: number;
 }
 
-/** Pauses that grow until a checkpoint succeeds. @throws {StreamError} `invalid-option` */
-export function exponentialDelay({
-  maxRestarts = Infinity,
-  firstMs = 100,
-  factor = 2,
-  maxMs = 60_000,
-}: ExponentialDelayOptions = {}): RestartStrategy {
-  checkNumbers({ maxRestarts, firstMs }, { from: 0 });
-  checkNumbers({ factor }, { from: 1 });
-  checkNumbers({ maxMs }, { from: firstMs });
+const EXPONENTIAL_RULES: OptionRules<ExponentialDelayOptions> = {
+  maxRestarts: NOT_NEGATIVE,
+  firstMs: NOT_NEGATIVE,
+  factor: is.number({ min: 1, max: Infinity }),
+  maxMs: NOT_NEGATIVE,
+};
+
+/**
+ * Restarts with exponential backoff. A completed checkpoint resets the delay.
+ *
+ * @throws {StreamError} `invalid-option`
+ */
+export function exponentialDelay(options?: ExponentialDelayOptions): RestartStrategy {
+  const checked = validate.options("exponentialDelay", options, EXPONENTIAL_RULES);
+  const { maxRestarts = Infinity, firstMs = 100, factor = 2, maxMs = 60_000 } = checked;
+  validate.argument("maxMs", maxMs, is.number({ min: firstMs, max: Infinity }));
   return {
-    delayMs: (failure) =>
-      failure > maxRestarts ? undefined : Math.min(maxMs, firstMs * factor ** (failure - 1)),
+    delayMs(failure) {
+      if (failure > maxRestarts) return undefined;
+      // The power overflows after many failures, and 0 times Infinity is NaN.
+      return firstMs === 0 ? 0 : Math.min(maxMs, firstMs * factor ** (failure - 1));
+    },
   };
 }

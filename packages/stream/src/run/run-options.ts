@@ -1,85 +1,172 @@
 import { type Clock, systemClock } from "@quorate/runtime";
+import { critical, is, messageOf, type OptionRules, type Rule } from "@quorate/runtime/options";
 import type { CheckpointStore } from "../checkpoint/checkpoint-store.ts";
 import { memoryCheckpoints } from "../checkpoint/memory-checkpoints.ts";
 import type { Savepoint } from "../checkpoint/savepoint.ts";
-import type { ErrorPolicy } from "../core/record-place.ts";
+import { CODEC } from "../checkpoint/storage-rules.ts";
+import { ERROR_POLICY, type ErrorPolicy } from "../core/record-place.ts";
 import type { StateCodec } from "../core/state/layer.ts";
 import type { StateBackend } from "../core/state/state-backend.ts";
+import { validate } from "../stream-error.ts";
 import { v8Codec } from "../v8-codec.ts";
+import { type DropReport, warnOfDropped } from "./dropped-records.ts";
 import type { PipelineMetrics } from "./metrics.ts";
 import { exponentialDelay, noRestart, type RestartStrategy } from "./restart-strategy.ts";
-import { checkNumbers } from "../check-numbers.ts";
 
+/** Options for `runPipeline`. */
 export interface RunOptions {
-  /** Where checkpoints are kept. @default in memory: they outlive a failure, not the process */
+  /**
+   * The checkpoint store, such as `fileCheckpoints({ dir })`.
+   *
+   * @default in memory, where checkpoints survive a restart of the run but not of the process
+   */
   readonly checkpoints?: CheckpointStore;
-  /** From the start of a checkpoint to that of the next; Infinity: only at the end. @default 10000 */
+  /**
+   * Time between the starts of two checkpoints, in ms. `Infinity` takes one only at the end.
+   *
+   * @default 10000
+   */
   readonly checkpointIntervalMs?: number;
-  /** From the end of a checkpoint to the start of the next, at least. @default 0 */
+  /** Minimum time from the end of a checkpoint to the start of the next, in ms. @default 0 */
   readonly minPauseMs?: number;
-  /** A checkpoint that takes longer fails the run, which restarts. @default 600000 */
+  /** Timeout for one checkpoint, in ms. When it expires, the run restarts. @default 600000 */
   readonly checkpointTimeoutMs?: number;
-  /** Checkpoints in a row that may fail to be stored, before the run fails. @default 0 */
+  /** Number of consecutive failures to store a checkpoint that the run tolerates. @default 0 */
   readonly maxFailedCheckpoints?: number;
-  /** Where a run without a checkpoint begins. @default nowhere: from the sources' starts */
+  /** Time that `stop()` waits for the last checkpoint to be committed, in ms. @default 30000 */
+  readonly stopTimeoutMs?: number;
+  /** The savepoint to start from if there is no checkpoint. @default the start of each source */
   readonly from?: Savepoint;
-  /** Operators of the checkpoint whose state may be dropped: the pipeline has them no more. */
+  /** IDs of operators that were removed from the pipeline, whose state may be discarded. */
   readonly allowDropped?: readonly string[];
   /**
-   * What follows a failure. @default with `checkpoints`, `exponentialDelay()`; without, `noRestart`: who
-   * keeps nothing is at work on the pipeline, and wants to know
+   * Decides whether and when the run restarts after a failure.
+   *
+   * @default `exponentialDelay()` if `checkpoints` is set, otherwise `noRestart`
    */
   readonly restart?: RestartStrategy;
-  /** What becomes of records that operators fail on; `DataStream.onError` goes before. @default "fail" */
+  /**
+   * The policy for records on which an operator throws. `DataStream.onError` overrides it.
+   *
+   * @default "fail"
+   */
   readonly onError?: ErrorPolicy;
-  /** How state, and records between threads, become bytes. @default V8's structured clone */
+  /** Serializes state and the records sent between threads. @default V8's structured clone */
   readonly codec?: StateCodec;
-  /** Where keyed state is: what `lmdbState` of `@quorate/stream/lmdb` returns. @default in memory */
+  /** Stores keyed state, such as `lmdbState()` from `@quorate/stream/lmdb`. @default in memory */
   readonly state?: StateBackend;
-  /** Into how many groups keys are hashed: the most subtasks ever. For good: state is kept by it. @default 128 */
+  /**
+   * Number of groups that keys are hashed into, which is also the maximum parallelism. State is
+   * stored by key group, so the number cannot change later.
+   *
+   * @default 128
+   */
   readonly keyGroups?: number;
-  /** Records after which a sink is written before more is read. @default 8192 */
+  /** Number of buffered records at which reading waits for the sink. @default 8192 */
   readonly sinkRecords?: number;
   /**
-   * Event time by which one source may be ahead of the slowest, in whatever subtask, that has a watermark
-   * and is not idle. It may go beyond by one batch. @default Infinity
+   * How far a source may be ahead of the slowest source of any subtask, in ms of event time. It can
+   * overshoot by one batch. Sources that are idle or have no watermark yet are ignored.
+   *
+   * @default Infinity
    */
   readonly maxDriftMs?: number;
-  /** Longest time between two looks at the clock, for timers of processing time. @default 20 */
+  /** Longest time between two checks for due processing-time timers, in ms. @default 20 */
   readonly tickMs?: number;
   /**
-   * Counts records of each operator, and names the one that failed. A short chain of plain functions
-   * runs up to a third faster without.
+   * Counts each operator's records and names the operator in errors. Without this, a short chain of
+   * simple functions runs up to a third faster.
    *
    * @default true
    */
   readonly isObserved?: boolean;
-  /** Cancels the run. */
+  /** Cancels the run when aborted. */
   readonly signal?: AbortSignal;
-  /** Told each `metricsIntervalMs`. */
+  /** Called every `metricsIntervalMs`. If it throws, the run fails. */
   readonly onMetrics?: (metrics: PipelineMetrics) => void;
-  /** @default 10000 */
+  /** Time between two calls of `onMetrics`, in ms. @default 10000 */
   readonly metricsIntervalMs?: number;
-  /** Told of each failure that a restart follows. @default a warning of the process */
+  /**
+   * Called with each failure that leads to a restart. If it throws, the run fails.
+   *
+   * @default emits a process warning, at most once a minute
+   */
   readonly onRestart?: (failure: unknown) => void;
+  /**
+   * Called with the run's totals if more records were dropped since the last call: when the run
+   * ends, and at most every 10 minutes before that. If it throws, the run fails.
+   *
+   * @default emits the process warning `QUORATE_RECORDS_DROPPED`
+   */
+  readonly onDropped?: (dropped: DropReport) => void;
+  /** Source of time and timers. @default the system clock */
   readonly clock?: Clock;
 }
 
-export type CheckedRunOptions = Required<
-  Omit<RunOptions, "from" | "signal" | "onMetrics" | "state">
-> &
-  Pick<RunOptions, "from" | "signal" | "onMetrics" | "state">;
+type WithoutDefault = "from" | "signal" | "onMetrics" | "state";
+
+/** Validated options, with the defaults applied. */
+export type CheckedRunOptions = Required<Omit<RunOptions, WithoutDefault>> &
+  Pick<RunOptions, WithoutDefault>;
+
+const NOT_NEGATIVE = is.number({ min: 0, max: Infinity });
+const DURATION: Rule = {
+  expected: "a number greater than 0",
+  accepts: (value) => typeof value === "number" && value > 0,
+};
+
+export const RUN_RULES: OptionRules<RunOptions> = {
+  checkpoints: critical(is.object("a store such as fileCheckpoints({ dir })", ["latest", "save"]), [
+    "dir",
+    "directory",
+    "checkpointDir",
+    "checkpointDirectory",
+    "checkpointStore",
+    "store",
+  ]),
+  checkpointIntervalMs: DURATION,
+  minPauseMs: NOT_NEGATIVE,
+  checkpointTimeoutMs: DURATION,
+  maxFailedCheckpoints: NOT_NEGATIVE,
+  stopTimeoutMs: DURATION,
+  from: critical(is.object("a savepoint such as savepointFolder(dir)", ["read"]), [
+    "savepoint",
+    "fromSavepoint",
+  ]),
+  allowDropped: is.arrayOf(is.string),
+  restart: is.object("a strategy such as fixedDelay()", ["delayMs"]),
+  onError: ERROR_POLICY,
+  codec: CODEC,
+  state: is.object("a state backend such as lmdbState({ dir })", ["open"]),
+  keyGroups: critical(is.integer({ min: 1 })),
+  sinkRecords: is.integer({ min: 1 }),
+  maxDriftMs: DURATION,
+  tickMs: DURATION,
+  isObserved: is.boolean,
+  signal: is.abortSignal,
+  onMetrics: is.function,
+  metricsIntervalMs: DURATION,
+  onRestart: is.function,
+  onDropped: is.function,
+  clock: is.object("a Clock", ["now", "wallTime", "setTimer"]),
+};
+
+/** Minimum time between two default warnings about restarts. */
+const RESTART_WARNING_INTERVAL_MS = 60_000;
 
 /** @throws {StreamError} `invalid-option` */
-export function checkRunOptions(options: RunOptions): CheckedRunOptions {
-  const checked: CheckedRunOptions = {
-    checkpoints: memoryCheckpoints(options.codec),
+export function checkRunOptions(options: RunOptions | undefined): CheckedRunOptions {
+  const given = validate.options("runPipeline", options, RUN_RULES);
+  const { clock = systemClock } = given;
+  return {
+    checkpoints: memoryCheckpoints(given.codec),
     checkpointIntervalMs: 10_000,
     minPauseMs: 0,
     checkpointTimeoutMs: 600_000,
     maxFailedCheckpoints: 0,
+    stopTimeoutMs: 30_000,
     allowDropped: [],
-    restart: options.checkpoints ? exponentialDelay() : noRestart,
+    restart: given.checkpoints ? exponentialDelay() : noRestart,
     onError: "fail",
     codec: v8Codec,
     keyGroups: 128,
@@ -88,28 +175,24 @@ export function checkRunOptions(options: RunOptions): CheckedRunOptions {
     tickMs: 20,
     isObserved: true,
     metricsIntervalMs: 10_000,
-    clock: systemClock,
-    onRestart: warn,
-    ...given(options),
+    clock,
+    onRestart: restartWarner(clock),
+    onDropped: warnOfDropped,
+    ...given,
   };
-  const { checkpointIntervalMs, checkpointTimeoutMs, tickMs, metricsIntervalMs } = checked;
-  const { maxDriftMs, minPauseMs, maxFailedCheckpoints, keyGroups, sinkRecords } = checked;
-  checkNumbers({ checkpointIntervalMs, checkpointTimeoutMs, tickMs }, { above: 0 });
-  checkNumbers({ metricsIntervalMs, maxDriftMs }, { above: 0 });
-  checkNumbers({ minPauseMs, maxFailedCheckpoints }, { from: 0 });
-  checkNumbers({ keyGroups, sinkRecords }, { from: 1, isWhole: true });
-  return checked;
 }
 
-/** Options that are there and undefined are left out. */
-function given(options: RunOptions): RunOptions {
-  return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined));
-}
-
-function warn(failure: unknown): void {
-  const reason = failure instanceof Error ? failure.message : String(failure);
-  process.emitWarning(
-    `a pipeline failed and resumes from its last checkpoint: ${reason}`,
-    "StreamWarning",
-  );
+function restartWarner(clock: Clock): (failure: unknown) => void {
+  let restarts = 0;
+  let warnedAtMs = -Infinity;
+  return (failure) => {
+    restarts++;
+    if (clock.now() - warnedAtMs < RESTART_WARNING_INTERVAL_MS) return;
+    warnedAtMs = clock.now();
+    const count = restarts > 1 ? ` (restart ${restarts})` : "";
+    process.emitWarning(
+      `a pipeline failed and resumes from its last checkpoint${count}: ${messageOf(failure)}`,
+      "StreamWarning",
+    );
+  };
 }

@@ -101,7 +101,7 @@ export class SubtaskLoop implements SubtaskHandle {
     this.wake();
     // A sink that never answers must not keep the next attempt from beginning.
     await pause(this.#clock, CLOSE_MS, [], this.#running);
-    await this.subtask.close();
+    await this.subtask.close((closing) => pause(this.#clock, CLOSE_MS, [], closing));
   }
 
   /** Something came from outside: another subtask's batch, or room for one. */

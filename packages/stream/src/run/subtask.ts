@@ -1,6 +1,7 @@
 import type { CheckpointLayer } from "../core/state/layer.ts";
 import type { Graph } from "../graph.ts";
 import { Job, type JobOptions } from "../job.ts";
+import type { DroppedByOperator } from "./dropped-records.ts";
 import { Reading } from "./reading.ts";
 import type { WatermarkAlignment } from "./watermark-alignment.ts";
 import { Writing } from "./writing.ts";
@@ -11,7 +12,12 @@ export interface CheckpointPart {
   readonly layer: CheckpointLayer;
   /** What its writers prepared, by sink. */
   readonly transactions: ReadonlyMap<string, unknown>;
+  /** The records that the subtask dropped between its start and the barrier. */
+  readonly dropped: DroppedByOperator;
 }
+
+/** Waits for connectors to close, possibly with a deadline. */
+type Wait = (closing: Promise<unknown>) => Promise<unknown>;
 
 export interface SubtaskOptions extends JobOptions {
   /**
@@ -35,7 +41,7 @@ export class Subtask {
   readonly #writings: Writing[] = [];
   /** Those that have not ended, the next one first. */
   #readings: Reading[] = [];
-  #opened: readonly Reading[] = [];
+  readonly #opened: Reading[] = [];
   /** The barrier that is to be sent, or on its way. */
   #barrier: { readonly id: number; readonly isFinal: boolean; isSent: boolean } | undefined;
   #lastBarrier = -Infinity;
@@ -69,8 +75,8 @@ export class Subtask {
     await this.job.restored();
     const { subtask = 0, subtasks = 1, onReady = () => {} } = this.#options;
     const { signal } = this.#aborted;
-    const readings = new Map<string, Reading>();
     for (const node of this.#graph) {
+      if (signal.aborted) break;
       const { id } = node;
       if (node.role === "sink") {
         const buffer = this.job.sinks.get(id);
@@ -85,9 +91,11 @@ export class Subtask {
       }
       const { positions } = input;
       const reader = await node.source.open({ id, subtask, subtasks, positions, signal });
-      readings.set(id, new Reading(id, input, reader, onReady));
+      this.#opened.push(new Reading(id, input, reader, onReady));
     }
-    this.#opened = [...readings.values()];
+    // The subtask was closed while a source or sink was opening.
+    if (signal.aborted) return this.#closeConnectors((closing) => closing);
+    const readings = new Map(this.#opened.map((reading) => [reading.id, reading]));
     this.#readings = (turns ?? [...readings.keys()]).flatMap((id) => readings.get(id) ?? []);
   }
 
@@ -210,7 +218,7 @@ export class Subtask {
       const transaction = writing.prepared(id);
       if (transaction !== undefined) transactions.set(writing.id, transaction);
     }
-    return { id, layer, transactions };
+    return { id, layer, transactions, dropped: this.job.dropped() };
   }
 
   /**
@@ -228,12 +236,16 @@ export class Subtask {
   }
 
   /** Sources first, so that none reads on for nobody. */
-  async close(): Promise<void> {
+  async close(wait: Wait = (closing) => closing): Promise<void> {
     this.#isStopped = true;
     this.#aborted.abort();
-    for (const reading of this.#opened) await reading.close();
-    for (const writing of this.#writings) await writing.close();
+    await this.#closeConnectors(wait);
     await this.job.close();
+  }
+
+  async #closeConnectors(wait: Wait): Promise<void> {
+    await wait(Promise.all(this.#opened.map((reading) => reading.close())));
+    await wait(Promise.all(this.#writings.map((writing) => writing.close())));
   }
 
   get #isBarrierDue(): boolean {

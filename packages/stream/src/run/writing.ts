@@ -1,3 +1,4 @@
+import { messageOf } from "@quorate/runtime/options";
 import type { SinkWriter } from "../connector.ts";
 import type { SinkBuffer } from "../core/sink-buffer.ts";
 import { StreamError, type StreamErrorCode } from "../stream-error.ts";
@@ -9,6 +10,7 @@ export class Writing {
   readonly #writer: SinkWriter<unknown>;
   /** Prepared and not committed, by checkpoint. */
   readonly #prepared = new Map<number, unknown>();
+  #isClosed = false;
 
   constructor(id: string, buffer: SinkBuffer<unknown>, writer: SinkWriter<unknown>) {
     this.id = id;
@@ -70,21 +72,27 @@ export class Writing {
 
   /** What closing throws is of no interest any more. */
   async close(): Promise<void> {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     try {
       await this.#writer.close?.();
     } catch {}
   }
 
   #failed(code: StreamErrorCode, when: string, cause: unknown): StreamError {
-    const message = `sink ${this.id} failed${when}: ${(cause as Error)?.message ?? cause}`;
+    const message = `sink ${this.id} failed${when}: ${messageOf(cause)}`;
     return new StreamError(code, message, { cause });
   }
 }
 
 /** Its beginning: it may have all records of a checkpoint. */
 export function transactionInWords(transaction: unknown): string {
-  const text = JSON.stringify(transaction) ?? String(transaction);
+  const text = JSON.stringify(transaction, bigintsAsStrings) ?? String(transaction);
   return text.length > MOST_CHARACTERS ? `${text.slice(0, MOST_CHARACTERS)}\u2026` : text;
 }
 
 const MOST_CHARACTERS = 200;
+
+function bigintsAsStrings(_key: string, value: unknown): unknown {
+  return typeof value === "bigint" ? String(value) : value;
+}

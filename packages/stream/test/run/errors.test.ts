@@ -80,6 +80,13 @@ describe("a record on which a function throws", () => {
   });
 });
 
+it("an operator that skips errors does not hide those of the next one when unobserved", async () => {
+  const pipeline = createPipeline();
+  const lenient = pipeline.from(fromArray(texts)).map(String).onError("skip");
+  lenient.map(parse).to(new MemorySink(), "sink");
+  await expect(runPipeline(pipeline, { isObserved: false }).done).rejects.toThrow("x is no number");
+});
+
 describe("clocks", () => {
   it("set back: processing time stands still until they are where they were", async () => {
     const virtual = new VirtualClock();

@@ -1,3 +1,4 @@
+import { messageOf } from "@quorate/runtime/options";
 import type { StateCodec } from "../../core/state/layer.ts";
 import type { StateBackend } from "../../core/state/state-backend.ts";
 import { Pipeline } from "../../pipeline.ts";
@@ -50,7 +51,7 @@ async function imported(url: string): Promise<unknown> {
     return await import(/* @vite-ignore */ /* webpackIgnore: true */ url);
   } catch (cause) {
     const isMissing = (cause as NodeJS.ErrnoException)?.code === "ERR_MODULE_NOT_FOUND";
-    const reason = `${(cause as Error)?.message ?? cause}${isMissing ? `; ${BUNDLED}` : ""}`;
+    const reason = `${messageOf(cause)}${isMissing ? `; ${BUNDLED}` : ""}`;
     const message = `cannot load ${url}: ${reason}`;
     throw new StreamError("worker-failed", message, { cause });
   }

@@ -1,15 +1,21 @@
 import { MessageChannel, type MessagePort } from "node:worker_threads";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import type { StoredLayer } from "../../core/state/layer.ts";
 import { layerOfSubtask } from "../../core/state/restored-layers.ts";
+import { validate } from "../../stream-error.ts";
 import type { SubtaskFactory } from "../attempt.ts";
 import { PipelineRun } from "../pipeline-run.ts";
-import { type CheckedRunOptions, checkRunOptions, type RunOptions } from "../run-options.ts";
+import {
+  type CheckedRunOptions,
+  checkRunOptions,
+  RUN_RULES,
+  type RunOptions,
+} from "../run-options.ts";
+import { alignmentMemory } from "../watermark-alignment.ts";
 import { loadProgram } from "./load-program.ts";
 import { ThreadHandle } from "./thread-handle.ts";
 import type { ThreadOptions } from "./thread-messages.ts";
 import { threadProgram } from "./thread-program.ts";
-import { alignmentMemory } from "../watermark-alignment.ts";
-import { checkNumbers } from "../../check-numbers.ts";
 
 export interface ProgramOptions extends Omit<RunOptions, "codec"> {
   /** Threads: each runs one subtask of every operator. At most `keyGroups`. @default 1 */
@@ -21,6 +27,20 @@ export interface ProgramOptions extends Omit<RunOptions, "codec"> {
   /** Batches of an edge on their way from one thread to another. @default 8 */
   readonly credits?: number;
 }
+
+const MODULE_URL: Rule = {
+  expected: "the URL of a module",
+  accepts: (value) => value instanceof URL || is.nonEmptyString.accepts(value),
+};
+
+const { codec: _codec, ...SHARED_RULES } = RUN_RULES;
+const RULES: OptionRules<ProgramOptions> = {
+  ...SHARED_RULES,
+  parallelism: is.integer({ min: 1 }),
+  argument: is.anything,
+  batchRecords: is.integer({ min: 1 }),
+  credits: is.integer({ min: 1 }),
+};
 
 /**
  * Runs the pipeline of a module on threads. Its default export is a `PipelineProgram`; records that are
@@ -35,15 +55,16 @@ export async function runProgram(
   url: URL | string,
   options: ProgramOptions = {},
 ): Promise<PipelineRun> {
-  const { parallelism = 1, argument, batchRecords = 512, credits = 8, ...rest } = options;
+  validate.argument("url", url, MODULE_URL);
+  const given = validate.options("runProgram", options, RULES);
+  const { parallelism = 1, argument, batchRecords = 512, credits = 8, ...rest } = given;
   const program = String(url);
   // Before the module: one that waits for this run to be loaded would never say what is wrong.
   threadProgram();
   const { pipeline, codec } = await loadProgram(program, argument);
   const checked = checkRunOptions({ ...rest, codec });
   const { keyGroups } = checked;
-  checkNumbers({ parallelism }, { from: 1, to: keyGroups, isWhole: true });
-  checkNumbers({ batchRecords, credits }, { from: 1, isWhole: true });
+  validate.argument("parallelism", parallelism, is.integer({ min: 1, max: keyGroups }));
   const threadOptions = { ...threadOptionsOf(checked), batchRecords, credits };
   const make: SubtaskFactory = (restored, events) => {
     const peers = meshOf(parallelism);
@@ -63,7 +84,7 @@ export async function runProgram(
       return new ThreadHandle(data, layers, ports, checked.clock, events(subtask));
     });
   };
-  return new PipelineRun(pipeline.graph, checked, make);
+  return new PipelineRun(pipeline.checkedGraph(), checked, make);
 }
 
 function threadOptionsOf(

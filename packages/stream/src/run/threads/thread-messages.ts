@@ -1,9 +1,11 @@
 import type { MessagePort } from "node:worker_threads";
+import { messageOf } from "@quorate/runtime/options";
 import type { ExchangeBatch } from "../../core/exchange/exchange-batch.ts";
 import type { ErrorPolicy, RecordPlace } from "../../core/record-place.ts";
 import type { StateBackend } from "../../core/state/state-backend.ts";
 import { StreamError, type StreamErrorCode } from "../../stream-error.ts";
 import type { SubtaskMetrics } from "../metrics.ts";
+import { MAX_CAUSES } from "../permanent-failure.ts";
 import type { CheckpointPart } from "../subtask.ts";
 
 /** What a thread is started with. */
@@ -80,26 +82,52 @@ export interface SentError {
   readonly message: string;
   readonly stack: string | undefined;
   readonly place: RecordPlace | undefined;
-  readonly cause: { readonly name: string; readonly message: string; readonly stack?: string };
+  readonly cause: SentCause;
+}
+
+/** A copy of a cause, with the fields that decide whether the run restarts. */
+interface SentCause {
+  readonly name: string;
+  readonly message: string;
+  readonly stack?: string;
+  readonly code?: string;
+  readonly syscall?: string;
+  readonly cause?: SentCause;
 }
 
 export function sentError(error: unknown): SentError {
-  const of = error instanceof Error ? error : new Error(String(error));
+  const of = error instanceof Error ? error : new Error(messageOf(error));
   const { code = "worker-failed", place } = of instanceof StreamError ? of : {};
-  const { name, message, stack } = of.cause instanceof Error ? of.cause : of;
+  const isWrapper = of instanceof StreamError && of.cause instanceof Error;
   return {
     code,
     message: of.message,
     stack: of.stack,
     place,
-    cause: { name, message, ...(stack !== undefined && { stack }) },
+    cause: sentCause(isWrapper ? (of.cause as Error) : of, MAX_CAUSES),
   };
+}
+
+function sentCause(error: NodeJS.ErrnoException, depth: number): SentCause {
+  const { name, message, stack, code, syscall, cause } = error;
+  return {
+    name,
+    message,
+    ...(stack !== undefined && { stack }),
+    ...(typeof code === "string" && { code }),
+    ...(typeof syscall === "string" && { syscall }),
+    ...(cause instanceof Error && depth > 1 && { cause: sentCause(cause, depth - 1) }),
+  };
+}
+
+function receivedCause({ cause, ...fields }: SentCause): Error {
+  return Object.assign(new Error(fields.message, cause && { cause: receivedCause(cause) }), fields);
 }
 
 /** With the stack of where it was thrown, in the thread. */
 export function receivedError({ code, message, stack, place, cause }: SentError): StreamError {
   const error = new StreamError(code, message, {
-    cause: Object.assign(new Error(cause.message), cause),
+    cause: receivedCause(cause),
     place,
   });
   return stack === undefined ? error : Object.assign(error, { stack });

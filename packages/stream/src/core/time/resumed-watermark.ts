@@ -1,0 +1,11 @@
+/**
+ * Returns the watermark to resume from, given the one in a checkpoint.
+ *
+ * A watermark of `Infinity` means that the input had ended, and every event-time timer has fired.
+ * That holds only for the attempt that saw the end: a source that is opened again may have new
+ * records, and all of them would be late. Event time therefore starts again. A source that has
+ * nothing new ends again and repeats the infinite watermark.
+ */
+export function resumedWatermarkMs(checkpointedMs: number): number {
+  return checkpointedMs === Infinity ? -Infinity : checkpointedMs;
+}

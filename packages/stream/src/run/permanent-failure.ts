@@ -1,0 +1,65 @@
+/** The fields of an error that are inspected. Errors from worker threads are copies of these. */
+interface ErrorFields {
+  readonly name?: unknown;
+  readonly code?: unknown;
+  readonly syscall?: unknown;
+  readonly place?: unknown;
+  readonly cause?: unknown;
+}
+
+/** Longest chain of causes that is inspected, or copied from a worker thread. */
+export const MAX_CAUSES = 8;
+
+/** Codes of failures that the same program would hit again on the same input. */
+const PERMANENT_CODES: ReadonlySet<unknown> = new Set([
+  "invalid-option",
+  "invalid-graph",
+  "invalid-timestamp",
+  "invalid-record",
+  "window-too-large",
+  "incompatible-state",
+  "damaged-checkpoint",
+  "position-lost",
+  "transaction-lost",
+  "fenced",
+]);
+
+/** Codes that only say where a failure happened. Their cause decides. */
+const WRAPPER_CODES: ReadonlySet<unknown> = new Set([
+  "record-failed",
+  "source-failed",
+  "sink-failed",
+  "commit-failed",
+  "worker-failed",
+]);
+
+const PATH_CODES: ReadonlySet<unknown> = new Set([
+  "ENOENT",
+  "ENOTDIR",
+  "EISDIR",
+  "EACCES",
+  "EROFS",
+]);
+
+const BUG_NAMES: ReadonlySet<unknown> = new Set(["TypeError", "ReferenceError", "RangeError"]);
+
+/**
+ * Whether a failure is a programming or configuration error, which a restart cannot fix.
+ *
+ * @param hasCheckpointed Whether the run has completed a checkpoint. From then on its paths are
+ * taken to be right, and a missing file may be a temporary problem.
+ */
+export function isPermanentFailure(failure: unknown, hasCheckpointed: boolean): boolean {
+  let error = (failure ?? {}) as ErrorFields;
+  const isAtRecord = error.place !== undefined;
+  for (let depth = 0; depth < MAX_CAUSES && WRAPPER_CODES.has(error.code); depth++) {
+    error = (error.cause ?? {}) as ErrorFields;
+  }
+  if (PERMANENT_CODES.has(error.code)) return true;
+  // A Unix socket is missing while its server restarts.
+  if (PATH_CODES.has(error.code)) return !hasCheckpointed && error.syscall !== "connect";
+  // Parsing the same record fails again, but parsing the response to a call may succeed.
+  if (error.name === "SyntaxError") return isAtRecord;
+  // `fetch` reports a network failure as a TypeError that has a cause.
+  return BUG_NAMES.has(error.name) && error.cause === undefined;
+}

@@ -1,0 +1,261 @@
+import { readdirSync } from "node:fs";
+import { VirtualClock } from "@quorate/runtime/testing";
+import { afterEach, describe, expect, it, vi } from "vitest";
+import {
+  boundedDisorder,
+  type CheckpointStore,
+  createPipeline,
+  fileCheckpoints,
+  fixedDelay,
+  fromArray,
+  memoryCheckpoints,
+  MemorySink,
+  runPipeline,
+  savepointFolder,
+  type Sink,
+  type Source,
+  StreamError,
+  tumbling,
+} from "../../src/index.ts";
+import { isPermanentFailure } from "../../src/run/permanent-failure.ts";
+import { receivedError, sentError } from "../../src/run/threads/thread-messages.ts";
+import { Fed } from "./fed.ts";
+import { pump, pumpUntil } from "./pump.ts";
+
+afterEach(() => void vi.restoreAllMocks());
+
+const never = (): Promise<never> => new Promise(() => {});
+
+function copy(source: Source<number>, sink: Sink<number> = new MemorySink()) {
+  const pipeline = createPipeline();
+  pipeline.from(source).named("input").to(sink, "sink");
+  return pipeline;
+}
+
+/** A source whose first read calls `fail`. */
+function failing(fail: () => unknown): Source<number> {
+  return {
+    *open() {
+      yield { records: [], position: fail() };
+    },
+  };
+}
+
+function throwing(error: unknown): () => never {
+  return () => {
+    throw error;
+  };
+}
+
+/** A store in memory that records whether it is locked. */
+function lockedStore(overrides: Partial<CheckpointStore> = {}) {
+  const inner = memoryCheckpoints();
+  const store: CheckpointStore & { isLocked: boolean } = {
+    isLocked: false,
+    latest: () => inner.latest(),
+    save: (checkpoint) => inner.save(checkpoint),
+    committing: (id) => inner.committing(id),
+    async acquire() {
+      store.isLocked = true;
+      return { [Symbol.asyncDispose]: async () => void (store.isLocked = false) };
+    },
+    ...overrides,
+  };
+  return store;
+}
+
+describe("dropped records", () => {
+  /** Drops 3 invalid, 1 skipped and 2 late records. `onRecord` sees each record that was read. */
+  function dropping(onRecord: (atMs: number) => void = () => {}, clock?: VirtualClock) {
+    const times = [100, 1, -1, 2, 101];
+    const source: Source<number> = {
+      async *open({ positions }) {
+        for (let at = (positions.get("") as number | undefined) ?? 0; at < times.length; at++) {
+          if (clock) await new Promise<void>((resolve) => clock.setTimer(3, resolve));
+          const dropped = at < 3 ? { invalid: 1, reason: `line ${at}\n` } : undefined;
+          yield { records: [times[at]!], position: at + 1, dropped };
+        }
+      },
+    };
+    const pipeline = createPipeline();
+    pipeline
+      .from(source, { watermarks: boundedDisorder((atMs) => atMs, 0) })
+      .named("input")
+      .map((atMs) => (onRecord(atMs), atMs))
+      .map((atMs) => (atMs < 0 ? throwing(new Error("negative"))() : atMs))
+      .named("check")
+      .onError("skip")
+      .keyBy(() => "key")
+      .window(tumbling(10))
+      .reduce((sum, atMs) => sum + atMs)
+      .named("sums")
+      .to(new MemorySink(), "sink");
+    return pipeline;
+  }
+
+  it("are counted in the result and reported in one warning", async () => {
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    const run = runPipeline(dropping());
+    await run.done;
+    expect(run.dropped).toMatchObject({ late: 2, invalid: 3, skipped: 1, total: 6 });
+    expect((await run.metrics()).dropped).toEqual(run.dropped);
+    expect(warn).toHaveBeenCalledExactlyOnceWith(
+      'the pipeline dropped 6 records: 3 invalid in input (first: "line 0\\n"); ' +
+        '1 skipped in check (first: "negative"); 2 late in sums',
+      { type: "QuorateWarning", code: "QUORATE_RECORDS_DROPPED" },
+    );
+  });
+
+  it.each([1, 7, Infinity])(
+    "count once across restarts, with a checkpoint every %d ms",
+    async (checkpointIntervalMs) => {
+      const clock = new VirtualClock();
+      const seen = new Set<number>();
+      const failOnce = (atMs: number): void => {
+        if (seen.size < seen.add(atMs).size) throw new Error("temporary");
+      };
+      const onDropped = vi.fn();
+      const run = runPipeline(dropping(failOnce, clock), {
+        clock,
+        checkpointIntervalMs,
+        restart: fixedDelay({ delayMs: 1 }),
+        onRestart: () => {},
+        onDropped,
+      });
+      await pump(clock, run.done);
+      expect((await run.metrics()).restarts).toBe(5);
+      expect(run.dropped).toMatchObject({ late: 2, invalid: 3, skipped: 1 });
+      expect(onDropped).toHaveBeenCalledExactlyOnceWith(run.dropped);
+    },
+  );
+
+  it("are reported while a run without end is running", async () => {
+    const clock = new VirtualClock();
+    const source: Source<number> = {
+      async *open() {
+        yield { records: [], position: 1, dropped: { skipped: 1 } };
+        await never();
+      },
+    };
+    const onDropped = vi.fn();
+    const run = runPipeline(copy(source), { clock, onDropped, tickMs: 60_000 });
+    await pumpUntil(clock, () => clock.now() > 5);
+    await clock.advance(10_000);
+    await pumpUntil(clock, () => onDropped.mock.calls.length > 0);
+    expect(run.dropped.skipped).toBe(1);
+    await pump(clock, run.cancel());
+  });
+});
+
+describe("a run with unlimited restarts", () => {
+  it.each<[string, () => unknown]>([
+    ["a wrong option", throwing(new StreamError("invalid-option", "wrong"))],
+    ["a missing directory", () => readdirSync(new URL("./missing", import.meta.url))],
+    ["a TypeError", throwing(new TypeError("x is not a function"))],
+  ])("fails immediately on %s, also in a thread", async (_, fail) => {
+    const onRestart = vi.fn();
+    const run = runPipeline(copy(failing(fail)), { checkpoints: memoryCheckpoints(), onRestart });
+    const error = await run.done.catch((thrown: unknown) => thrown);
+    expect(error).toMatchObject({ code: "source-failed" });
+    expect(onRestart).not.toHaveBeenCalled();
+    expect(isPermanentFailure(receivedError(structuredClone(sentError(error))), false)).toBe(true);
+  });
+
+  it.each<[string, unknown]>([
+    ["a failed fetch", new TypeError("fetch failed", { cause: new Error("ECONNRESET") })],
+    ["a missing socket", Object.assign(new Error("down"), { code: "ENOENT", syscall: "connect" })],
+    ["a thrown undefined", undefined],
+    ["a thrown object without a prototype", Object.create(null)],
+  ])("restarts after %s, and warns once", async (_, error) => {
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    const clock = new VirtualClock();
+    let failures = 0;
+    const source = failing(() => (failures++ < 3 ? throwing(error)() : 0));
+    const run = runPipeline(copy(source), { clock, restart: fixedDelay({ delayMs: 1 }) });
+    expect(await pump(clock, run.done)).toBe("finished");
+    expect(warn).toHaveBeenCalledOnce();
+  });
+});
+
+describe("stop()", () => {
+  const writer = { write: () => {}, prepare: () => "transaction", commit: () => {} };
+  const sinkWith = (methods: object): Sink<number> => ({
+    recover: () => {},
+    open: () => ({ ...writer, ...methods }),
+  });
+
+  it.each<[string, Sink<number>, Partial<CheckpointStore>]>([
+    ["a sink hangs", sinkWith({ prepare: never, close: never }), {}],
+    ["a sink keeps failing", sinkWith({ prepare: throwing(new Error("down")) }), {}],
+    ["a recovery hangs", { ...sinkWith({}), recover: never }, {}],
+    ["saving hangs", sinkWith({}), { save: never }],
+    ["loading hangs", sinkWith({}), { latest: never }],
+  ])("times out and releases the store when %s", async (_, sink, overrides) => {
+    const clock = new VirtualClock();
+    const checkpoints = lockedStore(overrides);
+    const run = runPipeline(copy(new Fed(), sink), { clock, checkpoints, onRestart: () => {} });
+    const stopped = run.stop().catch((error: unknown) => error);
+    await pumpUntil(clock, () => clock.now() > 5);
+    while (checkpoints.isLocked && clock.now() < 60_000) await pump(clock, clock.advance(5_000));
+    expect(checkpoints.isLocked).toBe(false);
+    expect(await stopped).toMatchObject({ code: "timeout" });
+  });
+
+  it("commits what was read, and `await using` then leaves the run alone", async () => {
+    const source = new Fed<number>();
+    const sink = new MemorySink<number>();
+    const checkpoints = lockedStore();
+    const clock = new VirtualClock();
+    const run = runPipeline(copy(source, sink), { checkpoints, clock });
+    {
+      await using _ = run;
+      source.feed(1, 2);
+      await pumpUntil(clock, () => clock.now() > 5);
+      await run.stop();
+    }
+    expect(await run.done).toBe("stopped");
+    expect(sink.committed).toEqual([1, 2]);
+    expect(checkpoints.isLocked).toBe(false);
+  });
+
+  it("is not needed to release the store at the end of `await using`", async () => {
+    const checkpoints = lockedStore();
+    {
+      await using _ = runPipeline(copy(new Fed()), { checkpoints });
+      expect(checkpoints.isLocked).toBe(true);
+    }
+    expect(checkpoints.isLocked).toBe(false);
+  });
+
+  it("fails when the savepoint cannot be written, and does not restart", async () => {
+    const checkpoints = lockedStore();
+    const run = runPipeline(copy(new Fed()), { checkpoints });
+    await expect(run.stop({ write: throwing(new Error("full")) })).rejects.toThrow("full");
+    expect(checkpoints.isLocked).toBe(false);
+  });
+});
+
+describe("options", () => {
+  const run = (options: unknown) => runPipeline(copy(fromArray([])), options as never);
+
+  it.each<[string, () => unknown]>([
+    ['did you mean "checkpoints"', () => run({ checkpoint: memoryCheckpoints() })],
+    ['did you mean "checkpoints"', () => run({ dir: "data" })],
+    ["checkpoints must be a store", () => run({ checkpoints: "data" })],
+    ["from must be a savepoint", () => run({ from: "data" })],
+    ["stopTimeoutMs must be", () => run({ stopTimeoutMs: "3000" })],
+    ['did you mean "dir"', () => fileCheckpoints({ directory: "data" } as never)],
+    ["takes an options object", () => fileCheckpoints("data" as never)],
+    ["dir must be", () => savepointFolder(undefined as never)],
+    ["pipeline must be", () => runPipeline({} as never)],
+  ])("are rejected with: %s", (message, call) => {
+    expect(call).toThrow(message);
+  });
+});
+
+it("a run fails when onMetrics throws", async () => {
+  const clock = new VirtualClock();
+  const onMetrics = throwing(new Error("no dashboard"));
+  const run = runPipeline(copy(new Fed()), { clock, onMetrics, metricsIntervalMs: 1 });
+  await expect(pump(clock, run.done)).rejects.toThrow("no dashboard");
+});
