@@ -147,8 +147,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a window emits again when all event time has come a second time",
       file: `${SRC}/core/windows/window-operator.ts`,
-      original: "timeMs >= this.#forgottenAtMs(pane)) this.#drop(pane);",
-      planted: "timeMs >= this.#forgottenAtMs(pane)) return;",
+      original: "timeMs >= this.#expiresAtMs(pane)) this.#drop(pane);",
+      planted: "timeMs >= this.#expiresAtMs(pane)) return;",
     },
     {
       bug: "a window is found by its start alone: one of a version before takes records of new ones",
@@ -161,8 +161,8 @@ const mutants: MutantsOfTarget = {
       bug: "late records are counted in",
       firstSeed: 38,
       file: `${SRC}/core/windows/window-operator.ts`,
-      original: "this.#forgottenAtMs(window) <= this.watermarkMs;",
-      planted: "this.#forgottenAtMs(window) <= this.watermarkMs - 50;",
+      original: "this.#expiresAtMs(window) <= this.watermarkMs;",
+      planted: "this.#expiresAtMs(window) <= this.watermarkMs - 50;",
     },
     {
       bug: "a state is never forgotten",

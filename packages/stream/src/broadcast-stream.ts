@@ -1,3 +1,4 @@
+import { checkFunction } from "./check-function.ts";
 import {
   type BroadcastProcessFactory,
   BroadcastProcessOperator,
@@ -6,9 +7,8 @@ import type { Key } from "./core/state/key-groups.ts";
 import type { DataStream } from "./data-stream.ts";
 import type { GraphInput } from "./graph.ts";
 import type { Pipeline } from "./pipeline.ts";
-import { StreamError } from "./stream-error.ts";
 
-/** Records that all subtasks of a reader are given: rules, settings. */
+/** A stream whose records go to every subtask of its reader, such as rules or settings. */
 export class BroadcastStream<Rule> {
   readonly #pipeline: Pipeline;
   readonly #input: GraphInput;
@@ -26,14 +26,12 @@ export class BroadcastStream<Rule> {
     input: GraphInput,
     keyOf: (value: T) => K,
   ): BroadcastConnectedStreams<K, T, Rule> {
-    if (pipeline !== this.#pipeline) {
-      throw new StreamError("invalid-graph", "a stream of another pipeline");
-    }
+    pipeline.checkSame(this.#pipeline);
     return new BroadcastConnectedStreams(pipeline, [input, this.#input], keyOf);
   }
 }
 
-/** A keyed stream, and one that all its subtasks are given. */
+/** A keyed stream that is connected to a broadcast stream. */
 export class BroadcastConnectedStreams<K extends Key, T, Rule> {
   readonly #pipeline: Pipeline;
   readonly #inputs: readonly GraphInput[];
@@ -46,10 +44,11 @@ export class BroadcastConnectedStreams<K extends Key, T, Rule> {
     this.#keyOf = keyOf;
   }
 
-  /** Keyed records read the broadcast state, broadcast records write it. */
+  /** Runs a custom function. Broadcast records update a state that keyed records read. */
   process<StateKey, StateValue, Out>(
     factory: BroadcastProcessFactory<K, T, Rule, StateKey, StateValue, Out>,
   ): DataStream<Out> {
+    checkFunction("process", factory);
     return this.#pipeline.operator<Out>(
       "broadcastProcess",
       this.#inputs,

@@ -1,4 +1,4 @@
-import { inspect } from "node:util";
+import { formatValue } from "./check-values.ts";
 import { StreamError } from "./stream-error.ts";
 
 /** Which numbers an option may be. */
@@ -27,25 +27,9 @@ export function checkNumbers(values: Readonly<Record<string, number>>, rule: Num
     if (isRight(value, rule)) continue;
     throw new StreamError(
       "invalid-option",
-      `${name} must be ${inWords(rule)}, not ${shown(value)}`,
+      `${name} must be ${inWords(rule)}, not ${formatValue(value)}`,
     );
   }
-}
-
-/** As code has it, so that text is told from a number; cut if it is long. */
-export function shown(value: unknown): string {
-  const text = inspect(value, { depth: 1, breakLength: Infinity, maxStringLength: 100 });
-  return value instanceof Date ? `the Date ${text}` : text;
-}
-
-/** @throws {StreamError} `invalid-timestamp`. Of a time that a function gave; Infinity is the end of all. */
-export function checkTime(what: string, timeMs: unknown): void {
-  if (typeof timeMs !== "number" || Number.isNaN(timeMs)) throw invalidTime(what, timeMs);
-}
-
-export function invalidTime(what: string, timeMs: unknown): StreamError {
-  const message = `${what} must be a number of milliseconds, not ${shown(timeMs)}`;
-  return new StreamError("invalid-timestamp", message);
 }
 
 function isRight(value: number, rule: NumberRule): boolean {

@@ -1,8 +1,9 @@
+import { checkFunction } from "./check-function.ts";
 import type { CoProcessFactory } from "./core/co-process.ts";
 import type { Key } from "./core/state/key-groups.ts";
 import type { DataStream } from "./data-stream.ts";
 
-/** Two streams of different types, without state: each record is worked on by itself. */
+/** Two streams with different record types. Each has its own stateless function. */
 export class ConnectedStreams<Left, Right> {
   readonly #left: DataStream<Left>;
   readonly #right: DataStream<Right>;
@@ -13,6 +14,7 @@ export class ConnectedStreams<Left, Right> {
     this.#right = right;
   }
 
+  /** Maps each stream with its function, and merges the results. */
   map<Out>(
     left: (value: Left, timestampMs: number) => Out,
     right: (value: Right, timestampMs: number) => Out,
@@ -20,6 +22,7 @@ export class ConnectedStreams<Left, Right> {
     return this.#left.map(left).union(this.#right.map(right));
   }
 
+  /** Applies `flatMap` to each stream with its function, and merges the results. */
   flatMap<Out>(
     left: (value: Left, emit: (value: Out) => void) => void,
     right: (value: Right, emit: (value: Out) => void) => void,
@@ -28,24 +31,22 @@ export class ConnectedStreams<Left, Right> {
   }
 }
 
-/** Two streams of different types that have state and timers of each key in common. */
+type AddOperator<K extends Key, Left, Right> = <Out>(
+  factory: CoProcessFactory<K, Left, Right, Out>,
+) => DataStream<Out>;
+
+/** Two keyed streams with different record types that share the state and timers of each key. */
 export class ConnectedKeyedStreams<K extends Key, Left, Right> {
-  readonly #operator: <Out>(
-    kind: string,
-    factory: CoProcessFactory<K, Left, Right, Out>,
-  ) => DataStream<Out>;
+  readonly #addOperator: AddOperator<K, Left, Right>;
 
   /** @internal */
-  constructor(
-    operator: <Out>(
-      kind: string,
-      factory: CoProcessFactory<K, Left, Right, Out>,
-    ) => DataStream<Out>,
-  ) {
-    this.#operator = operator;
+  constructor(addOperator: AddOperator<K, Left, Right>) {
+    this.#addOperator = addOperator;
   }
 
+  /** Runs a custom function with one handler for each stream. */
   process<Out>(factory: CoProcessFactory<K, Left, Right, Out>): DataStream<Out> {
-    return this.#operator("coProcess", factory);
+    checkFunction("process", factory);
+    return this.#addOperator(factory);
   }
 }

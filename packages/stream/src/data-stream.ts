@@ -1,12 +1,16 @@
-import type { AsyncCall, AsyncMapOptions } from "./async/async-map-options.ts";
-import { validated } from "./async/async-map-options.ts";
+import { is, type Rule } from "@quorate/runtime/options";
+import {
+  type AsyncCall,
+  type AsyncMapOptions,
+  checkAsyncOptions,
+} from "./async/async-map-options.ts";
 import { AsyncMapOperator } from "./async/async-map.ts";
-import { type LookupJoin, lookupJoinOperator } from "./async/lookup-join.ts";
+import { checkLookupJoin, type LookupJoin, lookupJoinOperator } from "./async/lookup-join.ts";
 import { BroadcastStream } from "./broadcast-stream.ts";
 import { checkFunction } from "./check-function.ts";
 import { ConnectedStreams } from "./connected-streams.ts";
-import type { ErrorPolicy } from "./core/record-place.ts";
-import type { OutputTag } from "./core/output-tag.ts";
+import { ERROR_POLICY, type ErrorPolicy } from "./core/record-place.ts";
+import { OUTPUT_TAG, type OutputTag } from "./core/output-tag.ts";
 import { FilterOperator, FlatMapOperator, MapOperator } from "./core/stateless.ts";
 import type { StateMigration } from "./core/state/migrations.ts";
 import type { Key } from "./core/state/key-groups.ts";
@@ -15,9 +19,19 @@ import type { Sink } from "./connector.ts";
 import type { GraphInput } from "./graph.ts";
 import { KeyedStream } from "./keyed-stream.ts";
 import type { Pipeline } from "./pipeline.ts";
-import { StreamError } from "./stream-error.ts";
+import { validate } from "./stream-error.ts";
 
-/** The records of one operator's output. Functions given to operators are pure unless they say so. */
+const DATA_STREAM: Rule = {
+  expected: "a stream without keyBy",
+  accepts: (value) => value instanceof DataStream,
+};
+
+/**
+ * The output of a source or operator. Each method adds a step to the pipeline.
+ *
+ * Functions passed to operators must be synchronous, except those of `asyncMap` and `lookupJoin`.
+ * They should have no side effects, because records are replayed after a restart.
+ */
 export class DataStream<T> {
   readonly #pipeline: Pipeline;
   readonly #output: GraphInput;
@@ -33,13 +47,15 @@ export class DataStream<T> {
     return this.#output;
   }
 
+  /** Replaces each record with the result of `transform`. The timestamp stays the same. */
   map<Out>(transform: (value: T, timestampMs: number) => Out): DataStream<Out> {
     checkFunction("map", transform);
-    return this.#pipeline.operator<Out>("map", [this.#output], (_, next) => [
-      new MapOperator(next, transform),
+    return this.#pipeline.operator<Out>("map", [this.#output], ({ id }, next) => [
+      new MapOperator(id, next, transform),
     ]);
   }
 
+  /** Passes on the records for which `accepts` returns true. */
   filter<Only extends T>(
     accepts: (value: T, timestampMs: number) => value is Only,
   ): DataStream<Only>;
@@ -52,28 +68,24 @@ export class DataStream<T> {
   }
 
   /**
-   * Any number of records for each: those that `transform` returns, as a list or a generator; or, if it
-   * takes `emit`, those that it calls that with before it returns.
+   * Replaces each record with any number of records. A function with one parameter returns them as
+   * an array or another iterable. A function with two parameters passes each of them to `emit`
+   * before it returns, and its return value is ignored.
    */
   flatMap<Out>(
     transform: (value: T, emit: (value: Out) => void) => Iterable<Out> | void,
   ): DataStream<Out> {
     checkFunction("flatMap", transform);
-    const emitting =
-      transform.length > 1
-        ? transform
-        : (value: T, emit: (value: Out) => void) => {
-            for (const one of (transform as (value: T) => Iterable<Out>)(value)) emit(one);
-          };
-    return this.#pipeline.operator<Out>("flatMap", [this.#output], (_, next) => [
-      new FlatMapOperator(next, emitting),
+    return this.#pipeline.operator<Out>("flatMap", [this.#output], ({ id }, next) => [
+      new FlatMapOperator(id, next, transform),
     ]);
   }
 
-  /** All records of these streams; of each stream in its order. */
+  /** Merges this stream with `others`. The records of each stream stay in order. */
   union(...others: readonly DataStream<T>[]): DataStream<T> {
-    if (others.some((other) => other.#pipeline !== this.#pipeline)) {
-      throw new StreamError("invalid-graph", "a stream of another pipeline");
+    for (const other of others) {
+      validate.argument("the argument of union", other, DATA_STREAM);
+      this.#pipeline.checkSame(other.#pipeline);
     }
     const inputs = [this.#output, ...others.map((other) => other.#output)];
     return this.#pipeline.operator<T>("union", inputs, (context, next) =>
@@ -81,32 +93,40 @@ export class DataStream<T> {
     );
   }
 
-  /** For two streams of different types. */
+  /** Pairs this stream with one of another record type, to map both to a common type. */
   connect<Right>(right: DataStream<Right>): ConnectedStreams<T, Right> {
+    validate.argument("the argument of connect", right, DATA_STREAM);
     return new ConnectedStreams(this, right);
   }
 
-  /** For `KeyedStream.connect`: all its subtasks are given these records. */
+  /** Sends every record to every subtask. Pass the result to `KeyedStream.connect`. */
   broadcast(): BroadcastStream<T> {
     return new BroadcastStream(this.#pipeline, this.#output);
   }
 
-  /** One record of each, by a call that returns a promise: some are in flight at a time. */
+  /** Replaces each record with the result of an asynchronous call. Calls run concurrently. */
   asyncMap<Out>(call: AsyncCall<T, Out>, options: AsyncMapOptions<T, Out> = {}): DataStream<Out> {
-    validated(options);
+    validate.argument("the call of asyncMap", call, is.function);
+    const checked = checkAsyncOptions(options);
     return this.#pipeline.operator<Out>("asyncMap", [this.#output], (context, next) => [
-      new AsyncMapOperator(context, next, call, options),
+      new AsyncMapOperator(context, next, call, checked),
     ]);
   }
 
-  /** Each record with what `lookUp` finds by its key, now and outside of the stream. */
+  /** Joins each record with the current value for its key in an external table or service. */
   lookupJoin<K, Found, Out>(lookup: LookupJoin<T, K, Found, Out>): DataStream<Out> {
+    const checked = checkLookupJoin(lookup);
     return this.#pipeline.operator<Out>("lookupJoin", [this.#output], (context, next) => [
-      lookupJoinOperator(context, next, lookup),
+      lookupJoinOperator(context, next, checked),
     ]);
   }
 
-  /** Records of one key are worked on in their order; those of others may be elsewhere. */
+  /**
+   * Partitions the stream by key. One subtask processes all records of a key, in order.
+   *
+   * A record fails if its key is an object, `null`, `undefined`, `NaN` or an integer beyond
+   * `Number.MAX_SAFE_INTEGER`. To group by several fields, combine them into a string.
+   */
   keyBy<K extends Key>(keyOf: (value: T) => K): KeyedStream<K, T> {
     checkFunction("keyBy", keyOf);
     return new KeyedStream(
@@ -116,33 +136,39 @@ export class DataStream<T> {
     );
   }
 
-  /** What the operator of this stream puts out under a tag. */
-  sideOutput<Side>({ name }: OutputTag<Side>): DataStream<Side> {
-    return new DataStream(this.#pipeline, { from: this.#output.from, tag: name });
+  /** Returns the records that this stream's operator sends to the side output `tag`. */
+  sideOutput<Side>(tag: OutputTag<Side>): DataStream<Side> {
+    validate.argument("the tag of sideOutput", tag, OUTPUT_TAG);
+    return new DataStream(this.#pipeline, { from: this.#output.from, tag: tag.name });
   }
 
-  /** Names the operator of this stream: what checkpoints and `explain` know it by. */
+  /** Sets the ID of this stream's operator, which checkpoints, metrics and errors use. */
   named(id: string): this {
+    validate.argument("the ID of an operator", id, is.string);
     this.#pipeline.rename(this.#output.from, id);
     return this;
   }
 
-  /** What becomes of records that the operator of this stream fails on. @default that of the run */
+  /** Sets the error policy of this stream's operator, overriding that of the run. */
   onError(policy: ErrorPolicy): this {
+    validate.argument("onError", policy, ERROR_POLICY);
     this.#pipeline.setErrorPolicy(this.#output.from, policy);
     return this;
   }
 
   /**
-   * The values of a state of the operator of this stream have another form than in versions before:
-   * what checkpoints and savepoints hold of those is migrated when it is restored.
+   * Declares that the values of one state of this stream's operator have a new shape. Values from
+   * earlier versions are migrated when a checkpoint or savepoint is restored.
    */
   migrateState(state: string, migration: StateMigration): this {
     this.#pipeline.addMigration(this.#output.from, state, migration);
     return this;
   }
 
-  /** `id` is that of the sink: open transactions are found by it after a crash. */
+  /**
+   * Writes the stream to `sink`. Keep `id` the same between runs: after a crash, it identifies the
+   * sink's pending transactions.
+   */
   to(sink: Sink<T>, id: string): Pipeline {
     this.#pipeline.sink(this.#output, sink, id);
     return this.#pipeline;

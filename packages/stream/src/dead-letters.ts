@@ -4,7 +4,7 @@ import { type DeadLetter, deadLetter } from "./core/record-place.ts";
 import type { Sink } from "./connector.ts";
 import type { Graph, GraphNode } from "./graph.ts";
 
-/** Where the dead letters of a whole pipeline go. */
+/** The sink for the dead letters of a whole pipeline. */
 export interface DeadLetterSink {
   readonly sink: Sink<DeadLetter>;
   readonly id: string;
@@ -13,21 +13,21 @@ export interface DeadLetterSink {
 const TAG = outputTag<DeadLetter>("dead letters");
 
 /**
- * A graph whose sources and operators, but for those with a policy of their own, have their dead letters
- * gathered into one sink: at its end, so all nodes keep their places.
+ * Routes the dead letters of all sources and operators to one sink, except for nodes that have
+ * their own error policy. The new nodes are appended, so existing indexes stay valid.
  */
 export function withDeadLetters(graph: Graph, { sink, id }: DeadLetterSink): Graph {
-  const isJudged = ({ role, onError }: GraphNode): boolean => role !== "sink" && !onError;
-  const inputs = graph.flatMap((node, from) => (isJudged(node) ? { from, tag: TAG.name } : []));
+  const usesSink = ({ role, onError }: GraphNode): boolean => role !== "sink" && !onError;
+  const inputs = graph.flatMap((node, from) => (usesSink(node) ? { from, tag: TAG.name } : []));
   if (inputs.length === 0) return graph;
   return [
-    ...graph.map((node) => (isJudged(node) ? { ...node, onError: deadLetter(TAG) } : node)),
+    ...graph.map((node) => (usesSink(node) ? { ...node, onError: deadLetter(TAG) } : node)),
     {
       role: "operator",
       kind: "deadLetters",
       id: `${id} gathered`,
       inputs,
-      // Not a union: it needs no event time, so there is nothing that a checkpoint would have to keep.
+      // Unlike a union, this node ignores event time, so it has no state to checkpoint.
       create: (_, next) =>
         new Inputs(
           next,

@@ -1,22 +1,34 @@
-import type { Graph } from "./graph.ts";
+import { type Graph, type GraphNode, upstreamSources } from "./graph.ts";
 import type { OperatorMetrics, PipelineMetrics } from "./run/metrics.ts";
 
-/** A graph as Mermaid; with metrics, what each operator did, and what it waits for. */
-export function explained(graph: Graph, metrics?: Pick<PipelineMetrics, "operators">): string {
+type Metrics = Pick<PipelineMetrics, "operators">;
+
+/** Formats a graph as a Mermaid flowchart. With metrics, labels show counts and causes of waits. */
+export function toMermaid(graph: Graph, metrics?: Metrics): string {
   const lines = graph.flatMap(({ id, kind, inputs }, at) => {
-    const parts = metrics
-      ? [...inWords(metrics.operators.get(id)), ...waits(graph, at, metrics)]
+    const details = metrics
+      ? [...describeCounts(metrics.operators.get(id)), ...describeWait(graph, at, metrics)]
       : [];
-    const words = parts.length > 0 ? `<br/>${parts.join(", ")}` : "";
+    const title = escape(id.startsWith(kind) ? id : `${id}: ${kind}`);
+    const label = details.length > 0 ? `${title}<br/>${escape(details.join(", "))}` : title;
     return [
-      `  n${at}["${id}${id.startsWith(kind) ? "" : `: ${kind}`}${words}"]`,
-      ...inputs.map(({ from, tag }) => `  n${from} -->${tag ? `|${tag}|` : ""} n${at}`),
+      `  n${at}["${label}"]`,
+      ...inputs.map(({ from, tag }) => `  n${from} -->${tag ? edgeLabel(tag) : ""} n${at}`),
     ];
   });
   return ["flowchart LR", ...lines].join("\n");
 }
 
-function inWords(metrics: OperatorMetrics | undefined): string[] {
+/** Writes characters that Mermaid or HTML would interpret as Mermaid's entity codes. */
+function escape(text: string): string {
+  return text.replaceAll(/["#%&<>|`\p{Cc}]/gu, (character) => `#${character.codePointAt(0)};`);
+}
+
+function edgeLabel(tag: string): string {
+  return /^[\w ]+$/.test(tag) ? `|${tag}|` : `|"${escape(tag)}"|`;
+}
+
+function describeCounts(metrics: OperatorMetrics | undefined): string[] {
   if (!metrics) return [];
   const { recordsIn, recordsOut, lateRecords, failedRecords, stateRows, watermarkLagMs } = metrics;
   const parts = [`in ${recordsIn}`, `out ${recordsOut}`];
@@ -27,16 +39,12 @@ function inWords(metrics: OperatorMetrics | undefined): string[] {
   return parts;
 }
 
-/** Timers of event time do not fire, and windows give nothing, before the slowest source comes to them. */
-function waits(
-  graph: Graph,
-  at: number,
-  { operators }: Pick<PipelineMetrics, "operators">,
-): string[] {
+/** For an operator with pending timers, names the source and split that hold back its watermark. */
+function describeWait(graph: Graph, at: number, { operators }: Metrics): string[] {
   const hasWatermark = (id: string): boolean => operators.get(id)?.watermarkMs !== -Infinity;
-  const { id } = graph[at]!;
+  const { id } = graph[at] as GraphNode;
   if (!operators.get(id)?.timers) return [];
-  const sources = sourcesOf(graph, at).map((source) => {
+  const sources = upstreamSources(graph, at).map(({ id: source }) => {
     const { slowestSplit: slowest } = operators.get(source) ?? {};
     return { source, slowest, name: slowest?.split ? `${source}, split ${slowest.split}` : source };
   });
@@ -45,14 +53,8 @@ function waits(
     return silent.length > 0 ? [`no watermark from ${silent.join(" and ")}`] : [];
   }
   const active = sources.flatMap(({ name, slowest }) => (slowest ? { name, ...slowest } : []));
-  const [least] = active.toSorted((one, other) => one.watermarkMs - other.watermarkMs);
-  if (!active.some(({ highestWatermarkMs }) => highestWatermarkMs > least!.watermarkMs)) return [];
-  const since = new Date(least!.lastRecordAtMs).toISOString();
-  return [`held back by ${least!.name}, without a record since ${since}`];
-}
-
-function sourcesOf(graph: Graph, at: number): string[] {
-  const { id, role, inputs } = graph[at]!;
-  if (role === "source") return [id];
-  return [...new Set(inputs.flatMap(({ from }) => sourcesOf(graph, from)))];
+  const [lowest] = active.toSorted((a, b) => a.watermarkMs - b.watermarkMs);
+  if (!lowest || active.every((split) => split.highestWatermarkMs <= lowest.watermarkMs)) return [];
+  const since = new Date(lowest.lastRecordAtMs).toISOString();
+  return [`held back by ${lowest.name}, without a record since ${since}`];
 }

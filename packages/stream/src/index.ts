@@ -1,6 +1,6 @@
 /**
- * Stream processing in Flink's words: event time, watermarks, keyed state, timers, windows, and
- * checkpoints after which each record has had its effect exactly once.
+ * Stream processing modeled on Apache Flink: event time, watermarks, keyed state, timers, windows,
+ * and exactly-once results through checkpoints.
  *
  * @example
  * ```ts

@@ -1,12 +1,13 @@
-import { checkEmits } from "./check-function.ts";
+import { checkEmits, checkFunction } from "./check-function.ts";
 import { MapOperator } from "./core/stateless.ts";
 import type { Key } from "./core/state/key-groups.ts";
 import { union } from "./core/union.ts";
-import type { WindowAssigner } from "./core/windows/assigners.ts";
+import { ASSIGNER, type WindowAssigner } from "./core/windows/assigners.ts";
 import type { WindowOf } from "./core/windows/window-operator.ts";
 import type { DataStream } from "./data-stream.ts";
 import type { GraphInput } from "./graph.ts";
 import type { Pipeline } from "./pipeline.ts";
+import { validate } from "./stream-error.ts";
 import { WindowedStream } from "./windowed-stream.ts";
 
 interface KeyedInput<K, T> {
@@ -14,13 +15,13 @@ interface KeyedInput<K, T> {
   readonly keyOf: (value: T) => K;
 }
 
-/** A record of one of two streams. */
+/** A record, marked with the side of the join that it came from. */
 interface Side {
   readonly isLeft: boolean;
   readonly value: unknown;
 }
 
-/** Two keyed streams whose windows are looked at together. */
+/** Two keyed streams to be joined by window. */
 export class JoinedStreams<K extends Key, Left, Right> {
   readonly #pipeline: Pipeline;
   readonly #left: KeyedInput<K, Left>;
@@ -33,8 +34,9 @@ export class JoinedStreams<K extends Key, Left, Right> {
     this.#right = right;
   }
 
-  /** A session is of the records of both sides. */
+  /** Sets the windows of the join. Records of both sides extend a session window. */
   window(assigner: WindowAssigner): JoinedWindows<K, Left, Right> {
+    validate.argument("the argument of window", assigner, ASSIGNER);
     const { keyOf: leftKey } = this.#left;
     const { keyOf: rightKey } = this.#right;
     const keyOf = ({ isLeft, value }: Side): K =>
@@ -53,15 +55,15 @@ export class JoinedStreams<K extends Key, Left, Right> {
   }
 
   #sideOf({ from, tag }: GraphInput, kind: string, isLeft: boolean): GraphInput {
-    // By key only behind the union.
+    // Records are exchanged by key only after the union.
     const input: GraphInput = { from, ...(tag !== undefined && { tag }) };
-    return this.#pipeline.operator<Side>(kind, [input], (_, next) => [
-      new MapOperator<unknown, Side>(next, (value) => ({ isLeft, value })),
+    return this.#pipeline.operator<Side>(kind, [input], ({ id }, next) => [
+      new MapOperator<unknown, Side>(id, next, (value) => ({ isLeft, value })),
     ]).output;
   }
 }
 
-/** Windows of two streams; each method returns a new description. */
+/** The windows of a join. Each setting returns a new object and leaves this one unchanged. */
 export class JoinedWindows<K extends Key, Left, Right> {
   readonly #windows: WindowedStream<K, Side>;
 
@@ -70,24 +72,39 @@ export class JoinedWindows<K extends Key, Left, Right> {
     this.#windows = windows;
   }
 
-  /** As that of other windows: a late record makes its window emit again, all of it. */
+  /**
+   * Same as `WindowedStream.allowedLateness`. A late record makes its window emit all of
+   * its results again.
+   */
   allowedLateness(allowedLatenessMs: number): JoinedWindows<K, Left, Right> {
     return new JoinedWindows(this.#windows.allowedLateness(allowedLatenessMs));
   }
 
-  /** Most elements of both sides together; one more is `window-too-large`. @default 1,000,000 */
+  /**
+   * Limits the records of both sides together in one window of one key. The next record
+   * fails with `window-too-large`.
+   *
+   * @default 1,000,000
+   */
   maxElements(maxElements: number): JoinedWindows<K, Left, Right> {
     return new JoinedWindows(this.#windows.maxElements(maxElements));
   }
 
-  /** Each pair of a window, when it is complete: by left, then by right, in the order of arrival. */
+  /**
+   * Inner join: calls `join` for each pair of records when their window is complete. Pairs are in
+   * arrival order of the left record, then of the right one.
+   */
   apply<Out>(join: (left: Left, right: Right, window: WindowOf<K>) => Out): DataStream<Out> {
+    checkFunction("apply", join);
     return this.coGroup<Out>((lefts, rights, window, emit) => {
       for (const left of lefts) for (const right of rights) emit(join(left, right, window));
     });
   }
 
-  /** All elements of a window, when it is complete; one side may be empty: outer joins. */
+  /**
+   * Calls `group` with the records of both sides when their window is complete. One side may be
+   * empty, which allows outer joins.
+   */
   coGroup<Out>(
     group: (
       lefts: readonly Left[],

@@ -1,6 +1,6 @@
-import type { Aggregate } from "./core/aggregate.ts";
-import type { CoProcessFactory } from "./core/co-process.ts";
-import { CoProcessOperator } from "./core/co-process.ts";
+import { is, type Rule } from "@quorate/runtime/options";
+import { accumulate, type Aggregate, applyReduce, shallowCopy } from "./core/aggregate.ts";
+import { type CoKeys, type CoProcessFactory, CoProcessOperator } from "./core/co-process.ts";
 import { deduplicate, type DeduplicateOptions } from "./core/deduplicate.ts";
 import { type Interval, intervalJoin } from "./core/joins/interval-join.ts";
 import { temporalJoin, type TemporalJoinOptions } from "./core/joins/temporal-join.ts";
@@ -9,19 +9,26 @@ import { RollingOperator } from "./core/rolling.ts";
 import type { Key } from "./core/state/key-groups.ts";
 import { kindOf } from "./core/state/migrations.ts";
 import { type Ranked, topN, type TopNOptions } from "./core/top-n.ts";
-import { global, type WindowAssigner } from "./core/windows/assigners.ts";
+import { ASSIGNER, global, type WindowAssigner } from "./core/windows/assigners.ts";
 import { countEvictor } from "./core/windows/evictors.ts";
 import { countTrigger, everyCountTrigger } from "./core/windows/triggers.ts";
 import { BroadcastConnectedStreams, BroadcastStream } from "./broadcast-stream.ts";
+import { checkAggregate, checkFunction } from "./check-function.ts";
 import { ConnectedKeyedStreams } from "./connected-streams.ts";
 import type { DataStream } from "./data-stream.ts";
 import type { GraphInput } from "./graph.ts";
 import { JoinedStreams } from "./joined-streams.ts";
 import type { Pipeline } from "./pipeline.ts";
-import { StreamError } from "./stream-error.ts";
+import { validate } from "./stream-error.ts";
+import { comparingKeyTypes } from "./warnings.ts";
 import { WindowedStream } from "./windowed-stream.ts";
 
-/** Records by key: what follows has state for each key. */
+const KEYED_STREAM: Rule = {
+  expected: "a stream after keyBy",
+  accepts: (value) => value instanceof KeyedStream,
+};
+
+/** A stream that is partitioned by key. Its operators have separate state for each key. */
 export class KeyedStream<K extends Key, T> {
   readonly #pipeline: Pipeline;
   readonly #input: GraphInput;
@@ -34,52 +41,63 @@ export class KeyedStream<K extends Key, T> {
     this.#keyOf = keyOf;
   }
 
-  /** For each record what `reduce` made of all values of its key; the first one as it is. */
+  /**
+   * For each record, emits the running result of `reduce` for its key. The first record of a key
+   * is emitted unchanged.
+   */
   reduce(reduce: (before: T, value: T) => T): DataStream<T> {
+    checkFunction("reduce", reduce);
     return this.#pipeline.operator<T>("reduce", [this.#input], (context, next) => [
       new RollingOperator(context, next, this.#keyOf, {
         add: (before: T | undefined, value: T) =>
-          before === undefined ? value : reduce(before, value),
+          before === undefined ? shallowCopy(value) : applyReduce(reduce, before, value),
         result: (accumulator: T) => accumulator,
       }),
     ]);
   }
 
-  /** For each record the result of all values of its key. */
+  /** For each record, emits the running aggregate of its key, mapped by `result` if it is given. */
   aggregate<Acc, Agg>(aggregate: Aggregate<T, Acc, Agg>): DataStream<Agg>;
   aggregate<Acc, Agg, Out>(
     aggregate: Aggregate<T, Acc, Agg>,
     result: (value: Agg, key: K) => Out,
   ): DataStream<Out>;
   aggregate<Acc, Agg>(
-    { create, add, result }: Aggregate<T, Acc, Agg>,
+    aggregate: Aggregate<T, Acc, Agg>,
     withKey: (value: Agg, key: K) => unknown = (value) => value,
   ): DataStream<unknown> {
+    checkAggregate(aggregate);
+    checkFunction("the result function of aggregate", withKey);
     return this.#pipeline.operator<unknown>("aggregate", [this.#input], (context, next) => [
       new RollingOperator(context, next, this.#keyOf, {
-        add: (before: Acc | undefined, value: T) => add(before ?? create(), value),
-        result: (accumulator: Acc, key: K) => withKey(result(accumulator), key),
-        keeps: kindOf(create()),
+        add: (before: Acc | undefined, value: T) => accumulate(aggregate, before, value),
+        result: (accumulator: Acc, key: K) => withKey(aggregate.result(accumulator), key),
+        keeps: kindOf(aggregate.create()),
       }),
     ]);
   }
 
-  /** State and timers by hand. */
+  /** Runs a custom function that has state and timers for each key. */
   process<Out>(factory: ProcessFactory<K, T, Out>): DataStream<Out> {
     return this.#process("process", factory);
   }
 
-  /** One record of those that have a key in common: the first or the last. */
+  /** Removes records that have the same key as another, keeping the first or the newest. */
   deduplicate(options: DeduplicateOptions): DataStream<T> {
     return this.#process("deduplicate", deduplicate(options));
   }
 
-  /** Each record that is among the best of its key when it comes. Nothing is taken back. */
+  /**
+   * Emits each record that ranks among the `n` best of its key when it arrives. Earlier results
+   * are never retracted.
+   */
   topN(options: TopNOptions<T>): DataStream<Ranked<K, T>> {
     return this.#process("topN", topN(options));
   }
 
+  /** Groups the records of each key into windows, such as `tumbling(60_000)`. */
   window(assigner: WindowAssigner): WindowedStream<K, T> {
+    validate.argument("the argument of window", assigner, ASSIGNER);
     return new WindowedStream({
       pipeline: this.#pipeline,
       input: this.#input,
@@ -89,18 +107,23 @@ export class KeyedStream<K extends Key, T> {
   }
 
   /**
-   * Each `size` records of a key make a window; with `slide`, the last `size` of them do at each
-   * `slide`th.
+   * Groups every `size` records of a key into a window. With `slide`, emits the last `size` records
+   * after every `slide` records. An incomplete window is not emitted when the input ends.
    */
   countWindow(size: number, slide?: number): WindowedStream<K, T> {
+    validate.argument("size", size, is.number({ min: 1, max: Infinity }));
     const windows = this.window(global());
     if (slide === undefined) return windows.trigger(countTrigger(size));
+    validate.argument("slide", slide, is.integer({ min: 1 }));
     return windows
       .trigger(everyCountTrigger(slide))
       .evictor(countEvictor(size, { when: "before" }));
   }
 
-  /** Two keyed streams with one state for each key; or a keyed one, and rules that all subtasks have. */
+  /**
+   * Connects a second keyed stream, which shares the state of each key, or a broadcast stream,
+   * which every subtask receives.
+   */
   connect<Right>(right: KeyedStream<K, Right>): ConnectedKeyedStreams<K, T, Right>;
   connect<Rule>(rules: BroadcastStream<Rule>): BroadcastConnectedStreams<K, T, Rule>;
   connect<Right>(
@@ -109,38 +132,53 @@ export class KeyedStream<K extends Key, T> {
     if (right instanceof BroadcastStream) {
       return right.connectedTo(this.#pipeline, this.#input, this.#keyOf);
     }
-    return new ConnectedKeyedStreams((kind, factory) => this.#coProcess(right, kind, factory));
-  }
-
-  /** Pairs or groups of records that have the key and a window in common. */
-  join<Right>(right: KeyedStream<K, Right>): JoinedStreams<K, T, Right> {
-    this.#checkPipeline(right);
-    return new JoinedStreams(
-      this.#pipeline,
-      { input: this.#input, keyOf: this.#keyOf },
-      { input: right.#input, keyOf: right.#keyOf },
+    this.#checkOther("connect", right);
+    const keys = { left: this.#keyOf, right: right.#keyOf };
+    return new ConnectedKeyedStreams((factory) =>
+      this.#coProcess(right, "coProcess", keys, factory),
     );
   }
 
-  /** All pairs with a right record from `fromMs` to `toMs` after the left one, by event time. */
+  /** Joins the records of two streams that have the same key and fall into the same window. */
+  join<Right>(right: KeyedStream<K, Right>): JoinedStreams<K, T, Right> {
+    const keys = this.#joinKeys("join", right);
+    return new JoinedStreams(
+      this.#pipeline,
+      { input: this.#input, keyOf: keys.left },
+      { input: right.#input, keyOf: keys.right },
+    );
+  }
+
+  /**
+   * Joins each record with every right record of its key whose event time is from `fromMs` to
+   * `toMs` later. Late records are dropped and counted.
+   */
   intervalJoin<Right, Out>(
     right: KeyedStream<K, Right>,
     interval: Interval,
     join: (left: T, right: Right) => Out,
   ): DataStream<Out> {
-    return this.#coProcess(right, "intervalJoin", intervalJoin(interval, join));
+    const keys = this.#joinKeys("intervalJoin", right);
+    const joined = this.#coProcess(right, "intervalJoin", keys, intervalJoin(interval, join));
+    return this.#pipeline.requireEventTime(joined);
   }
 
-  /** Each record with the version of its key that was valid at its event time. */
+  /**
+   * Joins each record with the version of its key that was valid at its event time, or with
+   * `undefined` if there was none. Late records are dropped and counted.
+   */
   temporalJoin<Version, Out>(
     versions: KeyedStream<K, Version>,
     join: (value: T, version: Version | undefined) => Out,
     options: TemporalJoinOptions = {},
   ): DataStream<Out> {
-    return this.#coProcess(versions, "temporalJoin", temporalJoin(join, options));
+    const keys = this.#joinKeys("temporalJoin", versions);
+    const joined = this.#coProcess(versions, "temporalJoin", keys, temporalJoin(join, options));
+    return this.#pipeline.requireEventTime(joined);
   }
 
   #process<Out>(kind: string, factory: ProcessFactory<K, T, Out>): DataStream<Out> {
+    checkFunction(kind, factory);
     return this.#pipeline.operator<Out>(kind, [this.#input], (context, next) => [
       new ProcessOperator(context, next, this.#keyOf, factory),
     ]);
@@ -149,10 +187,9 @@ export class KeyedStream<K extends Key, T> {
   #coProcess<Right, Out>(
     right: KeyedStream<K, Right>,
     kind: string,
+    keys: CoKeys<K, T, Right>,
     factory: CoProcessFactory<K, T, Right, Out>,
   ): DataStream<Out> {
-    this.#checkPipeline(right);
-    const keys = { left: this.#keyOf, right: right.#keyOf };
     const inputs = [this.#input, right.#input];
     return this.#pipeline.operator<Out>(
       kind,
@@ -161,8 +198,13 @@ export class KeyedStream<K extends Key, T> {
     );
   }
 
-  #checkPipeline<Right>(other: KeyedStream<K, Right>): void {
-    if (other.#pipeline === this.#pipeline) return;
-    throw new StreamError("invalid-graph", "a stream of another pipeline");
+  #joinKeys<Right>(kind: string, right: KeyedStream<K, Right>): CoKeys<K, T, Right> {
+    this.#checkOther(kind, right);
+    return comparingKeyTypes(kind, this.#keyOf, right.#keyOf);
+  }
+
+  #checkOther<Right>(method: string, other: KeyedStream<K, Right>): void {
+    validate.argument(`the other stream of ${method}`, other, KEYED_STREAM);
+    this.#pipeline.checkSame(other.#pipeline);
   }
 }

@@ -1,29 +1,43 @@
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import type { Batch, Sink, SinkContext, SinkWriter, Source, SourceContext } from "./connector.ts";
-import { checkNumbers } from "./check-numbers.ts";
+import { validate } from "./stream-error.ts";
 
 export interface FromArrayOptions<T> {
-  /** Records a batch, at least 1. @default 1024 */
+  /**
+   * Maximum records per batch, at least 1.
+   *
+   * @default 1024
+   */
   readonly batchSize?: number;
   /**
-   * Which split a value is of: each is read in its order, they take turns by the batch. Splits go to
-   * subtasks in turn, in the order of their first values.
+   * Returns the split of a value. Each split is read in order, and the splits alternate batch by
+   * batch. They are assigned to subtasks round-robin, in the order of their first values.
    *
    * @default one split, read by the first subtask
    */
   readonly splits?: (value: T) => string;
 }
 
-/** The values of an array. A split's position is how many values of it were read. */
-export function fromArray<T>(
-  values: readonly T[],
-  { batchSize = 1024, splits }: FromArrayOptions<T> = {},
-): Source<T> {
-  checkNumbers({ batchSize }, { from: 1, isWhole: true });
+const RULES: OptionRules<FromArrayOptions<unknown>> = {
+  batchSize: is.integer({ min: 1 }),
+  splits: is.function,
+};
+
+/** Also accepts typed arrays. */
+const SLICEABLE: Rule = {
+  expected: "an array (for other iterables, use iterableSource)",
+  accepts: (value) => typeof (value as unknown[] | undefined)?.slice === "function",
+};
+
+/** A replayable source that reads an array. A split's position is the number of values read. */
+export function fromArray<T>(values: readonly T[], options: FromArrayOptions<T> = {}): Source<T> {
+  validate.argument("the values of fromArray", values, SLICEABLE);
+  const { batchSize = 1024, splits } = validate.options("fromArray", options, RULES);
   return {
     open: ({ subtask, subtasks, positions }: SourceContext) => {
       const all = splits ? bySplit(values, splits) : new Map([["", values]]);
-      const mine = [...all].filter((_, at) => at % subtasks === subtask);
-      return readInTurns(mine, positions, batchSize);
+      const assigned = [...all].filter((_, at) => at % subtasks === subtask);
+      return readRoundRobin(assigned, positions, batchSize);
     },
   };
 }
@@ -32,14 +46,14 @@ function bySplit<T>(values: readonly T[], splitOf: (value: T) => string): Map<st
   const splits = new Map<string, T[]>();
   for (const value of values) {
     const split = splitOf(value);
-    const same = splits.get(split);
-    if (same) same.push(value);
+    const group = splits.get(split);
+    if (group) group.push(value);
     else splits.set(split, [value]);
   }
   return splits;
 }
 
-function* readInTurns<T>(
+function* readRoundRobin<T>(
   splits: readonly (readonly [string, readonly T[]])[],
   positions: ReadonlyMap<string, unknown>,
   batchSize: number,
@@ -48,40 +62,44 @@ function* readInTurns<T>(
     return { split, values, at: (positions.get(split) as number | undefined) ?? 0 };
   });
   const isLast = ({ at, values }: (typeof open)[number]): boolean => at >= values.length;
-  // One that is alone needs no announcement.
+  // Announce the splits first, so that none runs ahead. A single split needs no announcement.
   if (open.length > 1) {
-    for (const one of open) {
-      yield { records: [], split: one.split, position: one.at, isLast: isLast(one) };
+    for (const cursor of open) {
+      yield { records: [], split: cursor.split, position: cursor.at, isLast: isLast(cursor) };
     }
   }
   for (;;) {
-    open = open.filter((one) => !isLast(one));
+    open = open.filter((cursor) => !isLast(cursor));
     if (open.length === 0) return;
-    for (const one of open) {
-      const { split, values, at } = one;
+    for (const cursor of open) {
+      const { split, values, at } = cursor;
       const records = values.slice(at, at + batchSize);
-      one.at += records.length;
-      yield { records, split, position: one.at, isLast: isLast(one) };
+      cursor.at += records.length;
+      yield { records, split, position: cursor.at, isLast: isLast(cursor) };
     }
   }
 }
 
-/** A sink that keeps what was committed; in memory, so it outlives a crash of the job only. */
+/**
+ * A transactional sink that collects records in memory. They survive restarts of the pipeline, but
+ * not of the process. One instance may be used under several sink IDs.
+ */
 export class MemorySink<T> implements Sink<T> {
   readonly #committed: T[] = [];
-  readonly #prepared = new Map<unknown, readonly T[]>();
+  /** Prepared transactions, by sink ID and transaction name. */
+  readonly #prepared = new Map<string, Map<unknown, readonly T[]>>();
 
-  /** In the order of their transactions. */
+  /** The committed records, in transaction order. */
   get committed(): readonly T[] {
     return this.#committed;
   }
 
-  recover(_: Pick<SinkContext, "id">, transactions: readonly unknown[]): void {
-    for (const transaction of transactions) this.#commit(transaction);
-    this.#prepared.clear();
+  recover({ id }: Pick<SinkContext, "id">, transactions: readonly unknown[]): void {
+    for (const transaction of transactions) this.#commit(id, transaction);
+    this.#prepared.delete(id);
   }
 
-  open({ subtask }: SinkContext): SinkWriter<T> {
+  open({ id, subtask }: SinkContext): SinkWriter<T> {
     let open: T[] = [];
     return {
       write: (records) => {
@@ -90,16 +108,17 @@ export class MemorySink<T> implements Sink<T> {
       prepare: (checkpointId) => {
         if (open.length === 0) return undefined;
         const transaction = `${checkpointId}/${subtask}`;
-        this.#prepared.set(transaction, open);
+        this.#prepared.set(id, (this.#prepared.get(id) ?? new Map()).set(transaction, open));
         open = [];
         return transaction;
       },
-      commit: (transaction) => this.#commit(transaction),
+      commit: (transaction) => this.#commit(id, transaction),
     };
   }
 
-  #commit(transaction: unknown): void {
-    for (const record of this.#prepared.get(transaction) ?? []) this.#committed.push(record);
-    this.#prepared.delete(transaction);
+  #commit(id: string, transaction: unknown): void {
+    const prepared = this.#prepared.get(id);
+    for (const record of prepared?.get(transaction) ?? []) this.#committed.push(record);
+    prepared?.delete(transaction);
   }
 }

@@ -1,4 +1,6 @@
-import { emitWarning } from "@quorate/runtime";
+import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { checkFunction } from "./check-function.ts";
+import { checkGraph } from "./check-graph.ts";
 import type { Channel } from "./core/channel.ts";
 import type { DeadLetter, ErrorPolicy } from "./core/record-place.ts";
 import type { StateMigration } from "./core/state/migrations.ts";
@@ -7,92 +9,97 @@ import { noEventTime, type WatermarkStrategy } from "./core/time/watermarks.ts";
 import type { Sink, Source } from "./connector.ts";
 import { DataStream } from "./data-stream.ts";
 import { type DeadLetterSink, withDeadLetters } from "./dead-letters.ts";
-import { explained } from "./explain.ts";
-import type { Graph, GraphInput, GraphNode } from "./graph.ts";
+import { toMermaid } from "./explain.ts";
+import type { Graph, GraphInput, GraphNode, OperatorNode } from "./graph.ts";
 import type { PipelineMetrics } from "./run/metrics.ts";
-import { StreamError } from "./stream-error.ts";
+import { StreamError, validate } from "./stream-error.ts";
 
 export interface FromOptions<T> {
-  /** Where event time comes from. @default noEventTime() */
+  /**
+   * Assigns timestamps and watermarks to the records.
+   *
+   * @default noEventTime()
+   */
   readonly watermarks?: WatermarkStrategy<T>;
 }
 
+const FROM_RULES: OptionRules<FromOptions<unknown>> = {
+  watermarks: critical(
+    is.object("a strategy such as boundedDisorder(timestampOf, boundMs)", ["timestampOf", "after"]),
+    ["timestampOf", "timestamp", "timestamps", "eventTime", "watermarkStrategy"],
+  ),
+};
+
 /**
- * A program of sources, operators and sinks, as data: nothing runs yet.
+ * Creates an empty pipeline. Nothing runs until you pass it to `runPipeline`.
  *
- * Operators that are not `named` have ids of their kind and number. Name those with state: a change of
- * the program then leaves the others' ids as they are, and a checkpoint still fits.
+ * An operator's default ID is its kind and position, which changes when you edit the program. Call
+ * `named` on each stateful operator, so that existing checkpoints still match it.
  */
 export function createPipeline(): Pipeline {
   return new Pipeline();
 }
 
+/** A graph of sources, operators and sinks. */
 export class Pipeline {
   readonly #nodes: GraphNode[] = [];
   #deadLetters: DeadLetterSink | undefined;
 
-  from<T>(
-    source: Source<T>,
-    { watermarks = noEventTime<T>() }: FromOptions<T> = {},
-  ): DataStream<T> {
+  /** Adds a source and returns the stream of its records. */
+  from<T>(source: Source<T>, options: FromOptions<T> = {}): DataStream<T> {
     if (typeof source?.open !== "function") {
       throw new StreamError("invalid-option", "from takes a source, such as fromArray([1, 2])");
     }
+    const { watermarks } = validate.options("from", options, FROM_RULES);
     return this.add<T>({
       role: "source",
       kind: "source",
       inputs: [],
       source: source as unknown as Source<never>,
-      watermarks: watermarks as unknown as WatermarkStrategy<never>,
+      watermarks: watermarks ?? noEventTime(),
+      isUntimed: watermarks === undefined,
     });
   }
 
+  /** The nodes of the pipeline, including those that collect dead letters. */
   get graph(): Graph {
     return this.#deadLetters ? withDeadLetters(this.#nodes, this.#deadLetters) : this.#nodes;
   }
 
   /**
-   * Returns the graph for a run. Warns if the results of some operator reach no sink, which is not
-   * an error because a function may have side effects.
+   * Returns the graph for a run, after `checkGraph`.
    *
-   * @throws {StreamError} `invalid-graph` if the pipeline has no source
    * @internal
    */
   checkedGraph(): Graph {
-    if (this.#nodes.length === 0) {
-      throw new StreamError("invalid-graph", "the pipeline has no source; add one with from()");
-    }
-    const { graph } = this;
-    const read = new Set(this.#nodes.flatMap(({ inputs }) => inputs.map(({ from }) => from)));
-    const unread = this.#nodes.filter(({ role }, at) => role !== "sink" && !read.has(at));
-    if (unread.length > 0) {
-      const ids = unread.map(({ id }) => id).join(", ");
-      emitWarning(
-        "QUORATE_STREAM_NO_SINK",
-        `the output of ${ids} reaches no sink and is discarded; end the stream with .to(sink, id)`,
-      );
-    }
-    return graph;
+    checkGraph(this.#nodes);
+    return this.graph;
   }
 
   /**
-   * Records that any source or operator fails on go to `sink`, with its id, the error's message and the
-   * record's place, and are counted; those of operators with a policy of their own (`onError`) do as that
-   * says. Goes before the run's `onError`. What the sink guarantees holds for them, too.
+   * Sends every record that a source or operator fails on to `sink`, with the operator's ID, the
+   * error message and the record's place. Dead letters are counted, and have the delivery guarantee
+   * of the sink.
    *
-   * @throws {StreamError} `invalid-graph` if they have a sink already
+   * This overrides the run's `onError`. An operator's own `onError` overrides both.
+   *
+   * @throws {StreamError} `invalid-graph` if the pipeline already has a dead-letter sink
    */
   deadLettersTo(sink: Sink<DeadLetter>, id: string): this {
+    checkSink("deadLettersTo", sink, id);
     if (this.#deadLetters) {
-      throw new StreamError("invalid-graph", `dead letters go to ${this.#deadLetters.id} already`);
+      throw new StreamError("invalid-graph", `dead letters already go to ${this.#deadLetters.id}`);
     }
     this.#deadLetters = { sink, id };
     return this;
   }
 
-  /** The graph as Mermaid; with what `PipelineRun.metrics` tells, what each operator did or waits for. */
+  /**
+   * Describes the graph as a Mermaid flowchart. With the result of `PipelineRun.metrics`, it also
+   * shows each operator's counts and the source that it is waiting for.
+   */
   explain(metrics?: Pick<PipelineMetrics, "operators">): string {
-    return explained(this.graph, metrics);
+    return toMermaid(this.graph, metrics);
   }
 
   /** @internal */
@@ -108,17 +115,30 @@ export class Pipeline {
     inputs: readonly GraphInput[],
     create: (context: OperatorContext, next: Channel<Out>) => readonly Channel<never>[],
   ): DataStream<Out> {
-    return this.add({ role: "operator", kind, inputs, create: create });
+    return this.add({ role: "operator", kind, inputs, create });
+  }
+
+  /**
+   * Marks the operator of `stream` as one whose results depend on timestamps.
+   *
+   * @internal
+   */
+  requireEventTime<T>(stream: DataStream<T>): DataStream<T> {
+    const at = stream.output.from;
+    this.#nodes[at] = { ...(this.#nodes[at] as OperatorNode), usesEventTime: true };
+    return stream;
+  }
+
+  /** @internal */
+  checkSame(other: Pipeline): void {
+    if (other === this) return;
+    const message = "cannot combine streams of different pipelines; read both with one pipeline";
+    throw new StreamError("invalid-graph", message);
   }
 
   /** @internal */
   sink<T>(input: GraphInput, sink: Sink<T>, id: string): void {
-    if (typeof sink?.open !== "function" || typeof id !== "string" || id === "") {
-      throw new StreamError(
-        "invalid-option",
-        'to takes a sink and its id: to(new MemorySink(), "out")',
-      );
-    }
+    checkSink("to", sink, id);
     this.#nodes.push({
       role: "sink",
       kind: "sink",
@@ -135,12 +155,9 @@ export class Pipeline {
 
   /** @internal */
   addMigration(at: number, state: string, migration: StateMigration): void {
-    if (!(Number.isInteger(migration.version) && migration.version >= 2)) {
-      throw new StreamError(
-        "invalid-option",
-        `the version of state ${state} must be a whole number from 2`,
-      );
-    }
+    validate.argument("the name of a state", state, is.string);
+    validate.argument(`the version of state ${state}`, migration?.version, is.integer({ min: 2 }));
+    checkFunction(`migrate of state ${state}`, Reflect.get(migration, "migrate"));
     const node = this.#nodes[at] as GraphNode;
     this.#nodes[at] = { ...node, migrations: { ...node.migrations, [state]: migration } };
   }
@@ -152,6 +169,12 @@ export class Pipeline {
     }
     this.#nodes[at] = { ...(this.#nodes[at] as GraphNode), id };
   }
+}
+
+function checkSink<T>(method: string, sink: Sink<T>, id: string): void {
+  if (typeof sink?.open === "function" && typeof id === "string" && id !== "") return;
+  const message = `${method} takes a sink and its ID, such as ${method}(new MemorySink(), "out")`;
+  throw new StreamError("invalid-option", message);
 }
 
 type Unnamed<Node> = Node extends GraphNode ? Omit<Node, "id"> : never;

@@ -3,34 +3,39 @@ import { Validator } from "@quorate/runtime/options";
 import type { RecordPlace } from "./core/record-place.ts";
 
 /**
- * Why a call or a run failed. A closed list: callers may switch on it exhaustively.
+ * The reason why a call or a run failed. The list is closed, so a `switch` can be exhaustive.
  *
- * - `invalid-option`: an option or argument is out of its range; the message names it.
- * - `invalid-graph`: two operators have one id, or a stream of another pipeline is used.
- * - `invalid-timestamp`: a record's event time, a watermark or a timer's time is no number: text, a Date,
- *   null, NaN. The message has the value, `place` says which record's.
- * - `record-failed`: an operator's function threw; the message names the operator, `place` the record.
- * - `window-too-large`: a window keeps its elements and has as many as it may; the message names the
- *   operator, the window and its key. Raise `maxElements`, or aggregate.
- * - `timeout`: a call took longer than its `timeoutMs`, also in its last attempt.
- * - `source-failed`, `sink-failed`: reading, or writing and preparing, failed; the message names it.
- * - `commit-failed`: a sink could not commit a transaction of a checkpoint that is kept. Nothing is
- *   lost: the next (re)start commits it. The message names the sink and the transaction.
- * - `checkpoint-failed`: checkpoints could not be kept, or took longer than allowed.
- * - `damaged-checkpoint`: a kept checkpoint cannot be read, and going back behind it would repeat what
- *   sinks have committed. The message names the file.
- * - `incompatible-state`: a checkpoint does not fit this pipeline; the message names the operator.
- * - `state-failed`: state on disk could not be read, written or encoded; the message names the file and
- *   what to do. A restart fills it again from the checkpoint.
- * - `invalid-record`: a source could not decode a record; the message says where it is.
- * - `position-lost`: what follows a position is there no more (deleted, cut off, replaced).
- * - `transaction-lost`: what a checkpoint promised to commit cannot be committed any more.
- * - `in-use`: another run uses the same checkpoints; the message says which process. Stop that one, or
- *   give this one a folder of its own.
- * - `fenced`: another run of the same program has taken over; this one can write nothing.
- * - `unavailable`: what a connector reads or writes did not answer, or refused; `cause` says why.
- * - `restarts-exhausted`: the restart strategy gave up; the cause is the last failure.
- * - `worker-failed`: a thread ended by itself, or could not load the program.
+ * - `invalid-option`: an option or argument has the wrong type or range. The message names it.
+ * - `invalid-graph`: the pipeline has no source, two operators have the same ID, or streams of
+ *   different pipelines are combined.
+ * - `invalid-timestamp`: an event time, watermark or timer is not a number, but for example a
+ *   string, a `Date` or `NaN`. The message shows the value, and `place` locates the record.
+ * - `record-failed`: an operator's function threw or returned an invalid value, such as an invalid
+ *   key. The message names the operator, and `place` locates the record.
+ * - `window-too-large`: a window that stores its elements reached `maxElements`. The message names
+ *   the operator, window and key. Raise the limit, or aggregate.
+ * - `timeout`: an operation exceeded its time limit, such as the last attempt of
+ *   an asynchronous call.
+ * - `source-failed`, `sink-failed`: a source failed to read, or a sink failed to write or prepare.
+ *   The message names it.
+ * - `commit-failed`: a sink could not commit a transaction of a stored checkpoint. Nothing is lost,
+ *   because the next start commits it. The message names the sink and the transaction.
+ * - `checkpoint-failed`: a checkpoint could not be stored, or timed out.
+ * - `damaged-checkpoint`: a stored checkpoint is corrupt, and using an older one would repeat
+ *   output that sinks have committed. The message names the file.
+ * - `incompatible-state`: a checkpoint does not match the pipeline. The message names the operator.
+ * - `state-failed`: state could not be read, written or encoded. The message names the file or key.
+ *   A restart rebuilds the state on disk from the checkpoint.
+ * - `invalid-record`: a source could not decode a record. The message gives its location.
+ * - `position-lost`: the data after a saved position was deleted, truncated or replaced.
+ * - `transaction-lost`: a transaction that a checkpoint recorded can no longer be committed.
+ * - `in-use`: another run uses the same checkpoint directory. The message names its process. Stop
+ *   that run, or use a separate directory.
+ * - `fenced`: another run of the same program has taken over, and this one can no longer write.
+ * - `unavailable`: a connector's server did not respond, or rejected the request. See `cause`.
+ * - `restarts-exhausted`: the restart strategy allows no more restarts. `cause` is
+ *   the last failure.
+ * - `worker-failed`: a thread exited unexpectedly, or could not load the program.
  * - `closed`: the run has ended.
  */
 export type StreamErrorCode =
@@ -61,14 +66,14 @@ export interface StreamErrorOptions extends ErrorOptions {
   readonly place?: RecordPlace | undefined;
 }
 
-/** The only error that this package throws of its own. */
+/** The error class of this package. */
 export class StreamError extends QuorateError<StreamErrorCode> {
   static {
     brandError(this, "StreamError");
   }
 
   override readonly name = "StreamError";
-  /** Of `record-failed`: where the record was read, as far as it is known. */
+  /** Where the failed record was read, if that is known. */
   readonly place: RecordPlace | undefined;
 
   constructor(code: StreamErrorCode, message: string, options: StreamErrorOptions = {}) {

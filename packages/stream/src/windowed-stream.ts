@@ -1,5 +1,6 @@
-import type { Aggregate } from "./core/aggregate.ts";
-import type { OutputTag } from "./core/output-tag.ts";
+import { is } from "@quorate/runtime/options";
+import { accumulate, type Aggregate } from "./core/aggregate.ts";
+import { OUTPUT_TAG, type OutputTag } from "./core/output-tag.ts";
 import type { Key } from "./core/state/key-groups.ts";
 import { isEndless, type WindowAssigner } from "./core/windows/assigners.ts";
 import { elementsOf, reducing, valuesOf } from "./core/windows/contents.ts";
@@ -14,11 +15,15 @@ import { type WindowOf, WindowOperator, type WindowSpec } from "./core/windows/w
 import type { DataStream } from "./data-stream.ts";
 import type { GraphInput } from "./graph.ts";
 import type { Pipeline } from "./pipeline.ts";
-import { StreamError } from "./stream-error.ts";
-import { checkEmits } from "./check-function.ts";
-import { checkNumbers } from "./check-numbers.ts";
+import { checkAggregate, checkEmits, checkFunction, checkMethods } from "./check-function.ts";
+import { StreamError, validate } from "./stream-error.ts";
+import { warnNoTrigger } from "./warnings.ts";
 
-/** @internal Where windows are in a pipeline, and what is known of them. */
+/**
+ * The input and the settings of a window operator.
+ *
+ * @internal
+ */
 export interface Windowing<K, T> {
   readonly pipeline: Pipeline;
   readonly input: GraphInput;
@@ -31,7 +36,7 @@ export interface Windowing<K, T> {
   readonly maxElements?: number;
 }
 
-/** Puts out any number of results of a window; `elements` are in the order in which they came. */
+/** Emits any number of results for a window. `elements` are in arrival order. */
 export type WindowFunction<K, T, Out> = (
   elements: readonly T[],
   window: WindowOf<K>,
@@ -40,7 +45,9 @@ export type WindowFunction<K, T, Out> = (
 
 const MAX_ELEMENTS = 1_000_000;
 
-/** Windows of each key; each method returns a new description. */
+/**
+ * The windows of a keyed stream. Each setting returns a new object and leaves this one unchanged.
+ */
 export class WindowedStream<K extends Key, T> {
   readonly #windowing: Windowing<K, T>;
 
@@ -49,38 +56,54 @@ export class WindowedStream<K extends Key, T> {
     this.#windowing = windowing;
   }
 
-  /** @default at the window's end; of global windows: never */
+  /** Sets when a window emits. By default it emits at its end, and a global window never does. */
   trigger(trigger: Trigger<T>): WindowedStream<K, T> {
+    checkMethods("the trigger", trigger, ["onRecord"], ["onTimer"]);
     return this.#with({ trigger });
   }
 
-  /** How long a complete window is kept: a late record of that time makes it emit again. */
+  /**
+   * Retains each complete window for this much event time. A late record that arrives in that
+   * period makes the window emit again.
+   *
+   * @default 0
+   */
   allowedLateness(allowedLatenessMs: number): WindowedStream<K, T> {
-    checkNumbers({ allowedLatenessMs }, { from: 0 });
+    validate.argument("allowedLatenessMs", allowedLatenessMs, is.number({ min: 0, max: Infinity }));
     return this.#with({ allowedLatenessMs });
   }
 
-  /** Records that come too late go to this side output of the result. */
+  /** Sends records that are too late for all their windows to a side output of the result. */
   lateTo(lateTag: OutputTag<T>): WindowedStream<K, T> {
+    validate.argument("the tag of lateTo", lateTag, OUTPUT_TAG);
     return this.#with({ lateTag });
   }
 
-  /** Drops elements when a window emits. It then keeps its elements, aggregated or not. */
+  /**
+   * Removes elements when a window emits. With an evictor, windows store all their elements, even
+   * for `aggregate` and `reduce`.
+   */
   evictor(evictor: Evictor<T>): WindowedStream<K, T> {
+    checkMethods("the evictor", evictor, ["keep"]);
+    validate.argument("when of the evictor", evictor.when, is.oneOf("before", "after"));
     return this.#with({ evictor });
   }
 
   /**
-   * Most elements that a window of a key may keep; one more fails the job with `window-too-large`.
-   * Windows keep their elements for `process` and for evictors only.
+   * Limits the elements that one window of one key stores. The next record fails with
+   * `window-too-large`. Windows store elements only for `process` and for evictors.
    *
    * @default 1,000,000
    */
   maxElements(maxElements: number): WindowedStream<K, T> {
-    checkNumbers({ maxElements }, { from: 1 });
+    validate.argument("maxElements", maxElements, is.number({ min: 1, max: Infinity }));
     return this.#with({ maxElements });
   }
 
+  /**
+   * Aggregates each window incrementally, storing only the accumulator. `result` can combine the
+   * aggregate with the window's key and times.
+   */
   aggregate<Acc, Agg>(aggregate: Aggregate<T, Acc, Agg>): DataStream<Agg>;
   aggregate<Acc, Agg, Out>(
     aggregate: Aggregate<T, Acc, Agg>,
@@ -90,15 +113,18 @@ export class WindowedStream<K extends Key, T> {
     aggregate: Aggregate<T, Acc, Agg>,
     result: (value: Agg, window: WindowOf<K>) => unknown = (value) => value,
   ): DataStream<unknown> {
+    checkAggregate(aggregate);
+    checkFunction("the result function of a window", result);
     const { assigner, evictor } = this.#windowing;
     if (evictor) {
-      const { create, add, result: resultOf } = aggregate;
       return this.process((elements, window, emit) => {
-        emit(result(resultOf(elements.reduce((acc, value) => add(acc, value), create())), window));
+        let accumulator = aggregate.create();
+        for (const value of elements) accumulator = accumulate(aggregate, accumulator, value);
+        emit(result(aggregate.result(accumulator), window));
       });
     }
     if (assigner.isMerging && !aggregate.merge) {
-      throw new StreamError("invalid-option", "session windows need an aggregate with merge");
+      throw new StreamError("invalid-option", "session windows need an aggregate with merge(a, b)");
     }
     return this.#operator<Acc, Agg, unknown>({
       aggregate,
@@ -107,6 +133,7 @@ export class WindowedStream<K extends Key, T> {
     });
   }
 
+  /** Same as `aggregate`, with the first record of each window as the initial value. */
   reduce(reduce: (before: T, value: T) => T): DataStream<T>;
   reduce<Out>(
     reduce: (before: T, value: T) => T,
@@ -116,10 +143,11 @@ export class WindowedStream<K extends Key, T> {
     reduce: (before: T, value: T) => T,
     result: (value: T, window: WindowOf<K>) => T = (value) => value,
   ): DataStream<T> {
+    checkFunction("reduce", reduce);
     return this.aggregate(reducing(reduce), result);
   }
 
-  /** Keeps all elements of a window: prefer `aggregate` where that is enough. */
+  /** Calls `process` with all elements of a window. `aggregate` needs less memory. */
   process<Out>(process: WindowFunction<K, T, Out>): DataStream<Out> {
     checkEmits("process", process, "elements, window, emit");
     const { evictor, maxElements = MAX_ELEMENTS } = this.#windowing;
@@ -144,16 +172,19 @@ export class WindowedStream<K extends Key, T> {
   ): DataStream<Out> {
     const { pipeline, input, keyOf, assigner, trigger, lateTag } = this.#windowing;
     const { allowedLatenessMs = 0 } = this.#windowing;
-    const whole: WindowSpec<K, T, Acc, Agg, Out> = {
+    const isGlobal = isEndless(assigner);
+    if (isGlobal && !trigger) warnNoTrigger();
+    const fullSpec: WindowSpec<K, T, Acc, Agg, Out> = {
       ...spec,
       assigner,
       trigger: trigger ?? defaultTrigger(assigner),
       allowedLatenessMs,
       lateTag,
     };
-    return pipeline.operator<Out>("window", [input], (context, next) => [
-      new WindowOperator(context, next, keyOf, whole),
+    const results = pipeline.operator<Out>("window", [input], (context, next) => [
+      new WindowOperator(context, next, keyOf, fullSpec),
     ]);
+    return assigner.domain === "event" && !isGlobal ? pipeline.requireEventTime(results) : results;
   }
 
   #with(change: Partial<Windowing<K, T>>): WindowedStream<K, T> {

@@ -1,60 +1,85 @@
+import { is, type OptionRules } from "@quorate/runtime/options";
+import { checkFunction } from "../check-function.ts";
+import { POSITIVE_OR_INFINITY } from "../check-values.ts";
+import { validate } from "../stream-error.ts";
 import type { CallContext } from "./attempt.ts";
-import { checkNumbers } from "../check-numbers.ts";
 
 /**
- * Makes one record of one, later. A call is made again after a crash, a timeout or a failure: what it
- * does elsewhere should be idempotent. May return without a promise what it has at hand.
+ * Computes one result for a record, as a promise or directly. The call is repeated after a crash, a
+ * timeout or a failure, so its side effects should be idempotent.
  */
 export type AsyncCall<In, Out> = (value: In, context: CallContext) => Out | PromiseLike<Out>;
 
 export interface AsyncMapOptions<In, Out> {
   /**
-   * `unordered`: a record goes on as soon as its call has returned; watermarks still do not overtake
-   * records, nor records them.
+   * With `"unordered"`, a result is emitted as soon as its call returns. Records and watermarks
+   * never overtake each other in either mode.
    *
    * @default "ordered"
    */
   readonly order?: "ordered" | "unordered";
   /**
-   * Most calls at a time. No batch is read while more records wait, so those that wait for a call are
-   * at most what one batch makes. A whole number from 1.
+   * Maximum number of concurrent calls, at least 1. Reading pauses while a record waits for a free
+   * slot, so the waiting records come from one batch at most.
    *
    * @default 100
    */
   readonly maxInFlight?: number;
-  /** Of each attempt, in processing time: looked at once a tick. @default Infinity */
+  /**
+   * Timeout per attempt, in ms of processing time. It is checked at each tick of the run.
+   *
+   * @default Infinity
+   */
   readonly timeoutMs?: number;
-  /** Attempts after the first one. @default 0 */
+  /**
+   * Maximum number of attempts after the first.
+   *
+   * @default 0
+   */
   readonly maxRetries?: number;
-  /** Between two attempts, in processing time. @default 0 */
+  /**
+   * Delay before each retry, in ms of processing time.
+   *
+   * @default 0
+   */
   readonly retryDelayMs?: number;
   /**
-   * What to put out when the last attempt failed (with a `StreamError` of code `timeout`, or what the
-   * call rejected with).
+   * Returns the result for a record whose last attempt failed. `error` is the reason for the
+   * rejection, or a `StreamError` with the code `timeout`.
    *
-   * @default the job fails with that error
+   * @default the operator's error policy handles the record
    */
   readonly onFailure?: (value: In, error: unknown) => Out;
 }
 
-export type ValidAsyncMapOptions<In, Out> = Required<Omit<AsyncMapOptions<In, Out>, "onFailure">> &
+export type CheckedAsyncOptions<In, Out> = Required<Omit<AsyncMapOptions<In, Out>, "onFailure">> &
   Pick<AsyncMapOptions<In, Out>, "onFailure">;
 
-/** @throws {StreamError} `invalid-option` */
-export function validated<In, Out>(
+export const ASYNC_RULES: OptionRules<AsyncMapOptions<unknown, unknown>> = {
+  order: is.oneOf("ordered", "unordered"),
+  maxInFlight: is.integer({ min: 1 }),
+  timeoutMs: POSITIVE_OR_INFINITY,
+  maxRetries: is.integer({ min: 0 }),
+  retryDelayMs: is.number({ min: 0 }),
+  onFailure: is.function,
+};
+
+/**
+ * Validates the options and applies the defaults.
+ *
+ * @throws {StreamError} `invalid-option`
+ */
+export function checkAsyncOptions<In, Out>(
   options: AsyncMapOptions<In, Out>,
-): ValidAsyncMapOptions<In, Out> {
-  const { maxInFlight = 100, timeoutMs = Infinity, maxRetries = 0, retryDelayMs = 0 } = options;
-  checkNumbers({ maxInFlight }, { from: 1, isWhole: true });
-  checkNumbers({ timeoutMs }, { above: 0 });
-  checkNumbers({ maxRetries }, { from: 0, isWhole: true });
-  checkNumbers({ retryDelayMs }, { from: 0, isFinite: true });
+): CheckedAsyncOptions<In, Out> {
+  const given = validate.options("asyncMap", options, ASYNC_RULES);
+  if (given.onFailure) checkFunction("onFailure", given.onFailure);
   return {
     order: "ordered",
-    ...options,
-    maxInFlight,
-    timeoutMs,
-    maxRetries,
-    retryDelayMs,
+    maxInFlight: 100,
+    timeoutMs: Infinity,
+    maxRetries: 0,
+    retryDelayMs: 0,
+    ...given,
   };
 }

@@ -3,65 +3,63 @@ import type { Deferral, Deferred } from "../core/deferred.ts";
 import type { OperatorContext } from "../core/operator-context.ts";
 import { encodeState, NO_GROUPS } from "../core/state/layer.ts";
 import { StreamError } from "../stream-error.ts";
-import {
-  type AsyncCall,
-  type AsyncMapOptions,
-  validated,
-  type ValidAsyncMapOptions,
-} from "./async-map-options.ts";
+import type { AsyncCall, CheckedAsyncOptions } from "./async-map-options.ts";
 import { Attempt } from "./attempt.ts";
 
-/** A record or control event that waits for its turn to go on. */
+/** A record or control event in the output queue. */
 type Entry<In, Out> = RecordEntry<In, Out> | { readonly watermarkMs: number } | "idle" | "end";
 
 interface RecordEntry<In, Out> {
   readonly value: In;
   readonly timestampMs: number;
   attempts: number;
-  /** Undefined while it waits for a call, its first or the next. */
+  /** The call in flight. `undefined` before the first attempt and between attempts. */
   attempt: Attempt<Out> | undefined;
-  /** Processing time of the next attempt, after one that failed. */
+  /** The processing time at which to retry a failed attempt. */
   retryAtMs: number;
   result: { readonly value: Out } | undefined;
   failure: { readonly error: unknown } | undefined;
 }
 
-/** What a checkpoint has: calls are made again after a restore, whether or not they had returned. */
+/**
+ * The checkpointed queue. A restore repeats all of its calls, including those that had returned.
+ */
 interface OwnState {
   readonly entries: readonly ({ value: unknown; timestampMs: number } | { watermarkMs: number })[];
 }
 
 /**
- * Calls that return promises, some at a time. Records wait in a queue with the watermarks between
- * them: in `ordered` mode all go on in their order, in `unordered` mode a record may overtake others
- * but no watermark does. A barrier overtakes all: what waits is in the checkpoint.
+ * Runs asynchronous calls concurrently. Records wait in a queue, together with the watermarks
+ * between them. In `ordered` mode, everything leaves in order. In `unordered` mode, records may
+ * overtake each other, but not a watermark. A barrier overtakes the whole queue, which is saved
+ * in the checkpoint.
  *
- * Source: Flink's `AsyncWaitOperator`.
+ * Modeled on Flink's `AsyncWaitOperator`.
  */
 export class AsyncMapOperator<In, Out> implements Channel<In>, Deferred {
   readonly #context: OperatorContext;
   readonly #next: Channel<Out>;
   readonly #call: AsyncCall<In, Out>;
-  readonly #options: ValidAsyncMapOptions<In, Out>;
+  readonly #options: CheckedAsyncOptions<In, Out>;
   #queue: Entry<In, Out>[] = [];
-  /** Records that had no call yet, the next one first. */
+  /** Records whose first call has not started, oldest first. */
   readonly #waiting: RecordEntry<In, Out>[] = [];
-  /** Calls, and pauses before the next attempt. */
+  /** Number of records with a call in flight or a retry pending. */
   #inFlight = 0;
   #isStarting = false;
   readonly #deferral: Deferral;
-  #hasNews = false;
+  #needsFlush = false;
 
   constructor(
     context: OperatorContext,
     next: Channel<Out>,
     call: AsyncCall<In, Out>,
-    options: AsyncMapOptions<In, Out>,
+    options: CheckedAsyncOptions<In, Out>,
   ) {
     this.#context = context;
     this.#next = next;
     this.#call = call;
-    this.#options = validated(options);
+    this.#options = options;
     this.#deferral = context.defer(this);
     this.#restore();
     context.processingTime.onTick((nowMs) => this.#tick(nowMs));
@@ -74,7 +72,7 @@ export class AsyncMapOperator<In, Out> implements Channel<In>, Deferred {
   record(value: In, timestampMs: number): void {
     this.#add(value, timestampMs);
     this.#start();
-    // A call that returned at once, with nothing before it, need not wait for the driver.
+    // If the call returned synchronously and the queue was empty, emit its result right away.
     if (this.#queue.length === 1) this.flush();
   }
 
@@ -93,7 +91,7 @@ export class AsyncMapOperator<In, Out> implements Channel<In>, Deferred {
   barrier(checkpointId: number): void {
     const entries: OwnState["entries"][number][] = [];
     for (const entry of this.#queue) {
-      // Idleness and the end are told again after a restore, by those who told it.
+      // Upstream nodes send idleness and the end again after a restore.
       if (typeof entry === "string") continue;
       if ("watermarkMs" in entry) entries.push(entry);
       else entries.push({ value: entry.value, timestampMs: entry.timestampMs });
@@ -106,8 +104,8 @@ export class AsyncMapOperator<In, Out> implements Channel<In>, Deferred {
   }
 
   flush(): boolean {
-    if (!this.#hasNews) return false;
-    this.#hasNews = false;
+    if (!this.#needsFlush) return false;
+    this.#needsFlush = false;
     const before = this.#queue.length;
     if (this.#options.order === "ordered") this.#flushOrdered();
     else this.#flushUnordered();
@@ -122,21 +120,21 @@ export class AsyncMapOperator<In, Out> implements Channel<In>, Deferred {
   }
 
   #flushUnordered(): void {
-    const kept: Entry<In, Out>[] = [];
-    let isBehindControl = false;
+    const remaining: Entry<In, Out>[] = [];
+    let isAfterControl = false;
     for (const entry of this.#queue) {
-      const mustWait = isBehindControl || (!isRecord(entry) && kept.length > 0);
+      const mustWait = isAfterControl || (!isRecord(entry) && remaining.length > 0);
       if (!mustWait && this.#forward(entry)) continue;
-      isBehindControl ||= !isRecord(entry);
-      kept.push(entry);
+      isAfterControl ||= !isRecord(entry);
+      remaining.push(entry);
     }
-    this.#queue = kept;
+    this.#queue = remaining;
   }
 
-  /** False: it has to wait. */
+  /** Sends an entry downstream. Returns false if the entry must wait. */
   #forward(entry: Entry<In, Out>): boolean {
     if (this.#context.flow.blocked > 0) {
-      this.#hasNews = true;
+      this.#needsFlush = true;
       return false;
     }
     if (entry === "idle") this.#next.idle();
@@ -155,7 +153,7 @@ export class AsyncMapOperator<In, Out> implements Channel<In>, Deferred {
   #control(entry: Entry<In, Out>): void {
     this.#queue.push(entry);
     if (this.#queue.length > 1) return;
-    this.#hasNews = true;
+    this.#needsFlush = true;
     this.flush();
   }
 
@@ -174,9 +172,9 @@ export class AsyncMapOperator<In, Out> implements Channel<In>, Deferred {
     return entry;
   }
 
-  /** Makes calls until as many are in flight as may be. */
+  /** Starts calls until `maxInFlight` is reached. */
   #start(): void {
-    // A call that returns at once comes back here.
+    // A call that returns synchronously re-enters this method.
     if (this.#isStarting) return;
     this.#isStarting = true;
     while (this.#inFlight < this.#options.maxInFlight) {
@@ -227,7 +225,7 @@ export class AsyncMapOperator<In, Out> implements Channel<In>, Deferred {
   #done(): void {
     this.#inFlight--;
     this.#start();
-    this.#hasNews = true;
+    this.#needsFlush = true;
     this.#deferral.wake();
   }
 
@@ -239,8 +237,8 @@ export class AsyncMapOperator<In, Out> implements Channel<In>, Deferred {
         entry.retryAtMs = Infinity;
         this.#attempt(entry);
       } else if (entry.attempt && entry.attempt.deadlineMs <= nowMs) {
-        const text = `${this.#context.id}: a call took longer than ${timeoutMs} ms`;
-        entry.attempt.giveUp(new StreamError("timeout", text));
+        const text = `${this.#context.id}: the call timed out after ${timeoutMs} ms (timeoutMs)`;
+        entry.attempt.abort(new StreamError("timeout", text));
       }
     }
   }
@@ -252,13 +250,15 @@ export class AsyncMapOperator<In, Out> implements Channel<In>, Deferred {
       if (at % subtasks !== subtask) return;
       for (const entry of entries) {
         if (!("watermarkMs" in entry)) this.#add(entry.value as In, entry.timestampMs);
-        // Those of several subtasks have no common order; later ones follow.
-        else if (states.length === subtasks && entry.watermarkMs < Infinity)
+        // Watermarks of different subtasks have no common order, so rescaling discards them. The
+        // final watermark is discarded too, because this run may have more input.
+        else if (states.length === subtasks && entry.watermarkMs < Infinity) {
           this.#queue.push(entry);
+        }
       }
     });
-    // A watermark that waited for room waits for no call.
-    this.#hasNews = this.#queue.length > 0;
+    // The queue may hold only a watermark, and then no call would trigger the flush.
+    this.#needsFlush = this.#queue.length > 0;
     this.#start();
   }
 }

@@ -1,27 +1,30 @@
 import { isPromiseLike } from "./is-promise-like.ts";
 
-/** What an asynchronous call is told besides its value. */
+/** The second argument of an asynchronous call. */
 export interface CallContext {
-  /** Aborts when the call is given up: it timed out. Made when it is first asked for. */
+  /** Aborts when the attempt times out. */
   readonly signal: AbortSignal;
 }
 
-/** One call, until it settles or is given up. */
+/** One attempt of a call, which either settles or is aborted. */
 export class Attempt<Out> implements CallContext {
   readonly deadlineMs: number;
-  #abort: AbortController | undefined;
+  #controller: AbortController | undefined;
   #fail: ((error: unknown) => void) | undefined;
 
   constructor(deadlineMs: number) {
     this.deadlineMs = deadlineMs;
   }
 
+  /** Created on first use, because most calls do not need one. */
   get signal(): AbortSignal {
-    this.#abort ??= new AbortController();
-    return this.#abort.signal;
+    this.#controller ??= new AbortController();
+    return this.#controller.signal;
   }
 
-  /** Calls one of `succeed` and `fail` once; at once if `call` returned no promise, or threw. */
+  /**
+   * Calls `succeed` or `fail` once. Does so synchronously if `call` throws or returns no promise.
+   */
   run(
     call: () => Out | PromiseLike<Out>,
     succeed: (value: Out) => void,
@@ -41,11 +44,13 @@ export class Attempt<Out> implements CallContext {
     );
   }
 
-  /** What it comes to later has no effect. */
-  giveUp(reason: Error): void {
+  /** Fails the attempt. A result that arrives later is ignored. */
+  abort(reason: Error): void {
     const fail = this.#fail;
+    this.#controller ??= new AbortController();
+    // Abort first: an immediate retry must not find this attempt's lookup in the cache.
+    this.#controller.abort(reason);
     this.#settle(() => fail?.(reason));
-    this.#abort?.abort(reason);
   }
 
   #settle(then: () => void): void {

@@ -1,29 +1,29 @@
 import { isPromiseLike } from "./is-promise-like.ts";
-import { checkNumbers } from "../check-numbers.ts";
 
 export interface LookupCacheOptions {
-  /** Most keys that are remembered; one more forgets the one that was used least recently. */
+  /** Maximum number of cached keys. Beyond it, the least recently used key is evicted. */
   readonly maxEntries: number;
-  /** Processing time after which a value is looked up anew. @default Infinity */
+  /**
+   * How long a cached value is used, in ms of processing time.
+   *
+   * @default Infinity
+   */
   readonly ttlMs?: number;
 }
 
 interface Cached<V> {
   readonly expiresAtMs: number;
-  /** A promise until it has resolved: equal keys in flight share one look-up. */
+  /** A promise until the lookup resolves, so that concurrent records of one key share it. */
   value: V | PromiseLike<V>;
 }
 
-/** What was looked up lately, by key. Not part of checkpoints. A look-up that failed is forgotten. */
+/** An LRU cache of lookup results. It is not checkpointed, and does not cache failures. */
 export class LookupCache<K, V> {
   readonly #entries = new Map<K, Cached<V>>();
   readonly #maxEntries: number;
   readonly #ttlMs: number;
 
-  /** @throws {StreamError} `invalid-option` */
   constructor({ maxEntries, ttlMs = Infinity }: LookupCacheOptions) {
-    checkNumbers({ maxEntries }, { from: 0, isWhole: true });
-    checkNumbers({ ttlMs }, { above: 0 });
     this.#maxEntries = maxEntries;
     this.#ttlMs = ttlMs;
   }
@@ -32,12 +32,12 @@ export class LookupCache<K, V> {
     return this.#entries.size;
   }
 
-  /** A look-up that is given up (`givenUp` aborts) is made again by the next who asks. */
+  /** Returns the cached value, or calls `lookUp`. A lookup whose signal aborts is evicted. */
   get(
     key: K,
     nowMs: number,
     lookUp: () => V | PromiseLike<V>,
-    givenUp: () => AbortSignal,
+    getSignal: () => AbortSignal,
   ): V | PromiseLike<V> {
     const cached = this.#entries.get(key);
     if (cached) this.#entries.delete(key);
@@ -47,12 +47,12 @@ export class LookupCache<K, V> {
     }
     const value = lookUp();
     if (this.#maxEntries > 0) {
-      this.#put(key, { value, expiresAtMs: nowMs + this.#ttlMs }, givenUp);
+      this.#put(key, { value, expiresAtMs: nowMs + this.#ttlMs }, getSignal);
     }
     return value;
   }
 
-  #put(key: K, cached: Cached<V>, givenUp: () => AbortSignal): void {
+  #put(key: K, cached: Cached<V>, getSignal: () => AbortSignal): void {
     if (this.#entries.size >= this.#maxEntries) {
       const [oldest] = this.#entries.keys();
       this.#entries.delete(oldest as K);
@@ -60,10 +60,10 @@ export class LookupCache<K, V> {
     this.#entries.set(key, cached);
     const { value } = cached;
     if (!isPromiseLike(value)) return;
-    const forget = (): void => {
+    const evict = (): void => {
       if (this.#entries.get(key) === cached) this.#entries.delete(key);
     };
-    givenUp().addEventListener("abort", forget, { once: true });
-    value.then((found) => void (cached.value = found), forget);
+    getSignal().addEventListener("abort", evict, { once: true });
+    value.then((found) => void (cached.value = found), evict);
   }
 }

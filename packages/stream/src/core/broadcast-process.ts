@@ -1,20 +1,24 @@
+import { checkMethods } from "../check-function.ts";
 import type { Channel } from "./channel.ts";
 import { FunctionOperator, type ProcessContext, type TimerFunction } from "./function-operator.ts";
 import { Inputs, type InputsState } from "./inputs.ts";
 import type { OperatorContext } from "./operator-context.ts";
 import type { Key } from "./state/key-groups.ts";
 
+/** The handlers for a keyed stream that is connected to a broadcast stream. */
 export interface BroadcastProcessFunction<In, Rule, StateKey, StateValue> extends TimerFunction {
   onRecord(value: In, timestampMs: number): void;
   /**
-   * `state` is the broadcast state, here to be written. There is no current key: states and timers
-   * must not be used. All subtasks are given the same broadcast records and must do the same, so that
-   * their broadcast states are the same.
+   * Updates the broadcast state. There is no current key, so keyed state and timers are not
+   * available. Every subtask receives the same records and must make the same changes.
    */
   onBroadcast(value: Rule, timestampMs: number, state: Map<StateKey, StateValue>): void;
 }
 
-/** `state` is the broadcast state: plain data, kept whole in each checkpoint. */
+/**
+ * Called once per subtask. `state` is the broadcast state, which must be data that the codec can
+ * encode. Every checkpoint stores it in full.
+ */
 export type BroadcastProcessFactory<K extends Key, In, Rule, StateKey, StateValue, Out> = (
   context: ProcessContext<K, Out>,
   state: ReadonlyMap<StateKey, StateValue>,
@@ -25,7 +29,7 @@ interface OwnState {
   readonly broadcast: ReadonlyMap<unknown, unknown>;
 }
 
-/** A keyed input, and one that all subtasks are given whole. */
+/** Runs a process function on a keyed input and a broadcast input. */
 export class BroadcastProcessOperator<
   K extends Key,
   In,
@@ -46,6 +50,7 @@ export class BroadcastProcessOperator<
   ) {
     super(context, next);
     const process = factory(this.processContext(), this.#broadcast);
+    checkMethods(context.id, process, ["onRecord", "onBroadcast"], ["onTimer"]);
     this.timerFunction = process;
     this.inputs = new Inputs(this, [
       (value: In, timestampMs) => {
@@ -74,7 +79,7 @@ export class BroadcastProcessOperator<
       subtask,
       subtasks,
     );
-    // It is the same in all subtasks: the barrier is at one place of the broadcast stream.
+    // All subtasks saved the same state, because they saw the barrier at the same position.
     for (const [key, value] of (states[0] as OwnState).broadcast) {
       this.#broadcast.set(key as StateKey, value as StateValue);
     }

@@ -1,19 +1,19 @@
 /**
- * One edge of a running pipeline: what an operator calls to hand on to the next. Records, watermarks
- * and barriers travel in one order, as method calls, so a chain of operators is a chain of calls and
- * nothing is allocated, queued or awaited between them.
+ * One edge of a running pipeline, which an operator calls to send its output downstream. Records,
+ * watermarks and barriers are method calls in a single order, so nothing is allocated, queued or
+ * awaited between chained operators.
  *
- * Source: P. Carbone et al., "State Management in Apache Flink", VLDB 10(12), 2017, section 3.
+ * See P. Carbone et al., "State Management in Apache Flink", VLDB 10(12), 2017, section 3.
  */
 export interface Channel<T> {
-  /** `timestampMs`: event time, in milliseconds of any epoch. */
+  /** `timestampMs` is the event time, in milliseconds since any epoch. */
   record(value: T, timestampMs: number): void;
-  /** No record with a timestamp of `ms` or less follows, except late ones. Never goes back. */
+  /** Any later record with a timestamp of `ms` or less is late. Watermarks never decrease. */
   watermark(ms: number): void;
-  /** This input no longer holds its reader's watermark back, until its next watermark. */
+  /** Stops this input from holding back the reader's watermark, until its next watermark. */
   idle(): void;
-  /** What came before belongs to checkpoint `checkpointId`, what follows does not. */
+  /** Checkpoint `checkpointId` covers everything before this call, and nothing after it. */
   barrier(checkpointId: number): void;
-  /** Nothing follows. Comes after a watermark of `Infinity`. */
+  /** Ends the input. Follows a watermark of `Infinity`. */
   end(): void;
 }

@@ -1,28 +1,28 @@
-import { checkHandlers } from "../check-function.ts";
+import { checkMethods } from "../check-function.ts";
 import type { Channel } from "./channel.ts";
 import { FunctionOperator, type ProcessContext, type TimerFunction } from "./function-operator.ts";
 import { Inputs, type InputsState } from "./inputs.ts";
 import type { OperatorContext } from "./operator-context.ts";
 import type { Key } from "./state/key-groups.ts";
 
-/** State and timers are of one key, whichever side its records come from. */
+/** The handlers for two connected streams. Both share the state and timers of each key. */
 export interface CoProcessFunction<Left, Right> extends TimerFunction {
   onLeft(value: Left, timestampMs: number): void;
   onRight(value: Right, timestampMs: number): void;
 }
 
-/** Called once a subtask, before the first record; states are declared here. */
+/** Called once per subtask, before the first record. Declare all states here. */
 export type CoProcessFactory<K extends Key, Left, Right, Out> = (
   context: ProcessContext<K, Out>,
 ) => CoProcessFunction<Left, Right>;
 
-/** How each side finds its key. */
+/** The key functions of the two inputs. */
 export interface CoKeys<K, Left, Right> {
   readonly left: (value: Left) => K;
   readonly right: (value: Right) => K;
 }
 
-/** Two inputs of different types, one state. */
+/** Runs a process function on two keyed inputs. */
 export class CoProcessOperator<K extends Key, Left, Right, Out> extends FunctionOperator<K, Out> {
   readonly inputs: Inputs;
   protected readonly timerFunction: CoProcessFunction<Left, Right>;
@@ -36,7 +36,7 @@ export class CoProcessOperator<K extends Key, Left, Right, Out> extends Function
     super(context, next);
     const process = factory(this.processContext());
     this.timerFunction = process;
-    checkHandlers(context.id, process, ["onLeft", "onRight"]);
+    checkMethods(context.id, process, ["onLeft", "onRight"], ["onTimer"]);
     this.inputs = new Inputs(this, [
       (value: Left, timestampMs) => {
         this.timestampMs = timestampMs;

@@ -1,24 +1,24 @@
 import type { OnRecordError } from "./operator-input.ts";
 
-/** An operator that hands records on later than they come, when what it waits for elsewhere is there. */
+/** An operator that holds records until an asynchronous result arrives. */
 export interface Deferred {
-  /** Records that came and were not handed on yet. */
+  /** Number of queued records and control events. */
   readonly size: number;
   /**
-   * Hands on what is complete; whether anything was. Called between batches, while what follows has
-   * room; it should stop once that has none any more.
+   * Emits completed records, and returns whether it emitted any. Called between batches while there
+   * is no backpressure. It should stop when backpressure starts.
    *
    * @throws {StreamError} `record-failed`
    */
   flush(): boolean;
 }
 
-/** What such an operator may do about those that drive it. */
+/** Lets a `Deferred` operator control the job that drives it. */
 export interface Deferral {
-  /** Holds all that comes to the operator while it is on. */
+  /** Turns backpressure on the operator's input on or off. */
   hold(isOn: boolean): void;
-  /** There is something to flush. */
+  /** Requests a call of `flush`. */
   wake(): void;
-  /** What the error policy says about a record that failed: throws, or it is dealt with. */
+  /** Applies the error policy to a failed record. Throws if the run must fail. */
   readonly failed: OnRecordError;
 }

@@ -1,4 +1,5 @@
-import { shown } from "../check-numbers.ts";
+import { messageOf } from "@quorate/runtime/options";
+import { formatValue } from "../check-values.ts";
 import { StreamError } from "../stream-error.ts";
 import type { Channel } from "./channel.ts";
 import type { OnRecordError } from "./operator-input.ts";
@@ -6,7 +7,7 @@ import type { OutputTag } from "./output-tag.ts";
 import type { ErrorPolicy, RecordPlace } from "./record-place.ts";
 
 export interface ErrorPolicyContext {
-  /** Id of the operator. */
+  /** The ID of the operator. */
   readonly id: string;
   readonly policy: ErrorPolicy;
   readonly place: () => RecordPlace | undefined;
@@ -15,16 +16,16 @@ export interface ErrorPolicyContext {
   readonly countFailed: (tag?: OutputTag<unknown>) => void;
 }
 
-/** What an operator's policy does about a record on which it threw. */
+/** Creates the handler that applies an operator's error policy to a failed record. */
 export function onRecordError(context: ErrorPolicyContext): OnRecordError {
   const { id, policy, sideOutput, countFailed } = context;
   return (error, record, timestampMs) => {
-    // It failed further down the chain, where the policy was to fail.
+    // A downstream operator with the policy "fail" threw this error.
     if (isFailure(error)) throw error;
     const place = context.place();
-    // A state that could not be read, or is another version's, is not the record's fault.
-    const isOfState = error instanceof StreamError && OF_STATE.has(error.code);
-    if (policy === "fail" || isOfState) throw recordFailed(id, error, place, record);
+    // Unreadable or incompatible state is not the fault of the record.
+    const isStateError = error instanceof StreamError && STATE_ERRORS.has(error.code);
+    if (policy === "fail" || isStateError) throw recordFailed(id, error, place, record);
     if (policy === "skip") return countFailed();
     countFailed(policy.deadLetter);
     const letter = { record, timestampMs, operator: id, message: messageOf(error), place };
@@ -32,17 +33,17 @@ export function onRecordError(context: ErrorPolicyContext): OnRecordError {
   };
 }
 
-/** Letters of a record in a message. */
-const MOST_OF_RECORD = 200;
+/** Maximum length of a record in an error message. */
+const MAX_RECORD_CHARACTERS = 200;
 
-const OF_STATE: ReadonlySet<string> = new Set(["state-failed", "incompatible-state"]);
+const STATE_ERRORS: ReadonlySet<string> = new Set(["state-failed", "incompatible-state"]);
 
-/** Errors that say already which operator failed. */
+/** Errors that already name the operator that failed. */
 const failures = new WeakSet<object>();
 
 /**
- * `cause` with the operator and the place of the record, or, where that is not known, the record itself; an
- * error of this package keeps its code.
+ * Wraps `cause` in an error that names the operator and the record's place, or shows the record if
+ * its place is unknown. A `StreamError` keeps its code.
  */
 export function recordFailed(
   id: string,
@@ -52,7 +53,9 @@ export function recordFailed(
 ): StreamError {
   if (isFailure(cause)) return cause;
   const where =
-    place || record === undefined ? inWords(place) : ` at the record ${cut(shown(record))}`;
+    place || record === undefined
+      ? describePlace(place)
+      : ` at the record ${truncate(formatValue(record))}`;
   const message = `${id} failed${where}: ${messageOf(cause)}`;
   const code = cause instanceof StreamError ? cause.code : "record-failed";
   const failure = new StreamError(code, message, { cause, place });
@@ -64,17 +67,22 @@ function isFailure(error: unknown): error is StreamError {
   return error instanceof StreamError && failures.has(error);
 }
 
-function inWords(place: RecordPlace | undefined): string {
+function describePlace(place: RecordPlace | undefined): string {
   if (!place) return "";
   const { source, split, position, index } = place;
-  const at = position === undefined ? "the start" : JSON.stringify(position);
+  const at = position === undefined ? "the start" : formatPosition(position);
   return ` at record ${index} after ${at} of ${source}${split && `, split ${split}`}`;
 }
 
-function cut(text: string): string {
-  return text.length > MOST_OF_RECORD ? `${text.slice(0, MOST_OF_RECORD)}…` : text;
+function truncate(text: string): string {
+  return text.length > MAX_RECORD_CHARACTERS ? `${text.slice(0, MAX_RECORD_CHARACTERS)}…` : text;
 }
 
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+function formatPosition(position: unknown): string {
+  try {
+    return JSON.stringify(position);
+  } catch {
+    // JSON cannot represent a bigint, such as an offset.
+    return formatValue(position);
+  }
 }

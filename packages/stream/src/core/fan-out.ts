@@ -1,8 +1,8 @@
 import type { Channel } from "./channel.ts";
 
 /**
- * Several readers of one output, called in the order of the graph. `controlled` hear of watermarks,
- * barriers and the end without the records: the readers of the same operator's side outputs.
+ * Sends one output to several readers, in graph order. `controlled` are the readers of the
+ * operator's side outputs, which receive only the control events.
  */
 class FanOut<T> implements Channel<T> {
   readonly #readers: readonly Channel<T>[];
@@ -34,7 +34,7 @@ class FanOut<T> implements Channel<T> {
   }
 }
 
-/** One channel to all `readers`: the reader itself when it is alone. */
+/** Returns one channel to all `readers`. A single reader is returned as it is. */
 export function fanOut<T>(
   readers: readonly Channel<T>[],
   controlled: readonly Channel<never>[] = [],

@@ -1,25 +1,25 @@
-/** A place in a subtask through which records flow. */
+/** The backpressure state of one node or gate in a subtask. */
 export class Flow {
   /**
-   * How much lies ahead that records should wait for: full buffers, operators that stopped in the
-   * middle, inputs that had a barrier. What is fed while it is above 0 goes beyond their bounds.
+   * Number of downstream conditions that block records: full buffers, paused operators, and inputs
+   * that are aligning a barrier. Records sent while it is above 0 exceed the buffer limits.
    */
   blocked = 0;
 }
 
-/** Holds what flows into some place, from any distance within its subtask, while it is on. */
+/** A switch that blocks everything upstream of one point in a subtask. */
 export class Backpressure {
   #isOn = false;
-  readonly #before: Iterable<Flow>;
+  readonly #upstream: Iterable<Flow>;
 
-  constructor(before: Iterable<Flow>) {
-    this.#before = before;
+  constructor(upstream: Iterable<Flow>) {
+    this.#upstream = upstream;
   }
 
   set(isOn: boolean): void {
     if (this.#isOn === isOn) return;
     this.#isOn = isOn;
     const change = isOn ? 1 : -1;
-    for (const flow of this.#before) flow.blocked += change;
+    for (const flow of this.#upstream) flow.blocked += change;
   }
 }

@@ -1,40 +1,57 @@
-import { checkTime, invalidTime } from "../check-numbers.ts";
+import { checkTime, invalidTime, TIME_DOMAIN } from "../check-values.ts";
+import { StreamError, validate } from "../stream-error.ts";
 import { KeyedCore } from "./keyed-core.ts";
-import type { OutputTag } from "./output-tag.ts";
+import { OUTPUT_TAG, type OutputTag } from "./output-tag.ts";
 import type { Key } from "./state/key-groups.ts";
 import { type KeyedStates, statesOf } from "./state/states.ts";
 import type { ExpiringCell, ExpiryHost } from "./state/time-to-live.ts";
 import type { KeyTimer, TimeDomain } from "./time/key-timer.ts";
 
-/** What a process function works with. State, timers and `key` are those of the current key. */
+/** The API of a process function. State and timers belong to the current key. */
 export interface ProcessContext<K extends Key, Out> {
   readonly state: KeyedStates;
+  /** The key of the current record or timer. */
   readonly key: K;
-  /** -Infinity before the first watermark. */
+  /** The current watermark, or `-Infinity` before the first one. */
   readonly watermarkMs: number;
+  /** The machine's clock at the last tick of the run. */
   readonly processingTimeMs: number;
-  /** Calls `onTimer` once the clock of `domain` has reached `timeMs`; once, however often it is set. */
+  /** Calls `onTimer` when the clock of `domain` reaches `timeMs`. Identical timers fire once. */
   setTimer(domain: TimeDomain, timeMs: number): void;
+  /** Cancels a timer. Does nothing if the timer is not set. */
   deleteTimer(domain: TimeDomain, timeMs: number): void;
-  /** `timestampMs` is by default that of the record or timer that is being worked on. */
+  /** Emits a record. `timestampMs` defaults to the time of the current record or timer. */
   emit(value: Out, timestampMs?: number): void;
+  /** Sends a record to a side output. It is discarded if nothing reads that output. */
   sideOutput<T>(tag: OutputTag<T>, value: T): void;
-  /** Counts a record that came too late to have its effect. */
+  /** Counts a record that the function drops as late, for the metrics and the result of the run. */
   countLate(): void;
 }
 
 export interface TimerFunction {
+  /** Called when a timer fires, with its key as the current key. */
   onTimer?(timeMs: number, domain: TimeDomain): void;
 }
 
-/** A keyed operator that is a user's function over state and timers; subclasses feed it records. */
+/** Base class of operators that run a user's function with state and timers. */
 export abstract class FunctionOperator<K extends Key, Out> extends KeyedCore<K, Out> {
-  /** Of the record or timer that is being worked on. */
+  /** The time of the current record or timer. */
   protected timestampMs = 0;
   protected abstract readonly timerFunction: TimerFunction;
   readonly #expiring: ExpiringCell[] = [];
+  /**
+   * The time of the event timer that is firing. State expires by this time and not by the watermark,
+   * which may have jumped far ahead, as it does at the end of the input.
+   */
+  #firingAtMs: number | undefined;
 
   protected onTimer(timer: KeyTimer<K>): void {
+    if (timer.domain === "event") this.#firingAtMs = timer.timeMs;
+    this.#fire(timer);
+    this.#firingAtMs = undefined;
+  }
+
+  #fire(timer: KeyTimer<K>): void {
     if (timer.namespace !== 0 && this.#expiring.some((cell) => cell.onTimer(timer))) return;
     this.timestampMs = timer.timeMs;
     this.timerFunction.onTimer?.(timer.timeMs, timer.domain);
@@ -46,7 +63,7 @@ export abstract class FunctionOperator<K extends Key, Out> extends KeyedCore<K, 
     return {
       state: statesOf(this.#expiryHost(), this.#expiring),
       get key() {
-        if (!rows.row) throw new Error("there is a key only while a keyed record is processed");
+        if (!rows.row) throw noKey("key");
         return rows.row.key;
       },
       get watermarkMs() {
@@ -56,18 +73,27 @@ export abstract class FunctionOperator<K extends Key, Out> extends KeyedCore<K, 
         return context.processingTime.nowMs;
       },
       setTimer(domain, timeMs) {
+        checkDomain(domain);
         checkTime("a timer's time", timeMs);
+        if (!rows.row) throw noKey("setTimer");
         timers.set(domain, timeMs);
       },
-      deleteTimer: (domain, timeMs) => timers.delete(domain, timeMs),
+      deleteTimer(domain, timeMs) {
+        checkDomain(domain);
+        if (!rows.row) throw noKey("deleteTimer");
+        timers.delete(domain, timeMs);
+      },
       emit: (value, timestampMs) => {
         const atMs = timestampMs ?? this.timestampMs;
         if (atMs !== this.timestampMs && !Number.isFinite(atMs)) {
-          throw invalidTime("the timestamp that it emits", atMs);
+          throw invalidTime("the timestamp passed to emit", atMs);
         }
         next.record(value, atMs);
       },
-      sideOutput: (tag, value) => context.sideOutput(tag).record(value, this.timestampMs),
+      sideOutput: (tag, value) => {
+        validate.argument("the tag of sideOutput", tag, OUTPUT_TAG);
+        context.sideOutput(tag).record(value, this.timestampMs);
+      },
       countLate: () => context.countLate(),
     };
   }
@@ -77,8 +103,18 @@ export abstract class FunctionOperator<K extends Key, Out> extends KeyedCore<K, 
     return {
       rows: this.rows,
       timers: this.timers,
-      nowMs: (domain) => (domain === "event" ? this.watermarkMs : processingMs()),
+      nowMs: (domain) =>
+        domain === "event" ? (this.#firingAtMs ?? this.watermarkMs) : processingMs(),
       touchedAtMs: (domain) => (domain === "event" ? this.timestampMs : processingMs()),
     };
   }
+}
+
+function checkDomain(domain: TimeDomain): void {
+  if (domain !== "event") validate.argument("a timer's domain", domain, TIME_DOMAIN);
+}
+
+function noKey(member: string): StreamError {
+  const message = `context.${member} is available only while a keyed record or a timer is processed`;
+  return new StreamError("record-failed", message);
 }

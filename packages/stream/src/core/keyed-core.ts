@@ -1,4 +1,6 @@
+import { messageOf } from "@quorate/runtime/options";
 import { StreamError } from "../stream-error.ts";
+import { warnIfNotMilliseconds } from "../warnings.ts";
 import type { Channel } from "./channel.ts";
 import type { OperatorContext } from "./operator-context.ts";
 import type { Key } from "./state/key-groups.ts";
@@ -11,8 +13,8 @@ import type { KeyTimer } from "./time/key-timer.ts";
 import { resumedWatermarkMs } from "./time/resumed-watermark.ts";
 
 /**
- * State and timers by key, and what control events do to them: all of a keyed operator but its
- * records. Subclasses declare their states and then call `restore`, in the constructor.
+ * Base class of keyed operators. It manages state, timers and control events, and subclasses handle
+ * the records. A subclass's constructor declares its states and then calls `restore`.
  */
 export abstract class KeyedCore<K extends Key, Out> {
   protected readonly rows: KeyedRows<K>;
@@ -21,7 +23,7 @@ export abstract class KeyedCore<K extends Key, Out> {
   protected readonly next: Channel<Out>;
   protected watermarkMs: number = -Infinity;
   #tickMs = -Infinity;
-  /** Stopped in the middle of firing, because what follows had no room; only ticks come meanwhile. */
+  /** True while backpressure has paused the firing of timers. Only ticks arrive in that time. */
   #isStopped = false;
   #isWatermarkHeld = false;
   readonly #fire: (timer: KeyTimer<K>) => void = (timer) => this.onTimer(timer);
@@ -40,9 +42,10 @@ export abstract class KeyedCore<K extends Key, Out> {
     });
   }
 
-  /** Timers that are due fire before the watermark is handed on: what they emit is not late. */
+  /** Fires due timers before forwarding the watermark, so that their output is not late. */
   watermark(ms: number): void {
-    // After a restore with other subtasks, an input may be behind what the operator has had.
+    if (this.watermarkMs === -Infinity) warnIfNotMilliseconds(this.context.id, ms);
+    // After rescaling, an input may be behind the operator's restored watermark.
     this.watermarkMs = Math.max(this.watermarkMs, ms);
     if (this.timers.fire("event", this.watermarkMs, this.#fire, this.context.flow)) {
       this.next.watermark(this.watermarkMs);
@@ -70,7 +73,7 @@ export abstract class KeyedCore<K extends Key, Out> {
     const { restored, codec, id, migrations } = this.context;
     const failed = (cause: unknown): StreamError => {
       if (cause instanceof StreamError && cause.code === "state-failed") return cause;
-      const message = `operator ${id}: ${(cause as Error)?.message ?? cause}`;
+      const message = `operator ${id}: ${messageOf(cause)}`;
       return new StreamError("incompatible-state", message, { cause });
     };
     this.rows.migrations = migrations;
@@ -98,27 +101,27 @@ export abstract class KeyedCore<K extends Key, Out> {
     }
   }
 
-  /** Without any rows, it may be of whatever it was. */
+  /** Rejects state that another kind of operator wrote. Empty state is always compatible. */
   #checkFits(own: OwnState | undefined): void {
     const { definition, migrations } = this.rows;
     if (!own || !definition || this.rows.size === 0) return;
     const { keeps, ...rest } = definition;
     const isMigrated =
       JSON.stringify(own.versions ?? {}) !== JSON.stringify(versionsOf(migrations));
-    const now = isMigrated || keeps === undefined ? rest : definition;
-    const wrong = misfit(own.definition, now, this.context.isNamed);
-    if (wrong) throw new Error(wrong);
+    const current = isMigrated || keeps === undefined ? rest : definition;
+    const mismatch = misfit(own.definition, current, this.context.isNamed);
+    if (mismatch) throw new Error(mismatch);
   }
 
-  /** What is kept besides the rows, whole in each checkpoint: plain data, or undefined. */
+  /** Returns the unkeyed state, if any. Every checkpoint stores it in full. */
   protected own(): unknown {
     return undefined;
   }
 
-  /** What `own` was in each subtask that there was. */
+  /** Receives the result of `own` from each subtask of the checkpoint. */
   protected restoreOwn(_own: readonly unknown[]): void {}
 
-  /** Its key is the current one. */
+  /** Called with the timer's key as the current key. */
   protected abstract onTimer(timer: KeyTimer<K>): void;
 
   #tick(nowMs: number): void {
@@ -132,7 +135,7 @@ export abstract class KeyedCore<K extends Key, Out> {
     this.context.stop(this.#resume);
   }
 
-  /** Fires on; true when all that is due has fired. */
+  /** Resumes firing. Returns true when all due timers have fired. */
   #continue(): boolean {
     const { flow } = this.context;
     if (this.#isWatermarkHeld) {

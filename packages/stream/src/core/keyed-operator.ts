@@ -4,8 +4,8 @@ import type { OperatorContext } from "./operator-context.ts";
 import type { Key } from "./state/key-groups.ts";
 
 /**
- * An operator with one input, and state and timers by key. It asks for a record's key itself, so in
- * one subtask `keyBy` costs nothing.
+ * A keyed operator with one input. It computes each record's key itself, so `keyBy` adds no step
+ * when there is only one subtask.
  */
 export abstract class KeyedOperator<K extends Key, In, Out>
   extends KeyedCore<K, Out>

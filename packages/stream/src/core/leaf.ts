@@ -1,6 +1,6 @@
 import type { Channel } from "./channel.ts";
 
-/** After an operator whose output nobody reads: tells that a barrier has come through. */
+/** Terminates an output that has no reader. Discards records and reports barriers. */
 export class Leaf implements Channel<unknown> {
   readonly #onBarrier: () => void;
 

@@ -1,6 +1,6 @@
 import type { Channel } from "./channel.ts";
 
-/** One input, one output; hands on all but records as they are. */
+/** Base class of stateless operators. Forwards control events unchanged. */
 export abstract class Operator<In, Out> implements Channel<In> {
   protected readonly next: Channel<Out>;
 

@@ -1,14 +1,16 @@
-import { checkHandlers } from "../check-function.ts";
+import { checkMethods } from "../check-function.ts";
+import { warnIfPromise } from "../warnings.ts";
 import type { Channel } from "./channel.ts";
 import { FunctionOperator, type ProcessContext, type TimerFunction } from "./function-operator.ts";
 import type { OperatorContext } from "./operator-context.ts";
 import type { Key } from "./state/key-groups.ts";
 
+/** The handlers of `KeyedStream.process`. They produce output with `context.emit`. */
 export interface ProcessFunction<In> extends TimerFunction {
   onRecord(value: In, timestampMs: number): void;
 }
 
-/** Called once a subtask, before the first record; states are declared here. */
+/** Called once per subtask, before the first record. Declare all states here. */
 export type ProcessFactory<K extends Key, In, Out> = (
   context: ProcessContext<K, Out>,
 ) => ProcessFunction<In>;
@@ -19,6 +21,7 @@ export class ProcessOperator<K extends Key, In, Out>
 {
   protected readonly timerFunction: ProcessFunction<In>;
   readonly #keyOf: (value: In) => K;
+  #hasCheckedReturn = false;
 
   constructor(
     context: OperatorContext,
@@ -29,13 +32,16 @@ export class ProcessOperator<K extends Key, In, Out>
     super(context, next);
     this.#keyOf = keyOf;
     this.timerFunction = factory(this.processContext());
-    checkHandlers(context.id, this.timerFunction, ["onRecord"]);
+    checkMethods(context.id, this.timerFunction, ["onRecord"], ["onTimer"]);
     this.restore({ of: "a process function" });
   }
 
   record(value: In, timestampMs: number): void {
     this.timestampMs = timestampMs;
     this.rows.select(this.#keyOf(value));
-    this.timerFunction.onRecord(value, timestampMs);
+    const returned: unknown = this.timerFunction.onRecord(value, timestampMs);
+    if (returned === undefined || this.#hasCheckedReturn) return;
+    this.#hasCheckedReturn = true;
+    warnIfPromise(`onRecord of ${this.context.id}`, returned);
   }
 }

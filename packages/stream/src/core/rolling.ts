@@ -1,17 +1,20 @@
+import { shallowCopy } from "./aggregate.ts";
 import type { Channel } from "./channel.ts";
 import { KeyedOperator } from "./keyed-operator.ts";
 import type { OperatorContext } from "./operator-context.ts";
 import type { Key } from "./state/key-groups.ts";
 
-/** How a rolling fold goes on from what it has (undefined at a key's first record). */
+/** The functions of a running aggregate. `before` is `undefined` for a key's first record. */
 export interface Fold<K, In, Acc, Out> {
   readonly add: (before: Acc | undefined, value: In) => Acc;
   readonly result: (accumulator: Acc, key: K) => Out;
-  /** What kind of value it keeps, if that is known. */
+  /** The accumulator's type, if known. A restore compares it with that in the checkpoint. */
   readonly keeps?: string | undefined;
 }
 
-/** Emits the key's new result for each record: `reduce`, and `aggregate` without a window. */
+/**
+ * Implements `reduce` and `aggregate` without a window: emits the key's new result for each record.
+ */
 export class RollingOperator<K extends Key, In, Acc, Out> extends KeyedOperator<K, In, Out> {
   readonly #fold: Fold<K, In, Acc, Out>;
   readonly #slot: number;
@@ -31,12 +34,17 @@ export class RollingOperator<K extends Key, In, Acc, Out> extends KeyedOperator<
 
   record(value: In, timestampMs: number): void {
     const row = this.rows.select(this.keyOf(value));
-    const accumulator = this.#fold.add(row.slots[this.#slot] as Acc | undefined, value);
+    const before = row.slots[this.#slot] as Acc | undefined;
+    const accumulator = this.#fold.add(before, value);
     this.rows.put(this.#slot, accumulator);
-    this.next.record(this.#fold.result(accumulator, row.key), timestampMs);
+    const result = this.#fold.result(accumulator, row.key);
+    // A fold that returns a new accumulator each time does not modify it later, and needs no copy.
+    const mayChange =
+      (result as unknown) === accumulator && (before === undefined || before === accumulator);
+    this.next.record(mayChange ? shallowCopy(result) : result, timestampMs);
   }
 
   protected onTimer(): void {
-    throw new Error("a rolling fold sets no timer");
+    throw new Error("a rolling aggregate has no timers");
   }
 }

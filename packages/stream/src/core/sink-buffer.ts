@@ -2,15 +2,17 @@ import type { Channel } from "./channel.ts";
 import type { Backpressure } from "./flow.ts";
 
 /**
- * The end of a chain: gathers what was made, for the driver to write with one await. From `maxRecords`
- * on, and from a barrier until its transaction is prepared, it holds what comes: so sinks bound what is
- * read, and no transaction spans two checkpoints. What one record makes is never cut.
+ * The end of a chain. It collects records, so that the driver can write them with one `await`.
+ *
+ * The buffer applies backpressure when it holds `maxRecords`, so a slow sink limits reading. It
+ * also does so from a barrier until the transaction is prepared, so no transaction spans two
+ * checkpoints. The output of a single input record is never split, and may exceed the limit.
  */
 export class SinkBuffer<T> implements Channel<T> {
-  /** Since the start of the subtask. */
+  /** Records drained since the subtask started. */
   records = 0;
   watermarkMs: number = -Infinity;
-  /** Of the barrier whose transaction is to be prepared, after all that is in the buffer. */
+  /** The checkpoint whose transaction must be prepared once the buffer has been written. */
   barrierId: number | undefined;
   readonly #maxRecords: number;
   readonly #backpressure: Backpressure;
@@ -40,7 +42,7 @@ export class SinkBuffer<T> implements Channel<T> {
     return records;
   }
 
-  /** The transaction is prepared: what comes now is of the next one. */
+  /** Called when the transaction is prepared. Later records belong to the next one. */
   prepared(): void {
     this.barrierId = undefined;
     this.#backpressure.set(false);

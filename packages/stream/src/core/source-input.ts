@@ -1,5 +1,5 @@
 import type { Batch, DroppedInput } from "../connector.ts";
-import { checkTime, invalidTime } from "../check-numbers.ts";
+import { checkTime, invalidTime } from "../check-values.ts";
 import type { Channel } from "./channel.ts";
 import type { OperatorContext } from "./operator-context.ts";
 import { NO_GROUPS } from "./state/layer.ts";

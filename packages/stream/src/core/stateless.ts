@@ -1,12 +1,22 @@
+import { isPromiseLike } from "../async/is-promise-like.ts";
+import { formatValue } from "../check-values.ts";
+import { StreamError } from "../stream-error.ts";
+import { warnIfPromise, warnIgnoredRecords } from "../warnings.ts";
 import type { Channel } from "./channel.ts";
 import { Operator } from "./operator.ts";
 
 export class MapOperator<In, Out> extends Operator<In, Out> {
-  readonly #transform: (value: In, timestampMs: number) => Out;
+  #transform: (value: In, timestampMs: number) => Out;
 
-  constructor(next: Channel<Out>, transform: (value: In, timestampMs: number) => Out) {
+  constructor(id: string, next: Channel<Out>, transform: (value: In, timestampMs: number) => Out) {
     super(next);
-    this.#transform = transform;
+    // Only the first result is checked, so that later records pay nothing.
+    this.#transform = (value, timestampMs) => {
+      this.#transform = transform;
+      const result = transform(value, timestampMs);
+      warnIfPromise(id, result);
+      return result;
+    };
   }
 
   record(value: In, timestampMs: number): void {
@@ -23,24 +33,68 @@ export class FilterOperator<T> extends Operator<T, T> {
   }
 
   record(value: T, timestampMs: number): void {
-    if (this.#accepts(value, timestampMs)) this.next.record(value, timestampMs);
+    const accepted: unknown = this.#accepts(value, timestampMs);
+    if (!accepted) return;
+    // A promise is truthy, so it would let every record pass.
+    if (accepted !== true && isPromiseLike(accepted)) throw returnedPromise("filter");
+    this.next.record(value, timestampMs);
   }
 }
 
+type FlatMapFunction<In, Out> = (value: In, emit: (value: Out) => void) => Iterable<Out> | void;
+
 export class FlatMapOperator<In, Out> extends Operator<In, Out> {
-  readonly #transform: (value: In, emit: (value: Out) => void) => void;
-  /** One closure for all records; it reads where the record stands. */
+  readonly #id: string;
+  readonly #transform: FlatMapFunction<In, Out>;
+  readonly #takesEmit: boolean;
+  /** One closure serves all records, so it reads the timestamp from a field. */
   readonly #emit: (value: Out) => void;
   #timestampMs = 0;
+  #hasEmitted = false;
+  #hasWarned = false;
 
-  constructor(next: Channel<Out>, transform: (value: In, emit: (value: Out) => void) => void) {
+  constructor(id: string, next: Channel<Out>, transform: FlatMapFunction<In, Out>) {
     super(next);
+    this.#id = id;
     this.#transform = transform;
-    this.#emit = (value) => this.next.record(value, this.#timestampMs);
+    this.#takesEmit = transform.length > 1;
+    this.#emit = (value) => {
+      this.#hasEmitted = true;
+      this.next.record(value, this.#timestampMs);
+    };
   }
 
   record(value: In, timestampMs: number): void {
-    this.#timestampMs = timestampMs;
-    this.#transform(value, this.#emit);
+    if (this.#takesEmit) {
+      this.#timestampMs = timestampMs;
+      const returned = this.#transform(value, this.#emit);
+      if (returned) this.#checkIgnored(returned);
+      return;
+    }
+    const returned = (this.#transform as (value: In) => Iterable<Out>)(value);
+    if (!returned?.[Symbol.iterator]) throw notIterable(returned);
+    for (const result of returned) this.next.record(result, timestampMs);
   }
+
+  /** Catches `(value, index) => [...]`, written as for an array, and calls that emit too late. */
+  #checkIgnored(returned: Iterable<Out>): void {
+    if (isPromiseLike(returned)) throw returnedPromise("flatMap");
+    if (this.#hasEmitted || this.#hasWarned || typeof returned !== "object") return;
+    if (Array.isArray(returned) ? returned.length === 0 : !(Symbol.iterator in returned)) return;
+    this.#hasWarned = true;
+    warnIgnoredRecords(this.#id);
+  }
+}
+
+function returnedPromise(name: string): StreamError {
+  const message = `the function of ${name} returned a promise; use asyncMap to await calls`;
+  return new StreamError("record-failed", message);
+}
+
+function notIterable(returned: unknown): StreamError {
+  if (isPromiseLike(returned)) return returnedPromise("flatMap");
+  return new StreamError(
+    "record-failed",
+    `the function of flatMap must return an array or another iterable, not ${formatValue(returned)}`,
+  );
 }

@@ -1,36 +1,47 @@
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { ProcessFactory } from "./process.ts";
 import type { Key } from "./state/key-groups.ts";
 import type { TimeToLive } from "./state/time-to-live.ts";
-import { checkNumbers, shown } from "../check-numbers.ts";
-import { StreamError } from "../stream-error.ts";
+import { checkFunction } from "../check-function.ts";
+import { formatValue, TTL_OPTION } from "../check-values.ts";
+import { StreamError, validate } from "../stream-error.ts";
 
 export interface TopNOptions<T> {
-  /** How many are kept of each key: a whole number from 1. */
+  /** Number of records to rank for each key, at least 1. */
   readonly n: number;
-  /** Higher is better; of equals, the one that came first. */
+  /** Returns a record's score. Higher is better, and the earlier record wins a tie. */
   readonly scoreOf: (value: T) => number;
-  /** When a key is forgotten. @default never */
+  /**
+   * When a key's ranking expires.
+   *
+   * @default never
+   */
   readonly ttl?: TimeToLive;
 }
 
-/** A record that came among the best of its key. */
+/** A record that entered the top `n` of its key. */
 export interface Ranked<K, T> {
   readonly key: K;
-  /** 1 to n, when it came. Those that it is ahead of move down without being put out again. */
+  /** The rank on arrival, from 1 to `n`. Records that move down are not emitted again. */
   readonly rank: number;
   readonly value: T;
 }
 
+const RULES: OptionRules<TopNOptions<unknown>> = {
+  n: required(is.integer({ min: 1 })),
+  scoreOf: required(is.function),
+  ttl: TTL_OPTION,
+};
+
 /**
- * Puts out each record that is among the `n` best of its key so far. Nothing is taken back: the best
- * of a key are the `n` best of what was put out of it.
+ * Emits each record that is among the `n` best of its key so far. There are no retractions: the
+ * final top `n` of a key are the `n` best of its emitted records.
  */
-export function topN<K extends Key, T>({
-  n,
-  scoreOf,
-  ttl,
-}: TopNOptions<T>): ProcessFactory<K, T, Ranked<K, T>> {
-  checkNumbers({ n }, { from: 1, isWhole: true });
+export function topN<K extends Key, T>(
+  options: TopNOptions<T>,
+): ProcessFactory<K, T, Ranked<K, T>> {
+  const { n, scoreOf, ttl } = validate.options("topN", options, RULES);
+  checkFunction("scoreOf", scoreOf);
   return (context) => {
     const best = context.state.value<T[]>("best", ttl);
     return {
@@ -38,7 +49,8 @@ export function topN<K extends Key, T>({
         const values = best.get() ?? [];
         const score = scoreOf(value);
         if (typeof score !== "number" || Number.isNaN(score)) {
-          throw new StreamError("record-failed", `its score must be a number, not ${shown(score)}`);
+          const message = `the score must be a number, not ${formatValue(score)}`;
+          throw new StreamError("record-failed", message);
         }
         let at = values.length;
         while (at > 0 && scoreOf(values[at - 1] as T) < score) at--;

@@ -3,7 +3,7 @@ import { Inputs, type InputsState } from "./inputs.ts";
 import type { OperatorContext } from "./operator-context.ts";
 import { NO_GROUPS } from "./state/layer.ts";
 
-/** Several inputs of one type as one. */
+/** Merges `count` inputs into `next`, and returns their channels. */
 export function union<T>(
   context: OperatorContext,
   next: Channel<T>,

@@ -1,12 +1,14 @@
 import type { Channel } from "../channel.ts";
 import type { StateCodec } from "../state/layer.ts";
 
-/** Records and control events of one edge from one subtask to another, in their order. */
+/** Records and control events, in order, that one subtask sends to another over one edge. */
 export interface ExchangeBatch {
-  /** Encoded for another thread; within one, as they are. */
+  /** The records. They are encoded unless the subtask sends them to itself. */
   readonly values: Uint8Array | readonly unknown[];
   readonly timestampsMs: Float64Array;
-  /** By three: before which record (its number), which kind of event, and its time or id. */
+  /**
+   * Three numbers per control event: the index of the next record, the kind, and the time or ID.
+   */
   readonly marks: Float64Array;
 }
 
@@ -15,7 +17,7 @@ const IDLE = 1;
 const BARRIER = 2;
 const END = 3;
 
-/** Gathers a batch. */
+/** Collects the events of one batch. */
 export class BatchBuilder {
   #values: unknown[] = [];
   #timestampsMs: number[] = [];
@@ -25,7 +27,7 @@ export class BatchBuilder {
     return this.#values.length === 0 && this.#marks.length === 0;
   }
 
-  /** How many records it has then. */
+  /** Adds a record, and returns the number of records in the batch. */
   record(value: unknown, timestampMs: number): number {
     this.#timestampsMs.push(timestampMs);
     return this.#values.push(value);
@@ -34,7 +36,7 @@ export class BatchBuilder {
   watermark(ms: number): void {
     const last = this.#marks.length - 3;
     const isSamePlace = this.#marks[last] === this.#values.length;
-    // Of watermarks without a record between, the last says all.
+    // A watermark replaces one that directly precedes it.
     if (isSamePlace && this.#marks[last + 1] === WATERMARK) this.#marks[last + 2] = ms;
     else this.#mark(WATERMARK, ms);
   }
@@ -51,7 +53,7 @@ export class BatchBuilder {
     this.#mark(END, 0);
   }
 
-  /** What was gathered, and an empty builder. */
+  /** Returns the batch and empties the builder. */
   take(codec: StateCodec | undefined): ExchangeBatch {
     const batch = {
       values: codec ? codec.encode(this.#values) : this.#values,
@@ -69,7 +71,7 @@ export class BatchBuilder {
   }
 }
 
-/** Hands the events of a batch on, one after the other. */
+/** Forwards the events of a batch in order, and can pause between them. */
 export class BatchCursor {
   readonly #values: readonly unknown[];
   readonly #timestampsMs: Float64Array;
@@ -84,7 +86,7 @@ export class BatchCursor {
     this.#marks = marks;
   }
 
-  /** Continues until all is forwarded (true) or `isHeld` says so between two events. */
+  /** Returns true when all events are forwarded, or false as soon as `isHeld` returns true. */
   forward(to: Channel<never>, isHeld: () => boolean): boolean {
     while (this.#at < this.#values.length || this.#mark < this.#marks.length) {
       if (isHeld()) return false;

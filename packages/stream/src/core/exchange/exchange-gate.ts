@@ -11,11 +11,12 @@ export type GateContext = Pick<
 >;
 
 /**
- * The reading end of an edge between subtasks: a queue for each writer, as one input. A writer's queue
- * is not read on after a barrier until all have come to theirs; credits bound it.
+ * The receiving end of an edge between subtasks. It merges one queue per writer into a single
+ * input. After a barrier, a queue is not read until all writers have sent that barrier. Credits
+ * bound the length of each queue.
  */
 export class ExchangeGate {
-  /** Since the start of the subtask. */
+  /** Batches read since the subtask started. */
   batchesIn = 0;
   readonly #context: GateContext;
   readonly #flow: Flow;
@@ -28,7 +29,7 @@ export class ExchangeGate {
   #isEnded = false;
   readonly #isHeld = (): boolean => this.#flow.blocked > 0;
 
-  /** `flow`: where this gate is. */
+  /** `flow` is this gate's backpressure state. */
   constructor(
     context: GateContext,
     flow: Flow,
@@ -58,7 +59,7 @@ export class ExchangeGate {
     if (states.length > 0) this.#inputs.restore(states, subtask, subtasks);
   }
 
-  /** All writers have ended, and all of theirs was handed on. */
+  /** True when all writers have ended and all their events have been forwarded. */
   get isEnded(): boolean {
     return this.#isEnded;
   }
@@ -67,7 +68,7 @@ export class ExchangeGate {
     this.#queues[writer]?.push(batch);
   }
 
-  /** Writers whose next batch, or the rest of one, could be handed on now. */
+  /** Returns the writers that have a batch, or the rest of one, that can be forwarded now. */
   ready(): readonly number[] {
     if (this.#isHeld()) return [];
     if (this.#current) return [this.#current.writer];
@@ -76,18 +77,18 @@ export class ExchangeGate {
     });
   }
 
-  /** Hands on one batch, or as much of it as there is room for; writers take turns. */
+  /** Forwards one batch, or pauses in it under backpressure. Writers are served round-robin. */
   forward(ready: readonly number[] = this.ready()): void {
-    const writer = ready.find((one) => one >= this.#next) ?? ready[0];
+    const writer = ready.find((candidate) => candidate >= this.#next) ?? ready[0];
     if (writer === undefined) return;
-    this.#current ??= this.#begin(writer);
+    this.#current ??= this.#startBatch(writer);
     const port = this.#ports[writer] as Port;
     if (!this.#current.cursor.forward(port, this.#isHeld)) return;
     this.#current = undefined;
     this.#onForwarded(writer);
   }
 
-  #begin(writer: number): { readonly writer: number; readonly cursor: BatchCursor } {
+  #startBatch(writer: number): { readonly writer: number; readonly cursor: BatchCursor } {
     this.#next = (writer + 1) % this.#queues.length;
     this.batchesIn++;
     const batch = this.#queues[writer]?.shift() as ExchangeBatch;

@@ -4,7 +4,7 @@ import { isKey, type Key, keyGroup, subtaskOfGroup } from "../state/key-groups.t
 import type { StateCodec } from "../state/layer.ts";
 import { BatchBuilder, type ExchangeBatch } from "./exchange-batch.ts";
 
-/** Which subtasks have a record: the owner of its key's group, or all. */
+/** Routes each record to the subtask that owns its key group, or to all subtasks. */
 export type Exchange =
   | { readonly by: "key"; readonly keyOf: (value: never) => Key }
   | { readonly by: "broadcast" };
@@ -15,23 +15,25 @@ export interface ExchangeOutputOptions {
   readonly subtasks: number;
   readonly keyGroups: number;
   readonly codec: StateCodec;
-  /** Records after which a batch is sent. */
+  /** Number of records at which a batch is sent. */
   readonly batchRecords: number;
-  /** Batches that may be on their way to a subtask, or wait there. */
+  /** Maximum batches that are in transit to one subtask or queued there. */
   readonly credits: number;
-  /** Holds what feeds the output. */
+  /** Blocks the nodes that feed this output. */
   readonly backpressure: Backpressure;
   readonly onBarrier: () => void;
   readonly send: (target: number, batch: ExchangeBatch) => void;
 }
 
 /**
- * The writing end of an edge between subtasks: a batch for each target, control events in each of
- * them. Without credit for some target it holds what comes; a barrier goes out all the same, so at most
- * what one event makes and a batch that ends in a barrier exceed the credits.
+ * The sending end of an edge between subtasks. It builds one batch per target, and adds control
+ * events to all of them.
+ *
+ * When any target has no credit left, it applies backpressure. Barriers are still sent, so the
+ * credits can be exceeded by the output of one event plus one batch that ends in a barrier.
  */
 export class ExchangeOutput implements Channel<never> {
-  /** Since the start of the subtask. */
+  /** Records received since the subtask started. */
   recordsOut = 0;
   readonly #options: ExchangeOutputOptions;
   readonly #builders: readonly BatchBuilder[];
@@ -78,14 +80,14 @@ export class ExchangeOutput implements Channel<never> {
     this.flush();
   }
 
-  /** Sends what was gathered, however little. */
+  /** Sends all batches that are not empty. */
   flush(): void {
     this.#builders.forEach((builder, target) => {
       if (!builder.isEmpty) this.#send(target);
     });
   }
 
-  /** A target has forwarded `batches`. */
+  /** Returns credit for batches that `target` has forwarded. */
   credit(target: number, batches: number): void {
     this.#credits[target] = (this.#credits[target] as number) + batches;
     this.#applyBackpressure();
@@ -97,7 +99,7 @@ export class ExchangeOutput implements Channel<never> {
       const key = keyOf(value);
       if (isKey(key)) return this.#targetOfGroup[keyGroup(key, keyGroups)] as number;
     } catch {}
-    // The reader will find the same, and its error policy says what becomes of the record.
+    // The local reader hits the same error, and applies its error policy to the record.
     return subtask;
   }
 
@@ -108,7 +110,7 @@ export class ExchangeOutput implements Channel<never> {
 
   #send(target: number): void {
     const { subtask, codec, send } = this.#options;
-    // To itself a subtask hands on the records as a chain would.
+    // Records that stay in this subtask need no encoding.
     const batch = (this.#builders[target] as BatchBuilder).take(
       target === subtask ? undefined : codec,
     );

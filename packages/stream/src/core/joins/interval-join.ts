@@ -1,37 +1,43 @@
-import { checkNumbers } from "../../check-numbers.ts";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { checkFunction } from "../../check-function.ts";
+import { validate } from "../../stream-error.ts";
 import type { CoProcessFactory } from "../co-process.ts";
 import type { Key } from "../state/key-groups.ts";
 import type { ValueState } from "../state/states.ts";
 import { firstAfter, insertByTime, type Timed } from "./timed.ts";
 
-/** When a right record belongs to a left one: from `fromMs` to `toMs` after it, both inclusive. */
+/** The range of a matching right record's event time, relative to the left record's. */
 export interface Interval {
-  /** May be below 0: before it. */
+  /** Inclusive lower bound, in ms. Negative values match earlier right records. */
   readonly fromMs: number;
+  /** Inclusive upper bound, in ms. At least `fromMs`. */
   readonly toMs: number;
 }
 
+const RULES: OptionRules<Interval> = { fromMs: required(is.number()), toMs: required(is.number()) };
+
 /**
- * All pairs of a key whose times are within the interval, each once, as soon as both are there; its
- * timestamp is the later of the two. A record is kept until the watermark says that none can follow
- * that belongs to it; one that is late itself is dropped, and counted.
+ * Emits each pair of records with the same key whose times are within the interval. A pair is
+ * emitted once, when its second record arrives, with the later of the two timestamps. A record is
+ * retained until the watermark rules out further matches. Late records are dropped and counted.
  *
- * Source: Flink's `IntervalJoinOperator`.
+ * Modeled on Flink's `IntervalJoinOperator`.
  */
 export function intervalJoin<K extends Key, Left, Right, Out>(
-  { fromMs, toMs }: Interval,
+  interval: Interval,
   join: (left: Left, right: Right) => Out,
 ): CoProcessFactory<K, Left, Right, Out> {
-  checkNumbers({ fromMs }, { isFinite: true });
-  checkNumbers({ toMs }, { from: fromMs, isFinite: true });
-  // Dropping each record at its very time would move those behind it each time.
+  const { fromMs, toMs } = validate.options("intervalJoin", interval, RULES);
+  validate.argument("toMs", toMs, is.number({ min: fromMs }));
+  checkFunction("the function of intervalJoin", join);
+  // Prune in groups: removing each record exactly when it expires would copy the list every time.
   const slackMs = Math.ceil((toMs - fromMs) / 8);
   return (context) => {
     const lefts = context.state.value<Timed<Left>[]>("left");
     const rights = context.state.value<Timed<Right>[]>("right");
     const pruneAtMs = context.state.value<number>("prune at");
 
-    const keep = <T>(
+    const retain = <T>(
       state: ValueState<Timed<T>[]>,
       value: T,
       atMs: number,
@@ -42,21 +48,23 @@ export function intervalJoin<K extends Key, Left, Right, Out>(
       const list = state.get() ?? [];
       insertByTime(list, value, atMs);
       state.set(list);
-      // One timer a key: each record's own would make many.
+      // Use one timer per key instead of one per record.
       if (pruneAtMs.get() === undefined) pruneAfter(expiresAtMs);
     };
     const pruneAfter = (expiresAtMs: number): void => {
       pruneAtMs.set(expiresAtMs + slackMs);
       context.setTimer("event", expiresAtMs + slackMs);
     };
-    /** Drops what expired; when the next one does. */
+    /** Removes expired records, and returns the time at which the next one expires. */
     const prune = (state: ValueState<Timed<unknown>[]>, forMs: number): number => {
       const list = state.get();
       if (!list) return Infinity;
-      const gone = firstAfter(list, context.watermarkMs - forMs);
-      if (gone === list.length) state.clear();
-      else if (gone > 0) state.set(list.toSpliced(0, gone));
-      return gone === list.length ? Infinity : (list[gone] as Timed<unknown>).timestampMs + forMs;
+      const expired = firstAfter(list, context.watermarkMs - forMs);
+      if (expired === list.length) state.clear();
+      else if (expired > 0) state.set(list.toSpliced(0, expired));
+      return expired === list.length
+        ? Infinity
+        : (list[expired] as Timed<unknown>).timestampMs + forMs;
     };
     const isLate = (timestampMs: number): boolean => {
       if (timestampMs > context.watermarkMs) return false;
@@ -73,7 +81,7 @@ export function intervalJoin<K extends Key, Left, Right, Out>(
           if (timestampMs > atMs + toMs) break;
           context.emit(join(left, value), Math.max(atMs, timestampMs));
         }
-        keep(lefts, left, atMs, toMs);
+        retain(lefts, left, atMs, toMs);
       },
       onRight(right, atMs) {
         if (isLate(atMs)) return;
@@ -84,7 +92,7 @@ export function intervalJoin<K extends Key, Left, Right, Out>(
           if (timestampMs > atMs - fromMs) break;
           context.emit(join(value, right), Math.max(atMs, timestampMs));
         }
-        keep(rights, right, atMs, -fromMs);
+        retain(rights, right, atMs, -fromMs);
       },
       onTimer() {
         pruneAtMs.clear();

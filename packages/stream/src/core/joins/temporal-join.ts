@@ -1,33 +1,56 @@
+import type { OptionRules } from "@quorate/runtime/options";
+import { checkFunction } from "../../check-function.ts";
+import { TTL_OPTION } from "../../check-values.ts";
+import { validate } from "../../stream-error.ts";
 import type { CoProcessFactory } from "../co-process.ts";
 import type { Key } from "../state/key-groups.ts";
 import type { TimeToLive } from "../state/time-to-live.ts";
 import { firstAfter, insertByTime, type Timed } from "./timed.ts";
 
 export interface TemporalJoinOptions {
-  /** When a key's versions are forgotten. @default never: a table has a row for each key */
+  /**
+   * When a key's versions expire.
+   *
+   * @default never, so the state holds the latest version of every key
+   */
   readonly ttl?: TimeToLive;
 }
 
+const RULES: OptionRules<TemporalJoinOptions> = { ttl: TTL_OPTION };
+
+interface StoredVersion<T> extends Timed<T> {
+  /** Set if earlier versions were pruned, so that the version before this one is unknown. */
+  readonly followsPruned?: true;
+}
+
 /**
- * Joins each left record with the version of its key that is valid at its time: the right record of the
- * highest timestamp that is not above its own (of equals, the last to arrive); undefined if there is
- * none. A left record waits for the watermark to reach its time, so a version that comes later in the
- * stream still counts. A left record that is late is dropped, and counted; so is a version that is
- * older than one the watermark has passed.
+ * Joins each left record with the version of its key that was valid at its time. That is the right
+ * record with the highest timestamp not above its own, or `undefined` if there is none. Among equal
+ * timestamps, the last to arrive wins.
  *
- * Source: "Event-time temporal joins", SIGMOD 2019 (Flink's `FOR SYSTEM_TIME AS OF`).
+ * A left record waits until the watermark reaches its time, so that versions may arrive out of
+ * order. A late left record is dropped and counted, as is a version older than one that the
+ * watermark has passed.
+ *
+ * Modeled on Flink's event-time temporal join, `FOR SYSTEM_TIME AS OF`.
  */
 export function temporalJoin<K extends Key, Left, Version, Out>(
   join: (left: Left, version: Version | undefined) => Out,
-  { ttl }: TemporalJoinOptions = {},
+  options: TemporalJoinOptions,
 ): CoProcessFactory<K, Left, Version, Out> {
+  checkFunction("the function of temporalJoin", join);
+  const { ttl } = validate.options("temporalJoin", options, RULES);
   return (context) => {
     const waiting = context.state.value<Timed<Left>[]>("waiting");
-    const versions = context.state.value<Timed<Version>[]>("versions", ttl);
-    /** Keeps the version that is valid at the watermark, and those after it. */
-    const withoutPast = (list: Timed<Version>[]): Timed<Version>[] => {
+    const versions = context.state.value<StoredVersion<Version>[]>("versions", ttl);
+    /** Retains the version that is valid at the watermark, and all later ones. */
+    const withoutPast = (list: StoredVersion<Version>[]): StoredVersion<Version>[] => {
       const past = firstAfter(list, context.watermarkMs) - 1;
-      return past > 0 ? list.slice(past) : list;
+      if (past <= 0) return list;
+      const retained = list.slice(past);
+      const { value, timestampMs } = retained[0] as Timed<Version>;
+      retained[0] = { value, timestampMs, followsPruned: true };
+      return retained;
     };
     return {
       onLeft(left, timestampMs) {
@@ -51,8 +74,10 @@ export function temporalJoin<K extends Key, Left, Version, Out>(
         const table = versions.get() ?? [];
         for (let at = 0; at < due; at++) {
           const { value, timestampMs } = list[at] as Timed<Left>;
-          const version = table[firstAfter(table, timestampMs) - 1]?.value;
-          context.emit(join(value, version), timestampMs);
+          const next = firstAfter(table, timestampMs);
+          // Event time starts again in a run after the input ended, so the version may be gone.
+          if (table[next]?.followsPruned) context.countLate();
+          else context.emit(join(value, table[next - 1]?.value), timestampMs);
         }
         const rest = list.slice(due);
         if (rest[0]) {

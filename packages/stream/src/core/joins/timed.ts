@@ -1,12 +1,12 @@
-/** A record that waits for others, with its event time. */
+/** A buffered record with its event time. */
 export interface Timed<T> {
   readonly value: T;
   readonly timestampMs: number;
 }
 
-/** Where in a list by time the first after `timestampMs` is; its length if there is none. */
+/** Returns the index of the first record after `timestampMs` in a sorted list, or its length. */
 export function firstAfter(list: readonly Timed<unknown>[], timestampMs: number): number {
-  // Most come in order.
+  // Most records arrive in order.
   const last = list.at(-1);
   if (!last || last.timestampMs <= timestampMs) return list.length;
   let from = 0;
@@ -19,7 +19,7 @@ export function firstAfter(list: readonly Timed<unknown>[], timestampMs: number)
   return from;
 }
 
-/** Puts a record into a list by time, after those of its own time. */
+/** Inserts a record into a sorted list, after any records with the same time. */
 export function insertByTime<T>(list: Timed<T>[], value: T, timestampMs: number): void {
   const at = firstAfter(list, timestampMs);
   if (at === list.length) list.push({ value, timestampMs });

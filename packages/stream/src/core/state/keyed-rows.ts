@@ -1,8 +1,6 @@
 import { FrozenRows, type RowUser } from "./frozen-rows.ts";
 import type { StateDefinition, StateMigrations } from "./migrations.ts";
-import { shown } from "../../check-numbers.ts";
-import { StreamError } from "../../stream-error.ts";
-import { isKey } from "./key-groups.ts";
+import { checkKey } from "../../check-values.ts";
 import { Row } from "./row.ts";
 import type { PagedRows, RowStore } from "./row-store.ts";
 
@@ -148,9 +146,8 @@ export class KeyedRows<K> {
 
   /** A row of nothing is not in the map: it is found by the next `use`, or forgotten. */
   #newRow(key: K): Row<K> {
-    if (isKey(key)) return new Row(key, this.#names.length);
-    const message = `its key must be a text or a number, not ${shown(key)}`;
-    throw new StreamError("record-failed", message);
+    checkKey(key);
+    return new Row(key, this.#names.length);
   }
 
   #remember(row: Row<K>): void {

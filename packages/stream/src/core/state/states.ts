@@ -1,5 +1,5 @@
 import { isMap } from "node:util/types";
-import { shown } from "../../check-numbers.ts";
+import { formatValue } from "../../check-values.ts";
 import { StreamError } from "../../stream-error.ts";
 import type { Aggregate } from "../aggregate.ts";
 import { type Cell, SlotCell } from "./cell.ts";
@@ -99,7 +99,7 @@ function valueState<T>(cell: Cell): ValueState<T> {
 
 /** A version of the program before may have declared another kind of state by that name. */
 function wrongKind(name: string, kind: string, value: unknown): StreamError {
-  const message = `state ${name} is a ${kind}, and the checkpoint has ${shown(value)} in it`;
+  const message = `state ${name} is a ${kind}, and the checkpoint has ${formatValue(value)} in it`;
   return new StreamError(
     "incompatible-state",
     `${message}: say by migrateState what becomes of it`,

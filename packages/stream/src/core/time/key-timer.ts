@@ -1,25 +1,27 @@
 import type { Row } from "../state/row.ts";
 import type { Moment } from "./timer-heap.ts";
 
-/** Which clock a timer or window goes by: the watermark, or the clock of the machine. */
+/** The clock of a timer or window: the watermark (`"event"`) or the machine's (`"processing"`). */
 export type TimeDomain = "event" | "processing";
 
-/** Sets the timers of a key's windows, and of its states that expire, apart. */
+/** Distinguishes the timers of one key's windows and expiring states. */
 export type Namespace = number | string;
 
-/** A timer of a key; one for each time, domain and namespace. */
+/** A timer. Each key has at most one per time, domain and namespace. */
 export class KeyTimer<K> {
   readonly key: K;
-  /** Its key's, while that is in memory: most timers fire without looking it up. */
+  /** The key's row while it is in memory, which saves a lookup when the timer fires. */
   row: Row<K> | undefined = undefined;
   readonly domain: TimeDomain;
   readonly timeMs: number;
   readonly namespace: Namespace;
-  /** Timers of one time fire in the order in which they were set, after a restore, too. */
+  /**
+   * Makes timers with equal times fire in the order in which they were set, even after a restore.
+   */
   readonly sequence: number;
-  /** Where it is in its row's list, if that has an index. */
+  /** The position in the row's timer list. Maintained only while that list has an index. */
   place = -1;
-  /** Where it waits, while it does: among the timers of its time. */
+  /** The heap entry that holds this timer while it is pending. */
   moment: Moment<K> | undefined = undefined;
   before: KeyTimer<K> | undefined = undefined;
   after: KeyTimer<K> | undefined = undefined;

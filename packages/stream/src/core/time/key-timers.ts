@@ -4,12 +4,12 @@ import { NO_TIMERS, type Row } from "../state/row.ts";
 import { KeyTimer, type Namespace, type TimeDomain } from "./key-timer.ts";
 import { TimerHeap } from "./timer-heap.ts";
 
-/** Timers up to which a key's are looked through: more have an index. */
-const FEW = 64;
+/** A key with more timers than this gets an index instead of a linear scan. */
+const MAX_SCANNED = 64;
 
 /**
- * Timers of the keys of an operator. They are kept in their key's row, so checkpoints and rescaling
- * carry them; the heaps are an index, in memory, that a restore builds again.
+ * The timers of one operator. Each is stored in its key's row, so checkpoints and rescaling include
+ * it. The heaps are an in-memory index that a restore rebuilds.
  */
 export class KeyTimers<K> {
   readonly #rows: KeyedRows<K>;
@@ -18,7 +18,7 @@ export class KeyTimers<K> {
     processing: new TimerHeap(),
   };
   #sequence = 0;
-  /** Of rows with many timers, by their lists: those of each namespace. Made when it is needed. */
+  /** For each long timer list, its timers by namespace. Built on first use. */
   readonly #indexes = new WeakMap<readonly KeyTimer<K>[], Map<Namespace, KeyTimer<K>[]>>();
 
   constructor(rows: KeyedRows<K>) {
@@ -29,18 +29,18 @@ export class KeyTimers<K> {
     return this.#heaps.event.size + this.#heaps.processing.size;
   }
 
-  /** Sets a timer of the current key; nothing if it is set already. */
+  /** Sets a timer for the current key, unless it is already set. */
   set(domain: TimeDomain, timeMs: number, namespace: Namespace = 0): void {
     const row = this.#rows.row as Row<K>;
     if (this.#find(row, domain, timeMs, namespace)) return;
     const timer = this.#add(row.key, domain, timeMs, namespace, this.#sequence++);
     addTimer(row, timer);
-    const index = row.timers.length > FEW && this.#indexes.get(row.timers);
-    if (index) enter(index, timer, row.timers.length - 1);
+    const index = row.timers.length > MAX_SCANNED && this.#indexes.get(row.timers);
+    if (index) addToIndex(index, timer, row.timers.length - 1);
     this.#rows.use(row);
   }
 
-  /** Takes a timer of the current key back; nothing if it is not set. */
+  /** Cancels a timer of the current key, if it is set. */
   delete(domain: TimeDomain, timeMs: number, namespace: Namespace = 0): void {
     const row = this.#rows.row as Row<K>;
     const timer = this.#find(row, domain, timeMs, namespace);
@@ -49,24 +49,24 @@ export class KeyTimers<K> {
 
   /** Whether the current key has a timer of this namespace. */
   has(namespace: Namespace): boolean {
-    return this.#near(this.#rows.row as Row<K>, namespace).some((timer) => {
+    return this.#candidates(this.#rows.row as Row<K>, namespace).some((timer) => {
       return timer.namespace === namespace;
     });
   }
 
-  /** Takes all timers of one namespace of the current key back. */
+  /** Cancels all of the current key's timers in one namespace. */
   clear(namespace: Namespace): void {
     const row = this.#rows.row as Row<K>;
-    const near = this.#near(row, namespace);
-    for (let at = near.length - 1; at >= 0; at--) {
-      const timer = near[at] as KeyTimer<K>;
+    const candidates = this.#candidates(row, namespace);
+    for (let at = candidates.length - 1; at >= 0; at--) {
+      const timer = candidates[at] as KeyTimer<K>;
       if (timer.namespace === namespace) this.#remove(row, timer);
     }
   }
 
   /**
-   * Fires those that are due by `nowMs`, also those set meanwhile, each with its key current. Stops
-   * once `flow` is blocked; false if some that are due are left then.
+   * Fires the timers that are due at `nowMs`, including any that `onTimer` sets. Each timer's key
+   * becomes the current key. Returns false if backpressure on `flow` left some unfired.
    */
   fire(
     domain: TimeDomain,
@@ -86,8 +86,8 @@ export class KeyTimers<K> {
   }
 
   /**
-   * Puts a timer back as a checkpoint has it, which belongs into its key's row; `Row.used` counts it
-   * already. In the order of their sequence numbers.
+   * Restores a timer from a checkpoint. Call it in sequence order, and add the result to the key's
+   * row, whose `used` count already includes it.
    */
   adopt(key: K, { domain, timeMs, namespace, sequence }: EncodedTimer): KeyTimer<K> {
     this.#sequence = Math.max(this.#sequence, sequence + 1);
@@ -108,14 +108,14 @@ export class KeyTimers<K> {
 
   #remove(row: Row<K>, timer: KeyTimer<K>): void {
     const { timers } = row;
-    if (timers.length > FEW) this.#swapOut(timers, timer);
+    if (timers.length > MAX_SCANNED) this.#swapOut(timers, timer);
     else if (timers.at(-1) === timer) timers.pop();
     else timers.splice(timers.indexOf(timer), 1);
     this.#heaps[timer.domain].remove(timer);
     this.#rows.release(row);
   }
 
-  /** The last one takes its place. */
+  /** Removes a timer in constant time by moving the last one into its position. */
   #swapOut(timers: KeyTimer<K>[], timer: KeyTimer<K>): void {
     const index = this.#indexOf(timers);
     const same = index.get(timer.namespace) as KeyTimer<K>[];
@@ -126,20 +126,22 @@ export class KeyTimers<K> {
       timers[timer.place] = last;
       last.place = timer.place;
     }
-    if (timers.length <= FEW) this.#indexes.delete(timers);
+    if (timers.length <= MAX_SCANNED) this.#indexes.delete(timers);
   }
 
-  /** Few timers of a row, among them all of this namespace: a window in thousands has one or two. */
-  #near(row: Row<K>, namespace: Namespace): readonly KeyTimer<K>[] {
+  /** Returns a short list that includes all timers of `namespace`, however many the row has. */
+  #candidates(row: Row<K>, namespace: Namespace): readonly KeyTimer<K>[] {
     const { timers } = row;
-    return timers.length > FEW ? (this.#indexOf(timers).get(namespace) ?? NO_TIMERS) : timers;
+    return timers.length > MAX_SCANNED
+      ? (this.#indexOf(timers).get(namespace) ?? NO_TIMERS)
+      : timers;
   }
 
   #indexOf(timers: readonly KeyTimer<K>[]): Map<Namespace, KeyTimer<K>[]> {
     let index = this.#indexes.get(timers);
     if (!index) {
       index = new Map();
-      for (const [place, timer] of timers.entries()) enter(index, timer, place);
+      for (const [place, timer] of timers.entries()) addToIndex(index, timer, place);
       this.#indexes.set(timers, index);
     }
     return index;
@@ -151,7 +153,7 @@ export class KeyTimers<K> {
     timeMs: number,
     namespace: Namespace,
   ): KeyTimer<K> | undefined {
-    for (const timer of this.#near(row, namespace)) {
+    for (const timer of this.#candidates(row, namespace)) {
       if (timer.timeMs === timeMs && timer.namespace === namespace && timer.domain === domain) {
         return timer;
       }
@@ -160,7 +162,11 @@ export class KeyTimers<K> {
   }
 }
 
-function enter<K>(index: Map<Namespace, KeyTimer<K>[]>, timer: KeyTimer<K>, place: number): void {
+function addToIndex<K>(
+  index: Map<Namespace, KeyTimer<K>[]>,
+  timer: KeyTimer<K>,
+  place: number,
+): void {
   timer.place = place;
   const same = index.get(timer.namespace);
   if (same) same.push(timer);
@@ -173,5 +179,5 @@ export function addTimer<K>(row: Row<K>, timer: KeyTimer<K>): void {
   else row.timers.push(timer);
 }
 
-/** A timer as a checkpoint has it. */
+/** The fields of a timer that a checkpoint stores. */
 export type EncodedTimer = Pick<KeyTimer<unknown>, "domain" | "timeMs" | "namespace" | "sequence">;

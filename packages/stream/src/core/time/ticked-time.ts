@@ -1,6 +1,6 @@
 import type { ProcessingTime } from "../operator-context.ts";
 
-/** Processing time that goes on when it is told to, and never back. */
+/** Processing time that advances only when `tick` is called, and never goes backward. */
 export class TickedTime implements ProcessingTime {
   nowMs: number;
   readonly #listeners: ((nowMs: number) => void)[] = [];
@@ -13,7 +13,10 @@ export class TickedTime implements ProcessingTime {
     this.#listeners.push(listener);
   }
 
-  /** Operators were made readers first; what a timer emits should find later ones not fired yet. */
+  /**
+   * Reverses the listeners, because operators are created downstream first. A timer's output must
+   * reach downstream operators before their own timers fire.
+   */
   startInGraphOrder(): void {
     this.#listeners.splice(0, Infinity, ...this.#listeners.toReversed());
   }

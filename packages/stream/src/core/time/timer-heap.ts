@@ -1,11 +1,11 @@
 import type { KeyTimer } from "./key-timer.ts";
 
-/** All timers of one time, a list in the order in which they were set. */
+/** The timers of one time, as a linked list in the order in which they were set. */
 export class Moment<K> {
   readonly timeMs: number;
   first: KeyTimer<K> | undefined = undefined;
   last: KeyTimer<K> | undefined = undefined;
-  /** Where it is in the heap. */
+  /** The index in the heap. */
   at = -1;
 
   constructor(timeMs: number) {
@@ -14,13 +14,13 @@ export class Moment<K> {
 }
 
 /**
- * A binary heap of distinct times, earliest first. Many timers share a time (those of all keys of a
- * window), and are added and removed in O(1); only a new time costs O(log times).
+ * A binary min-heap of distinct times. Many timers share a time, such as those of one window for
+ * all keys, and are added and removed in O(1). Only a new time costs O(log n).
  */
 export class TimerHeap<K> {
   readonly #heap: Moment<K>[] = [];
   readonly #moments = new Map<number, Moment<K>>();
-  /** Where the last timer was added: the next one mostly is of the same time. */
+  /** The entry of the last timer added. The next timer usually has the same time. */
   #recent: Moment<K> | undefined;
   #size = 0;
 
@@ -32,7 +32,7 @@ export class TimerHeap<K> {
     return this.#heap[0]?.first;
   }
 
-  /** After those of its time that are there: timers are added in the order of their setting. */
+  /** Adds a timer after the others with the same time. */
   add(timer: KeyTimer<K>): void {
     const moment = this.#momentOf(timer.timeMs);
     timer.moment = moment;
@@ -61,7 +61,7 @@ export class TimerHeap<K> {
     if (!moment) {
       moment = new Moment(timeMs);
       this.#moments.set(timeMs, moment);
-      this.#rise(moment, this.#heap.length);
+      this.#siftUp(moment, this.#heap.length);
     }
     this.#recent = moment;
     return moment;
@@ -72,11 +72,11 @@ export class TimerHeap<K> {
     this.#moments.delete(moment.timeMs);
     const last = this.#heap.pop() as Moment<K>;
     if (last === moment) return;
-    this.#rise(last, moment.at);
-    this.#sink(last, last.at);
+    this.#siftUp(last, moment.at);
+    this.#siftDown(last, last.at);
   }
 
-  #rise(moment: Moment<K>, from: number): void {
+  #siftUp(moment: Moment<K>, from: number): void {
     let at = from;
     while (at > 0) {
       const above = (at - 1) >> 1;
@@ -88,7 +88,7 @@ export class TimerHeap<K> {
     this.#place(moment, at);
   }
 
-  #sink(moment: Moment<K>, from: number): void {
+  #siftDown(moment: Moment<K>, from: number): void {
     const heap = this.#heap;
     let at = from;
     for (;;) {

@@ -1,43 +1,62 @@
-import { checkNumbers } from "../../check-numbers.ts";
+import { is, type OptionRules } from "@quorate/runtime/options";
+import { checkFunction } from "../../check-function.ts";
+import { POSITIVE_OR_INFINITY } from "../../check-values.ts";
+import { validate } from "../../stream-error.ts";
 
 /**
- * Where event time comes from and how far it has surely come. A function of the records alone, not of
- * batches or clocks, so a replay makes the same watermarks at the same places.
+ * Extracts event time from records and derives watermarks. It depends only on the records, not on
+ * batches or clocks, so a replay produces the same watermarks at the same positions.
  */
 export interface WatermarkStrategy<T> {
+  /** Returns a record's event time, in milliseconds. */
   readonly timestampOf: (value: T) => number;
-  /** The watermark after a record; anything that is not above the last one changes nothing. */
+  /** Returns the watermark after a record. It is ignored unless it exceeds the previous one. */
   readonly after: (value: T, timestampMs: number) => number;
-  /** Processing time without a record after which the source is idle. `Infinity`: never. */
+  /** Processing time without a record after which a split is idle, in ms. May be `Infinity`. */
   readonly idleAfterMs: number;
 }
 
 export interface WatermarkOptions {
-  /** @default Infinity */
+  /**
+   * Processing time without a record after which a split stops holding back the watermark, in ms.
+   *
+   * @default Infinity
+   */
   readonly idleAfterMs?: number;
 }
 
 export interface BoundedDisorderOptions extends WatermarkOptions {
   /**
-   * By how many milliseconds a watermark is at least above the one before; more is cheaper and later.
+   * Minimum step between watermarks, in ms. Larger steps cost less but delay results.
    *
    * @default 1
    */
   readonly everyMs?: number;
 }
 
-/** Records come at most `boundMs` after others with higher timestamps; those beyond are late. */
+const RULES: OptionRules<WatermarkOptions> = { idleAfterMs: POSITIVE_OR_INFINITY };
+const DISORDER_RULES: OptionRules<BoundedDisorderOptions> = {
+  ...RULES,
+  everyMs: is.positiveNumber,
+};
+
+/**
+ * Watermarks for records that arrive out of order by at most `boundMs`. A record that is further
+ * behind the highest timestamp so far is late. `timestampOf` must return milliseconds.
+ */
 export function boundedDisorder<T>(
   timestampOf: (value: T) => number,
   boundMs: number,
-  { idleAfterMs = Infinity, everyMs = 1 }: BoundedDisorderOptions = {},
+  options: BoundedDisorderOptions = {},
 ): WatermarkStrategy<T> {
-  checkNumbers({ boundMs }, { from: 0, isFinite: true });
-  checkNumbers({ everyMs, idleAfterMs }, { above: 0 });
+  checkFunction("timestampOf", timestampOf);
+  validate.argument("boundMs", boundMs, is.number({ min: 0 }));
+  const checked = validate.options("boundedDisorder", options, DISORDER_RULES);
+  const { idleAfterMs = Infinity, everyMs = 1 } = checked;
   return {
     timestampOf,
     idleAfterMs,
-    // Rounded down to a multiple: no state, so any record finds the same watermark.
+    // Rounding down to a multiple needs no state, so a replay gives the same watermarks.
     after:
       everyMs === 1
         ? (_, timestampMs) => timestampMs - boundMs - 1
@@ -45,13 +64,15 @@ export function boundedDisorder<T>(
   };
 }
 
-/** Some records carry a watermark: `watermarkOf` returns it, or undefined. */
+/** Watermarks that records carry. `watermarkOf` returns `undefined` for a record without one. */
 export function punctuated<T>(
   timestampOf: (value: T) => number,
   watermarkOf: (value: T, timestampMs: number) => number | undefined,
-  { idleAfterMs = Infinity }: WatermarkOptions = {},
+  options: WatermarkOptions = {},
 ): WatermarkStrategy<T> {
-  checkNumbers({ idleAfterMs }, { above: 0 });
+  checkFunction("timestampOf", timestampOf);
+  checkFunction("watermarkOf", watermarkOf);
+  const { idleAfterMs = Infinity } = validate.options("punctuated", options, RULES);
   return {
     timestampOf,
     idleAfterMs,
@@ -59,7 +80,7 @@ export function punctuated<T>(
   };
 }
 
-/** Records without event time: all timestamps are 0, and no watermark comes before the end. */
+/** For records without event time. All timestamps are 0, and the only watermark is at the end. */
 export function noEventTime<T>(): WatermarkStrategy<T> {
   return { timestampOf: () => 0, after: () => -Infinity, idleAfterMs: Infinity };
 }

@@ -1,44 +1,53 @@
+import { critical, is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { TIME_DOMAIN } from "../../check-values.ts";
+import { validate } from "../../stream-error.ts";
 import type { TimeDomain } from "../time/key-timer.ts";
 import type { Window } from "./window.ts";
-import { checkNumbers, type NumberRule } from "../../check-numbers.ts";
 
-const LENGTH: NumberRule = { above: 0, isFinite: true };
-
-/** Which windows a record belongs to. */
+/** Decides which windows a record belongs to. */
 export interface WindowAssigner {
-  /** `processing`: `assign` is given the clock's time instead of the record's. */
+  /** With `"processing"`, `assign` receives the machine's time instead of the record's. */
   readonly domain: TimeDomain;
-  /** Windows of one key that overlap become one: sessions. */
+  /** True if overlapping windows of one key merge, as sessions do. */
   readonly isMerging: boolean;
-  /** As the program has it: told where the windows of a checkpoint do not fit. */
+  /** Describes the assigner in errors about incompatible checkpoints. */
   readonly name?: string;
   assign(timeMs: number): readonly Window[];
 }
 
 export interface WindowOptions {
   /**
-   * Windows start at multiples of their size (or slide) plus this.
+   * Shifts the windows, which otherwise start at multiples of their size or slide. For example, `-8
+   * * 3_600_000` aligns daily windows with midnight in UTC+8.
    *
    * @default 0
    */
   readonly offsetMs?: number;
-  /** @default "event" */
+  /**
+   * Whether windows follow the records' timestamps or the machine's clock.
+   *
+   * @default "event"
+   */
   readonly domain?: TimeDomain;
 }
 
-/** Windows of one size, one after the other. */
-export function tumbling(
-  sizeMs: number,
-  { offsetMs = 0, domain = "event" }: WindowOptions = {},
-): WindowAssigner {
-  checkNumbers({ sizeMs }, LENGTH);
-  checkNumbers({ offsetMs }, { isFinite: true });
-  // Neighbouring records mostly share their window: it is made once.
+export const ASSIGNER: Rule = is.object("a window assigner such as tumbling(60_000)", ["assign"]);
+
+const RULES: OptionRules<WindowOptions> = {
+  offsetMs: critical(is.number()),
+  domain: critical(TIME_DOMAIN),
+};
+
+/** Consecutive windows of `sizeMs` that do not overlap. */
+export function tumbling(sizeMs: number, options: WindowOptions = {}): WindowAssigner {
+  validate.argument("sizeMs", sizeMs, is.positiveNumber);
+  const { offsetMs = 0, domain = "event" } = validate.options("tumbling", options, RULES);
+  // Consecutive records usually share a window, so the last one is reused.
   let windows: readonly [Window] = [{ startMs: Infinity, endMs: Infinity }];
   return {
     domain,
     isMerging: false,
-    name: `tumbling(${sizeMs}${offsetInWords(offsetMs)})`,
+    name: `tumbling(${sizeMs}${describeOffset(offsetMs)})`,
     assign(timeMs) {
       const [{ startMs, endMs }] = windows;
       if (timeMs >= startMs && timeMs < endMs) return windows;
@@ -49,25 +58,26 @@ export function tumbling(
   };
 }
 
-/** Windows of one size, one starting every `slideMs`: a record is in `sizeMs / slideMs` of them. */
+/** Windows of `sizeMs` that start every `slideMs`. A record is in `sizeMs / slideMs` of them. */
 export function sliding(
   sizeMs: number,
   slideMs: number,
-  { offsetMs = 0, domain = "event" }: WindowOptions = {},
+  options: WindowOptions = {},
 ): WindowAssigner {
-  checkNumbers({ sizeMs, slideMs }, LENGTH);
-  checkNumbers({ offsetMs }, { isFinite: true });
-  // Neighbouring records mostly share their windows: they are made once.
-  const isWhole = sizeMs % slideMs === 0;
+  validate.argument("sizeMs", sizeMs, is.positiveNumber);
+  validate.argument("slideMs", slideMs, is.positiveNumber);
+  const { offsetMs = 0, domain = "event" } = validate.options("sliding", options, RULES);
+  // Consecutive records usually share their windows, so the last list is reused.
+  const isMultiple = sizeMs % slideMs === 0;
   let lastStartMs = Infinity;
   let windows: Window[] = [];
   return {
     domain,
     isMerging: false,
-    name: `sliding(${sizeMs}, ${slideMs}${offsetInWords(offsetMs)})`,
+    name: `sliding(${sizeMs}, ${slideMs}${describeOffset(offsetMs)})`,
     assign(timeMs) {
       let startMs = startOf(timeMs, slideMs, offsetMs);
-      if (isWhole && startMs === lastStartMs) return windows;
+      if (isMultiple && startMs === lastStartMs) return windows;
       lastStartMs = startMs;
       windows = [];
       for (; startMs > timeMs - sizeMs; startMs -= slideMs) {
@@ -78,12 +88,13 @@ export function sliding(
   };
 }
 
-/** Windows that go on while records come less than `gapMs` apart. */
+/** Windows that stay open while the records of a key are less than `gapMs` apart. */
 export function session(
   gapMs: number,
-  { domain = "event" }: Pick<WindowOptions, "domain"> = {},
+  options: Pick<WindowOptions, "domain"> = {},
 ): WindowAssigner {
-  checkNumbers({ gapMs }, LENGTH);
+  validate.argument("gapMs", gapMs, is.positiveNumber);
+  const { domain = "event" } = validate.options("session", options, { domain: RULES.domain });
   return {
     domain,
     isMerging: true,
@@ -92,18 +103,18 @@ export function session(
   };
 }
 
-/** One window a key that never ends: only a trigger makes it emit. */
+/** One window per key that never ends. It emits only if you set a trigger. */
 export function global(): WindowAssigner {
   const windows = [{ startMs: 0, endMs: Infinity }];
   return { domain: "event", isMerging: false, name: "global()", assign: () => windows };
 }
 
-/** Whether its windows never end by time. */
+/** Whether the assigner's windows have no end time. */
 export function isEndless(assigner: WindowAssigner): boolean {
   return !assigner.isMerging && assigner.assign(0)[0]?.endMs === Infinity;
 }
 
-function offsetInWords(offsetMs: number): string {
+function describeOffset(offsetMs: number): string {
   return offsetMs === 0 ? "" : `, offset ${offsetMs}`;
 }
 

@@ -1,10 +1,14 @@
-import type { Aggregate } from "../aggregate.ts";
+import { type Aggregate, applyReduce, shallowCopy } from "../aggregate.ts";
 import type { WindowElement } from "./evictors.ts";
 
-/** A list of at most one: before the first value there is none of type T. */
+/**
+ * Turns a reduce function into an aggregate. The accumulator is an array of at most one value,
+ * because any value of `T`, even `undefined`, may be a record. The first record is copied, since
+ * overlapping windows share it.
+ */
 export function reducing<T>(reduce: (before: T, value: T) => T): Aggregate<T, T[], T> {
   const fold = (into: T[], value: T): T[] => {
-    into[0] = into.length === 0 ? value : reduce(into[0] as T, value);
+    into[0] = into.length === 0 ? shallowCopy(value) : applyReduce(reduce, into[0] as T, value);
     return into;
   };
   return {
@@ -15,12 +19,12 @@ export function reducing<T>(reduce: (before: T, value: T) => T): Aggregate<T, T[
   };
 }
 
-/** All values of a window. */
+/** Collects all values of a window. */
 export function valuesOf<T>(): Aggregate<T, T[], readonly T[]> {
   return listOf((values: T[]) => values);
 }
 
-/** All values of a window, kept with their times: for evictors. */
+/** Collects all values of a window with their timestamps, for evictors. */
 export function elementsOf<T>(): Aggregate<WindowElement<T>, WindowElement<T>[], readonly T[]> {
   return listOf((elements: WindowElement<T>[]) => elements.map(({ value }) => value));
 }

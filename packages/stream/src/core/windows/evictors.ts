@@ -1,18 +1,21 @@
+import { is, type OptionRules } from "@quorate/runtime/options";
+import { POSITIVE_OR_INFINITY } from "../../check-values.ts";
+import { validate } from "../../stream-error.ts";
 import type { Window } from "./window.ts";
-import { checkNumbers } from "../../check-numbers.ts";
 
+/** A record in a window, with its event time. */
 export interface WindowElement<T> {
   readonly value: T;
   readonly timestampMs: number;
 }
 
-/** Drops elements of a window when it emits; they do not come back. */
+/** Permanently removes elements from a window each time it emits. */
 export interface Evictor<T> {
-  /** Whether the window's function is given what is evicted. */
+  /** Whether elements are removed before or after the window's function sees them. */
   readonly when: "before" | "after";
-  /** How many it keeps, if that is always the same. */
+  /** The number of elements that the evictor retains, if that is constant. */
   readonly count?: number;
-  /** What stays, in its order. `elements` are in the order in which they came. */
+  /** Returns the elements to retain, in order. `elements` are in arrival order. */
   keep<Of extends T>(
     elements: readonly WindowElement<Of>[],
     window: Window,
@@ -20,16 +23,20 @@ export interface Evictor<T> {
 }
 
 export interface EvictorOptions {
-  /** @default "before" */
+  /**
+   * Whether elements are removed before or after the window's function sees them.
+   *
+   * @default "before"
+   */
   readonly when?: "before" | "after";
 }
 
-/** Keeps the last `count` to arrive. */
-export function countEvictor(
-  count: number,
-  { when = "before" }: EvictorOptions = {},
-): Evictor<unknown> {
-  checkNumbers({ count }, { from: 0, isWhole: true });
+const RULES: OptionRules<EvictorOptions> = { when: is.oneOf("before", "after") };
+
+/** Retains the last `count` elements to arrive. */
+export function countEvictor(count: number, options: EvictorOptions = {}): Evictor<unknown> {
+  validate.argument("count", count, is.integer({ min: 0 }));
+  const { when = "before" } = validate.options("countEvictor", options, RULES);
   return {
     when,
     count,
@@ -37,12 +44,10 @@ export function countEvictor(
   };
 }
 
-/** Keeps those that are less than `spanMs` older than the newest of the window. */
-export function timeEvictor(
-  spanMs: number,
-  { when = "before" }: EvictorOptions = {},
-): Evictor<unknown> {
-  checkNumbers({ spanMs }, { above: 0 });
+/** Retains the elements that are less than `spanMs` older than the newest one in the window. */
+export function timeEvictor(spanMs: number, options: EvictorOptions = {}): Evictor<unknown> {
+  validate.argument("spanMs", spanMs, POSITIVE_OR_INFINITY);
+  const { when = "before" } = validate.options("timeEvictor", options, RULES);
   return {
     when,
     keep(elements) {

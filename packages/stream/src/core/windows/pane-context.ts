@@ -1,9 +1,9 @@
-import { checkTime } from "../../check-numbers.ts";
+import { checkTime } from "../../check-values.ts";
 import type { Namespace, TimeDomain } from "../time/key-timer.ts";
 import { namespaceOf, type Pane } from "./panes.ts";
 import type { TriggerContext } from "./triggers.ts";
 
-/** One for all panes, so that a record makes none. */
+/** The context of a trigger. One instance is reused for all panes, to avoid allocations. */
 export class PaneContext implements TriggerContext {
   window: Readonly<Pane<unknown>> = { startMs: 0, endMs: 0, accumulator: undefined, count: 0 };
   readonly domain: TimeDomain;
@@ -12,12 +12,12 @@ export class PaneContext implements TriggerContext {
   readonly #nowMs: () => number;
 
   constructor(
-    endsBy: TimeDomain,
+    windowDomain: TimeDomain,
     watermarkMs: () => number,
     nowMs: () => number,
     setTimer: (domain: TimeDomain, timeMs: number, namespace: Namespace) => void,
   ) {
-    this.domain = endsBy;
+    this.domain = windowDomain;
     this.#watermarkMs = watermarkMs;
     this.#nowMs = nowMs;
     this.setTimer = (domain, timeMs) => {

@@ -1,50 +1,50 @@
-import { checkTime } from "../../check-numbers.ts";
+import { checkTime } from "../../check-values.ts";
 import type { KeyedRows } from "../state/keyed-rows.ts";
 import type { Namespace } from "../time/key-timer.ts";
 import type { Window } from "./window.ts";
 
-/** A window of a key, as state keeps it. */
+/** The stored state of one window of one key. */
 export interface Pane<Acc> extends Window {
   startMs: number;
   endMs: number;
   accumulator: Acc | undefined;
-  /** Records since the last purge. */
+  /** Number of records since the last purge. */
   count: number;
   /**
-   * That of its timers, if it is not its start: a window from before the program's were of another size
-   * has that one.
+   * The namespace of the pane's timers, which is `startMs` by default. It is set when a window with
+   * another size, from an earlier program version, has the same start.
    */
   namespace?: string;
 }
 
-/** Panes up to which a key's are looked through: more have an index. */
-const FEW = 64;
+/** A key with more panes than this gets an index instead of a linear scan. */
+const MAX_SCANNED = 64;
 
 /**
- * The open windows of the current key: a list in its row. Those that merge are always few; of others, each
- * is found at once, however many they are.
+ * The open windows of the current key, stored as a list in its row. Long lists are indexed for
+ * constant-time lookup. Merging windows are few and change their bounds, so they have no index.
  */
 export class Panes<Acc> {
   readonly #rows: KeyedRows<unknown>;
   readonly #slot: number;
-  readonly #few: number;
-  /** Of long lists: where a pane is, by its namespace. Made when it is needed. */
+  readonly #maxScanned: number;
+  /** For each long list, the position of each pane by namespace. Built on first use. */
   readonly #indexes = new WeakMap<readonly Pane<Acc>[], Map<Namespace, number>>();
 
   constructor(rows: KeyedRows<unknown>, isMerging: boolean) {
     this.#rows = rows;
     this.#slot = rows.declare("panes");
-    this.#few = isMerging ? Infinity : FEW;
+    this.#maxScanned = isMerging ? Infinity : MAX_SCANNED;
   }
 
   get all(): readonly Pane<Acc>[] {
     return this.#list ?? [];
   }
 
-  /** The one whose timers have this namespace. */
+  /** Returns the pane whose timers have this namespace. */
   at(namespace: Namespace): Pane<Acc> | undefined {
     const panes = this.all;
-    if (panes.length > this.#few) return panes[this.#indexOf(panes).get(namespace) ?? -1];
+    if (panes.length > this.#maxScanned) return panes[this.#indexOf(panes).get(namespace) ?? -1];
     for (const pane of panes) if (namespaceOf(pane) === namespace) return pane;
     return undefined;
   }
@@ -52,9 +52,9 @@ export class Panes<Acc> {
   of(window: Window): Pane<Acc> | undefined {
     const { startMs, endMs } = window;
     const panes = this.all;
-    if (panes.length > this.#few) {
+    if (panes.length > this.#maxScanned) {
       const pane = this.at(startMs);
-      return pane?.endMs === endMs ? pane : this.at(ownNamespace(window));
+      return pane?.endMs === endMs ? pane : this.at(rangeNamespace(window));
     }
     for (const pane of panes) if (pane.startMs === startMs && pane.endMs === endMs) return pane;
     return undefined;
@@ -69,17 +69,18 @@ export class Panes<Acc> {
       this.#rows.put(this.#slot, [pane]);
       return pane;
     }
-    if (this.at(startMs)) pane.namespace = ownNamespace(pane);
+    if (this.at(startMs)) pane.namespace = rangeNamespace(pane);
     const place = panes.push(pane) - 1;
-    if (place > this.#few) this.#indexes.get(panes)?.set(namespaceOf(pane), place);
+    if (place > this.#maxScanned) this.#indexes.get(panes)?.set(namespaceOf(pane), place);
     this.#rows.touch();
     return pane;
   }
 
-  /** False if it is not there any more. */
+  /** Returns false if the pane was already removed. */
   remove(pane: Pane<Acc>): boolean {
     const panes = this.#list ?? [];
-    const isRemoved = panes.length > this.#few ? this.#swapOut(panes, pane) : cut(panes, pane);
+    const isRemoved =
+      panes.length > this.#maxScanned ? this.#swapOut(panes, pane) : removeItem(panes, pane);
     if (!isRemoved) return false;
     if (panes.length === 0) this.#rows.put(this.#slot, undefined);
     else this.#rows.touch();
@@ -90,7 +91,7 @@ export class Panes<Acc> {
     return this.#rows.row?.slots[this.#slot] as Pane<Acc>[] | undefined;
   }
 
-  /** The last one takes its place. */
+  /** Removes a pane in constant time by moving the last one into its position. */
   #swapOut(panes: Pane<Acc>[], pane: Pane<Acc>): boolean {
     const index = this.#indexOf(panes);
     const place = index.get(namespaceOf(pane));
@@ -101,7 +102,7 @@ export class Panes<Acc> {
       index.set(namespaceOf(last), place);
     }
     index.delete(namespaceOf(pane));
-    if (panes.length <= this.#few) this.#indexes.delete(panes);
+    if (panes.length <= this.#maxScanned) this.#indexes.delete(panes);
     return true;
   }
 
@@ -119,12 +120,12 @@ export function namespaceOf({ namespace, startMs }: Pane<unknown>): Namespace {
   return namespace ?? startMs;
 }
 
-/** Of a window whose start another one has. */
-function ownNamespace({ startMs, endMs }: Window): string {
+/** The namespace for a window that has the same start as another. */
+function rangeNamespace({ startMs, endMs }: Window): string {
   return `${startMs} to ${endMs}`;
 }
 
-function cut<T>(list: T[], item: T): boolean {
+function removeItem<T>(list: T[], item: T): boolean {
   const at = list.indexOf(item);
   if (at >= 0) list.splice(at, 1);
   return at >= 0;

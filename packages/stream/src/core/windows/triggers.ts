@@ -1,33 +1,39 @@
-import { checkNumbers } from "../../check-numbers.ts";
+import { is } from "@quorate/runtime/options";
+import { TIME_DOMAIN } from "../../check-values.ts";
+import { validate } from "../../stream-error.ts";
 import type { TimeDomain } from "../time/key-timer.ts";
 import { lastMs, type Window } from "./window.ts";
 
-/** `fire` emits the window's result, `purge` empties it. */
+/** A trigger's decision. `fire` emits the window's result, and `purge` discards its contents. */
 export type TriggerResult = "continue" | "fire" | "purge" | "fire-and-purge";
 
-/** A window of a key, as its trigger sees it. */
+/** The window that a trigger is deciding about. */
 export interface TriggerContext {
   readonly window: Window;
-  /** By which clock the window ends. @default "event" */
+  /**
+   * The clock that ends the window.
+   *
+   * @default "event"
+   */
   readonly domain?: TimeDomain;
-  /** Records since the last purge. */
+  /** Number of records since the last purge. */
   readonly count: number;
   readonly watermarkMs: number;
   readonly processingTimeMs: number;
-  /** A timer of this window: `onTimer` follows, if the window is still there. */
+  /** Sets a timer that calls `onTimer`, unless the window has been removed by then. */
   setTimer(domain: TimeDomain, timeMs: number): void;
 }
 
-/** When a window emits. Without state of its own: what it needs to know is in the context. */
+/** Decides when a window emits. A trigger must be stateless, and rely on its context. */
 export interface Trigger<T> {
-  /** Records with which it empties a window, if that is always the same: none has more. */
+  /** The number of records at which the trigger purges a window, if that is constant. */
   readonly count?: number;
-  /** After the record was added, and after windows that it joined became one. */
+  /** Called after a record was added, and after any merge of windows that it caused. */
   onRecord(value: T, timestampMs: number, context: TriggerContext): TriggerResult;
   onTimer(domain: TimeDomain, timeMs: number, context: TriggerContext): TriggerResult;
 }
 
-/** Once when the watermark passes the window's end, then again for each late record. */
+/** Fires when the watermark passes the window's end, and again for each allowed late record. */
 export const eventTimeTrigger: Trigger<unknown> = {
   onRecord(_, __, context) {
     const endsMs = lastMs(context.window);
@@ -39,7 +45,7 @@ export const eventTimeTrigger: Trigger<unknown> = {
     domain === "event" && timeMs === lastMs(window) ? "fire" : "continue",
 };
 
-/** When the clock passes the window's end. */
+/** Fires when the machine's clock passes the window's end. */
 export const processingTimeTrigger: Trigger<unknown> = {
   onRecord(_, __, context) {
     context.setTimer("processing", lastMs(context.window));
@@ -49,15 +55,15 @@ export const processingTimeTrigger: Trigger<unknown> = {
     domain === "processing" && timeMs === lastMs(window) ? "fire" : "continue",
 };
 
-/** Never: the trigger of global windows, unless another is given. */
+/** Never fires. This is the default for global windows. */
 export const neverTrigger: Trigger<unknown> = {
   onRecord: () => "continue",
   onTimer: () => "continue",
 };
 
-/** At each `count`th record of a window; empties it then. */
+/** Fires and purges a window whenever it has `count` records. */
 export function countTrigger(count: number): Trigger<unknown> {
-  checkNumbers({ count }, { from: 1 });
+  validate.argument("count", count, is.number({ min: 1, max: Infinity }));
   return {
     count,
     onRecord: (_, __, context) => (context.count >= count ? "fire-and-purge" : "continue"),
@@ -65,9 +71,9 @@ export function countTrigger(count: number): Trigger<unknown> {
   };
 }
 
-/** At each `count`th record of a window, which keeps what it has: give it an evictor. */
+/** Fires after every `count` records without purging. Use an evictor to bound the window. */
 export function everyCountTrigger(count: number): Trigger<unknown> {
-  checkNumbers({ count }, { from: 1 });
+  validate.argument("count", count, is.integer({ min: 1, max: Infinity }));
   return {
     onRecord: (_, __, context) => (context.count % count === 0 ? "fire" : "continue"),
     onTimer: () => "continue",
@@ -75,49 +81,57 @@ export function everyCountTrigger(count: number): Trigger<unknown> {
 }
 
 /**
- * Early results: at each multiple of `everyMs` of the given clock while the window is open; and the last one
- * at its end, after which only late records make it emit.
+ * Fires early at each multiple of `everyMs` on the clock of `domain`, and at the window's end.
+ * After that, only allowed late records make the window fire.
  *
- * Source: Flink's `ContinuousEventTimeTrigger` and `ContinuousProcessingTimeTrigger`, since 1.13.6.
+ * Modeled on Flink's `ContinuousEventTimeTrigger` and `ContinuousProcessingTimeTrigger` (1.13.6).
  *
- * @param options `repeats`: whether it emits also when no records came since the last time; true by default
+ * @param options With `repeats: false`, an early result is emitted only if records arrived since
+ *   the previous one. The default is `true`.
  */
 export function continuousTrigger(
   everyMs: number,
   domain: TimeDomain,
-  { repeats = true }: { readonly repeats?: boolean } = {},
+  options: { readonly repeats?: boolean } = {},
 ): Trigger<unknown> {
-  checkNumbers({ everyMs }, { above: 0, isFinite: true });
+  validate.argument("everyMs", everyMs, is.positiveNumber);
+  validate.argument("domain", domain, TIME_DOMAIN);
+  const { repeats = true } = validate.options("continuousTrigger", options, {
+    repeats: is.boolean,
+  });
   const setNext = (afterMs: number, context: TriggerContext): void => {
     const timeMs = (Math.floor(afterMs / everyMs) + 1) * everyMs;
-    const isBeforeEnd = domain !== endsBy(context) || timeMs < lastMs(context.window);
+    const isBeforeEnd = domain !== windowDomain(context) || timeMs < lastMs(context.window);
     if (isBeforeEnd) context.setTimer(domain, timeMs);
   };
   return {
     onRecord(_, timestampMs, context) {
       if (isComplete(context)) return "fire";
-      context.setTimer(endsBy(context), lastMs(context.window));
+      context.setTimer(windowDomain(context), lastMs(context.window));
       setNext(domain === "event" ? timestampMs : context.processingTimeMs, context);
       return "continue";
     },
-    onTimer(of, timeMs, context) {
+    onTimer(timerDomain, timeMs, context) {
       const endMs = lastMs(context.window);
-      if (of === endsBy(context) && timeMs >= endMs) return timeMs === endMs ? "fire" : "continue";
-      if (of !== domain || timeMs % everyMs !== 0) return "continue";
-      // Event time may have come to the end since the clock's timer was set.
-      if (of !== endsBy(context) && isComplete(context)) return "continue";
-      // A clock may have gone on for days since its timer was set: nothing came in between.
-      if (repeats)
-        setNext(of === "event" ? timeMs : Math.max(timeMs, context.processingTimeMs), context);
+      if (timerDomain === windowDomain(context) && timeMs >= endMs)
+        return timeMs === endMs ? "fire" : "continue";
+      if (timerDomain !== domain || timeMs % everyMs !== 0) return "continue";
+      // The watermark may have completed the window since this processing-time timer was set.
+      if (timerDomain !== windowDomain(context) && isComplete(context)) return "continue";
+      // At the end of the input, a global window would fire forever. Its timer at Infinity remains.
+      if (endMs === Infinity && context.watermarkMs === Infinity) return "continue";
+      // The clock may have jumped by days, for example during downtime. Skip the missed intervals.
+      const nowMs = domain === "event" ? timeMs : Math.max(timeMs, context.processingTimeMs);
+      if (repeats) setNext(nowMs, context);
       return "fire";
     },
   };
 }
 
-function endsBy({ domain = "event" }: TriggerContext): TimeDomain {
+function windowDomain({ domain = "event" }: TriggerContext): TimeDomain {
   return domain;
 }
 
 function isComplete(context: TriggerContext): boolean {
-  return endsBy(context) === "event" && lastMs(context.window) <= context.watermarkMs;
+  return windowDomain(context) === "event" && lastMs(context.window) <= context.watermarkMs;
 }

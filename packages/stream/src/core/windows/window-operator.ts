@@ -1,5 +1,7 @@
-import { StreamError } from "../../stream-error.ts";
-import type { Aggregate } from "../aggregate.ts";
+import { is } from "@quorate/runtime/options";
+import { StreamError, validate } from "../../stream-error.ts";
+import { warnOpenWindows } from "../../warnings.ts";
+import { accumulate, type Aggregate, missingReturn, shallowCopy } from "../aggregate.ts";
 import type { Channel } from "../channel.ts";
 import { KeyedOperator } from "../keyed-operator.ts";
 import type { OperatorContext } from "../operator-context.ts";
@@ -13,9 +15,11 @@ import type { Evictor, WindowElement } from "./evictors.ts";
 import { lastMs, type Window } from "./window.ts";
 import { PaneContext } from "./pane-context.ts";
 import { namespaceOf, type Pane, Panes } from "./panes.ts";
-import type { Trigger, TriggerResult } from "./triggers.ts";
+import { eventTimeTrigger, type Trigger, type TriggerResult } from "./triggers.ts";
 
-/** A window with its key, as a result is told of it. */
+const TRIGGER_RESULT = is.oneOf("continue", "fire", "purge", "fire-and-purge");
+
+/** A window and its key, as passed to the function that builds a result. */
 export interface WindowOf<K> extends Window {
   readonly key: K;
 }
@@ -24,34 +28,35 @@ export interface WindowSpec<K, In, Acc, Agg, Out> {
   readonly assigner: WindowAssigner;
   readonly trigger: Trigger<In>;
   readonly aggregate: Aggregate<In, Acc, Agg>;
-  /** Puts out any number of results of a window. */
+  /** Emits any number of results for a window. */
   readonly result: (value: Agg, window: WindowOf<K>, emit: (result: Out) => void) => void;
-  /** Of windows that keep their elements; undefined: the aggregate is all they keep. */
+  /** Set if windows store their elements instead of only an aggregate. */
   readonly elements: ElementsSpec | undefined;
-  /** How long a complete window is kept for late records. */
+  /** How long a complete window is retained for late records, in ms of event time. */
   readonly allowedLatenessMs: number;
-  /** Where records go that are in no window any more; undefined: they are dropped, and counted. */
+  /** The side output for records that are too late. Without it, they are dropped and counted. */
   readonly lateTag: OutputTag<In> | undefined;
 }
 
-/** The accumulator is then a list: of elements with their times if there is an evictor. */
+/** Settings for windows whose accumulator is a list: of values, or with an evictor, of elements. */
 export interface ElementsSpec {
-  /** Most elements of a window of a key; one more is refused as `window-too-large`. */
+  /** Maximum elements in one window of one key. The next one fails with `window-too-large`. */
   readonly maxElements: number;
   readonly evictor: Evictor<unknown> | undefined;
 }
 
 /**
- * Windows by key, as Flink's `WindowOperator`: an assigner says where a record belongs, a trigger when
- * a window emits, allowed lateness when it is forgotten. Panes are in their key's row; their timers
- * have the window's start as namespace.
+ * Keyed windows, modeled on Flink's `WindowOperator`. The assigner selects a record's windows, the
+ * trigger decides when a window emits, and the allowed lateness determines when it is removed.
+ * Panes are stored in their key's row, and their timers use the window's start as the namespace.
  */
 export class WindowOperator<K extends Key, In, Acc, Agg, Out> extends KeyedOperator<K, In, Out> {
   readonly #spec: WindowSpec<K, In, Acc, Agg, Out>;
+  readonly #mayFireAgain: boolean;
   readonly #panes: Panes<Acc>;
   readonly #triggerContext: PaneContext;
   readonly #emitResult: (result: Out) => void;
-  /** The timestamp of results whose window has no end. */
+  /** The timestamp of the last record, which the results of global windows use. */
   #recordMs = 0;
   #resultMs = 0;
 
@@ -63,6 +68,7 @@ export class WindowOperator<K extends Key, In, Acc, Agg, Out> extends KeyedOpera
   ) {
     super(context, next, keyOf);
     this.#spec = spec;
+    this.#mayFireAgain = spec.trigger !== eventTimeTrigger || spec.allowedLatenessMs > 0;
     this.#panes = new Panes(this.rows, spec.assigner.isMerging);
     this.#triggerContext = new PaneContext(
       spec.assigner.domain,
@@ -82,39 +88,47 @@ export class WindowOperator<K extends Key, In, Acc, Agg, Out> extends KeyedOpera
     const isEvent = assigner.domain === "event";
     const timeMs = isEvent ? timestampMs : this.context.processingTime.nowMs;
     let isInAny = false;
-    for (const window of assigner.assign(timeMs)) {
+    const windows = assigner.assign(timeMs);
+    for (const window of windows) {
       const pane = assigner.isMerging ? this.#merged(window) : this.#paneOf(window);
       if (!pane) continue;
       isInAny = true;
       if (elements) this.#checkSize(elements, pane);
-      pane.accumulator = aggregate.add(pane.accumulator ?? aggregate.create(), added);
+      pane.accumulator = accumulate(aggregate, pane.accumulator, added);
       pane.count++;
       this.rows.touch();
-      this.#act(trigger.onRecord(value, timeMs, this.#triggerContext.of(pane)), pane);
+      this.#apply(trigger.onRecord(value, timeMs, this.#triggerContext.of(pane)), pane);
     }
-    // A record between two sliding windows is in none without being late.
+    if (isInAny || !isEvent) return;
+    // A record in the gap between two sliding windows belongs to none, and need not be late.
     const isPast = timestampMs + this.#spec.allowedLatenessMs <= this.watermarkMs;
-    if (!isInAny && isEvent && isPast) this.#late(value, timestampMs);
+    if (isPast || windows.length > 0) this.#late(value, timestampMs);
+  }
+
+  override end(): void {
+    const { size } = this.rows;
+    if (size > 0 && this.#spec.assigner.domain !== "event") warnOpenWindows(this.context.id, size);
+    super.end();
   }
 
   protected onTimer({ domain, timeMs, namespace }: KeyTimer<K>): void {
     const pane = this.#panes.at(namespace);
     if (!pane) return;
     const { trigger, assigner } = this.#spec;
-    this.#act(trigger.onTimer(domain, timeMs, this.#triggerContext.of(pane)), pane);
+    this.#apply(trigger.onTimer(domain, timeMs, this.#triggerContext.of(pane)), pane);
     if (domain !== assigner.domain || timeMs < lastMs(pane)) return;
-    if (timeMs >= this.#forgottenAtMs(pane)) this.#drop(pane);
-    // It was made by a version of the program that allowed less lateness.
-    else this.#setEnd(pane);
+    if (timeMs >= this.#expiresAtMs(pane)) this.#drop(pane);
+    // The timer was set by a program version that allowed less lateness.
+    else this.#setCleanupTimer(pane);
   }
 
-  /** The pane of a window, made if need be; undefined when the window is over. */
+  /** Finds or creates the pane of a window. Returns `undefined` if the window has expired. */
   #paneOf(window: Window): Pane<Acc> | undefined {
-    if (this.#isOver(window)) return undefined;
+    if (this.#isExpired(window)) return undefined;
     return this.#panes.of(window) ?? this.#open(window, undefined, 0);
   }
 
-  /** The pane of a new session and of all that it overlaps; undefined when it is over. */
+  /** Merges a new session with all that it overlaps. Returns `undefined` if it has expired. */
   #merged(window: Window): Pane<Acc> | undefined {
     let first: Pane<Acc> | undefined;
     let overlapped = 0;
@@ -127,13 +141,13 @@ export class WindowOperator<K extends Key, In, Acc, Agg, Out> extends KeyedOpera
     return overlapped === 1 ? this.#extended(first, window) : this.#joined(window);
   }
 
-  /** In place: most records lengthen the only session that they overlap. */
+  /** Extends a pane in place, because most records overlap exactly one session. */
   #extended(pane: Pane<Acc>, { startMs, endMs }: Window): Pane<Acc> {
     if (startMs >= pane.startMs && endMs <= pane.endMs) return pane;
     this.timers.clear(pane.startMs);
     pane.startMs = Math.min(pane.startMs, startMs);
     pane.endMs = Math.max(pane.endMs, endMs);
-    this.#setEnd(pane);
+    this.#setCleanupTimer(pane);
     return pane;
   }
 
@@ -152,34 +166,37 @@ export class WindowOperator<K extends Key, In, Acc, Agg, Out> extends KeyedOpera
   #mergedAccumulator(one: Acc | undefined, other: Acc | undefined): Acc | undefined {
     if (one === undefined || other === undefined) return one ?? other;
     const { merge } = this.#spec.aggregate;
-    if (!merge)
-      throw new Error(`${this.context.id}: session windows need an aggregate that merges`);
-    return merge(one, other);
+    if (!merge) throw new Error("session windows need an aggregate with merge(a, b)");
+    const merged = merge.call(this.#spec.aggregate, one, other);
+    if (merged === undefined) throw missingReturn("merge");
+    return merged;
   }
 
   #open(window: Window, accumulator: Acc | undefined, count: number): Pane<Acc> {
     const pane = this.#panes.add(window, accumulator, count);
-    this.#setEnd(pane);
+    this.#setCleanupTimer(pane);
     return pane;
   }
 
-  #setEnd(pane: Pane<Acc>): void {
+  #setCleanupTimer(pane: Pane<Acc>): void {
     if (pane.endMs === Infinity) return;
-    this.timers.set(this.#spec.assigner.domain, this.#forgottenAtMs(pane), namespaceOf(pane));
+    this.timers.set(this.#spec.assigner.domain, this.#expiresAtMs(pane), namespaceOf(pane));
   }
 
-  #act(result: TriggerResult, pane: Pane<Acc>): void {
+  #apply(result: TriggerResult, pane: Pane<Acc>): void {
     if (result === "continue") return;
-    if (result !== "purge") this.#emit(pane);
-    if (result === "fire") return;
-    // A window without end has no timer that would drop it.
+    if (result === "fire") return this.#emit(pane, this.#mayFireAgain);
+    validate.argument("the result of a trigger", result, TRIGGER_RESULT);
+    if (result === "fire-and-purge") this.#emit(pane, false);
+    // A global window has no cleanup timer.
     if (pane.endMs === Infinity) return this.#drop(pane);
     pane.accumulator = undefined;
     pane.count = 0;
     this.rows.touch();
   }
 
-  #emit(pane: Pane<Acc>): void {
+  /** `mayChange` is true if later records may modify the accumulator that the result refers to. */
+  #emit(pane: Pane<Acc>, mayChange: boolean): void {
     if (pane.accumulator === undefined) return;
     const { aggregate, result, elements } = this.#spec;
     const { startMs, endMs } = pane;
@@ -187,7 +204,8 @@ export class WindowOperator<K extends Key, In, Acc, Agg, Out> extends KeyedOpera
     const evictor = elements?.evictor;
     if (evictor?.when === "before") this.#evict(evictor, pane);
     this.#resultMs = endMs === Infinity ? this.#recordMs : endMs - 1;
-    result(aggregate.result(pane.accumulator), { startMs, endMs, key }, this.#emitResult);
+    const value = aggregate.result(pane.accumulator);
+    result(mayChange ? shallowCopy(value) : value, { startMs, endMs, key }, this.#emitResult);
     if (evictor?.when === "after") this.#evict(evictor, pane);
   }
 
@@ -204,7 +222,7 @@ export class WindowOperator<K extends Key, In, Acc, Agg, Out> extends KeyedOpera
     const window = `window ${startMs} to ${endMs} of key ${String(key)}`;
     throw new StreamError(
       "window-too-large",
-      `${window} has ${maxElements} elements, as many as it may (maxElements)`,
+      `${window} has ${maxElements} elements, which is the limit; raise maxElements or aggregate`,
     );
   }
 
@@ -218,21 +236,22 @@ export class WindowOperator<K extends Key, In, Acc, Agg, Out> extends KeyedOpera
     if (lateTag) this.context.sideOutput(lateTag).record(value, timestampMs);
   }
 
-  #forgottenAtMs(window: Window): number {
+  #expiresAtMs(window: Window): number {
     const { assigner, allowedLatenessMs } = this.#spec;
     return lastMs(window) + (assigner.domain === "event" ? allowedLatenessMs : 0);
   }
 
-  #isOver(window: Window): boolean {
+  #isExpired(window: Window): boolean {
     if (this.#spec.assigner.domain !== "event") return false;
-    // One that never ends is not over when all event time has come.
-    return window.endMs < Infinity && this.#forgottenAtMs(window) <= this.watermarkMs;
+    // A global window does not expire, even at the final watermark.
+    return window.endMs < Infinity && this.#expiresAtMs(window) <= this.watermarkMs;
   }
 }
 
 /**
- * Windows of one kind may change their size, offset and lateness: each keeps the end that it began with.
- * Of windows without end, only the count that empties them says what they are.
+ * Describes the state, so that a restore can reject incompatible windows. The size, offset and
+ * lateness may change between versions, because each open window keeps its original end. Global
+ * windows are identified by the counts of their trigger and evictor.
  */
 function definitionOf<K, In, Acc, Agg, Out>(
   spec: WindowSpec<K, In, Acc, Agg, Out>,
@@ -240,7 +259,8 @@ function definitionOf<K, In, Acc, Agg, Out>(
   const { assigner, aggregate, trigger, elements } = spec;
   const isGlobal = isEndless(assigner);
   const kind = assigner.isMerging ? "sessions" : isGlobal ? "global windows" : "windows";
-  const [most, last] = isGlobal ? [trigger.count, elements?.evictor?.count] : [];
+  const most = isGlobal ? trigger.count : undefined;
+  const last = isGlobal ? elements?.evictor?.count : undefined;
   const name = [
     ...(assigner.name === undefined ? [] : [assigner.name]),
     ...(most === undefined ? [] : [`${most} records at a time`]),
@@ -258,8 +278,8 @@ function definitionOf<K, In, Acc, Agg, Out>(
 }
 
 /**
- * Not those that only touch: one that ends where the other begins may have been emitted by then, or not,
- * by the order in which records come.
+ * Windows that only touch do not overlap. Otherwise the result would depend on whether the earlier
+ * one had already been emitted, and so on the order of arrival.
  */
 function overlaps(pane: Window, window: Window): boolean {
   return pane.startMs < window.endMs && pane.endMs > window.startMs;

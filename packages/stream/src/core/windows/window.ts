@@ -1,10 +1,13 @@
-/** From `startMs` up to, not including, `endMs`. Of one key, no two windows start at one time. */
+/**
+ * The time from `startMs`, inclusive, to `endMs`, exclusive. The windows of one key must
+ * have different starts.
+ */
 export interface Window {
   readonly startMs: number;
   readonly endMs: number;
 }
 
-/** The last time that belongs to a window: when the watermark has it, the window is complete. */
+/** The last millisecond of a window. The window is complete when the watermark reaches it. */
 export function lastMs({ endMs }: Window): number {
   return endMs - 1;
 }

@@ -1,0 +1,94 @@
+// Warnings about programs that probably give wrong results. They are not errors, because a correct
+// program can do each of these things.
+import { emitWarning } from "@quorate/runtime";
+import { isPromiseLike } from "./async/is-promise-like.ts";
+
+/** Unix times from 2001 to 2096 in seconds. As milliseconds, they are five weeks of early 1970. */
+const UNIX_SECONDS = { min: 1e9, max: 4e9 };
+/** The year 5138 in milliseconds, and 1973 in microseconds. */
+const MIN_UNIX_MICROSECONDS = 1e14;
+
+export function warnNoSink(id: string): void {
+  emitWarning(
+    "QUORATE_STREAM_NO_SINK",
+    `the output of ${id} reaches no sink and is discarded; end the stream with .to(sink, id)`,
+  );
+}
+
+export function warnNoEventTime(id: string, source: string): void {
+  emitWarning(
+    "QUORATE_STREAM_EVENT_TIME",
+    `${id} uses event time, but all records of ${source} have the timestamp 0; ` +
+      "pass { watermarks: boundedDisorder(timestampOf, boundMs) } to from()",
+  );
+}
+
+/** Warns if an operator's first watermark looks like a Unix time in another unit. */
+export function warnIfNotMilliseconds(id: string, timeMs: number): void {
+  const isSeconds = timeMs >= UNIX_SECONDS.min && timeMs < UNIX_SECONDS.max;
+  if (!isSeconds && !(timeMs >= MIN_UNIX_MICROSECONDS && timeMs < Infinity)) return;
+  emitWarning(
+    "QUORATE_STREAM_EVENT_TIME",
+    `${id} reached the event time ${timeMs}, which looks like ` +
+      `${isSeconds ? "seconds" : "microseconds or nanoseconds"}; timestamps must be milliseconds`,
+  );
+}
+
+export function warnIfPromise(name: string, returned: unknown): void {
+  if (!isPromiseLike(returned)) return;
+  emitWarning(
+    "QUORATE_STREAM_RETURN_VALUE",
+    `${name} returned a promise, which is not awaited; use asyncMap to await calls`,
+  );
+}
+
+export function warnIgnoredRecords(id: string): void {
+  emitWarning(
+    "QUORATE_STREAM_RETURN_VALUE",
+    `${id} returned records, which are ignored because its function has the second parameter ` +
+      "emit; call emit, or remove that parameter",
+  );
+}
+
+export function warnOpenWindows(id: string, keys: number): void {
+  emitWarning(
+    "QUORATE_STREAM_OPEN_WINDOWS",
+    `the input ended while ${id} had open processing-time windows for ${keys} key(s), so this ` +
+      "run does not emit their results; use event-time windows for input that ends",
+  );
+}
+
+export function warnNoTrigger(): void {
+  emitWarning(
+    "QUORATE_STREAM_OPEN_WINDOWS",
+    "global() windows never emit without a trigger; add .trigger(...) or use countWindow",
+  );
+}
+
+/**
+ * Wraps the key functions of a join, to warn once if the first keys of its two sides have different
+ * types. The string "7" from a CSV file never matches the number 7 from a JSON file.
+ */
+export function comparingKeyTypes<K, Left, Right>(
+  kind: string,
+  left: (value: Left) => K,
+  right: (value: Right) => K,
+): { readonly left: (value: Left) => K; readonly right: (value: Right) => K } {
+  const types: { left?: string; right?: string } = {};
+  const compare = (side: keyof typeof types, key: K): K => {
+    if (key === undefined || key === null) return key;
+    types[side] = typeof key;
+    if (types.left && types.right && types.left !== types.right) {
+      emitWarning(
+        "QUORATE_STREAM_KEY_TYPES",
+        `${kind} has ${types.left} keys on the left and ${types.right} keys on the right, which ` +
+          "never match; convert one side in keyBy",
+      );
+    }
+    return key;
+  };
+  return {
+    left: (value) => (types.left ? left(value) : compare("left", left(value))),
+    right: (value) => (types.right ? right(value) : compare("right", right(value))),
+  };
+}
