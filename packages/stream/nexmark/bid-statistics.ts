@@ -1,7 +1,7 @@
 import type { Aggregate } from "../src/index.ts";
 import type { Bid } from "./events.ts";
 
-/** All, and those of prices below 10,000, below 1,000,000, and above. */
+/** Totals, and counts by price rank: below 10,000, below 1,000,000, and the rest. */
 export interface BidStatistics {
   readonly bids: number;
   readonly bidsByRank: readonly number[];
@@ -11,7 +11,7 @@ export interface BidStatistics {
   readonly auctionsByRank: readonly number[];
 }
 
-/** 0 to 2. */
+/** Returns the price rank, from 0 to 2. */
 export function rankOf(price: number): number {
   if (price < 10_000) return 0;
   return price < 1_000_000 ? 1 : 2;
@@ -23,13 +23,13 @@ interface Accumulator {
   readonly auctions: Distinct;
 }
 
-/** Which ranks an id was seen with, as bits, and how many ids of each rank that makes. */
+/** A bit set of the ranks seen for each ID, and the number of distinct IDs in each rank. */
 interface Distinct {
   readonly ranks: Map<number, number>;
   readonly byRank: number[];
 }
 
-/** Counts, and counts of distinct bidders and auctions. */
+/** Counts bids, distinct bidders and distinct auctions. */
 export const bidStatistics: Aggregate<Bid, Accumulator, BidStatistics> = {
   create: () => ({
     bidsByRank: [0, 0, 0],
@@ -39,8 +39,8 @@ export const bidStatistics: Aggregate<Bid, Accumulator, BidStatistics> = {
   add(accumulator, { bidder, auction, price }) {
     const rank = rankOf(price);
     (accumulator.bidsByRank[rank] as number)++;
-    see(accumulator.bidders, bidder, rank);
-    see(accumulator.auctions, auction, rank);
+    addDistinct(accumulator.bidders, bidder, rank);
+    addDistinct(accumulator.auctions, auction, rank);
     return accumulator;
   },
   result: ({ bidsByRank, bidders, auctions }) => ({
@@ -53,7 +53,7 @@ export const bidStatistics: Aggregate<Bid, Accumulator, BidStatistics> = {
   }),
 };
 
-function see({ ranks, byRank }: Distinct, id: number, rank: number): void {
+function addDistinct({ ranks, byRank }: Distinct, id: number, rank: number): void {
   const seen = ranks.get(id) ?? 0;
   if ((seen >> rank) & 1) return;
   ranks.set(id, seen | (1 << rank));

@@ -13,7 +13,7 @@ export interface Person {
   readonly city: string;
   readonly state: string;
   readonly dateTimeMs: number;
-  /** Without meaning: makes the event as large as it is on average. */
+  /** Padding that brings the event to its average size. */
   readonly extra: string;
 }
 

@@ -3,32 +3,40 @@ import { JavaRandom } from "./java-random.ts";
 import { randomExtra, randomText } from "./random-text.ts";
 
 export interface GeneratorOptions {
-  /** Of event time. A whole number from 1. @default 10,000 */
+  /**
+   * Events per second of event time, at least 1.
+   *
+   * @default 10,000
+   */
   readonly eventsPerSecond?: number;
-  /** Events of a group come in another order than that of their times. @default 1: in order */
+  /**
+   * Events are shuffled within groups of this size.
+   *
+   * @default 1, which keeps them in order
+   */
   readonly outOfOrderGroupSize?: number;
 }
 
-/** Of the first event. */
+/** The time of the first event. */
 export const BASE_TIME_MS: number = Date.UTC(2015, 6, 15);
 
 const PERSONS = 1;
 const AUCTIONS = 3;
-/** Persons, auctions and 46 bids: each 50 events are one epoch. */
+/** Events per epoch: 1 person, 3 auctions and 46 bids. */
 const EPOCH = 50;
 const FIRST_ID = 1_000;
 const FIRST_CATEGORY = 10;
 const CATEGORIES = 5;
-/** Ids that do not exist yet, but will soon, may be referred to. */
+/** Events may refer to this many IDs that are not created yet. */
 const LEAD = 10;
 const ACTIVE_PEOPLE = 1_000;
 const IN_FLIGHT_AUCTIONS = 100;
-/** One of so many sellers and bidders, auctions is not a hot one. */
+/** For each of these ratios, 1 in N choices is not a hot one. */
 const HOT_SELLERS = 4;
 const HOT_AUCTIONS = 2;
 const HOT_BIDDERS = 4;
 const HOT_CHANNELS = 2;
-/** The hot one is the first (of bidders: the second) of each hundred. */
+/** In each hundred IDs, the first is the hot one; for bidders, the second. */
 const HOT_EVERY = 100;
 const CHANNELS = 10_000;
 const BYTES = { person: 200, auction: 500, bid: 100 };
@@ -40,9 +48,9 @@ const FIRST_NAMES = "Peter,Paul,Luke,John,Saul,Vicky,Kate,Julie,Sarah,Deiter,Wal
 const LAST_NAMES = "Shultz,Abrams,Spencer,White,Bartels,Walton,Smith,Jones,Noris".split(",");
 
 /**
- * Makes the events of Nexmark as Apache Beam's generator does, with the channels and URLs that Flink's
- * adds to bids: each is a function of its number, which seeds a `java.util.Random`. Persons, auctions
- * and bids come 1 : 3 : 46; most sell, bid and are bid on at a few hot ids.
+ * Generates Nexmark events like Apache Beam's generator, plus the channels and URLs that Flink's
+ * adds to bids. Each event depends only on its number, which seeds a `java.util.Random`. Persons,
+ * auctions and bids occur in the ratio 1:3:46, and most refer to a few hot IDs.
  */
 export class NexmarkGenerator {
   readonly #delayUs: number;
@@ -53,7 +61,7 @@ export class NexmarkGenerator {
     this.#groupSize = outOfOrderGroupSize;
   }
 
-  /** The events of these numbers. */
+  /** Yields the events from `from`, inclusive, to `to`, exclusive. */
   *events(from: number, to: number): Generator<NexmarkEvent> {
     for (let number = from; number < to; number++) yield this.event(number);
   }
@@ -77,7 +85,7 @@ export class NexmarkGenerator {
     return BASE_TIME_MS + Math.floor((id * this.#delayUs) / 1_000);
   }
 
-  /** How long it takes to make as many auctions as are in flight. */
+  /** The time needed to generate `IN_FLIGHT_AUCTIONS` more auctions. */
   #horizonMs(id: number, atMs: number): number {
     const events = Math.floor((IN_FLIGHT_AUCTIONS * EPOCH) / AUCTIONS);
     return this.#timeMs(id + events) - atMs;
@@ -135,7 +143,7 @@ function auction(id: number, random: JavaRandom, dateTimeMs: number, horizonMs: 
 
 function bid(id: number, random: JavaRandom, dateTimeMs: number): Bid {
   const isHotAuction = random.nextInt(HOT_AUCTIONS) > 0;
-  const of = isHotAuction ? hot(lastAuction(id)) : nextAuction(id, random);
+  const auctionNumber = isHotAuction ? hot(lastAuction(id)) : nextAuction(id, random);
   const isHotBidder = random.nextInt(HOT_BIDDERS) > 0;
   const bidder = isHotBidder ? hot(lastPerson(id)) + 1 : nextPerson(id, random);
   const price = nextPrice(random);
@@ -146,7 +154,7 @@ function bid(id: number, random: JavaRandom, dateTimeMs: number): Bid {
   const extra = randomExtra(random, 4 * 8, BYTES.bid);
   return {
     kind: "bid",
-    auction: of + FIRST_ID,
+    auction: auctionNumber + FIRST_ID,
     bidder: bidder + FIRST_ID,
     price,
     channel,
@@ -166,24 +174,24 @@ const hotChannels: readonly Channel[] = ["Google", "Facebook", "Baidu", "Apple"]
 );
 const channels = new Map<number, Channel>();
 
-/** Nine of ten have their id in the URL. */
+/** Nine in ten channels have their ID in the URL. */
 function channelOf(number: number): Channel {
   const known = channels.get(number);
   if (known) return known;
   const random = new JavaRandom(number);
   const url = baseUrl(random);
   const hasId = random.nextInt(10) > 0;
-  const made = {
+  const created = {
     channel: `channel-${number}`,
     url: hasId ? `${url}&channel_id=${Math.abs(reversedBits(number))}` : url,
   };
-  channels.set(number, made);
-  return made;
+  channels.set(number, created);
+  return created;
 }
 
 function baseUrl(random: JavaRandom): string {
-  const folders = [0, 1, 2].map(() => randomText(random, 5, "_"));
-  return `https://www.nexmark.com/${folders.join("/")}/item.htm?query=1`;
+  const directories = [0, 1, 2].map(() => randomText(random, 5, "_"));
+  return `https://www.nexmark.com/${directories.join("/")}/item.htm?query=1`;
 }
 
 function reversedBits(number: number): number {
@@ -204,12 +212,12 @@ function hot(last: number): number {
   return Math.floor(last / HOT_EVERY) * HOT_EVERY;
 }
 
-/** The last person (from 0) that there is when event `id` is made; that one itself if it is one. */
+/** The zero-based number of the newest person, up to and including event `id`. */
 function lastPerson(id: number): number {
   return Math.floor(id / EPOCH) * PERSONS + Math.min(id % EPOCH, PERSONS - 1);
 }
 
-/** The last auction (from 0), likewise. */
+/** The zero-based number of the newest auction, up to and including event `id`. */
 function lastAuction(id: number): number {
   const epoch = Math.floor(id / EPOCH);
   const place = (id % EPOCH) - PERSONS;
@@ -217,14 +225,14 @@ function lastAuction(id: number): number {
   return epoch * AUCTIONS + Math.min(place, AUCTIONS - 1);
 }
 
-/** One of those who are active, or soon will be. */
+/** Picks a person who is active or will be soon. */
 function nextPerson(id: number, random: JavaRandom): number {
   const people = lastPerson(id) + 1;
   const active = Math.min(people, ACTIVE_PEOPLE);
   return people - active + random.nextInt(active + LEAD);
 }
 
-/** One of those that are likely to be open, or soon will be. */
+/** Picks an auction that is probably open or will be soon. */
 function nextAuction(id: number, random: JavaRandom): number {
   const last = lastAuction(id);
   const first = Math.max(last - IN_FLIGHT_AUCTIONS, 0);

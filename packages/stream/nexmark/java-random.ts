@@ -3,14 +3,14 @@ const MULTIPLIER_HIGH = 0x5de;
 const MULTIPLIER_LOW = 0xece66d;
 
 /**
- * `java.util.Random`: the linear congruential generator of 48 bits that its specification prescribes,
- * in two halves of 24, so that no product exceeds what a number holds exactly.
+ * A port of `java.util.Random`, a 48-bit linear congruential generator. The state is split into
+ * 24-bit halves so that every product is an exact number.
  */
 export class JavaRandom {
   #high: number;
   #low: number;
 
-  /** `seed`: a whole number from 0 to 2^53 - 1. */
+  /** `seed` is an integer from 0 to 2^53 - 1. */
   constructor(seed: number) {
     this.#high = Math.floor(seed / TWO_24) & 0xffffff;
     this.#low = seed % TWO_24;
@@ -18,20 +18,20 @@ export class JavaRandom {
     this.#low ^= MULTIPLIER_LOW;
   }
 
-  /** Any 32-bit whole number, or one of 0 to `bound` - 1. */
+  /** Returns any 32-bit integer, or with `bound`, one from 0 to `bound` - 1. */
   nextInt(bound?: number): number {
     if (bound === undefined) return this.#next(32) | 0;
-    // A power of two: the high bits are better than the low ones.
+    // For a power of two, use the high bits, which are more random.
     if ((bound & -bound) === bound) return Math.floor((bound * this.#next(31)) / 2 ** 31);
     for (;;) {
       const bits = this.#next(31);
       const value = bits % bound;
-      // Of the last, incomplete run of `bound` numbers none is taken.
+      // Reject the last, incomplete range of `bound` values, which would bias the result.
       if (bits - value + (bound - 1) < 2 ** 31) return value;
     }
   }
 
-  /** From 0 up to, not including, 1. */
+  /** Returns a number from 0, inclusive, to 1, exclusive. */
   nextDouble(): number {
     const high = this.#next(26);
     return (high * 2 ** 27 + this.#next(27)) / 2 ** 53;

@@ -2,10 +2,10 @@ import type { JavaRandom } from "./java-random.ts";
 
 const SMALL_A = 97;
 const SHORTEST = 3;
-/** Letters that one 32-bit number gives: 26^6 < 2^31. */
-const LETTERS_A_NUMBER = 6;
+/** Letters taken from one 32-bit integer: 26^6 < 2^31. */
+const LETTERS_PER_INTEGER = 6;
 
-/** 3 to `longest` - 1 letters, every thirteenth or so `blank` instead; blanks at the ends cut off. */
+/** Returns 3 to `longest` - 1 letters, about 1 in 13 replaced by `blank`, and then trimmed. */
 export function randomText(random: JavaRandom, longest: number, blank = " "): string {
   const codes: number[] = [];
   const length = SHORTEST + random.nextInt(longest - SHORTEST);
@@ -16,7 +16,7 @@ export function randomText(random: JavaRandom, longest: number, blank = " "): st
   return String.fromCharCode(...codes).trim();
 }
 
-/** So many characters that `size` and they are `averageSize` on average, give or take a fifth. */
+/** Returns padding that brings `size` to `averageSize`. Its length varies by 20% either way. */
 export function randomExtra(random: JavaRandom, size: number, averageSize: number): string {
   if (size > averageSize) return "";
   const missing = averageSize - size;
@@ -25,8 +25,8 @@ export function randomExtra(random: JavaRandom, size: number, averageSize: numbe
   const codes: number[] = [];
   let number = 0;
   for (let at = 0; at < length; at++) {
-    if (at % LETTERS_A_NUMBER === 0) number = random.nextInt();
-    // Of a negative number the remainder is negative: then it is a character below "a".
+    if (at % LETTERS_PER_INTEGER === 0) number = random.nextInt();
+    // A negative number has a negative remainder, which gives a character below "a".
     codes.push(SMALL_A + (number % 26));
     number = Math.trunc(number / 26);
   }

@@ -7,8 +7,7 @@ export interface WinningBid {
 }
 
 /**
- * For each auction that had a bid, when it has expired, the highest bid from its start to its end; of
- * equal ones the first.
+ * When an auction expires, emits its highest valid bid, if it had any. The earlier bid wins a tie.
  */
 export function winningBids(events: DataStream<NexmarkEvent>): DataStream<WinningBid> {
   return events
@@ -21,7 +20,7 @@ export function winningBids(events: DataStream<NexmarkEvent>): DataStream<Winnin
 const highestBid: CoProcessFactory<number, Auction, Bid, WinningBid> = (context) => {
   const open = context.state.value<Auction>("auction");
   const highest = context.state.value<Bid>("highest");
-  /** Bids that came before their auction, as events of one millisecond may. */
+  /** Bids that arrived before their auction, which can happen within one millisecond. */
   const early = context.state.list<Bid>("early");
 
   const consider = (bid: Bid, { dateTimeMs, expiresMs }: Auction): void => {
@@ -39,7 +38,7 @@ const highestBid: CoProcessFactory<number, Auction, Bid, WinningBid> = (context)
     onRight(bid, timestampMs) {
       const auction = open.get();
       if (auction) return consider(bid, auction);
-      // No auction can follow any more that had begun by then.
+      // The watermark rules out an auction that started before this bid.
       if (timestampMs <= context.watermarkMs) return;
       early.add(bid);
       context.setTimer("event", timestampMs);

@@ -13,7 +13,7 @@ import { Job } from "../src/job.ts";
 import { v8Codec } from "../src/v8-codec.ts";
 import { events, inBound, sorted } from "./events.ts";
 
-/** Resolves after so many turns of the event loop: whoever is called first may return last. */
+/** Resolves after `count` turns of the event loop, so that calls finish out of order. */
 async function turns(count: number): Promise<void> {
   for (let turn = 0; turn < count; turn++) {
     await new Promise((resolve) => {
@@ -31,7 +31,7 @@ const crashes: fc.Arbitrary<readonly Crash[]> = fc.array(
 );
 
 describe("asyncMap", () => {
-  it("ordered: what map does, in its order, however long calls take and wherever a crash is", async () => {
+  it("in ordered mode, matches map for any call durations and crashes", async () => {
     const input = fc.array(fc.record({ value: fc.nat(99), turns: fc.nat(4) }), { maxLength: 40 });
     await fc.assert(
       fc.asyncProperty(
@@ -60,7 +60,7 @@ describe("asyncMap", () => {
     );
   });
 
-  it("unordered: all of them once, none after a watermark that it was before, nor the reverse", async () => {
+  it("in unordered mode, emits each record once and between the same watermarks", async () => {
     await fc.assert(
       fc.asyncProperty(events(60), crashes, async (input, planned) => {
         const sink = new MemorySink<string>();
@@ -93,7 +93,7 @@ describe("asyncMap", () => {
   });
 
   it(
-    "in subtasks, whatever their number before and after a crash: all of them, once",
+    "emits each record once when the parallelism changes after a crash",
     { tags: "long" },
     async () => {
       const parallelism = fc.array(fc.integer({ min: 1, max: 4 }), { minLength: 1, maxLength: 3 });
@@ -123,7 +123,7 @@ describe("asyncMap", () => {
     },
   );
 
-  it("has no more calls in flight than maxInFlight, and no batch is read while more wait", async () => {
+  it("limits concurrent calls to maxInFlight, and pauses reading while records wait", async () => {
     let inFlight = 0;
     let most = 0;
     const started: number[] = [];
@@ -150,7 +150,7 @@ describe("asyncMap", () => {
     await runForTest(pipeline);
     expect(most).toBe(3);
     expect(started).toEqual(numbers);
-    // Before a batch is read, all calls of those before it have begun.
+    // A batch is read only after all calls of earlier batches have started.
     expect([0, 5, 10, 15].map((first) => readAt[first])).toEqual([0, 5, 10, 15]);
   });
 
@@ -170,7 +170,7 @@ describe("asyncMap", () => {
     return { out: sink.committed, attempts };
   }
 
-  it("tries again as often as maxRetries, then fails with what the call rejected with", async () => {
+  it("retries up to maxRetries times, then fails with the last error", async () => {
     const flaky = async (attempt: number): Promise<string> => {
       if (attempt <= 2) throw new Error(`attempt ${attempt}`);
       return "done";
@@ -187,7 +187,7 @@ describe("asyncMap", () => {
     expect(out).toEqual(["one: Error: attempt 1"]);
   });
 
-  it("gives a call up after timeoutMs of processing time, by name, and what it does later is void", async () => {
+  it("aborts a call after timeoutMs, names the operator and ignores a later result", async () => {
     let aborted: unknown;
     const never = new Promise<string>(() => {});
     const pipeline = createPipeline();
@@ -213,7 +213,7 @@ describe("asyncMap", () => {
     expect([out, attempts]).toEqual([["second"], 2]);
   });
 
-  it("a failure of onFailure fails the job, too", async () => {
+  it("fails the run if onFailure throws", async () => {
     const onFailure = (): string => {
       throw new Error("in onFailure");
     };
@@ -222,7 +222,7 @@ describe("asyncMap", () => {
     );
   });
 
-  it("in flight at a barrier is in its checkpoint, by its input", () => {
+  it("checkpoints the inputs of the calls that are in flight at a barrier", () => {
     const pipeline = createPipeline();
     pipeline
       .from(fromArray<number>([]))
@@ -238,7 +238,7 @@ describe("asyncMap", () => {
     });
   });
 
-  it("goes on with a watermark that a checkpoint has without any record, as it had waited for room", () => {
+  it("forwards a restored watermark that has no record before it", () => {
     const pipeline = createPipeline();
     pipeline
       .from(fromArray([1]))
@@ -256,13 +256,13 @@ describe("asyncMap", () => {
 });
 
 describe("lookupJoin", () => {
-  it("joins each record with what is found; equal keys share a look-up while it is cached", async () => {
+  it("joins each record with its value, and looks a cached key up only once", async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(fc.nat(4)),
         fc.integer({ min: 0, max: 4 }),
         async (keys, maxEntries) => {
-          const asked: number[] = [];
+          const lookups: number[] = [];
           const sink = new MemorySink<string>();
           const pipeline = createPipeline();
           pipeline
@@ -270,7 +270,7 @@ describe("lookupJoin", () => {
             .lookupJoin({
               keyOf: (key) => key,
               async lookUp(key) {
-                asked.push(key);
+                lookups.push(key);
                 await turns(1);
                 return `found ${key}`;
               },
@@ -281,15 +281,15 @@ describe("lookupJoin", () => {
             .to(sink, "sink");
           await runForTest(pipeline);
           expect(sink.committed).toEqual(keys.map((key) => `${key} found ${key}`));
-          expect(asked).toEqual(leastRecentlyUsed(keys, maxEntries));
+          expect(lookups).toEqual(leastRecentlyUsed(keys, maxEntries));
         },
       ),
       { numRuns: 60 },
     );
   });
 
-  it("asks anew when a cached value is older than its time, and after a failure", async () => {
-    const asked: number[] = [];
+  it("repeats a lookup that expired or failed", async () => {
+    const lookups: number[] = [];
     const sink = new MemorySink<number>();
     const pipeline = createPipeline();
     pipeline
@@ -297,9 +297,9 @@ describe("lookupJoin", () => {
       .lookupJoin({
         keyOf: (key) => key,
         lookUp(key) {
-          asked.push(key);
-          if (asked.length === 1) throw new Error("once");
-          return asked.length;
+          lookups.push(key);
+          if (lookups.length === 1) throw new Error("once");
+          return lookups.length;
         },
         join: (_, found) => found,
         cache: { maxEntries: 10, ttlMs: 25 },
@@ -309,15 +309,33 @@ describe("lookupJoin", () => {
     await runForTest(pipeline, { batchMs: 10 });
     expect(sink.committed).toEqual([2, 2, 2, 3]);
   });
+
+  it("retries a lookup that timed out with a new call, not with the cached promise", async () => {
+    let calls = 0;
+    const sink = new MemorySink<string>();
+    const pipeline = createPipeline()
+      .from(fromArray([1]))
+      .lookupJoin({
+        keyOf: (key) => key,
+        lookUp: () => (++calls === 1 ? new Promise<string>(() => {}) : "found"),
+        join: (_, found) => found,
+        cache: { maxEntries: 10 },
+        timeoutMs: 50,
+        maxRetries: 1,
+      })
+      .to(sink, "sink");
+    await runForTest(pipeline, { batchMs: 10 });
+    expect(sink.committed).toEqual(["found"]);
+  });
 });
 
-/** The keys that are asked for when the last `size` that were used are known. */
+/** The cache misses of an LRU cache with `size` entries. */
 function leastRecentlyUsed(keys: readonly number[], size: number): readonly number[] {
   let known: number[] = [];
   return keys.filter((key) => {
-    const isAsked = !known.includes(key);
+    const isMiss = !known.includes(key);
     known = [...known.filter((one) => one !== key), key].slice(-size);
     if (size === 0) known = [];
-    return isAsked;
+    return isMiss;
   });
 }

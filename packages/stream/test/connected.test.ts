@@ -6,7 +6,7 @@ import { backends } from "./backends.ts";
 
 describe.each(backends)("state $name", ({ runForTest, runs }) => {
   describe("connected streams", () => {
-    it("map and flatMap: each side by its function, each in its order", async () => {
+    it("map and flatMap apply each side's function and preserve its order", async () => {
       await fc.assert(
         fc.asyncProperty(fc.array(fc.nat(9)), fc.array(fc.string()), async (numbers, texts) => {
           const mapped = new MemorySink<string>();
@@ -30,10 +30,8 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
             )
             .to(flat, "flat");
           await runForTest(pipeline);
-          const [left, right] = [
-            numbers.map((value) => `n ${value}`),
-            texts.map((one) => JSON.stringify(one)),
-          ];
+          const left = numbers.map((value) => `n ${value}`);
+          const right = texts.map((text) => JSON.stringify(text));
           const sides = (all: readonly string[]): string[][] => [
             all.filter((text) => text.startsWith("n ")),
             all.filter((text) => !text.startsWith("n ")),
@@ -48,7 +46,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
       );
     });
 
-    it("process: one state of each key for both sides, and timers of the watermark of both", async () => {
+    it("process shares each key's state between both sides, and timers wait for both", async () => {
       await fc.assert(
         fc.asyncProperty(events(), events(), async (lefts, rights) => {
           const sink = new MemorySink<string>();
@@ -86,18 +84,17 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
   });
 
   describe("broadcast state", () => {
-    it("is what all broadcast records before made it, for every key", async () => {
+    it("reflects all earlier broadcast records, for every key", async () => {
       type Step = { readonly rule: string } | { readonly key: string };
       const steps: fc.Arbitrary<Step[]> = fc.array(
         fc.oneof(fc.record({ rule: fc.string() }), fc.record({ key: fc.constantFrom("a", "b") })),
       );
       await fc.assert(
-        fc.asyncProperty(steps, async (drawn) => {
+        fc.asyncProperty(steps, async (generated) => {
           const sink = new MemorySink<string>();
           const pipeline = createPipeline();
-          // One batch each, in turns: a step of one stream is an empty batch of the other.
-          const records = drawn.flatMap((step) => ("key" in step ? [step.key] : []));
-          const rules = drawn.flatMap((step) => ("rule" in step ? [step.rule] : []));
+          const records = generated.flatMap((step) => ("key" in step ? [step.key] : []));
+          const rules = generated.flatMap((step) => ("rule" in step ? [step.rule] : []));
           pipeline
             .from(fromArray(records, { batchSize: 1 }))
             .keyBy((key) => key)
@@ -107,9 +104,9 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
               onBroadcast: (rule, _, writable) => void writable.set(rule, writable.size),
             }))
             .to(sink, "sink");
-          const crashes = [{ afterBatches: Math.ceil(drawn.length / 2), at: "batch" } as const];
+          const crashes = [{ afterBatches: Math.ceil(generated.length / 2), at: "batch" } as const];
           await runForTest(pipeline, { checkpointEvery: 2, crashes });
-          // Sources take turns: the n-th record comes after n - 1 rules.
+          // The sources alternate, so the nth record arrives after n - 1 rules.
           const expected = records.map(
             (key, at) => `${key} ${[...new Set(rules.slice(0, at))].join("|")}`,
           );
@@ -119,7 +116,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
       );
     });
 
-    it("has no key: asking for it fails at once", async () => {
+    it("rejects the use of context.key in onBroadcast", async () => {
       const pipeline = createPipeline();
       pipeline
         .from(fromArray(["a"]))
@@ -130,7 +127,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
           onBroadcast: () => context.emit(context.key),
         }))
         .to(new MemorySink(), "sink");
-      await expect(runForTest(pipeline)).rejects.toThrow("there is a key only while");
+      await expect(runForTest(pipeline)).rejects.toThrow("context.key is available only while");
     });
   });
 });

@@ -5,7 +5,7 @@ export interface Event {
   readonly key: string;
   readonly atMs: number;
   readonly value: number;
-  /** Where it is in the stream. */
+  /** The index in the stream. */
   readonly n: number;
 }
 
@@ -13,7 +13,7 @@ export const BOUND_MS = 20;
 
 export const inBound: WatermarkStrategy<Event> = boundedDisorder(({ atMs }) => atMs, BOUND_MS);
 
-/** Events in an order in which none comes more than `disorderMs` after one of a later time. */
+/** Generates events that are out of order by at most `disorderMs`. */
 export function events(disorderMs: number = BOUND_MS): fc.Arbitrary<readonly Event[]> {
   return fc
     .array(
@@ -23,17 +23,17 @@ export function events(disorderMs: number = BOUND_MS): fc.Arbitrary<readonly Eve
         value: fc.integer({ min: -5, max: 5 }),
         delayMs: fc.nat(disorderMs),
       }),
-      // Without a size, arrays have at most ten.
+      // Without `size`, fast-check generates at most ten elements.
       { maxLength: 60, size: "max" },
     )
-    .map((drawn) =>
-      drawn
+    .map((generated) =>
+      generated
         .toSorted((a, b) => a.atMs + a.delayMs - (b.atMs + b.delayMs))
         .map(({ key, atMs, value }, n) => ({ key, atMs, value, n })),
     );
 }
 
-/** Results in an order of their own: a reference has no order of emission. */
+/** Serializes and sorts results, to compare them regardless of order. */
 export function sorted(results: readonly unknown[]): readonly string[] {
   return results.map((result) => JSON.stringify(result)).toSorted();
 }

@@ -19,7 +19,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
   type Keyed = KeyedStream<string, Event>;
   type Pair = readonly [number, number | undefined];
 
-  /** What a join of two sources puts out, whichever batches their records come in. */
+  /** Runs a join of two sources that have different batch sizes, and returns its output. */
   async function joined<Out>(
     lefts: readonly Event[],
     rights: readonly Event[],
@@ -54,7 +54,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
     );
   }
 
-  /** How many windows of `sizeMs` that start every `slideMs` have both times. */
+  /** Counts the sliding windows that contain both events. */
   function windowsInCommon(sizeMs: number, slideMs: number) {
     return ({ atMs: one }: Event, { atMs: other }: Event): number => {
       let count = 0;
@@ -66,7 +66,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
     };
   }
 
-  describe("a window join: the pairs that a batch job over all windows finds", () => {
+  describe("a window join emits the same pairs as a batch job", () => {
     const cases: [string, WindowAssigner, number, number][] = [
       ["tumbling", tumbling(30), 30, 30],
       ["sliding", sliding(30, 10), 30, 10],
@@ -87,7 +87,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
       );
     });
 
-    it("session: of the records of both sides", async () => {
+    it("session, extended by the records of both sides", async () => {
       await fc.assert(
         fc.asyncProperty(events(), events(), async (lefts, rights) => {
           const pairs = await joined(lefts, rights, (left, right) =>
@@ -96,9 +96,10 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
               .window(session(8))
               .apply((one, other): Pair => [one.n, other.n]),
           );
-          // In one session: no gap of 8 or above between them that no record of the key is in.
+          // Two events share a session if the events of their key between them leave no gap of
+          // 8 or more.
           const all = [...lefts, ...rights];
-          const isOne = ({ key, atMs }: Event, { atMs: other }: Event): number => {
+          const isSameSession = ({ key, atMs }: Event, { atMs: other }: Event): number => {
             const times = all
               .filter((one) => one.key === key)
               .map((one) => one.atMs)
@@ -106,13 +107,13 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
               .toSorted((a, b) => a - b);
             return times.every((time, at) => time - (times[at - 1] ?? time) < 8) ? 1 : 0;
           };
-          expect(sorted(pairs)).toEqual(sorted(pairsWhere(lefts, rights, isOne)));
+          expect(sorted(pairs)).toEqual(sorted(pairsWhere(lefts, rights, isSameSession)));
         }),
         runs(50),
       );
     });
 
-    it("coGroup: each window of a key with the elements of both sides, one may be empty", async () => {
+    it("coGroup receives both sides of each window, even if one is empty", async () => {
       await fc.assert(
         fc.asyncProperty(events(), events(), async (lefts, rights) => {
           const groups = await joined(lefts, rights, (left, right) =>
@@ -127,7 +128,8 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
             [0, 30, 60, 90, 120, 150, 180].flatMap((startMs) => {
               const isIn = (event: Event): boolean =>
                 event.key === key && event.atMs >= startMs && event.atMs < startMs + 30;
-              const [ones, others] = [lefts.filter(isIn), rights.filter(isIn)];
+              const ones = lefts.filter(isIn);
+              const others = rights.filter(isIn);
               if (ones.length + others.length === 0) return [];
               return [`${key} ${startMs} ${numbers(ones)} ${numbers(others)}`];
             }),
@@ -147,7 +149,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
   }
 
   describe("an interval join", () => {
-    it("has each pair whose times are within the interval, once", { tags: "long" }, async () => {
+    it("emits each pair within the interval exactly once", { tags: "long" }, async () => {
       const bounds = fc.tuple(fc.integer({ min: -40, max: 40 }), fc.nat(30));
       await fc.assert(
         fc.asyncProperty(events(), events(), bounds, async (lefts, rights, [fromMs, spanMs]) => {
@@ -168,14 +170,14 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
 
   describe("a temporal join", () => {
     it(
-      "has the version that was valid at a record's time, whichever comes first",
+      "uses the version that was valid at the record's time, in any arrival order",
       { tags: "long" },
       async () => {
         await fc.assert(
-          fc.asyncProperty(events(), events(), async (facts, drawn) => {
+          fc.asyncProperty(events(), events(), async (facts, generated) => {
             const isFirst = ({ key, atMs }: Event, at: number): boolean =>
-              drawn.findIndex((one) => one.key === key && one.atMs === atMs) === at;
-            const versions = drawn.filter(isFirst);
+              generated.findIndex((one) => one.key === key && one.atMs === atMs) === at;
+            const versions = generated.filter(isFirst);
             const pairs = await joined(facts, versions, (left, right) =>
               left.temporalJoin(right, (fact, version): Pair => [fact.n, version?.n]),
             );
@@ -193,9 +195,9 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
     );
   });
 
-  describe("joins in subtasks", () => {
+  describe("parallel joins", () => {
     it(
-      "whatever their number is before and after a crash: the same pairs, each once",
+      "emit the same pairs once each when the parallelism changes after a crash",
       { tags: "long" },
       async () => {
         const all = (left: Keyed, right: Keyed): DataStream<string> => {
@@ -223,11 +225,12 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
             parallelism,
             fc.array(crash, { maxLength: 2 }),
             fc.nat(),
-            async (lefts, drawn, counts, crashes, seed) => {
-              // Of versions of one time the last to arrive counts: in subtasks any may be.
+            async (lefts, generated, counts, crashes, seed) => {
+              // The last of several versions with one timestamp wins, and parallel runs
+              // may reorder them.
               const isFirst = ({ key, atMs }: Event, at: number): boolean =>
-                drawn.findIndex((one) => one.key === key && one.atMs === atMs) === at;
-              const rights = drawn.filter(isFirst);
+                generated.findIndex((one) => one.key === key && one.atMs === atMs) === at;
+              const rights = generated.filter(isFirst);
               const alone = await joined(lefts, rights, all);
               const options = { parallelism: counts, crashes, seed };
               const several = await joined(lefts, rights, all, options);

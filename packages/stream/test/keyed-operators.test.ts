@@ -31,7 +31,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
   }
 
   describe("deduplicate", () => {
-    it("first: of each key the record that came first", async () => {
+    it("keeps the first record of each key", async () => {
       await fc.assert(
         fc.asyncProperty(events(), async (input) => {
           const first = await run(input, (keyed) => keyed.deduplicate({ keep: "first" }));
@@ -43,7 +43,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
       );
     });
 
-    it("last: what was put out last of a key is its newest by event time", async () => {
+    it("with keep: last, emits each key's newest record last", async () => {
       await fc.assert(
         fc.asyncProperty(events(), async (input) => {
           const all = await run(input, (keyed) => keyed.deduplicate({ keep: "last" }));
@@ -60,7 +60,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
       );
     });
 
-    it("with a time to live: a key counts as new once it is over, and not before", async () => {
+    it("treats a key as new after its time to live, and not before", async () => {
       const times = [0, 40, 99, 100, 120, 150, 260];
       const input = times.map((atMs, n) => ({ key: "a", atMs, value: 0, n }));
       const pipeline = createPipeline();
@@ -70,14 +70,14 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
         .keyBy(({ key }) => key)
         .deduplicate({ keep: "first", ttl: { ttlMs: 100 } })
         .to(sink, "sink");
-      // A batch each 30 ms: at 0, 30, 60, 90, 120, 150, 180 of processing time.
+      // Batches arrive at 0, 30, 60, 90, 120, 150 and 180 ms of processing time.
       await runForTest(pipeline, { batchMs: 30 });
       expect(sink.committed.map(({ n }) => n)).toEqual([0, 4]);
     });
   });
 
   describe("topN", () => {
-    it("the n best of what was put out are the n best; each is put out with its rank", async () => {
+    it("emits each record that enters the top n, with its rank", async () => {
       await fc.assert(
         fc.asyncProperty(events(), fc.integer({ min: 1, max: 4 }), async (input, n) => {
           const ranked = await run(input, (keyed) =>
@@ -103,8 +103,8 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
     });
   });
 
-  describe("windows that keep their elements", () => {
-    it("process is given all of them, in the order in which they came", async () => {
+  describe("windows that store their elements", () => {
+    it("pass all elements to process in arrival order", async () => {
       await fc.assert(
         fc.asyncProperty(events(), async (input) => {
           const windows = await run(input, (keyed) =>
@@ -121,13 +121,17 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
     });
 
     const evictors: [string, Evictor<unknown>, (of: readonly Event[]) => readonly Event[]][] = [
-      ["the last three to come", countEvictor(3), (of) => of.slice(-3)],
+      ["the last three elements", countEvictor(3), (of) => of.slice(-3)],
       [
-        "those of the last 10 ms",
+        "the elements of the last 10 ms",
         timeEvictor(10),
         (of) => of.filter(({ atMs }) => atMs > Math.max(...of.map((one) => one.atMs)) - 10),
       ],
-      ["all, if it evicts after", countEvictor(1, { when: "after" }), (of) => of],
+      [
+        "all elements if it runs after the function",
+        countEvictor(1, { when: "after" }),
+        (of) => of,
+      ],
     ];
     it.each(evictors)("an evictor leaves %s", async (_, evictor, left) => {
       await fc.assert(
@@ -152,7 +156,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
       );
     });
 
-    it("countWindow with a slide: at each `slide`th record of a key the last `size`", async () => {
+    it("countWindow(size, slide) emits the last size records after every slide records", async () => {
       await fc.assert(
         fc.asyncProperty(
           events(),
@@ -180,7 +184,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
       );
     });
 
-    it("fail by name when they have more than maxElements, also after a merge", async () => {
+    it("name the window and key that exceed maxElements, including after a merge", async () => {
       const input = [0, 1, 10, 11, 5].map((atMs, n) => ({ key: "a", atMs, value: 1, n }));
       const build = (maxElements: number) => (keyed: KeyedStream<string, Event>) =>
         keyed

@@ -7,7 +7,7 @@ export interface Sum {
   readonly sum: number;
 }
 
-/** Every window that any event could be in, and then every event that is in it. */
+/** Computes sliding sums by scanning all events for every possible window. */
 export function naiveWindows(
   events: readonly Event[],
   sizeMs: number,
@@ -26,7 +26,7 @@ export function naiveWindows(
   return sums;
 }
 
-/** Sorted by time, cut where a gap is longer than `gapMs`. */
+/** Computes session sums by sorting the events and splitting them at gaps of `gapMs` or more. */
 export function naiveSessions(events: readonly Event[], gapMs: number): readonly Sum[] {
   const sums: Sum[] = [];
   for (const key of new Set(events.map((event) => event.key))) {

@@ -16,7 +16,7 @@ import {
   tumbling,
 } from "../src/index.ts";
 
-/** What JavaScript compares and adds as if it were a number, and what comes of a field that is not there. */
+/** Values that JavaScript coerces to numbers, and values that come from missing fields. */
 const WRONG: readonly (readonly [string, unknown])[] = [
   ["'1000'", "1000"],
   ["the Date 1970-01-01T00:00:01.000Z", new Date(1_000)],
@@ -30,7 +30,7 @@ interface Row {
   readonly at: number;
 }
 
-/** A second record that is wrong, after one that is right. */
+/** A valid record, followed by one with the given time. */
 const rows = (value: unknown): readonly Row[] => [{ at: 1 }, { at: value as number }];
 
 async function run<T>(stream: DataStream<T>): Promise<readonly T[]> {
@@ -39,14 +39,14 @@ async function run<T>(stream: DataStream<T>): Promise<readonly T[]> {
   return sink.committed;
 }
 
-describe.each(WRONG)("%s is no number", (shown, value) => {
+describe.each(WRONG)("%s is rejected", (shown, value) => {
   const keyed = (): KeyedStream<string, Row> =>
     createPipeline()
       .from(fromArray(rows(value)))
       .named("rows")
       .keyBy(() => "all");
 
-  it("as a record's event time: invalid-timestamp, with the record's place and the value", async () => {
+  it("as an event time, with the record's place and the value", async () => {
     const timed = createPipeline()
       .from(fromArray(rows(value)), { watermarks: boundedDisorder(({ at }) => at, 0) })
       .named("rows")
@@ -60,7 +60,7 @@ describe.each(WRONG)("%s is no number", (shown, value) => {
     });
   });
 
-  it("as a time that a process function emits at, or sets a timer to", async () => {
+  it("as the time of emit or setTimer", async () => {
     const timer = keyed().process<never>((context) => ({
       onRecord: ({ at }) => context.setTimer("event", at),
     }));
@@ -71,7 +71,7 @@ describe.each(WRONG)("%s is no number", (shown, value) => {
       ),
       place: { index: 1 },
     });
-    // Without a time, it is the record's.
+    // Without a time, emit uses the record's.
     if (value === undefined || value === null) return;
     const emitted = keyed().process<Row>((context) => ({
       onRecord: (row) => context.emit(row, row.at),
@@ -79,14 +79,18 @@ describe.each(WRONG)("%s is no number", (shown, value) => {
     await expect(run(emitted)).rejects.toMatchObject({ code: "invalid-timestamp" });
   });
 
-  it("as a score: record-failed, with the record's place and the value", async () => {
+  it("as a score, with the record's place and the value", async () => {
     await expect(run(keyed().topN({ n: 1, scoreOf: ({ at }) => at }))).rejects.toMatchObject({
       code: "record-failed",
-      message: expect.stringContaining(`its score must be a number, not ${shown}`),
+      message: expect.stringContaining(`the score must be a number, not ${shown}`),
       place: { index: 1 },
     });
   });
 
+  const selfJoin = (fromMs: number, toMs: number): unknown => {
+    const stream = keyed();
+    return stream.intervalJoin(stream, { fromMs, toMs }, wrong);
+  };
   const given = value as number;
   const options: readonly (readonly [string, () => unknown])[] = [
     ["sizeMs", () => tumbling(given)],
@@ -97,14 +101,14 @@ describe.each(WRONG)("%s is no number", (shown, value) => {
     ["maxElements", () => keyed().window(tumbling(1)).maxElements(given)],
     ["count", () => countTrigger(given)],
     ["count", () => everyCountTrigger(given)],
-    ["count", () => keyed().countWindow(given)],
+    ["size", () => keyed().countWindow(given)],
     ["everyMs", () => continuousTrigger(given, "event")],
     ["boundMs", () => boundedDisorder(wrong, given)],
-    ["fromMs", () => keyed().intervalJoin(keyed(), { fromMs: given, toMs: 1 }, wrong)],
-    ["toMs", () => keyed().intervalJoin(keyed(), { fromMs: 1, toMs: given }, wrong)],
+    ["fromMs", () => selfJoin(given, 1)],
+    ["toMs", () => selfJoin(1, given)],
   ];
 
-  it.each(options)("as the option %s: invalid-option", (name, make) => {
+  it.each(options)("as the option %s", (name, make) => {
     expect(make).toThrow(
       expect.objectContaining({
         code: "invalid-option",
@@ -115,14 +119,14 @@ describe.each(WRONG)("%s is no number", (shown, value) => {
 });
 
 it.each(WRONG.filter(([, value]) => value !== undefined))(
-  "%s is no number as an option that may be left out",
+  "%s is rejected for an optional number",
   async (_, value) => {
     const given = value as number;
-    const refused = { code: "invalid-option" };
-    expect(() => tumbling(1, { offsetMs: given })).toThrow(expect.objectContaining(refused));
-    expect(() => sliding(1, 1, { offsetMs: given })).toThrow(expect.objectContaining(refused));
+    const rejected = { code: "invalid-option" };
+    expect(() => tumbling(1, { offsetMs: given })).toThrow(expect.objectContaining(rejected));
+    expect(() => sliding(1, 1, { offsetMs: given })).toThrow(expect.objectContaining(rejected));
     const idle = (): unknown => boundedDisorder(wrong, 0, { idleAfterMs: given });
-    expect(idle).toThrow(expect.objectContaining(refused));
+    expect(idle).toThrow(expect.objectContaining(rejected));
     const expiring = createPipeline()
       .from(fromArray(rows(1)))
       .keyBy(() => "all")
@@ -130,11 +134,11 @@ it.each(WRONG.filter(([, value]) => value !== undefined))(
         const seen = state.value("seen", { ttlMs: given });
         return { onRecord: () => seen.set(true) };
       });
-    await expect(run(expiring)).rejects.toMatchObject(refused);
+    await expect(run(expiring)).rejects.toMatchObject(rejected);
   },
 );
 
-it("a watermark that a strategy makes is a number, too: null and undefined are none", async () => {
+it("punctuated treats null and undefined as no watermark, and rejects other non-numbers", async () => {
   const watermarked = (value: unknown): Promise<readonly Row[]> =>
     run(
       createPipeline().from(fromArray(rows(2)), {

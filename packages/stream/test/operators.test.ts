@@ -4,7 +4,7 @@ import { createPipeline, fromArray, MemorySink, outputTag, runForTest } from "..
 import { events, inBound } from "./events.ts";
 
 describe("operators without windows", () => {
-  it("map, filter and flatMap do what those of an array do", async () => {
+  it("map, filter and flatMap match the array methods", async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(fc.integer()),
@@ -53,7 +53,7 @@ describe("operators without windows", () => {
     );
   });
 
-  it("a union has all records of its inputs, and those of each in their order", async () => {
+  it("a union emits all records of its inputs, each input in order", async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.nat()), fc.array(fc.nat()), async (one, other) => {
         const sink = new MemorySink<string>();
@@ -75,7 +75,7 @@ describe("operators without windows", () => {
     );
   });
 
-  it("two readers of one stream and a side output: each has all that is for it", async () => {
+  it("every reader of a main or side output receives all of its records", async () => {
     await fc.assert(
       fc.asyncProperty(events(), async (input) => {
         const odd = outputTag<number>("odd");

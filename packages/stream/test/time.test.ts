@@ -23,29 +23,29 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
     readonly watermarkMs?: number;
   }
 
-  /** What goes through a chain, written down: a second reader of each stream. */
+  /** A channel that logs every event it receives. */
   class Tape implements Channel<unknown> {
-    readonly heard: string[] = [];
+    readonly events: string[] = [];
     next: Channel<unknown> | undefined;
     record(): void {
-      this.heard.push("record");
+      this.events.push("record");
     }
     watermark(ms: number): void {
-      this.heard.push(`watermark ${ms}`);
+      this.events.push(`watermark ${ms}`);
     }
     idle(): void {
-      this.heard.push("idle");
+      this.events.push("idle");
     }
     barrier(id: number): void {
-      this.heard.push(`barrier ${id}`);
+      this.events.push(`barrier ${id}`);
       this.next?.barrier(id);
     }
     end(): void {
-      this.heard.push("end");
+      this.events.push("end");
     }
   }
 
-  /** Two sources, in a union, onto a tape. */
+  /** Builds a job that sends the union of two sources to a `Tape`. */
   function taped(strategy: WatermarkStrategy<Mark>): { job: Job; tape: Tape } {
     const pipeline = createPipeline();
     const left = pipeline.from(fromArray<Mark>([]), { watermarks: strategy }).named("left");
@@ -69,7 +69,7 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
   const disordered = boundedDisorder<Mark>(({ atMs }) => atMs, 5, { idleAfterMs: 100 });
 
   describe("watermarks", () => {
-    it("of bounded disorder: a record within the bound is never late, one beyond it is", async () => {
+    it("of boundedDisorder make exactly the records beyond the bound late", async () => {
       await fc.assert(
         fc.asyncProperty(events(60), async (input) => {
           const sink = new MemorySink<boolean>();
@@ -94,34 +94,34 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
       );
     });
 
-    it("of a union are the least of its inputs'", () => {
+    it("of a union are the minimum of its inputs", () => {
       const { job, tape } = taped(disordered);
       push(job, "left", { atMs: 100 });
       push(job, "right", { atMs: 50 }, { atMs: 60 });
       push(job, "left", { atMs: 200 });
-      expect(tape.heard.filter((text) => text.startsWith("w"))).toEqual([
+      expect(tape.events.filter((text) => text.startsWith("w"))).toEqual([
         "watermark 44",
         "watermark 54",
       ]);
     });
 
-    it("of an idle source hold nothing back, and hold back again once it has records", () => {
+    it("ignore an idle source until it has records again", () => {
       const { job, tape } = taped(disordered);
       push(job, "left", { atMs: 50 });
       push(job, "right", { atMs: 10 });
       job.tick(99);
       push(job, "left", { atMs: 100 });
       job.tick(100);
-      expect(tape.heard.at(-1)).toBe("watermark 94");
+      expect(tape.events.at(-1)).toBe("watermark 94");
       push(job, "right", { atMs: 20 });
       push(job, "left", { atMs: 300 });
-      expect(tape.heard.at(-2)).toBe("record");
-      expect(tape.heard.at(-1)).toBe("record");
+      expect(tape.events.at(-2)).toBe("record");
+      expect(tape.events.at(-1)).toBe("record");
       job.tick(1_000);
-      expect(tape.heard.slice(-2)).toEqual(["watermark 294", "idle"]);
+      expect(tape.events.slice(-2)).toEqual(["watermark 294", "idle"]);
     });
 
-    it("punctuated: those that records carry, and none that goes back", () => {
+    it("of punctuated come from the records and never decrease", () => {
       const { job, tape } = taped(
         punctuated(
           ({ atMs }) => atMs,
@@ -131,10 +131,10 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
       for (const source of ["left", "right"]) {
         push(job, source, { atMs: 1 }, { atMs: 2, watermarkMs: 2 }, { atMs: 3, watermarkMs: 1 });
       }
-      expect(tape.heard.filter((text) => text !== "record")).toEqual(["watermark 2"]);
+      expect(tape.events.filter((text) => text !== "record")).toEqual(["watermark 2"]);
     });
 
-    it("refuses a timestamp that is no number, by the source's name", () => {
+    it("reject a timestamp that is not a number, and name the source", () => {
       const { job } = taped(disordered);
       expect(() => push(job, "left", { atMs: Number.NaN })).toThrow(
         "left failed at the record { atMs: NaN }: its timestamp must be a number of milliseconds, not NaN",
@@ -143,15 +143,15 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
   });
 
   describe("barriers", () => {
-    it("go on once, when the last input of a union has had them", () => {
+    it("are forwarded once, when they have reached all inputs of a union", () => {
       const { job, tape } = taped(disordered);
       push(job, "left", { atMs: 1 });
       job.checkpoint(7);
       push(job, "right", { atMs: 1 });
-      expect(tape.heard).toEqual(["record", "barrier 7", "record", "watermark -5"]);
+      expect(tape.events).toEqual(["record", "barrier 7", "record", "watermark -5"]);
     });
 
-    it("an input that is read beyond its barrier before the others had theirs fails at once", () => {
+    it("block an input until the other inputs have the barrier", () => {
       const { job } = taped(disordered);
       job.sources.get("left")?.barrier(1);
       expect(() => push(job, "left", { atMs: 1 })).toThrow("read while it is held");
@@ -173,13 +173,13 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
       { maxLength: 100, size: "max" },
     );
 
-    it("fire once each, by time and then by setting, as a sorted list does", () => {
+    it("fire once each, ordered by time and then by when they were set", () => {
       fc.assert(
-        fc.property(calls, (made) => {
+        fc.property(calls, (sequence) => {
           const rows = keyedRows<number>();
           const timers = new KeyTimers(rows);
           let naive: { key: number; atMs: number }[] = [];
-          for (const call of made) {
+          for (const call of sequence) {
             if (call.kind === "fire") {
               const fired: { key: number; atMs: number }[] = [];
               timers.fire("event", call.atMs, ({ key: of, timeMs }) => {
@@ -208,32 +208,36 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
       );
     });
 
-    it("come out of their heap by time, whichever were removed from it", () => {
+    it("leave the heap in time order, after any removals", () => {
       fc.assert(
-        fc.property(fc.array(fc.nat(50), { maxLength: 60 }), fc.array(fc.nat()), (times, drawn) => {
-          const heap = new TimerHeap<number>();
-          let naive = times.map(
-            (timeMs, sequence) => new KeyTimer(0, "event", timeMs, 0, sequence),
-          );
-          for (const timer of naive) heap.add(timer);
-          for (const at of drawn) {
-            const removed = naive[at % naive.length];
-            if (!removed) break;
-            heap.remove(removed);
-            naive = naive.filter((timer) => timer !== removed);
-          }
-          const out: KeyTimer<number>[] = [];
-          for (let first = heap.earliest; first; first = heap.earliest) {
-            heap.remove(first);
-            out.push(first);
-          }
-          expect(out).toEqual(naive.toSorted((a, b) => a.timeMs - b.timeMs));
-        }),
+        fc.property(
+          fc.array(fc.nat(50), { maxLength: 60 }),
+          fc.array(fc.nat()),
+          (times, removals) => {
+            const heap = new TimerHeap<number>();
+            let naive = times.map(
+              (timeMs, sequence) => new KeyTimer(0, "event", timeMs, 0, sequence),
+            );
+            for (const timer of naive) heap.add(timer);
+            for (const at of removals) {
+              const removed = naive[at % naive.length];
+              if (!removed) break;
+              heap.remove(removed);
+              naive = naive.filter((timer) => timer !== removed);
+            }
+            const out: KeyTimer<number>[] = [];
+            for (let first = heap.earliest; first; first = heap.earliest) {
+              heap.remove(first);
+              out.push(first);
+            }
+            expect(out).toEqual(naive.toSorted((a, b) => a.timeMs - b.timeMs));
+          },
+        ),
         runs(),
       );
     });
 
-    it("of processing time fire when the clock comes to them, without any record", async () => {
+    it("in processing time fire when the clock reaches them", async () => {
       const sink = new MemorySink<string>();
       const pipeline = createPipeline();
       pipeline
@@ -249,7 +253,7 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
       expect(sink.committed).toEqual([
         "1 processing 25 at 30",
         "0 processing 25 at 30",
-        "0 processing 25 at 40", // set when it was past
+        "0 processing 25 at 40", // set after its time had passed
       ]);
     });
   });

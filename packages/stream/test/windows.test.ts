@@ -51,12 +51,16 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
     return { sums: sums.committed, late: late.committed };
   }
 
-  describe("windows: any input within the bound gives what a batch job over all of it gives", () => {
+  describe("windows match a batch job for any input within the disorder bound", () => {
     const cases: [string, WindowAssigner, (input: readonly Event[]) => readonly Sum[]][] = [
       ["tumbling", tumbling(30), (input) => naiveWindows(input, 30, 30)],
       ["sliding", sliding(30, 10), (input) => naiveWindows(input, 30, 10)],
       ["sliding with gaps", sliding(10, 30), (input) => naiveWindows(input, 10, 30)],
-      ["sliding, in hundreds at a time", sliding(150, 1), (input) => naiveWindows(input, 150, 1)],
+      [
+        "sliding, with 150 windows per record",
+        sliding(150, 1),
+        (input) => naiveWindows(input, 150, 1),
+      ],
       ["session", session(8), (input) => naiveSessions(input, 8)],
     ];
     it.each(cases)("%s", async (_, assigner, reference) => {
@@ -70,14 +74,14 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
       );
     });
 
-    it("sliding: a record costs its windows, not their square: of 50,000 it would take minutes", async () => {
+    it("sliding: handles 50,000 windows per record without quadratic cost", async () => {
       const input = Array.from({ length: 30 }, (_, n) => ({ key: "a", atMs: n, value: 1, n }));
       const { sums } = await windowed(input, sliding(50_000, 1));
       expect(sums).toHaveLength(50_029);
       expect(sums.filter(({ sum }) => sum === 30)).toHaveLength(50_000 - 29);
     });
 
-    it("session: records exactly the gap apart are in two, whether the first was complete or not", async () => {
+    it("session: records exactly one gap apart are in separate sessions, in any order", async () => {
       for (const between of [124, 100]) {
         const times = [
           { key: "b", atMs: 96 },
@@ -92,7 +96,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
       }
     });
 
-    it("count: each `count` records of a key, in the order in which they came", async () => {
+    it("count: groups the records of a key in arrival order", async () => {
       await fc.assert(
         fc.asyncProperty(events(), fc.integer({ min: 1, max: 5 }), async (input, count) => {
           const sink = new MemorySink<[string, number[]]>();
@@ -135,7 +139,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
   });
 
   describe("late records", () => {
-    it("of tumbling windows: exactly those whose window the watermark had passed", async () => {
+    it("are exactly those whose tumbling window the watermark has passed", async () => {
       await fc.assert(
         fc.asyncProperty(events(120), fc.nat(60), async (input, latenessMs) => {
           const { sums, late } = await windowed(input, tumbling(30), latenessMs);
@@ -148,7 +152,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
       );
     });
 
-    it("within the allowed lateness make a window emit again, with all that it has", async () => {
+    it("within the allowed lateness make the window emit its updated result", async () => {
       const input = [5, 100, 7].map((atMs, n) => ({ key: "a", atMs, value: 1, n }));
       const { sums } = await windowed(input, tumbling(30), 100);
       expect(sums.map(({ startMs, sum }) => [startMs, sum])).toEqual([
@@ -160,7 +164,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
   });
 
   describe("triggers", () => {
-    it("continuous: early results at each interval of event time, and the last at the end", async () => {
+    it("continuous: fires at each interval of event time and at the end", async () => {
       const input = [1, 12, 13, 25, 200].map((atMs, n) => ({ key: "a", atMs, value: 1, n }));
       const sink = new MemorySink<[number, number]>();
       const pipeline = createPipeline();
@@ -178,7 +182,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
       expect(sink.committed.at(-1)).toEqual([200, 1]);
     });
 
-    it("continuous: nothing more after the end, but for each late record, whichever clock", async () => {
+    it("continuous: fires only for late records after the end, on either clock", async () => {
       for (const domain of ["event", "processing"] as const) {
         const input = [1, 95, 130, 96, 160, 400].map((atMs, n) => ({
           key: "a",
@@ -201,26 +205,13 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
           .to(sink, "sink");
         await runForTest(pipeline, { batchMs: 2_000 });
         const first = sink.committed.filter(([startMs]) => startMs === 0).map(([, sum]) => sum);
-        // Early at 50 of event time, or never by the clock; at the end; and for the late one.
+        // One early result at event time 50 (none by processing time), one at the end, and one for
+        // the late record.
         expect(first).toEqual(domain === "event" ? [2, 2, 3] : [2, 3]);
       }
     });
 
-    it("continuous: after a pause of weeks one result stands for all the intervals that passed", () => {
-      const [dueMs, nowMs] = [1_000, 30 * 24 * 60 * 60_000 + 1];
-      const set: number[] = [];
-      const context = {
-        ...{ window: { startMs: 0, endMs: 60_000 }, count: 1 },
-        ...{ watermarkMs: 0, processingTimeMs: nowMs },
-        setTimer: (_: string, timeMs: number) => void set.push(timeMs),
-      };
-      expect(continuousTrigger(1_000, "processing").onTimer("processing", dueMs, context)).toBe(
-        "fire",
-      );
-      expect(set).toEqual([nowMs + 999]);
-    });
-
-    it("continuous: windows by the clock have their last result at their end", async () => {
+    it("continuous: a processing-time window fires for the last time at its end", async () => {
       const input = [1, 2, 3, 4, 5, 6].map((atMs, n) => ({ key: "a", atMs, value: 1, n }));
       const sink = new MemorySink<[number, number]>();
       const pipeline = createPipeline();
@@ -238,7 +229,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
       ]);
     });
 
-    it("processing-time windows emit when the clock passes their end, whatever event time is", async () => {
+    it("processing-time windows follow the clock and ignore event time", async () => {
       const input = [9, 1, 5, 3].map((atMs, n) => ({ key: "a", atMs, value: 1, n }));
       const sink = new MemorySink<[number, number]>();
       const pipeline = createPipeline();
@@ -256,7 +247,10 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
     });
   });
 
-  /** Flink: a window is over when the watermark has reached its last millisecond plus the lateness. */
+  /**
+   * Flink's rule: a window expires when the watermark reaches its last millisecond
+   * plus the lateness.
+   */
   function tooLate(input: readonly Event[], sizeMs: number, latenessMs: number): readonly Event[] {
     let watermarkMs = -Infinity;
     return input.filter(({ atMs }) => {
@@ -272,12 +266,14 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
   }
 });
 
-describe("a trigger by the clock", () => {
-  it("refresh a window once after a clock that has gone on for days, not once for each period missed", () => {
+describe("a continuous processing-time trigger", () => {
+  it("fires once after a pause of days, not once per missed interval", () => {
     const trigger = continuousTrigger(1_000, "processing");
     const timers: number[] = [];
     const context = {
-      ...{ window: { startMs: 0, endMs: 60_000 }, count: 1, watermarkMs: 10 },
+      window: { startMs: 0, endMs: 60_000 },
+      count: 1,
+      watermarkMs: 10,
       processingTimeMs: 5 * 86_400_000 + 1,
       setTimer: (_: string, timeMs: number) => void timers.push(timeMs),
     };
@@ -285,11 +281,13 @@ describe("a trigger by the clock", () => {
     expect(timers).toEqual([5 * 86_400_000 + 1_000]);
   });
 
-  it("without repeats shows a window once after records came, and not again while nothing comes", () => {
+  it("with repeats: false, fires again only after a new record", () => {
     const trigger = continuousTrigger(1_000, "processing", { repeats: false });
     const timers: number[] = [];
     const context = {
-      ...{ window: { startMs: 0, endMs: Infinity }, count: 1, watermarkMs: 0 },
+      window: { startMs: 0, endMs: Infinity },
+      count: 1,
+      watermarkMs: 0,
       processingTimeMs: 1_000,
       setTimer: (_domain: string, timeMs: number) => void timers.push(timeMs),
     };

@@ -27,8 +27,8 @@ interface Named {
 
 const numbers = (): DataStream<number> => createPipeline().from(fromArray([1, 2]));
 
-/** As JavaScript has it, whose authors no type warns. */
-const later: () => unknown = async () => [];
+/** An async function with a type that hides it, as in untyped JavaScript. */
+const asyncFunction: () => unknown = async () => [];
 
 async function run<T>(stream: DataStream<T>): Promise<readonly T[]> {
   const sink = new MemorySink<T>();
@@ -36,59 +36,67 @@ async function run<T>(stream: DataStream<T>): Promise<readonly T[]> {
   return sink.committed;
 }
 
-const refused = (message: string): unknown =>
+const rejected = (message: string): unknown =>
   expect.objectContaining({ code: "invalid-option", message: expect.stringContaining(message) });
 
-describe("what would lose records without a word is refused, with what to do", () => {
-  it("flatMap puts out what is returned, as that of an array does, or what is emitted", async () => {
+describe("usage that would lose records", () => {
+  it("flatMap emits returned or emitted records, and fails if it gets neither", async () => {
     expect(await run(numbers().flatMap((value) => [value, -value]))).toEqual([1, -1, 2, -2]);
     expect(await run(numbers().flatMap<number>((value, emit) => emit(value)))).toEqual([1, 2]);
     const nothing = run(numbers().flatMap(() => undefined));
     await expect(nothing).rejects.toMatchObject({ code: "record-failed" });
   });
 
-  it("functions that are not waited for are not async", async () => {
-    const asynchronous = refused("must not be async");
-    expect(() => numbers().map(later)).toThrow(asynchronous);
-    expect(() => numbers().filter(later as () => boolean)).toThrow(asynchronous);
-    expect(() => numbers().flatMap(later as () => [])).toThrow(asynchronous);
-    expect(() => numbers().keyBy(later as () => Key)).toThrow(asynchronous);
+  it("async functions are rejected where they would not be awaited", async () => {
+    const asynchronous = rejected("must not be async");
+    expect(() => numbers().map(asyncFunction)).toThrow(asynchronous);
+    expect(() => numbers().filter(asyncFunction as () => boolean)).toThrow(asynchronous);
+    expect(() => numbers().flatMap(asyncFunction as () => [])).toThrow(asynchronous);
+    expect(() => numbers().keyBy(asyncFunction as () => Key)).toThrow(asynchronous);
     const process = run(
       numbers()
         .keyBy((value) => value)
-        .process(() => ({ onRecord: later })),
+        .process(() => ({ onRecord: asyncFunction })),
     );
-    await expect(process).rejects.toEqual(refused("onRecord of process-1 must not be async"));
+    await expect(process).rejects.toEqual(rejected("onRecord of process-1 must not be async"));
   });
 
-  it("a window's function that takes no emit puts out nothing", () => {
+  it("a window function without an emit parameter is rejected", () => {
     const windows = numbers()
       .keyBy(() => "all")
       .window(tumbling(10));
     expect(() => windows.process((elements) => elements.length)).toThrow(
-      refused("process must take (elements, window, emit)"),
+      rejected("process must take (elements, window, emit)"),
     );
   });
 
-  it("a source and a sink are ones, and a sink has an id", () => {
+  it("from requires a source, and to requires a sink with an ID", () => {
     const pipeline = createPipeline();
-    expect(() => pipeline.from([1] as unknown as Source<number>)).toThrow(refused("fromArray"));
-    expect(() => numbers().to(new MemorySink(), undefined as never)).toThrow(refused("its id"));
+    expect(() => pipeline.from([1] as unknown as Source<number>)).toThrow(rejected("fromArray"));
+    expect(() => numbers().to(new MemorySink(), undefined as never)).toThrow(rejected("its ID"));
   });
 
-  it("what a source can never read is refused at once, not tried again and again", () => {
+  it("an input that a source can never read is rejected instead of retried", () => {
     const counting = async function* (): AsyncGenerator<number> {
       yield 1;
     };
-    expect(() => iterableSource(counting as never)).toThrow(refused("what a call returns"));
+    expect(() => iterableSource(counting as never)).toThrow(rejected("what a call returns"));
     expect(() => sseSource({ url: "localhost:80", decode: ({ data }) => data })).toThrow(
-      refused("http://"),
+      rejected("http://"),
     );
   });
 });
 
-describe.each(backends)("a record without a key, state $name", ({ runForTest }) => {
-  const wrong: readonly unknown[] = [null, undefined, { id: 1 }, Symbol("a"), () => 1];
+describe.each(backends)("an invalid key, with state $name", ({ runForTest }) => {
+  const wrong: readonly unknown[] = [
+    null,
+    undefined,
+    { id: 1 },
+    new Date(0),
+    Number.NaN,
+    Symbol("a"),
+    () => 1,
+  ];
   const operators: Readonly<Record<string, (keyed: KeyedStream<Key, number>) => Named>> = {
     reduce: (keyed) => keyed.reduce((sum) => sum),
     window: (keyed) => keyed.window(tumbling(10)).reduce((sum) => sum),
@@ -100,7 +108,7 @@ describe.each(backends)("a record without a key, state $name", ({ runForTest }) 
     operator: string,
     keyOf: (value: number) => Key,
     onError: ErrorPolicy = "fail",
-  ): Promise<void> => {
+  ): Promise<unknown> => {
     const pipeline = createPipeline();
     const values = pipeline.from(fromArray([1, 2, 3])).named("numbers");
     const built = operators[operator]?.(values.map((value) => value).keyBy(keyOf)).named("sums");
@@ -109,12 +117,14 @@ describe.each(backends)("a record without a key, state $name", ({ runForTest }) 
   };
 
   it.each(Object.keys(operators))(
-    "%s refuses it, as Flink does, by operator and record",
+    "fails %s, naming the operator and the record",
     async (operator) => {
       for (const key of wrong) {
         const keyOf = (value: number): Key => (value === 2 ? (key as Key) : "all");
         const message = (at: string): unknown =>
-          expect.stringContaining(`sums failed at ${at}: its key must be a text or a number, not `);
+          expect.stringContaining(
+            `sums failed at ${at}: the key must be a string, number, bigint or boolean, not `,
+          );
         await expect(runBy(1, operator, keyOf)).rejects.toMatchObject({
           code: "record-failed",
           message: message("record 1 after the start of numbers"),
@@ -127,26 +137,27 @@ describe.each(backends)("a record without a key, state $name", ({ runForTest }) 
     },
   );
 
-  it("where keyBy throws, it is the same operator that fails, and whose policy counts, however many subtasks", async () => {
+  it("an error in keyBy belongs to the keyed operator, at any parallelism", async () => {
     const keyOf = (value: number): Key => {
-      if (value === 2) throw new TypeError("there is no user");
+      if (value === 2) throw new TypeError("user not found");
       return "all";
     };
     for (const parallelism of [1, 3]) {
       await expect(runBy(parallelism, "reduce", keyOf)).rejects.toMatchObject({
-        message: expect.stringMatching(/^sums failed at .*record .*: there is no user$/),
+        message: expect.stringMatching(/^sums failed at .*record .*: user not found$/),
       });
       await runBy(parallelism, "reduce", keyOf, "skip");
     }
   });
 });
 
-it("a state that cannot be encoded is named, with its operator and key", async () => {
+it("the error for state that cannot be encoded names the state, operator and key", async () => {
   const failing = run(
     numbers()
       .keyBy((value) => value)
       .process<number>(({ state }) => {
-        const [fine, callback] = [state.value("fine"), state.value("callback")];
+        const fine = state.value("fine");
+        const callback = state.value("callback");
         return {
           onRecord(value) {
             fine.set(value);
@@ -162,7 +173,7 @@ it("a state that cannot be encoded is named, with its operator and key", async (
   });
 });
 
-it("explain says which source has given no watermark, where windows wait for one", async () => {
+it("explain names the source that has sent no watermark", async () => {
   const pipeline = createPipeline();
   const endless = async function* (): AsyncGenerator<number> {
     yield 1;
@@ -184,7 +195,7 @@ it("explain says which source has given no watermark, where windows wait for one
     .toMatch(/sums: window<br\/>in 2, out 0, keys 1, no watermark from clicks"/);
 });
 
-it("explain says which split holds windows back, and since when: it does until it is idle", async () => {
+it("explain names the split that holds back windows, until it is idle", async () => {
   const pipeline = createPipeline();
   const monday = [1, 2].map((atMs) => ({ file: "monday", atMs }));
   const tuesday = [901, 902, 903].map((atMs) => ({ file: "tuesday", atMs }));

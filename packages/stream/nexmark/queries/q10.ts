@@ -1,14 +1,14 @@
 import type { DataStream } from "../../src/index.ts";
 import { isBid, type NexmarkEvent } from "../events.ts";
 
-/** A line of a file: for a sink that writes a folder of each day and a file of each minute. */
+/** A line for a sink that writes one directory per day and one file per minute. */
 export interface LogLine {
   readonly folder: string;
   readonly file: string;
   readonly line: string;
 }
 
-/** Log to files: every bid, by its day and minute. */
+/** Log to files: partitions all bids by day and minute. */
 export function q10(events: DataStream<NexmarkEvent>): DataStream<LogLine> {
   return events.filter(isBid).map((bid) => {
     const time = new Date(bid.dateTimeMs).toISOString();

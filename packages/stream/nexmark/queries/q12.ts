@@ -9,7 +9,7 @@ export interface UserBids {
 
 const SIZE_MS = 10_000;
 
-/** Bids of each user in windows of the machine's clock. */
+/** Counts the bids of each user in processing-time windows. */
 export function q12(events: DataStream<NexmarkEvent>): DataStream<UserBids> {
   return events
     .filter(isBid)

@@ -7,7 +7,7 @@ export interface EnrichedBid extends Bid {
 
 const KEYS = 10_000;
 
-/** Each bid with what a bounded side input has of its auction. */
+/** Side input join: enriches each bid from a bounded table, by auction. */
 export function q13(
   events: DataStream<NexmarkEvent>,
   sideInput: (key: number) => string | Promise<string>,

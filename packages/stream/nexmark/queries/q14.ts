@@ -8,11 +8,11 @@ export interface PricedBid {
   readonly timeOfDay: "dayTime" | "nightTime" | "otherTime";
   readonly dateTimeMs: number;
   readonly extra: string;
-  /** How often its text has a "c". */
+  /** The number of times that "c" occurs in `extra`. */
   readonly letters: number;
 }
 
-/** Calculation: the dearer bids in euros, with the time of the day and a count of letters. */
+/** Calculation: converts high bids to euros, and adds the time of day and a letter count. */
 export function q14(events: DataStream<NexmarkEvent>): DataStream<PricedBid> {
   return events
     .filter(isBid)

@@ -6,7 +6,7 @@ export interface DayStatistics extends BidStatistics {
   readonly day: string;
 }
 
-/** Of each day: bids, bidders and auctions, by rank of price, anew with each bid. */
+/** Daily counts of bids, bidders and auctions by price rank, updated with each bid. */
 export function q15(events: DataStream<NexmarkEvent>): DataStream<DayStatistics> {
   return events
     .filter(isBid)

@@ -5,7 +5,7 @@ import { type Bid, isBid, type NexmarkEvent } from "../events.ts";
 export interface ChannelStatistics extends BidStatistics {
   readonly channel: string;
   readonly day: string;
-  /** Of the day: that of the latest bid. */
+  /** The time of the latest bid, as HH:MM. */
   readonly minute: string;
 }
 
@@ -14,7 +14,7 @@ interface Accumulator {
   latestMs: number;
 }
 
-/** Of each channel and day: bids, bidders and auctions, by rank of price, anew with each bid. */
+/** Same as q15, for each channel. */
 export function q16(events: DataStream<NexmarkEvent>): DataStream<ChannelStatistics> {
   return events
     .filter(isBid)

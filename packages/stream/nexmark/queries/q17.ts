@@ -6,7 +6,7 @@ export interface AuctionStatistics {
   readonly auction: number;
   readonly day: number;
   readonly bids: number;
-  /** By rank of price. */
+  /** Number of bids in each price rank. */
   readonly bidsByRank: readonly number[];
   readonly lowest: number;
   readonly highest: number;
@@ -16,7 +16,7 @@ export interface AuctionStatistics {
 
 const DAYS = 100_000;
 
-/** Of each auction and day: counts and prices of bids, anew with each bid. */
+/** Daily bid counts and prices for each auction, updated with each bid. */
 export function q17(events: DataStream<NexmarkEvent>): DataStream<AuctionStatistics> {
   return events
     .filter(isBid)

@@ -1,10 +1,10 @@
 import type { DataStream } from "../../src/index.ts";
 import { type Bid, isBid, type NexmarkEvent } from "../events.ts";
 
-/** More than there are auctions, so that a bidder and an auction make one number. */
+/** Exceeds every auction ID, so that a bidder and an auction combine into one numeric key. */
 const AUCTIONS = 2 ** 26;
 
-/** The last bid of each user on each auction, anew with each that is newer. */
+/** Each user's latest bid on each auction, updated with each newer bid. */
 export function q18(events: DataStream<NexmarkEvent>): DataStream<Bid> {
   return events
     .filter(isBid)

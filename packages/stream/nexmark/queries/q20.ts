@@ -8,14 +8,16 @@ export interface BidWithAuction {
 
 const CATEGORY = 10;
 
-/** Each bid with its auction, of one category. A join without a window: bids wait for auctions. */
+/**
+ * Joins bids with their auctions in one category. There is no window: bids wait for the auction.
+ */
 export function q20(events: DataStream<NexmarkEvent>): DataStream<BidWithAuction> {
   return events
     .filter(isAuction)
     .keyBy(({ id }) => id)
     .connect(events.filter(isBid).keyBy(({ auction }) => auction))
     .process<BidWithAuction>((context) => {
-      /** False: of another category, so that its bids need not wait. */
+      /** `false` marks an auction of another category, whose bids need not be stored. */
       const known = context.state.value<Auction | false>("auction");
       const waiting = context.state.list<Bid>("bids");
       return {

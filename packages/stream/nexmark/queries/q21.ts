@@ -16,7 +16,7 @@ const IDS: ReadonlyMap<string, string> = new Map([
   ["baidu", "3"],
 ]);
 
-/** Each bid with the id of its channel: of a known one, or the one in its URL. */
+/** Adds the channel ID to each bid, from a list of known channels or from the URL. */
 export function q21(events: DataStream<NexmarkEvent>): DataStream<BidOfChannel> {
   return events.filter(isBid).flatMap<BidOfChannel>((bid, emit) => {
     const { auction, bidder, price, channel, url } = bid;

@@ -9,7 +9,7 @@ export interface BidOfFolders {
   readonly folders: readonly [string, string, string];
 }
 
-/** Each bid with the folders of its URL. */
+/** Adds the directories in its URL to each bid. */
 export function q22(events: DataStream<NexmarkEvent>): DataStream<BidOfFolders> {
   return events.filter(isBid).map<BidOfFolders>(({ auction, bidder, price, channel, url }) => {
     const [, , , first = "", second = "", third = ""] = url.split("/", 6);

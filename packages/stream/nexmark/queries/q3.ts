@@ -11,7 +11,7 @@ export interface LocalItem {
 const STATES: ReadonlySet<string> = new Set(["OR", "ID", "CA"]);
 const CATEGORY = 10;
 
-/** Local item suggestion: who sells in some states what category. A join without a window. */
+/** Local item suggestion: joins sellers in three states with their auctions in one category. */
 export function q3(events: DataStream<NexmarkEvent>): DataStream<LocalItem> {
   const sellers = events.filter(isPerson).filter(({ state }) => STATES.has(state));
   const auctions = events.filter(isAuction).filter(({ category }) => category === CATEGORY);
@@ -21,8 +21,8 @@ export function q3(events: DataStream<NexmarkEvent>): DataStream<LocalItem> {
     .process<LocalItem>((context) => {
       const person = context.state.value<Omit<LocalItem, "auction">>("seller");
       const waiting = context.state.list<number>("auctions");
-      const emit = (of: Omit<LocalItem, "auction">, auction: number): void =>
-        context.emit({ ...of, auction });
+      const emit = (seller: Omit<LocalItem, "auction">, auction: number): void =>
+        context.emit({ ...seller, auction });
       return {
         onLeft({ name, city, state }) {
           const seller = { name, city, state };

@@ -7,7 +7,7 @@ export interface CategoryPrice {
   readonly average: number;
 }
 
-/** Average closing price of each category, anew with each auction that closes. */
+/** The average closing price of each category, updated when an auction closes. */
 export function q4(events: DataStream<NexmarkEvent>): DataStream<CategoryPrice> {
   return winningBids(events)
     .keyBy(({ auction }) => auction.category)

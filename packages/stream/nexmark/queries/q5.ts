@@ -20,7 +20,7 @@ export function q5(events: DataStream<NexmarkEvent>): DataStream<HotItem> {
       { create: () => 0, add: (count) => count + 1, result: (count) => count },
       (bids, { key, startMs }) => ({ auction: key, bids, startMs }),
     );
-  // All counts of a window have the time of its end.
+  // All counts of one window have that window's last millisecond as their timestamp.
   return counts
     .keyBy(({ startMs }) => startMs)
     .window(tumbling(SLIDE_MS))

@@ -3,7 +3,7 @@ import { type Bid, isBid, type NexmarkEvent } from "../events.ts";
 
 const SIZE_MS = 10_000;
 
-/** Highest bid: those of the highest price of each 10 s. */
+/** Highest bid: the bids with the highest price in each 10 s window. */
 export function q7(events: DataStream<NexmarkEvent>): DataStream<Bid> {
   return events
     .filter(isBid)

@@ -9,7 +9,7 @@ export interface NewSeller {
 
 const SIZE_MS = 10_000;
 
-/** New users who list an auction in the 10 s in which they came. */
+/** New users who open an auction in the same 10 s window in which they registered. */
 export function q8(events: DataStream<NexmarkEvent>): DataStream<NewSeller> {
   const persons = events.filter(isPerson).map(({ id, name }) => ({ id, name }));
   const sellers = events.filter(isAuction).map(({ seller }) => seller);
@@ -17,8 +17,8 @@ export function q8(events: DataStream<NexmarkEvent>): DataStream<NewSeller> {
     .keyBy(({ id }) => id)
     .join(sellers.keyBy((seller) => seller))
     .window(tumbling(SIZE_MS))
-    .coGroup<NewSeller>((news, auctions, { startMs }, emit) => {
+    .coGroup<NewSeller>((newUsers, auctions, { startMs }, emit) => {
       if (auctions.length === 0) return;
-      for (const { id, name } of news) emit({ id, name, startMs });
+      for (const { id, name } of newUsers) emit({ id, name, startMs });
     });
 }

@@ -1,3 +1,4 @@
+// Reference results for Nexmark, computed from an array of all events without the stream engine.
 import {
   type Auction,
   type Bid,
@@ -7,7 +8,6 @@ import {
   type NexmarkEvent,
 } from "../../nexmark/events.ts";
 
-/** The answers of Nexmark, from arrays of all events, by other ways than the queries take. */
 export interface Winner {
   readonly auction: Auction;
   readonly bid: Bid;
@@ -27,7 +27,7 @@ export function groupedBy<T>(
   return groups;
 }
 
-/** Sorted by when the auction expires, then by its id. */
+/** Returns the winning bids, sorted by the expiry and then the ID of the auction. */
 export function winners(events: readonly NexmarkEvent[]): readonly Winner[] {
   const bids = groupedBy(events.filter(isBid), ({ auction }) => auction);
   return events
@@ -55,10 +55,11 @@ export function localItems(events: readonly NexmarkEvent[]): readonly unknown[] 
     );
 }
 
-/** Start times of the windows that any event is in. */
+/** Returns the start times of all windows that cover the events. */
 function starts(events: readonly NexmarkEvent[], sizeMs: number, slideMs: number): number[] {
   const times = events.map(({ dateTimeMs }) => dateTimeMs);
-  const [first, last] = [times[0] as number, times.at(-1) as number];
+  const first = times[0] as number;
+  const last = times.at(-1) as number;
   const all: number[] = [];
   for (let startMs = first - (first % slideMs) - sizeMs; startMs <= last; startMs += slideMs) {
     all.push(startMs);
@@ -66,7 +67,7 @@ function starts(events: readonly NexmarkEvent[], sizeMs: number, slideMs: number
   return all;
 }
 
-/** In order of time. */
+/** Returns the events in a window. `events` must be sorted by time. */
 function inWindow<T extends NexmarkEvent>(
   events: readonly T[],
   startMs: number,
@@ -115,12 +116,12 @@ export function newSellers(events: readonly NexmarkEvent[]): readonly unknown[] 
 export function userSessions(events: readonly NexmarkEvent[]): readonly unknown[] {
   const byBidder = groupedBy(events.filter(isBid), ({ bidder }) => bidder);
   return [...byBidder.values()].flatMap((bids) => {
-    const beginsOne = bids.map(
+    const startsSession = bids.map(
       ({ dateTimeMs }, at) => dateTimeMs - (bids[at - 1]?.dateTimeMs ?? -Infinity) >= 10_000,
     );
     return bids.flatMap(({ bidder, dateTimeMs }, at) => {
-      if (!beginsOne[at]) return [];
-      const next = beginsOne.indexOf(true, at + 1);
+      if (!startsSession[at]) return [];
+      const next = startsSession.indexOf(true, at + 1);
       const end = next < 0 ? bids.length : next;
       const endMs = (bids[end - 1] as Bid).dateTimeMs + 10_000;
       return [{ bidder, bids: end - at, startMs: dateTimeMs, endMs }];
@@ -128,7 +129,7 @@ export function userSessions(events: readonly NexmarkEvent[]): readonly unknown[
   });
 }
 
-/** The statistics of q15 and q16 over some bids. */
+/** Computes the statistics of q15 and q16. */
 export function statistics(bids: readonly Bid[]): unknown {
   const ranks = [
     ({ price }: Bid) => price < 10_000,

@@ -5,7 +5,7 @@ import { BASE_TIME_MS, NexmarkGenerator } from "../../nexmark/generator.ts";
 import { JavaRandom } from "../../nexmark/java-random.ts";
 
 describe("java.util.Random", () => {
-  it("gives the numbers that Java's gives", () => {
+  it("matches Java's output", () => {
     // From jshell, OpenJDK 17: new Random(42).nextInt(100), six times.
     const random = new JavaRandom(42);
     expect(Array.from({ length: 6 }, () => random.nextInt(100))).toEqual([30, 63, 48, 84, 70, 25]);
@@ -20,11 +20,11 @@ describe("java.util.Random", () => {
   });
 });
 
-describe("the generator of Nexmark", () => {
+describe("the Nexmark generator", () => {
   const generator = new NexmarkGenerator();
   const events = [...generator.events(0, 10_000)];
 
-  it("makes these events first, for ever", () => {
+  it("always starts with the same events", () => {
     expect(events.slice(0, 5).map(withoutExtra)).toMatchInlineSnapshot(`
       [
         {
@@ -89,25 +89,25 @@ describe("the generator of Nexmark", () => {
     );
   });
 
-  it("makes an event from its number alone", () => {
+  it("derives each event from its number alone", () => {
     expect([...new NexmarkGenerator().events(5_000, 5_050)]).toEqual(events.slice(5_000, 5_050));
   });
 
-  it("persons, auctions and bids come 1 : 3 : 46, 10,000 a second", () => {
+  it("generates persons, auctions and bids in the ratio 1:3:46, at 10,000 per second", () => {
     const counts = [isPerson, isAuction, isBid].map((is) => events.filter((one) => is(one)).length);
     expect(counts).toEqual([200, 600, 9_200]);
     expect(events.at(-1)?.dateTimeMs).toBe(BASE_TIME_MS + 999);
   });
 
-  it("ids are given one after the other; most bids are on hot auctions", () => {
+  it("assigns consecutive IDs, and sends most bids to hot auctions", () => {
     expect(events.filter(isPerson).map(({ id }) => id)).toEqual(numbersFrom(1_000, 200));
     expect(events.filter(isAuction).map(({ id }) => id)).toEqual(numbersFrom(1_000, 600));
     const hot = events.filter(isBid).filter(({ auction }) => auction % 100 === 0).length;
-    // One of two, were it not that numbers seeded by 0, 1, 2 … begin alike.
+    // The ratio would be 0.5, but consecutive seeds give similar first values.
     expect(hot / 9_200).toBeCloseTo(0.61, 2);
   });
 
-  it("events are as large as Beam's on average", () => {
+  it("matches Beam's average event sizes", () => {
     const bytes = (of: readonly NexmarkEvent[]): number => {
       const texts = of.flatMap((event) => Object.values(event).filter((one) => one !== event.kind));
       const size = (value: unknown): number => (typeof value === "string" ? value.length : 8);
@@ -119,7 +119,7 @@ describe("the generator of Nexmark", () => {
     expect(bytes(bare) / 100).toBeCloseTo(1, 1);
   });
 
-  it("out of order: groups have their events in another order, and all of them", () => {
+  it("shuffles events within groups without losing any", () => {
     const shuffled = [...new NexmarkGenerator({ outOfOrderGroupSize: 10 }).events(0, 1_000)];
     expect(shuffled).not.toEqual(events.slice(0, 1_000));
     const bids = (of: readonly NexmarkEvent[]): string[] =>
@@ -127,7 +127,7 @@ describe("the generator of Nexmark", () => {
     expect(bids(shuffled)).toEqual(bids(events.slice(0, 1_000)));
   });
 
-  it("auctions last as long as it takes to make 100 others, on average", () => {
+  it("keeps an auction open while 100 others are created, on average", () => {
     const auctions: readonly Auction[] = events.filter(isAuction);
     const lengths = auctions.map(({ dateTimeMs, expiresMs }) => expiresMs - dateTimeMs);
     const averageMs = lengths.reduce((sum, one) => sum + one, 0) / lengths.length;

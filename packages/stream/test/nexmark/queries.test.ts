@@ -35,7 +35,7 @@ import {
   userSessions,
   winners,
 } from "./brute-force.ts";
-import { answer, CRASHES, EVENTS, type Query } from "./run.ts";
+import { runQuery, CRASHES, EVENTS, type Query } from "./run.ts";
 
 const bids: readonly Bid[] = EVENTS.filter(isBid);
 const sideInput = (key: number): string => `side ${key}`;
@@ -47,11 +47,11 @@ interface Case {
   readonly bruteForce: () => readonly unknown[];
 }
 
-function query<Out>(name: string, asked: Query<Out>, bruteForce: () => readonly unknown[]): Case {
-  return { name, run: (options) => answer(asked, options), bruteForce };
+function query<Out>(name: string, build: Query<Out>, bruteForce: () => readonly unknown[]): Case {
+  return { name, run: (options) => runQuery(build, options), bruteForce };
 }
 
-/** All records that brute force finds, in the order of their input, or in any (`sorted`). */
+/** Queries whose output must have the same order as the brute-force result. */
 const inOrder: readonly Case[] = [
   query("q0", q0, () => bids),
   query("q1", q1, () =>
@@ -126,7 +126,7 @@ function average(numbers: readonly number[]): number {
   return numbers.reduce((sum, one) => sum + one, 0) / numbers.length;
 }
 
-describe("Nexmark over 100,000 events: what brute force finds, and the same with crashes", () => {
+describe("Nexmark on 100,000 events matches brute force, with and without crashes", () => {
   it.each(inOrder)("$name, in order", async ({ run, bruteForce }) => {
     const records = await run();
     expect(records).toEqual(bruteForce());
@@ -142,30 +142,30 @@ describe("Nexmark over 100,000 events: what brute force finds, and the same with
   });
 
   it("q4: the average closing price of each category, whenever an auction closes", async () => {
-    const records = await answer(q4);
+    const records = await runQuery(q4);
     const closed = winners(EVENTS);
     const expected = closed.map(({ auction: { category } }, at) => {
       const of = closed.slice(0, at + 1).filter(({ auction }) => auction.category === category);
       return { category, average: average(of.map(({ bid }) => bid.price)) };
     });
     expect(records).toEqual(expected);
-    expect(await answer(q4, CRASHES)).toEqual(records);
+    expect(await runQuery(q4, CRASHES)).toEqual(records);
   });
 
   it("q6: the average of each seller's last 10 closing prices", async () => {
-    const records = await answer(q6);
+    const records = await runQuery(q6);
     const closed = winners(EVENTS);
     const expected = closed.map(({ auction: { seller } }, at) => {
       const of = closed.slice(0, at + 1).filter(({ auction }) => auction.seller === seller);
       return { seller, average: average(of.slice(-10).map(({ bid }) => bid.price)) };
     });
     expect(records).toEqual(expected);
-    expect(await answer(q6, CRASHES)).toEqual(records);
+    expect(await runQuery(q6, CRASHES)).toEqual(records);
   });
 
-  it("q12: each bid is counted in the window of the clock at which it was read", async () => {
+  it("q12: counts each bid in the processing-time window in which it was read", async () => {
     const batchMs = 300;
-    const records = await answer(q12, { batchMs });
+    const records = await runQuery(q12, { batchMs });
     const windowOf = (at: number): number => Math.floor((at * batchMs) / 10_000) * 10_000;
     const counts = new Map<string, number>();
     EVENTS.forEach((event, n) => {
@@ -175,7 +175,7 @@ describe("Nexmark over 100,000 events: what brute force finds, and the same with
     });
     const endMs = Math.floor(EVENTS.length / 1024) * batchMs;
     const texts = records.map((one) => `${one.bidder} ${one.startMs} ${one.bids}`);
-    // The clock stops in the last window: it does not come to its end.
+    // The input ends before the last window does, so that window is not emitted.
     const expected = [...counts]
       .filter(([key]) => Number(key.split(" ")[1]) + 10_000 <= endMs)
       .map(([key, count]) => `${key} ${count}`);
@@ -183,30 +183,30 @@ describe("Nexmark over 100,000 events: what brute force finds, and the same with
     expect(expected.length).toBeGreaterThan(1_000);
   });
 
-  it("q12 with crashes: the replay is later by the clock, but each bid is counted once", async () => {
+  it("q12 with crashes: counts no bid twice, although replays fall into later windows", async () => {
     const batchMs = 1_000;
-    const records = await answer(q12, { ...CRASHES, batchMs });
+    const records = await runQuery(q12, { ...CRASHES, batchMs });
     const last = Math.max(...records.map(({ startMs }) => startMs)) + 10_000;
     const counted = records.reduce((sum, one) => sum + one.bids, 0);
-    // What was read in the window that the clock did not come out of is not put out.
+    // Bids in the last, open window are not emitted.
     const open = 20 * 1024;
     expect(counted).toBeLessThanOrEqual(bids.length);
     expect(counted).toBeGreaterThan(bids.length - open);
     expect(last).toBeGreaterThan(0);
   });
 
-  it("q15: the last record of the day has all of its bids", async () => {
-    const records = await answer(q15);
+  it("q15: each result covers all bids of the day so far", async () => {
+    const records = await runQuery(q15);
     expect(records).toHaveLength(bids.length);
     for (const at of [0, 9_999, bids.length - 1]) {
       const expected = { day: "2015-07-15", ...(statistics(bids.slice(0, at + 1)) as object) };
       expect(records[at]).toEqual(expected);
     }
-    expect(await answer(q15, CRASHES)).toEqual(records);
+    expect(await runQuery(q15, CRASHES)).toEqual(records);
   });
 
-  it("q16: the last record of each channel has all of its bids", async () => {
-    const records = await answer(q16);
+  it("q16: the last result of each channel covers all its bids", async () => {
+    const records = await runQuery(q16);
     const last = new Map(records.map((record) => [record.channel, record]));
     const expected = [...groupedBy(bids, ({ channel }) => channel)].map(([channel, of]) => {
       const minute = new Date((of.at(-1) as Bid).dateTimeMs).toISOString().slice(11, 16);
@@ -214,11 +214,11 @@ describe("Nexmark over 100,000 events: what brute force finds, and the same with
     });
     expect([...last]).toEqual(expected);
     expect(records).toHaveLength(bids.length);
-    expect(await answer(q16, CRASHES)).toEqual(records);
+    expect(await runQuery(q16, CRASHES)).toEqual(records);
   });
 
-  it("q17: the last record of each auction has the prices of all of its bids", async () => {
-    const records = await answer(q17);
+  it("q17: the last result of each auction covers all its bids", async () => {
+    const records = await runQuery(q17);
     const last = new Map(records.map((record) => [String(record.auction), record]));
     const expected = [...bidsByAuction].map(([auction, of]) => {
       const prices = of.map(({ price }) => price);
@@ -239,20 +239,20 @@ describe("Nexmark over 100,000 events: what brute force finds, and the same with
       ];
     });
     expect([...last]).toEqual(expected);
-    expect(await answer(q17, CRASHES)).toEqual(records);
+    expect(await runQuery(q17, CRASHES)).toEqual(records);
   });
 
   it("q18: the last record of each user and auction is the latest bid", async () => {
-    const records = await answer(q18);
+    const records = await runQuery(q18);
     const keyOf = ({ bidder, auction }: Bid): string => `${bidder} ${auction}`;
     const last = new Map(records.map((bid) => [keyOf(bid), bid]));
     const expected = [...groupedBy(bids, keyOf)].map(([key, of]) => [key, of.at(-1)]);
     expect([...last]).toEqual(expected);
-    expect(await answer(q18, CRASHES)).toEqual(records);
+    expect(await runQuery(q18, CRASHES)).toEqual(records);
   });
 
-  it("q19: the ten highest of what was put out are the ten highest bids of each auction", async () => {
-    const records = await answer(q19);
+  it("q19: the output includes the ten highest bids of each auction", async () => {
+    const records = await runQuery(q19);
     const highest = (of: readonly Bid[]): readonly Bid[] =>
       of.toSorted((a, b) => b.price - a.price).slice(0, 10);
     const out = groupedBy(
@@ -263,6 +263,6 @@ describe("Nexmark over 100,000 events: what brute force finds, and the same with
       expect(highest(out.get(auction) ?? [])).toEqual(highest(of));
     }
     expect(out.size).toBe(bidsByAuction.size);
-    expect(await answer(q19, CRASHES)).toEqual(records);
+    expect(await runQuery(q19, CRASHES)).toEqual(records);
   });
 });

@@ -10,14 +10,14 @@ import {
   type TestRunOptions,
 } from "../../src/index.ts";
 
-/** 100 s of event time: some windows of 10 s. */
+/** 100 s of event time, which spans several 10 s windows. */
 export const EVENTS: readonly NexmarkEvent[] = [
   ...new NexmarkGenerator({ eventsPerSecond: 1_000 }).events(0, 100_000),
 ];
 
 export type Query<Out> = (events: DataStream<NexmarkEvent>) => DataStream<Out>;
 
-export async function answer<Out>(
+export async function runQuery<Out>(
   query: Query<Out>,
   options: TestRunOptions = {},
 ): Promise<readonly Out[]> {
@@ -29,7 +29,7 @@ export async function answer<Out>(
   return sink.committed;
 }
 
-/** Crashes between two checkpoints in the middle, and once more between the phases of one. */
+/** One crash between checkpoints, and one between the two phases of a commit. */
 export const CRASHES: TestRunOptions = {
   checkpointEvery: 20,
   crashes: [

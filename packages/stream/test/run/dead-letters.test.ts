@@ -129,6 +129,6 @@ describe("dead letters of a whole pipeline", () => {
 
   it("have one sink", () => {
     const { pipeline, letters } = world([]);
-    expect(() => pipeline.deadLettersTo(letters, "more")).toThrow("go to letters already");
+    expect(() => pipeline.deadLettersTo(letters, "more")).toThrow("already go to letters");
   });
 });
