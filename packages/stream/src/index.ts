@@ -150,6 +150,6 @@ export type { RunOptions } from "./run/run-options.ts";
 export { runPipeline } from "./run/run-pipeline.ts";
 export type { PipelineProgram } from "./run/threads/load-program.ts";
 export { type ProgramOptions, runProgram } from "./run/threads/run-program.ts";
-export { type Crash, runForTest, type TestRunOptions } from "./run-for-test.ts";
+export { type Crash, runForTest, type TestRunOptions, type TestRunResult } from "./run-for-test.ts";
 export { StreamError, type StreamErrorCode } from "./stream-error.ts";
 export type { WindowedStream, WindowFunction } from "./windowed-stream.ts";

@@ -1,72 +1,121 @@
 import { seededRandom, shuffled } from "@quorate/runtime";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Checkpoint } from "./checkpoint/checkpoint.ts";
 import { layerOfSubtasks } from "./checkpoint/merge-layers.ts";
-import type { ErrorPolicy } from "./core/record-place.ts";
+import { ERROR_POLICY, type ErrorPolicy } from "./core/record-place.ts";
 import type { StateBackend } from "./core/state/state-backend.ts";
 import type { Graph } from "./graph.ts";
 import type { Pipeline } from "./pipeline.ts";
+import { type DropReport, dropReport, warnOfDropped } from "./run/dropped-records.ts";
 import { type CheckpointPart, Subtask, transactionsOf } from "./run/subtask.ts";
+import { validate } from "./stream-error.ts";
 import { v8Codec } from "./v8-codec.ts";
 
 export interface TestRunOptions {
-  /** @default 128 */
+  /** Number of groups that keys are hashed into. @default 128 */
   readonly keyGroups?: number;
-  /** Virtual milliseconds that pass with each batch. @default 0 */
+  /** Virtual time that passes with each batch, in ms. @default 0 */
   readonly batchMs?: number;
-  /** Batches between two checkpoints. @default Infinity (one at the end) */
+  /** Number of batches between checkpoints. @default Infinity, for one checkpoint at the end */
   readonly checkpointEvery?: number;
-  /** Crashes, in this order. @default none */
+  /** Crashes to simulate, in order. @default none */
   readonly crashes?: readonly Crash[];
-  /** Subtasks; a list: of each (re)start, the last one of all that follow. @default 1 */
+  /**
+   * Number of subtasks. A list gives the number for the start and for each restart, and its last
+   * entry applies to all further restarts.
+   *
+   * @default 1
+   */
   readonly parallelism?: number | readonly number[];
-  /** Decides which subtask goes on next, if there are several. @default 1 */
+  /** Seeds the order in which subtasks run. @default 1 */
   readonly seed?: number;
-  /** @default "fail" */
+  /** The policy for records on which an operator throws. @default "fail" */
   readonly onError?: ErrorPolicy;
-  /** Records after which a sink is written before more is made. @default 8192 */
+  /** Same as `RunOptions.onDropped`, but called only at the end. @default a process warning */
+  readonly onDropped?: (dropped: DropReport) => void;
+  /** Number of buffered records at which reading waits for the sink. @default 8192 */
   readonly sinkRecords?: number;
-  /** Where keyed state is. @default in memory */
+  /** Stores keyed state. @default in memory */
   readonly state?: StateBackend;
 }
 
-/** Where a run loses all but the last checkpoint that was kept, and what sinks keep themselves. */
+/** A simulated crash. Only the last stored checkpoint and the data in the sinks survive it. */
 export interface Crash {
-  /** How many batches after the last (re)start. */
+  /** Number of batches to read after the last start or restart. */
   readonly afterBatches: number;
-  /** `before-commit`: in the checkpoint after that batch, between its two phases. */
+  /** `"before-commit"` takes a checkpoint after that batch, and crashes before the sinks commit. */
   readonly at: "batch" | "before-commit";
 }
 
+export interface TestRunResult {
+  /** The late, invalid and skipped records. Records that are replayed after a crash count once. */
+  readonly dropped: DropReport;
+}
+
+const SUBTASKS = is.integer({ min: 1 });
+
+const RULES: OptionRules<TestRunOptions> = {
+  keyGroups: is.integer({ min: 1 }),
+  batchMs: is.number({ min: 0 }),
+  checkpointEvery: is.number({ min: 0, max: Infinity }),
+  crashes: is.arrayOf(
+    is.options<Crash>({
+      afterBatches: required(is.number({ min: 0, max: Infinity })),
+      at: required(is.oneOf("batch", "before-commit")),
+    }),
+  ),
+  parallelism: is.either(SUBTASKS, {
+    expected: "a non-empty array of such integers",
+    accepts: (value) => Array.isArray(value) && value.length > 0 && value.every(SUBTASKS.accepts),
+  }),
+  seed: is.number(),
+  onError: ERROR_POLICY,
+  onDropped: is.function,
+  sinkRecords: is.integer({ min: 1 }),
+  state: is.object("a state backend", ["open"]),
+};
+
 /**
- * Runs a pipeline to its end on virtual time, as often as `crashes` says from its last checkpoint;
- * sources take turns, a batch each. Resolves when all that sinks were given is committed.
+ * Runs a pipeline to its end in virtual time, reading one batch from each source in turn. After each
+ * of the `crashes`, it restarts from the last checkpoint. Resolves when all output is committed.
+ *
+ * @throws {StreamError} `invalid-option`, `invalid-graph`, or the first failure of the pipeline
  */
-export async function runForTest(pipeline: Pipeline, options: TestRunOptions = {}): Promise<void> {
-  const { crashes = [], parallelism = 1 } = options;
+export async function runForTest(
+  pipeline: Pipeline,
+  options: TestRunOptions = {},
+): Promise<TestRunResult> {
+  const checked = validate.options("runForTest", options, RULES);
+  const { crashes = [], parallelism = 1, onDropped = warnOfDropped } = checked;
+  const graph = pipeline.checkedGraph();
   const counts = typeof parallelism === "number" ? [parallelism] : parallelism;
   let checkpoint: TestCheckpoint | undefined;
   let nowMs = 0;
   for (const [run, crash] of [...crashes, undefined].entries()) {
     const subtasks = counts[Math.min(run, counts.length - 1)] as number;
-    const attempt = new Attempt(pipeline.graph, options, subtasks, checkpoint, nowMs);
-    const isDone = await attempt.run(crash);
-    await attempt.close();
+    const attempt = new Attempt(graph, checked, subtasks, checkpoint, nowMs);
+    const isDone = await attempt.run(crash).finally(() => attempt.close());
     ({ checkpoint, nowMs } = attempt);
-    if (isDone) return;
+    if (isDone) break;
   }
+  const { dropped } = checkpoint as TestCheckpoint;
+  if (dropped.total > 0) onDropped(dropped);
+  return { dropped };
 }
 
-/** What a crash leaves: a source of one subtask goes on taking turns as if it had not been. */
 interface TestCheckpoint extends Checkpoint {
+  /** Each subtask's order of sources, so that a restart interleaves them as if it had not crashed. */
   readonly turns: readonly (readonly string[])[];
+  /** The records that all attempts dropped before this checkpoint. */
+  readonly dropped: DropReport;
 }
 
-/** Small, so that tests come to the places where batches end and credits are used up. */
+/** Small limits, so that short tests reach batch boundaries and run out of credits. */
 const TEST_BATCH_RECORDS = 3;
 const TEST_CREDITS = 2;
 const TEST_PIECES = { rows: 2, atOnceRows: 0 };
 
-/** From a start or restart to the end or a crash. */
+/** One execution of the pipeline, from a start or restart to the end or a crash. */
 class Attempt {
   checkpoint: TestCheckpoint | undefined;
   nowMs: number;
@@ -74,8 +123,9 @@ class Attempt {
   readonly #options: TestRunOptions;
   readonly #random: ReturnType<typeof seededRandom>;
   readonly #subtasks: readonly Subtask[];
+  readonly #droppedBefore: DropReport;
   #wake: () => void = () => {};
-  /** That were read. */
+  /** Number of batches read. */
   #batches = 0;
   #batchesAtBarrier = 0;
 
@@ -88,13 +138,14 @@ class Attempt {
   ) {
     this.checkpoint = checkpoint;
     this.nowMs = nowMs;
+    this.#droppedBefore = checkpoint?.dropped ?? dropReport([]);
     this.#graph = graph;
     this.#options = options;
     this.#random = seededRandom(options.seed ?? 1);
     this.#subtasks = Array.from({ length: subtasks }, (_, at) => this.#subtask(at, subtasks));
   }
 
-  /** Whether it came to the end. */
+  /** Returns true if the pipeline finished, and false if it crashed. */
   async run(crash: Crash | undefined): Promise<boolean> {
     await this.#recover();
     const { checkpointEvery = Infinity } = this.#options;
@@ -146,7 +197,7 @@ class Attempt {
     });
   }
 
-  /** What the checkpoint promised is made true, all that came after it is undone. */
+  /** Commits the checkpoint's transactions, aborts all later ones, and opens the subtasks. */
   async #recover(): Promise<void> {
     for (const node of this.#graph) {
       if (node.role !== "sink") continue;
@@ -160,12 +211,12 @@ class Attempt {
     }
   }
 
-  /** Some subtask pushes the next batch of the source whose turn it is; false when all have ended. */
+  /** Lets one subtask read a batch. Returns false when all sources have ended. */
   async #nextBatch(): Promise<boolean> {
     for (;;) {
-      // From before anything is asked for: an answer may come before it is waited for.
+      // Subscribe first, because a read may complete before it is awaited.
       const woken = new Promise<void>((resolve) => (this.#wake = resolve));
-      for (const subtask of this.#inSomeOrder()) {
+      for (const subtask of this.#shuffledSubtasks()) {
         await subtask.drain();
         subtask.job.resume();
         if (this.#read(subtask)) return true;
@@ -183,7 +234,9 @@ class Attempt {
     return true;
   }
 
-  /** For a source, or for a call that an operator made; calls time out by virtual time. */
+  /**
+   * Waits for a source or an asynchronous call. Virtual time advances, so that calls can time out.
+   */
   async #wait(woken: Promise<void>): Promise<void> {
     const { batchMs = 0 } = this.#options;
     if (batchMs === 0 || !this.#isDeferring) return woken;
@@ -200,14 +253,15 @@ class Attempt {
     return this.#subtasks.some(({ job }) => job.isDeferring);
   }
 
-  /** All that was read comes to where it goes to, as far as there is room; whether anything did. */
+  /** Forwards records until nothing more can move. Returns whether anything moved. */
   async #settle(): Promise<boolean> {
-    let isAny = false;
-    for (let isBusy = true; isBusy; isAny ||= isBusy) {
+    let hasMoved = false;
+    for (let isBusy = true; isBusy; hasMoved ||= isBusy) {
       isBusy = false;
-      for (const subtask of this.#inSomeOrder()) if (await this.#forward(subtask)) isBusy = true;
+      for (const subtask of this.#shuffledSubtasks())
+        if (await this.#forward(subtask)) isBusy = true;
     }
-    return isAny;
+    return hasMoved;
   }
 
   async #forward(subtask: Subtask): Promise<boolean> {
@@ -218,8 +272,8 @@ class Attempt {
   }
 
   /**
-   * A checkpoint, which is kept at the end. Each subtask reads one batch more while its rows are
-   * encoded; false if the crash comes with that.
+   * Takes and stores a checkpoint. Each subtask reads one more batch while its rows are encoded.
+   * Returns false if the crash happens at that batch.
    */
   async #prepare(crash: Crash | undefined): Promise<boolean> {
     const id = (this.checkpoint?.id ?? 0) + 1;
@@ -230,7 +284,7 @@ class Attempt {
     const waiting = new Set(this.#subtasks);
     const reading = new Set(this.#subtasks);
     while (waiting.size > 0) {
-      for (const subtask of this.#inSomeOrder()) {
+      for (const subtask of this.#shuffledSubtasks()) {
         const at = this.#subtasks.indexOf(subtask);
         await subtask.drain();
         subtask.job.resume();
@@ -246,7 +300,7 @@ class Attempt {
         waiting.delete(subtask);
         parts[at] = part;
       }
-      // What holds the sources may be calls.
+      // Asynchronous calls may be blocking the sources.
       if (waiting.size > 0 && this.#isDeferring && (await turn())) this.#tick();
     }
     this.checkpoint = {
@@ -257,6 +311,7 @@ class Attempt {
       ],
       transactions: transactionsOf(parts),
       turns,
+      dropped: dropReport([this.#droppedBefore.operators, ...parts.map((part) => part.dropped)]),
     };
     return true;
   }
@@ -265,12 +320,12 @@ class Attempt {
     for (const subtask of this.#subtasks) await subtask.commit(this.checkpoint?.id ?? 0);
   }
 
-  #inSomeOrder(): readonly Subtask[] {
+  #shuffledSubtasks(): readonly Subtask[] {
     return this.#subtasks.length === 1 ? this.#subtasks : shuffled(this.#random, this.#subtasks);
   }
 }
 
-/** Of the event loop. */
+/** Resolves in the next turn of the event loop. */
 function turn(): Promise<true> {
   return new Promise((resolve) => void setImmediate(resolve, true));
 }

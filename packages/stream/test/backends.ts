@@ -15,7 +15,7 @@ import { v8Codec } from "../src/v8-codec.ts";
 /** What a suite needs to be run with state in memory, and again with most of it on disk. */
 export interface Backend {
   readonly name: string;
-  readonly runForTest: (pipeline: Pipeline, options?: TestRunOptions) => Promise<void>;
+  readonly runForTest: (pipeline: Pipeline, options?: TestRunOptions) => Promise<unknown>;
   /** Of an operator of its own, alone in its subtask. */
   readonly keyedRows: <K extends Key>(keyGroups?: number) => KeyedRows<K>;
   /** Of a property: a run that opens files takes longer. */

@@ -1,0 +1,325 @@
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import {
+  boundedDisorder,
+  continuousTrigger,
+  createPipeline,
+  type DataStream,
+  deadLetter,
+  type DeadLetter,
+  fromArray,
+  global,
+  type KeyedStream,
+  MemorySink,
+  memoryCheckpoints,
+  outputTag,
+  runForTest,
+  runPipeline,
+  sliding,
+  type TestRunOptions,
+  tumbling,
+} from "../src/index.ts";
+
+const from = <T>(values: readonly T[]): DataStream<T> => createPipeline().from(fromArray(values));
+const watermarks = boundedDisorder((timeMs: number) => timeMs, 0);
+
+/** A stream of timestamps with one key. */
+function timed(times: readonly number[], pipeline = createPipeline()): KeyedStream<string, number> {
+  return pipeline.from(fromArray(times, { batchSize: 1 }), { watermarks }).keyBy(() => "all");
+}
+
+async function collect<T>(stream: DataStream<T>, options?: TestRunOptions) {
+  const sink = new MemorySink<T>();
+  const { dropped } = await runForTest(stream.to(sink, "out"), options);
+  return { records: sink.committed, dropped };
+}
+
+const run = async <T>(stream: DataStream<T>): Promise<readonly T[]> =>
+  (await collect(stream)).records;
+
+/** Collects process warnings, as "CODE: message", until the test ends. */
+function captureWarnings(): string[] {
+  const warnings: string[] = [];
+  const spy = vi.spyOn(process, "emitWarning").mockImplementation((message, options) => {
+    warnings.push(`${(options as { code?: string }).code}: ${String(message)}`);
+  });
+  onTestFinished(() => spy.mockRestore());
+  return warnings;
+}
+
+const sum = (total: number, value: number): number => total + value;
+const count = { create: () => 0, add: (total: number) => total + 1, result: (n: number) => n };
+const asyncFunction = (async () => {}) as never;
+
+describe("keys", () => {
+  it("rejects an integer key that may have been rounded, and accepts it as a bigint", async () => {
+    const ids = ["1234567890123456789", "1234567890123456790"];
+    await expect(run(from(ids).keyBy(Number).aggregate(count))).rejects.toThrow(
+      "read the field as a string or a bigint",
+    );
+    expect(await run(from(ids).keyBy(BigInt).aggregate(count))).toEqual([1, 1]);
+    const largest = from([Number.MAX_SAFE_INTEGER, 0.5]).keyBy((key) => key);
+    expect(await run(largest.aggregate(count))).toEqual([1, 1]);
+  });
+
+  it("warns once if the two sides of a join have keys of different types", async () => {
+    const warnings = captureWarnings();
+    const times = createPipeline().from(fromArray([1, 2]), { watermarks });
+    const strings = times.keyBy<string | number>(String);
+    await run(strings.intervalJoin(times.keyBy(Number), { fromMs: 0, toMs: 0 }, sum));
+    expect(warnings).toEqual([expect.stringContaining("string keys on the left and number keys")]);
+  });
+});
+
+describe("accumulators", () => {
+  const ones = (): { n: number }[] => [{ n: 1 }, { n: 1 }, { n: 1 }];
+  const addInPlace = (total: { n: number }, { n }: { n: number }): { n: number } => {
+    total.n += n;
+    return total;
+  };
+
+  it("modified in place do not change earlier results or the input", async () => {
+    const input = ones();
+    const keyed = (): KeyedStream<number, { n: number }> => from(input).keyBy(() => 0);
+    const aggregate = { create: () => ({ n: 0 }), add: addInPlace, result: (n: unknown) => n };
+    const expected = [{ n: 1 }, { n: 2 }, { n: 3 }];
+    expect(await run(keyed().reduce(addInPlace))).toEqual(expected);
+    expect(await run(keyed().aggregate(aggregate))).toEqual(expected);
+    expect(input).toEqual(ones());
+  });
+
+  it("modified in place are not shared between overlapping windows", async () => {
+    const windows = createPipeline()
+      .from(fromArray(ones()), { watermarks: boundedDisorder(() => 15, 0) })
+      .keyBy(() => 0)
+      .window(sliding(20, 10));
+    expect(await run(windows.reduce(addInPlace))).toEqual([{ n: 3 }, { n: 3 }]);
+  });
+
+  it("of a window that fires again do not change its earlier result", async () => {
+    const elements = createPipeline()
+      .from(fromArray([1, 20, 2]), { watermarks })
+      .keyBy(() => 0)
+      .window(tumbling(10))
+      .allowedLateness(100)
+      .process<readonly number[]>((all, _, emit) => emit(all));
+    expect(await run(elements)).toEqual([[1], [1, 2], [20]]);
+  });
+
+  it("that a function forgets to return fail the record", async () => {
+    const forgetful = (() => {}) as never;
+    const aggregate = { ...count, add: forgetful };
+    for (const keyed of [() => timed([1, 2]), () => timed([1, 2]).window(tumbling(10))]) {
+      await expect(run(keyed().aggregate(aggregate))).rejects.toThrow("add returned undefined");
+      await expect(run(keyed().reduce(forgetful))).rejects.toThrow("reduce returned undefined");
+    }
+  });
+
+  it("may be null", async () => {
+    const nullAfterZero = {
+      create: (): number | null => 1,
+      add: (all: number | null, value: number) => (all === null || value === 0 ? null : all),
+      result: (all: number | null) => all,
+    };
+    expect(await run(timed([0, 1]).aggregate(nullAfterZero))).toEqual([null, null]);
+    expect(await run(timed([0, 1]).window(tumbling(10)).aggregate(nullAfterZero))).toEqual([null]);
+  });
+});
+
+describe("promises", () => {
+  it.each<[string, (keyed: KeyedStream<string, number>) => unknown]>([
+    ["reduce", (keyed) => keyed.reduce(asyncFunction)],
+    ["add", (keyed) => keyed.aggregate({ ...count, add: asyncFunction })],
+    ["a window's result", (keyed) => keyed.window(tumbling(1)).reduce(sum, asyncFunction)],
+    ["apply", (keyed) => keyed.join(keyed).window(tumbling(1)).apply(asyncFunction)],
+    ["intervalJoin", (keyed) => keyed.intervalJoin(keyed, { fromMs: 0, toMs: 0 }, asyncFunction)],
+    ["temporalJoin", (keyed) => keyed.temporalJoin(keyed, asyncFunction)],
+    ["onTimer", (keyed) => run(keyed.process(() => ({ onRecord() {}, onTimer: asyncFunction })))],
+    ["onFailure", () => from([1]).asyncMap(String, { onFailure: asyncFunction })],
+  ])("%s must not be async", async (_, build) => {
+    await expect(async () => build(timed([1]))).rejects.toThrow("must not be async");
+  });
+
+  it("from filter or flatMap fail the record, and from map give a warning", async () => {
+    const promise = (): never => Promise.resolve(false) as never;
+    await expect(run(from([1]).filter(promise))).rejects.toThrow("returned a promise");
+    await expect(run(from([1]).flatMap((_, __) => promise()))).rejects.toThrow("a promise");
+    const warnings = captureWarnings();
+    await run(from([1, 2]).map(promise));
+    expect(warnings).toEqual([expect.stringContaining("map-1 returned a promise")]);
+  });
+});
+
+describe("options that would change the result", () => {
+  it.each<[string, () => unknown]>([
+    ["keep", () => timed([]).deduplicate({ keep: "frist" as never })],
+    ['"ttl"', () => timed([]).deduplicate({ keep: "first", ttlMs: 5 } as never)],
+    ["order", () => from([]).asyncMap(String, { order: "orderd" as never })],
+    ["domain", () => tumbling(1, { domain: "eventTime" as never })],
+    ['"offsetMs"', () => tumbling(1, { offset: 5 } as never)],
+    ['"watermarks"', () => createPipeline().from(fromArray([]), watermarks as never)],
+    ["tumbling(60_000)", () => timed([]).window(1_000 as never)],
+    ["onError", () => from([]).onError("ignore" as never)],
+    ["outputTag", () => from([]).sideOutput("late" as never)],
+    ["keyBy", () => timed([]).join(from([]) as never)],
+    ["parallelism", () => collect(from([1]), { parallelism: 0 })],
+  ])("are rejected with a message that mentions %s", async (text, build) => {
+    await expect(async () => build()).rejects.toMatchObject({
+      code: "invalid-option",
+      message: expect.stringContaining(text),
+    });
+  });
+});
+
+describe("warnings", () => {
+  const inWindows = (keyed: KeyedStream<string, number>): Promise<unknown> =>
+    run(keyed.window(tumbling(10)).reduce(sum));
+
+  it.each<[string, string, () => unknown]>([
+    ["EVENT_TIME", "looks like seconds", () => inWindows(timed([1_700_000_000]))],
+    ["EVENT_TIME", "looks like microseconds", () => inWindows(timed([1.7e15]))],
+    ["EVENT_TIME", "have the timestamp 0", () => inWindows(from([1]).keyBy(String))],
+    ["RETURN_VALUE", "returned records", () => run(from([1, 2]).flatMap((n, _) => [n]))],
+    ["OPEN_WINDOWS", "without a trigger", () => timed([1]).window(global()).reduce(sum)],
+    [
+      "OPEN_WINDOWS",
+      "open processing-time windows",
+      () =>
+        run(
+          timed([1])
+            .window(tumbling(10, { domain: "processing" }))
+            .reduce(sum),
+        ),
+    ],
+    [
+      "NO_SINK",
+      "reduce-1 reaches no sink",
+      () => {
+        const pipeline = createPipeline();
+        timed([1], pipeline).reduce(sum);
+        return runForTest(pipeline);
+      },
+    ],
+  ])("QUORATE_STREAM_%s: %s", async (code, text, build) => {
+    const warnings = captureWarnings();
+    await build();
+    expect(warnings).toEqual([expect.stringMatching(`^QUORATE_STREAM_${code}: .*${text}`)]);
+  });
+
+  it("are absent for a correct program", async () => {
+    const warnings = captureWarnings();
+    await inWindows(timed([1_700_000_000_000]));
+    expect(warnings).toEqual([]);
+  });
+});
+
+describe("dropped records", () => {
+  const failOnOdd = (value: number): number => {
+    if (value % 2 === 1) throw Object.create(null);
+    return value;
+  };
+
+  it.each<[string, (keyed: KeyedStream<string, number>) => DataStream<unknown>, number]>([
+    ["a window", (keyed) => keyed.window(tumbling(10)).reduce(sum), 1],
+    [
+      "a window whose lateTo output is not read",
+      (keyed) => keyed.window(tumbling(10)).lateTo(outputTag("late")).reduce(sum),
+      1,
+    ],
+    ["a window join", (keyed) => keyed.join(keyed).window(tumbling(10)).apply(sum), 2],
+    ["an interval join", (keyed) => keyed.intervalJoin(keyed, { fromMs: 0, toMs: 0 }, sum), 2],
+    ["a temporal join", (keyed) => keyed.temporalJoin(keyed, (value) => value), 2],
+  ])("are counted as late and reported by %s", async (_, build, late) => {
+    const warnings = captureWarnings();
+    const { dropped } = await collect(build(timed([100, 5])));
+    expect(dropped).toMatchObject({ late, total: late });
+    expect(warnings).toEqual([expect.stringContaining(`${late} late`)]);
+  });
+
+  it("include one in the last fraction of a millisecond of a closed window", async () => {
+    captureWarnings();
+    const { dropped } = await collect(timed([10, 9.5]).window(tumbling(10)).reduce(sum));
+    expect(dropped.late).toBe(1);
+  });
+
+  it("include duplicates that arrive after an event-time TTL", async () => {
+    captureWarnings();
+    for (const keep of ["first", "last"] as const) {
+      const unique = createPipeline()
+        .from(fromArray([1, 100, 1, 1]), { watermarks })
+        .keyBy((id) => id)
+        .deduplicate({ keep, ttl: { ttlMs: 10, domain: "event" } });
+      expect(await collect(unique)).toMatchObject({ records: [1, 100], dropped: { late: 2 } });
+    }
+  });
+
+  it("include dead letters only if nothing reads them", async () => {
+    captureWarnings();
+    const tag = outputTag<DeadLetter>("failed");
+    const failing = (): DataStream<number> => from([1, 2]).map(failOnOdd).onError(deadLetter(tag));
+    expect((await collect(failing())).dropped.skipped).toBe(1);
+    expect((await collect(failing().sideOutput(tag))).dropped.skipped).toBe(0);
+  });
+
+  it("are counted once, however often a crash replays them", async () => {
+    captureWarnings();
+    const values = Array.from({ length: 20 }, (_, n) => n);
+    for (const at of ["batch", "before-commit"] as const) {
+      const even = createPipeline()
+        .from(fromArray(values, { batchSize: 2 }))
+        .map(failOnOdd);
+      const crashes = [1, 5, 3].map((afterBatches) => ({ afterBatches, at }));
+      const { dropped } = await collect(even, { onError: "skip", checkpointEvery: 2, crashes });
+      expect(dropped.skipped).toBe(10);
+    }
+  });
+});
+
+describe("the end of the input", () => {
+  it("does not expire a version that a waiting record of a temporal join needs", async () => {
+    const pipeline = createPipeline();
+    const ttl = { ttlMs: 1_000, domain: "event" } as const;
+    const joined = timed([20], pipeline).temporalJoin(timed([10], pipeline), (_, v) => v, { ttl });
+    expect(await run(joined)).toEqual([10]);
+  });
+
+  it("fires a continuous trigger on a global window one last time", async () => {
+    const windows = timed([1, 2]).window(global()).trigger(continuousTrigger(10, "event"));
+    expect(await run(windows.reduce(sum))).toEqual([3]);
+  });
+
+  it("makes a later record late if its version was pruned, instead of unmatched", async () => {
+    captureWarnings();
+    const checkpoints = memoryCheckpoints();
+    const sink = new MemorySink<number | undefined>();
+    const runWith = async (facts: number[]): Promise<unknown> => {
+      const pipeline = createPipeline();
+      timed(facts, pipeline)
+        .temporalJoin(timed([10, 20, 30, 40], pipeline), (_, version) => version)
+        .named("join")
+        .to(sink, "out");
+      const running = runPipeline(pipeline, { checkpoints });
+      await running.done;
+      return (await running.metrics()).operators.get("join")?.lateRecords;
+    };
+    await runWith([50]);
+    expect(await runWith([50, 15])).toBe(1);
+    expect(sink.committed).toEqual([40]);
+  });
+});
+
+it("a MemorySink that is used under two IDs receives the records of both", async () => {
+  const sink = new MemorySink<number>();
+  const numbers = from([1]);
+  numbers.to(sink, "first");
+  await runForTest(numbers.map((n) => n + 1).to(sink, "second"));
+  expect(sink.committed.toSorted((a, b) => a - b)).toEqual([1, 2]);
+});
+
+it("a pipeline without a source is rejected", async () => {
+  await expect(runForTest(createPipeline())).rejects.toMatchObject({ code: "invalid-graph" });
+});
+
+it("explain escapes IDs, so that they stay text in the diagram", () => {
+  const pipeline = from([1]).to(new MemorySink(), '"]<b>\n');
+  expect(pipeline.explain()).toContain('n1["#34;]#60;b#62;#10;: sink"]');
+});
