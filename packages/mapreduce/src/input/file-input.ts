@@ -228,6 +228,12 @@ function openedFile(reader: DiskReader): OpenedFile {
   };
 }
 
+/** Returns the compression that a file's extension implies, or "auto" if it implies none. */
+export function compressionNamed(path: string): "auto" | Compression {
+  if (path.endsWith(".gz")) return "gzip";
+  return path.endsWith(".zst") ? "zstd" : "auto";
+}
+
 function truncated(size: number): Error {
   return new Error(`the file was truncated while it was being read; it now has only ${size} bytes`);
 }

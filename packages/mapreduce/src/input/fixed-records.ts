@@ -1,8 +1,9 @@
-import { type ByteSource, type Compression, unpacked } from "@quorate/records";
+import { type ByteSource, type Compression, TEXT_OPTION_RULES, unpacked } from "@quorate/records";
 import { is, type OptionRules, required } from "@quorate/runtime/options";
 import { checkAborted } from "../check-aborted.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
 import {
+  compressionNamed,
   type FileFormat,
   FileInput,
   type FileInputDependencies,
@@ -17,7 +18,6 @@ import {
   type RecordBatch,
   type Split,
 } from "./input.ts";
-import { compressionNamed } from "./text-input.ts";
 
 export interface FixedRecordOptions extends FileOptions {
   /** Size of each record: an integer from 1 to 64 MiB. */
@@ -28,7 +28,7 @@ const MAX_RECORD_BYTES = 64 * 1_024 * 1_024;
 
 const RULES: OptionRules<FixedRecordOptions> = {
   recordBytes: required(is.integer({ min: 1, max: MAX_RECORD_BYTES })),
-  compression: is.oneOf("auto", "none", "gzip", "zstd"),
+  compression: TEXT_OPTION_RULES.compression,
 };
 
 /**

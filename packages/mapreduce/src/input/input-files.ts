@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { posix, resolve, sep } from "node:path";
+import { isHiddenFileName } from "@quorate/records";
 import picomatch from "picomatch";
 import { DFS, dfsDisk, inDfs, type ReadableDisk } from "../disk/dfs-disk.ts";
 import type { Disk } from "../disk/disk.ts";
@@ -126,7 +127,7 @@ class FileSearch {
     if (this.#entered.has(entry) || this.#isOwn(real)) return;
     this.#entered.add(entry);
     for (const name of this.#disk.list(folder)) {
-      if (isHidden(name)) continue;
+      if (isHiddenFileName(name)) continue;
       this.#visit(`${folder === "/" ? "" : folder}/${name}`, name, real, steps);
     }
   }
@@ -157,10 +158,6 @@ class FileSearch {
   #realPath(path: string): string {
     return this.#disk.exists(path) ? (this.#disk.realPath?.(path) ?? path) : path;
   }
-}
-
-function isHidden(name: string): boolean {
-  return name.startsWith(".") || (name.startsWith("_") && !name.includes("="));
 }
 
 function isWithin(path: string, folder: string): boolean {

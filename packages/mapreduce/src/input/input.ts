@@ -1,4 +1,4 @@
-import type { NumberFormat } from "@quorate/records";
+import type { JsonOptions, NumberFormat } from "@quorate/records";
 
 /**
  * A source of records. Every worker creates its own copy by loading the job's module, so an input
@@ -51,6 +51,8 @@ export interface CsvLines {
   readonly header: boolean;
   /** Whether quoted fields may contain line breaks. @default true */
   readonly multiline?: boolean;
+  /** Column names that were given as an option. They take precedence over a header. */
+  readonly columns?: readonly string[] | undefined;
 }
 
 export interface SplitOptions {
@@ -114,8 +116,13 @@ export interface RecordBatch {
   readonly csv?: CsvFormat;
   /** Whether the records are JSON objects, whose properties `record.field()` reads. */
   readonly isJson?: boolean;
-  /** The format in which `record.number()` parses strings. */
-  readonly numbers?: NumberFormat;
+  /** Options for parsing numbers in `record.number()` and `record.json()`. */
+  readonly numbers?: NumberFormat & JsonOptions;
+  /**
+   * Whether some records could not be converted from the file's encoding. The engine then calls
+   * `record.text()` first, so that they are bad records even for a job that only uses bytes.
+   */
+  readonly hasInvalidText?: boolean;
   /** Returns the 1-based line on which a record starts. May be slow; called only for errors. */
   readonly lineOf?: (index: number) => number;
 }

@@ -13,6 +13,7 @@ export function eachWord<K, V>(value: V): MapFunction<K, V, unknown> {
   const map: MapFunction<K, V, unknown> = (record, pairs) => emitWords(record, pairs, value);
   return Object.assign(map, {
     mapSeveral: (batch: RecordBatch, first: number, pairs: Emitter<K, V>) => {
+      if (batch.hasInvalidText) return first;
       const after = lastAdjacent(batch, first) + 1;
       const start = batch.starts[first]!;
       const end = batch.ends[after - 1]!;

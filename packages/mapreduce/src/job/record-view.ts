@@ -1,17 +1,19 @@
 import {
+  checkRowWidth,
   columnIndex,
   csvFields,
-  isWider,
+  JsonRecord,
   type NumberFormat,
   numberReader,
   parseJson,
   RecordTexts,
 } from "@quorate/records";
+import { messageOf } from "@quorate/runtime/options";
 import type { RecordBatch } from "../input/input.ts";
 import { MapReduceError, type Place } from "../mapreduce-error.ts";
 import type { InputRecord } from "./input-record.ts";
 
-const NOTHING: RecordBatch = {
+const EMPTY_BATCH: RecordBatch = {
   bytes: new Uint8Array(),
   starts: new Uint32Array(),
   ends: new Uint32Array(),
@@ -19,21 +21,21 @@ const NOTHING: RecordBatch = {
   offset: 0,
 };
 
-/** The one record that a task shows its job, moved from one to the next. */
+/** The `InputRecord` that a task passes to its job, moved from record to record. */
 export class RecordView implements InputRecord {
   readonly #splitFile: string;
   readonly #texts = new RecordTexts();
-  #batch = NOTHING;
-  #isRead = false;
+  #batch = EMPTY_BATCH;
+  #isTextReady = false;
   #index = 0;
-  /** What was asked of the record before, which is often asked again. */
+  /** The parsed current record, cached because a job usually reads several fields. */
   #fields: readonly string[] | undefined;
-  #json: { readonly value: unknown } | undefined;
+  #json: JsonRecord | undefined;
   #columns: readonly string[] | undefined;
   readonly #indexes = new Map<string, number>();
   #numbers: NumberFormat | undefined;
   #toNumber = numberReader();
-  bytes: Uint8Array = NOTHING.bytes;
+  bytes: Uint8Array = EMPTY_BATCH.bytes;
   start = 0;
   end = 0;
 
@@ -43,7 +45,7 @@ export class RecordView implements InputRecord {
 
   useBatch(batch: RecordBatch): void {
     this.#batch = batch;
-    this.#isRead = false;
+    this.#isTextReady = false;
     this.bytes = batch.bytes;
   }
 
@@ -58,15 +60,15 @@ export class RecordView implements InputRecord {
     return { file: this.#batch.file ?? this.#splitFile, offset: this.#batch.offset + this.start };
   }
 
-  /** With the line, which takes longer to tell. */
+  /** The location including the line number, which is slower to compute. */
   get exactPlace(): Place {
     const line = this.#batch.lineOf?.(this.#index);
     return { ...this.place, ...(line !== undefined && { line }) };
   }
 
   text(): string {
-    if (!this.#isRead) this.#texts.use(this.#batch);
-    this.#isRead = true;
+    if (!this.#isTextReady) this.#texts.use(this.#batch);
+    this.#isTextReady = true;
     try {
       return this.#texts.text(this.start, this.end);
     } catch (error) {
@@ -77,7 +79,7 @@ export class RecordView implements InputRecord {
   json(): unknown {
     const text = this.text();
     try {
-      return parseJson(text);
+      return parseJson(text, this.#batch.numbers?.largeIntegers);
     } catch (error) {
       throw this.#bad(error);
     }
@@ -96,54 +98,69 @@ export class RecordView implements InputRecord {
   }
 
   field(column: string): string {
-    if (this.#batch.isJson) return this.#textOf(column, this.#jsonField(column));
+    if (this.#batch.isJson) {
+      const object = this.#jsonObject();
+      try {
+        return object.text(column);
+      } catch (error) {
+        throw this.#bad(error);
+      }
+    }
     const index = this.#indexOf(column);
     const fields = this.csv();
-    const { length } = this.#columns!;
-    if (isWider(fields, length)) {
-      throw this.#bad(`it has ${fields.length} fields for ${length} columns`);
+    try {
+      checkRowWidth(fields, this.#columns!.length);
+    } catch (error) {
+      throw this.#bad(error);
     }
-    const field = fields[index];
-    if (field === undefined) throw this.#bad(`it has no field for column "${column}"`);
-    return field;
+    return fields[index]!;
   }
 
   number(column: string): number {
-    const value = this.#batch.isJson ? this.#jsonField(column) : this.field(column);
-    if (typeof value === "number") return value;
-    if (typeof value !== "string")
-      throw this.#bad(`${column} is ${JSON.stringify(value)}, no number`);
     if (this.#numbers !== this.#batch.numbers) {
       this.#numbers = this.#batch.numbers;
       this.#toNumber = numberReader(this.#numbers);
     }
+    if (this.#batch.isJson) return this.#jsonNumber(column);
+    const text = this.field(column);
     try {
-      return this.#toNumber(value);
+      return this.#toNumber(text);
     } catch (error) {
-      throw this.#bad(error, `${column}: `);
+      throw this.#bad(error, `column ${column}: `);
     }
   }
 
-  #jsonField(name: string): unknown {
-    this.#json ??= { value: this.json() };
-    const { value } = this.#json;
-    if (typeof value !== "object" || value === null || !Object.hasOwn(value, name)) {
-      throw this.#bad(`it has no field "${name}"`);
+  #jsonNumber(name: string): number {
+    const object = this.#jsonObject();
+    if (this.#batch.numbers?.largeIntegers === "round") {
+      const value = object.value(name);
+      if (Number.isFinite(value)) return value as number;
     }
-    return (value as Readonly<Record<string, unknown>>)[name];
+    try {
+      return object.number(name, this.#toNumber);
+    } catch (error) {
+      throw this.#bad(error);
+    }
   }
 
-  #textOf(name: string, value: unknown): string {
-    if (typeof value === "string") return value;
-    if (value === null) throw this.#bad(`${name} is null`);
-    return JSON.stringify(value);
+  #jsonObject(): JsonRecord {
+    if (this.#json) return this.#json;
+    const text = this.text();
+    try {
+      this.#json = new JsonRecord(text);
+      return this.#json;
+    } catch (error) {
+      throw this.#bad(error);
+    }
   }
 
   #indexOf(column: string): number {
     const { csv } = this.#batch;
     if (!csv?.columns) {
-      const reason = csv?.noColumns ?? "the input has no header line";
-      const message = `there is no column "${column}": ${reason}`;
+      const reason = csv
+        ? (csv.noColumns ?? "the input has no header; set columns, or use record.csv()")
+        : "the input has no named fields; read it with csvFiles or jsonLines";
+      const message = `cannot read the column "${column}": ${reason}`;
       throw new MapReduceError("invalid-input", message, { place: this.exactPlace });
     }
     if (csv.columns !== this.#columns) {
@@ -155,17 +172,23 @@ export class RecordView implements InputRecord {
     try {
       index = columnIndex(csv.columns, column);
     } catch (cause) {
-      const { message } = cause as Error;
-      throw new MapReduceError("invalid-input", message, { cause, place: this.exactPlace });
+      throw new MapReduceError("invalid-input", messageOf(cause), {
+        cause,
+        place: this.exactPlace,
+      });
     }
     this.#indexes.set(column, index);
     return index;
   }
 
-  #bad(reason: unknown, what = ""): MapReduceError {
-    const message = reason instanceof Error ? reason.message : String(reason);
-    return new MapReduceError("bad-record", `a record cannot be read: ${what}${message}`, {
-      ...(reason instanceof Error && { cause: reason.cause ?? reason }),
+  #bad(error: unknown, prefix = ""): MapReduceError {
+    // `@quorate/records` suggests its own format, whose counterpart here is the input `jsonArrays`.
+    let reason = messageOf(error).replace(/\bjsonArray\b/, "jsonArrays");
+    if (!this.#batch.isJson && reason.includes("set largeIntegers")) {
+      reason += " (an option of jsonLines), or parse record.text() yourself";
+    }
+    return new MapReduceError("bad-record", `cannot read a record: ${prefix}${reason}`, {
+      cause: (error as Error).cause ?? error,
       place: this.exactPlace,
     });
   }

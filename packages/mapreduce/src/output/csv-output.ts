@@ -1,4 +1,4 @@
-import { checkDelimiter, csvRecord, type CsvValue } from "@quorate/records";
+import { BYTE_ORDER_MARK, checkDelimiter, csvRecord, type CsvValue } from "@quorate/records";
 import { critical, is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
 import { checkJob } from "../input/input-error.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
@@ -77,7 +77,7 @@ export function csvOutput<R extends object>(options: CsvOutputOptions): Output<R
   };
   return lineOutput<R>(options, {
     extension: ".csv",
-    preamble: (byteOrderMark ? "\ufeff" : "") + (header ? `${row(columns)}\n` : ""),
+    preamble: (byteOrderMark ? BYTE_ORDER_MARK : "") + (header ? `${row(columns)}\n` : ""),
     write: (record, file) => file.writeText(row(cellsOf(record, columns))),
   });
 }

@@ -126,6 +126,7 @@ function mapBatch(reading: Reading, record: RecordView, batch: RecordBatch): voi
     }
     record.moveTo(index);
     try {
+      if (batch.hasInvalidText) record.text();
       map.map(record);
     } catch (error) {
       if (map.failure || !isOfRecord(error)) throw error;

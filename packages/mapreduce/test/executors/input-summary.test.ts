@@ -67,7 +67,9 @@ describe("before a job starts it is told what was understood of its input", () =
       'reading 1 file, 4 B: none\n  CSV, UTF-8, delimiter "\\t", no header\n  first record, 2 fields: a | 1',
     );
     const guessed = csvFiles(put("guess", "\ufeffa;b\n1;2\n"));
-    expect(await told(guessed)).toContain('delimiter ";" (a guess; if it is wrong, set delimiter)');
+    expect(await told(guessed)).toContain(
+      'delimiter ";" (detected; if it is wrong, set delimiter)',
+    );
   });
 
   it.each([
@@ -93,7 +95,7 @@ describe("before a job starts it is told what was understood of its input", () =
     );
     expect(words.replace(/\d+ B: a.gz/, "a.gz")).toBe(
       [
-        `reading 1 file, a.gz\n  text, UTF-8, packed with gzip\n  first record: ${"x".repeat(200)}…`,
+        `reading 1 file, a.gz\n  text, UTF-8, compressed with gzip\n  first record: ${"x".repeat(200)}…`,
         'reading 1 file, 8 B: b\n  JSON lines, UTF-8\n  first record: {"a":1}',
         "reading 1 file, 4 B: c\n  not text; the first record has 2 bytes",
         "reading nothing: there are no records",

@@ -137,6 +137,14 @@ describe("csvOutput", () => {
     expect(written(single, [{ a: "" }, {}], "part-00007.csv").toString()).toBe('""\n""\n');
   });
 
+  it("writes nested values as JSON and dates in ISO format", () => {
+    const records = [{ a: { city: "Rome" }, "b c": new Date(0) }];
+    expect(written(output, records, "part-00007.csv").toString()).toBe(
+      'a,b c\n"{""city"":""Rome""}",1970-01-01T00:00:00.000Z\n',
+    );
+    expect(() => written(output, [{ a: new Set() }], "")).toThrow("cannot write a record as CSV");
+  });
+
   it("with byteOrderMark, each file starts with the mark, with or without a header", () => {
     const file = (header: boolean): string => {
       const marked = csvOutput({ columns: ["城市"], header, byteOrderMark: true });

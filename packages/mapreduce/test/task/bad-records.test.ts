@@ -75,7 +75,7 @@ describe("a bad record", () => {
           file: "/in/a.txt",
           offset: 10,
           text: `{"k":`,
-          error: expect.stringContaining("not JSON"),
+          error: expect.stringContaining("invalid JSON"),
         },
         { offset: 26, text: `{"k":"thrown"}`, error: expect.stringContaining("RangeError") },
       ]);
@@ -95,7 +95,7 @@ describe("a bad record", () => {
   it("that is not UTF-8 is told so, and kept by base64", async () => {
     const disk = diskWith(Uint8Array.of(0x22, 0xe9, 0x22, 0x0a, 0x31));
     await expect(runByHand(job(disk), disk, ONE)).rejects.toThrow(
-      /it is not UTF-8; .* \(\/in\/a.txt, line 1, byte 0\)/,
+      /UTF-8.* \(\/in\/a.txt, line 1, byte 0\)/,
     );
     disk.remove("/scratch");
     const { maps } = await runByHand(textsOf(disk), disk, { ...ONE, maxBadRecords: 9 });
