@@ -809,9 +809,6 @@ importers:
 
   packages/mapreduce:
     dependencies:
-      '@hono/node-server':
-        specifier: ^2.1.8
-        version: 2.1.8(hono@4.13.19)
       '@quorate/records':
         specifier: workspace:^
         version: link:../records
@@ -833,9 +830,6 @@ importers:
       commander:
         specifier: ^14.0.3
         version: 14.0.3
-      hono:
-        specifier: ^4.13.19
-        version: 4.13.19
       jiti:
         specifier: ^2.7.0
         version: 2.7.0
@@ -873,6 +867,9 @@ importers:
       '@types/picomatch':
         specifier: ^4.0.3
         version: 4.0.3
+      esbuild:
+        specifier: ^0.27.7
+        version: 0.27.7
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2

@@ -1,5 +1,6 @@
 #!/usr/bin/env node
-// The package by its own name: the sources when Node is told to prefer them, else what was built.
+// Importing the package by name selects the sources under --conditions=@quorate/source, and
+// otherwise the build.
 import { runCommandLine } from "@quorate/mapreduce/cli";
 
 await runCommandLine(process.argv);

@@ -3,4 +3,4 @@
  *
  * @packageDocumentation
  */
-export { runCommandLine } from "./command-line/run-command-line.ts";
+export { runCommandLine, runPackagedJob } from "./command-line/run-command-line.ts";

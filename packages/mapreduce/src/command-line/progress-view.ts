@@ -1,43 +1,57 @@
-import { MultiBar, type SingleBar } from "cli-progress";
+import type { MultiBar, SingleBar } from "cli-progress";
 import pc from "picocolors";
 import type { JobProgress } from "../executors/job-progress.ts";
-import { counted, grouped, inBytes, inSeconds } from "./amounts.ts";
+import { formatBytes, formatCount, formatDuration, formatNumber } from "./format.ts";
 
-/** Shows how far a job is, as it goes on. */
+/** Displays a job's progress. */
 export interface ProgressView {
   show(progress: JobProgress): void;
-  /** No more is shown. A second call has no effect. */
+  /** Stops the display. A second call has no effect. */
   end(): void;
 }
 
-/** Bars on a terminal, a line for each phase elsewhere. */
-export function shownProgress(stream: NodeJS.WriteStream): ProgressView {
-  return stream.isTTY ? new ProgressBars(stream) : new ProgressLines(stream);
+/** Shows bars on a terminal, and otherwise one line per phase. */
+export async function createProgressView(stream: NodeJS.WriteStream): Promise<ProgressView> {
+  if (!stream.isTTY) return new ProgressLines(stream);
+  const { default: cliProgress } = await import("cli-progress");
+  return new ProgressBars(
+    new cliProgress.MultiBar({
+      format: `{phase} ${pc.cyan("{bar}")} {percentage}% | {words}`,
+      barsize: 24,
+      barCompleteChar: "█",
+      barIncompleteChar: "░",
+      hideCursor: true,
+      stream,
+    }),
+  );
 }
 
-/** How much of its phase is done, from 0 to 1. */
+/** Returns the completed fraction of the current phase, from 0 to 1. */
 export function shareDone(progress: JobProgress): number {
   const { bytes, totalBytes, records, totalRecords, done, tasks } = progress;
   if (done === tasks) return 1;
   let share = done / tasks;
   if (totalBytes) share = bytes / totalBytes;
   else if (totalRecords) share = records / totalRecords;
-  return Math.min(0.99, share); // attempts that failed count twice
+  return Math.min(0.99, share); // The work of a failed attempt is counted twice.
 }
 
-/** "5.2 s to go, 3 of 8 tasks, 1,200,000 records, 137 MB/s": a narrow terminal shows the beginning. */
-export function progressInWords(progress: JobProgress, phaseMs: number): string {
+/**
+ * Returns text such as "5.2 s to go, 3 of 8 tasks, 1,200,000 records, 137 MB/s". The most useful
+ * part comes first, because a narrow terminal truncates the line.
+ */
+export function describeProgress(progress: JobProgress, phaseMs: number): string {
   const { done, tasks, records, bytes } = progress;
   const share = shareDone(progress);
   return [
-    ...(share > 0 && share < 1 ? [`${inSeconds((phaseMs * (1 - share)) / share)} to go`] : []),
-    `${grouped(done)} of ${counted(tasks, "task")}`,
-    counted(records, "record"),
-    ...(bytes > 0 && phaseMs > 0 ? [`${inBytes((bytes * 1_000) / phaseMs)}/s`] : []),
+    ...(share > 0 && share < 1 ? [`${formatDuration((phaseMs * (1 - share)) / share)} to go`] : []),
+    `${formatNumber(done)} of ${formatCount(tasks, "task")}`,
+    formatCount(records, "record"),
+    ...(bytes > 0 && phaseMs > 0 ? [`${formatBytes((bytes * 1_000) / phaseMs)}/s`] : []),
   ].join(", ");
 }
 
-/** Names a phase, and of a chain its step. */
+/** Returns the phase's name, followed by the step number in the later steps of a chain. */
 export function phaseName({ step, phase }: JobProgress): string {
   return step === 0 ? phase : `${phase} ${step + 1}`;
 }
@@ -48,15 +62,8 @@ class ProgressBars implements ProgressView {
   readonly #bars: MultiBar;
   readonly #phases = new Map<string, { readonly bar: SingleBar; readonly startedAtMs: number }>();
 
-  constructor(stream: NodeJS.WriteStream) {
-    this.#bars = new MultiBar({
-      format: `{phase} ${pc.cyan("{bar}")} {percentage}% | {words}`,
-      barsize: 24,
-      barCompleteChar: "█",
-      barIncompleteChar: "░",
-      hideCursor: true,
-      stream,
-    });
+  constructor(bars: MultiBar) {
+    this.#bars = bars;
   }
 
   show(progress: JobProgress): void {
@@ -68,7 +75,7 @@ class ProgressBars implements ProgressView {
       phase = { bar, startedAtMs: progress.elapsedMs };
       this.#phases.set(name, phase);
     }
-    const words = progressInWords(progress, progress.elapsedMs - phase.startedAtMs);
+    const words = describeProgress(progress, progress.elapsedMs - phase.startedAtMs);
     phase.bar.update(Math.round(RESOLUTION * shareDone(progress)), { words });
   }
 
@@ -102,7 +109,7 @@ class ProgressLines implements ProgressView {
 
   #write(progress: JobProgress): void {
     const phaseMs = progress.elapsedMs - this.#phaseStartedAtMs;
-    const words = progressInWords(progress, phaseMs);
-    this.#stream.write(`${phaseName(progress)}: ${words}, after ${inSeconds(phaseMs)}\n`);
+    const words = describeProgress(progress, phaseMs);
+    this.#stream.write(`${phaseName(progress)}: ${words}, after ${formatDuration(phaseMs)}\n`);
   }
 }

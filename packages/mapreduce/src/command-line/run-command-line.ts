@@ -1,52 +1,70 @@
+import { messageOf } from "@quorate/runtime/options";
 import { Command } from "commander";
 import pc from "picocolors";
+import type { Job } from "../job/job.ts";
 import { MapReduceError, type MapReduceErrorCode } from "../mapreduce-error.ts";
-import { runCommand, streamingCommand } from "./commands.ts";
+import { hadoopCommand, runCommand, streamingCommand } from "./commands.ts";
+import { printable } from "./format.ts";
 
-/** Of a job that failed. */
 const EXIT_FAILED = 1;
-/** Of a wrong command line, or a job that could not start. */
+/** The arguments are wrong, or the job could not start. */
 const EXIT_USAGE = 2;
-/** What a shell calls the end by Ctrl-C. */
+/** The code that a shell reports after Ctrl-C. */
 const EXIT_INTERRUPTED = 130;
 
-/** Runs the command that `argv` (as of `process.argv`) asks for, and sets `process.exitCode`. */
+/** Runs the command in `argv`, which has the form of `process.argv`, and sets `process.exitCode`. */
 export async function runCommandLine(argv: readonly string[]): Promise<void> {
   const program = new Command("quorate-mapreduce")
-    .description("MapReduce jobs on this machine's cores, or as Hadoop Streaming executables.")
+    .description("Run MapReduce jobs on this machine or on Hadoop Streaming.")
     .exitOverride((end) => process.exit(end.exitCode === 0 ? 0 : EXIT_USAGE));
-  // Copies the settings above, so it comes after them.
-  program.addCommand(runCommand().copyInheritedSettings(program));
-  program.addCommand(streamingCommand().copyInheritedSettings(program));
-  try {
-    await program.parseAsync([...argv]);
-  } catch (error) {
-    process.stderr.write(`${pc.red("quorate-mapreduce:")} ${inWords(error)}\n`);
-    process.exitCode = exitCodeOf(error);
+  for (const command of [runCommand(), hadoopCommand(), streamingCommand()]) {
+    program.addCommand(command.copyInheritedSettings(program));
   }
+  await program.parseAsync([...argv]).catch(reportFailure);
 }
 
-/** Where the job's own code may be to blame. */
-const OF_JOB: readonly MapReduceErrorCode[] = ["bad-record", "task-failed", "invalid-job"];
+/**
+ * The main function of a job that `quorate-mapreduce hadoop` has packaged. The process's first
+ * argument is the role.
+ *
+ * @internal
+ */
+export async function runPackagedJob(job: Job, ranges?: readonly string[]): Promise<void> {
+  const { runRole } = await import("./run-streaming-command.ts");
+  const settings = ranges ? { quorate_ranges_json: JSON.stringify(ranges) } : {};
+  await runRole(process.argv[2] ?? "", job, settings).catch(reportFailure);
+}
 
-/** Ours in a line, and where in the job's code it comes from; of others where they come from. */
-function inWords(error: unknown): string {
-  if (!(error instanceof MapReduceError)) return String((error as Error).stack ?? error);
+function reportFailure(error: unknown): void {
+  const text = describeError(error).split("\n").map(printable).join("\n");
+  process.stderr.write(`${pc.red("quorate-mapreduce:")} ${text}\n`);
+  process.exitCode = exitCodeOf(error);
+}
+
+/** The errors that the job's own code can cause. */
+const JOB_ERRORS: readonly MapReduceErrorCode[] = ["bad-record", "task-failed", "invalid-job"];
+
+/** Returns the message and the job's stack frames, or the whole stack of an unexpected error. */
+function describeError(error: unknown): string {
+  if (!(error instanceof MapReduceError)) {
+    return (error instanceof Error && error.stack) || messageOf(error);
+  }
   const { message, cause, code, place } = error;
   const lines = [message];
-  if (cause instanceof Error && OF_JOB.includes(code)) lines.push(...jobsLines(cause, message));
+  if (cause instanceof Error && JOB_ERRORS.includes(code)) lines.push(...jobFrames(cause, message));
   if (place && (code === "bad-record" || code === "record-too-large")) {
-    lines.push("(--skip-bad sets such records aside, up to a number)");
+    lines.push("(--skip-bad N skips up to N such records)");
   }
   return lines.join("\n");
 }
 
-/** Of a stack: neither what was said already, nor calls that are in other people's code. */
-function jobsLines({ stack = "" }: Error, said: string): string[] {
+/** Returns a stack without the frames of libraries and the lines that `message` already has. */
+function jobFrames({ stack = "" }: Error, message: string): string[] {
   return stack.split("\n").filter((line) => {
-    if (/^\s+at /.test(line))
-      return !/node:|<anonymous>|\/node_modules\/|\/mapreduce\/(bin|dist|src)\//.test(line);
-    return line !== "" && !said.includes(line.replace(/^\w+( \[\w+\])?: /, ""));
+    if (/^\s+at /.test(line)) {
+      return !/node:|<anonymous>|\/node_modules\/|\/(mapreduce|records)\/(bin|dist|src)\//.test(line);
+    }
+    return line !== "" && !message.includes(line.replace(/^\w+( \[\w+\])?: /, ""));
   });
 }
 

@@ -5,25 +5,24 @@ import type { JobProgress } from "../executors/job-progress.ts";
 import { loadJobModule } from "../executors/job-reference.ts";
 import { runJob } from "../executors/run-job.ts";
 import type { RunOptions } from "../executors/run-options.ts";
-import { inputInWords, planInWords, resultInWords } from "./in-words.ts";
-import { shownProgress } from "./progress-view.ts";
-import { StatusPage } from "./status-page.ts";
+import { describeInputs, describePlan, describeResult } from "./reports.ts";
+import { createProgressView } from "./progress-view.ts";
+import type { StatusPage } from "./status-page.ts";
 
-/** @throws {MapReduceError} any of its codes. */
+/** Runs a job on this machine until it finishes or is interrupted. @throws {MapReduceError} */
 export async function runJobCommand(path: string, given: RunArguments): Promise<void> {
-  process.stdout.on("error", passClosedPipe);
+  process.stdout.on("error", ignoreClosedPipe);
   const module = pathToFileURL(resolve(path));
   const options = runOptions(given);
   if (given.dryRun) {
-    process.stdout.write(`${await planInWords(module, options, given.json ?? false)}\n`);
+    process.stdout.write(`${await describePlan(module, options, given.json ?? false)}\n`);
     return;
   }
-  const { name } = await loadJobModule(module.href);
-  using interrupt = interrupted();
+  using interrupt = abortOnInterrupt();
   await using page =
-    given.statusPort === undefined ? undefined : await StatusPage.start(name, given.statusPort);
+    given.statusPort === undefined ? undefined : await startStatusPage(module, given.statusPort);
   if (page) process.stderr.write(`status: ${page.url}\n`);
-  const view = given.json ? undefined : shownProgress(process.stderr);
+  const view = given.json ? undefined : await createProgressView(process.stderr);
   try {
     const onProgress = (progress: JobProgress): void => {
       view?.show(progress);
@@ -36,23 +35,28 @@ export async function runJobCommand(path: string, given: RunArguments): Promise<
       ...(!given.json && { onInput: showInput }),
     });
     view?.end();
-    process.stdout.write(`${given.json ? JSON.stringify(result) : resultInWords(result)}\n`);
+    process.stdout.write(`${given.json ? JSON.stringify(result) : describeResult(result)}\n`);
   } finally {
     view?.end();
   }
 }
 
-function showInput(inputs: readonly InputSummary[]): void {
-  process.stdout.write(`${inputInWords(inputs)}\n`);
+async function startStatusPage(module: URL, port: number): Promise<StatusPage> {
+  const { name } = await loadJobModule(module.href);
+  return (await import("./status-page.ts")).StatusPage.start(name, port);
 }
 
-/** Who reads the report may have seen enough (`| head`); the job is done all the same. */
-function passClosedPipe(error: NodeJS.ErrnoException): void {
+function showInput(inputs: readonly InputSummary[]): void {
+  process.stdout.write(`${describeInputs(inputs)}\n`);
+}
+
+/** A reader such as `head` may close standard output early, which does not fail the job. */
+function ignoreClosedPipe(error: NodeJS.ErrnoException): void {
   if (error.code !== "EPIPE") throw error;
 }
 
-/** The first Ctrl-C ends the job, which cleans up; the second this process, at once. */
-function interrupted(): Disposable & { readonly signal: AbortSignal } {
+/** The first Ctrl-C aborts the job, which cleans up. The second kills the process. */
+function abortOnInterrupt(): Disposable & { readonly signal: AbortSignal } {
   const controller = new AbortController();
   const stop = (): void => {
     process.off("SIGINT", stop);
@@ -70,7 +74,7 @@ function interrupted(): Disposable & { readonly signal: AbortSignal } {
   };
 }
 
-/** What `quorate-mapreduce run` was asked to do. */
+/** The flags of `quorate-mapreduce run`. */
 export interface RunArguments {
   readonly output: string;
   readonly input?: readonly string[];
@@ -88,7 +92,7 @@ export interface RunArguments {
   readonly json?: true;
 }
 
-export function runOptions(given: RunArguments): RunOptions {
+function runOptions(given: RunArguments): RunOptions {
   const { output, input, workers, memory, partitions, split, skipBad, maxRecord, scratch } = given;
   return {
     output,

@@ -1,7 +1,8 @@
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { isChain } from "../job/chain.ts";
 import { loadJobModule } from "../executors/job-reference.ts";
+import type { Chain } from "../job/chain.ts";
+import type { Job } from "../job/job.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import {
   streamingCombine,
@@ -9,40 +10,66 @@ import {
   streamingRanges,
   streamingReduce,
 } from "../streaming/index.ts";
+import type { Environment } from "../streaming/job-conf.ts";
 import type { StreamingPart } from "../streaming/streaming-task.ts";
 
-type Role = "map" | "combine" | "reduce" | "ranges";
+const PARTS: ReadonlyMap<string, StreamingPart> = new Map([
+  ["map", streamingMap],
+  ["combine", streamingCombine],
+  ["reduce", streamingReduce],
+  ["ranges", streamingRanges],
+]);
 
-const PARTS: Readonly<Record<Role, StreamingPart>> = {
-  map: streamingMap,
-  combine: streamingCombine,
-  reduce: streamingReduce,
-  ranges: streamingRanges,
-};
-
-/** What Hadoop would say by settings, for where it is not there. */
+/** The flags of `quorate-mapreduce streaming`, which replace Hadoop's settings in a shell. */
 export interface StreamingArguments {
   readonly columns?: string;
   readonly partitions?: number;
   readonly ranges?: string;
+  readonly skipBad?: number;
 }
 
-/** Sets `process.exitCode`: Hadoop takes any but 0 for a failed task. @throws {MapReduceError} */
+/** Loads the job and runs one of its roles. @throws {MapReduceError} `invalid-job`. */
 export async function runStreamingCommand(
-  role: Role,
+  role: string,
   path: string,
-  { columns, partitions, ranges }: StreamingArguments,
+  { columns, partitions, ranges, skipBad }: StreamingArguments,
 ): Promise<void> {
-  const job = await loadJobModule(pathToFileURL(resolve(path)).href);
-  if (isChain(job)) {
-    throw new MapReduceError("invalid-job", "a chain is several jobs: run each of them by itself");
-  }
-  const { stdin, stdout, stderr } = process;
-  const env = {
-    ...process.env,
+  await runRole(role, await loadSingleJob(path), {
     ...(columns !== undefined && { quorate_columns: columns }),
     ...(partitions !== undefined && { quorate_partitions: String(partitions) }),
     ...(ranges !== undefined && { quorate_ranges: ranges }),
-  };
-  process.exitCode = await PARTS[role](job, stdin, stdout, stderr, env);
+    ...(skipBad !== undefined && { quorate_skip_bad: String(skipBad) }),
+  });
+}
+
+/** Runs a role on this process's streams, and sets `process.exitCode`. */
+export async function runRole(role: string, job: Job, settings: Environment): Promise<void> {
+  const part = PARTS.get(role);
+  if (!part) {
+    const message = `the role must be one of ${[...PARTS.keys()].join(", ")}, not "${role}"`;
+    throw new MapReduceError("invalid-job", message);
+  }
+  const { stdin, stdout, stderr, env } = process;
+  process.exitCode = await part(job, stdin, stdout, stderr, { ...env, ...settings });
+}
+
+/** @throws {MapReduceError} `invalid-job` if the module cannot be loaded or exports a chain. */
+export async function loadSingleJob(path: string): Promise<Job> {
+  let job: Job | Chain;
+  try {
+    job = await loadJobModule(pathToFileURL(resolve(path)).href);
+  } catch (error) {
+    if (!(error instanceof MapReduceError) || !/Cannot find (package|module)/.test(error.message)) {
+      throw error;
+    }
+    const remedy =
+      'install it, or, for a Hadoop task, bundle the job and its imports with "quorate-mapreduce hadoop"';
+    throw new MapReduceError("invalid-job", `${error.message}; ${remedy}`);
+  }
+  if (job.kind !== "chain") return job;
+  throw new MapReduceError(
+    "invalid-job",
+    `"${job.name}" is a chain, and Hadoop Streaming runs one job at a time; ` +
+      "export each job from its own module",
+  );
 }

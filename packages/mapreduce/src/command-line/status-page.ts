@@ -1,63 +1,75 @@
-import { serve, type ServerType } from "@hono/node-server";
 import { once } from "node:events";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { Hono } from "hono";
-import { html, raw } from "hono/html";
+import { messageOf } from "@quorate/runtime/options";
 import type { JobProgress } from "../executors/job-progress.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
-import { phaseName, progressInWords, shareDone } from "./progress-view.ts";
+import { describeProgress, phaseName, shareDone } from "./progress-view.ts";
 
 const HOST = "127.0.0.1";
 
-/** How a phase of a job stands. */
+/** An element of `phases` in the response of `/status`. */
 interface PhaseStatus {
   readonly phase: string;
+  /** The completed fraction, from 0 to 1. */
   readonly share: number;
+  /** The progress as text. */
   readonly words: string;
 }
 
-/** A page that shows how far a job is: `/`, and `/status` as JSON. On this machine only. */
+/** Serves a job's progress on loopback: as a page at `/`, and as JSON at `/status`. */
 export class StatusPage implements AsyncDisposable {
-  readonly url: string;
-  readonly #server: ServerType;
-  readonly #phases: Map<string, PhaseStatus>;
+  readonly #job: string;
+  readonly #server = createServer((request, response) => this.#respond(request, response));
+  readonly #phases = new Map<string, PhaseStatus>();
   readonly #startedAtMs = new Map<string, number>();
 
-  private constructor(url: string, server: ServerType, phases: Map<string, PhaseStatus>) {
-    this.url = url;
-    this.#server = server;
-    this.#phases = phases;
+  private constructor(job: string) {
+    this.#job = job;
   }
 
-  /** @param port 0 for any. @throws {MapReduceError} `invalid-job` when it is not free. */
+  /**
+   * @param port 0 selects a free port.
+   * @throws {MapReduceError} `invalid-job` if the port is unavailable.
+   */
   static async start(job: string, port: number): Promise<StatusPage> {
-    const phases = new Map<string, PhaseStatus>();
-    const app = new Hono();
-    app.get("/status", (context) => context.json({ job, phases: [...phases.values()] }));
-    app.get("/", (context) => context.html(pageOf(job)));
-    const server = serve({ fetch: app.fetch, hostname: HOST, port });
+    const page = new StatusPage(job);
     try {
-      await once(server, "listening");
+      await once(page.#server.listen(port, HOST), "listening");
     } catch (cause) {
-      const message = `the status page cannot be at port ${port}: ${(cause as Error).message}`;
+      const message = `the status page cannot listen on port ${port}: ${messageOf(cause)}`;
       throw new MapReduceError("invalid-job", message, { cause });
     }
-    const { port: actual } = server.address() as AddressInfo;
-    return new StatusPage(`http://${HOST}:${actual}/`, server, phases);
+    return page;
+  }
+
+  get url(): string {
+    return `http://${HOST}:${(this.#server.address() as AddressInfo).port}/`;
   }
 
   show(progress: JobProgress): void {
     const phase = phaseName(progress);
     const startedAtMs = this.#startedAtMs.get(phase) ?? progress.elapsedMs;
     this.#startedAtMs.set(phase, startedAtMs);
-    const words = progressInWords(progress, progress.elapsedMs - startedAtMs);
+    const words = describeProgress(progress, progress.elapsedMs - startedAtMs);
     this.#phases.set(phase, { phase, share: shareDone(progress), words });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    if ("closeAllConnections" in this.#server) this.#server.closeAllConnections();
     this.#server.close();
+    this.#server.closeAllConnections();
     await once(this.#server, "close");
+  }
+
+  #respond({ method, url = "" }: IncomingMessage, response: ServerResponse): void {
+    const send = (status: number, type: string, body: string): void => {
+      response.writeHead(status, { "content-type": `${type}; charset=utf-8` }).end(body);
+    };
+    const path = method === "GET" || method === "HEAD" ? url.split("?")[0] : undefined;
+    if (path === "/") return send(200, "text/html", renderPage(this.#job));
+    if (path !== "/status") return send(404, "text/plain", "Not found");
+    const status = { job: this.#job, phases: [...this.#phases.values()] };
+    send(200, "application/json", JSON.stringify(status));
   }
 }
 
@@ -69,7 +81,7 @@ const STYLE = `
 
 const SCRIPT = `
   const list = document.querySelector("ul");
-  async function look() {
+  async function poll() {
     try {
       const { phases } = await (await fetch("status")).json();
       list.replaceChildren(...phases.map(({ phase, share, words }) => {
@@ -79,20 +91,21 @@ const SCRIPT = `
         item.append(phase, ": ", Math.floor(100 * share) + " %", bar, words);
         return item;
       }));
-      setTimeout(look, 1000);
-    } catch { document.querySelector("p").textContent = "The job has ended." }
+      setTimeout(poll, 1000);
+    } catch { document.querySelector("p").textContent = "The job is no longer running." }
   }
-  look();`;
+  poll();`;
 
-function pageOf(job: string): ReturnType<typeof html> {
-  return html`<!doctype html>
-    <html lang="en">
-      <meta charset="utf-8" />
-      <title>${job}</title>
-      ${raw(`<style>${STYLE}</style>`)}
-      <h1>${job}</h1>
-      <p></p>
-      <ul></ul>
-      ${raw(`<script type="module">${SCRIPT}</script>`)}
-    </html>`;
+function renderPage(job: string): string {
+  const title = job.replace(/[&<>]/g, (character) => `&#${character.charCodeAt(0)};`);
+  return `<!doctype html>
+<html lang="en">
+  <meta charset="utf-8" />
+  <title>${title}</title>
+  <style>${STYLE}</style>
+  <h1>${title}</h1>
+  <p></p>
+  <ul></ul>
+  <script type="module">${SCRIPT}</script>
+</html>`;
 }

@@ -1,14 +1,14 @@
 import { existsSync } from "node:fs";
 import { isAbsolute } from "node:path";
 import { fileURLToPath } from "node:url";
+import { messageOf } from "@quorate/runtime/options";
 import { MapReduceError } from "../mapreduce-error.ts";
 
 /**
- * Imports a job's module. A TypeScript one is left to Node where it can strip types itself (from
- * 22.18 on), or to the loader that the process was started with; else jiti, which is loaded only
- * then, transpiles it.
+ * Imports a job's module. TypeScript is handled by Node.js 22.18 and later, or by the process's
+ * loader. Otherwise jiti is loaded to transpile it.
  *
- * @throws {MapReduceError} `invalid-job`, with what its code threw as the cause.
+ * @throws {MapReduceError} `invalid-job`, with the module's error as the cause.
  */
 export async function loadModule(url: string): Promise<unknown> {
   try {
@@ -18,7 +18,7 @@ export async function loadModule(url: string): Promise<unknown> {
     const path = url.startsWith("file:") ? fileURLToPath(url) : url;
     const message = `cannot load the job's module ${path}`;
     if (isAbsolute(path) && !existsSync(path)) {
-      throw new MapReduceError("invalid-job", `${message}: there is no such file`);
+      throw new MapReduceError("invalid-job", `${message}: file not found`);
     }
     throw new MapReduceError("invalid-job", `${message}: ${reasonOf(error, path)}`, {
       cause: error,
@@ -27,13 +27,13 @@ export async function loadModule(url: string): Promise<unknown> {
 }
 
 function reasonOf(error: unknown, path: string): string {
-  const message = (error as Error)?.message ?? String(error);
+  const message = messageOf(error);
   if (!(error instanceof SyntaxError)) return message;
   if (message.endsWith("outside a module")) {
-    return `${message}: name it .mjs, or set "type": "module" in its package.json`;
+    return `${message}: use the extension .mjs, or set "type": "module" in its package.json`;
   }
-  // Node tells the line only to those who run it.
-  return `${message}; node ${JSON.stringify(path)} shows where`;
+  // Node.js reports the line of a syntax error only when it runs the file directly.
+  return `${message}; run node ${JSON.stringify(path)} to see the line`;
 }
 
 async function importModule(url: string): Promise<unknown> {

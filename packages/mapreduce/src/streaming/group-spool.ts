@@ -2,30 +2,30 @@ import { join } from "node:path";
 import { ByteSink } from "../codec/bytes.ts";
 import type { Disk, DiskWriter } from "../disk/disk.ts";
 
-/** Bytes of one key's values that are kept in memory; what is more goes to a file. */
+/** Bytes of one key's values that stay in memory. The rest is spilled to a file. */
 const SPOOL_BYTES = 32 * 1_024 * 1_024;
 
 const LENGTH_BYTES = 4;
 
 /**
- * The values of one key, kept until all of them are there: reduce goes through them without waiting,
- * and standard input is not read without it. Those of a large group are in a file.
+ * Buffers all values of one key, because reduce iterates over them synchronously while standard
+ * input is asynchronous. A large group is spilled to a file.
  */
 export class GroupSpool {
   readonly #disk: Disk;
   readonly #memoryBytes: number;
   readonly #memory = new ByteSink();
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #file: string;
   #writer: DiskWriter | undefined;
-  /** How long the pieces are that the file was written in, each of whole values. */
+  /** The length of each spilled piece. No value spans two pieces. */
   #pieces: number[] = [];
 
-  /** @param folder of its own: made when it is needed, and removed in the end. */
-  constructor(disk: Disk, folder: string, memoryBytes: number = SPOOL_BYTES) {
+  /** @param directory A private directory, created on the first spill and removed by `close`. */
+  constructor(disk: Disk, directory: string, memoryBytes: number = SPOOL_BYTES) {
     this.#disk = disk;
-    this.#folder = folder;
-    this.#file = join(folder, "values");
+    this.#directory = directory;
+    this.#file = join(directory, "values");
     this.#memoryBytes = memoryBytes;
   }
 
@@ -42,9 +42,9 @@ export class GroupSpool {
     memory.append(bytes, start, end);
   }
 
-  /** All values in the order in which they were added, as bytes that are good until the next one. */
+  /** Yields the values in insertion order. Each is valid until the next one is requested. */
   *values(): Iterable<Uint8Array> {
-    yield* this.#valuesOfFile();
+    yield* this.#spilledValues();
     yield* valuesIn(this.#memory.bytes, this.#memory.length);
   }
 
@@ -57,15 +57,15 @@ export class GroupSpool {
     this.#disk.remove(this.#file);
   }
 
-  /** Removes what it has made. */
+  /** Removes the file and the directory. */
   close(): void {
     this.clear();
-    this.#disk.remove(this.#folder);
+    this.#disk.remove(this.#directory);
   }
 
   #spill(): void {
     if (!this.#writer) {
-      this.#disk.makeFolder(this.#folder);
+      this.#disk.makeFolder(this.#directory);
       this.#writer = this.#disk.create(this.#file);
     }
     this.#writer.append(this.#memory.bytes.subarray(0, this.#memory.length));
@@ -73,7 +73,7 @@ export class GroupSpool {
     this.#memory.length = 0;
   }
 
-  *#valuesOfFile(): Iterable<Uint8Array> {
+  *#spilledValues(): Iterable<Uint8Array> {
     if (!this.#writer) return;
     const reader = this.#disk.open(this.#file);
     try {

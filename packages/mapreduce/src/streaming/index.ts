@@ -1,6 +1,6 @@
 /**
- * Jobs on Hadoop Streaming, and on what speaks its protocol: EMR, Spark's `pipe`, or
- * `map | LC_ALL=C sort -t$'\t' -k1,1 | reduce`.
+ * Runs jobs on Hadoop Streaming and on anything that uses its protocol: Amazon EMR, Spark's `pipe`,
+ * or `map | LC_ALL=C sort -t$'\t' -k1,1 | reduce`.
  *
  * @packageDocumentation
  */

@@ -2,12 +2,12 @@ import { once } from "node:events";
 import type { Writable } from "node:stream";
 import { ByteSink } from "../codec/bytes.ts";
 
-/** Collected before it is written on: few writes, and little that must wait. */
+/** Buffer size at which a flush is due. */
 const FLUSH_BYTES = 256 * 1_024;
 
 /**
- * Standard output: what synchronous code appends to `lines` is written on between two of its calls,
- * no faster than the reader takes it.
+ * Buffered standard output with backpressure. Synchronous code appends to `lines`, and the task
+ * awaits `flush` between records.
  */
 export class LineOutput {
   readonly lines: ByteSink = new ByteSink(2 * FLUSH_BYTES);
@@ -24,7 +24,7 @@ export class LineOutput {
     return this.lines.length >= FLUSH_BYTES;
   }
 
-  /** Resolves when more may be appended. @throws what the stream failed with, `EPIPE` say. */
+  /** Resolves when more may be appended. Rejects with the stream's error, such as `EPIPE`. */
   async flush(): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     if (this.lines.length === 0) return;
@@ -33,7 +33,7 @@ export class LineOutput {
     if (!this.#stream.write(bytes)) await once(this.#stream, "drain");
   }
 
-  /** Resolves when all is handed to the system. The stream stays open: it is the process's. */
+  /** Resolves when the operating system has accepted all bytes. The stream stays open. */
   async end(): Promise<void> {
     await this.flush();
     await new Promise<void>((resolve, reject) => {

@@ -10,9 +10,11 @@ const TAB = 0x09;
 const NEWLINE = 0x0a;
 
 /**
- * Writes pairs as lines: the key's bytes, of a job with a partition of its own after those that say
- * which, see `PartitionField`; with a secondary sort a TAB and what values are sorted by,
- * a TAB, the value, each as `escapeField` has it. A value of a numeric codec is its decimal digits.
+ * Writes each pair as a line of tab-separated fields, escaped by `escapeField`:
+ *
+ * 1. The key. If the job has a `partition`, a `PartitionField` precedes it within the same field.
+ * 2. The secondary sort key, if the job has a `sort`.
+ * 3. The value. A number is written in decimal.
  */
 export class PairLineWriter {
   readonly #job: ReduceJob;
@@ -21,8 +23,8 @@ export class PairLineWriter {
   readonly #marked: MarkedPartitions | undefined;
 
   /**
-   * @param lines where lines are appended.
-   * @param marked left out by who is given keys that have their partition already.
+   * @param lines Receives the lines.
+   * @param marked Omit it if the keys already start with their partition.
    */
   constructor(job: ReduceJob, lines: ByteSink, marked?: MarkedPartitions) {
     this.#job = job;
@@ -48,12 +50,12 @@ export class PairLineWriter {
         this.#writeByte(TAB);
       }
       const encoded = this.#encode(codec, value);
-      // What the codec has checked, in a form that other programs can read.
+      // The codec has validated the number. Other programs can read its decimal form.
       if (codec.isNumeric) utf8.write(String(value), lines);
       else this.#writeField(encoded);
       this.#writeByte(NEWLINE);
     } catch (error) {
-      lines.length = lineStart; // no half of a line
+      lines.length = lineStart; // Remove the partial line.
       throw error;
     }
   }
@@ -74,13 +76,15 @@ export class PairLineWriter {
   }
 }
 
-/** Where the fields of a line are. */
+/** The offsets of a line's fields. */
 export interface PairLine {
   readonly keyEnd: number;
+  /** The end of the secondary sort key, or `keyEnd` if there is none. */
+  readonly orderEnd: number;
   readonly valueStart: number;
 }
 
-/** Finds the key and the value of a line; other programs leave an empty value out, TAB and all. */
+/** Finds the fields of a line. Other programs may omit an empty value and the tab before it. */
 export function pairLine(
   bytes: Uint8Array,
   start: number,
@@ -89,29 +93,43 @@ export function pairLine(
 ): PairLine {
   const keyEnd = fieldEnd(bytes, start, end);
   const orderEnd = hasOrder ? fieldEnd(bytes, Math.min(keyEnd + 1, end), end) : keyEnd;
-  return { keyEnd, valueStart: Math.min(orderEnd + 1, end) };
+  return { keyEnd, orderEnd, valueStart: Math.min(orderEnd + 1, end) };
 }
 
 function fieldEnd(bytes: Uint8Array, start: number, end: number): number {
-  const tab = bytes.indexOf(TAB, start);
-  return tab < 0 || tab > end ? end : tab;
+  let at = start;
+  while (at < end && bytes[at] !== TAB) at++;
+  return at;
 }
 
-/** What a field stands for. Its bytes are good until the next call. */
+/** Decodes value fields. */
 export class FieldReader {
   readonly #bytes = new ByteSink();
 
-  key<T>(codec: Codec<T>, bytes: Uint8Array, start: number, end: number): T {
-    this.#bytes.length = 0;
-    unescapeField(bytes, start, end, this.#bytes);
+  /** The result may be a view of a buffer that the next call overwrites. */
+  value<T>(codec: Codec<T>, bytes: Uint8Array, start: number, end: number): T {
+    if (codec.isNumeric) return parseNumber(bytes, start, end) as T;
+    this.#unescape(bytes, start, end);
     return codec.read(this.#bytes.bytes, 0, this.#bytes.length);
   }
 
-  value<T>(codec: Codec<T>, bytes: Uint8Array, start: number, end: number): T {
-    if (!codec.isNumeric) return this.key(codec, bytes, start, end);
+  /** Same as `value`, but the result stays valid. */
+  valueCopy<T>(codec: Codec<T>, bytes: Uint8Array, start: number, end: number): T {
+    if (codec.isNumeric) return parseNumber(bytes, start, end) as T;
+    this.#unescape(bytes, start, end);
+    const copy = new Uint8Array(this.#bytes.bytes.subarray(0, this.#bytes.length));
+    return codec.read(copy, 0, copy.length);
+  }
+
+  #unescape(bytes: Uint8Array, start: number, end: number): void {
+    this.#bytes.length = 0;
+    unescapeField(bytes, start, end, this.#bytes);
+  }
+}
+
+function parseNumber(bytes: Uint8Array, start: number, end: number): number {
     const text = utf8Text(bytes, start, end);
     const number = Number(text);
-    if (text.trim() !== "" && (!Number.isNaN(number) || text === "NaN")) return number as T;
-    throw new MapReduceError("bad-record", `a value is no number: ${JSON.stringify(text)}`);
-  }
+    if (text.trim() !== "" && (!Number.isNaN(number) || text === "NaN")) return number;
+    throw new MapReduceError("bad-record", `a value is not a number: ${JSON.stringify(text)}`);
 }

@@ -1,42 +1,59 @@
 import type { Writable } from "node:stream";
 import { TaskCounters } from "../task/task.ts";
 
-/** Records between two signs of life: Hadoop stops a task that gives none for long. */
+/** Records between two status reports. Hadoop kills a task that is silent for ten minutes. */
 const STATUS_RECORDS = 1_000_000;
+/** Skipped records that are described in the task's log. All of them are counted. */
+const MAX_LOGGED_RECORDS = 100;
 
-/** Tells Hadoop of counters and of progress, by lines on standard error. */
+/** Reports counters and progress to Hadoop, as `reporter:` lines on standard error. */
 export class Reporter {
+  readonly counters: TaskCounters;
   readonly #stream: Writable;
   readonly #group: string;
-  readonly #told = new Map<string, number>();
-  readonly #counters = new TaskCounters(false);
-  #toldAt = 0;
+  readonly #reported = new Map<string, number>();
+  #reportedAt = 0;
+  #skipped = 0;
 
-  constructor(stream: Writable, job: string) {
+  /** @param isStaged Whether a record's counts wait for `counters.keep()`. */
+  constructor(stream: Writable, job: string, isStaged: boolean) {
+    this.counters = new TaskCounters(isStaged);
     this.#stream = stream;
-    this.#group = plain(job);
+    this.#group = counterName(job);
   }
 
-  readonly count = (name: string, by = 1): void => this.#counters.count(name, by);
+  /** Counts and logs a skipped record. */
+  skipped({ message }: Error): void {
+    if (++this.#skipped > MAX_LOGGED_RECORDS) return;
+    this.#stream.write(`quorate-mapreduce: skipped: ${message.replace(/[\r\n]/g, " ")}\n`);
+  }
 
-  /** Now and then. @param records gone through so far. */
+  /** Reports the status if it is due. @param records The number of records read so far. */
   progress(records: number): void {
-    if (records - this.#toldAt < STATUS_RECORDS) return;
-    this.#toldAt = records;
+    if (records - this.#reportedAt < STATUS_RECORDS) return;
+    this.#reportedAt = records;
     this.#stream.write(`reporter:status:${records} records\n`);
-    this.tellCounters();
+    this.reportCounters();
   }
 
-  /** What was counted since the last time, since Hadoop adds. */
-  tellCounters(): void {
-    for (const [name, total] of Object.entries(this.#counters.toJSON())) {
-      const by = total - (this.#told.get(name) ?? 0);
-      if (by === 0) continue;
-      this.#told.set(name, total);
-      this.#stream.write(`reporter:counter:${this.#group},${plain(name)},${by}\n`);
+  /** Reports the increments since the last call. Hadoop's counters are integers. */
+  reportCounters(): void {
+    for (const [name, total] of Object.entries(this.counters.toJSON())) {
+      this.#report(this.#group, name, Math.round(total));
     }
+    this.#report("Quorate", "Bad records skipped", this.#skipped);
+  }
+
+  #report(group: string, name: string, total: number): void {
+    const counter = `${group},${name}`;
+    const increment = total - (this.#reported.get(counter) ?? 0);
+    if (increment === 0) return;
+    this.#reported.set(counter, total);
+    this.#stream.write(`reporter:counter:${group},${counterName(name)},${increment}\n`);
   }
 }
 
-/** Commas and newlines end a field or the line. */
-const plain = (name: string): string => name.replace(/[,\r\n]/g, " ");
+/** Replaces the characters that end a field or the line. */
+function counterName(name: string): string {
+  return name.replace(/[,\r\n]/g, " ");
+}

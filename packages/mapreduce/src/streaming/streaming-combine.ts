@@ -1,56 +1,34 @@
-import { ByteSink } from "../codec/bytes.ts";
-import type { ReduceJob } from "../job/job.ts";
-import { FieldReader, pairLine, PairLineWriter } from "./pair-lines.ts";
-import { SameKey } from "./same-key.ts";
+import { LineCombiner } from "./line-combiner.ts";
+import { checkShuffleSettings } from "./shuffle-settings.ts";
 import {
-  reduceJob,
+  readPairLines,
+  requireReduce,
   type StreamingPart,
   streamingPart,
-  type StreamingTask,
 } from "./streaming-task.ts";
 
-/**
- * The combiner of a job on Hadoop Streaming: of sorted lines, as its mapper writes them, those with
- * the same key become one, by the job's `combine`; without one, all stay as they are.
- */
-export const streamingCombine: StreamingPart = streamingPart((job, task) =>
-  combineLines(reduceJob(job), task),
-);
+const NEWLINE = Uint8Array.of(0x0a);
 
-async function combineLines(job: ReduceJob, { lines, output }: StreamingTask): Promise<void> {
-  const { combine, value: codec } = job;
-  const writer = new PairLineWriter(job, output.lines);
-  const fields = new FieldReader();
-  const keyBytes = new ByteSink();
-  const group = new SameKey();
-  let combined: unknown;
-  const writeGroup = (): void => {
-    keyBytes.length = 0;
-    group.readKey(keyBytes);
-    writer.writeBytes(keyBytes.bytes, 0, keyBytes.length, combined);
-  };
-  for await (const { bytes, starts, ends, count } of lines()) {
+/**
+ * The combiner. Merges the mapper's sorted lines that have the same key with the job's `combine`.
+ * If the job has none, the lines pass through unchanged.
+ */
+export const streamingCombine: StreamingPart = streamingPart(async (given, task) => {
+  const job = requireReduce(given);
+  checkShuffleSettings(job, task.conf);
+  const { output } = task;
+  const combiner = job.combine && new LineCombiner(job, job.combine, output.lines);
+  for await (const { bytes, starts, ends, count } of readPairLines(task)) {
+    const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     for (let index = 0; index < count; index++) {
-      const start = starts[index]!;
-      const end = ends[index]!;
-      if (!combine) {
-        output.lines.append(bytes, start, end);
-        output.lines.append(NEWLINE, 0, 1);
+      if (combiner) {
+        combiner.add(buffer, starts[index]!, ends[index]!);
       } else {
-        const { keyEnd, valueStart } = pairLine(bytes, start, end, false);
-        const value = fields.value(codec, bytes, valueStart, end);
-        if (group.has(bytes, start, keyEnd)) {
-          combined = combine(combined, value);
-        } else {
-          if (group.isStarted) writeGroup();
-          group.start(bytes, start, keyEnd);
-          combined = value;
-        }
+        output.lines.append(bytes, starts[index]!, ends[index]!);
+        output.lines.append(NEWLINE, 0, 1);
       }
       if (output.isFull) await output.flush();
     }
   }
-  if (group.isStarted) writeGroup();
-}
-
-const NEWLINE = Uint8Array.of(0x0a);
+  combiner?.flush();
+});

@@ -1,39 +1,76 @@
+import { ByteSink } from "../codec/bytes.ts";
 import type { Emitter } from "../job/define-job.ts";
 import type { MapJob, ReduceJob } from "../job/job.ts";
-import { mapLines, sourceOf } from "./map-lines.ts";
+import { LineCombiner } from "./line-combiner.ts";
+import { mapRecords } from "./map-records.ts";
 import { outputToLines } from "./output-to-lines.ts";
 import { PairLineWriter } from "./pair-lines.ts";
+import { checkShuffleSettings } from "./shuffle-settings.ts";
+import { findSource } from "./sources.ts";
 import { markedPartitions } from "./streaming-partitions.ts";
 import { type StreamingPart, streamingPart, type StreamingTask } from "./streaming-task.ts";
 
 /**
- * The mapper of a job on Hadoop Streaming: each line of `stdin` is a record, each pair a line of
- * `stdout`, see `PairLineWriter`; of a job without a reduce, what it writes. The job's own inputs are
- * not read: Hadoop's are; see `sourceOf`, and of CSV `csvRecords`.
+ * The mapper. Reads the split that Hadoop assigned, in the format of the job's input, and writes
+ * each pair as a line (see `PairLineWriter`). A job without a reduce function writes its output.
+ * With `quorate.map.combine=true`, the mapper also applies the job's `combine`.
  */
 export const streamingMap: StreamingPart = streamingPart(async (job, task) => {
-  const source = sourceOf(job, task.conf);
-  if (job.kind === "reduce") await mapPairs(job, source, task);
-  else await mapRecords(job, source, task);
+  checkShuffleSettings(job, task.conf);
+  const source = findSource(job, task.conf);
+  if (job.kind === "reduce") await mapToPairs(job, source, task);
+  else await mapToOutput(job, source, task);
 });
 
-async function mapPairs(job: ReduceJob, source: number, task: StreamingTask): Promise<void> {
-  const marked = markedPartitions(job, task.conf);
-  const writer = new PairLineWriter(job, task.output.lines, marked);
+async function mapToPairs(job: ReduceJob, source: number, task: StreamingTask): Promise<void> {
+  const { conf, context, output } = task;
+  const combiner =
+    job.combine && conf.get("quorate.map.combine") === "true"
+      ? new LineCombiner(job, job.combine, output.lines)
+      : undefined;
+  const lines = combiner ? new ByteSink() : output.lines;
+  const writer = new PairLineWriter(job, lines, markedPartitions(job, conf));
   const pairs: Emitter<unknown, unknown> = {
     emit: (key, value) => writer.write(key, value),
     emitBytes: (bytes, start, end, value) => writer.writeBytes(bytes, start, end, value),
   };
   const { map } = job.sources[source]!;
-  const context = { side: task.side, count: task.reporter.count };
-  await mapLines(job, source, task, (record) => map(record, pairs, context));
+  await mapRecords(job, source, task, {
+    map(record) {
+      const { length } = lines;
+      try {
+        map(record, pairs, context);
+      } catch (error) {
+        lines.length = length;
+        throw error;
+      }
+    },
+    commit() {
+      combiner?.takeLines(lines);
+      return output.isFull;
+    },
+  });
+  combiner?.flush();
 }
 
-async function mapRecords(job: MapJob, source: number, task: StreamingTask): Promise<void> {
-  const writer = outputToLines(job.output, task.conf.partition, task.output.lines);
-  const write = (record: unknown): void => writer.write(record);
+async function mapToOutput(job: MapJob, source: number, task: StreamingTask): Promise<void> {
+  const { conf, context, output } = task;
+  const writer = outputToLines(job.output, conf, output.lines);
+  const staged: unknown[] = [];
+  const write = (record: unknown): void => {
+    if (conf.maxBadRecords > 0) staged.push(record);
+    else writer.write(record);
+  };
   const { map } = job.sources[source]!;
-  const context = { side: task.side, count: task.reporter.count };
-  await mapLines(job, source, task, (record) => map(record, write, context));
+  await mapRecords(job, source, task, {
+    map(record) {
+      staged.length = 0;
+      map(record, write, context);
+    },
+    commit() {
+      for (const record of staged) writer.write(record);
+      return output.isFull;
+    },
+  });
   writer.close();
 }

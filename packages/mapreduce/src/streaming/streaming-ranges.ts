@@ -1,28 +1,32 @@
 import { keyCollector } from "../executors/sample-ranges.ts";
 import { rangesOf } from "../job/partitioner.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
-import { mapLines, sourceOf } from "./map-lines.ts";
-import { reduceJob, type StreamingPart, streamingPart } from "./streaming-task.ts";
+import { mapRecords } from "./map-records.ts";
+import { findSource } from "./sources.ts";
+import { requireReduce, type StreamingPart, streamingPart } from "./streaming-task.ts";
 
-/** Keys that are kept to find ranges of: more make these no better. */
-const MOST_KEYS = 1_000_000;
+/** Further keys of the sample are ignored. */
+const MAX_SAMPLE_KEYS = 1_000_000;
 
 /**
- * Of a job that is partitioned `byRanges`: maps the lines of `stdin`, a sample of the input, and writes
- * the first keys of all partitions but the first, as JSON. Mappers on Hadoop read it, as `quorate.ranges`.
+ * Computes the key ranges of a job with `byRanges()` from the sample on `stdin`. Writes the first
+ * key of each partition except the first, as a JSON array that mappers read from `quorate.ranges`.
  */
 export const streamingRanges: StreamingPart = streamingPart(async (given, task) => {
-  const job = reduceJob(given);
+  const job = requireReduce(given);
   if (typeof job.partition !== "object") {
-    const message = `job "${job.name}" has no ranges: its partition is not byRanges()`;
+    const message = `job "${job.name}" has no key ranges, because it does not use byRanges()`;
     throw new MapReduceError("invalid-job", message);
   }
   const keys: Uint8Array[] = [];
-  const source = sourceOf(job, task.conf);
-  const pairs = keyCollector(job, keys, MOST_KEYS);
-  const context = { side: task.side, count: () => {} };
+  const source = findSource(job, task.conf);
+  const pairs = keyCollector(job, keys, MAX_SAMPLE_KEYS);
+  const context = { side: task.context.side, count: () => {} };
   const { map } = job.sources[source]!;
-  await mapLines(job, source, task, (record) => map(record, pairs, context));
+  await mapRecords(job, source, task, {
+    map: (record) => map(record, pairs, context),
+    commit: () => false,
+  });
   const ranges = rangesOf(keys, task.conf.partitions);
   const encoded = ranges.map((key) => Buffer.from(key).toString("base64"));
   const line = Buffer.from(`${JSON.stringify(encoded)}\n`);

@@ -11,22 +11,23 @@ import { GroupSpool } from "./group-spool.ts";
 import { outputToLines } from "./output-to-lines.ts";
 import { FieldReader, pairLine } from "./pair-lines.ts";
 import { hasPartitionField, PARTITION_BYTES, PartitionField } from "./partition-field.ts";
-import { SameKey } from "./same-key.ts";
+import { checkShuffleSettings } from "./shuffle-settings.ts";
+import { SortedGroups } from "./sorted-groups.ts";
 import {
-  reduceJob,
+  readPairLines,
+  requireReduce,
   type StreamingPart,
   streamingPart,
   type StreamingTask,
 } from "./streaming-task.ts";
 
 /**
- * The reducer of a job on Hadoop Streaming: it is given sorted lines, as the job's mapper or combiner
- * writes them, groups those with the same key, and writes what the job's reduce does of each. Lines
- * must be sorted by their bytes (`LC_ALL=C sort`); of a job with a secondary sort by two fields, see
- * docs/reference/mapreduce-hadoop.md. The values of one key beyond some megabytes wait in a temporary file.
+ * The reducer. Groups the sorted lines of the mapper or combiner by key, and writes the output of
+ * the job's reduce function for each group. Fails if the lines are not sorted by their bytes, or
+ * belong to another partition.
  */
 export const streamingReduce: StreamingPart = streamingPart(async (job, task) => {
-  const reducer = new LineReducer(reduceJob(job), task);
+  const reducer = new LineReducer(requireReduce(job), task);
   try {
     await reducer.run();
   } finally {
@@ -39,38 +40,37 @@ class LineReducer {
   readonly #task: StreamingTask;
   readonly #writer: RecordWriter<unknown>;
   readonly #write: (record: unknown) => void;
-  readonly #context: Parameters<ReduceJob["reduce"]>[3];
   readonly #fields = new FieldReader();
-  readonly #group = new SameKey();
+  readonly #group = new SortedGroups();
   readonly #spool = new GroupSpool(systemDisk, join(tmpdir(), `quorate-reduce-${randomUUID()}`));
   readonly #keyBytes = new ByteSink();
   readonly #partitionField: PartitionField | undefined;
 
   constructor(job: ReduceJob, task: StreamingTask) {
-    const { side, conf, output, reporter } = task;
+    const { conf, output } = task;
+    checkShuffleSettings(job, conf);
     this.#job = job;
     this.#task = task;
-    this.#writer = outputToLines(job.output, conf.partition, output.lines);
+    this.#writer = outputToLines(job.output, conf, output.lines);
     this.#write = (record) => this.#writer.write(record);
     if (hasPartitionField(job)) this.#partitionField = new PartitionField(conf.partitions);
-    this.#context = { side, count: reporter.count };
   }
 
   async run(): Promise<void> {
-    const { lines, output, reporter } = this.#task;
+    const { output, reporter } = this.#task;
     const hasOrder = this.#job.sort !== undefined;
     let records = 0;
-    for await (const { bytes, starts, ends, count } of lines()) {
+    for await (const { bytes, starts, ends, count } of readPairLines(this.#task)) {
       for (let index = 0; index < count; index++) {
         const start = starts[index]!;
         const end = ends[index]!;
-        const { keyEnd, valueStart } = pairLine(bytes, start, end, hasOrder);
-        if (!this.#group.has(bytes, start, keyEnd)) {
+        const line = pairLine(bytes, start, end, hasOrder);
+        if (!this.#group.continues(bytes, start, line)) {
           this.#reduceGroup();
-          this.#group.start(bytes, start, keyEnd);
+          this.#group.start(bytes, start, line);
           if (output.isFull) await output.flush();
         }
-        this.#spool.add(bytes, valueStart, end);
+        this.#spool.add(bytes, line.valueStart, end);
       }
       records += count;
       reporter.progress(records);
@@ -88,27 +88,32 @@ class LineReducer {
     const sink = this.#keyBytes;
     sink.length = 0;
     this.#group.readKey(sink);
-    const start = this.#afterPartition(sink);
+    const start = this.#keyStart(sink);
     const key = this.#job.key.read(sink.bytes, start, sink.length);
     try {
-      this.#job.reduce(key, this.#values(), this.#write, this.#context);
+      this.#job.reduce(key, this.#values(), this.#write, this.#task.context);
     } catch (error) {
       throw reduceFailure(error, key);
     }
+    this.#task.reporter.counters.keep();
     this.#spool.clear();
   }
 
-  /** Where the key begins. @throws {MapReduceError} `invalid-job` for what is of another reducer. */
-  #afterPartition({ bytes, length }: ByteSink): number {
+  /**
+   * Returns the offset of the key, which follows the partition field.
+   *
+   * @throws {MapReduceError} `invalid-job` if the key belongs to another reducer.
+   */
+  #keyStart({ bytes, length }: ByteSink): number {
     if (!this.#partitionField) return 0;
     const { isHadoop, partition } = this.#task.conf;
-    const isWhole = length >= PARTITION_BYTES;
-    const isHere = isWhole && this.#partitionField.read(bytes, 0) === partition;
-    if (isHere || (isWhole && !isHadoop)) return PARTITION_BYTES;
+    const hasField = length >= PARTITION_BYTES;
+    const isOwn = hasField && this.#partitionField.read(bytes, 0) === partition;
+    if (isOwn || (hasField && !isHadoop)) return PARTITION_BYTES;
     throw new MapReduceError(
       "invalid-job",
-      `a line is not of partition ${partition}; map and reduce must be of the same job, and Hadoop ` +
-        'must go by its partition (the package\'s README links to "on Hadoop")',
+      `a line does not belong to partition ${partition}; the mapper and reducer must run the same ` +
+        'job, with the partitioner that "quorate-mapreduce hadoop" sets',
     );
   }
 

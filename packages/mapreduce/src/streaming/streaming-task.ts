@@ -1,6 +1,7 @@
 import type { Readable, Writable } from "node:stream";
-import { chunkSource, openText, readBatches } from "@quorate/records";
-import type { CsvLines, RecordBatch } from "../input/input.ts";
+import { chunkSource, readBatches } from "@quorate/records";
+import type { RecordBatch } from "../input/input.ts";
+import type { TaskContext } from "../job/define-job.ts";
 import type { Job, ReduceJob } from "../job/job.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { setUp } from "../task/task.ts";
@@ -9,27 +10,28 @@ import { type Environment, type JobConf, jobConf } from "./job-conf.ts";
 import { LineOutput } from "./line-output.ts";
 import { Reporter } from "./reporter.ts";
 
-/** What a task of Hadoop Streaming has to do with the world. */
+/** The dependencies of a mapper, combiner or reducer. */
 export interface StreamingTask {
-  readonly side: unknown;
+  /** The context for the job's functions. */
+  readonly context: TaskContext<unknown>;
   readonly conf: JobConf;
+  readonly stdin: Readable;
   readonly output: LineOutput;
   readonly reporter: Reporter;
-  /** The lines of standard input; of CSV, without a mark at the beginning and empty lines. */
-  readonly lines: (csv?: CsvLines) => AsyncIterable<RecordBatch>;
 }
 
-/** A longer line fails the task. */
-const MAX_LINE_BYTES = 256 * 1_024 * 1_024;
-const FAILED = 1;
-/** As a shell says it of a program that wrote to a pipe nobody reads. */
-const BROKEN_PIPE = 128 + 13;
+/** A longer input record is a bad record, and a longer pair fails the task. */
+export const MAX_LINE_BYTES: number = 256 * 1_024 * 1_024;
+
+const EXIT_FAILED = 1;
+/** The code that a shell reports for a process killed by SIGPIPE. */
+const EXIT_BROKEN_PIPE = 128 + 13;
 
 /**
- * A part of a job as Hadoop Streaming runs it: a process with its streams and environment.
+ * One role of a job on Hadoop Streaming, given the streams and environment of its process.
  *
- * @returns the exit code: 0, or 1 when it failed, which `stderr` says more of, or 141 when nobody
- *   reads `stdout` any more.
+ * @returns The exit code: 0; 1 after a failure, which is described on `stderr`; or 141 if the
+ *   reader of `stdout` has closed it.
  */
 export type StreamingPart = (
   job: Job,
@@ -39,54 +41,45 @@ export type StreamingPart = (
   env: Environment,
 ) => Promise<number>;
 
-/** What `run` does of a job's part, with what any part says, counts and answers at its end. */
+/** Wraps `run` with the steps that all roles share: setup, counters and error reporting. */
 export function streamingPart(
   run: (job: Job, task: StreamingTask) => Promise<void>,
 ): StreamingPart {
-  return (job, stdin, stdout, stderr, env) =>
-    runStreaming(job, stdin, stdout, stderr, env, (task) => run(job, task));
+  return async (job, stdin, stdout, stderr, env) => {
+    const output = new LineOutput(stdout);
+    try {
+      const conf = jobConf(env);
+      const reporter = new Reporter(stderr, job.name, conf.maxBadRecords > 0);
+      const { side } = await setUp(job);
+      const context = { side, count: reporter.counters.count };
+      await run(job, { context, conf, stdin, output, reporter });
+      await output.end();
+      reporter.reportCounters();
+      return 0;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException | null)?.code === "EPIPE") return EXIT_BROKEN_PIPE;
+      const { code, message, cause } = taskError(error);
+      stderr.write(`quorate-mapreduce: ${code}: ${message}\n`);
+      if (cause instanceof Error && cause.stack) stderr.write(`${cause.stack}\n`);
+      return EXIT_FAILED;
+    } finally {
+      output.close();
+      // An open standard input would keep a failed process alive.
+      stdin.destroy();
+    }
+  };
 }
 
-async function runStreaming(
-  job: Job,
-  stdin: Readable,
-  stdout: Writable,
-  stderr: Writable,
-  env: Environment,
-  task: (task: StreamingTask) => Promise<void>,
-): Promise<number> {
-  const output = new LineOutput(stdout);
-  const reporter = new Reporter(stderr, job.name);
-  const conf = jobConf(env);
-  try {
-    const { side } = await setUp(job);
-    const isBeginning = (conf.inputStart ?? 0) === 0;
-    const lines = async function* (csv?: CsvLines): AsyncGenerator<RecordBatch> {
-      const bytes = chunkSource(stdin);
-      const plain = { compression: "none", encoding: "utf-8" } as const;
-      const source = csv && isBeginning ? (await openText(bytes, plain)).source : bytes;
-      yield* readBatches(source, { maxRecordBytes: MAX_LINE_BYTES, skipsBlank: csv !== undefined });
-    };
-    await task({ side, conf, output, reporter, lines });
-    await output.end();
-    reporter.tellCounters();
-    return 0;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException | null)?.code === "EPIPE") return BROKEN_PIPE;
-    const { code, message, cause } = taskError(error);
-    stderr.write(`quorate-mapreduce: ${code}: ${message}\n`);
-    if (cause instanceof Error && cause.stack) stderr.write(`${cause.stack}\n`);
-    return FAILED;
-  } finally {
-    output.close();
-  }
+/** Reads the lines that a mapper or combiner wrote. */
+export function readPairLines({ stdin }: StreamingTask): AsyncIterable<RecordBatch> {
+  return readBatches(chunkSource(stdin), { maxRecordBytes: MAX_LINE_BYTES });
 }
 
-/** @throws {MapReduceError} `invalid-job` for a job without a reduce. */
-export function reduceJob(job: Job): ReduceJob {
+/** @throws {MapReduceError} `invalid-job` if the job has no reduce function. */
+export function requireReduce(job: Job): ReduceJob {
   if (job.kind === "reduce") return job;
   throw new MapReduceError(
     "invalid-job",
-    `job "${job.name}" has no reduce; run its map alone, with -numReduceTasks 0`,
+    `job "${job.name}" has no reduce function; run only its mapper, with -numReduceTasks 0`,
   );
 }

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { inputInWords } from "../../src/command-line/in-words.ts";
+import { describeInputs } from "../../src/command-line/reports.ts";
 import { runJob } from "../../src/executors/run-job.ts";
 import { csvFiles } from "../../src/input/text-input.ts";
 import { customInput } from "../../src/input/custom-input.ts";
@@ -44,7 +44,7 @@ async function told(...inputs: Input[]): Promise<string> {
     {
       output: join(folder, "out"),
       overwrite: true,
-      onInput: (summaries) => events.push(inputInWords(summaries)),
+      onInput: (summaries) => events.push(describeInputs(summaries)),
     },
   );
   expect(events.filter((event) => event !== "map").length).toBe(1);

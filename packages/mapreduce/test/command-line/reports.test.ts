@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { resultInWords } from "../../src/command-line/in-words.ts";
+import { describeResult } from "../../src/command-line/reports.ts";
 import type { JobResult } from "../../src/index.ts";
 
 const RESULT: JobResult = {
@@ -25,13 +25,13 @@ const RESULT: JobResult = {
 
 describe("the result in words", () => {
   it("warns of a skewed partition only where somebody waited for it", () => {
-    expect(resultInWords(RESULT)).not.toContain("warning");
+    expect(describeResult(RESULT)).not.toContain("warning");
     const slow = { ...RESULT, times: { ...RESULT.times, reduce: 60_000 } };
-    expect(resultInWords(slow)).toContain("2.0 times the average");
+    expect(describeResult(slow)).toContain("2.0 times the average");
   });
 
   it("says so when map gave no pair, as one does that returns them", () => {
-    expect(resultInWords({ ...RESULT, pairs: 0 })).toContain("pairs.emit(key, value)");
-    expect(resultInWords({ ...RESULT, pairs: 0, recordsIn: 0 })).not.toContain("warning");
+    expect(describeResult({ ...RESULT, pairs: 0 })).toContain("pairs.emit(key, value)");
+    expect(describeResult({ ...RESULT, pairs: 0, recordsIn: 0 })).not.toContain("warning");
   });
 });
