@@ -28,8 +28,8 @@ interface Ran {
   readonly stderr: string;
 }
 
-/** A folder with a file `text`, which goes with the test. */
-function workplace(contents = TEXT): { readonly folder: string; readonly run: string[] } {
+/** Creates a directory with the file `text`, which is removed after the test. */
+function setUp(contents = TEXT): { readonly folder: string; readonly run: string[] } {
   const folder = mkdtempSync(join(tmpdir(), "mapreduce-cli-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   writeFileSync(join(folder, "text"), contents);
@@ -46,17 +46,17 @@ function start(args: readonly string[], env: Record<string, string> = {}): Child
   return child;
 }
 
-async function ending(child: ChildProcess): Promise<Ran> {
-  const said = { stdout: "", stderr: "" };
+async function waitForExit(child: ChildProcess): Promise<Ran> {
+  const output = { stdout: "", stderr: "" };
   for (const name of ["stdout", "stderr"] as const) {
-    child[name]!.setEncoding("utf8").on("data", (piece: string) => (said[name] += piece));
+    child[name]!.setEncoding("utf8").on("data", (piece: string) => (output[name] += piece));
   }
   const [code] = (await once(child, "close")) as [number];
-  return { code, ...said };
+  return { code, ...output };
 }
 
-/** Without `fetch`, which would set the process's dispatcher for the tests after this one. */
-async function got(url: string): Promise<string> {
+/** Avoids `fetch`, which would set the process's dispatcher for later tests. */
+async function httpGet(url: string): Promise<string> {
   const [response] = (await once(get(url), "response")) as [IncomingMessage];
   return text(response);
 }
@@ -64,22 +64,22 @@ async function got(url: string): Promise<string> {
 function run(args: readonly string[], stdin = ""): Promise<Ran> {
   const child = start(args);
   child.stdin!.end(stdin);
-  return ending(child);
+  return waitForExit(child);
 }
 
 describe("quorate-mapreduce run", () => {
-  it("of a chain says what each step did, as progress, in words and as JSON", async () => {
-    const { run: args } = workplace();
+  it("reports each step of a chain in the progress, the report and the JSON", async () => {
+    const { run: args } = setUp();
     const chain = join(import.meta.dirname, "../executors/jobs/three-steps.ts");
-    const ofChain = args.map((arg) => (arg === WORDS ? chain : arg));
-    const told = await run(ofChain);
-    expect(told.stderr).toMatch(/^map: .*^map 2: .*^reduce 3: /ms);
-    expect(told.stdout).toMatch(
+    const chainArgs = args.map((arg) => (arg === WORDS ? chain : arg));
+    const ran = await run(chainArgs);
+    expect(ran.stderr).toMatch(/^map: .*^map 2: .*^reduce 3: /ms);
+    expect(ran.stdout).toMatch(
       /step 1 of 3, word count: 2 records in, 8 out, .*\n  step 2 of 3, /,
     );
-    const plan = await run([...ofChain, "--dry-run"]);
+    const plan = await run([...chainArgs, "--dry-run"]);
     expect(plan.stdout).toContain("then 2 jobs that read what it writes");
-    const { stdout } = await run([...ofChain, "--overwrite", "--json"]);
+    const { stdout } = await run([...chainArgs, "--overwrite", "--json"]);
     const { job, previous = [] } = JSON.parse(stdout) as JobResult;
     expect([...previous.map((each) => each.job), job]).toEqual([
       "word count",
@@ -88,8 +88,8 @@ describe("quorate-mapreduce run", () => {
     ]);
   });
 
-  it("writes the result, and says what was done", async () => {
-    const { folder, run: args } = workplace();
+  it("writes the result and prints a report", async () => {
+    const { folder, run: args } = setUp();
     const ran = await run(args);
     expect(ran.code, ran.stderr).toBe(0);
     expect(readFileSync(join(folder, "result/part-00000"), "utf8")).toBe(COUNTS);
@@ -103,21 +103,21 @@ describe("quorate-mapreduce run", () => {
   });
 
   it("with --json prints one object, and no progress", async () => {
-    const { run: args } = workplace();
+    const { run: args } = setUp();
     const ran = await run([...args, "--json"]);
     expect(ran.stderr).toBe("");
     const result = JSON.parse(ran.stdout) as JobResult;
     expect(result).toMatchObject({ recordsIn: 2, recordsOut: 8, counters: { "words seen": 10 } });
   });
 
-  it("is no failure when nobody reads the report to its end", async () => {
-    const child = start([...workplace().run, "--json"]);
+  it("succeeds if stdout is closed early", async () => {
+    const child = start([...setUp().run, "--json"]);
     child.stdout!.destroy();
-    expect(await ending(child)).toMatchObject({ code: 0, stderr: "" });
+    expect(await waitForExit(child)).toMatchObject({ code: 0, stderr: "" });
   });
 
   it("with --dry-run shows the plan, and runs nothing", async () => {
-    const { folder, run: args } = workplace();
+    const { folder, run: args } = setUp();
     const ran = await run([...args, "--split", "10b", "--dry-run"]);
     expect(ran.stdout).toContain("4 map tasks of 40 B, 1 reduce task, 2 threads");
     expect(ran.stdout).toContain("reading 1 file, 40 B: ");
@@ -126,15 +126,15 @@ describe("quorate-mapreduce run", () => {
   });
 
   it("reads standard input", async () => {
-    const { folder } = workplace();
+    const { folder } = setUp();
     const output = join(folder, "result");
     const args = ["run", WORDS, "--partitions", "1", "--input", "-", "--output", output];
     expect(await run(args, TEXT)).toMatchObject({ code: 0 });
     expect(readFileSync(join(output, "part-00000"), "utf8")).toBe(COUNTS);
   });
 
-  it("does not touch a result that is there, unless it is told to overwrite it", async () => {
-    const { run: args } = workplace();
+  it("replaces an existing output only with --overwrite", async () => {
+    const { run: args } = setUp();
     expect((await run(args)).code).toBe(0);
     const again = await run(args);
     expect(again.code).toBe(2);
@@ -143,7 +143,7 @@ describe("quorate-mapreduce run", () => {
   });
 
   it("names the record on which the job's own code throws, and leaves nothing behind", async () => {
-    const { folder, run: args } = workplace("fine\npoison\n");
+    const { folder, run: args } = setUp("fine\npoison\n");
     const ran = await run(args);
     expect(ran.code).toBe(1);
     expect(ran.stderr).toContain("a bug of the job");
@@ -154,52 +154,52 @@ describe("quorate-mapreduce run", () => {
     expect(readdirSync(folder)).toEqual(["text"]);
   });
 
-  it("with --skip-bad sets such records aside, and warns", async () => {
-    const { folder, run: args } = workplace("fine\npoison\n");
+  it("with --skip-bad skips such records and warns", async () => {
+    const { folder, run: args } = setUp("fine\npoison\n");
     const ran = await run([...args, "--skip-bad", "1"]);
     expect(ran.code, ran.stderr).toBe(0);
-    expect(ran.stdout).toContain("1 bad record set aside in");
+    expect(ran.stdout).toContain("1 bad record skipped; see");
     const [bad] = readFileSync(join(folder, "result/_bad-records.jsonl"), "utf8").split("\n");
     expect(JSON.parse(bad!)).toMatchObject({ offset: 5 });
   });
 
-  it("turns down what is wrong on the command line, with exit code 2 and what to do", async () => {
-    const { folder, run: args } = workplace();
+  it("rejects wrong arguments with exit code 2 and a remedy", async () => {
+    const { folder, run: args } = setUp();
     const broken = join(folder, "broken.mjs");
-    writeFileSync(broken, 'throw new SyntaxError("Unexpected token")'); // as Node does
-    const wrong: [args: string[], says: string][] = [
-      [["run", broken, "-o", join(folder, "x")], `node "${broken}" shows where`],
-      [[...args, "--memory", "lots"], "It must be an amount such as 512mb"],
-      [[...args, "--workers", "0"], "It must be a whole number from 1"],
+    writeFileSync(broken, 'throw new SyntaxError("Unexpected token")'); // Like Node.js, without a line.
+    const wrong: [args: string[], message: string][] = [
+      [["run", broken, "-o", join(folder, "x")], `node "${broken}" to see the line`],
+      [[...args, "--memory", "lots"], "It must be a size such as 512mb"],
+      [[...args, "--workers", "0"], "It must be a positive integer"],
       [["run", WORDS], "--output"],
-      [["run", join(folder, "none.ts"), "-o", join(folder, "x")], "none.ts: there is no such file"],
+      [["run", join(folder, "none.ts"), "-o", join(folder, "x")], "none.ts: file not found"],
       [[...args, "--memory", "12"], "at least 144 MiB (64 and 40 for each worker)"],
       [[...args, "--status-port", "99999"], "from 0 to 65535"],
       [[...args, "--scratch", join(folder, "text")], "text cannot be used"],
       [["run", join(PACKAGE, "package.json"), "-o", join(folder, "x")], "job"],
       [["dance"], "unknown command"],
     ];
-    for (const [given, says] of wrong) {
+    for (const [given, message] of wrong) {
       const ran = await run(given);
       expect(ran.code, ran.stderr).toBe(2);
-      expect(ran.stderr).toContain(says);
+      expect(ran.stderr).toContain(message);
     }
   });
 
-  it("Ctrl-C ends it, with exit code 130 and nothing left behind", async () => {
-    const { folder } = workplace();
+  it("Ctrl-C stops the job with exit code 130 and removes its files", async () => {
+    const { folder } = setUp();
     const paths = ["--input", join(folder, "text"), "--output", join(folder, "result")];
     const status = ["--status-port", "0", "--scratch", folder];
     const child = start(["run", SLOW, ...paths, ...status]);
-    const ended = ending(child);
-    await once(createInterface({ input: child.stderr! }), "line"); // it runs
+    const ended = waitForExit(child);
+    await once(createInterface({ input: child.stderr! }), "line"); // The job has started.
     child.kill("SIGINT");
     expect(await ended).toMatchObject({ code: 130 });
     expect(readdirSync(folder)).toEqual(["text"]);
   });
 
-  it("what a killed run has left is removed by the next one", async () => {
-    const { folder, run: args } = workplace();
+  it("the next run removes the files of a killed run", async () => {
+    const { folder, run: args } = setUp();
     const paths = ["--input", join(folder, "text"), "--output", join(folder, "result")];
     const killed = start(["run", SLOW, ...paths, "--status-port", "0", "--scratch", folder]);
     await expect.poll(() => readdirSync(folder).length, { timeout: 120_000 }).toBe(3);
@@ -210,17 +210,17 @@ describe("quorate-mapreduce run", () => {
     expect(readdirSync(folder).toSorted()).toEqual(["result", "text"]);
   });
 
-  it("--status-port shows how far it is, on this machine only", async () => {
-    const { folder } = workplace();
+  it("--status-port serves the progress on loopback", async () => {
+    const { folder } = setUp();
     const paths = ["--input", join(folder, "text"), "--output", join(folder, "result")];
     const child = start(["run", SLOW, ...paths, "--status-port", "0", "--scratch", folder]);
-    const ended = ending(child);
+    const ended = waitForExit(child);
     const [line] = (await once(createInterface({ input: child.stderr! }), "line")) as [string];
     const url = /^status: (http:\/\/127\.0\.0\.1:\d+\/)$/.exec(line)?.[1];
     expect(url).toBeDefined();
-    const page = await got(url!);
+    const page = await httpGet(url!);
     expect(page).toContain("<h1>slow</h1>");
-    expect(JSON.parse(await got(`${url}status`))).toMatchObject({ job: "slow" });
+    expect(JSON.parse(await httpGet(`${url}status`))).toMatchObject({ job: "slow" });
     child.kill("SIGINT");
     await ended;
   });
@@ -237,7 +237,7 @@ describe("quorate-mapreduce streaming", () => {
     expect(reduced.stdout).toBe(COUNTS);
   });
 
-  it("columns of CSV and partitions are told by flags where Hadoop is not there", async () => {
+  it("flags set the CSV columns and the partitions in a shell", async () => {
     const job = join(import.meta.dirname, "../streaming/jobs/cents-by-merchant.ts");
     const flags = ["--columns", "merchant,cents", "--partitions", "2"];
     const mapped = await run(["streaming", "map", job, ...flags], "z-shop,5\na-shop,7\n");
@@ -248,13 +248,20 @@ describe("quorate-mapreduce streaming", () => {
     expect(reduced.stdout).toBe("a-shop\t7\nz-shop\t5\n");
   });
 
-  it("a part that fails exits with another code than 0, and says why", async () => {
+  it("a failed role exits with a non-zero code and prints the cause", async () => {
     const ran = await run(["streaming", "map", WORDS], "poison\n");
     expect(ran.code).not.toBe(0);
     expect(ran.stderr).toContain("a bug of the job");
   });
 
-  it("another role than those is turned down", async () => {
+  it("names the hadoop command if the job's imports are not installed", async () => {
+    const job = join(setUp().folder, "job.mjs");
+    writeFileSync(job, 'import "quorate/mapreduce";');
+    const ran = await run(["streaming", "map", job]);
+    expect(ran.stderr).toContain('bundle the job and its imports with "quorate-mapreduce hadoop"');
+  });
+
+  it("rejects an unknown role", async () => {
     const ran = await run(["streaming", "shuffle", WORDS]);
     expect(ran).toMatchObject({ code: 2 });
     expect(ran.stderr).toContain("Allowed choices are map, combine, reduce");

@@ -23,15 +23,24 @@ const RESULT: JobResult = {
   peakRssBytes: 1e8,
 };
 
-describe("the result in words", () => {
-  it("warns of a skewed partition only where somebody waited for it", () => {
+describe("the final report", () => {
+  it("warns of a skewed partition only if the reduce phase was slow", () => {
     expect(describeResult(RESULT)).not.toContain("warning");
     const slow = { ...RESULT, times: { ...RESULT.times, reduce: 60_000 } };
     expect(describeResult(slow)).toContain("2.0 times the average");
   });
 
-  it("says so when map gave no pair, as one does that returns them", () => {
+  it("warns if map emitted no pairs", () => {
     expect(describeResult({ ...RESULT, pairs: 0 })).toContain("pairs.emit(key, value)");
     expect(describeResult({ ...RESULT, pairs: 0, recordsIn: 0 })).not.toContain("warning");
+  });
+
+  it("reports the records that any job of a chain skipped", () => {
+    const previous = [{ ...RESULT, job: "first", badRecords: 1_234 }];
+    expect(describeResult({ ...RESULT, previous })).toContain("1,234 bad records skipped in job");
+  });
+
+  it("escapes control characters from the data", () => {
+    expect(describeResult({ ...RESULT, counters: { "\x1b[2J": 1 } })).toContain("\\x1b[2J: 1");
   });
 });

@@ -1,6 +1,6 @@
 import { defineMapJob, textFiles, textLines } from "../../src/index.ts";
 
-/** Never ends by itself. */
+/** Runs until it is interrupted. */
 export default defineMapJob<string>({
   name: "slow",
   input: textLines("text"),

@@ -1,6 +1,6 @@
 import { defineJob, sum, textFiles, textLines, uint, utf8 } from "../../src/index.ts";
 
-/** Counts words of `text`, in the working folder; the word "poison" is a bug. */
+/** Counts the words of the file `text`, and throws on the word "poison". */
 export default defineJob<string, number, string>({
   name: "words",
   input: textLines("text"),

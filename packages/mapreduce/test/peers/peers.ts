@@ -3,49 +3,50 @@ import { existsSync, readdirSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 
-/** Where `fetch` beside this file puts what tests compare with. */
+/** The directory into which the `fetch` script downloads. */
 const cache =
   process.env["QUORATE_CACHE"] ??
   join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "quorate");
 
-/** Why something is left out: a part of the test's title, empty when nothing is missing. */
+/** The reason for skipping a test, to append to its title. Empty if nothing is missing. */
 type Missing = string;
 
-const hadoopFolder = join(cache, "hadoop-3.4.2");
+const hadoopDirectory = join(cache, "hadoop-3.4.2");
 const JARS = 6;
 
-/** What Java runs Hadoop with, in one process and on this machine's files. */
+/** The Java options that run Hadoop in local mode. */
 export const hadoop: { readonly missing: Missing; readonly options: readonly string[] } = {
   missing: hadoopMissing(),
   options: [
     "-Xmx512m",
+    "-XX:TieredStopAtLevel=1",
     "--add-opens=java.base/java.lang=ALL-UNNAMED",
     "-cp",
-    join(hadoopFolder, "*"),
+    join(hadoopDirectory, "*"),
   ],
 };
 
 const biblePath = join(cache, "bible", "text");
 
-/** The King James Bible as text, a verse a line. */
+/** The King James Bible as text, one verse per line. */
 export const bible: { readonly missing: Missing; readonly path: string } = {
   path: biblePath,
-  missing: existsSync(biblePath) ? "" : leftOut("the Bible's text is not there"),
+  missing: existsSync(biblePath) ? "" : skipped("the Bible's text is missing"),
 };
 
 function hadoopMissing(): Missing {
-  const jars = existsSync(hadoopFolder)
-    ? readdirSync(hadoopFolder).filter((name) => name.endsWith(".jar"))
+  const jars = existsSync(hadoopDirectory)
+    ? readdirSync(hadoopDirectory).filter((name) => name.endsWith(".jar"))
     : [];
-  if (jars.length < JARS) return leftOut("Hadoop's jars are not there");
+  if (jars.length < JARS) return skipped("Hadoop's jars are missing");
   try {
     execFileSync("java", ["-version"], { stdio: "ignore" });
     return "";
   } catch {
-    return " (left out: there is no java; apt-get install openjdk-17-jre-headless)";
+    return " (skipped: Java is missing; apt-get install openjdk-17-jdk-headless)";
   }
 }
 
-function leftOut(reason: string): Missing {
-  return ` (left out: ${reason}; run packages/mapreduce/test/peers/fetch)`;
+function skipped(reason: string): Missing {
+  return ` (skipped: ${reason}; run packages/mapreduce/test/peers/fetch)`;
 }

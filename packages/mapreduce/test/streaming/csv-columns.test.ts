@@ -21,20 +21,20 @@ const FIRST = { mapreduce_map_input_file: "/orders.csv", mapreduce_map_input_sta
 const LATER = { ...FIRST, mapreduce_map_input_start: "4096" };
 const columns = { quorate_columns: "merchant,cents" };
 
-describe("columns of CSV on Hadoop have names", () => {
+describe("a mapper knows the names of CSV columns", () => {
   it.each([
     [
-      "a split that begins its file: the header line is no record",
+      "from the header in the first split",
       `merchant,cents\n${ROWS}`,
       FIRST,
     ],
-    ["a mark at the file's beginning is not the name's", `\ufeffmerchant,cents\n${ROWS}`, FIRST],
-    ["a header that is set, too", `merchant,cents\n${ROWS}`, { ...FIRST, ...columns }],
-    ["a split that does not: the header that is set", ROWS, { ...LATER, ...columns }],
-    ["a pipe of the shell: its first line", `merchant,cents\n${ROWS}`, {}],
-    ["a pipe of the shell without a header line", ROWS, columns],
-    ["a pipe of the shell with both", `merchant,cents\n${ROWS}`, columns],
-    ["of the source that is read", ROWS, { ...LATER, ...{ quorate_columns_0: "merchant,cents" } }],
+    ["from a header after a byte-order mark", `\ufeffmerchant,cents\n${ROWS}`, FIRST],
+    ["from a header that equals the setting", `merchant,cents\n${ROWS}`, { ...FIRST, ...columns }],
+    ["from the setting in a later split", ROWS, { ...LATER, ...columns }],
+    ["from the first line of a pipe", `merchant,cents\n${ROWS}`, {}],
+    ["from the setting in a pipe without a header", ROWS, columns],
+    ["from the setting in a pipe with a header", `merchant,cents\n${ROWS}`, columns],
+    ["from the source's own setting", ROWS, { ...LATER, quorate_columns_0: "merchant,cents" }],
   ])("%s", async (_, lines, env) => {
     const { code, out } = await runPart(streamingMap, job(), lines, env);
     expect([code, out.toString()]).toEqual([0, FOUND]);
@@ -46,35 +46,35 @@ describe("columns of CSV on Hadoop have names", () => {
     expect(out.toString()).toBe("m1: 950\n");
   });
 
-  it("files without header lines: the setting names their columns", async () => {
+  it("from the setting for files without a header", async () => {
     const env = { ...FIRST, ...columns };
     const { out } = await runPart(streamingMap, job({ header: false }), ROWS, env);
     expect(out.toString()).toBe(FOUND);
   });
 
-  it("a split that does not begin its file, without the setting, says what to set", async () => {
+  it("a later split without the setting fails and names it", async () => {
     const { code, error } = await runPart(streamingMap, job(), ROWS, LATER);
     expect([code, error]).toEqual([
       1,
-      expect.stringContaining("-D quorate.columns=first,second or --columns first,second"),
+      expect.stringContaining("--columns first,second or -D quorate.columns=first,second"),
     ]);
   });
 
-  it("a file with another header than the setting fails: its columns are others", async () => {
+  it("a header that differs from the setting fails the task", async () => {
     const lines = `cents,merchant\n${ROWS}`;
     const { code, error } = await runPart(streamingMap, job(), lines, { ...FIRST, ...columns });
     expect([code, error]).toEqual([
       1,
-      expect.stringContaining("header line is cents,merchant, and quorate.columns says merchant"),
+      expect.stringContaining("but quorate.columns is"),
     ]);
   });
 
-  it("a header line that is no CSV fails with its place", async () => {
+  it("a malformed header fails the task and names the file", async () => {
     const { code, error } = await runPart(streamingMap, job(), '"merchant,cents\n', FIRST);
-    expect([code, error]).toEqual([1, expect.stringContaining("the header line is broken")]);
+    expect([code, error]).toEqual([1, expect.stringContaining("/orders.csv")]);
   });
 
-  it("rows of fields without names need no setting", async () => {
+  it("a job that uses no column names needs no setting", async () => {
     const plain = defineMapJob<string>({
       name: "rows",
       input: csvFiles("/never/read"),

@@ -26,20 +26,22 @@ const HADOOP = {
   mapreduce_partition_keypartitioner_options: "-k1.1,1.4",
 };
 
+const SORTED = { ...HADOOP, stream_num_map_output_key_fields: "2" };
+
 function fieldOf(partition: number, partitions: number): Buffer {
   const sink = new ByteSink();
   new PartitionField(partitions).write(partition, sink);
   return Buffer.from(sink.bytes.subarray(0, sink.length));
 }
 
-describe("the partition before a key", () => {
+describe("the partition prefix of a key", () => {
   const cases = fc
     .integer({ min: 1, max: 65_536 })
     .chain((partitions) =>
       fc.tuple(fc.constant(partitions), fc.integer({ min: 0, max: partitions - 1 })),
     );
 
-  it("hashes, as Hadoop has it, to the number of the reducer", () => {
+  it("hashes to the reducer's number in Hadoop's partitioner", () => {
     fc.assert(
       fc.property(cases, ([partitions, partition]) => {
         const field = fieldOf(partition, partitions);
@@ -50,7 +52,7 @@ describe("the partition before a key", () => {
     );
   });
 
-  it.each([2, 3, 31, 961, 65_536])("is sorted as the numbers are, of %i", (partitions) => {
+  it.each([2, 3, 31, 961, 65_536])("sorts in the order of %i partitions", (partitions) => {
     const fields = Array.from({ length: partitions }, (_, partition) =>
       fieldOf(partition, partitions).toString(),
     );
@@ -58,8 +60,8 @@ describe("the partition before a key", () => {
     expect(new Set(fields).size).toBe(partitions);
   });
 
-  it.each([0, 65_537, 1.5, Number.NaN])("of %s partitions is an invalid job", (partitions) => {
-    expect(() => new PartitionField(partitions)).toThrow("from 1 to 65536 reducers");
+  it.each([0, 65_537, 1.5, Number.NaN])("rejects %s partitions", (partitions) => {
+    expect(() => new PartitionField(partitions)).toThrow("needs 1 to 65536 reducers");
   });
 });
 
@@ -83,7 +85,7 @@ describe("a job's own partition on Hadoop", () => {
   });
 
   it(
-    "sends each key to the reducer that it says; a combiner and the order of keys stay",
+    "sends each key to the chosen reducer, in key order, also with a combiner",
     { tags: "long" },
     async () => {
       const word = fc.string({
@@ -132,13 +134,13 @@ describe("a job's own partition on Hadoop", () => {
 
   it.each([
     ["no partitioner", { mapreduce_partition_keypartitioner_options: "-k1.1,1.4" }],
-    ["Hadoop's own options", { ...HADOOP, mapreduce_partition_keypartitioner_options: "-k1,1" }],
-  ])("with %s it would be ignored: the mapper says what to set", async (_, settings) => {
+    ["other options", { ...HADOOP, mapreduce_partition_keypartitioner_options: "-k1,1" }],
+  ])("with %s, the mapper fails and names the setting", async (_, settings) => {
     const env = { mapreduce_job_reduces: "2", ...settings };
     const { code, error } = await runPart(streamingMap, job, "a\n", env);
     expect([code, error]).toEqual([
       1,
-      expect.stringContaining("-D mapreduce.partition.keypartitioner.options=-k1.1,1.4"),
+      expect.stringMatching(/keypartitioner.options=-k1.1,1.4|-partitioner org/),
     ]);
     expect(await runPart(streamingMap, job, "a\n", { mapreduce_job_reduces: "1" })).toMatchObject({
       code: 0,
@@ -148,10 +150,10 @@ describe("a job's own partition on Hadoop", () => {
   it.each([
     ["another reducer's", fieldOf(1, 2).toString()],
     ["no", "w"],
-  ])("a line with %s partition is told by the reducer", async (_, field) => {
+  ])("the reducer rejects a line with %s partition", async (_, field) => {
     const env = { ...HADOOP, mapreduce_job_reduces: "2", mapreduce_task_partition: "0" };
     const { code, error } = await runPart(streamingReduce, job, `${field}\t1\n`, env);
-    expect([code, error]).toEqual([1, expect.stringContaining("a line is not of partition 0")]);
+    expect([code, error]).toEqual([1, expect.stringContaining("not belong to partition 0")]);
   });
 });
 
@@ -159,13 +161,13 @@ describe("a job that is partitioned by ranges on Hadoop", () => {
   const rows = Array.from({ length: 500 }, (_, row) => `m${row % 7},${(row * 7_919) % 1_000}\n`);
   const csv = `merchant,cents\n${rows.join("")}`;
 
-  it("goes by ranges that were found beforehand: all parts together are sorted", async () => {
+  it("uses the sampled ranges, so the concatenated parts are sorted", async () => {
     const folder = mkdtempSync(join(tmpdir(), "quorate-ranges-"));
     try {
       const sampled = await runPart(streamingRanges, byCents, csv, { quorate_partitions: "4" });
       const ranges = join(folder, "ranges.json");
       writeFileSync(ranges, sampled.out);
-      const env = { ...HADOOP, mapreduce_job_reduces: "4", quorate_ranges: ranges };
+      const env = { ...SORTED, mapreduce_job_reduces: "4", quorate_ranges: ranges };
       const { out: mapped } = await runPart(streamingMap, byCents, csv, env);
       const outputs: string[] = [];
       for (const [part, lines] of shuffled(mapped, 4).entries()) {
@@ -186,14 +188,14 @@ describe("a job that is partitioned by ranges on Hadoop", () => {
     }
   });
 
-  it("without them it fails, and says how they are found", async () => {
-    const env = { ...HADOOP, mapreduce_job_reduces: "2" };
+  it("fails without ranges, and explains how to sample them", async () => {
+    const env = { ...SORTED, mapreduce_job_reduces: "2" };
     const { code, error } = await runPart(streamingMap, byCents, csv, env);
     expect([code, error]).toEqual([1, expect.stringContaining("quorate.ranges=ranges.json")]);
     const gone = { ...env, quorate_ranges: "/nowhere" };
     const { error: other } = await runPart(streamingMap, byCents, csv, gone);
-    expect(other).toContain("the ranges cannot be read from /nowhere");
-    const one = await runPart(streamingMap, byCents, csv, { mapreduce_job_reduces: "1" });
-    expect(one.code).toBe(0); // one range has no borders
+    expect(other).toContain("cannot read the key ranges from /nowhere");
+    const one = await runPart(streamingMap, byCents, csv, { ...SORTED, mapreduce_job_reduces: "1" });
+    expect(one.code).toBe(0); // A single partition needs no ranges.
   });
 });

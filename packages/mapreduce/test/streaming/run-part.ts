@@ -8,7 +8,7 @@ export interface PartResult {
   readonly error: string;
 }
 
-/** Runs a part of a job in this process. */
+/** Runs one role of a job in this process. */
 export async function runPart(
   part: typeof streamingMap,
   job: Job,
@@ -17,7 +17,7 @@ export async function runPart(
 ): Promise<PartResult> {
   const [stdout, stderr] = [new PassThrough(), new PassThrough()];
   const collected = [stdout, stderr].map((stream) => stream.toArray());
-  // Small pieces, as pipes may give them.
+  // A pipe may deliver small chunks.
   const bytes = Buffer.from(stdin);
   const pieces = Array.from({ length: Math.ceil(bytes.length / 1_000) }, (_, index) =>
     bytes.subarray(index * 1_000, (index + 1) * 1_000),

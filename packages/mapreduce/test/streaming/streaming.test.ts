@@ -15,7 +15,7 @@ import { runPart } from "./run-part.ts";
 
 const input = textLines("/never/read");
 
-/** As `LC_ALL=C sort` does it. */
+/** Sorts lines like `LC_ALL=C sort`. */
 function sorted(lines: Buffer): Buffer {
   const all = lines.toString("latin1").split("\n").slice(0, -1);
   return Buffer.from(
@@ -27,7 +27,7 @@ function sorted(lines: Buffer): Buffer {
   );
 }
 
-const lower = (text: string): string[] => text.split("\n").slice(0, -1);
+const linesOf = (text: string): string[] => text.split("\n").slice(0, -1);
 
 describe("a job on Hadoop Streaming", () => {
   it("map writes lines of key, TAB and value that other programs can read", async () => {
@@ -48,7 +48,7 @@ describe("a job on Hadoop Streaming", () => {
   });
 
   it(
-    "any keys and values get through, TABs, newlines and all, in the order of the keys",
+    "keys and values with tabs and newlines survive the shuffle, in key order",
     { tags: "long" },
     async () => {
       const text = fc.oneof(
@@ -82,7 +82,7 @@ describe("a job on Hadoop Streaming", () => {
           const expected = [...groups].sort(
             ([one], [other]) => direction * Buffer.compare(Buffer.from(one), Buffer.from(other)),
           );
-          const found = lower(out.toString()).map(
+          const found = linesOf(out.toString()).map(
             (line) => JSON.parse(line) as [string, unknown[]],
           );
           expect(
@@ -97,7 +97,7 @@ describe("a job on Hadoop Streaming", () => {
   );
 
   it(
-    "numbers as keys are in their order; as values they are decimal",
+    "numeric keys sort numerically, and numeric values are exact",
     { tags: "long" },
     async () => {
       await fc.assert(
@@ -120,7 +120,7 @@ describe("a job on Hadoop Streaming", () => {
           );
           const { code, out } = await runPart(streamingReduce, job, sorted(mapped));
           const expected = numbers.map((each) => each + 0).sort((one, other) => one - other);
-          expect([code, lower(out.toString())]).toEqual([
+          expect([code, linesOf(out.toString())]).toEqual([
             0,
             expected.map((each) => `${each} ${each}`),
           ]);
@@ -148,7 +148,7 @@ describe("a job on Hadoop Streaming", () => {
     expect(out.toString()).toBe('{"key":"a","values":[1000,9,7]}\n{"key":"b","values":[300,1]}\n');
   });
 
-  it("a group larger than memory goes by way of the disk", { tags: "long" }, async () => {
+  it("a group larger than the buffer is spilled to disk", { tags: "long" }, async () => {
     const job = defineJob<string, string, string>({
       name: "large",
       input,
@@ -156,7 +156,8 @@ describe("a job on Hadoop Streaming", () => {
       value: utf8,
       map: () => undefined,
       reduce: (key, values, write) => {
-        let [count, bytes] = [0, 0];
+        let count = 0;
+        let bytes = 0;
         for (const value of values) {
           count += 1;
           bytes += value.length;
@@ -183,11 +184,11 @@ describe("a job on Hadoop Streaming", () => {
     expect(reduced).toMatchObject({ code: 1, error: expect.stringContaining("-numReduceTasks 0") });
   });
 
-  it("a join's sources are told apart by settings, by the name of the input file", async () => {
+  it("settings assign each input file to a source of a join", async () => {
     const side = { input, key: (record: { text(): string }) => record.text(), value: () => 1 };
     const job = join({ left: side, right: side });
     const settings = { quorate_source_0: "/orders/", quorate_source_1: "/users/" };
-    const env = { ...settings, mapreduce_map_input_file: "hdfs:/data/users/part-0" };
+    const env = { ...settings, mapreduce_map_input_file: "/data/users/part-0" };
     expect((await runPart(streamingMap, job, "x\n", env)).out.toString()).toMatch(/\[1,1\]\n$/);
     const other = await runPart(streamingMap, job, "x\n", {
       mapreduce_map_input_file: "/elsewhere",
@@ -195,7 +196,7 @@ describe("a job on Hadoop Streaming", () => {
     expect(other).toMatchObject({ code: 1, error: expect.stringContaining("quorate.source.0=") });
   });
 
-  it("counters and status go to stderr as reporter lines, counters once", async () => {
+  it("counters and status are reported on stderr, and nothing is counted twice", async () => {
     const job = defineMapJob<string>({
       name: "a, job",
       input,
@@ -208,7 +209,7 @@ describe("a job on Hadoop Streaming", () => {
     });
     const { error } = await runPart(streamingMap, job, "a\nb\n".repeat(600_000));
     const counters = new Map<string, number>();
-    for (const line of lower(error)) {
+    for (const line of linesOf(error)) {
       if (line.startsWith("reporter:status:")) continue;
       const [, name = "", by] = /^reporter:counter:(a  job,[^,]+),(\d+)$/.exec(line) ?? [];
       counters.set(name, (counters.get(name) ?? 0) + Number(by));
@@ -232,42 +233,43 @@ describe("a job on Hadoop Streaming", () => {
     const env = { mapreduce_map_input_file: "/data/a" };
     const { code, error } = await runPart(streamingMap, job, "good\nbad\n", env);
     expect(code).toBe(1);
-    expect(error).toContain("bad-record: map threw RangeError: no such thing (/data/a, byte 5)");
+    expect(error).toContain("bad-record: map threw RangeError: no such thing (/data/a, line 2, byte 5)");
   });
 
   it.each([
     [
-      "packed",
+      "compressed",
       defineMapJob({ name: "x", input, map: () => undefined, output: textFiles({ gzip: true }) }),
-      "packed",
+      "is compressed",
     ],
     [
-      "in folders",
+      "partitioned",
       defineMapJob<string>({
         name: "x",
         input,
         map: (record, write) => write(record.text()),
         output: partitionedFolders<string>((of) => ({ of }), textFiles()),
       }),
-      "in folders",
+      "creates directories",
     ],
-  ])("an output that is %s cannot be lines, and says so", async (_, job, reason) => {
+  ])("a %s output is rejected", async (_, job, reason) => {
     const { code, error } = await runPart(streamingMap, job, "a\n");
     expect([code, error]).toEqual([
       1,
       expect.stringContaining(
-        `invalid-job: the job cannot run on Hadoop Streaming: its output is ${reason}`,
+        `invalid-job: the job cannot run on Hadoop Streaming: its output ${reason}`,
       ),
     ]);
   });
 
-  it("a value that is no number is told, and no zero", async () => {
+  it("a value that is not a number fails the task", async () => {
     const { code, error } = await runPart(streamingReduce, wordCount({ input }), "the\tone\n");
-    expect([code, error]).toEqual([1, expect.stringContaining('a value is no number: "one"')]);
+    expect([code, error]).toEqual([1, expect.stringContaining('a value is not a number: "one"')]);
   });
 
-  it("waits for a slow reader of stdout, and holds no more than it must", async () => {
-    let [most, written] = [0, 0];
+  it("a slow reader of stdout applies backpressure", async () => {
+    let most = 0;
+    let written = 0;
     const slow = new Writable({
       highWaterMark: 1_000,
       write: (chunk: Buffer, _, done) => {
@@ -287,7 +289,7 @@ describe("a job on Hadoop Streaming", () => {
     expect(most).toBeLessThan(3_000_000);
   });
 
-  it("a reader that is gone (EPIPE) ends it quietly", async () => {
+  it("a closed stdout (EPIPE) stops the task without a message", async () => {
     const gone = new Writable({
       write: (_, __, done) => done(Object.assign(new Error("write EPIPE"), { code: "EPIPE" })),
     });

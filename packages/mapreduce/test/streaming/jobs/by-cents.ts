@@ -5,10 +5,10 @@ import { byRanges } from "../../../src/job/partitioner.ts";
 import { defineJob, sortBy } from "../../../src/job/define-job.ts";
 import { textFiles } from "../../../src/output/text-files.ts";
 
-/** A total order of all parts together, and of one amount's merchants. */
+/** Sorts by amount across all partitions, and then by merchant. */
 export default defineJob<number, string, string>({
   name: "by cents",
-  input: csvFiles("what Hadoop gives it"),
+  input: csvFiles("unused"),
   key: uint,
   value: utf8,
   partition: byRanges(),

@@ -5,10 +5,10 @@ import { defineJob } from "../../../src/job/define-job.ts";
 import { textFiles } from "../../../src/output/text-files.ts";
 import { sum } from "../../../src/table/folds.ts";
 
-/** Of CSV with names of columns; its own partition puts the parts in the order of the alphabet. */
+/** Sums a CSV column by merchant, and partitions the merchants alphabetically. */
 export default defineJob<string, number, string>({
   name: "cents by merchant",
-  input: csvFiles("what Hadoop gives it"),
+  input: csvFiles("unused"),
   key: utf8,
   value: uint,
   partition: (merchant, partitions) =>

@@ -1,0 +1,173 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, describe, expect, it } from "vitest";
+import { csvFiles, customInput, defineMapJob, fixedRecords, type Input } from "../../src/index.ts";
+import { type Job, jsonLines, textFiles, textLines } from "../../src/index.ts";
+import { RecordView } from "../../src/job/record-view.ts";
+import { averageByKey, distinct, wordCount } from "../../src/jobs/index.ts";
+import { streamingMap } from "../../src/streaming/index.ts";
+import { echo } from "./jobs/catalog.ts";
+import { runPart } from "./run-part.ts";
+
+const directory = mkdtempSync(join(tmpdir(), "quorate-task-input-"));
+afterAll(() => rmSync(directory, { recursive: true }));
+const PATH = join(directory, "a file");
+
+const REMOTE = {
+  mapreduce_map_input_file: "hdfs://nn/file",
+  mapreduce_map_input_start: "0",
+  textinputformat_record_delimiter: "\n",
+};
+const WHOLE = { ...REMOTE, mapreduce_input_fileinputformat_split_minsize: "9223372036854775807" };
+
+/** Returns the bytes that Hadoop passes for a whole file when LF is the record delimiter. */
+function viaHadoop(file: Buffer): Buffer {
+  const bytes = file.toString("latin1").replace(/^\xef\xbb\xbf/, "");
+  return Buffer.from(bytes === "" || bytes.endsWith("\n") ? bytes : `${bytes}\n`, "latin1");
+}
+
+async function output(job: Job, stdin: Buffer | string, env = {}): Promise<string> {
+  const { code, out, error } = await runPart(streamingMap, job, stdin, env);
+  return code === 0 ? out.toString() : error;
+}
+
+async function readLocally(input: Input): Promise<string> {
+  const lines: string[] = [];
+  const record = new RecordView(PATH);
+  const { map } = echo(input).sources[0]!;
+  for (const split of await input.splits({ splitBytes: 1e9 })) {
+    for await (const batch of input.read(split, { maxRecordBytes: 1e6 })) {
+      record.useBatch(batch);
+      for (let index = 0; index < batch.count; index++) {
+        record.moveTo(index);
+        const write = (value: unknown): number => lines.push(`${JSON.stringify(value)}\n`);
+        map(record, write as never, { side: undefined, count() {} });
+      }
+    }
+  }
+  return lines.join("");
+}
+
+/** Each encoding has a character outside ASCII for `@`. 上 contains the byte of LF in UTF-16. */
+const ENCODINGS: readonly [name: string, encode: (text: string) => Buffer, option?: string][] = [
+  ["UTF-8", (text) => Buffer.from(text.replaceAll("@", "上"))],
+  ["UTF-8 with BOM", (text) => Buffer.from(`\ufeff${text.replaceAll("@", "上")}`)],
+  ["UTF-16LE", (text) => Buffer.from(`\ufeff${text.replaceAll("@", "上")}`, "utf16le")],
+  ["UTF-16BE", (text) => Buffer.from(`\ufeff${text.replaceAll("@", "上")}`, "utf16le").swap16()],
+  ["GB18030", (text) => Buffer.from(text.replaceAll("@", "\xc9\xcf"), "latin1"), "gb18030"],
+  ["Windows-1252", (text) => Buffer.from(text.replaceAll("@", "\xe9"), "latin1"), "windows-1252"],
+];
+
+describe("a mapper reads the same records as a local run", () => {
+  const text = 'Report,2026\ncity,total\n@,1\n"two\nlines",2\n\nOslo,@';
+  const texts = ["\n", "\r\n", "\r"].flatMap((end) =>
+    [text, `${text}\n`].map((each) => each.replaceAll("\n", end)),
+  );
+
+  it.each(ENCODINGS)("%s, with every line end", async (_, encode, encoding) => {
+    const options = encoding ? { encoding } : {};
+    for (const input of [textLines(PATH, options), csvFiles(PATH, { ...options, skipRows: 1 })]) {
+      for (const file of [...texts, ""].map(encode)) {
+        writeFileSync(PATH, file);
+        const job = echo(input);
+        const expected = await readLocally(input);
+        const split = (start: number, end: number): Promise<string> =>
+          output(job, "ignored\n", {
+            mapreduce_map_input_file: `file:${PATH}`,
+            mapreduce_map_input_start: String(start),
+            mapreduce_map_input_length: String(end - start),
+          });
+        const cut = Math.min(25, file.length);
+        const whole = { ...WHOLE, mapreduce_map_input_length: String(file.length) };
+        const gzip = { ...REMOTE, mapreduce_map_input_file: "hdfs://nn/file.gz" };
+        expect({
+          pipe: await output(job, file),
+          local: (await split(0, cut)) + (cut < file.length ? await split(cut, file.length) : ""),
+          remote: await output(job, viaHadoop(file), whole),
+          gzip: await output(job, viaHadoop(file), gzip),
+        }).toEqual({ pipe: expected, local: expected, remote: expected, gzip: expected });
+      }
+    }
+  });
+
+  it("skips blank JSON lines in every split", async () => {
+    const job = echo(jsonLines("unused"));
+    for (const env of [{}, REMOTE, { ...REMOTE, mapreduce_map_input_start: "99" }]) {
+      expect(await output(job, "1\n\n  \r\n2\n", env)).toBe('"1"\n"2"\n');
+    }
+  });
+
+  it("reads fixed-size records from a local file", async () => {
+    writeFileSync(PATH, "ab\ncd\r");
+    const env = { mapreduce_map_input_file: `file:${PATH}`, mapreduce_map_input_length: "6" };
+    const job = echo(fixedRecords("unused", { recordBytes: 2 }));
+    expect(await output(job, "", env)).toBe('"ab"\n"\\nc"\n"d\\r"\n');
+  });
+});
+
+describe("a mapper fails if Hadoop's lines could give other records", () => {
+  const text = textLines("unused");
+  const singleLine = csvFiles("unused", { multiline: false });
+  const large = { ...REMOTE, mapreduce_input_fileinputformat_split_minsize: "2000000" };
+  const marked = { ...WHOLE, mapreduce_map_input_length: "7" };
+  it.each<[string, Input, string | Buffer, object]>([
+    ["record.delimiter", text, "a\n", { mapreduce_map_input_file: "s3a://b/file" }],
+    ["utf-16le; use --whole-files", text, Buffer.from("\ufeffa", "utf16le"), REMOTE],
+    ["end with CR; use --whole-files", text, "a\rb\rc\rd\n", REMOTE],
+    ["its encoding is gbk", textLines("unused", { encoding: "gbk" }), "a\n", REMOTE],
+    ["remove the option", textLines("unused", { encoding: "gbk" }), "éa\n", marked],
+    ["quoted fields may contain newlines", csvFiles("unused"), "city\n", large],
+    ["minsize is below", singleLine, "city\n", REMOTE],
+    ["set the delimiter option", singleLine, "city;total\nRome;1\n", large],
+    ["file: URI", fixedRecords("unused", { recordBytes: 2 }), "a\n", WHOLE],
+    ["a custom input", customInput({ splits: () => [], async *read() {} }), "a\n", {}],
+    ["-inputformat", singleLine, "city\n", { mapred_input_format_class: "CombineTextInputFormat" }],
+  ])("%s", async (message, input, stdin, env) => {
+    const result = await runPart(streamingMap, echo(input), stdin, { ...env });
+    expect(result).toMatchObject({ code: 1, error: expect.stringContaining(message) });
+  });
+});
+
+describe("a mapper's output", () => {
+  const input = textLines("unused");
+
+  it("has nothing from a skipped record, which is counted", async () => {
+    const job = defineMapJob<string>({
+      name: "picky",
+      input,
+      map(record, write, { count }) {
+        write(record.text());
+        count("seen");
+        if (record.text() === "bad") throw new Error("rejected");
+      },
+      output: textFiles(),
+    });
+    const env = { quorate_skip_bad: "1" };
+    const { out, error } = await runPart(streamingMap, job, "a\nbad\nb\n", env);
+    expect(out.toString()).toBe("a\nb\n");
+    expect(error).toContain("reporter:counter:picky,seen,2\n");
+    expect(error).toContain("reporter:counter:Quorate,Bad records skipped,1\n");
+    expect(await output(job, "bad\nbad\n", env)).toContain("more than 1 bad records");
+    const key = (): string => "all";
+    const average = averageByKey({ input, key, value: (record) => Number(record.text()) });
+    expect(await output(average, "1\nbad\n", env)).toBe(await output(average, "1\n"));
+  });
+
+  it("is combined with quorate.map.combine", async () => {
+    const env = { quorate_map_combine: "true" };
+    expect(await output(wordCount({ input }), "b a b\nb\n", env)).toBe("b\t3\na\t1\n");
+    expect(await output(distinct({ input }), "a\t\n\na\t\n", env)).toBe("a\x0e)\t\n\t\n");
+  });
+
+  it("is rejected if Hadoop would change its line ends", async () => {
+    const job = defineMapJob<string>({
+      name: "return",
+      input,
+      map: (_, write) => write("a\rb"),
+      output: textFiles(),
+    });
+    const env = { ...REMOTE, stream_map_streamprocessor: "map" };
+    expect(await output(job, "a\n", env)).toContain("contains a CR");
+  });
+});
