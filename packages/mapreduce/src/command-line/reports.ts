@@ -105,7 +105,9 @@ function warnings(result: JobResult): string[] {
   const { skew, partitions, badRecords, output, failedAttempts, times } = result;
   const found: string[] = [];
   if (partitions > 0 && result.recordsIn > badRecords && result.pairs === 0) {
-    found.push("map emitted no pairs; it must call pairs.emit(key, value) instead of returning them");
+    found.push(
+      "map emitted no pairs; it must call pairs.emit(key, value) instead of returning them",
+    );
   }
   if (partitions > 1 && skew >= MIN_SKEW && times.reduce >= MIN_SKEWED_REDUCE_MS) {
     found.push(
@@ -114,7 +116,9 @@ function warnings(result: JobResult): string[] {
     );
   }
   if (badRecords > 0) {
-    found.push(`${formatCount(badRecords, "bad record")} skipped; see ${output}/_bad-records.jsonl`);
+    found.push(
+      `${formatCount(badRecords, "bad record")} skipped; see ${output}/_bad-records.jsonl`,
+    );
   }
   for (const step of result.previous ?? []) {
     if (step.badRecords === 0) continue;

@@ -62,7 +62,9 @@ function describeError(error: unknown): string {
 function jobFrames({ stack = "" }: Error, message: string): string[] {
   return stack.split("\n").filter((line) => {
     if (/^\s+at /.test(line)) {
-      return !/node:|<anonymous>|\/node_modules\/|\/(mapreduce|records)\/(bin|dist|src)\//.test(line);
+      return !/node:|<anonymous>|\/node_modules\/|\/(mapreduce|records)\/(bin|dist|src)\//.test(
+        line,
+      );
     }
     return line !== "" && !message.includes(line.replace(/^\w+( \[\w+\])?: /, ""));
   });

@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readdir } from "node:fs/promises";
 import { dirname, parse, resolve } from "node:path";
 import { messageOf } from "@quorate/runtime/options";
 import { planned } from "../executors/job-plan.ts";
@@ -61,7 +62,6 @@ export function formatCommand(groups: readonly (readonly string[])[]): string {
 
 /** Looks for the jar in `$HADOOP_HOME`, and where Amazon EMR and Dataproc install it. */
 async function findStreamingJar(isRequired: boolean): Promise<string> {
-  const { readdir } = await import("node:fs/promises");
   const home = process.env["HADOOP_HOME"];
   const directories = home ? [resolve(home, "share/hadoop/tools/lib")] : [];
   for (const directory of [...directories, "/usr/lib/hadoop", "/usr/lib/hadoop-mapreduce"]) {

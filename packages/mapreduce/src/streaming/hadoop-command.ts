@@ -1,5 +1,5 @@
 /** Builds the arguments of Hadoop Streaming for a packaged job. */
-import { basename, resolve } from "node:path";
+import { basename } from "node:path";
 import { pathToFileURL } from "node:url";
 import { ByteSink } from "../codec/bytes.ts";
 import type { Input } from "../input/input.ts";
@@ -105,8 +105,12 @@ export function hadoopArguments(job: Job, options: HadoopJobOptions): [string, s
   }
   // Hadoop splits a task's command at spaces, understands quotes, and has no escape character.
   if (node.includes('"')) invalid(`--node must not contain a double quote: ${node}`);
-  const task = (role: string): string => `${/[ ']/.test(node) ? `"${node}"` : node} ${TASK_FILE} ${role}`;
-  const shipped = [fileUri(bundle, TASK_FILE), ...files.map((file) => fileUri(file))];
+  const task = (role: string): string =>
+    `${/[ ']/.test(node) ? `"${node}"` : node} ${TASK_FILE} ${role}`;
+  const shipped = [
+    fileUri("--bundle", bundle, TASK_FILE),
+    ...files.map((file) => fileUri("--file", file)),
+  ];
   const allSettings = [
     `mapreduce.job.name=${job.name}`,
     ...Object.entries(settings).map(([name, value]) => `${name}=${value}`),
@@ -169,11 +173,15 @@ function shuffleSettings(job: Job): Record<string, string> {
   };
 }
 
-/** Returns an element of `-files`, which is a comma-separated list of URIs. */
-function fileUri(path: string, linkName = basename(path)): string {
-  const encode = (text: string): string =>
-    text.replace(/[,[\]^|]/g, (character) => encodeURIComponent(character));
-  return `${encode(pathToFileURL(resolve(path)).href)}#${encodeURIComponent(linkName)}`;
+/** Returns an element of `-files`. Hadoop parses it twice, so no escaping protects a character. */
+function fileUri(flag: string, path: string, linkName = basename(path)): string {
+  const absolute = decodeURIComponent(pathToFileURL(path).pathname);
+  const [character] = /[\s\p{Cc},#%?*"<>\\^`{|}[\]]/u.exec(absolute) ?? [];
+  if (character === undefined) return `file://${absolute}#${linkName}`;
+  invalid(
+    `Hadoop cannot copy ${absolute} to its tasks, because the path contains ` +
+      `${JSON.stringify(character)}; give ${flag} a path without that character`,
+  );
 }
 
 function invalid(message: string): never {

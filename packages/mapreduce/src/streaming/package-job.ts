@@ -75,7 +75,11 @@ const optionalImports: Plugin = {
   setup(build) {
     build.onResolve({ filter: /^[^./]/ }, async ({ path, kind, resolveDir, pluginData }) => {
       if (kind !== "dynamic-import" || pluginData === optionalImports) return undefined;
-      const { errors } = await build.resolve(path, { kind, resolveDir, pluginData: optionalImports });
+      const { errors } = await build.resolve(path, {
+        kind,
+        resolveDir,
+        pluginData: optionalImports,
+      });
       return errors.length > 0 ? { path, external: true } : undefined;
     });
   },

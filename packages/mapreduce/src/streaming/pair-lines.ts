@@ -128,8 +128,8 @@ export class FieldReader {
 }
 
 function parseNumber(bytes: Uint8Array, start: number, end: number): number {
-    const text = utf8Text(bytes, start, end);
-    const number = Number(text);
-    if (text.trim() !== "" && (!Number.isNaN(number) || text === "NaN")) return number;
-    throw new MapReduceError("bad-record", `a value is not a number: ${JSON.stringify(text)}`);
+  const text = utf8Text(bytes, start, end);
+  const number = Number(text);
+  if (text.trim() !== "" && (!Number.isNaN(number) || text === "NaN")) return number;
+  throw new MapReduceError("bad-record", `a value is not a number: ${JSON.stringify(text)}`);
 }

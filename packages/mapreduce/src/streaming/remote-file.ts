@@ -5,7 +5,8 @@
  * line. A task that gets a whole file undoes this and reads it like a local one.
  */
 import { isAscii } from "node:buffer";
-import { chunkSource, openText } from "@quorate/records";
+import { Readable } from "node:stream";
+import { chunkSource, compressionOf, openText } from "@quorate/records";
 import type { Input, RecordBatch } from "../input/input.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import type { JobConf } from "./job-conf.ts";
@@ -64,7 +65,10 @@ export async function* readRemoteFile(task: TaskInput): AsyncIterable<RecordBatc
   const stream = isWhole ? restoreFile(stdin, task) : checkPlainText(stdin, conf);
   // The input must not see the extension of a file that is already decompressed.
   const file = isCompressed ? `${conf.inputFile} (decompressed)` : conf.inputFile;
-  const batches = withColumns(input.read({ file, start: 0, end: null }, { ...options, stream }), task);
+  const batches = withColumns(
+    input.read({ file, start: 0, end: null }, { ...options, stream }),
+    task,
+  );
   yield* isWhole ? batches : checkFirstSplit(batches, task, USE_WHOLE_FILES);
 }
 
@@ -97,31 +101,31 @@ async function* checkPlainText(
   chunks: AsyncIterable<Uint8Array>,
   conf: JobConf,
 ): AsyncGenerator<Uint8Array> {
-  let head: Uint8Array[] | undefined = [];
+  const head: Uint8Array[] = [];
   let length = 0;
-  const check = async function* (pieces: Uint8Array[]): AsyncGenerator<Uint8Array> {
-    const replay = async function* (): AsyncGenerator<Uint8Array> {
-      yield* pieces;
-    };
-    const { compression, encoding, lineEnd, source } = await openText(chunkSource(replay()));
-    source.close();
-    if (compression !== "none") throw cannotSplit(conf, `it is compressed with ${compression}`);
-    if (encoding !== "utf-8") throw cannotSplit(conf, `its encoding is ${encoding}`);
-    if (lineEnd === "\r") throw cannotSplit(conf, "its lines end with CR");
-    yield* pieces;
-  };
   for await (const chunk of chunks) {
-    if (!head) {
+    if (length >= HEAD_BYTES) {
       yield chunk;
       continue;
     }
     head.push(chunk);
     length += chunk.length;
-    if (length < HEAD_BYTES) continue;
-    yield* check(head);
-    head = undefined;
+    if (length >= HEAD_BYTES) yield await checkHead(Buffer.concat(head), conf);
   }
-  if (head) yield* check(head);
+  if (length < HEAD_BYTES) yield await checkHead(Buffer.concat(head), conf);
+}
+
+async function checkHead(head: Buffer, conf: JobConf): Promise<Buffer> {
+  // A final LF may be Hadoop's, and must not hide that the lines end with CR.
+  const lineEndBytes = head.at(-1) !== LINE_FEED ? 0 : head.at(-2) === RETURN ? 2 : 1;
+  const bytes = chunkSource(Readable.from([head.subarray(0, head.length - lineEndBytes)]));
+  const compression = compressionOf(head);
+  if (compression !== "none") throw cannotSplit(conf, `it is compressed with ${compression}`);
+  const { encoding, lineEnd, source } = await openText(bytes);
+  source.close();
+  if (encoding !== "utf-8") throw cannotSplit(conf, `its encoding is ${encoding}`);
+  if (lineEnd === "\r") throw cannotSplit(conf, "its lines end with CR");
+  return head;
 }
 
 /** Yields the bytes of a whole file without the LF that Hadoop may have appended. */
@@ -158,7 +162,9 @@ async function* restoreFile(
 /** Infers what Hadoop changed in a compressed file, whose decompressed size is unknown. */
 class ContentClues {
   /** Undefined once the bytes are known not to be UTF-8. */
-  #decoder: InstanceType<typeof TextDecoder> | undefined = new TextDecoder("utf-8", { fatal: true });
+  #decoder: InstanceType<typeof TextDecoder> | undefined = new TextDecoder("utf-8", {
+    fatal: true,
+  });
   #isAscii = true;
   /** The last three bytes. */
   #tail: number[] = [];

@@ -74,9 +74,7 @@ describe("quorate-mapreduce run", () => {
     const chainArgs = args.map((arg) => (arg === WORDS ? chain : arg));
     const ran = await run(chainArgs);
     expect(ran.stderr).toMatch(/^map: .*^map 2: .*^reduce 3: /ms);
-    expect(ran.stdout).toMatch(
-      /step 1 of 3, word count: 2 records in, 8 out, .*\n  step 2 of 3, /,
-    );
+    expect(ran.stdout).toMatch(/step 1 of 3, word count: 2 records in, 8 out, .*\n  step 2 of 3, /);
     const plan = await run([...chainArgs, "--dry-run"]);
     expect(plan.stdout).toContain("then 2 jobs that read what it writes");
     const { stdout } = await run([...chainArgs, "--overwrite", "--json"]);

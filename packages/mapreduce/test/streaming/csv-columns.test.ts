@@ -23,11 +23,7 @@ const columns = { quorate_columns: "merchant,cents" };
 
 describe("a mapper knows the names of CSV columns", () => {
   it.each([
-    [
-      "from the header in the first split",
-      `merchant,cents\n${ROWS}`,
-      FIRST,
-    ],
+    ["from the header in the first split", `merchant,cents\n${ROWS}`, FIRST],
     ["from a header after a byte-order mark", `\ufeffmerchant,cents\n${ROWS}`, FIRST],
     ["from a header that equals the setting", `merchant,cents\n${ROWS}`, { ...FIRST, ...columns }],
     ["from the setting in a later split", ROWS, { ...LATER, ...columns }],
@@ -63,10 +59,7 @@ describe("a mapper knows the names of CSV columns", () => {
   it("a header that differs from the setting fails the task", async () => {
     const lines = `cents,merchant\n${ROWS}`;
     const { code, error } = await runPart(streamingMap, job(), lines, { ...FIRST, ...columns });
-    expect([code, error]).toEqual([
-      1,
-      expect.stringContaining("but quorate.columns is"),
-    ]);
+    expect([code, error]).toEqual([1, expect.stringContaining("but quorate.columns is")]);
   });
 
   it("a malformed header fails the task and names the file", async () => {

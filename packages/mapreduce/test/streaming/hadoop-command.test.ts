@@ -51,6 +51,7 @@ describe("the generated command", () => {
     ["one path for each", join, ["/in"]],
     ["two sources read /in", join, ["/in", "/in"]],
     ["multiline: false", echo(csvFiles("/in")), undefined, { columns: "a" }],
+    ["give --bundle a path without", text, undefined, { bundle: "/my jobs/a.mjs" }],
     ["conflicts", join, undefined, { define: ["stream.num.map.output.key.fields=1"] }],
   ])("is rejected with %j", (message, ...args) => {
     expect(() => command(...args)).toThrow(message);

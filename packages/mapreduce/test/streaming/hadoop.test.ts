@@ -85,7 +85,7 @@ describe.skipIf(hadoop.missing !== "")(`on real Hadoop${hadoop.missing}`, () => 
       mkdirSync(dirname(data(path)), { recursive: true });
       writeFileSync(data(path), contents);
     }
-    const bundle = join(directory, "it's a job, packaged.mjs");
+    const bundle = join(directory, "it's-packaged.mjs");
     writeFileSync(bundle, await packageJob(CATALOG, [btoa("m")]));
     const argumentFiles = CASES.map(({ job: name, scheme, without }, index) => {
       const job = catalog[name]!;
@@ -113,7 +113,11 @@ describe.skipIf(hadoop.missing !== "")(`on real Hadoop${hadoop.missing}`, () => 
 
   function readLines(output: string): string[] {
     const parts = readdirSync(output).filter((name) => name.startsWith("part-"));
-    return parts.sort().flatMap((name) => readFileSync(join(output, name), "utf8").split(/(?<=\n)/).filter(Boolean));
+    return parts.sort().flatMap((name) =>
+      readFileSync(join(output, name), "utf8")
+        .split(/(?<=\n)/)
+        .filter(Boolean),
+    );
   }
 
   async function runLocally(job: Job): Promise<string[]> {

@@ -195,7 +195,10 @@ describe("a job that is partitioned by ranges on Hadoop", () => {
     const gone = { ...env, quorate_ranges: "/nowhere" };
     const { error: other } = await runPart(streamingMap, byCents, csv, gone);
     expect(other).toContain("cannot read the key ranges from /nowhere");
-    const one = await runPart(streamingMap, byCents, csv, { ...SORTED, mapreduce_job_reduces: "1" });
+    const one = await runPart(streamingMap, byCents, csv, {
+      ...SORTED,
+      mapreduce_job_reduces: "1",
+    });
     expect(one.code).toBe(0); // A single partition needs no ranges.
   });
 });

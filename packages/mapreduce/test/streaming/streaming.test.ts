@@ -96,38 +96,34 @@ describe("a job on Hadoop Streaming", () => {
     },
   );
 
-  it(
-    "numeric keys sort numerically, and numeric values are exact",
-    { tags: "long" },
-    async () => {
-      await fc.assert(
-        fc.asyncProperty(fc.array(fc.double({ noNaN: true })), async (numbers) => {
-          const job = defineJob<number, number, string>({
-            name: "numbers",
-            input,
-            key: float64,
-            value: float64,
-            map: (record, pairs) => pairs.emit(Number(record.text()), Number(record.text())),
-            reduce: (key, values, write) => {
-              for (const value of values) write(`${key} ${value}`);
-            },
-            output: textFiles(),
-          });
-          const { out: mapped } = await runPart(
-            streamingMap,
-            job,
-            numbers.map((each) => `${each}\n`).join(""),
-          );
-          const { code, out } = await runPart(streamingReduce, job, sorted(mapped));
-          const expected = numbers.map((each) => each + 0).sort((one, other) => one - other);
-          expect([code, linesOf(out.toString())]).toEqual([
-            0,
-            expected.map((each) => `${each} ${each}`),
-          ]);
-        }),
-      );
-    },
-  );
+  it("numeric keys sort numerically, and numeric values are exact", { tags: "long" }, async () => {
+    await fc.assert(
+      fc.asyncProperty(fc.array(fc.double({ noNaN: true })), async (numbers) => {
+        const job = defineJob<number, number, string>({
+          name: "numbers",
+          input,
+          key: float64,
+          value: float64,
+          map: (record, pairs) => pairs.emit(Number(record.text()), Number(record.text())),
+          reduce: (key, values, write) => {
+            for (const value of values) write(`${key} ${value}`);
+          },
+          output: textFiles(),
+        });
+        const { out: mapped } = await runPart(
+          streamingMap,
+          job,
+          numbers.map((each) => `${each}\n`).join(""),
+        );
+        const { code, out } = await runPart(streamingReduce, job, sorted(mapped));
+        const expected = numbers.map((each) => each + 0).sort((one, other) => one - other);
+        expect([code, linesOf(out.toString())]).toEqual([
+          0,
+          expected.map((each) => `${each} ${each}`),
+        ]);
+      }),
+    );
+  });
 
   it("with a secondary sort, lines sorted by two fields give the values in their order", async () => {
     const job = defineJob<string, number, unknown>({
@@ -233,7 +229,9 @@ describe("a job on Hadoop Streaming", () => {
     const env = { mapreduce_map_input_file: "/data/a" };
     const { code, error } = await runPart(streamingMap, job, "good\nbad\n", env);
     expect(code).toBe(1);
-    expect(error).toContain("bad-record: map threw RangeError: no such thing (/data/a, line 2, byte 5)");
+    expect(error).toContain(
+      "bad-record: map threw RangeError: no such thing (/data/a, line 2, byte 5)",
+    );
   });
 
   it.each([
