@@ -3,7 +3,7 @@
  * or a shell passes to the mapper. Such CSV has no header, so its columns come from a setting:
  * `quorate.columns`, or `quorate.columns.N` for source N.
  */
-import { chunkSource, csvFields, readBatches } from "@quorate/records";
+import { chunkSource, csvColumnNames, csvFields, readBatches } from "@quorate/records";
 import { messageOf } from "@quorate/runtime/options";
 import type { CsvFormat, RecordBatch } from "../input/input.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
@@ -120,4 +120,3 @@ function startsWithHeader({ bytes, starts, ends }: RecordBatch, csv: CsvFormat):
 function areEqual(left: readonly string[], right: readonly string[]): boolean {
   return left.length === right.length && left.every((name, index) => name === right[index]);
 }
-const csvColumnNames = (x: readonly string[]) => x; // TEMP

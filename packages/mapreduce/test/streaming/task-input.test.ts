@@ -136,9 +136,9 @@ describe("a mapper's output", () => {
     const job = defineMapJob<string>({
       name: "picky",
       input,
-      map(record, write, { count }) {
+      map(record, write, context) {
         write(record.text());
-        count("seen");
+        context.count("seen");
         if (record.text() === "bad") throw new Error("rejected");
       },
       output: textFiles(),
