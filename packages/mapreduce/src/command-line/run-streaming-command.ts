@@ -1,3 +1,4 @@
+import { Console } from "node:console";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { loadJobModule } from "../executors/job-reference.ts";
@@ -53,8 +54,13 @@ export async function runRole(role: string, job: Job, settings: Environment): Pr
   process.exitCode = await part(job, stdin, stdout, stderr, { ...env, ...settings });
 }
 
-/** @throws {MapReduceError} `invalid-job` if the module cannot be loaded or exports a chain. */
+/**
+ * Loads a job, and redirects `console` to standard error, because programs parse standard output.
+ *
+ * @throws {MapReduceError} `invalid-job` if the module cannot be loaded or exports a chain.
+ */
 export async function loadSingleJob(path: string): Promise<Job> {
+  globalThis.console = new Console(process.stderr);
   let job: Job | Chain;
   try {
     job = await loadJobModule(pathToFileURL(resolve(path)).href);

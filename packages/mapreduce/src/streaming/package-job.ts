@@ -16,6 +16,9 @@ globalThis.require ??= quorateCreateRequire(import.meta.url);
 globalThis.__filename ??= quorateFileURLToPath(import.meta.url);
 globalThis.__dirname ??= quorateFileURLToPath(new URL(".", import.meta.url));`;
 
+/** Runs before the job's modules, whose log messages would otherwise become records. */
+const LOG_TO_STDERR = "\nglobalThis.console = new console.Console(process.stderr);";
+
 /** The packages that only the command line uses, to load and to package a job. */
 const NOT_FOR_TASKS = ["jiti", "esbuild"];
 
@@ -49,7 +52,7 @@ export async function packageJob(
       target: "node20",
       conditions: isSource ? ["@quorate/source"] : [],
       external: NOT_FOR_TASKS,
-      banner: { js: BUNDLE_HEADER + COMMONJS_GLOBALS },
+      banner: { js: BUNDLE_HEADER + COMMONJS_GLOBALS + LOG_TO_STDERR },
       plugins: [optionalImports],
       logLevel: "silent",
     });

@@ -52,5 +52,8 @@ export const catalog: Readonly<Record<string, Job>> = {
   utf16: echo(textLines("spreadsheets/utf-16le.csv")),
 };
 
+// In a task, this message must not become a record.
+if (process.env["test_job"]) console.log("loaded");
+
 /** Hadoop passes the setting `test.job` as this variable. */
 export default catalog[process.env["test_job"] ?? "sortRecords"] as Job;

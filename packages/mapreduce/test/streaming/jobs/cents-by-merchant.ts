@@ -5,6 +5,8 @@ import { defineJob } from "../../../src/job/define-job.ts";
 import { textFiles } from "../../../src/output/text-files.ts";
 import { sum } from "../../../src/table/folds.ts";
 
+console.log("This message must not become a record.");
+
 /** Sums a CSV column by merchant, and partitions the merchants alphabetically. */
 export default defineJob<string, number, string>({
   name: "cents by merchant",
