@@ -22,44 +22,44 @@ import { type ExchangeEdge, Wiring } from "./core/wiring.ts";
 import type { Graph, GraphNode } from "./graph.ts";
 import type { JobOptions } from "./job.ts";
 
-/** An operator that stopped in the middle of firing its timers. */
+/** An operator that backpressure interrupted while it was firing timers. */
 export interface Stopped {
   readonly flow: Flow;
-  /** Holds what comes to it. */
+  /** Pauses the operator's input. */
   readonly backpressure: Backpressure;
   readonly resume: () => boolean;
 }
 
-/** Rows that are told when the layer that was made of them is kept. */
+/** Rows that must be notified when the checkpoint with their layer is stored. */
 export type KeptRows = Pick<PagedRows<never>, "kept">;
 
-/** What a job is told by its parts. */
+/** Callbacks from the operators to their job. */
 export interface JobHooks {
-  /** A barrier came to an end of the chains. */
+  /** Called when a barrier reaches the end of a chain. */
   readonly onBarrier: () => void;
   readonly keep: (id: string, layer: OperatorLayer) => void;
   readonly keepPieces: (id: string, pieces: LayerPieces, rows: KeptRows | undefined) => void;
   readonly stop: (stopped: Stopped) => void;
-  /** There is something that `resume` can do. */
+  /** Called when `resume` has work to do. */
   readonly wake: () => void;
   readonly place: () => RecordPlace | undefined;
 }
 
-/** Makes one subtask of each operator of a graph, and joins them. */
+/** Creates one instance of each operator of a graph and connects them. */
 export class JobParts {
   readonly time: TickedTime;
   readonly sources: Map<string, SourceInput<unknown>> = new Map();
   readonly sinks: Map<string, SinkBuffer<unknown>> = new Map();
   readonly outputs: ExchangeOutput[] = [];
   readonly gates: ExchangeGate[] = [];
-  /** In the order of the graph. */
+  /** Operators that emit asynchronously, in graph order. */
   readonly deferred: { readonly flow: Flow; readonly deferred: Deferred }[] = [];
   readonly counters: Map<string, OperatorCounter> = new Map();
   /** Why each operator dropped its first invalid or skipped record, by operator ID. */
   readonly dropReasons: Map<string, string> = new Map();
-  /** What is to be done before the first record comes. */
+  /** State that must be loaded before the first record. */
   readonly restoring: Filling[] = [];
-  /** How many ends the chains have. */
+  /** Number of chain ends: sinks, exchange outputs and operators that nothing reads. */
   ends = 0;
   readonly #graph: Graph;
   readonly #options: JobOptions;
@@ -84,7 +84,7 @@ export class JobParts {
     const { subtask = 0, subtasks = 1, keyGroups, codec } = options;
     this.#state = options.state?.open({ subtask, subtasks, keyGroups, codec });
     try {
-      this.#make();
+      this.#createOperators();
       this.#state?.opened();
     } catch (error) {
       void this.close();
@@ -93,13 +93,13 @@ export class JobParts {
     this.time.startInGraphOrder();
   }
 
-  /** Gives files back that state is in. */
+  /** Closes the state backend's files. */
   async close(): Promise<void> {
     await this.#state?.close();
   }
 
-  /** Readers first: each operator is made with the channel to them. */
-  #make(): void {
+  /** Creates the operators in reverse order, because each needs the channel to its readers. */
+  #createOperators(): void {
     const readers = this.#graph.map((): Reader[] => []);
     const sources: [string, SourceInput<unknown>][] = [];
     const sinks: [string, SinkBuffer<unknown>][] = [];
@@ -117,7 +117,7 @@ export class JobParts {
       } else {
         channels = this.#operator(node, at, outputs);
       }
-      // Of two inputs of one reader, the first hears first.
+      // If one stream feeds two inputs of a reader, the first input receives each event first.
       for (let input = node.inputs.length - 1; input >= 0; input--) {
         const { from, tag } = node.inputs[input] as GraphNode["inputs"][number];
         const channel = this.#exchanged(at, input, channels[input] as Channel<unknown>);
@@ -158,7 +158,7 @@ export class JobParts {
     return buffer;
   }
 
-  /** What its inputs are fed through. */
+  /** Creates an operator and returns the channels that feed its inputs. */
   #operator(
     node: GraphNode & { role: "operator" },
     at: number,
@@ -205,7 +205,7 @@ export class JobParts {
     const backpressure = this.#wiring.backpressureOn(at);
     const state = this.#state;
     const context: OperatorContext = {
-      ...this.#placeOf(id),
+      ...this.#checkpointContextOf(id),
       id,
       isNamed: id !== `${this.#graph[at]?.kind}-${at}`,
       keyGroups,
@@ -222,13 +222,13 @@ export class JobParts {
       },
       countLate: (tag) => counter.countLate(tag !== undefined && context.isRead(tag)),
       isRead: ({ name }) => outputs.isRead(name),
-      observe: (look) => void (counter.look = look),
+      observe: (measure) => void (counter.look = measure),
       stop: (resume) => {
         backpressure.set(true);
         this.#hooks.stop({ flow, backpressure, resume });
       },
       defer: (deferred) => {
-        // Readers are made first.
+        // Operators are created in reverse order.
         this.deferred.unshift({ flow, deferred });
         return {
           hold: (isOn) => backpressure.set(isOn),
@@ -241,7 +241,9 @@ export class JobParts {
     return context;
   }
 
-  #placeOf(id: string): Pick<OperatorContext, "subtask" | "subtasks" | "restored" | "keep"> {
+  #checkpointContextOf(
+    id: string,
+  ): Pick<OperatorContext, "subtask" | "subtasks" | "restored" | "keep"> {
     const { subtask = 0, subtasks = 1, keyGroups, restored = [] } = this.#options;
     return {
       subtask,
@@ -254,13 +256,16 @@ export class JobParts {
     };
   }
 
-  /** What feeds an input: the end of its edge that the writer has. */
+  /** Returns the channel that upstream writes to: `channel`, or an exchange that leads to it. */
   #exchanged(at: number, input: number, channel: Channel<unknown>): Channel<unknown> {
     const number = this.#wiring.edge(at, input);
     const edge = this.#wiring.edges[number];
     const { exchange, codec } = this.#options;
     if (!edge || !exchange) return channel;
-    const context = { ...this.#placeOf(gateId((this.#graph[at] as GraphNode).id, input)), codec };
+    const context = {
+      ...this.#checkpointContextOf(gateId((this.#graph[at] as GraphNode).id, input)),
+      codec,
+    };
     this.gates[number] = new ExchangeGate(context, edge.gate, channel, (writer) =>
       exchange.onForwarded(number, writer),
     );
@@ -288,5 +293,5 @@ export class JobParts {
   }
 }
 
-/** Records after which a sink's buffer holds what feeds it. */
+/** Default number of buffered records at which a sink applies backpressure. */
 const SINK_RECORDS = 8192;

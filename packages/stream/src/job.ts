@@ -26,62 +26,64 @@ export interface JobOptions {
   readonly keyGroups: number;
   /** Processing time at the start. */
   readonly nowMs: number;
-  /** The layers of the checkpoint to go on from, oldest first. */
+  /** The layers of the checkpoint to resume from, oldest first. */
   readonly restored?: readonly StoredLayer[];
-  /** Operators of the checkpoint that the pipeline has no more. @default none */
+  /** IDs of removed operators whose state may be discarded. @default none */
   readonly allowDropped?: readonly string[];
-  /** @default 0 of 1 */
+  /** Index of this subtask among `subtasks`. @default 0 of 1 */
   readonly subtask?: number;
   readonly subtasks?: number;
-  /** Records after which a sink's buffer holds what feeds it. @default 8192 */
+  /** Number of buffered records at which a sink applies backpressure. @default 8192 */
   readonly sinkRecords?: number;
   /** Counts each operator's records, and names it in errors. @default false */
   readonly isObserved?: boolean;
   /** @default "fail" */
   readonly onError?: ErrorPolicy;
-  /** Of what `encode` encodes at a time. */
+  /** Limits on the work of one `encode` call. */
   readonly pieces?: PieceLimits;
-  /** Where keyed state is. @default in memory */
+  /** The backend for keyed state. @default in memory */
   readonly state?: StateBackend | undefined;
-  /** Something that was waited for is there: there is work to do. */
+  /** Called when an awaited batch or asynchronous result has arrived. */
   readonly onReady?: () => void;
-  /** Of several subtasks. */
+  /** Required if there are several subtasks. */
   readonly exchange?: ExchangeOptions;
 }
 
-/** How batches go to other subtasks; edges are numbered in the order of their readers. */
+/**
+ * Options for sending batches to other subtasks. Edges are numbered in the order of their readers.
+ */
 export interface ExchangeOptions {
-  /** Records after which a batch is sent. */
+  /** Number of records at which a batch is sent. */
   readonly batchRecords: number;
-  /** Batches of an edge from one subtask to another that may be on their way. */
+  /** Maximum number of batches in flight per edge and pair of subtasks. */
   readonly credits: number;
   readonly send: (edge: number, target: number, batch: ExchangeBatch) => void;
-  /** A batch of `writer` was forwarded: it may send another. */
+  /** Called when a batch from `writer` has been processed, so that it may send another. */
   readonly onForwarded: (edge: number, writer: number) => void;
 }
 
 /**
- * A graph fused into chains of calls: one subtask of each operator, synchronous, without clock or
- * I/O. Whoever drives it pushes batches into `sources` and `gates`, drains `sinks`, ticks, and calls
- * `resume` when something has room again.
+ * One subtask of every operator in a graph, fused into chains of function calls. A job is
+ * synchronous and has no clock or I/O. Its driver pushes batches into `sources` and `gates`, drains
+ * `sinks`, calls `tick`, and calls `resume` when backpressure ends.
  */
 export class Job {
   readonly sources: ReadonlyMap<string, SourceInput<unknown>>;
   readonly sinks: ReadonlyMap<string, SinkBuffer<unknown>>;
-  /** By the number of their edge; none in one subtask. */
+  /** Exchange outputs by edge number. Empty if there is only one subtask. */
   readonly outputs: readonly ExchangeOutput[];
   readonly gates: readonly ExchangeGate[];
   readonly #parts: JobParts;
   readonly #stopped: Stopped[] = [];
   #pushing: SourceInput<unknown> | undefined;
   #layer = new Map<string, OperatorLayer>();
-  /** What is still to be encoded of it, by operator. */
+  /** The parts of `#layer` that are not fully encoded yet, by operator. */
   readonly #encoding = new Map<string, LayerPieces>();
-  /** Whose layers are not in a checkpoint that is kept, by operator. */
-  readonly #unkept = new Map<string, KeptRows>();
-  /** What follows from their being kept. */
+  /** Rows whose last layer is not in a stored checkpoint yet, by operator. */
+  readonly #unstored = new Map<string, KeptRows>();
+  /** Work that the state backend does after a checkpoint is stored. */
   readonly #settling: Generator<undefined, void>[] = [];
-  /** How many ends of the chains have had the barrier. */
+  /** Number of chain ends that the current barrier has reached. */
   #arrived = 0;
 
   /** @throws {StreamError} `invalid-graph`, `incompatible-state` */
@@ -91,7 +93,7 @@ export class Job {
       onBarrier: () => void this.#arrived++,
       keep: (id, layer) => void this.#layer.set(id, layer),
       keepPieces: (id, pieces, rows) => {
-        if (rows) this.#unkept.set(id, rows);
+        if (rows) this.#unstored.set(id, rows);
         this.#encodeFirst(id, pieces);
       },
       stop: (stopped) => void this.#stopped.push(stopped),
@@ -105,39 +107,40 @@ export class Job {
     this.gates = gates;
   }
 
-  /** Resolves when all state is there: before, nothing may be pushed. */
+  /** Resolves when all state is loaded. Nothing may be pushed before that. */
   async restored(): Promise<void> {
-    // By turns: those whose rows are in one log read it together.
-    let all = this.#parts.restoring.splice(0).map((filling) => {
+    // Round-robin, so that operators whose rows share a log read it in one pass.
+    let pending = this.#parts.restoring.splice(0).map((filling) => {
       return { filling, wanted: filling.next() };
     });
-    while (all.length > 0) {
-      for (const one of all) {
-        if (!one.wanted.done) one.wanted = one.filling.next(await one.wanted.value.read());
+    while (pending.length > 0) {
+      for (const operator of pending) {
+        if (!operator.wanted.done)
+          operator.wanted = operator.filling.next(await operator.wanted.value.read());
       }
-      all = all.filter(({ wanted }) => !wanted.done);
+      pending = pending.filter(({ wanted }) => !wanted.done);
     }
   }
 
-  /** All sources have ended, and all that came from other subtasks, and nothing waits inside. */
+  /** Whether all sources and gates have ended and no operator has pending work. */
   get isEnded(): boolean {
     for (const source of this.sources.values()) if (!source.isEnded) return false;
     if (this.isDeferring) return false;
     return this.#stopped.length === 0 && this.gates.every((gate) => gate.isEnded);
   }
 
-  /** Nothing stands still in its middle: a barrier may be sent, and overtakes nothing. */
+  /** Whether no batch or timer run is half done, so that a barrier would overtake nothing. */
   get isBetweenBatches(): boolean {
     for (const source of this.sources.values()) if (source.isBusy) return false;
     return this.#stopped.length === 0;
   }
 
-  /** Records wait in operators for what is outside of the chains. */
+  /** Whether records are waiting for asynchronous calls. */
   get isDeferring(): boolean {
     return this.#parts.deferred.some(({ deferred }) => deferred.size > 0);
   }
 
-  /** By operator. Records of operators are counted only if the job is observed. */
+  /** Returns the counters by operator. Only an observed job counts every operator's records. */
   counts(): ReadonlyMap<string, OperatorCounts> {
     return new Map([...this.#parts.counters].map(([id, counter]) => [id, counter.counts()]));
   }
@@ -152,7 +155,7 @@ export class Job {
     return dropped;
   }
 
-  /** Processing time moves on, never back; timers and idle sources that are due follow at once. */
+  /** Advances processing time, never backwards. Due timers and idle timeouts fire immediately. */
   tick(nowMs: number): void {
     this.#parts.time.tick(nowMs);
   }
@@ -176,9 +179,10 @@ export class Job {
   }
 
   /**
-   * Goes on with what had stopped in its middle or is complete now, as far as there is room. Whether
-   * anything was handed on that had been complete.
+   * Continues interrupted work and emits completed asynchronous results, as far as
+   * backpressure allows.
    *
+   * @returns Whether an asynchronous result was emitted.
    * @throws {StreamError} `record-failed`
    */
   resume(): boolean {
@@ -199,20 +203,20 @@ export class Job {
     return isFlushed;
   }
 
-  /** Sends a barrier from all sources, `isBetweenBatches`. */
+  /** Sends a barrier from all sources. Call it only while `isBetweenBatches`. */
   barrier(id: number): void {
     for (const source of this.sources.values()) source.barrier(id);
   }
 
-  /** The checkpoint whose layer was taken last is kept; in a log, before that position. */
+  /** Reports that the last layer taken is stored. `position` is where it ends in a changelog. */
   kept(position?: string): void {
-    for (const rows of this.#unkept.values()) this.#settling.push(rows.kept(position));
-    this.#unkept.clear();
+    for (const rows of this.#unstored.values()) this.#settling.push(rows.kept(position));
+    this.#unstored.clear();
   }
 
   /**
-   * Encodes one more piece of what was frozen at the barrier, or settles one of what is kept; false if
-   * nothing is left.
+   * Does one piece of checkpoint work: encoding rows that the barrier froze, or the state backend's
+   * work after a stored checkpoint. Returns false if there is none left.
    */
   encode(): boolean {
     const [settling] = this.#settling;
@@ -229,7 +233,7 @@ export class Job {
     return false;
   }
 
-  /** At the barrier itself, with which a small layer is complete. */
+  /** Encodes the first piece at the barrier, which completes a small layer. */
   #encodeFirst(id: string, pieces: LayerPieces): void {
     const { done, value } = pieces.next();
     if (done) this.#layer.set(id, value);
@@ -237,8 +241,8 @@ export class Job {
   }
 
   /**
-   * What changed since the last checkpoint, as it was at the barrier, once that has come to all ends of
-   * the chains and all is encoded; undefined before.
+   * Returns the changes between the previous barrier and this one. Returns `undefined` until the
+   * barrier has reached every chain end and everything is encoded.
    */
   takeLayer(id: number): CheckpointLayer | undefined {
     if (this.#arrived < this.#parts.ends || this.#encoding.size > 0) return undefined;
@@ -248,12 +252,12 @@ export class Job {
     return { id, operators };
   }
 
-  /** A barrier through a job that is alone, whose sinks have been drained. */
+  /** Takes a checkpoint synchronously. The job must be the only subtask, with drained sinks. */
   checkpoint(id: number): CheckpointLayer {
     this.barrier(id);
     while (this.encode());
     const layer = this.takeLayer(id);
-    if (!layer) throw new Error(`barrier ${id} did not come through`);
+    if (!layer) throw new Error(`barrier ${id} did not reach the end of every chain`);
     for (const sink of this.sinks.values()) sink.prepared();
     return layer;
   }

@@ -1,48 +1,50 @@
 import type { StoredLayer } from "../core/state/layer.ts";
 import type { Checkpoint, StoredCheckpoint } from "./checkpoint.ts";
 
-/** A checkpoint to be kept: what it adds to the one that it builds on. */
+/** A checkpoint to store, as the changes since the checkpoint that it builds on. */
 export interface NewCheckpoint {
   readonly id: number;
-  /** Id of the kept checkpoint whose layers come before; undefined: there are none. */
+  /** ID of the stored checkpoint whose layers precede these, or `undefined` if there is none. */
   readonly base: number | undefined;
-  /** Oldest first. */
+  /** The new layers, oldest first. */
   readonly layers: readonly StoredLayer[];
   readonly transactions: ReadonlyMap<string, readonly unknown[]>;
 }
 
 /**
- * Where checkpoints are kept, for one run at a time. Ids rise within a run and from one run to the
- * next, with gaps.
+ * Stores the checkpoints of one run at a time. IDs increase within a run and across runs,
+ * and may have gaps.
  */
 export interface CheckpointStore {
   /**
-   * Keeps the store for one run: called before all else, given back when the run has ended. Without it
-   * two runs are not kept apart.
+   * Locks the store. A run calls this first and disposes of the result when it ends. Without this
+   * method, nothing prevents two runs from using the store concurrently.
    *
    * @throws {StreamError} `in-use`
    */
   acquire?(): Promise<AsyncDisposable>;
   /**
-   * The newest checkpoint, or undefined if none was ever kept. One that was not kept in full is passed
-   * over if nothing was committed against it.
+   * Returns the newest checkpoint, or `undefined` if there is none. An incomplete or corrupt
+   * checkpoint is skipped, unless sinks may have committed its transactions.
    *
    * @throws {StreamError} `damaged-checkpoint`
    */
   latest(): Promise<Checkpoint | undefined>;
   /**
-   * As `latest`, but rows are read when they are needed, before the next call: for state that is larger
-   * than memory. `verify`: all are read once, so that a damaged checkpoint is passed over as `latest`
-   * does; else what is damaged is found when it is read, and the caller asks again.
+   * Same as `latest`, but reads rows on demand, for state that is larger than memory. The result is
+   * valid until the next call.
+   *
+   * @param verify Reads all rows once, so that a corrupt checkpoint is skipped. Without it,
+   * corruption is found when the rows are read, and the caller then calls again with `verify`.
    */
   open?(verify: boolean): Promise<StoredCheckpoint | undefined>;
-  /** When it resolves, the checkpoint outlives a crash of the machine. */
+  /** Stores a checkpoint. Once this resolves, the checkpoint survives a crash of the machine. */
   save(checkpoint: NewCheckpoint): Promise<SavedCheckpoint>;
-  /** Sinks are about to commit the transactions of this one: nothing may go back behind it any more. */
+  /** Records that sinks are about to commit this checkpoint, which rules out all older ones. */
   committing(id: number): Promise<void>;
 }
 
 export interface SavedCheckpoint {
-  /** What it added, in bytes. */
+  /** Number of bytes that the checkpoint added. */
   readonly bytes: number;
 }

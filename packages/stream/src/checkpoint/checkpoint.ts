@@ -1,15 +1,15 @@
 import type { CheckpointLayer, StoredLayer } from "../core/state/layer.ts";
 
-/** What a checkpoint is once it is kept: from it a job goes on after a crash. */
+/** A stored checkpoint, from which a run resumes after a crash. */
 export interface Checkpoint {
   readonly id: number;
-  /** Of this and the checkpoints before, oldest first. */
+  /** The layers of this checkpoint and of the earlier ones, oldest first. */
   readonly layers: readonly CheckpointLayer[];
-  /** The transactions that the writers of each sink had prepared, by the sink's id. */
+  /** The prepared transactions, by sink ID. */
   readonly transactions: ReadonlyMap<string, readonly unknown[]>;
 }
 
-/** A checkpoint whose rows are read when they are needed. */
+/** A checkpoint whose rows are read on demand. */
 export interface StoredCheckpoint extends Omit<Checkpoint, "layers"> {
   readonly layers: readonly StoredLayer[];
 }

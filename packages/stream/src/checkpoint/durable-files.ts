@@ -1,12 +1,12 @@
 import { type FileSystem, FileSystemError } from "@quorate/runtime";
 
-/** Bytes that are written at once. */
+/** Small parts are combined into writes of up to this size. */
 const CHUNK_BYTES = 2 ** 20;
 export const UNFINISHED = ".unfinished";
 
 /**
- * Writes a file under another name, makes its bytes durable, and only then gives it its own: under
- * that it is whole or not there. The name itself is durable once the folder is synced.
+ * Writes a file atomically: under a temporary name, then synced, then renamed. The new name is
+ * durable once the caller has synced the directory.
  */
 export async function writeWhole(
   fileSystem: FileSystem,
@@ -14,7 +14,7 @@ export async function writeWhole(
   parts: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
 ): Promise<void> {
   const unfinished = `${path}${UNFINISHED}`;
-  await removeIfThere(fileSystem, unfinished);
+  await removeIfExists(fileSystem, unfinished);
   const file = await fileSystem.open(unfinished, { create: "new" });
   try {
     let position = 0;
@@ -29,7 +29,7 @@ export async function writeWhole(
   await fileSystem.rename(unfinished, path);
 }
 
-/** All of a file; undefined if there is none. */
+/** Reads a whole file. Returns `undefined` if it does not exist. */
 export async function readWhole(
   fileSystem: FileSystem,
   path: string,
@@ -38,8 +38,8 @@ export async function readWhole(
 }
 
 /**
- * Bytes of a file, as many as there are, from the position on that its size leads to (from its beginning,
- * if that is below 0); undefined if there is no file.
+ * Reads up to `length` bytes, starting at the position that `from` computes from the file's size. A
+ * negative position counts as 0. Returns `undefined` if the file does not exist.
  */
 export async function readPart(
   fileSystem: FileSystem,
@@ -64,7 +64,7 @@ export async function readPart(
   }
 }
 
-export async function removeIfThere(fileSystem: FileSystem, path: string): Promise<void> {
+export async function removeIfExists(fileSystem: FileSystem, path: string): Promise<void> {
   try {
     await fileSystem.remove(path);
   } catch (error) {
@@ -76,7 +76,7 @@ function isNotFound(error: unknown): boolean {
   return error instanceof FileSystemError && error.code === "not-found";
 }
 
-/** Small parts together, large ones in pieces of their own. */
+/** Concatenates small parts, and passes large ones through without copying. */
 async function* inChunks(
   parts: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {

@@ -7,7 +7,7 @@ import { StreamError, validate } from "../stream-error.ts";
 import { v8Codec } from "../v8-codec.ts";
 import type { Checkpoint, StoredCheckpoint } from "./checkpoint.ts";
 import type { CheckpointStore, NewCheckpoint, SavedCheckpoint } from "./checkpoint-store.ts";
-import { readWhole, removeIfThere, UNFINISHED, writeWhole } from "./durable-files.ts";
+import { readWhole, removeIfExists, UNFINISHED, writeWhole } from "./durable-files.ts";
 import { encodeLayer, isWhole, openLayer } from "./layer-file.ts";
 import { mergeLayers } from "./merge-keyed.ts";
 import { MAX_LAYERS, mergeFrom } from "./merge-rule.ts";
@@ -20,27 +20,31 @@ import {
 import { readIfWhole } from "./read-layers.ts";
 import { CODEC, FILE_SYSTEM } from "./storage-rules.ts";
 
+/** Options for `fileCheckpoints`. */
 export interface FileCheckpointsOptions {
-  /** Made if it is not there. For one run at a time: a second one on the same machine is refused. */
+  /** The directory. It is created if missing, and locked against other runs on this machine. */
   readonly dir: string;
-  /** How many checkpoints are kept, at least 1. @default 3 */
+  /** Number of checkpoints to retain, at least 1. @default 3 */
   readonly retain?: number;
   /**
-   * Layers from which on the newer ones are merged, so that a restore reads at most so many files, and
-   * at most twice the state. At least 2. @default 12
+   * Number of layers at which the newer ones are merged, at least 2. A restore then reads at most
+   * this many files and about twice the size of the state.
+   *
+   * @default 12
    */
   readonly maxLayers?: number;
-  /** The run's, if it has one of its own. @default V8's structured clone */
+  /** The run's `codec`, if it has one. @default V8's structured clone */
   readonly codec?: StateCodec;
-  /** @default the system's */
+  /** The file system to use. @default the real one */
   readonly fileSystem?: FileSystem;
   /**
-   * Takes the folder for a run; rejects with a `FileSystemError` of code `in-use` if another has it.
+   * Locks the directory. It must reject with the `FileSystemError` code `in-use` if it is taken.
    *
-   * @default lockFolder of @quorate/runtime/folder-lock; none for a `fileSystem` that is not the system's
+   * @default `lockFolder` from `@quorate/runtime/folder-lock`, or no lock with a
+   * custom `fileSystem`
    */
   readonly lock?: (dir: string) => Promise<AsyncDisposable>;
-  /** Lets others on this thread have their turn while layers are merged. @default a turn of the event loop */
+  /** Yields to other work while layers are merged. @default one turn of the event loop */
   readonly giveWay?: () => Promise<void>;
 }
 
@@ -55,8 +59,9 @@ const RULES: OptionRules<FileCheckpointsOptions> = {
 };
 
 /**
- * Checkpoints as files: of each what changed since the one before (a layer), and a manifest that names
- * its layers and transactions. All have checksums and are durable before `save` resolves.
+ * Stores checkpoints in a directory. Each consists of a layer file with the changes since the
+ * previous checkpoint, and a manifest that lists its layers and transactions. Both have checksums
+ * and are durable before `save` resolves.
  *
  * @throws {StreamError} `invalid-option`
  */
@@ -78,10 +83,10 @@ type CheckedOptions = Required<Omit<FileCheckpointsOptions, "giveWay" | "lock">>
 
 class FileCheckpoints implements CheckpointStore {
   readonly #options: CheckedOptions;
-  /** Those that are kept, as far as they were saved or read here. */
+  /** Cache of the retained manifests that this store has written or read. */
   readonly #manifests = new Map<number, Manifest>();
-  #isDirMade = false;
-  /** Settles with what is being written. */
+  #hasDirectory = false;
+  /** Operations in progress, all of which can change the directory. */
   readonly #inFlight = new Set<Promise<unknown>>();
 
   constructor(options: CheckedOptions) {
@@ -92,26 +97,26 @@ class FileCheckpoints implements CheckpointStore {
     await this.#names();
     const { dir, lock } = this.#options;
     try {
-      const held = await lock?.(dir);
-      return { [Symbol.asyncDispose]: async () => this.#release(held) };
+      const dirLock = await lock?.(dir);
+      return { [Symbol.asyncDispose]: async () => this.#release(dirLock) };
     } catch (cause) {
       if (!(cause instanceof FileSystemError && cause.code === "in-use")) throw cause;
-      const message = `checkpoints: ${cause.message}; stop that run first, or give this one a folder of its own`;
+      const message = `checkpoints: ${cause.message}; stop that run first, or give this one its own directory`;
       throw new StreamError("in-use", message, { cause });
     }
   }
 
   async latest(): Promise<Checkpoint | undefined> {
-    return this.#observed(this.#newest(readIfWhole));
+    return this.#tracked(this.#newest(readIfWhole));
   }
 
   async open(verify: boolean): Promise<StoredCheckpoint | undefined> {
-    return this.#observed(
+    return this.#tracked(
       this.#newest(async (layer) => (!verify || (await isWhole(layer)) ? layer : undefined)),
     );
   }
 
-  /** The newest of which `take` says of no layer that it is damaged. */
+  /** Returns the newest intact checkpoint. `take` returns `undefined` for a corrupt layer. */
   async #newest<L>(
     take: (layer: StoredLayer) => Promise<L | undefined>,
   ): Promise<(Omit<Checkpoint, "layers"> & { readonly layers: readonly L[] }) | undefined> {
@@ -120,31 +125,31 @@ class FileCheckpoints implements CheckpointStore {
     for (const id of idsOf(names, MANIFEST).toReversed()) {
       const found = await this.#read(id, take);
       if ("manifest" in found) {
-        if (id < committed) throw damaged(committed, `${nameOf(MANIFEST, committed)} is not there`);
-        // It may be one whose name could not be made durable, before those that it replaces are gone.
+        if (id < committed) throw damaged(committed, `${nameOf(MANIFEST, committed)} is missing`);
+        // Its name may not be durable yet. Sync it before deleting the checkpoints it replaces.
         await this.#options.fileSystem.syncDirectory(this.#options.dir);
         this.#manifests.clear();
         this.#manifests.set(id, found.manifest);
-        await this.#tidy(id);
+        await this.#removeUnused(id);
         return { id, layers: found.layers, transactions: found.manifest.transactions };
       }
       if (id <= committed) throw damaged(id, `${found.damaged} cannot be read`);
     }
-    if (committed >= 0) throw damaged(committed, `${nameOf(MANIFEST, committed)} is not there`);
+    if (committed >= 0) throw damaged(committed, `${nameOf(MANIFEST, committed)} is missing`);
     this.#manifests.clear();
     return undefined;
   }
 
   save(checkpoint: NewCheckpoint): Promise<SavedCheckpoint> {
-    return this.#observed(this.#save(checkpoint));
+    return this.#tracked(this.#save(checkpoint));
   }
 
   committing(id: number): Promise<void> {
-    return this.#observed(this.#commit(id));
+    return this.#tracked(this.#commit(id));
   }
 
-  /** One at a time. */
-  async #observed<T>(operation: Promise<T>): Promise<T> {
+  /** Tracks an operation until it settles. */
+  async #tracked<T>(operation: Promise<T>): Promise<T> {
     this.#inFlight.add(operation);
     try {
       return await operation;
@@ -170,7 +175,7 @@ class FileCheckpoints implements CheckpointStore {
     await writeWhole(fileSystem, this.#path(nameOf(MANIFEST, id)), [encoded]);
     await fileSystem.syncDirectory(dir);
     this.#manifests.set(id, manifest);
-    await this.#tidy(id);
+    await this.#removeUnused(id);
     return { bytes };
   }
 
@@ -180,14 +185,14 @@ class FileCheckpoints implements CheckpointStore {
     await fileSystem.syncDirectory(dir);
   }
 
-  /** What a run gave up on may still be written: the folder is held until that is through. */
-  async #release(held: AsyncDisposable | undefined): Promise<void> {
-    const release = async (): Promise<void> => held?.[Symbol.asyncDispose]();
+  /** Releases the lock, but only after the operations that the run abandoned have settled. */
+  async #release(dirLock: AsyncDisposable | undefined): Promise<void> {
+    const release = async (): Promise<void> => dirLock?.[Symbol.asyncDispose]();
     if (this.#inFlight.size === 0) return release();
     void Promise.allSettled(this.#inFlight).then(release);
   }
 
-  /** The newest layers as one, if there are too many. */
+  /** Merges the newest layers into one if there are too many. */
   async #merged(id: number, layers: LayerReference[]): Promise<LayerReference[]> {
     const { maxLayers, codec, giveWay = setImmediate } = this.#options;
     const sizes = layers.map(({ bytes }) => bytes);
@@ -251,34 +256,34 @@ class FileCheckpoints implements CheckpointStore {
     return { name, bytes };
   }
 
-  /** Removes what no checkpoint that is kept needs, and what was never finished. */
-  async #tidy(newest: number): Promise<void> {
+  /** Deletes unfinished files and the files that no retained checkpoint needs. */
+  async #removeUnused(newest: number): Promise<void> {
     const { fileSystem, retain } = this.#options;
     const names = await this.#names();
     const ids = idsOf(names, MANIFEST).filter((id) => id <= newest);
-    const kept = ids.slice(-retain);
+    const retained = ids.slice(-retain);
     const needed = new Set<string>();
-    for (const id of kept) {
+    for (const id of retained) {
       needed.add(nameOf(MANIFEST, id));
       const manifest = this.#manifests.get(id) ?? (await this.#readManifest(id));
       if (manifest) this.#manifests.set(id, manifest);
       for (const { name } of manifest?.layers ?? []) needed.add(name);
     }
-    for (const id of this.#manifests.keys()) if (!kept.includes(id)) this.#manifests.delete(id);
+    for (const id of this.#manifests.keys()) if (!retained.includes(id)) this.#manifests.delete(id);
     const newestCommit = highest(names, COMMITTING);
-    // Manifests first: none may name a layer that is gone.
+    // Delete manifests first, so that none refers to a deleted layer.
     const order = (name: string): number => (name.startsWith(MANIFEST) ? 0 : 1);
     for (const name of names.toSorted((a, b) => order(a) - order(b))) {
       if (!OWN_FILE.test(name) || needed.has(name) || name === nameOf(COMMITTING, newestCommit))
         continue;
-      await removeIfThere(fileSystem, this.#path(name));
+      await removeIfExists(fileSystem, this.#path(name));
     }
   }
 
   async #names(): Promise<string[]> {
     const { fileSystem, dir } = this.#options;
-    if (!this.#isDirMade) await fileSystem.makeDirectory(dir);
-    this.#isDirMade = true;
+    if (!this.#hasDirectory) await fileSystem.makeDirectory(dir);
+    this.#hasDirectory = true;
     return fileSystem.list(dir);
   }
 
@@ -299,7 +304,7 @@ function nameOf(kind: string, id: number): string {
   return `${kind}${String(id).padStart(ID_DIGITS, "0")}`;
 }
 
-/** Rising. */
+/** Returns the IDs of the files of one kind, in ascending order. */
 function idsOf(names: readonly string[], kind: string): number[] {
   return names
     .filter((name) => OWN_FILE.test(name) && name.startsWith(kind) && !name.endsWith(UNFINISHED))
@@ -311,9 +316,9 @@ function highest(names: readonly string[], kind: string): number {
   return idsOf(names, kind).at(-1) ?? -1;
 }
 
-function damaged(id: number, what: string): StreamError {
+function damaged(id: number, problem: string): StreamError {
   return new StreamError(
     "damaged-checkpoint",
-    `checkpoint ${id}: ${what}, and sinks were told to commit against it: going back behind it would repeat their output`,
+    `checkpoint ${id}: ${problem}. Sinks may have committed this checkpoint, so an older one would repeat their output`,
   );
 }

@@ -1,6 +1,6 @@
 import type { CheckpointLayer, StoredLayer, StoredOperatorLayer } from "../core/state/layer.ts";
 
-/** How many bytes of state layers hold. */
+/** Returns the encoded size of the state in `layers`. */
 export function bytesOfLayers(layers: readonly CheckpointLayer[]): number {
   let bytes = 0;
   for (const { operators } of layers) {
@@ -9,7 +9,7 @@ export function bytesOfLayers(layers: readonly CheckpointLayer[]): number {
   return bytes;
 }
 
-/** The same, by the id that layers have it under. */
+/** Returns the encoded size of the state in `layers`, by operator ID. */
 export function bytesById(layers: readonly StoredLayer[]): ReadonlyMap<string, number> {
   const bytes = new Map<string, number>();
   for (const { operators } of layers) {
@@ -23,6 +23,6 @@ export function bytesById(layers: readonly StoredLayer[]): ReadonlyMap<string, n
 function bytesOf({ groups, own }: StoredOperatorLayer): number {
   let bytes = 0;
   for (const group of groups.values()) bytes += group.length ?? 0;
-  for (const one of own) bytes += one.length;
+  for (const state of own) bytes += state.length;
   return bytes;
 }

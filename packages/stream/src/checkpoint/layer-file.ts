@@ -6,12 +6,13 @@ import { readPart } from "./durable-files.ts";
 import { readBytes } from "./read-layers.ts";
 
 /**
- * A layer as a file: the blobs of state one after the other, an index of them (JSON), and at the end the
- * index's length and checksum and a mark. So it is written as its blobs come, and its index read without
- * them; that has each blob's length and checksum, so damage is found before any of it is decoded.
+ * A layer file contains the state blobs, a JSON index of them, and a trailer with the index's
+ * length, its checksum and this magic number. The file can therefore be written as a stream, and
+ * the index read on its own. The index has each blob's length and checksum, so corruption is
+ * detected before a blob is decoded.
  */
-const MARK = Buffer.from("QSL2");
-const END_BYTES = 12;
+const MAGIC = Buffer.from("QSL2");
+const TRAILER_BYTES = 12;
 
 /** Length and CRC-32 of a blob. */
 type Blob = readonly [length: number, crc: number];
@@ -25,7 +26,7 @@ interface Index {
   }[];
 }
 
-/** `giveWay` is called after each key group that had to be read. */
+/** Yields the bytes of a layer file. `giveWay` is called after each key group that was read. */
 export async function* encodeLayer(
   { id, operators }: StoredLayer,
   giveWay: () => Promise<void> = async () => {},
@@ -35,27 +36,27 @@ export async function* encodeLayer(
     const groups: (readonly [number, ...Blob])[] = [];
     yield* own;
     for (const [group, bytes] of stored) {
-      const whole = await readBytes(bytes);
-      if (whole.length > 0) {
-        groups.push([group, ...blobOf(whole)]);
-        yield whole;
+      const loaded = await readBytes(bytes);
+      if (loaded.length > 0) {
+        groups.push([group, ...blobOf(loaded)]);
+        yield loaded;
       }
-      if (whole !== bytes) await giveWay();
+      if (loaded !== bytes) await giveWay();
     }
     index.operators.push({ id: operator, own: own.map(blobOf), groups });
   }
   const indexBytes = Buffer.from(JSON.stringify(index));
   yield indexBytes;
-  const end = Buffer.alloc(END_BYTES);
+  const end = Buffer.alloc(TRAILER_BYTES);
   end.writeUInt32LE(indexBytes.length, 0);
   end.writeUInt32LE(crc32(indexBytes), 4);
-  MARK.copy(end, 8);
+  MAGIC.copy(end, 8);
   yield end;
 }
 
 /**
- * The layer that is in a file, whose key groups are read when they are needed; undefined if it is damaged as
- * far as can be told without them, or is not there.
+ * Opens a layer file, whose key groups are then read on demand. Returns `undefined` if the file is
+ * missing, or is corrupt outside its key groups.
  */
 export async function openLayer(
   fileSystem: FileSystem,
@@ -83,7 +84,7 @@ export async function openLayer(
   return at === index.end ? { id: index.id, operators } : undefined;
 }
 
-/** Whether all of it can be read. */
+/** Whether every key group of the layer matches its checksum. */
 export async function isWhole({ operators }: StoredLayer): Promise<boolean> {
   for (const { groups } of operators.values()) {
     for (const blob of groups.values()) {
@@ -97,10 +98,10 @@ async function readIndex(
   fileSystem: FileSystem,
   path: string,
 ): Promise<(Index & { readonly end: number }) | undefined> {
-  const last = await readPart(fileSystem, path, (size) => size - END_BYTES, END_BYTES);
+  const last = await readPart(fileSystem, path, (size) => size - TRAILER_BYTES, TRAILER_BYTES);
   if (!last) return undefined;
   const end = Buffer.from(last.bytes.buffer, last.bytes.byteOffset, last.bytes.length);
-  if (end.length < END_BYTES || !end.subarray(8).equals(MARK)) return undefined;
+  if (end.length < TRAILER_BYTES || !end.subarray(8).equals(MAGIC)) return undefined;
   const length = end.readUInt32LE(0);
   const from = last.position - length;
   const index = from < 0 ? undefined : await readPart(fileSystem, path, () => from, length);
@@ -109,7 +110,7 @@ async function readIndex(
   return { ...(JSON.parse(Buffer.from(index.bytes).toString()) as Index), end: from };
 }
 
-/** A part of a file. */
+/** A byte range of a layer file, with its checksum. */
 class StoredBlob implements StoredBytes {
   readonly #fileSystem: FileSystem;
   readonly #path: string;
@@ -132,15 +133,15 @@ class StoredBlob implements StoredBytes {
   async read(): Promise<Uint8Array> {
     const bytes = await this.readIfWhole();
     if (bytes) return bytes;
-    const message = `${this.#path} is damaged: the next start passes it over, or says why it cannot`;
+    const message = `${this.#path} is damaged; the next start falls back to an older checkpoint if that is safe`;
     throw new StreamError("state-failed", message);
   }
 
   async readIfWhole(): Promise<Uint8Array | undefined> {
     const { bytes } =
       (await readPart(this.#fileSystem, this.#path, () => this.#position, this.#length)) ?? {};
-    const isRight = bytes?.length === this.#length && crc32(bytes) === this.#crc;
-    return isRight ? bytes : undefined;
+    const isIntact = bytes?.length === this.#length && crc32(bytes) === this.#crc;
+    return isIntact ? bytes : undefined;
   }
 }
 

@@ -1,13 +1,13 @@
 import { crc32 } from "node:zlib";
 import type { StateCodec } from "../core/state/layer.ts";
 
-/** A layer file that a checkpoint consists of. */
+/** A reference to one of a checkpoint's layer files. */
 export interface LayerReference {
   readonly name: string;
   readonly bytes: number;
 }
 
-/** What a checkpoint is, as a file. */
+/** The contents of a checkpoint's manifest file. */
 export interface Manifest {
   readonly id: number;
   /** Oldest first. */
@@ -15,21 +15,21 @@ export interface Manifest {
   readonly transactions: ReadonlyMap<string, readonly unknown[]>;
 }
 
-const MARK = Buffer.from("QSM1");
+const MAGIC = Buffer.from("QSM1");
 const HEADER_BYTES = 8;
 
 export function encodeManifest(manifest: Manifest, codec: StateCodec): Uint8Array {
   const body = codec.encode(manifest);
   const header = Buffer.alloc(HEADER_BYTES);
-  MARK.copy(header);
+  MAGIC.copy(header);
   header.writeUInt32LE(crc32(body), 4);
   return Buffer.concat([header, body]);
 }
 
-/** Undefined if it is damaged. */
+/** Returns `undefined` if the bytes are corrupt. */
 export function decodeManifest(bytes: Uint8Array, codec: StateCodec): Manifest | undefined {
   const all = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  if (all.length <= HEADER_BYTES || !all.subarray(0, MARK.length).equals(MARK)) return undefined;
+  if (all.length <= HEADER_BYTES || !all.subarray(0, MAGIC.length).equals(MAGIC)) return undefined;
   const body = all.subarray(HEADER_BYTES);
   return crc32(body) === all.readUInt32LE(4) ? (codec.decode(body) as Manifest) : undefined;
 }

@@ -11,9 +11,9 @@ import { readLayer } from "./read-layers.ts";
 import { CODEC } from "./storage-rules.ts";
 
 /**
- * Keeps the newest checkpoint in memory: it outlives a failure of the job, not of the process.
+ * Holds the newest checkpoint in memory. It survives a restart of the run, but not of the process.
  *
- * @param codec The run's, if it has one of its own; by default V8's structured clone.
+ * @param codec The run's `codec`, if it has one. The default is V8's structured clone.
  */
 export function memoryCheckpoints(codec: StateCodec = v8Codec): CheckpointStore {
   validate.argument("codec", codec, CODEC);

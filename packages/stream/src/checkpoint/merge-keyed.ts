@@ -10,9 +10,11 @@ import type {
 } from "../core/state/layer.ts";
 
 /**
- * Neighbouring layers as one that says the same: of each key the last row. `isAll`: nothing is before
- * them, so keys that were dropped need not be told of, nor operators that the last layer has no more. A
- * key group is merged when it is read: there need not be room for all.
+ * Merges consecutive layers into one with the last row of each key. Each key group is merged when
+ * it is read, so the state need not fit in memory.
+ *
+ * @param isAll Whether no layer precedes these. Deleted keys, and operators that are not in the
+ * last layer, are then left out.
  */
 export function mergeLayers(
   layers: readonly StoredLayer[],
@@ -38,7 +40,7 @@ function mergeOperator(
   const { own } = parts.at(-1) as StoredOperatorLayer;
   const groups = new Map<number, Uint8Array | StoredBytes>();
   const numbers = new Set(parts.flatMap((part) => [...part.groups.keys()]));
-  // What has no keyed rows has no names of states either.
+  // An operator without keyed rows stores no state names.
   const names = numbers.size > 0 ? namesOf(own, codec) : [];
   const sources = parts
     .filter((part) => part.groups.size > 0)
@@ -61,7 +63,7 @@ function mergeOperator(
 
 interface Source {
   readonly groups: ReadonlyMap<number, Uint8Array | StoredBytes>;
-  /** Puts slots in the order of the last layer. */
+  /** Reorders a row's slots to match the last layer. */
   readonly slots: ((slots: readonly unknown[]) => readonly unknown[]) | undefined;
 }
 
@@ -76,7 +78,7 @@ async function mergedRows(
     const stored = groups.get(group) as Uint8Array | StoredBytes;
     const bytes = stored instanceof Uint8Array ? stored : await stored.read();
     for (const row of rowsOfGroup(bytes, codec)) {
-      // Put anew, a key is at the end: drops before it stay before it.
+      // Move the key to the end, so that earlier deletions stay before it.
       rows.delete(row.key);
       if (row.slots) rows.set(row.key, slots ? { ...row, slots: slots(row.slots) } : row);
       else if (!isAll) rows.set(row.key, row);
@@ -85,7 +87,7 @@ async function mergedRows(
   return [...rows.values()];
 }
 
-/** How slots in the order of `from` are put in the order of `to`; undefined: they are in it. */
+/** Returns a function that reorders slots from `from` to `to`, unless the orders are equal. */
 function slotsBy(
   from: readonly string[],
   to: readonly string[],

@@ -1,6 +1,6 @@
 import type { CheckpointLayer, OperatorLayer } from "../core/state/layer.ts";
 
-/** The layers of all subtasks at one barrier as one; subtasks in their order. */
+/** Combines the layers that the subtasks produced at one barrier, given in subtask order. */
 export function layerOfSubtasks(layers: readonly CheckpointLayer[]): CheckpointLayer {
   const [first] = layers as [CheckpointLayer];
   if (layers.length === 1) return first;

@@ -1,11 +1,13 @@
-/** Layers from which on the newer ones are merged. */
+/** Default number of layers at which the newer ones are merged. */
 export const MAX_LAYERS = 12;
 
 /**
- * From which layer on they should be one, by their sizes, oldest first; undefined: they are not too many.
- * Those at the end, as long as the one before is less than twice as large as they are together: so a
- * byte is written again about as often as the state doubles, and what is read is at most about twice
- * the state.
+ * Returns the index of the first layer to merge, or `undefined` below `maxLayers`. `bytes` has the
+ * layers' sizes, oldest first.
+ *
+ * The merge extends backwards while the preceding layer is less than twice as large as the merged
+ * ones together. A byte is therefore rewritten about once each time the state doubles, and a
+ * restore reads at most about twice the size of the state.
  */
 export function mergeFrom(bytes: readonly number[], maxLayers: number): number | undefined {
   if (bytes.length < maxLayers) return undefined;

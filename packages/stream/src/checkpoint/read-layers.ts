@@ -10,7 +10,7 @@ export function readBytes(bytes: Uint8Array | StoredBytes): Uint8Array | Promise
   return bytes instanceof Uint8Array ? bytes : bytes.read();
 }
 
-/** All of a layer in memory. `giveWay` is called after each key group that had to be read. */
+/** Loads a layer into memory. `giveWay` is called after each key group that was read. */
 export async function readLayer(
   { id, operators }: StoredLayer,
   giveWay: () => Promise<void> = async () => {},
@@ -19,16 +19,16 @@ export async function readLayer(
   for (const [operator, { own, groups: stored }] of operators) {
     const groups = new Map<number, Uint8Array>();
     for (const [group, bytes] of stored) {
-      const whole = await readBytes(bytes);
-      if (whole.length > 0) groups.set(group, whole);
-      if (whole !== bytes) await giveWay();
+      const loaded = await readBytes(bytes);
+      if (loaded.length > 0) groups.set(group, loaded);
+      if (loaded !== bytes) await giveWay();
     }
     read.set(operator, { own, groups });
   }
   return { id, operators: read };
 }
 
-/** The same; undefined if it is damaged. */
+/** Same as `readLayer`, but returns `undefined` if the layer is corrupt. */
 export async function readIfWhole(layer: StoredLayer): Promise<CheckpointLayer | undefined> {
   try {
     return await readLayer(layer);

@@ -11,23 +11,29 @@ import { readLayer } from "./read-layers.ts";
 import type { Savepoint } from "./savepoint.ts";
 import { CODEC, FILE_SYSTEM } from "./storage-rules.ts";
 
+/** Options for `savepointFolder`. */
 export interface SavepointFolderOptions {
-  /** The run's, if it has one of its own. @default V8's structured clone */
+  /** The run's `codec`, if it has one. @default V8's structured clone */
   readonly codec?: StateCodec;
-  /** @default the system's */
+  /** The file system to use. @default the real one */
   readonly fileSystem?: FileSystem;
 }
 
-/** A savepoint in a folder that holds all of it. */
+/** A self-contained savepoint in a directory. */
 export interface SavepointFolder extends Savepoint {
-  /** Puts the state of these layers there, instead of what was. Durable when it resolves. */
+  /** Replaces the savepoint with the state of these layers. It is durable when this resolves. */
   write(layers: readonly StoredLayer[]): Promise<void>;
 }
 
 const NAME = "savepoint";
 const RULES: OptionRules<SavepointFolderOptions> = { codec: CODEC, fileSystem: FILE_SYSTEM };
 
-/** A folder that a savepoint is written to, or read from. */
+/**
+ * Returns a savepoint directory. Pass it to `run.stop()` or `run.savepoint()` to write it, or as
+ * the option `from` to start from it.
+ *
+ * @throws {StreamError} `invalid-option`
+ */
 export function savepointFolder(dir: string, options?: SavepointFolderOptions): SavepointFolder {
   validate.argument("dir", dir, is.nonEmptyString);
   const given = validate.options("savepointFolder", options, RULES);
@@ -36,9 +42,9 @@ export function savepointFolder(dir: string, options?: SavepointFolderOptions): 
   const open = async (): Promise<readonly StoredLayer[]> => {
     const layer = await openLayer(fileSystem, path);
     if (layer && (await isWhole(layer))) return [layer];
-    const isThere = await readPart(fileSystem, path, () => 0, 0);
-    const what = isThere ? "is damaged" : "is not there";
-    throw new StreamError("damaged-checkpoint", `the savepoint ${path} ${what}`);
+    const exists = await readPart(fileSystem, path, () => 0, 0);
+    const problem = exists ? "is damaged" : "does not exist";
+    throw new StreamError("damaged-checkpoint", `the savepoint ${path} ${problem}`);
   };
   return {
     async write(layers) {

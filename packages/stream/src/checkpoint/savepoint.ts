@@ -1,9 +1,9 @@
 import type { CheckpointLayer, StoredLayer } from "../core/state/layer.ts";
 
-/** All state of a pipeline at one moment: what another run, of another version, can begin from. */
+/** A pipeline's complete state at one moment. Another run or program version can start from it. */
 export interface Savepoint {
   /** @throws {StreamError} `damaged-checkpoint` */
   read(): Promise<readonly CheckpointLayer[]>;
-  /** The same, read when it is needed: for state that is larger than memory. All of it was read once. */
+  /** Same as `read`, but verifies all rows and then reads them on demand, for large state. */
   open?(): Promise<readonly StoredLayer[]>;
 }

@@ -2,23 +2,23 @@ import type { Channel } from "./channel.ts";
 import type { Backpressure } from "./flow.ts";
 import { resumedWatermarkMs } from "./time/resumed-watermark.ts";
 
-/** What an operator of several inputs hears of all of them together. */
+/** Receives the combined control events of all inputs of an operator. */
 export type Control = Omit<Channel<never>, "record">;
 
-/** What an operator of several inputs does with the records of one. */
+/** Handles the records of one input. */
 export type RecordHandler = (value: never, timestampMs: number) => void;
 
 /**
- * Several inputs as one: the watermark is the least of those that are not idle, a barrier goes on
- * when the last input has had it. Whoever feeds the inputs reads none of them beyond its barrier, so
- * alignment needs no buffer.
+ * Merges the control events of several inputs. The watermark is the minimum over the inputs that
+ * are not idle, and a barrier is forwarded once it has arrived on every input. No input is read
+ * past its barrier, so barrier alignment needs no buffer.
  */
 export class Inputs {
   readonly channels: readonly Channel<never>[];
   readonly #control: Control;
   readonly #ports: readonly Port[];
   #watermarkMs = -Infinity;
-  #waiting = 0;
+  #missingBarriers = 0;
   #ended = 0;
 
   constructor(control: Control, onRecord: readonly RecordHandler[]) {
@@ -27,7 +27,7 @@ export class Inputs {
     this.channels = this.#ports;
   }
 
-  /** For a checkpoint: plain data. */
+  /** The state to checkpoint, as plain data. */
   get state(): InputsState {
     return {
       watermarkMs: this.#watermarkMs,
@@ -38,28 +38,34 @@ export class Inputs {
   }
 
   /**
-   * With as many subtasks as there were, each has its own; else the least of all: of each input, too,
-   * as long as inputs are the same (those of a gate are the subtasks that write). What feeds an input
-   * does not repeat a watermark after a restore, but the end of all event time it tells again.
+   * Restores the watermarks. If the parallelism is unchanged, each subtask restores its own.
+   * Otherwise it takes the minimum over all subtasks, also for each input if their number is
+   * unchanged (a gate has one input per subtask).
+   *
+   * Upstream operators do not repeat a finite watermark after a restore. They do repeat the end of
+   * the input, so that is not restored.
    */
   restore(states: readonly InputsState[], subtask: number, subtasks: number): void {
     const own = states.length === subtasks ? states[subtask] : undefined;
-    const watermarkMs = own?.watermarkMs ?? Math.min(...states.map((one) => one.watermarkMs));
+    const watermarkMs = own?.watermarkMs ?? Math.min(...states.map((state) => state.watermarkMs));
     this.#watermarkMs = resumedWatermarkMs(watermarkMs);
-    const isSame = states.every(({ ports }) => ports.length === this.#ports.length);
+    const hasSameInputs = states.every(({ ports }) => ports.length === this.#ports.length);
     this.#ports.forEach((port, at) => {
       const ownPort = own?.ports[at];
       if (ownPort) {
         port.restore([ownPort]);
         port.isIdle = ownPort.isIdle;
-      } else if (!own && isSame) port.restore(states.map(({ ports }) => ports[at] as PortState));
+      } else if (!own && hasSameInputs)
+        port.restore(states.map(({ ports }) => ports[at] as PortState));
     });
   }
 
   /**
-   * Some input's watermark or idleness changed. When the last one goes idle, the highest watermark
-   * counts: so it would had the others gone idle before. An input at its end holds nothing back, but
-   * all event time has come only when it has for all: those that are idle may go on.
+   * Recomputes the watermark after an input's watermark or idleness has changed.
+   *
+   * If all inputs are idle, the highest watermark applies, so that the order in which they became
+   * idle does not matter. An input that has ended holds nothing back, but the watermark becomes
+   * infinite only when all have ended, because an idle input may resume.
    */
   advance(): void {
     let leastActiveMs = Infinity;
@@ -75,18 +81,18 @@ export class Inputs {
       leastActiveMs = Math.min(leastActiveMs, port.watermarkMs);
     }
     const reachedMs = isIdle ? highestMs : leastActiveMs;
-    const nowMs = isComplete ? Infinity : reachedMs;
-    if (nowMs > this.#watermarkMs) {
-      this.#watermarkMs = nowMs;
-      this.#control.watermark(nowMs);
+    const watermarkMs = isComplete ? Infinity : reachedMs;
+    if (watermarkMs > this.#watermarkMs) {
+      this.#watermarkMs = watermarkMs;
+      this.#control.watermark(watermarkMs);
     }
     if (isIdle && !isComplete) this.#control.idle();
   }
 
   barrier(checkpointId: number): void {
-    if (this.#waiting === 0) this.#waiting = this.#ports.length;
-    this.#waiting--;
-    if (this.#waiting > 0) return;
+    if (this.#missingBarriers === 0) this.#missingBarriers = this.#ports.length;
+    this.#missingBarriers--;
+    if (this.#missingBarriers > 0) return;
     for (const port of this.#ports) port.block(false);
     this.#control.barrier(checkpointId);
   }
@@ -104,14 +110,14 @@ export interface InputsState {
 
 type PortState = Pick<Port, "watermarkMs" | "isIdle" | "isComplete">;
 
-/** One input. Whoever feeds it sets `backpressure`, which holds it while it waits for the others. */
+/** One input. Its producer sets `backpressure`, which pauses it during barrier alignment. */
 export class Port implements Channel<never> {
-  /** The highest that is finite. */
+  /** The highest finite watermark received. */
   watermarkMs: number = -Infinity;
   isIdle: boolean = false;
-  /** All its event time has come. */
+  /** Whether it has received an infinite watermark. */
   isComplete: boolean = false;
-  /** Has had a barrier that another input has not had yet. */
+  /** Whether it has received a barrier that another input is still waiting for. */
   isBlocked: boolean = false;
   backpressure: Backpressure | undefined;
   readonly #inputs: Inputs;
@@ -127,7 +133,10 @@ export class Port implements Channel<never> {
     this.#onRecord(value, timestampMs);
   }
 
-  /** As it was in all subtasks: the least that some were at, if not all were at their end. */
+  /**
+   * Restores the lowest watermark of the `states` that had not ended. If all had ended, event time
+   * starts again, as `resumedWatermarkMs` explains.
+   */
   restore(states: readonly PortState[]): void {
     const open = states.filter(({ isComplete }) => !isComplete);
     if (open.length === 0) return;
@@ -147,7 +156,8 @@ export class Port implements Channel<never> {
   }
 
   barrier(checkpointId: number): void {
-    if (this.isBlocked) throw new Error(`barrier ${checkpointId} before the one ahead was aligned`);
+    if (this.isBlocked)
+      throw new Error(`barrier ${checkpointId} arrived before the last one was aligned`);
     this.block(true);
     this.#inputs.barrier(checkpointId);
   }

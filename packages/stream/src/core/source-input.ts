@@ -9,14 +9,14 @@ import { type SlowestSplit, type SourceState, type Split, SourceSplits } from ".
 import type { WatermarkStrategy } from "./time/watermarks.ts";
 
 /**
- * The head of a chain: gives records their timestamps, makes the watermarks, and keeps the positions
- * of the source's splits in each checkpoint.
+ * The start of an operator chain. It assigns timestamps to records, generates watermarks, and
+ * stores the positions of the source's splits in each checkpoint.
  */
 export class SourceInput<T> {
-  /** Since the start of the subtask. */
+  /** Number of records read since the subtask started. */
   records = 0;
   isEnded = false;
-  /** Too far ahead of other sources to be read. */
+  /** Set while the source is paused for being more than `maxDriftMs` ahead of the slowest one. */
   isAhead = false;
   readonly #context: OperatorContext;
   readonly #next: Channel<T>;
@@ -26,7 +26,7 @@ export class SourceInput<T> {
   readonly #splits: SourceSplits;
   #isIdle = false;
   #tickedAtMs: number;
-  /** What is being pushed: stopped in its middle while `isBusy`. */
+  /** The current batch. While `isBusy`, only a part of it has been pushed. */
   #batch: Batch<T> = { records: [], position: undefined };
   #split: Split | undefined;
   #at = 0;
@@ -51,22 +51,22 @@ export class SourceInput<T> {
     processingTime.onTick((nowMs) => this.#tick(nowMs));
   }
 
-  /** Where to read on, by split: what the checkpoint has of all subtasks, and was read since. */
+  /** The position of each split: checkpointed by any subtask, or reached here since then. */
   get positions(): ReadonlyMap<string, unknown> {
     return this.#splits.positions();
   }
 
-  /** Of the splits that this subtask has had batches of. */
+  /** The positions of the splits that this subtask has read. */
   get ownPositions(): ReadonlyMap<string, unknown> {
     return this.#splits.ownPositions();
   }
 
-  /** What was handed on last. */
+  /** The last watermark that was emitted or restored. */
   get watermarkMs(): number {
     return this.#splits.watermarkMs;
   }
 
-  /** What its watermark waits for; undefined: for nothing. */
+  /** The split that holds the watermark back, if there is one. */
   get slowestSplit(): SlowestSplit | undefined {
     return this.#isIdle || this.isEnded ? undefined : this.#splits.slowest();
   }
@@ -75,17 +75,17 @@ export class SourceInput<T> {
     return this.#isIdle;
   }
 
-  /** Stopped in the middle of a batch, or of its end. */
+  /** Whether backpressure interrupted a batch or the end of the input. */
   get isBusy(): boolean {
     return this.#split !== undefined || this.#isEnding;
   }
 
-  /** Neither in the middle of a batch, nor held by what follows. */
+  /** Whether the source can take a batch: it is not busy and is under no backpressure. */
   get isReady(): boolean {
     return !this.isBusy && this.#context.flow.blocked === 0;
   }
 
-  /** The record that is being pushed, or was last. */
+  /** The location of the current record, or of the last one. */
   get place(): RecordPlace {
     const name = this.#batch.split ?? "";
     const { position } = this.#splits.of(name, this.#context.processingTime.nowMs);
@@ -93,13 +93,14 @@ export class SourceInput<T> {
   }
 
   /**
-   * Pushes a batch through the chain. Stops in its middle when what follows has no room: `resume` then
-   * pushes the rest. Only while `isReady`.
+   * Pushes a batch through the chain. Backpressure can interrupt it, and `resume` then pushes the
+   * rest. Call it only while `isReady`.
    *
-   * @throws {StreamError} `record-failed`, or what the error policy lets through
+   * @throws {StreamError} `record-failed`, or another error that the error policy rethrows.
    */
   push(batch: Batch<T>): void {
-    if (!this.isReady) throw new Error(`${this.#context.id} is read while it is held`);
+    if (!this.isReady)
+      throw new Error(`${this.#context.id} was read while it is under backpressure`);
     const { records, split: name = "", isLast = false, hasMore = false } = batch;
     const { nowMs } = this.#context.processingTime;
     const split = this.#splits.of(name, nowMs);
@@ -117,13 +118,13 @@ export class SourceInput<T> {
     this.resume();
   }
 
-  /** Since the last tick, whoever reads the source has waited for something else for so long. */
+  /** Excludes time in which the reader was blocked from the idle timeout. */
   notRead(forMs: number): void {
     this.#tickedAtMs += forMs;
     this.#splits.notRead(forMs);
   }
 
-  /** The source has no more: all event time has come. Only while `isReady`. */
+  /** Ends the input and emits an infinite watermark. Call it only while `isReady`. */
   end(): void {
     this.#wake();
     this.#isEnding = true;
@@ -132,7 +133,7 @@ export class SourceInput<T> {
     this.resume();
   }
 
-  /** Pushes what is left, once what follows has room. */
+  /** Continues an interrupted batch or end, unless there is still backpressure. */
   resume(): void {
     const split = this.#split;
     if (this.#context.flow.blocked > 0) return;
@@ -150,7 +151,7 @@ export class SourceInput<T> {
     this.#next.barrier(checkpointId);
   }
 
-  /** Whether it came to the end of the batch. */
+  /** Returns whether it reached the end of the batch. */
   #pushRecords(split: Split): boolean {
     const { records } = this.#batch;
     if (records.length === 0) return true;
@@ -194,7 +195,7 @@ export class SourceInput<T> {
     this.records += records.length;
     if (dropped) this.#onDropped(dropped);
     split.position = position;
-    // An announcement moves nothing: others may not be announced yet.
+    // A split's first batch must not advance the watermark: others may not be announced yet.
     const mayAdvance = split.isKnown;
     split.isKnown = true;
     this.#splits.setEnded(split, isLast);

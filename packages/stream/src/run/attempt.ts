@@ -8,18 +8,18 @@ import { Checkpointing, type CheckpointLedger, type CheckpointRequest } from "./
 import type { SubtaskMetrics } from "./metrics.ts";
 import type { CheckedRunOptions } from "./run-options.ts";
 import type { SubtaskEvents, SubtaskHandle } from "./subtask-handle.ts";
-import { transactionInWords } from "./writing.ts";
+import { describeTransaction } from "./writing.ts";
 
-/** `finished`: all sources have ended. `stopped`: by `stop`. */
+/** `finished` if all sources have ended, `stopped` after a call of `stop`. */
 export type AttemptEnd = "finished" | "stopped";
 
-/** Makes the subtasks of an attempt. */
+/** Creates the subtasks of an attempt. */
 export type SubtaskFactory = (
   restored: readonly StoredLayer[],
   events: (subtask: number) => SubtaskEvents,
 ) => readonly SubtaskHandle[];
 
-/** From a start or restart to the end or a failure. */
+/** One attempt of a run, from a start or restart until the run ends or fails. */
 export class Attempt {
   readonly ended: Promise<AttemptEnd>;
   readonly #graph: Graph;
@@ -32,14 +32,14 @@ export class Attempt {
   #isStarted = false;
   #isClosed = false;
 
-  /** `savepoint`: the state to begin with where there is no checkpoint. */
+  /** `savepoint` is the initial state if there is no checkpoint `from`. */
   constructor(
     graph: Graph,
     options: CheckedRunOptions,
     ledger: CheckpointLedger,
     from: StoredCheckpoint | undefined,
     savepoint: readonly StoredLayer[],
-    make: SubtaskFactory,
+    createSubtasks: SubtaskFactory,
   ) {
     this.#graph = graph;
     this.#from = from;
@@ -47,9 +47,9 @@ export class Attempt {
       this.#end = resolve;
       this.#fail = reject;
     });
-    // Whoever runs the attempt awaits `ended` after it has started; it may fail before.
+    // The caller awaits `ended` only after `start`, but the attempt can fail before that.
     this.ended.catch(() => {});
-    this.#subtasks = make(from?.layers ?? savepoint, (at) => ({
+    this.#subtasks = createSubtasks(from?.layers ?? savepoint, (at) => ({
       onPart: (part) => this.#checkpointing.onPart(at, part),
       onEnded: () => this.#onEnded(at),
       onFailed: (error) => this.#fail(error),
@@ -64,12 +64,12 @@ export class Attempt {
     );
   }
 
-  /** How many checkpoints it has completed. */
+  /** Number of checkpoints that this attempt has completed. */
   get completed(): number {
     return this.#checkpointing.completed;
   }
 
-  /** Sinks commit what the checkpoint promised and drop the rest; then all subtasks begin. */
+  /** Recovers the sinks with the checkpoint's transactions, then starts all subtasks. */
   async start(): Promise<void> {
     for (const node of this.#graph) {
       if (node.role !== "sink" || this.#isClosed) continue;
@@ -78,14 +78,14 @@ export class Attempt {
       try {
         await node.sink.recover({ id }, transactions);
       } catch (cause) {
-        const which = transactions.map(transactionInWords).join(", ");
-        const promised = which && `, with transactions to be committed: ${which}`;
-        // Node gives a connection that is refused a code, and no message.
+        const names = transactions.map(describeTransaction).join(", ");
+        const pending = names && `, with transactions to be committed: ${names}`;
+        // Node.js reports a refused connection with a code and an empty message.
         const detail =
           (cause as NodeJS.ErrnoException)?.message === ""
             ? (cause as NodeJS.ErrnoException).code
             : messageOf(cause);
-        const reason = `sink ${id} failed before the run began${promised}: ${detail}`;
+        const reason = `sink ${id} failed before the run began${pending}: ${detail}`;
         throw new StreamError("commit-failed", reason, { cause });
       }
     }
@@ -100,7 +100,7 @@ export class Attempt {
     this.#checkpointing.request(request);
   }
 
-  /** Takes a last checkpoint, after which nothing is read; `onKept` is waited for. */
+  /** Stops reading and takes a last checkpoint. `ended` resolves once it is committed. */
   stop(): void {
     this.request({ isFinal: true, onStored: () => this.#end("stopped") });
   }

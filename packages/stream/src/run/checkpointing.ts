@@ -19,7 +19,7 @@ export interface CheckpointingOptions {
   readonly maxFailedCheckpoints: number;
 }
 
-/** What outlives an attempt: ids are given once, and what is counted goes on. */
+/** State that the attempts of a run share: the next checkpoint ID and the run's counters. */
 export interface CheckpointLedger {
   nextId: number;
   metrics: CheckpointMetrics;
@@ -30,11 +30,11 @@ export interface CheckpointLedger {
   readonly onCompleted: () => void;
 }
 
-/** Asked for by someone, besides those by the clock. */
+/** A request for a checkpoint in addition to the periodic ones. */
 export interface CheckpointRequest {
-  /** Nothing is read after it. */
+  /** Whether reading stops at this checkpoint. */
   readonly isFinal: boolean;
-  /** Called when it is kept and committed, before there is a next one. */
+  /** Called once it is stored and committed. The next checkpoint waits for this call. */
   readonly onStored: () => void | Promise<void>;
 }
 
@@ -46,16 +46,18 @@ interface Pending {
   readonly timeout: Timer;
 }
 
-/** Longest time until a checkpoint that was asked for, and could not be stored, is tried again. */
+/** Longest delay before a requested checkpoint that could not be stored is retried. */
 const RETRY_MS = 10_000;
 
 /**
- * Checkpoints of one attempt, one at a time: barriers to all subtasks, what they hand in into the
- * store, then the commits. What could not be stored is stored with the next one; one that would add
- * nothing to the last is not stored, and counts as kept.
+ * Coordinates the checkpoints of one attempt, one at a time. It sends a barrier to every subtask,
+ * stores the parts that they return, and then has them commit.
+ *
+ * Changes that could not be stored are included in the next checkpoint. A checkpoint that changes
+ * nothing is not written, but counts as completed.
  */
 export class Checkpointing {
-  /** Since the start of the attempt. */
+  /** Number of checkpoints completed in this attempt. */
   completed = 0;
   readonly #options: CheckpointingOptions;
   readonly #ledger: CheckpointLedger;
@@ -64,26 +66,26 @@ export class Checkpointing {
   readonly #requests: CheckpointRequest[] = [];
   /** The records that the run's earlier attempts dropped. */
   readonly #droppedBefore: DroppedByOperator;
-  /** The kept one that layers are added to. */
+  /** ID of the stored checkpoint that the next one builds on. */
   #base: number | undefined;
-  /** What that one added, if it was kept by this attempt. */
-  #kept: StoredLayer | undefined;
-  #unkept: StoredLayer[];
-  #unkeptTransactions: ReadonlyMap<string, readonly unknown[]> = new Map();
+  /** The newest layer that this attempt has stored. */
+  #lastLayer: StoredLayer | undefined;
+  #unstored: StoredLayer[];
+  #unstoredTransactions: ReadonlyMap<string, readonly unknown[]> = new Map();
   #failedInARow = 0;
   #pending: Pending | undefined;
   #timer: Timer | undefined;
-  /** Settles when what is being stored is kept, or has failed. */
-  #stored: Promise<unknown> = Promise.resolve();
+  /** Settles when the store operation in progress has succeeded or failed. */
+  #storing: Promise<unknown> = Promise.resolve();
   #isClosed = false;
 
-  /** `unkept`: state that the attempt began with and that is in no checkpoint of the store. */
+  /** `unstored` is initial state that the store does not have yet, such as a savepoint. */
   constructor(
     options: CheckpointingOptions,
     ledger: CheckpointLedger,
     subtasks: readonly SubtaskHandle[],
     base: number | undefined,
-    unkept: readonly StoredLayer[],
+    unstored: readonly StoredLayer[],
     onFailed: (error: unknown) => void,
   ) {
     this.#options = options;
@@ -91,7 +93,7 @@ export class Checkpointing {
     this.#subtasks = subtasks;
     this.#droppedBefore = ledger.dropped.operators;
     this.#base = base;
-    this.#unkept = [...unkept];
+    this.#unstored = [...unstored];
     this.#onFailed = onFailed;
   }
 
@@ -99,7 +101,7 @@ export class Checkpointing {
     this.#schedule(this.#options.checkpointIntervalMs);
   }
 
-  /** One more, as soon as the one that is under way is through. */
+  /** Takes an extra checkpoint as soon as the one in progress has completed. */
   request(request: CheckpointRequest): void {
     this.#requests.push(request);
     if (!this.#pending) this.#trigger();
@@ -114,8 +116,9 @@ export class Checkpointing {
   }
 
   /**
-   * Waits for what is being stored: kept after the next attempt has looked for the newest, it would
-   * bring back transactions that were dropped by then. No attempt may follow when it throws.
+   * Waits for a checkpoint that is being stored, unless `signal` aborts. If it were stored after
+   * the next attempt had loaded the newest checkpoint, it would list transactions that the sinks
+   * have aborted by then. No attempt may follow if this throws or `signal` aborts.
    *
    * @throws {StreamError} `checkpoint-failed`
    */
@@ -125,10 +128,10 @@ export class Checkpointing {
     this.#pending?.timeout.cancel();
     const { clock, checkpointTimeoutMs: timeoutMs } = this.#options;
     let isStored = false;
-    const stored = this.#stored.then(() => (isStored = true));
+    const stored = this.#storing.then(() => (isStored = true));
     await pause(clock, timeoutMs, [signal], stored);
     if (isStored || signal.aborted) return;
-    const message = `what is being stored took longer than ${timeoutMs} ms; start the program again`;
+    const message = `storing a checkpoint took longer than ${timeoutMs} ms; restart the program`;
     throw new StreamError("checkpoint-failed", message);
   }
 
@@ -160,11 +163,14 @@ export class Checkpointing {
   async #complete(pending: Pending): Promise<void> {
     const { id, request, startedAtMs, timeout } = pending;
     const parts = pending.parts as CheckpointPart[];
-    this.#unkept.push(layerOfSubtasks(parts.map(({ layer }) => layer)));
-    this.#unkeptTransactions = joined(this.#unkeptTransactions, transactionsOf(parts));
+    this.#unstored.push(layerOfSubtasks(parts.map(({ layer }) => layer)));
+    this.#unstoredTransactions = concatTransactions(
+      this.#unstoredTransactions,
+      transactionsOf(parts),
+    );
     const dropped = dropReport([this.#droppedBefore, ...parts.map((part) => part.dropped)]);
     const storing = this.#store(id, request?.isFinal ?? false, dropped);
-    this.#stored = storing.catch(() => {});
+    this.#storing = storing.catch(() => {});
     const bytes = await storing;
     if (this.#isClosed) return;
     if (bytes !== undefined) await Promise.all(this.#subtasks.map((subtask) => subtask.commit(id)));
@@ -180,19 +186,19 @@ export class Checkpointing {
     }
     this.#pending = undefined;
     const isWaiting = this.#requests.length > 0;
-    // One that failed itself is not tried at once: the store would fail again.
+    // A request that has just failed is retried after a delay, as the store would fail again.
     if (isWaiting && (bytes !== undefined || !request)) return this.#trigger();
     const intervalMs = isWaiting ? Math.min(RETRY_MS, checkpointIntervalMs) : checkpointIntervalMs;
     this.#schedule(Math.max(minPauseMs, intervalMs - tookMs));
   }
 
-  /** How many bytes it added; undefined if it failed, and may. */
+  /** Returns the number of bytes added, or `undefined` after a tolerated failure. */
   async #store(id: number, isFinal: boolean, dropped: DropReport): Promise<number | undefined> {
     const { checkpoints, maxFailedCheckpoints } = this.#options;
-    const transactions = this.#unkeptTransactions;
-    const layers = this.#unkept;
-    if (transactions.size === 0 && this.#kept && layers.every(repeats(this.#kept))) {
-      this.#unkept = [];
+    const transactions = this.#unstoredTransactions;
+    const layers = this.#unstored;
+    if (transactions.size === 0 && this.#lastLayer && layers.every(repeats(this.#lastLayer))) {
+      this.#unstored = [];
       this.#ledger.dropped = dropped;
       return 0;
     }
@@ -201,11 +207,11 @@ export class Checkpointing {
       this.#ledger.dropped = dropped;
       if (transactions.size > 0) await checkpoints.committing(id);
       this.#base = id;
-      this.#kept = layers.at(-1);
-      this.#unkept = [];
+      this.#lastLayer = layers.at(-1);
+      this.#unstored = [];
       const { restored } = this.#ledger.stateBytes;
       this.#ledger.stateBytes = { restored, lastLayer: bytesById(layers) };
-      this.#unkeptTransactions = new Map();
+      this.#unstoredTransactions = new Map();
       this.#failedInARow = 0;
       return bytes;
     } catch (cause) {
@@ -236,26 +242,26 @@ export class Checkpointing {
   }
 }
 
-/** Of a layer: whether the state is the same without it, once `kept` is there. */
-function repeats(kept: StoredLayer): (layer: StoredLayer) => boolean {
+/** Returns a test of whether a layer adds nothing to `stored`. */
+function repeats(stored: StoredLayer): (layer: StoredLayer) => boolean {
   return ({ operators }) =>
     [...operators].every(([id, { groups, own, log }]) => {
-      const before = kept.operators.get(id)?.own;
+      const before = stored.operators.get(id)?.own;
       const isSame =
         own.length === before?.length && own.every((each, at) => isEqual(each, before[at]!));
       return isSame && groups.size === 0 && !log;
     });
 }
 
-function isEqual(one: Uint8Array, other: Uint8Array): boolean {
-  return Buffer.compare(one, other) === 0;
+function isEqual(first: Uint8Array, second: Uint8Array): boolean {
+  return Buffer.compare(first, second) === 0;
 }
 
-function joined(
-  one: ReadonlyMap<string, readonly unknown[]>,
-  other: ReadonlyMap<string, readonly unknown[]>,
+function concatTransactions(
+  first: ReadonlyMap<string, readonly unknown[]>,
+  second: ReadonlyMap<string, readonly unknown[]>,
 ): ReadonlyMap<string, readonly unknown[]> {
-  const all = new Map(one);
-  for (const [id, transactions] of other) all.set(id, [...(all.get(id) ?? []), ...transactions]);
+  const all = new Map(first);
+  for (const [id, transactions] of second) all.set(id, [...(all.get(id) ?? []), ...transactions]);
   return all;
 }

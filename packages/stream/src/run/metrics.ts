@@ -4,59 +4,67 @@ import { gateId } from "../core/state/restored-layers.ts";
 import type { Graph } from "../graph.ts";
 import type { DropReport } from "./dropped-records.ts";
 
-/** What one operator has done since the run's last (re)start, over all subtasks. */
+/** Metrics of one operator since the last start or restart, summed over all subtasks. */
 export interface OperatorMetrics {
-  /** Counted only if the run is observed, but for sources and sinks. */
+  /** Records received. With `isObserved: false`, only sources and sinks count them. */
   readonly recordsIn: number;
-  /** What readers of its main output were given; 0 if there are none. */
+  /** Records emitted on the main output, or 0 if nothing reads it. */
   readonly recordsOut: number;
-  /** Too late for what the operator does by event time. */
+  /** Records that arrived behind the watermark, including those sent to a side output. */
   readonly lateRecords: number;
-  /** Skipped, or dead letters. */
+  /** Records that were skipped or became dead letters. */
   readonly failedRecords: number;
-  /** -Infinity before the first; the least of all subtasks. */
+  /** The lowest watermark of all subtasks, or `-Infinity` before the first. */
   readonly watermarkMs: number;
-  /** How far it is behind the clock; NaN before the first watermark and after the last. */
+  /** Wall-clock time minus the watermark. `NaN` before the first watermark and after the end. */
   readonly watermarkLagMs: number;
-  /** Of a source: what its watermark waits for. Undefined once it is idle, or has ended. */
+  /** For a source that is neither idle nor ended, the split that holds its watermark back. */
   readonly slowestSplit?: SlowestSplit | undefined;
-  /** Keys that have state. */
+  /** Number of keys that have state. */
   readonly stateRows: number;
-  /** Those of them whose state is in memory: all, without `RunOptions.state`. */
+  /** Number of keys whose state is in memory. Without `RunOptions.state`, that is all of them. */
   readonly stateRowsInMemory: number;
   readonly timers: number;
   /**
-   * Encoded bytes of the state that it began with at the last (re)start; 0 without any. A row is counted
-   * in each layer that has it: at most about twice the state.
+   * Encoded size of the state restored at the last start or restart, or 0. A row counts once for
+   * each layer that contains it, so this can be up to about twice the size of the state.
    */
   readonly restoredBytes: number;
   /**
-   * Encoded bytes that it added to the run's newest checkpoint: of what changed since the one before,
-   * not of all that it has. 0 before there is one.
+   * Encoded size of the changes that the operator added to the newest checkpoint. This is not the
+   * size of its whole state. It is 0 before the first checkpoint.
    */
   readonly lastLayerBytes: number;
 }
 
-/** Encoded bytes, by the id that checkpoints have them under. */
+/** Encoded sizes in bytes, by the ID under which checkpoints store the state. */
 export interface StateBytes {
   readonly restored: ReadonlyMap<string, number>;
   readonly lastLayer: ReadonlyMap<string, number>;
 }
 
+/** Checkpoint counters since the run started. */
 export interface CheckpointMetrics {
   readonly completed: number;
   readonly failed: number;
-  /** Of the newest: -1 and 0s before there is one. */
+  /** ID of the newest checkpoint, or -1 before the first. */
   readonly lastId: number;
+  /** Duration of the newest checkpoint, in ms. */
   readonly lastMs: number;
-  /** What it added. */
+  /** Bytes that the newest checkpoint added. */
   readonly lastBytes: number;
 }
 
+/** The result of `PipelineRun.metrics()`. */
 export interface PipelineMetrics {
+  /** Metrics by operator ID. */
   readonly operators: ReadonlyMap<string, OperatorMetrics>;
-  /** Shares of the time since the last (re)start, 0 to 1, of the subtask that has most of it. */
+  /**
+   * Fraction of the time since the last start or restart that was spent under backpressure, from 0
+   * to 1, in the subtask where it is highest.
+   */
   readonly backpressureShare: number;
+  /** Same as `backpressureShare`, for the time spent working. */
   readonly busyShare: number;
   readonly checkpoints: CheckpointMetrics;
   /** Number of restarts since the run started. */
@@ -65,7 +73,7 @@ export interface PipelineMetrics {
   readonly dropped: DropReport;
 }
 
-/** What a subtask tells of itself. */
+/** The metrics that one subtask reports. */
 export interface SubtaskMetrics {
   readonly operators: ReadonlyMap<string, OperatorCounts>;
   readonly heldMs: number;
@@ -78,50 +86,50 @@ export function pipelineMetrics(
   subtasks: readonly SubtaskMetrics[],
   nowMs: number,
   stateBytes: StateBytes,
-  rest: Pick<PipelineMetrics, "checkpoints" | "restarts" | "dropped">,
+  ofRun: Pick<PipelineMetrics, "checkpoints" | "restarts" | "dropped">,
 ): PipelineMetrics {
   const operators = new Map<string, OperatorMetrics>();
   graph.forEach(({ id, inputs }, at) => {
     const ids = [id, ...inputs.map((_, input) => gateId(id, input))];
     const bytes = (of: ReadonlyMap<string, number>): number =>
-      total(ids.map((one) => of.get(one) ?? 0));
-    const counts = subtasks.flatMap((one) => one.operators.get(id) ?? []);
-    const watermarkMs = Math.min(...counts.map((one) => one.watermarkMs));
-    const sum = (of: (one: OperatorCounts) => number): number => total(counts.map(of));
+      total(ids.map((item) => of.get(item) ?? 0));
+    const counts = subtasks.flatMap((item) => item.operators.get(id) ?? []);
+    const watermarkMs = Math.min(...counts.map((item) => item.watermarkMs));
+    const sum = (of: (item: OperatorCounts) => number): number => total(counts.map(of));
     operators.set(id, {
-      recordsIn: sum((one) => total(one.recordsIn)),
+      recordsIn: sum((item) => total(item.recordsIn)),
       recordsOut: recordsFrom(at, graph, subtasks),
-      lateRecords: sum((one) => one.lateRecords),
-      failedRecords: sum((one) => one.failedRecords),
+      lateRecords: sum((item) => item.lateRecords),
+      failedRecords: sum((item) => item.failedRecords),
       watermarkMs,
       watermarkLagMs: Number.isFinite(watermarkMs) ? nowMs - watermarkMs : Number.NaN,
       slowestSplit: slowestOf(counts),
-      stateRows: sum((one) => one.state.rows),
-      stateRowsInMemory: sum((one) => one.state.rowsInMemory),
-      timers: sum((one) => one.state.timers),
+      stateRows: sum((item) => item.state.rows),
+      stateRowsInMemory: sum((item) => item.state.rowsInMemory),
+      timers: sum((item) => item.state.timers),
       restoredBytes: bytes(stateBytes.restored),
       lastLayerBytes: bytes(stateBytes.lastLayer),
     });
   });
-  const share = (of: (one: SubtaskMetrics) => number): number =>
-    Math.max(0, ...subtasks.map((one) => (one.totalMs > 0 ? of(one) / one.totalMs : 0)));
+  const share = (of: (item: SubtaskMetrics) => number): number =>
+    Math.max(0, ...subtasks.map((item) => (item.totalMs > 0 ? of(item) / item.totalMs : 0)));
   return {
     operators,
     backpressureShare: share(({ heldMs }) => heldMs),
     busyShare: share(({ totalMs, heldMs, idleMs }) => totalMs - heldMs - idleMs),
-    ...rest,
+    ...ofRun,
   };
 }
 
-/** Of all subtasks. */
+/** Returns the slowest split of all subtasks. */
 function slowestOf(counts: readonly OperatorCounts[]): SlowestSplit | undefined {
   const all = counts.flatMap(({ slowestSplit }) => slowestSplit ?? []);
-  const [slowest] = all.toSorted((one, other) => one.watermarkMs - other.watermarkMs);
-  const highestWatermarkMs = Math.max(...all.map((one) => one.highestWatermarkMs));
+  const [slowest] = all.toSorted((item, other) => item.watermarkMs - other.watermarkMs);
+  const highestWatermarkMs = Math.max(...all.map((item) => item.highestWatermarkMs));
   return slowest && { ...slowest, highestWatermarkMs };
 }
 
-/** What an operator put out is what came to any one of those that it feeds. */
+/** An operator's output count is the input count of any one of its readers. */
 function recordsFrom(at: number, graph: Graph, subtasks: readonly SubtaskMetrics[]): number {
   for (const { id, inputs } of graph) {
     const input = inputs.findIndex(({ from, tag }) => from === at && tag === undefined);
@@ -132,5 +140,5 @@ function recordsFrom(at: number, graph: Graph, subtasks: readonly SubtaskMetrics
 }
 
 function total(numbers: readonly number[]): number {
-  return numbers.reduce((sum, one) => sum + one, 0);
+  return numbers.reduce((sum, item) => sum + item, 0);
 }

@@ -5,7 +5,7 @@ import { StreamError } from "../stream-error.ts";
 
 type Next = IteratorResult<Batch<unknown>>;
 
-/** An open source of a subtask: at most one batch is read ahead of what was pushed. */
+/** An open source of a subtask. It reads at most one batch ahead. */
 export class Reading {
   readonly id: string;
   readonly input: SourceInput<unknown>;
@@ -18,7 +18,7 @@ export class Reading {
   #ready: Next | undefined;
   #error: unknown;
 
-  /** `onReady` is called when a batch came that was waited for. */
+  /** `onReady` is called when an awaited batch has arrived. */
   constructor(
     id: string,
     input: SourceInput<unknown>,
@@ -34,9 +34,9 @@ export class Reading {
   }
 
   /**
-   * The next batch, or the end; undefined while it is waited for.
+   * Returns the next batch or the end of the input, or `undefined` while a read is pending.
    *
-   * @throws {StreamError} `source-failed`
+   * @throws {StreamError} `source-failed`, or `invalid-option` if the source yields no batch.
    */
   take(): Next | undefined {
     if (this.#error) throw this.#error;
@@ -44,7 +44,7 @@ export class Reading {
     this.#ready = undefined;
     if (ready && !ready.done) this.#check(ready.value);
     if (ready?.done) this.isDone = true;
-    // What is waited for is asked for at once: it comes while this batch is worked on.
+    // An asynchronous source reads its next batch while this one is processed.
     else if (ready && this.#isAsync) this.#read();
     return ready;
   }
@@ -58,13 +58,13 @@ export class Reading {
     }
   }
 
-  /** What closing throws is of no interest any more: all that counts is in the checkpoint. */
+  /** Closes the reader. Errors are ignored, because the checkpoint has all that matters. */
   async close(): Promise<void> {
     if (this.isDone) return;
     this.isDone = true;
     try {
       const closed = this.#batches.return?.();
-      // A read that waits ends by its signal, or by nothing: it is not waited for.
+      // A pending read may ignore its signal and never return, so do not wait for it.
       if (!this.#isWaiting) await closed;
       else void Promise.resolve(closed).catch(() => {});
     } catch {}
@@ -93,9 +93,9 @@ export class Reading {
     }
   }
 
-  #settle(keep: () => void): void {
+  #settle(saveResult: () => void): void {
     this.#isWaiting = false;
-    keep();
+    saveResult();
     this.#onReady();
   }
 

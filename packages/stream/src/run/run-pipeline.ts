@@ -8,11 +8,11 @@ import { SubtaskLoop } from "./subtask-loop.ts";
 const PIPELINE = is.object("the result of createPipeline()", ["checkedGraph"]);
 
 /**
- * Runs a pipeline in this thread, until its sources end or it is stopped; from the newest checkpoint
- * of `checkpoints`, if there is one. Each record has its effect exactly once, on state and in sinks
- * that take part, whatever fails and restarts.
+ * Runs a pipeline in this thread until its sources end or it is stopped. It resumes from the newest
+ * checkpoint in `checkpoints`, if there is one. Each record affects state and transactional sinks
+ * exactly once, regardless of failures and restarts.
  *
- * @throws {StreamError} `invalid-option`; what fails later is in `done`
+ * @throws {StreamError} `invalid-option`, `invalid-graph`. Later failures reject `done`.
  */
 export function runPipeline(pipeline: Pipeline, options: RunOptions = {}): PipelineRun {
   validate.argument("pipeline", pipeline, PIPELINE);

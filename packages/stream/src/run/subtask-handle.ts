@@ -1,25 +1,25 @@
 import type { SubtaskMetrics } from "./metrics.ts";
 import type { CheckpointPart } from "./subtask.ts";
 
-/** What a running subtask tells of itself. */
+/** Events that a running subtask reports. */
 export interface SubtaskEvents {
-  /** It has had its barrier, and its sinks have prepared. */
+  /** Called when the barrier has passed through the subtask and its sinks have prepared. */
   readonly onPart: (part: CheckpointPart) => void;
-  /** Nothing is left to be read. */
+  /** Called when all input has been processed. */
   readonly onEnded: () => void;
-  /** It has stopped. Called once, and nothing after it. */
+  /** Called once if the subtask fails. No other event follows. */
   readonly onFailed: (error: unknown) => void;
 }
 
-/** A subtask that runs by itself: in this thread, or in another. */
+/** Controls a subtask that runs in this thread or in another one. */
 export interface SubtaskHandle {
-  /** Opens sinks and sources and begins. */
+  /** Opens the sinks and sources, and starts processing. */
   start(): Promise<void>;
-  /** Asks for a barrier; `onPart` follows. */
+  /** Requests a barrier. `onPart` follows. */
   barrier(id: number, isFinal: boolean): void;
-  /** The checkpoint is kept: commits its transactions. A failure is `onFailed` as well. */
+  /** Commits the transactions of a stored checkpoint. A failure is reported to `onFailed`. */
   commit(id: number): Promise<void>;
   metrics(): Promise<SubtaskMetrics>;
-  /** Ends it as it stands; nothing is called afterwards. */
+  /** Stops the subtask without draining it. No event follows. */
   close(): Promise<void>;
 }

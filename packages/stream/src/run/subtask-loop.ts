@@ -5,29 +5,29 @@ import type { SubtaskMetrics } from "./metrics.ts";
 import { Subtask, type SubtaskOptions } from "./subtask.ts";
 import type { SubtaskEvents, SubtaskHandle } from "./subtask-handle.ts";
 
-/** Pieces of work, and time, after which others on this thread have their turn. */
-const YIELD_PIECES = 32;
+/** The loop yields to the event loop after this many steps or this much time. */
+const YIELD_STEPS = 32;
 const YIELD_MS = 2;
 /**
- * How long changed rows are encoded between two pieces of work, and the piece at which it is over. Less
- * takes longer in all: rows that are used meanwhile are copied first.
+ * Time spent encoding changed rows between two steps; the current piece is always finished. A
+ * shorter time costs more in total, because rows that are used in between must be copied first.
  */
 const ENCODE_MS = 4;
-/** How long records may be gathered for other subtasks. */
+/** Longest time that records are buffered for other subtasks. */
 const LINGER_MS = 5;
-/** How long the piece of work that is under way may take to end when the subtask is closed. */
+/** Timeout for each stage of closing: the current step, the sources and the sinks. */
 const CLOSE_MS = 5_000;
-/** How long it first waits for others that are behind, who do not tell; then twice as long, up to a tick. */
-const BEHIND_MS = 1;
+/** First poll delay while waiting for slower subtasks. It doubles, up to `tickMs`. */
+const DRIFT_POLL_MS = 1;
 
 export interface LoopOptions extends Omit<SubtaskOptions, "nowMs" | "onReady"> {
   readonly clock: Clock;
   readonly tickMs: number;
-  /** Lets others on this thread have their turn. @default a turn of the event loop */
+  /** Yields to other work on this thread. @default one turn of the event loop */
   readonly giveWay?: () => Promise<void>;
 }
 
-/** Runs a subtask in this thread: a piece of work after the other, and waits when there is none. */
+/** Runs a subtask in this thread, one step at a time, and sleeps when it has no work. */
 export class SubtaskLoop implements SubtaskHandle {
   readonly subtask: Subtask;
   readonly #clock: Clock;
@@ -45,8 +45,8 @@ export class SubtaskLoop implements SubtaskHandle {
   #idleMs = 0;
   #yieldedAtMs = 0;
   #flushedAtMs = 0;
-  #pieces = 0;
-  #behindMs = BEHIND_MS;
+  #steps = 0;
+  #driftPollMs = DRIFT_POLL_MS;
 
   /** @throws {StreamError} `invalid-graph`, `incompatible-state` */
   constructor(graph: Graph, options: LoopOptions, events: SubtaskEvents) {
@@ -70,7 +70,7 @@ export class SubtaskLoop implements SubtaskHandle {
     await this.subtask.open();
   }
 
-  /** Begins, once it is open. */
+  /** Starts processing. Call it after `open`. */
   run(): void {
     this.#running = this.#run();
   }
@@ -99,12 +99,12 @@ export class SubtaskLoop implements SubtaskHandle {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.wake();
-    // A sink that never answers must not keep the next attempt from beginning.
+    // A sink that never responds must not block the next attempt.
     await pause(this.#clock, CLOSE_MS, [], this.#running);
     await this.subtask.close((closing) => pause(this.#clock, CLOSE_MS, [], closing));
   }
 
-  /** Something came from outside: another subtask's batch, or room for one. */
+  /** Wakes the loop, for example when a batch or a credit arrives from another subtask. */
   wake(): void {
     this.#isAwake = true;
     this.#wake?.();
@@ -112,7 +112,7 @@ export class SubtaskLoop implements SubtaskHandle {
 
   async #run(): Promise<void> {
     try {
-      while (!this.#isClosed) await this.#round();
+      while (!this.#isClosed) await this.#step();
     } catch (error) {
       if (this.#isClosed) return;
       this.#isClosed = true;
@@ -120,7 +120,7 @@ export class SubtaskLoop implements SubtaskHandle {
     }
   }
 
-  async #round(): Promise<void> {
+  async #step(): Promise<void> {
     this.#isAwake = false;
     const commit = this.#commits.shift();
     if (commit) {
@@ -142,7 +142,7 @@ export class SubtaskLoop implements SubtaskHandle {
     }
     if (!isBusy) await this.#wait(nowMs);
     else await this.#yield(nowMs);
-    if (isBusy) this.#behindMs = BEHIND_MS;
+    if (isBusy) this.#driftPollMs = DRIFT_POLL_MS;
   }
 
   async #work(): Promise<boolean> {
@@ -161,7 +161,7 @@ export class SubtaskLoop implements SubtaskHandle {
     this.subtask.notRead(heldMs);
   }
 
-  /** Encodes for a while; whether it did. */
+  /** Encodes for up to `ENCODE_MS`, and returns whether there was anything to encode. */
   #encode(): boolean {
     const startedAtMs = this.#clock.now();
     if (!this.subtask.encode()) return false;
@@ -169,12 +169,12 @@ export class SubtaskLoop implements SubtaskHandle {
     return true;
   }
 
-  /** Until something comes, or it is time to look at the clock. */
+  /** Sleeps until `wake` is called or the next tick is due. */
   async #wait(sinceMs: number): Promise<void> {
     if (this.#isAwake || this.#isClosed) return;
     const { isHeld, isAhead } = this.subtask;
-    const delayMs = isAhead ? Math.min(this.#tickMs, this.#behindMs) : this.#tickMs;
-    this.#behindMs *= 2;
+    const delayMs = isAhead ? Math.min(this.#tickMs, this.#driftPollMs) : this.#tickMs;
+    this.#driftPollMs *= 2;
     await new Promise<void>((resolve) => {
       const timer = this.#clock.setTimer(delayMs, resolve);
       this.#wake = () => {
@@ -189,8 +189,8 @@ export class SubtaskLoop implements SubtaskHandle {
   }
 
   async #yield(nowMs: number): Promise<void> {
-    if (++this.#pieces < YIELD_PIECES && nowMs - this.#yieldedAtMs < YIELD_MS) return;
-    this.#pieces = 0;
+    if (++this.#steps < YIELD_STEPS && nowMs - this.#yieldedAtMs < YIELD_MS) return;
+    this.#steps = 0;
     await this.#giveWay();
     this.#yieldedAtMs = this.#clock.now();
   }

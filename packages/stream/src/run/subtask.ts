@@ -6,11 +6,11 @@ import { Reading } from "./reading.ts";
 import type { WatermarkAlignment } from "./watermark-alignment.ts";
 import { Writing } from "./writing.ts";
 
-/** What one subtask adds to a checkpoint. */
+/** One subtask's contribution to a checkpoint. */
 export interface CheckpointPart {
   readonly id: number;
   readonly layer: CheckpointLayer;
-  /** What its writers prepared, by sink. */
+  /** The transactions that its writers prepared, by sink ID. */
   readonly transactions: ReadonlyMap<string, unknown>;
   /** The records that the subtask dropped between its start and the barrier. */
   readonly dropped: DroppedByOperator;
@@ -21,17 +21,19 @@ type Wait = (closing: Promise<unknown>) => Promise<unknown>;
 
 export interface SubtaskOptions extends JobOptions {
   /**
-   * Event time by which a source may be ahead of the slowest that has a watermark and is not idle;
-   * further on, it is not read. @default Infinity
+   * A source is paused while it is more than this much event time ahead of the slowest source that
+   * has a watermark and is not idle.
+   *
+   * @default Infinity
    */
   readonly maxDriftMs?: number;
-  /** With the sources of other subtasks, too. @default alone */
+  /** Extends `maxDriftMs` to the sources of other subtasks. @default this subtask only */
   readonly alignment?: WatermarkAlignment;
 }
 
 /**
- * One subtask with its open sources and sinks: `drain` and `workOn` do a piece of what there is to do.
- * Sources take turns; one that waits for records delays no other.
+ * One subtask with its open sources and sinks. Each call of `drain` or `workOn` does one step.
+ * Sources are read round-robin, and one that waits for records does not delay the others.
  */
 export class Subtask {
   readonly job: Job;
@@ -39,18 +41,18 @@ export class Subtask {
   readonly #options: SubtaskOptions;
   readonly #aborted = new AbortController();
   readonly #writings: Writing[] = [];
-  /** Those that have not ended, the next one first. */
+  /** The sources that have not ended, in the order in which they are read next. */
   #readings: Reading[] = [];
   readonly #opened: Reading[] = [];
-  /** The barrier that is to be sent, or on its way. */
+  /** The barrier that was requested or is in flight. */
   #barrier: { readonly id: number; readonly isFinal: boolean; isSent: boolean } | undefined;
   #lastBarrier = -Infinity;
-  /** The checkpoint that has the last part that was taken. */
+  /** ID of the checkpoint whose part was taken last. */
   #takenId = -Infinity;
   #positions = new Map<Reading, ReadonlyMap<string, unknown>>();
-  /** The checkpoint that has them. */
-  #positionsOf = -Infinity;
-  /** Nothing more is read. */
+  /** ID of the checkpoint that `#positions` belongs to. */
+  #positionsId = -Infinity;
+  /** Set once reading has stopped permanently. */
   #isStopped = false;
 
   /** @throws {StreamError} `invalid-graph`, `incompatible-state` */
@@ -60,17 +62,17 @@ export class Subtask {
     this.job = new Job(graph, options);
   }
 
-  /** Nothing is left to be read or done, but a barrier may come. */
+  /** Whether all input has been processed. A barrier can still follow. */
   get isEnded(): boolean {
     return this.job.isEnded;
   }
 
-  /** Ids of the sources that are read, the next one first. */
+  /** IDs of the sources that have not ended, in the order in which they are read next. */
   get turns(): readonly string[] {
     return this.#readings.map(({ id }) => id);
   }
 
-  /** Sources in the order of `turns`, if it is given; those that are not in it have ended. */
+  /** Opens sinks and sources. `turns` restores a reading order, and ends the sources it omits. */
   async open(turns?: readonly string[]): Promise<void> {
     await this.job.restored();
     const { subtask = 0, subtasks = 1, onReady = () => {} } = this.#options;
@@ -99,7 +101,10 @@ export class Subtask {
     this.#readings = (turns ?? [...readings.keys()]).flatMap((id) => readings.get(id) ?? []);
   }
 
-  /** Asks for a barrier; after a final one nothing is read. One at a time; one that comes again is none. */
+  /**
+   * Requests a barrier; only one may be in flight. Reading stops after a final barrier. A repeated
+   * request is ignored.
+   */
   barrier(id: number, isFinal: boolean): void {
     if (id <= this.#lastBarrier) return;
     this.#lastBarrier = id;
@@ -111,19 +116,19 @@ export class Subtask {
     return this.#writings.some(({ isDue }) => isDue);
   }
 
-  /** Whether some source is not read because what follows has no room. */
+  /** Whether a source is paused by backpressure. */
   get isHeld(): boolean {
     return this.#readings.some(({ input }) => !input.isReady);
   }
 
-  /** Whether some source is not read because others are too far behind. */
+  /** Whether a source is paused because it is too far ahead of the others. */
   get isAhead(): boolean {
     return this.#readings.some(({ input }) => input.isAhead);
   }
 
   /**
-   * Goes on with what has room again, hands on a batch of each gate, and sends the barrier or reads a
-   * batch of a source. Whether there was anything to do.
+   * Does one step: resumes interrupted work, forwards a batch from each gate, and sends the barrier
+   * or reads a batch. Returns whether there was anything to do.
    *
    * @throws {StreamError} `record-failed`, `source-failed`
    */
@@ -133,7 +138,7 @@ export class Subtask {
     return this.sendBarrier() || this.read() || isForwarded || isFlushed;
   }
 
-  /** Hands on one batch of each gate; false if none can. */
+  /** Forwards one batch from each gate. Returns false if no gate has one ready. */
   forward(): boolean {
     let isAny = false;
     for (const gate of this.job.gates) {
@@ -145,13 +150,13 @@ export class Subtask {
     return isAny;
   }
 
-  /** Sends the barrier that was asked for; false if there is none, or it is not the time. */
+  /** Sends the requested barrier. Returns false if there is none or a batch is half done. */
   sendBarrier(): boolean {
     const barrier = this.#barrier;
     if (!barrier || barrier.isSent || !this.job.isBetweenBatches) return false;
     barrier.isSent = true;
     this.#isStopped ||= barrier.isFinal;
-    this.#positionsOf = barrier.id;
+    this.#positionsId = barrier.id;
     for (const reading of this.#opened) {
       this.#positions.set(reading, new Map(reading.input.ownPositions));
     }
@@ -159,7 +164,7 @@ export class Subtask {
     return true;
   }
 
-  /** Pushes one batch of the source whose turn it is; false if none can or may. */
+  /** Pushes one batch from the next source that is ready. Returns false if none is. */
   read(): boolean {
     const limitMs = this.#limitMs();
     if (this.#isStopped || this.#isBarrierDue) return false;
@@ -180,12 +185,12 @@ export class Subtask {
     return false;
   }
 
-  /** No source was read for so long, as something else was waited for. */
+  /** Excludes time in which reading was blocked from the sources' idle timeouts. */
   notRead(forMs: number): void {
     for (const { input } of this.#readings) input.notRead(forMs);
   }
 
-  /** Writes, and prepares, what sinks are due; whether any was. */
+  /** Writes buffered records and prepares transactions. Returns whether a sink had work. */
   async drain(): Promise<boolean> {
     let isBusy = false;
     for (const writing of this.#writings) {
@@ -196,18 +201,18 @@ export class Subtask {
     return isBusy;
   }
 
-  /**
-   * Encodes one more piece of what the barrier froze, between two batches; false if nothing is left of
-   * what it has come to.
-   */
+  /** Does one piece of checkpoint encoding between two batches. Returns false if none is left. */
   encode(): boolean {
     return this.job.encode();
   }
 
-  /** What it adds to the checkpoint, once the barrier is through, sinks have prepared and all is encoded. */
+  /**
+   * Returns the subtask's part of the checkpoint, once the barrier has passed, the sinks have
+   * prepared and all state is encoded.
+   */
   takePart(): CheckpointPart | undefined {
     const barrier = this.#barrier;
-    if (!barrier?.isSent || this.#writings.some((one) => one.isPreparing)) return undefined;
+    if (!barrier?.isSent || this.#writings.some((writing) => writing.isPreparing)) return undefined;
     const { id } = barrier;
     const layer = this.job.takeLayer(id);
     if (!layer) return undefined;
@@ -222,20 +227,21 @@ export class Subtask {
   }
 
   /**
-   * The checkpoint is kept; in a log, before that position.
+   * Commits a stored checkpoint and notifies the sources. If state is stored in a changelog,
+   * `position` is where the checkpoint ends in it.
    *
    * @throws {StreamError} `commit-failed`, `source-failed`
    */
   async commit(id: number, position?: string): Promise<void> {
     for (const writing of this.#writings) await writing.commit(id);
     if (id === this.#takenId) this.job.kept(position);
-    // A commit that comes again says nothing of the checkpoint that is under way by then.
-    if (id < this.#positionsOf) return;
+    // A repeated commit must not report the positions of a newer, unstored checkpoint.
+    if (id < this.#positionsId) return;
     for (const [reading, positions] of this.#positions) await reading.checkpointed(positions);
     this.#positions = new Map();
   }
 
-  /** Sources first, so that none reads on for nobody. */
+  /** Closes the sources first, so that nothing is read without a sink, then sinks and state. */
   async close(wait: Wait = (closing) => closing): Promise<void> {
     this.#isStopped = true;
     this.#aborted.abort();
@@ -252,7 +258,7 @@ export class Subtask {
     return this.#barrier !== undefined && !this.#barrier.isSent;
   }
 
-  /** Sources that are beyond are too far ahead of the slowest. */
+  /** Returns the watermark above which a source is too far ahead of the slowest one. */
   #limitMs(): number {
     const { maxDriftMs = Infinity, alignment } = this.#options;
     if (maxDriftMs === Infinity) return Infinity;
@@ -265,7 +271,7 @@ export class Subtask {
   }
 }
 
-/** What the writers of all subtasks prepared, by sink. */
+/** Collects the transactions that the writers of all subtasks prepared, by sink ID. */
 export function transactionsOf(
   parts: readonly CheckpointPart[],
 ): ReadonlyMap<string, readonly unknown[]> {

@@ -1,4 +1,7 @@
-/** Shared by the subtasks of an attempt, on any threads. Until one has begun, no other runs ahead. */
+/**
+ * Allocates the memory that the subtasks of an attempt share across threads. Every slot starts at
+ * `-Infinity`, so no subtask runs ahead of one that has not started.
+ */
 export function alignmentMemory(subtasks: number): SharedArrayBuffer {
   const memory = new SharedArrayBuffer(subtasks * Float64Array.BYTES_PER_ELEMENT);
   new Float64Array(memory).fill(-Infinity);
@@ -6,11 +9,12 @@ export function alignmentMemory(subtasks: number): SharedArrayBuffer {
 }
 
 /**
- * Where the slowest source of each subtask is, so that none reads far ahead of any other (FLIP-182).
- * Nobody is told: each writes its own figure and reads those of others when it is about to read.
+ * Shares the watermark of each subtask's slowest source, so that no source reads far ahead of
+ * another (FLIP-182). There are no messages: before it reads a batch, each subtask writes its own
+ * watermark and reads those of the others.
  */
 export class WatermarkAlignment {
-  /** Of each subtask, the bits of a double: only whole numbers can be shared without tearing. */
+  /** One double per subtask, stored as its bits because `Atomics` works only on integers. */
   readonly #shared: BigInt64Array;
   readonly #subtask: number;
   readonly #ms = new Float64Array(1);
@@ -21,7 +25,7 @@ export class WatermarkAlignment {
     this.#subtask = subtask;
   }
 
-  /** The slowest of all, when that of this subtask is at `ownMs`; Infinity: none holds others. */
+  /** Publishes `ownMs` and returns the minimum of all subtasks. `Infinity` means no limit. */
   slowestMs(ownMs: number): number {
     this.#ms[0] = ownMs;
     Atomics.store(this.#shared, this.#subtask, this.#bits[0] as bigint);

@@ -8,7 +8,7 @@ export class Writing {
   readonly id: string;
   readonly #buffer: SinkBuffer<unknown>;
   readonly #writer: SinkWriter<unknown>;
-  /** Prepared and not committed, by checkpoint. */
+  /** Transactions that are prepared but not committed, by checkpoint ID. */
   readonly #prepared = new Map<number, unknown>();
   #isClosed = false;
 
@@ -23,13 +23,13 @@ export class Writing {
     return !this.#buffer.isEmpty || this.isPreparing;
   }
 
-  /** A barrier came, and the transaction before it is not prepared. */
+  /** Whether a barrier has arrived whose transaction is not prepared yet. */
   get isPreparing(): boolean {
     return this.#buffer.barrierId !== undefined;
   }
 
   /**
-   * Writes what is in the buffer, and prepares the transaction if a barrier came after it.
+   * Writes the buffered records, and prepares the transaction if a barrier follows them.
    *
    * @throws {StreamError} `sink-failed`
    */
@@ -47,13 +47,13 @@ export class Writing {
     this.#buffer.prepared();
   }
 
-  /** What the writer prepared at that barrier. */
+  /** Returns the transaction that was prepared for a checkpoint, if any. */
   prepared(checkpointId: number): unknown {
     return this.#prepared.get(checkpointId);
   }
 
   /**
-   * All transactions up to that checkpoint, in their order.
+   * Commits all transactions up to and including that checkpoint, in order.
    *
    * @throws {StreamError} `commit-failed`
    */
@@ -63,14 +63,14 @@ export class Writing {
       try {
         await this.#writer.commit(transaction);
       } catch (error) {
-        const which = `, at the commit of transaction ${transactionInWords(transaction)}`;
+        const which = `, at the commit of transaction ${describeTransaction(transaction)}`;
         throw this.#failed("commit-failed", which, error);
       }
       this.#prepared.delete(id);
     }
   }
 
-  /** What closing throws is of no interest any more. */
+  /** Closes the writer once. Errors are ignored, because the next recovery cleans up. */
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -85,13 +85,13 @@ export class Writing {
   }
 }
 
-/** Its beginning: it may have all records of a checkpoint. */
-export function transactionInWords(transaction: unknown): string {
+/** Formats a transaction for a message. It is truncated, because it may contain many records. */
+export function describeTransaction(transaction: unknown): string {
   const text = JSON.stringify(transaction, bigintsAsStrings) ?? String(transaction);
-  return text.length > MOST_CHARACTERS ? `${text.slice(0, MOST_CHARACTERS)}\u2026` : text;
+  return text.length > MAX_CHARACTERS ? `${text.slice(0, MAX_CHARACTERS)}\u2026` : text;
 }
 
-const MOST_CHARACTERS = 200;
+const MAX_CHARACTERS = 200;
 
 function bigintsAsStrings(_key: string, value: unknown): unknown {
   return typeof value === "bigint" ? String(value) : value;

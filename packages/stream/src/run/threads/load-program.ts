@@ -6,8 +6,8 @@ import { StreamError } from "../../stream-error.ts";
 import { v8Codec } from "../../v8-codec.ts";
 
 /**
- * What the default export of a program's module is: makes the pipeline, the same in each thread.
- * `argument` is the run's, plain data.
+ * The default export of a program module. It must build the same pipeline in every thread.
+ * `argument` is the plain data that was passed to `runProgram`.
  */
 export type PipelineProgram<Argument = unknown> = (
   argument: Argument,
@@ -15,13 +15,13 @@ export type PipelineProgram<Argument = unknown> = (
 
 export interface LoadedProgram {
   readonly pipeline: Pipeline;
-  /** Exported as `codec`. @default V8's structured clone */
+  /** The module's `codec` export. @default V8's structured clone */
   readonly codec: StateCodec;
 }
 
-/** @throws {StreamError} `worker-failed` when the module cannot be loaded or makes no pipeline */
+/** @throws {StreamError} `worker-failed` if the module cannot be loaded or returns no pipeline. */
 export async function loadProgram(url: string, argument: unknown): Promise<LoadedProgram> {
-  const module = await imported(url);
+  const module = await importModule(url);
   const { default: program, codec = v8Codec } = module as {
     readonly default?: unknown;
     readonly codec?: StateCodec;
@@ -32,21 +32,21 @@ export async function loadProgram(url: string, argument: unknown): Promise<Loade
   return { pipeline, codec };
 }
 
-/** @throws {StreamError} `worker-failed` when its module cannot be loaded; what the backend throws */
+/** @throws {StreamError} `worker-failed` if the backend's module cannot be loaded. */
 export async function loadState({
   module,
   options,
 }: Pick<StateBackend, "module" | "options">): Promise<StateBackend> {
-  const { stateBackend } = (await imported(module)) as {
+  const { stateBackend } = (await importModule(module)) as {
     readonly stateBackend: (options: unknown) => StateBackend;
   };
   return stateBackend(options);
 }
 
 const BUNDLED =
-  "a bundler leaves out what only a URL names: make such a module an entry point of its own";
+  "bundlers omit modules that are loaded by URL, so make this one an entry point of its own";
 
-async function imported(url: string): Promise<unknown> {
+async function importModule(url: string): Promise<unknown> {
   try {
     return await import(/* @vite-ignore */ /* webpackIgnore: true */ url);
   } catch (cause) {
@@ -58,6 +58,6 @@ async function imported(url: string): Promise<unknown> {
 }
 
 function noPipeline(url: string): StreamError {
-  const rule = "its default export must be a function that returns what createPipeline does";
-  return new StreamError("worker-failed", `${url} makes no pipeline: ${rule}`);
+  const rule = "its default export must be a function that returns a pipeline";
+  return new StreamError("worker-failed", `${url} is not a pipeline program: ${rule}`);
 }

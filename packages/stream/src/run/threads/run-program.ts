@@ -17,14 +17,15 @@ import { ThreadHandle } from "./thread-handle.ts";
 import type { ThreadOptions } from "./thread-messages.ts";
 import { threadProgram } from "./thread-program.ts";
 
+/** Options for `runProgram`. */
 export interface ProgramOptions extends Omit<RunOptions, "codec"> {
-  /** Threads: each runs one subtask of every operator. At most `keyGroups`. @default 1 */
+  /** Number of threads, at most `keyGroups`. Each runs one subtask of every operator. @default 1 */
   readonly parallelism?: number;
-  /** Given to the program in each thread: plain data. */
+  /** Plain data that is passed to the program in each thread. */
   readonly argument?: unknown;
-  /** Records after which a batch goes to another thread. @default 512 */
+  /** Number of records at which a batch is sent to another thread. @default 512 */
   readonly batchRecords?: number;
-  /** Batches of an edge on their way from one thread to another. @default 8 */
+  /** Maximum number of batches in flight per edge and pair of threads. @default 8 */
   readonly credits?: number;
 }
 
@@ -43,13 +44,16 @@ const RULES: OptionRules<ProgramOptions> = {
 };
 
 /**
- * Runs the pipeline of a module on threads. Its default export is a `PipelineProgram`; records that are
- * exchanged between threads, and state, become bytes by its `codec` export, or by V8's. The program is
- * made here too: sinks recover in this thread, so what they keep must be reachable from any.
+ * Runs a pipeline on worker threads. The default export of the module at `url` must be a
+ * `PipelineProgram`. Its optional `codec` export serializes state and the records sent
+ * between threads.
  *
- * A restart, and a next run, may have another `parallelism`: state moves by its key groups.
+ * The pipeline is also built in the calling thread, where sinks recover. Whatever a sink stores
+ * must therefore be reachable from every thread. The next run may use a different `parallelism`;
+ * state is redistributed by key group.
  *
- * @throws {StreamError} `invalid-option`, `worker-failed`; what fails later is in `done`
+ * @throws {StreamError} `invalid-option`, `invalid-graph`, `worker-failed`. Later
+ * failures reject `done`.
  */
 export async function runProgram(
   url: URL | string,
@@ -59,14 +63,14 @@ export async function runProgram(
   const given = validate.options("runProgram", options, RULES);
   const { parallelism = 1, argument, batchRecords = 512, credits = 8, ...rest } = given;
   const program = String(url);
-  // Before the module: one that waits for this run to be loaded would never say what is wrong.
+  // Check this first. If the module awaits this run at its top level, loading it never ends.
   threadProgram();
   const { pipeline, codec } = await loadProgram(program, argument);
   const checked = checkRunOptions({ ...rest, codec });
   const { keyGroups } = checked;
   validate.argument("parallelism", parallelism, is.integer({ min: 1, max: keyGroups }));
   const threadOptions = { ...threadOptionsOf(checked), batchRecords, credits };
-  const make: SubtaskFactory = (restored, events) => {
+  const createSubtasks: SubtaskFactory = (restored, events) => {
     const peers = meshOf(parallelism);
     const alignment = alignmentMemory(parallelism);
     return peers.map((ports, subtask) => {
@@ -84,7 +88,7 @@ export async function runProgram(
       return new ThreadHandle(data, layers, ports, checked.clock, events(subtask));
     });
   };
-  return new PipelineRun(pipeline.checkedGraph(), checked, make);
+  return new PipelineRun(pipeline.checkedGraph(), checked, createSubtasks);
 }
 
 function threadOptionsOf(
@@ -95,7 +99,7 @@ function threadOptionsOf(
   return { keyGroups, sinkRecords, maxDriftMs, tickMs, isObserved, onError, allowDropped, state };
 }
 
-/** A port from each subtask to each other one. */
+/** Creates a message channel between each pair of subtasks. */
 function meshOf(subtasks: number): (MessagePort | null)[][] {
   const ports: (MessagePort | null)[][] = Array.from({ length: subtasks }, () =>
     Array.from({ length: subtasks }, () => null),
@@ -110,7 +114,7 @@ function meshOf(subtasks: number): (MessagePort | null)[][] {
   return ports;
 }
 
-/** So that a thread is not sent the state of others. */
+/** Selects one subtask's state, so that its thread is not sent the state of the others. */
 function partOf(
   layers: readonly StoredLayer[],
   keyGroups: number,

@@ -17,10 +17,10 @@ import {
 } from "./thread-messages.ts";
 import { threadProgram } from "./thread-program.ts";
 
-/** How long a thread may take to close its sources and sinks before it is ended as it is. */
+/** Time that a thread gets to close its sources and sinks before it is terminated. */
 const CLOSE_MS = 5_000;
 
-/** A subtask in a thread of its own. */
+/** Controls a subtask that runs in its own worker thread. */
 export class ThreadHandle implements SubtaskHandle {
   readonly #thread: Thread;
   readonly #restored: readonly StoredLayer[];
@@ -31,9 +31,9 @@ export class ThreadHandle implements SubtaskHandle {
   readonly #committing = new Map<number, Waiter<void>>();
   #measuring: Waiter<SubtaskMetrics> | undefined;
   #isClosed = false;
-  #isOver = false;
+  #hasExited = false;
 
-  /** `restored`: only what is this subtask's. */
+  /** `restored` contains only this subtask's state. */
   constructor(
     data: ThreadData,
     restored: readonly StoredLayer[],
@@ -47,14 +47,14 @@ export class ThreadHandle implements SubtaskHandle {
     this.#events = events;
     this.#thread = new Thread(program, {
       ...options,
-      workerData: { ...data, restored: restored.map(sent), peers },
+      workerData: { ...data, restored: restored.map(toSentLayer), peers },
       transferList: peers.filter((peer) => peer !== null),
     });
-    let reason = "it ended by itself";
-    this.#thread.on("message", (event: ThreadEvent) => this.#hear(event));
+    let reason = "it exited unexpectedly";
+    this.#thread.on("message", (event: ThreadEvent) => this.#onEvent(event));
     this.#thread.on("error", (error) => (reason = error.message));
     this.#thread.on("exit", (code) => {
-      this.#isOver = true;
+      this.#hasExited = true;
       const message = `the thread of subtask ${data.subtask} died: ${reason} (exit code ${code})`;
       this.#fail(new StreamError("worker-failed", message));
       this.#closing.resolve();
@@ -62,42 +62,42 @@ export class ThreadHandle implements SubtaskHandle {
   }
 
   start(): Promise<void> {
-    this.#say({ kind: "start" });
+    this.#send({ kind: "start" });
     return this.#starting.promise;
   }
 
   barrier(id: number, isFinal: boolean): void {
-    this.#say({ kind: "barrier", id, isFinal });
+    this.#send({ kind: "barrier", id, isFinal });
   }
 
   commit(id: number): Promise<void> {
     const waiter = new Waiter<void>();
     this.#committing.set(id, waiter);
-    this.#say({ kind: "commit", id });
+    this.#send({ kind: "commit", id });
     return waiter.promise;
   }
 
   metrics(): Promise<SubtaskMetrics> {
     if (!this.#measuring) {
       this.#measuring = new Waiter();
-      this.#say({ kind: "metrics" });
+      this.#send({ kind: "metrics" });
     }
     return this.#measuring.promise;
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    if (this.#isOver) return;
-    this.#say({ kind: "close" });
+    if (this.#hasExited) return;
+    this.#send({ kind: "close" });
     await pause(this.#clock, CLOSE_MS, [], this.#closing.promise);
     await this.#thread.terminate();
   }
 
-  #say(command: ThreadCommand): void {
+  #send(command: ThreadCommand): void {
     this.#thread.postMessage(command, []);
   }
 
-  #hear(event: ThreadEvent): void {
+  #onEvent(event: ThreadEvent): void {
     switch (event.kind) {
       case "started":
         return this.#starting.resolve();
@@ -123,10 +123,10 @@ export class ThreadHandle implements SubtaskHandle {
   async #read(call: number, { layer, operator, group }: RowsPlace): Promise<void> {
     try {
       const rows = this.#restored[layer]?.operators.get(operator)?.groups.get(group);
-      if (!rows) throw new Error(`there are no rows of ${operator} in layer ${layer}`);
-      this.#say({ kind: "rows", call, bytes: await readBytes(rows) });
+      if (!rows) throw new Error(`layer ${layer} has no rows of ${operator}`);
+      this.#send({ kind: "rows", call, bytes: await readBytes(rows) });
     } catch (error) {
-      this.#say({ kind: "unread", call, error: sentError(error) });
+      this.#send({ kind: "unread", call, error: sentError(error) });
     }
   }
 
@@ -139,17 +139,17 @@ export class ThreadHandle implements SubtaskHandle {
   }
 }
 
-function sent({ id, operators }: StoredLayer): SentLayer {
+function toSentLayer({ id, operators }: StoredLayer): SentLayer {
   const layers = [...operators].map(([operator, { own, groups }]) => {
-    const there = [...groups].map(([group, bytes]) => {
+    const loaded = [...groups].map(([group, bytes]) => {
       return [group, bytes instanceof Uint8Array ? bytes : null] as const;
     });
-    return [operator, { own, groups: new Map(there) }] as const;
+    return [operator, { own, groups: new Map(loaded) }] as const;
   });
   return { id, operators: new Map(layers) };
 }
 
-/** A promise that is settled from outside; a rejection that nobody awaits is of no interest. */
+/** A promise that is settled from outside. An unobserved rejection is ignored. */
 class Waiter<T> {
   readonly promise: Promise<T>;
   resolve: (value: T) => void = () => {};

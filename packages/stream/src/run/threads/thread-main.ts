@@ -16,58 +16,61 @@ import {
   type ThreadEvent,
 } from "./thread-messages.ts";
 
-/** One subtask in a thread: does what it is told, and exchanges batches with the other threads. */
+/**
+ * Runs one subtask in a worker thread. It follows the main thread's commands and exchanges batches
+ * with the other workers.
+ */
 class ThreadSubtask {
   readonly #parent: MessagePort;
   readonly #data: ThreadData;
   readonly #peers: readonly (MessagePort | null)[];
   #loop: SubtaskLoop | undefined;
-  /** Came before this thread was ready. */
+  /** Messages that arrived before the subtask was open. */
   readonly #early: (() => void)[] = [];
   #calls = 0;
-  /** Rows that were asked for. */
-  readonly #reading = new Map<number, Reading>();
+  /** Pending requests for stored rows, by call number. */
+  readonly #pendingReads = new Map<number, PendingRead>();
 
   constructor(parent: MessagePort, data: ThreadData) {
     this.#parent = parent;
     this.#data = data;
     this.#peers = data.peers;
     this.#peers.forEach((peer, subtask) => {
-      peer?.on("message", (message: PeerMessage) => this.#hearPeer(subtask, message));
+      peer?.on("message", (message: PeerMessage) => this.#onPeerMessage(subtask, message));
     });
-    parent.on("message", (command: ThreadCommand) => this.#hear(command));
+    parent.on("message", (command: ThreadCommand) => this.#onCommand(command));
   }
 
-  #hear(command: ThreadCommand): void {
-    // Unanswered, whoever asks would wait for ever.
+  #onCommand(command: ThreadCommand): void {
+    // Defer these instead of dropping them, or the main thread would wait forever.
     const isEarly = !this.#loop && (command.kind === "barrier" || command.kind === "metrics");
-    if (isEarly) this.#early.push(() => this.#hear(command));
-    else this.#obey(command).catch((error: unknown) => this.#fail(error));
+    if (isEarly) this.#early.push(() => this.#onCommand(command));
+    else this.#execute(command).catch((error: unknown) => this.#fail(error));
   }
 
-  async #obey(command: ThreadCommand): Promise<void> {
+  async #execute(command: ThreadCommand): Promise<void> {
     switch (command.kind) {
       case "start":
         await this.#start();
-        return this.#say({ kind: "started" });
+        return this.#report({ kind: "started" });
       case "barrier":
         return this.#loop?.barrier(command.id, command.isFinal);
       case "commit":
         await this.#loop?.commit(command.id);
-        return this.#say({ kind: "committed", id: command.id });
+        return this.#report({ kind: "committed", id: command.id });
       case "metrics": {
         const metrics = await this.#loop?.metrics();
-        return metrics && this.#say({ kind: "metrics", metrics });
+        return metrics && this.#report({ kind: "metrics", metrics });
       }
       case "rows":
-        this.#reading.get(command.call)?.resolve(command.bytes);
-        return void this.#reading.delete(command.call);
+        this.#pendingReads.get(command.call)?.resolve(command.bytes);
+        return void this.#pendingReads.delete(command.call);
       case "unread":
-        this.#reading.get(command.call)?.reject(receivedError(command.error));
-        return void this.#reading.delete(command.call);
+        this.#pendingReads.get(command.call)?.reject(receivedError(command.error));
+        return void this.#pendingReads.delete(command.call);
       case "close":
         await this.#loop?.close();
-        return this.#say({ kind: "closed" });
+        return this.#report({ kind: "closed" });
     }
   }
 
@@ -94,18 +97,18 @@ class ThreadSubtask {
         },
       },
       {
-        onPart: (part) => this.#say({ kind: "part", part }),
-        onEnded: () => this.#say({ kind: "ended" }),
+        onPart: (part) => this.#report({ kind: "part", part }),
+        onEnded: () => this.#report({ kind: "ended" }),
         onFailed: (error) => this.#fail(error),
       },
     );
     await loop.open();
     this.#loop = loop;
-    for (const hear of this.#early.splice(0)) hear();
+    for (const handle of this.#early.splice(0)) handle();
     loop.run();
   }
 
-  /** What was not sent with it is asked for when it is needed. */
+  /** Rebuilds a layer. Rows that were not sent with it are requested on demand. */
   #stored({ id, operators }: SentLayer, layer: number): StoredLayer {
     const stored = [...operators].map(([operator, { own, groups }]) => {
       const all = [...groups].map(([group, bytes]) => {
@@ -119,8 +122,8 @@ class ThreadSubtask {
 
   #read(rows: RowsPlace): Promise<Uint8Array> {
     const call = this.#calls++;
-    this.#say({ kind: "read", call, rows });
-    return new Promise((resolve, reject) => this.#reading.set(call, { resolve, reject }));
+    this.#report({ kind: "read", call, rows });
+    return new Promise((resolve, reject) => this.#pendingReads.set(call, { resolve, reject }));
   }
 
   #send(edge: number, target: number, batch: ExchangeBatch): void {
@@ -141,9 +144,9 @@ class ThreadSubtask {
     else this.#loop?.subtask.job.outputs[edge]?.credit(writer, 1);
   }
 
-  #hearPeer(peer: number, message: PeerMessage): void {
+  #onPeerMessage(peer: number, message: PeerMessage): void {
     const loop = this.#loop;
-    if (!loop) return void this.#early.push(() => this.#hearPeer(peer, message));
+    if (!loop) return void this.#early.push(() => this.#onPeerMessage(peer, message));
     const { job } = loop.subtask;
     if ("batch" in message) job.gates[message.edge]?.receive(peer, message.batch);
     else job.outputs[message.edge]?.credit(peer, message.credit);
@@ -151,20 +154,20 @@ class ThreadSubtask {
   }
 
   #fail(error: unknown): void {
-    this.#say({ kind: "failed", error: sentError(error) });
+    this.#report({ kind: "failed", error: sentError(error) });
   }
 
-  #say(event: ThreadEvent): void {
+  #report(event: ThreadEvent): void {
     this.#parent.postMessage(event, []);
   }
 }
 
-interface Reading {
+interface PendingRead {
   readonly resolve: (bytes: Uint8Array) => void;
   readonly reject: (error: Error) => void;
 }
 
-/** What can be handed over without a copy: buffers that nothing else is in. */
+/** Returns the buffers that hold nothing else, which can be transferred without a copy. */
 function buffersOf({ values, timestampsMs, marks }: ExchangeBatch): ArrayBuffer[] {
   const views: readonly ArrayBufferView[] = [
     timestampsMs,
@@ -177,7 +180,7 @@ function buffersOf({ values, timestampsMs, marks }: ExchangeBatch): ArrayBuffer[
   });
 }
 
-// The program of a worker thread; loaded elsewhere, it does nothing.
+// This module is the entry point of a worker thread, and does nothing in the main thread.
 if (parentPort) {
   const subtask = new ThreadSubtask(parentPort, workerData as ThreadData);
   void subtask;

@@ -8,22 +8,22 @@ import type { SubtaskMetrics } from "../metrics.ts";
 import { MAX_CAUSES } from "../permanent-failure.ts";
 import type { CheckpointPart } from "../subtask.ts";
 
-/** What a thread is started with. */
+/** The `workerData` of a subtask's thread. */
 export interface ThreadData {
-  /** URL of the module that makes the pipeline. */
+  /** URL of the module that builds the pipeline. */
   readonly program: string;
   readonly argument: unknown;
   readonly subtask: number;
   readonly subtasks: number;
-  /** To the other threads, by subtask; null at its own place. */
+  /** Ports to the other threads, by subtask. The thread's own entry is null. */
   readonly peers: readonly (MessagePort | null)[];
   readonly restored: readonly SentLayer[];
-  /** Of `alignmentMemory`. */
+  /** The result of `alignmentMemory`. */
   readonly alignment: SharedArrayBuffer;
   readonly options: ThreadOptions;
 }
 
-/** A layer whose rows the thread asks for when it needs them, if they are not in it: null. */
+/** A layer as sent to a thread. A key group that is null is requested on demand. */
 export interface SentLayer {
   readonly id: number;
   readonly operators: ReadonlyMap<
@@ -32,14 +32,14 @@ export interface SentLayer {
   >;
 }
 
-/** Where rows are that a thread asks for. */
+/** Identifies the stored rows that a thread requests. */
 export interface RowsPlace {
   readonly layer: number;
   readonly operator: string;
   readonly group: number;
 }
 
-/** Those of a run that a thread needs: plain data. */
+/** The run options that a thread needs, as plain data. */
 export interface ThreadOptions {
   readonly keyGroups: number;
   readonly sinkRecords: number;
@@ -48,7 +48,7 @@ export interface ThreadOptions {
   readonly isObserved: boolean;
   readonly onError: ErrorPolicy;
   readonly allowDropped: readonly string[];
-  /** How the thread makes the state's backend. */
+  /** The module and options from which the thread creates the state backend. */
   readonly state: Pick<StateBackend, "module" | "options"> | undefined;
   readonly batchRecords: number;
   readonly credits: number;
@@ -71,7 +71,7 @@ export type ThreadEvent =
   | { readonly kind: "metrics"; readonly metrics: SubtaskMetrics }
   | { readonly kind: "failed"; readonly error: SentError };
 
-/** Between two threads: a batch of an edge, or credit for batches that were handed on. */
+/** A message between workers: a batch for an edge, or credit for processed batches. */
 export type PeerMessage =
   | { readonly edge: number; readonly batch: ExchangeBatch }
   | { readonly edge: number; readonly credit: number };
@@ -96,15 +96,15 @@ interface SentCause {
 }
 
 export function sentError(error: unknown): SentError {
-  const of = error instanceof Error ? error : new Error(messageOf(error));
-  const { code = "worker-failed", place } = of instanceof StreamError ? of : {};
-  const isWrapper = of instanceof StreamError && of.cause instanceof Error;
+  const failure = error instanceof Error ? error : new Error(messageOf(error));
+  const { code = "worker-failed", place } = failure instanceof StreamError ? failure : {};
+  const isWrapper = failure instanceof StreamError && failure.cause instanceof Error;
   return {
     code,
-    message: of.message,
-    stack: of.stack,
+    message: failure.message,
+    stack: failure.stack,
     place,
-    cause: sentCause(isWrapper ? (of.cause as Error) : of, MAX_CAUSES),
+    cause: sentCause(isWrapper ? (failure.cause as Error) : failure, MAX_CAUSES),
   };
 }
 
@@ -124,7 +124,7 @@ function receivedCause({ cause, ...fields }: SentCause): Error {
   return Object.assign(new Error(fields.message, cause && { cause: receivedCause(cause) }), fields);
 }
 
-/** With the stack of where it was thrown, in the thread. */
+/** Rebuilds an error, with the stack trace from the thread that threw it. */
 export function receivedError({ code, message, stack, place, cause }: SentError): StreamError {
   const error = new StreamError(code, message, {
     cause: receivedCause(cause),
