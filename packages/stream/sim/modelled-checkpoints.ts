@@ -11,20 +11,20 @@ import type { Cover } from "./stream-coverage.ts";
 export interface StoreWorld {
   readonly clock: Clock;
   readonly random: Random;
-  /** Of one call, at most. */
+  /** Maximum delay of a call, in ms. */
   readonly delayMs: number;
-  /** Whether a call fails now: before it had its effect, or after. */
+  /** Decides whether a call fails, and whether before or after it takes effect. */
   readonly fails: () => "before" | "after" | undefined;
   readonly cover: Cover;
   readonly fail: (error: Error) => void;
 }
 
-/** A store elsewhere, that outlives the process: what it was told fails may be kept all the same. */
+/** A remote store that survives the process. A save can fail and still take effect. */
 export class ModelledCheckpoints {
-  readonly #kept: Checkpoint[] = [];
+  readonly #stored: Checkpoint[] = [];
 
   get latest(): Checkpoint | undefined {
-    return this.#kept.at(-1);
+    return this.#stored.at(-1);
   }
 
   in(world: StoreWorld): CheckpointStore {
@@ -38,24 +38,24 @@ export class ModelledCheckpoints {
     };
   }
 
-  /** Another store in its place, of which this one says what it must have. */
+  /** Wraps a real store, and checks that it returns every checkpoint that it acknowledged. */
   watching(store: CheckpointStore, { cover, fail }: StoreWorld): CheckpointStore {
     return {
       latest: async () => {
         const found = await store.latest();
-        const sure = this.latest;
-        if ((found?.id ?? 0) < (sure?.id ?? 0)) {
-          fail(new Error(`the store has ${found?.id}, and had kept ${sure?.id}`));
+        const acknowledged = this.latest;
+        if ((found?.id ?? 0) < (acknowledged?.id ?? 0)) {
+          fail(new Error(`the store has ${found?.id}, but had acknowledged ${acknowledged?.id}`));
         }
-        // What failed may be kept all the same.
-        if (found && found.id !== sure?.id) this.#kept.push(found);
+        // A failed save may have taken effect.
+        if (found && found.id !== acknowledged?.id) this.#stored.push(found);
         return found;
       },
       save: async (checkpoint) => {
         try {
           const saved = await store.save(checkpoint);
-          this.#kept.push(this.#whole(checkpoint));
-          kept(checkpoint, cover);
+          this.#stored.push(this.#whole(checkpoint));
+          coverSave(checkpoint, cover);
           return saved;
         } catch (error) {
           cover("checkpoints that could not be stored");
@@ -67,18 +67,18 @@ export class ModelledCheckpoints {
   }
 
   #whole({ id, base, layers, transactions }: NewCheckpoint): Checkpoint {
-    const before = base === undefined ? undefined : this.#kept.find((one) => one.id === base);
-    if (base !== undefined && !before) throw new Error(`${base} was never kept`);
-    // Layers of runs whose state is in memory.
+    const before = base === undefined ? undefined : this.#stored.find((one) => one.id === base);
+    if (base !== undefined && !before) throw new Error(`${base} was never stored`);
+    // Simulated runs hold their state in memory, so their layers are fully loaded.
     const added = layers as readonly CheckpointLayer[];
     return { id, layers: [...(before?.layers ?? []), ...added], transactions };
   }
 
   async #save(checkpoint: NewCheckpoint, world: StoreWorld): Promise<SavedCheckpoint> {
     const whole = this.#whole(checkpoint);
-    if (whole.id <= (this.latest?.id ?? 0)) world.fail(new Error(`${whole.id} is kept twice`));
-    await this.#call(world, () => void this.#kept.push(whole));
-    kept(checkpoint, world.cover);
+    if (whole.id <= (this.latest?.id ?? 0)) world.fail(new Error(`${whole.id} is stored twice`));
+    await this.#call(world, () => void this.#stored.push(whole));
+    coverSave(checkpoint, world.cover);
     return { bytes: 0 };
   }
 
@@ -88,11 +88,11 @@ export class ModelledCheckpoints {
     if (failure === "before") throw new Error("the store failed");
     effect();
     await pause(clock, delayMs * random.next(), []);
-    if (failure === "after") throw new Error("the store failed, and had kept it");
+    if (failure === "after") throw new Error("the store failed after it had stored the checkpoint");
   }
 }
 
-function kept({ base, layers }: NewCheckpoint, cover: Cover): void {
+function coverSave({ base, layers }: NewCheckpoint, cover: Cover): void {
   cover("checkpoints");
   if (base === undefined || layers.length === 1) return;
   cover("checkpoints that made up for one that was not stored");

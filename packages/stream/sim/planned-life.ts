@@ -3,7 +3,7 @@ import { integerBetween, pick, type Random } from "@quorate/runtime";
 /** How one life of the process ends. */
 export type LifeEnd = "crash" | "crash in a commit" | "kill" | "stop" | "savepoint";
 
-/** What goes wrong meanwhile. */
+/** The kinds of fault that can be injected during a life. */
 export type LifeFault =
   | "throws"
   | "sources"
@@ -15,30 +15,30 @@ export type LifeFault =
   | "pauses";
 
 export interface PlannedLife {
-  /** Names it: `--only 3,7` keeps what happens in these two; nothing goes wrong in the others. */
+  /** Identifies the life. `--only 3,7` injects faults in those two lives only. */
   readonly number: number;
   readonly subtasks: number;
   readonly end: LifeEnd;
   readonly afterMs: number;
   readonly faults: readonly LifeFault[];
-  /** Of each call that may fail. */
+  /** Probability that a call fails. */
   readonly failureProbability: number;
 }
 
 const ENDS = ["crash", "crash in a commit", "kill", "stop", "savepoint"] as const;
 const FAULTS = ["throws", "sources", "sinks", "store", "disk", "again", "clock", "pauses"] as const;
 
-/** Draws lives; each kind of fault is left out of half of the runs. */
-export function drawLives(random: Random, firstNumber = 0): readonly PlannedLife[] {
+/** Generates a plan. Each kind of fault is disabled in half of the plans. */
+export function generateLives(random: Random, firstNumber = 0): readonly PlannedLife[] {
   const enabled = FAULTS.filter(() => random.next() < 0.5);
   const spanMs = pick(random, [30, 100, 400]);
   const isRescaled = random.next() < 0.6;
-  const mostSubtasks = pick(random, [1, 2, 3, 4]);
+  const maxSubtasks = pick(random, [1, 2, 3, 4]);
   return Array.from({ length: integerBetween(random, 0, 6) }, (_, number) => {
     const own = random.fork(`life ${number}`);
     return {
       number: firstNumber + number,
-      subtasks: isRescaled ? integerBetween(own, 1, 4) : mostSubtasks,
+      subtasks: isRescaled ? integerBetween(own, 1, 4) : maxSubtasks,
       end: pick(own, ENDS),
       afterMs: spanMs * own.next(),
       faults: enabled.filter(() => own.next() < 0.5),

@@ -5,30 +5,30 @@ export interface SimulatedEvent {
   readonly id: string;
   readonly source: number;
   readonly split: string;
-  /** Shared by all splits: its records have no order. */
+  /** A key that all splits share, so its records have no defined order. */
   readonly key: string;
-  /** Of this split alone: its records are in the order of the split. */
+  /** A key that only this split uses, so its records are in split order. */
   readonly own: string;
-  /** As `own`, but all of a split are in one key group, and so always in one subtask. */
+  /** Same as `own`, but a split's keys share a key group and therefore a subtask. */
   readonly bundled: string;
   readonly atMs: number;
   readonly value: number;
 }
 
-/** A split's records in their order: a source always reads the same ones. */
+/** The records of a split, in the order in which every reader sees them. */
 export interface SimulatedSplit {
   readonly name: string;
   readonly events: readonly SimulatedEvent[];
 }
 
-/** What a run reads, and how far its records are out of order. */
+/** The input of a run, and how far its records are out of order. */
 export interface SimulatedData {
   /** The start of every ID and key, which keeps the inputs of two runs apart. */
   readonly prefix: string;
   readonly sources: readonly (readonly SimulatedSplit[])[];
   readonly keyGroups: number;
   readonly disorderMs: number;
-  /** Some come later than `disorderMs` allows, or after their split was idle. */
+  /** Whether some records are later than `disorderMs` allows, or follow an idle period. */
   readonly isLate: boolean;
   /** Processing time after which a split is idle. */
   readonly idleAfterMs: number;
@@ -40,19 +40,19 @@ const OWN_KEYS = 3;
  * Generates the input of a run. With `earlier`, it generates new input for the same program: other
  * keys, but the same range of event time.
  */
-export function drawData(random: Random, earlier?: SimulatedData): SimulatedData {
+export function generateData(random: Random, earlier?: SimulatedData): SimulatedData {
   const prefix = earlier ? "new " : "";
   const keyGroups = earlier?.keyGroups ?? pick(random, [8, 16, 128]);
   const disorderMs = earlier?.disorderMs ?? pick(random, [0, 5, 20]);
   const isLate = earlier?.isLate ?? random.next() < 0.3;
-  const mostEvents = pick(random, [10, 30, 60]);
+  const maxEvents = pick(random, [10, 30, 60]);
   const spanMs = pick(random, [100, 300, 1_000]);
   const sourceCount = earlier?.sources.length ?? integerBetween(random, 1, 3);
   const sources = Array.from({ length: sourceCount }, (_, source) =>
     Array.from({ length: integerBetween(random, 1, 4) }, (__, split) => {
       const name = `${prefix}${source}.${split}`;
       const bundle = bundleOf(name, keyGroups);
-      const count = integerBetween(random, 0, mostEvents);
+      const count = integerBetween(random, 0, maxEvents);
       const drawn = Array.from({ length: count }, () => {
         const isDelayed = isLate && random.next() < 0.1;
         const atMs = integerBetween(random, 0, spanMs);
@@ -79,7 +79,7 @@ export function drawData(random: Random, earlier?: SimulatedData): SimulatedData
   return { prefix, sources, keyGroups, disorderMs, isLate, idleAfterMs };
 }
 
-/** Names that are all of the key group of the first. */
+/** Returns keys that all hash to the same key group. */
 function bundleOf(name: string, keyGroups: number): readonly string[] {
   const first = `${name}:0`;
   const names = [first];

@@ -2,28 +2,28 @@ import { integerBetween, pick, type Random } from "@quorate/runtime";
 import { boundedDisorder, createPipeline, type Pipeline, type Sink } from "../src/index.ts";
 import type { Source } from "../src/connector.ts";
 import type { Branch, Site } from "./branches/branch.ts";
-import { drawBranches } from "./branches/draw-branches.ts";
-import { drawData, type SimulatedData, type SimulatedEvent } from "./simulated-events.ts";
+import { generateBranches } from "./branches/generate-branches.ts";
+import { generateData, type SimulatedData, type SimulatedEvent } from "./simulated-events.ts";
 import type { Line } from "./transactional-log.ts";
 
-/** What a pipeline is built from anew in each life. */
+/** The inputs from which each life builds its pipeline. */
 export interface ProgramSite extends Site {
   readonly sources: readonly Source<SimulatedEvent>[];
   readonly sinks: readonly Sink<Line>[];
 }
 
-/** A pipeline that is drawn: some branches over some sources into some sinks. */
+/** A random pipeline of several branches, which share sources and sinks. */
 export class SimulatedProgram {
   readonly data: SimulatedData;
   readonly branches: readonly Branch[];
-  /** By branch. */
+  /** The sink number of each branch. */
   readonly sinkOf: readonly number[];
   readonly #everyMs: number;
 
   /** With `earlier` and the same `random`, it is the same pipeline with new input. */
   constructor(random: Random, earlier?: SimulatedData) {
-    this.data = drawData(random.fork(earlier ? "new data" : "data"), earlier);
-    this.branches = drawBranches(this.data, random.fork("branches"));
+    this.data = generateData(random.fork(earlier ? "new data" : "data"), earlier);
+    this.branches = generateBranches(this.data, random.fork("branches"));
     this.sinkOf = this.branches.map((_, at) => integerBetween(random, 0, Math.min(at, 1)));
     this.#everyMs = pick(random, [1, 1, 7]);
   }
@@ -32,12 +32,12 @@ export class SimulatedProgram {
     return Math.max(...this.sinkOf) + 1;
   }
 
-  /** Records that one event may become in all branches. */
-  get mostOfOneEvent(): number {
-    return this.branches.reduce((sum, branch) => sum + branch.mostOfOneEvent, 0);
+  /** Maximum number of records that one event produces in all branches together. */
+  get maxPerEvent(): number {
+    return this.branches.reduce((sum, branch) => sum + branch.maxPerEvent, 0);
   }
 
-  /** The same graph each time. */
+  /** Builds the pipeline. The graph is the same each time. */
   build(site: ProgramSite): Pipeline {
     const { disorderMs, idleAfterMs } = this.data;
     const pipeline = createPipeline();
@@ -59,15 +59,15 @@ export class SimulatedProgram {
     return pipeline;
   }
 
-  /** What is wrong with what the sinks committed, if anything is. */
+  /** Describes the first error in the committed output, if there is one. */
   check(linesOfSinks: readonly (readonly Line[])[], wasRescaled: boolean): string | undefined {
     for (const [at, branch] of this.branches.entries()) {
       const lines = linesOfSinks[this.sinkOf[at] as number] ?? [];
-      const wrong = branch.check(
+      const problem = branch.check(
         lines.filter((line) => line.branch === `b${at}`),
         wasRescaled,
       );
-      if (wrong) return `${branch.name}: ${wrong}`;
+      if (problem) return `${branch.name}: ${problem}`;
     }
     return undefined;
   }

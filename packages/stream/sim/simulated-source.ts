@@ -2,25 +2,25 @@ import { type Clock, integerBetween, pause, type Random } from "@quorate/runtime
 import type { Batch, Source, SourceContext, SourceReader } from "../src/connector.ts";
 import type { SimulatedEvent, SimulatedSplit } from "./simulated-events.ts";
 
-/** The machine as it is in this life, and what of the world it meets. */
+/** The clock, randomness and faults that a source sees in one life. */
 export interface SourceWorld {
   readonly clock: Clock;
   readonly random: Random;
-  /** Of a batch, on average. */
+  /** Average delay of a batch, in ms. */
   readonly delayMs: number;
-  readonly mostRecords: number;
+  readonly maxRecords: number;
   /** Whether reading fails now. */
   readonly fails: () => boolean;
   readonly fail: (error: Error) => void;
 }
 
 /**
- * Splits that outlive the process. Knows how far readers were told that checkpoints are kept: none may
- * ever begin before.
+ * Splits that survive the process. The source remembers the positions that were reported as
+ * checkpointed, and fails the simulation if a reader starts before one of them.
  */
 export class SimulatedSource {
   readonly #splits: SimulatedSplit[];
-  readonly #told = new Map<string, number>();
+  readonly #checkpointed = new Map<string, number>();
 
   constructor(splits: readonly SimulatedSplit[]) {
     this.#splits = [...splits];
@@ -41,10 +41,12 @@ export class SimulatedSource {
   }
 
   #open(context: SourceContext, world: SourceWorld): SourceReader<SimulatedEvent> {
-    for (const [split, told] of this.#told) {
+    for (const [split, checkpointed] of this.#checkpointed) {
       const position = (context.positions.get(split) as number | undefined) ?? 0;
-      if (position >= told) continue;
-      world.fail(new Error(`split ${split} is read from ${position}; ${told} was kept`));
+      if (position >= checkpointed) continue;
+      world.fail(
+        new Error(`split ${split} is read from ${position}; ${checkpointed} was checkpointed`),
+      );
     }
     const { subtask, subtasks, positions } = context;
     const mine = this.#splits
@@ -54,11 +56,11 @@ export class SimulatedSource {
       });
     return {
       [Symbol.asyncIterator]: () => read(mine, context, world),
-      checkpointed: async (kept) => {
+      checkpointed: async (stored) => {
         await pause(world.clock, world.delayMs * world.random.next(), []);
-        for (const [split, position] of kept) {
-          const before = this.#told.get(split) ?? 0;
-          this.#told.set(split, Math.max(before, (position as number | undefined) ?? 0));
+        for (const [split, position] of stored) {
+          const before = this.#checkpointed.get(split) ?? 0;
+          this.#checkpointed.set(split, Math.max(before, (position as number | undefined) ?? 0));
         }
       },
     };
@@ -76,7 +78,7 @@ async function* read(
   { signal }: SourceContext,
   world: SourceWorld,
 ): AsyncGenerator<Batch<SimulatedEvent>> {
-  const { clock, random, delayMs, mostRecords } = world;
+  const { clock, random, delayMs, maxRecords } = world;
   const isLast = ({ at, events }: OpenSplit): boolean => at >= events.length;
   for (const split of splits) {
     yield { records: [], split: split.name, position: split.at, isLast: isLast(split) };
@@ -85,11 +87,11 @@ async function* read(
     const open = splits.filter((split) => !isLast(split));
     const split = open[integerBetween(random, 0, open.length - 1)];
     if (!split || signal.aborted) return;
-    // Now and then long enough for a split to go idle.
+    // Sometimes long enough for a split to become idle.
     const factor = random.next() < 0.05 ? 20 : 2;
     if (random.next() < 0.7) await pause(clock, delayMs * factor * random.next(), [signal]);
     if (world.fails()) throw new Error(`split ${split.name} cannot be read`);
-    const records = split.events.slice(split.at, split.at + integerBetween(random, 0, mostRecords));
+    const records = split.events.slice(split.at, split.at + integerBetween(random, 0, maxRecords));
     split.at += records.length;
     yield { records, split: split.name, position: split.at, isLast: isLast(split) };
   }

@@ -5,7 +5,7 @@ import type { SubtaskFactory } from "../src/run/attempt.ts";
 import { type LoopOptions, SubtaskLoop } from "../src/run/subtask-loop.ts";
 import type { SubtaskEvents, SubtaskHandle } from "../src/run/subtask-handle.ts";
 import { alignmentMemory, WatermarkAlignment } from "../src/run/watermark-alignment.ts";
-import { MOST_COPIES } from "./branches/input.ts";
+import { MAX_COPIES } from "./branches/input.ts";
 import type { Cover } from "./stream-coverage.ts";
 
 export interface ExchangeWorld {
@@ -14,21 +14,21 @@ export interface ExchangeWorld {
   readonly subtasks: number;
   readonly batchRecords: number;
   readonly credits: number;
-  /** From one subtask to another, at most. */
+  /** Maximum delay between two subtasks, in ms. */
   readonly delayMs: number;
-  /** Whether what a subtask is told, or tells, comes a second time. */
-  readonly comesAgain: () => boolean;
+  /** Decides whether a message to or from a subtask is duplicated. */
+  readonly isDuplicated: () => boolean;
   readonly cover: Cover;
   readonly fail: (error: Error) => void;
 }
 
 /**
- * Batches beyond the credits: what one event makes, each of which may fill a batch, a batch that ends
- * in a barrier, and one that waited for more.
+ * Batches that may exceed the credits: one for each record that a single event produces, one that
+ * ends in a barrier, and one that was partly filled.
  */
-const MOST_BEYOND_CREDITS: number = MOST_COPIES + 2;
+const MAX_BEYOND_CREDITS: number = MAX_COPIES + 2;
 
-/** The kind of a mark that says so, see `ExchangeBatch`. */
+/** The kind of an idle mark in an `ExchangeBatch`. */
 const IDLE = 1;
 
 /** Subtasks of one attempt in one thread, with a slow network between them. */
@@ -55,22 +55,22 @@ export function simulatedSubtasks(
           exchange: exchange.of(subtask),
           alignment: new WatermarkAlignment(memory, subtask),
         },
-        tellingTwice(eventsOf(subtask), world),
+        withDuplicateParts(eventsOf(subtask), world),
       );
       exchange.loops.push(loop);
     }
-    return exchange.loops.map((loop) => toldTwice(loop, world));
+    return exchange.loops.map((loop) => withDuplicateRequests(loop, world));
   };
 }
 
-/** What is under way between the subtasks of one attempt: in order from one to another. */
+/** The network between the subtasks of one attempt. Each link delivers in order. */
 class SimulatedExchange {
   readonly loops: SubtaskLoop[] = [];
   readonly #world: ExchangeWorld;
-  /** When the last message between two comes. */
+  /** Arrival time of the last message on each link. */
   readonly #comesAtMs = new Map<string, number>();
-  /** Batches that were sent and not handed on yet. */
-  readonly #onTheWay = new Map<string, number>();
+  /** Number of batches per link that were sent but not yet processed. */
+  readonly #inFlight = new Map<string, number>();
 
   constructor(world: ExchangeWorld) {
     this.#world = world;
@@ -85,8 +85,8 @@ class SimulatedExchange {
       onForwarded: (edge, writer) => {
         const link = `${edge}: ${writer} to ${subtask}`;
         this.#deliver(`${link}, credit`, writer === subtask, () => {
-          const left = (this.#onTheWay.get(link) ?? 0) - 1;
-          this.#onTheWay.set(link, left);
+          const left = (this.#inFlight.get(link) ?? 0) - 1;
+          this.#inFlight.set(link, left);
           if (left < 0) this.#world.fail(new Error(`more credits than batches on ${link}`));
           this.loops[writer]?.subtask.job.outputs[edge]?.credit(subtask, 1);
           this.loops[writer]?.wake();
@@ -98,12 +98,12 @@ class SimulatedExchange {
   #send(edge: number, subtask: number, target: number, batch: ExchangeBatch): void {
     const { credits, cover, fail } = this.#world;
     const link = `${edge}: ${subtask} to ${target}`;
-    const onTheWay = (this.#onTheWay.get(link) ?? 0) + 1;
-    this.#onTheWay.set(link, onTheWay);
-    if (onTheWay >= credits) cover("writers without credit");
+    const inFlight = (this.#inFlight.get(link) ?? 0) + 1;
+    this.#inFlight.set(link, inFlight);
+    if (inFlight >= credits) cover("writers without credit");
     if (isIdle(batch)) cover("subtasks that told others that they are idle");
-    if (onTheWay > credits + MOST_BEYOND_CREDITS) {
-      fail(new Error(`${onTheWay} batches on the way on ${link}, with ${credits} credits`));
+    if (inFlight > credits + MAX_BEYOND_CREDITS) {
+      fail(new Error(`${inFlight} batches in flight on ${link}, with ${credits} credits`));
     }
     this.#deliver(link, subtask === target, () => {
       this.loops[target]?.subtask.job.gates[edge]?.receive(subtask, batch);
@@ -121,13 +121,13 @@ class SimulatedExchange {
   }
 }
 
-/** Parts may come a second time, when another checkpoint is under way. */
-function tellingTwice(events: SubtaskEvents, world: ExchangeWorld): SubtaskEvents {
+/** Duplicates checkpoint parts, which may then arrive during a later checkpoint. */
+function withDuplicateParts(events: SubtaskEvents, world: ExchangeWorld): SubtaskEvents {
   return {
     ...events,
     onPart(part) {
       if (world.subtasks > 1) world.cover("parts aligned over several subtasks");
-      if (world.comesAgain()) {
+      if (world.isDuplicated()) {
         world.cover("parts that came again");
         again(world, () => events.onPart(part));
       }
@@ -136,19 +136,19 @@ function tellingTwice(events: SubtaskEvents, world: ExchangeWorld): SubtaskEvent
   };
 }
 
-/** Barriers and commits may come a second time. */
-function toldTwice(loop: SubtaskLoop, world: ExchangeWorld): SubtaskHandle {
+/** Duplicates barrier and commit requests. */
+function withDuplicateRequests(loop: SubtaskLoop, world: ExchangeWorld): SubtaskHandle {
   return {
     start: () => loop.start(),
     barrier(id, isFinal) {
       loop.barrier(id, isFinal);
-      if (!world.comesAgain()) return;
+      if (!world.isDuplicated()) return;
       world.cover("barriers that came again");
       again(world, () => loop.barrier(id, isFinal));
     },
     async commit(id) {
       await loop.commit(id);
-      if (world.comesAgain()) again(world, () => void loop.commit(id));
+      if (world.isDuplicated()) again(world, () => void loop.commit(id));
     },
     metrics: () => loop.metrics(),
     close: () => loop.close(),

@@ -3,7 +3,7 @@ import { Job } from "../src/job.ts";
 import type { SimulatedProgram } from "./simulated-program.ts";
 import { textCodec } from "./text-codec.ts";
 
-/** What is wrong with the state at the end of all event time: operators that forget have none. */
+/** Reports an operator that still has state at the end of the input although it should not. */
 export function stateLeft(
   program: SimulatedProgram,
   layers: readonly CheckpointLayer[],
@@ -21,7 +21,7 @@ export function stateLeft(
   const { keyGroups } = program.data;
   const job = new Job(graph, { codec: textCodec, keyGroups, nowMs: 0, restored: layers });
   const counts = job.counts();
-  for (const id of program.branches.flatMap(({ forgets }) => forgets)) {
+  for (const id of program.branches.flatMap(({ clearsState }) => clearsState)) {
     const state = counts.get(id)?.state;
     if (!state || state.rows > 0) return `${id} is left with ${JSON.stringify(state)}`;
   }

@@ -1,4 +1,4 @@
-/** What runs of the target must have exercised. */
+/** Events that the seeds of this target must exercise. */
 export const STREAM_COVERAGE = [
   "finished runs",
   "runs with new input after a finished run",

@@ -14,7 +14,7 @@ import type { StoreWorld } from "./modelled-checkpoints.ts";
 import { textCodec } from "./text-codec.ts";
 import type { SinkWorld, TransactionalLog } from "./transactional-log.ts";
 
-/** What outlives a process. */
+/** The parts of the simulation that survive a process. */
 export interface StreamWorld {
   readonly program: SimulatedProgram;
   readonly sources: readonly SimulatedSource[];
@@ -25,13 +25,13 @@ export interface StreamWorld {
   readonly fail: (error: Error) => void;
 }
 
-/** One process that runs the pipeline, and what goes wrong in its time. */
+/** One process that runs the pipeline, with the faults planned for it. */
 export class StreamLife {
   readonly run: PipelineRun;
   readonly #planned: PlannedLife;
   readonly #random: Random;
   readonly #world: StreamWorld;
-  /** Nothing goes wrong any more. */
+  /** Set to stop injecting faults. */
   isCalm = false;
 
   constructor(
@@ -58,7 +58,7 @@ export class StreamLife {
       clock,
       subtasks: this.#planned.subtasks,
       callMs: () => callMs * random.next(),
-      throws: () => this.#happens("throws", 0.1),
+      throws: () => this.#injects("throws", 0.1),
       fail: this.#world.fail,
       firedTimer: () => isRestored && cover("timers fired after a restore"),
     });
@@ -66,7 +66,7 @@ export class StreamLife {
       checkpoints: this.#world.store(this.#storeWorld(environment), environment),
       checkpointIntervalMs: pick(random, [1, 5, 20, 100]),
       minPauseMs: pick(random, [0, 10]),
-      checkpointTimeoutMs: this.#isHurried ? pick(random, [1_000, 600_000]) : 600_000,
+      checkpointTimeoutMs: this.#hasDeadline ? pick(random, [1_000, 600_000]) : 600_000,
       maxFailedCheckpoints: pick(random, [0, 5, 20]),
       stopTimeoutMs: Infinity,
       restart: exponentialDelay({ firstMs: 1, maxMs: 20 }),
@@ -97,8 +97,8 @@ export class StreamLife {
       clock,
       random: random.fork("sources"),
       delayMs: pick(random, [0.1, 2, 10]),
-      mostRecords: pick(random, [1, 2, 10]),
-      fails: () => this.#happens("sources", 0.2),
+      maxRecords: pick(random, [1, 2, 10]),
+      fails: () => this.#injects("sources", 0.2),
       fail: this.#world.fail,
     };
     return this.#world.sources.map((source) => source.in(world));
@@ -109,8 +109,8 @@ export class StreamLife {
     const world: SinkWorld = {
       clock,
       random: random.fork("sinks"),
-      delayMs: pick(random, this.#isHurried ? [0.1, 2, 20] : [0.1, 2]),
-      mostRecords: sinkRecords + this.#world.program.mostOfOneEvent,
+      delayMs: pick(random, this.#hasDeadline ? [0.1, 2, 20] : [0.1, 2]),
+      maxRecords: sinkRecords + this.#world.program.maxPerEvent,
       life: `${this.#planned.number}`,
       fails: (step) => this.#failsHalfway("sinks", step === "write" ? 0.2 : 1),
       cover: this.#world.cover,
@@ -139,25 +139,25 @@ export class StreamLife {
       batchRecords: pick(random, [1, 3, 20]),
       credits: pick(random, [1, 2, 8]),
       delayMs: pick(random, [0.1, 2, 20]),
-      comesAgain: () => this.#happens("again", 3),
+      isDuplicated: () => this.#injects("again", 3),
       cover: this.#world.cover,
       fail: this.#world.fail,
     };
   }
 
-  /** The last life is to come to its end, however long it takes. */
-  get #isHurried(): boolean {
+  /** False for the last life, which must finish however long it takes. */
+  get #hasDeadline(): boolean {
     return this.#planned.afterMs < Infinity;
   }
 
-  #happens(fault: LifeFault, factor: number): boolean {
+  #injects(fault: LifeFault, factor: number): boolean {
     const { faults, failureProbability } = this.#planned;
     if (this.isCalm || !faults.includes(fault)) return false;
     return this.#random.next() < failureProbability * factor;
   }
 
   #failsHalfway(fault: LifeFault, factor: number): "before" | "after" | undefined {
-    if (!this.#happens(fault, factor)) return undefined;
+    if (!this.#injects(fault, factor)) return undefined;
     if (fault === "store") this.#world.cover("checkpoints that could not be stored");
     return this.#random.next() < 0.5 ? "before" : "after";
   }

@@ -12,7 +12,7 @@ import { fileCheckpoints } from "../src/checkpoint/file-checkpoints.ts";
 import type { RunEnd } from "../src/run/pipeline-run.ts";
 import { StreamError } from "../src/stream-error.ts";
 import { ModelledCheckpoints } from "./modelled-checkpoints.ts";
-import { describeLife, drawLives, lastLife, type PlannedLife } from "./planned-life.ts";
+import { describeLife, generateLives, lastLife, type PlannedLife } from "./planned-life.ts";
 import { SimulatedProgram } from "./simulated-program.ts";
 import { SimulatedSource } from "./simulated-source.ts";
 import { stateLeft } from "./state-left.ts";
@@ -22,12 +22,15 @@ import { textCodec } from "./text-codec.ts";
 import { type Line, TransactionalLog } from "./transactional-log.ts";
 
 /**
- * Virtual time in which a run must come to its end once nothing goes wrong. Most take a second; where
- * checkpoints follow each other at once, their barriers leave little of a single credit to records.
+ * Virtual time within which a run without faults must finish. Most take a second, but when
+ * checkpoints run back to back with one credit, barriers leave little capacity for records.
  */
-const MOST_MS = 600_000;
+const DEADLINE_MS = 600_000;
 
-/** One machine, on which one process after the other runs the pipeline; then a last, careful one. */
+/**
+ * One seed of the simulation. A series of processes ("lives") runs the pipeline on one machine
+ * until it finishes; the last of them has no faults.
+ */
 export class StreamRun {
   readonly #seed: string | number;
   readonly #random: Random;
@@ -60,7 +63,7 @@ export class StreamRun {
     this.#sources = this.#program.data.sources.map((splits) => new SimulatedSource(splits));
     this.#world = createSimulation({ seed, disk: { latencyMs: { min: 0.05, max: 2 } } });
     this.#node = this.#world.node("machine", (environment) => {
-      return new StreamLife(this.#planned, this.#surroundings(), environment, this.#isRestored);
+      return new StreamLife(this.#planned, this.#environment(), environment, this.#isRestored);
     });
   }
 
@@ -81,7 +84,7 @@ export class StreamRun {
       simulatedMs: this.#world.clock.now(),
       traceHash: this.#world.trace.hash,
       plan: this.#lives
-        .filter(({ number }) => this.#happens(number))
+        .filter(({ number }) => this.#isEnabled(number))
         .map((life) => ({ number: life.number, text: describeLife(life) })),
     };
     await this.#world[Symbol.asyncDispose]();
@@ -91,10 +94,10 @@ export class StreamRun {
   /** Runs the program through its planned lives until it finishes, and checks the new output. */
   async #runToEnd(random: Random, firstNumber: number): Promise<void> {
     const linesBefore = this.#logs.map(({ lines }) => lines.length);
-    const lives = drawLives(random.fork("lives"), firstNumber);
+    const lives = generateLives(random.fork("lives"), firstNumber);
     this.#lives.push(...lives);
     for (const life of [...lives, lastLife(random, firstNumber + lives.length)]) {
-      if (this.#end !== "finished") await this.#live(life);
+      if (this.#end !== "finished") await this.#runLife(life);
     }
     this.#checkEnd(this.#logs.map(({ lines }, at) => lines.slice(linesBefore[at])));
   }
@@ -118,7 +121,7 @@ export class StreamRun {
     this.#coverage[what]! += by;
   };
 
-  #surroundings(): StreamWorld {
+  #environment(): StreamWorld {
     const checkpoints = this.#checkpoints;
     return {
       program: this.#program,
@@ -148,13 +151,13 @@ export class StreamRun {
     return log;
   }
 
-  #happens(number: number): boolean {
+  #isEnabled(number: number): boolean {
     return this.#only?.includes(number) ?? true;
   }
 
-  async #live(planned: PlannedLife): Promise<void> {
+  async #runLife(planned: PlannedLife): Promise<void> {
     const isLast = planned.afterMs === Infinity;
-    this.#planned = this.#happens(planned.number) ? planned : { ...planned, faults: [] };
+    this.#planned = this.#isEnabled(planned.number) ? planned : { ...planned, faults: [] };
     if (this.#isRestored) this.#cover("restores");
     if (this.#isRestored && planned.subtasks !== this.#subtasksBefore) {
       this.#cover("rescalings");
@@ -170,27 +173,27 @@ export class StreamRun {
       (end) => (this.#end = end),
       (error: unknown) => (failure = error),
     );
-    const isOver = (): boolean => this.#end !== undefined || failure !== undefined;
+    const hasEnded = (): boolean => this.#end !== undefined || failure !== undefined;
     const atMs = this.#world.clock.now() + planned.afterMs;
-    const wait = isLast ? { withinMs: MOST_MS } : { withinMs: planned.afterMs + 1 };
+    const wait = isLast ? { withinMs: DEADLINE_MS } : { withinMs: planned.afterMs + 1 };
     await this.#world.runUntil(
-      () => isOver() || (!isLast && this.#world.clock.now() >= atMs),
+      () => hasEnded() || (!isLast && this.#world.clock.now() >= atMs),
       wait,
     );
-    if (!isOver() && !isLast) await this.#endLife(life, this.#planned, isOver);
+    if (!hasEnded() && !isLast) await this.#endLife(life, this.#planned, hasEnded);
     disturbance.cancel();
-    if (failure !== undefined && (isLast || !isGivenUp(failure))) throw failure;
+    if (failure !== undefined && (isLast || !needsProcessRestart(failure))) throw failure;
     if (this.#end !== "finished") this.#end = undefined;
     this.#node.kill();
   }
 
-  async #endLife(life: StreamLife, { end }: PlannedLife, isOver: () => boolean): Promise<void> {
-    if (end !== "stop" && end !== "savepoint") return this.#crash(end, isOver);
+  async #endLife(life: StreamLife, { end }: PlannedLife, hasEnded: () => boolean): Promise<void> {
+    if (end !== "stop" && end !== "savepoint") return this.#crash(end, hasEnded);
     life.isCalm = true;
     this.#setDisk(false);
     this.#node.resume();
     void life.run.stop().catch(() => {});
-    await this.#world.runUntil(isOver, { withinMs: MOST_MS });
+    await this.#world.runUntil(hasEnded, { withinMs: DEADLINE_MS });
     this.#cover("stops");
     if (end === "savepoint" && this.#end === "stopped") this.#switchToSavepoint();
   }
@@ -204,11 +207,14 @@ export class StreamRun {
     this.#stores++;
   }
 
-  async #crash(end: "crash" | "crash in a commit" | "kill", isOver: () => boolean): Promise<void> {
+  async #crash(
+    end: "crash" | "crash in a commit" | "kill",
+    hasEnded: () => boolean,
+  ): Promise<void> {
     const isCommitting = (): boolean => this.#logs.some(({ committing }) => committing > 0);
     const untilMs = this.#world.clock.now() + (end === "crash in a commit" ? 300 : 0);
     await this.#world.runUntil(
-      () => isOver() || isCommitting() || this.#world.clock.now() >= untilMs,
+      () => hasEnded() || isCommitting() || this.#world.clock.now() >= untilMs,
     );
     if (this.#checkpoints.latest) this.#cover("crashes with a checkpoint");
     if (isCommitting()) this.#cover("crashes while a commit was made");
@@ -227,7 +233,7 @@ export class StreamRun {
     });
   }
 
-  /** Pauses the process, and moves its clock, now and then. */
+  /** Pauses the process and moves its wall clock at random times. */
   #disturb({ number, faults }: PlannedLife): { cancel(): void } {
     const random = this.#random.fork(`disturbance ${number}`);
     const node = this.#node;
@@ -253,10 +259,10 @@ export class StreamRun {
     for (const { key } of linesOfSinks.flat()) {
       if (key.startsWith("late ")) this.#cover("late records");
     }
-    const wrong =
+    const problem =
       this.#program.check(linesOfSinks, this.#wasRescaled) ??
       stateLeft(this.#program, this.#checkpoints.latest?.layers ?? []);
-    if (wrong) throw new Error(wrong);
+    if (problem) throw new Error(problem);
   }
 
   #explain(error: unknown): TargetFailure {
@@ -274,7 +280,7 @@ export class StreamRun {
   }
 }
 
-/** The store took longer than the run allows, which asks for another start of the program. */
-function isGivenUp(failure: unknown): boolean {
+/** Whether the store exceeded the checkpoint timeout, after which the process must restart. */
+function needsProcessRestart(failure: unknown): boolean {
   return failure instanceof StreamError && failure.code === "checkpoint-failed";
 }

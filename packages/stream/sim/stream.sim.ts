@@ -3,10 +3,12 @@ import { STREAM_COVERAGE } from "./stream-coverage.ts";
 import { StreamRun } from "./stream-run.ts";
 
 /**
- * Pipelines that are drawn, on a process that crashes, stops and goes on with another parallelism,
- * whose sources, sinks, operators and store fail: what the sinks have committed in the end is what a
- * naive program makes of the same records, each once, those of a key in their order.
- * One machine has no core to heal: both modes are the same.
+ * Runs random pipelines on a process that crashes, stops and resumes with a different parallelism,
+ * while its sources, sinks, operators and store fail. The committed output must match a naive
+ * implementation: each result once, and in order within a key. Half of the seeds then add input and
+ * run the program again.
+ *
+ * There is only one machine, so the safety and liveness modes are the same.
  */
 const target: SimulationTarget = {
   name: "stream",

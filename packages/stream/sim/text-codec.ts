@@ -1,15 +1,15 @@
 import type { StateCodec } from "../src/core/state/layer.ts";
 
 /**
- * State as JSON: the bytes follow from the values alone. V8's structured clone writes a whole number in
- * two ways, as V8 happens to hold it, so that a run that is repeated would write other bytes.
+ * Encodes state as JSON, so that the bytes depend only on the values. V8's structured clone has two
+ * encodings for an integer, which would make a replayed seed write different bytes.
  */
 export const textCodec: StateCodec = {
   encode: (value) => Buffer.from(JSON.stringify(tagged(value))),
   decode: (bytes) => untagged(JSON.parse(Buffer.from(bytes).toString())),
 };
 
-/** What JSON has not is an object of one entry, by one of these names. */
+/** A value that JSON cannot represent becomes an object with one of these keys. */
 const MAP = "$map";
 const NUMBER = "$number";
 const NOTHING = "$nothing";

@@ -2,47 +2,47 @@ import { type Clock, pause, type Random } from "@quorate/runtime";
 import type { Sink, SinkContext, SinkWriter } from "../src/connector.ts";
 import type { Cover } from "./stream-coverage.ts";
 
-/** A result: which part of the pipeline made it, and what its order is kept for. */
+/** One result of the pipeline, with the branch that produced it. */
 export interface Line {
   readonly branch: string;
-  /** Lines of one key come in their order, where the branch keeps one. */
+  /** If the branch guarantees an order, it holds among lines with the same key. */
   readonly key: string;
   readonly text: string;
 }
 
 export type SinkStep = "write" | "prepare" | "commit" | "recover";
 
-/** The machine as it is in this life, and how the log treats it. */
+/** The clock, randomness and faults that a sink sees in one life. */
 export interface SinkWorld {
   readonly clock: Clock;
   readonly random: Random;
-  /** Of one call, at most. */
+  /** Maximum delay of a call, in ms. */
   readonly delayMs: number;
-  /** Most records that one write may bring. */
-  readonly mostRecords: number;
-  /** Which life of the process this is: no two transactions of different lives are named alike. */
+  /** Maximum number of records in one write. */
+  readonly maxRecords: number;
+  /** Identifies the life, so that transaction names are unique across lives. */
   readonly life: string;
-  /** Whether a call fails now: before it had its effect, or after. */
+  /** Decides whether a call fails, and whether before or after it takes effect. */
   readonly fails: (step: SinkStep) => "before" | "after" | undefined;
   readonly cover: Cover;
   readonly fail: (error: Error) => void;
 }
 
 /**
- * A sink with transactions that outlives the process: what is prepared stays until it is committed or
- * dropped, what is committed stays for ever.
+ * A transactional sink that survives the process. A prepared transaction remains until it is
+ * committed or aborted, and a commit is permanent.
  */
 export class TransactionalLog {
   readonly #prepared = new Map<string, readonly Line[]>();
   readonly #committed = new Map<string, readonly Line[]>();
-  /** Commits that failed, or were cut off: what came of them is not known to the process. */
-  readonly #unsure = new Set<string>();
+  /** Commits that failed or were interrupted, so the process does not know their outcome. */
+  readonly #inDoubt = new Set<string>();
   #opened = 0;
-  /** Calls of `commit` that are under way. */
+  /** Number of `commit` calls in flight. */
   committing = 0;
   onCommit: (transaction: string, lines: number) => void = () => {};
 
-  /** In the order of the commits. */
+  /** The committed lines, in commit order. */
   get lines(): readonly Line[] {
     return [...this.#committed.values()].flat();
   }
@@ -58,7 +58,7 @@ export class TransactionalLog {
     for (const transaction of transactions) {
       await call(world, "recover", () => {
         if (this.#prepared.has(transaction)) world.cover("transactions committed by a recovery");
-        if (this.#unsure.has(transaction)) world.cover("commits retried");
+        if (this.#inDoubt.has(transaction)) world.cover("commits retried");
         this.#commit(transaction, world);
       });
     }
@@ -71,7 +71,7 @@ export class TransactionalLog {
     let open: Line[] = [];
     return {
       write: (records) => {
-        if (records.length > world.mostRecords) {
+        if (records.length > world.maxRecords) {
           world.fail(new Error(`${records.length} records in one write`));
         }
         return call(world, "write", () => void open.push(...records));
@@ -87,11 +87,11 @@ export class TransactionalLog {
       },
       commit: async (transaction) => {
         const name = transaction as string;
-        this.#unsure.add(name);
+        this.#inDoubt.add(name);
         this.committing++;
         try {
           await call(world, "commit", () => this.#commit(name, world));
-          this.#unsure.delete(name);
+          this.#inDoubt.delete(name);
         } finally {
           this.committing--;
         }
@@ -102,14 +102,14 @@ export class TransactionalLog {
   #commit(transaction: string, { fail }: SinkWorld): void {
     if (this.#committed.has(transaction)) return;
     const lines = this.#prepared.get(transaction);
-    if (!lines) return fail(new Error(`${transaction} is committed, and not prepared`));
+    if (!lines) return fail(new Error(`${transaction} is committed but was not prepared`));
     this.#prepared.delete(transaction);
     this.#committed.set(transaction, lines);
     this.onCommit(transaction, lines.length);
   }
 }
 
-/** One call over a network: it may fail before or after its effect, or be cut off by a crash. */
+/** A remote call. It may fail before or after its effect, or be interrupted by a crash. */
 async function call(world: SinkWorld, step: SinkStep, effect: () => void): Promise<void> {
   const { clock, random, delayMs } = world;
   const failure = world.fails(step);
@@ -117,5 +117,5 @@ async function call(world: SinkWorld, step: SinkStep, effect: () => void): Promi
   if (failure === "before") throw new Error(`${step} failed`);
   effect();
   await pause(clock, delayMs * random.next(), []);
-  if (failure === "after") throw new Error(`${step} failed, and was done`);
+  if (failure === "after") throw new Error(`${step} failed after it took effect`);
 }

@@ -28,7 +28,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
     { maxLength: 4 },
   );
 
-  /** One of everything that has state, over two sources. */
+  /** Every kind of stateful operator, over two sources. */
   function everything(
     one: readonly Event[],
     other: readonly Event[],
@@ -94,7 +94,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
     return { pipeline, sink };
   }
 
-  /** The operators of two inputs, and those that keep elements or forget them. */
+  /** Two-input operators, and operators that retain or expire elements. */
   function everythingElse(
     one: readonly Event[],
     other: readonly Event[],
@@ -104,7 +104,8 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
     const [left, right] = [one, other].map((input) =>
       pipeline.from(fromArray(input, { batchSize: 1 }), { watermarks: inBound }),
     ) as [DataStream<Event>, DataStream<Event>];
-    const [byKey, others] = [left.keyBy(({ key }) => key), right.keyBy(({ key }) => key)];
+    const byKey = left.keyBy(({ key }) => key);
+    const others = right.keyBy(({ key }) => key);
     const ttl = { ttlMs: 30, domain: "event", refreshOn: "read-and-write" } as const;
     const outputs = [
       byKey.connect(others).process<string>((context) => {
@@ -155,7 +156,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
     it.each([
       ["all that has one input", everything],
       ["all else", everythingElse],
-    ])("of %s, wherever a crash is: the same output in the same order, once", async (_, build) => {
+    ])("of %s give the same output in the same order after any crash", async (_, build) => {
       await fc.assert(
         fc.asyncProperty(
           events(60),
@@ -175,7 +176,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
       );
     });
 
-    it("what a sink wrote after the last checkpoint is not seen before the replay", async () => {
+    it("hide what a sink wrote after the last checkpoint until it is replayed", async () => {
       const input = Array.from({ length: 10 }, (_, n) => ({ key: "a", atMs: n, value: 1, n }));
       const sink = new MemorySink<number>();
       const pipeline = createPipeline();

@@ -1,46 +1,46 @@
 import { describe, expect, it } from "vitest";
 import { Inputs } from "../src/core/inputs.ts";
 
-/** Several inputs, and what is heard of them together. */
-function inputsOf(count: number): { readonly inputs: Inputs; readonly heard: string[] } {
-  const heard: string[] = [];
+/** Creates merged inputs, and records the control events that they emit. */
+function inputsOf(count: number): { readonly inputs: Inputs; readonly events: string[] } {
+  const events: string[] = [];
   const inputs = new Inputs(
     {
-      watermark: (ms) => void heard.push(`${ms}`),
-      idle: () => void heard.push("idle"),
-      barrier: (id) => void heard.push(`barrier ${id}`),
-      end: () => void heard.push("end"),
+      watermark: (ms) => void events.push(`${ms}`),
+      idle: () => void events.push("idle"),
+      barrier: (id) => void events.push(`barrier ${id}`),
+      end: () => void events.push("end"),
     },
     Array.from({ length: count }, () => () => {}),
   );
-  return { inputs, heard };
+  return { inputs, events };
 }
 
 describe("the watermark of several inputs", () => {
-  it("an input at its end holds nothing back, and those that are idle may go on", () => {
-    const { inputs, heard } = inputsOf(2);
+  it("is not held back by an ended input, and stays finite while an idle one can resume", () => {
+    const { inputs, events } = inputsOf(2);
     const [one, other] = inputs.channels;
     one?.watermark(10);
     other?.watermark(5);
     other?.idle();
     one?.watermark(Infinity);
-    // What the first had is complete; what the second may still bring is not late for that.
-    expect(heard).not.toContain("Infinity");
+    // The first input has ended, but that must not make later records of the second late.
+    expect(events).not.toContain("Infinity");
     other?.watermark(20);
     other?.watermark(Infinity);
-    expect(heard.filter((what) => what !== "idle")).toEqual(["5", "10", "20", "Infinity"]);
+    expect(events.filter((what) => what !== "idle")).toEqual(["5", "10", "20", "Infinity"]);
   });
 
-  it("after a restore the end of all event time is heard a second time", () => {
+  it("becomes infinite again when the inputs end after a restore", () => {
     const before = inputsOf(2);
     for (const input of before.inputs.channels) input.watermark(Infinity);
-    expect(before.heard).toEqual(["Infinity"]);
+    expect(before.events).toEqual(["Infinity"]);
     const { state } = before.inputs;
     for (const states of [[state], [state, state]]) {
       const after = inputsOf(2);
       after.inputs.restore(states, 0, 1);
       for (const input of after.inputs.channels) input.watermark(Infinity);
-      expect(after.heard).toContain("Infinity");
+      expect(after.events).toContain("Infinity");
     }
   });
 });

@@ -24,7 +24,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
   );
   const parallelism = fc.array(fc.integer({ min: 1, max: 4 }), { minLength: 1, maxLength: 4 });
 
-  /** Keyed state over two sources whose splits are keys, so that the order of a key is kept. */
+  /** Keyed state over two sources with one split per key, which preserves each key's order. */
   function keyed(
     one: readonly Event[],
     other: readonly Event[],
@@ -73,7 +73,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
   }
 
   describe("subtasks", () => {
-    it("any number of them, changed at any restart: the same results as one, each once", async () => {
+    it("give the same results as one subtask, even if their number changes at each restart", async () => {
       await fc.assert(
         fc.asyncProperty(
           events(),
@@ -113,7 +113,8 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
       pipeline.from(fromArray(values, { batchSize: 2, splits: ({ n }) => `${n % 3}` }), {
         watermarks: inBound,
       });
-    const [left, right] = [read(lefts), read(rights)];
+    const left = read(lefts);
+    const right = read(rights);
     const sums = left
       .keyBy(({ key }) => key)
       .connect(right.keyBy(({ key }) => key))
@@ -142,7 +143,7 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
   }
 
   describe("operators of several inputs in subtasks", () => {
-    it("by key and broadcast: the same results as in one, whatever crashes", async () => {
+    it("give the same results as one subtask across crashes, with keyed and broadcast inputs", async () => {
       await fc.assert(
         fc.asyncProperty(
           events(),
@@ -165,8 +166,8 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
     });
   });
 
-  describe("an input that has ended, over another number of subtasks", () => {
-    it("holds no watermark back: it is not told of its end again", async () => {
+  describe("an input that ended before the parallelism changed", () => {
+    it("does not hold the watermark back", async () => {
       const event = { key: "a", atMs: 0, value: 0, n: 0 };
       const { pipeline, sink } = connected([], [event]);
       const crashed = [{ afterBatches: 5, at: "batch" }] as const;
@@ -175,8 +176,8 @@ describe.each(backends)("state $name", ({ runForTest, runs }) => {
     });
   });
 
-  describe("what a sink has no room for", () => {
-    it("waits: a watermark that fires all windows stops in its middle, however few are written", async () => {
+  describe("a full sink", () => {
+    it("pauses a watermark that is firing many windows", async () => {
       const keys = Array.from({ length: 500 }, (_, key) => ({ key, atMs: 0 }));
       const written: number[] = [];
       const pipeline = createPipeline();

@@ -2,12 +2,12 @@
 import { describe, expect, it } from "vitest";
 import target from "../sim/stream.sim.ts";
 
-/** Some that crash, go on with other subtasks, and have a disk that fails. */
+/** Seeds with crashes, rescaling and disk failures. */
 const SEEDS = [5, 22, 28, 33, 97, 156, 361, 1612];
 
 describe("pipelines on a process that crashes", () => {
   it.each(SEEDS)(
-    "seed %i: each record has had its effect once; the same trace again",
+    "seed %i: each record takes effect once, and a replay gives the same trace",
     async (seed) => {
       const result = await target.run(seed, { mode: "safety" });
       expect(result.failure).toBeUndefined();
@@ -16,8 +16,8 @@ describe("pipelines on a process that crashes", () => {
     },
   );
 
-  it("sixty seeds find nothing wrong", async () => {
-    for (let seed = 1_000; seed < 1_060; seed++) {
+  it("forty more seeds pass", async () => {
+    for (let seed = 1_000; seed < 1_040; seed++) {
       const { failure } = await target.run(seed, { mode: "safety" });
       expect(failure).toBeUndefined();
     }

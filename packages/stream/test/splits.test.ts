@@ -24,7 +24,7 @@ interface Part {
   readonly restored?: readonly CheckpointLayer[];
 }
 
-/** One source; the watermark at each record, as an operator after it sees it. */
+/** A job with one source, which records the watermark that the next operator sees. */
 function watched(part: Part = {}): { job: Job; push: (split: string, ...times: number[]) => void } {
   const pipeline = createPipeline();
   pipeline
@@ -47,7 +47,7 @@ function watermarkMs(job: Job): number | undefined {
   return job.sources.get("marks")?.watermarkMs;
 }
 
-/** As a store puts the layers of all subtasks together. */
+/** Combines the layers of all subtasks, as a checkpoint does. */
 function together(layers: readonly CheckpointLayer[]): CheckpointLayer {
   const all = layers.flatMap(({ operators }) => operators.get("marks") as OperatorLayer);
   const layer = { groups: new Map(), own: all.flatMap(({ own }) => own) };
@@ -55,7 +55,7 @@ function together(layers: readonly CheckpointLayer[]): CheckpointLayer {
 }
 
 describe("splits of a source", () => {
-  it("hold the watermark at the least of those that were announced, are not idle and not over", () => {
+  it("hold the watermark at the lowest of the announced splits that are neither idle nor ended", () => {
     const { job, push } = watched();
     push("a");
     push("b");
@@ -75,7 +75,7 @@ describe("splits of a source", () => {
     expect(watermarkMs(job)).toBe(299);
   });
 
-  it("announced late hold the watermark where it is until they have one, or are idle; it never goes back", () => {
+  it("that are announced late hold the watermark in place until they catch up or become idle", () => {
     const { job, push } = watched();
     push("a");
     push("a", 500);
@@ -96,7 +96,7 @@ describe("splits of a source", () => {
     expect(watermarkMs(job)).toBe(699);
   });
 
-  it("that a reader has none of hold nothing back, until it announces one", () => {
+  it("do not hold the watermark back while a reader reports that it has none", () => {
     const { job, push } = watched();
     const source = job.sources.get("marks");
     source?.push({ records: [], position: undefined, isLast: true, isIdle: true });
@@ -108,7 +108,7 @@ describe("splits of a source", () => {
     expect(watermarkMs(job)).toBe(4);
   });
 
-  it("are where the checkpoint has them, however many subtasks there were and are", () => {
+  it("resume at their checkpointed positions with any change of parallelism", () => {
     const times = fc.uniqueArray(fc.nat(1_000), { minLength: 1, maxLength: 10 });
     const subtasks = fc.integer({ min: 1, max: 4 });
     fc.assert(
@@ -123,7 +123,7 @@ describe("splits of a source", () => {
             const positions = job.sources.get("marks")?.positions ?? new Map();
             expect(new Map(positions)).toEqual(read);
           }
-          // In each run some splits are not come to: their places are handed on.
+          // Each run leaves some splits unread, and their positions must carry over.
           splits.forEach((atMs, at) => {
             if ((at + run) % 3 === 0) return;
             parts[at % count]?.push(`${at}`, atMs + run);
@@ -135,7 +135,7 @@ describe("splits of a source", () => {
     );
   });
 
-  it("read in turns from an array: all records once, whatever crashes", async () => {
+  it("of an array deliver each record once across crashes", async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(fc.nat(20), { maxLength: 40 }),

@@ -2,22 +2,22 @@ import { pause, pick } from "@quorate/runtime";
 import { tumbling } from "../../src/index.ts";
 import type { Line } from "../transactional-log.ts";
 import { type BranchKind, sameBag, sameSequences } from "./branch.ts";
-import { drawInput, MOST_COPIES } from "./input.ts";
+import { generateInput, MAX_COPIES } from "./input.ts";
 
 /**
- * Calls that take their time, and fail now and then; with `ordered`, in the order of the split. What is
- * under way at a checkpoint may go on in another subtask than its split, if their number changes.
+ * Slow calls that sometimes fail. `ordered` preserves the order of a split, except after rescaling,
+ * when calls that were in flight may resume in a different subtask.
  */
 export const asyncCalls: BranchKind = (branch, data, random) => {
-  const input = drawInput(data, random);
+  const input = generateInput(data, random);
   const order = pick(random, ["ordered", "unordered"] as const);
   const maxInFlight = pick(random, [1, 3, 20]);
   const maxRetries = pick(random, [0, 2]);
-  const answers = input.events.map(({ id, split, own }) => ({ key: split, text: `${own} ${id}` }));
+  const results = input.events.map(({ id, split, own }) => ({ key: split, text: `${own} ${id}` }));
   return {
     name: `${branch}: ${order} calls, ${maxInFlight} at a time`,
-    forgets: [],
-    mostOfOneEvent: Infinity,
+    clearsState: [],
+    maxPerEvent: Infinity,
     build: (sources, site) =>
       input.build(sources).asyncMap<Line>(
         async ({ id, split, own }) => {
@@ -28,14 +28,14 @@ export const asyncCalls: BranchKind = (branch, data, random) => {
         { order, maxInFlight, maxRetries },
       ),
     check: (lines, wasRescaled) =>
-      order === "ordered" && !wasRescaled ? sameSequences(lines, answers) : sameBag(lines, answers),
+      order === "ordered" && !wasRescaled ? sameSequences(lines, results) : sameBag(lines, results),
   };
 };
 
-/** A stage behind the calls: what waited for them reaches its window. */
+/** A window after asynchronous calls. Records that wait for a call must not become late. */
 export const windowsOfCalls: BranchKind = (branch, data, random) => {
   if (data.isLate) return undefined;
-  const input = drawInput(data, random);
+  const input = generateInput(data, random);
   const order = pick(random, ["ordered", "unordered"] as const);
   const sizeMs = pick(random, [10, 40]);
   const start = (atMs: number): number => Math.floor(atMs / sizeMs) * sizeMs;
@@ -44,11 +44,11 @@ export const windowsOfCalls: BranchKind = (branch, data, random) => {
     const name = `${key} ${start(atMs)}`;
     counts.set(name, (counts.get(name) ?? 0) + value);
   }
-  const answers = [...counts].map(([key, sum]) => ({ key, text: `${sum}` }));
+  const results = [...counts].map(([key, sum]) => ({ key, text: `${sum}` }));
   return {
     name: `${branch}: windows of ${order} calls`,
-    forgets: [branch],
-    mostOfOneEvent: MOST_COPIES,
+    clearsState: [branch],
+    maxPerEvent: MAX_COPIES,
     build: (sources, site) =>
       input
         .build(sources)
@@ -70,6 +70,6 @@ export const windowsOfCalls: BranchKind = (branch, data, random) => {
           (sum, { key, startMs }) => ({ branch, key: `${key} ${startMs}`, text: `${sum}` }),
         )
         .named(branch),
-    check: (lines) => sameBag(lines, answers),
+    check: (lines) => sameBag(lines, results),
   };
 };

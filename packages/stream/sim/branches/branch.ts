@@ -3,42 +3,42 @@ import type { DataStream } from "../../src/data-stream.ts";
 import type { SimulatedData, SimulatedEvent } from "../simulated-events.ts";
 import type { Line } from "../transactional-log.ts";
 
-/** What branches are told of the process that they are built in. */
+/** The services of the process in which a branch is built. */
 export interface Site {
-  /** Something is wrong that only the operator can see. */
+  /** Fails the simulation, for errors that only the operator can see. */
   readonly fail: (error: Error) => void;
   readonly firedTimer: () => void;
   readonly subtasks: number;
   readonly clock: Clock;
-  /** How long a call takes. */
+  /** Returns the duration of an asynchronous call, in ms. */
   readonly callMs: () => number;
-  /** Whether a function of the user's throws now. */
+  /** Decides whether a user function throws now. */
   readonly throws: () => boolean;
 }
 
-/** A part of a pipeline from the sources to a sink, and what must come out of it. */
+/** A path from the sources to a sink, with a check of its output. */
 export interface Branch {
   readonly name: string;
-  /** Operators that have no state left once all event time has come. */
-  readonly forgets: readonly string[];
-  /** Records that one event may become before anything can be held. */
-  readonly mostOfOneEvent: number;
-  /** `sources`: by their numbers. */
+  /** IDs of the operators that must have no state left at the end of the input. */
+  readonly clearsState: readonly string[];
+  /** Maximum number of records that one event produces before backpressure can apply. */
+  readonly maxPerEvent: number;
+  /** Builds the branch. `sources` is indexed by source number. */
   build(sources: readonly DataStream<SimulatedEvent>[], site: Site): DataStream<Line>;
-  /** What is wrong with all lines of the branch, in the order of their commits; undefined: nothing. */
+  /** Describes the first error in the branch's lines, which are in commit order, if any. */
   check(lines: readonly Line[], wasRescaled: boolean): string | undefined;
 }
 
-/** Draws a branch of one kind; undefined if that kind has no sure answer for such data. */
+/** Generates a branch, or returns `undefined` if its output is not deterministic for `data`. */
 export type BranchKind = (name: string, data: SimulatedData, random: Random) => Branch | undefined;
 
-export interface Answer {
+export interface Expected {
   readonly key: string;
   readonly text: string;
 }
 
-/** Each answer once, in any order. */
-export function sameBag(lines: readonly Line[], answers: readonly Answer[]): string | undefined {
+/** Checks that each expected result appears once, in any order. */
+export function sameBag(lines: readonly Line[], answers: readonly Expected[]): string | undefined {
   const counts = new Map<string, number>();
   for (const { key, text } of answers) add(counts, `${key}: ${text}`, 1);
   for (const { key, text } of lines) add(counts, `${key}: ${text}`, -1);
@@ -49,10 +49,10 @@ export function sameBag(lines: readonly Line[], answers: readonly Answer[]): str
   return undefined;
 }
 
-/** Each answer once, those of one key in their order. */
+/** Checks that each expected result appears once, and in order within its key. */
 export function sameSequences(
   lines: readonly Line[],
-  answers: readonly Answer[],
+  answers: readonly Expected[],
 ): string | undefined {
   const found = textsByKey(lines);
   const expected = textsByKey(answers);
@@ -74,7 +74,7 @@ export function groupedBy<T>(values: readonly T[], of: (value: T) => string): Ma
   return groups;
 }
 
-function textsByKey(answers: readonly Answer[]): Map<string, readonly string[]> {
+function textsByKey(answers: readonly Expected[]): Map<string, readonly string[]> {
   const groups = groupedBy(answers, ({ key }) => key);
   return new Map([...groups].map(([key, same]) => [key, same.map(({ text }) => text)]));
 }

@@ -2,17 +2,17 @@ import { integerBetween, pick, type Random, shuffled } from "@quorate/runtime";
 import type { DataStream } from "../../src/data-stream.ts";
 import type { SimulatedData, SimulatedEvent } from "../simulated-events.ts";
 
-/** Some sources as one stream, through some operators without state. */
+/** A union of some sources, followed by stateless operators. */
 export interface Input {
   build(sources: readonly DataStream<SimulatedEvent>[]): DataStream<SimulatedEvent>;
-  /** What comes out; those of one split in their order. */
+  /** The expected output, in order within each split. */
   readonly events: readonly SimulatedEvent[];
 }
 
-const MOST_STEPS = 2;
+const MAX_STEPS = 2;
 const DIVISORS = [2, 3, 5] as const;
-/** What flat maps make of one event at most. */
-export const MOST_COPIES: number = Math.max(...DIVISORS.map((one) => one - 1)) ** MOST_STEPS;
+/** Maximum number of records that the flat maps produce from one event. */
+export const MAX_COPIES: number = Math.max(...DIVISORS.map((one) => one - 1)) ** MAX_STEPS;
 
 type Change = (event: SimulatedEvent) => readonly SimulatedEvent[];
 
@@ -21,18 +21,18 @@ interface Step {
   build(stream: DataStream<SimulatedEvent>): DataStream<SimulatedEvent>;
 }
 
-export function drawInput(
+export function generateInput(
   data: SimulatedData,
   random: Random,
-  mostSteps: number = MOST_STEPS,
+  maxSteps: number = MAX_STEPS,
 ): Input {
   const count = integerBetween(random, 1, data.sources.length);
   const numbers = shuffled(
     random,
     data.sources.map((_, number) => number),
   ).slice(0, count);
-  const steps = Array.from({ length: integerBetween(random, 0, mostSteps) }, () =>
-    drawStep(random),
+  const steps = Array.from({ length: integerBetween(random, 0, maxSteps) }, () =>
+    generateStep(random),
   );
   const read = numbers.flatMap((number) => data.sources[number] ?? []);
   const all = read.flatMap(({ events }) => events);
@@ -52,7 +52,7 @@ export function drawInput(
   };
 }
 
-function drawStep(random: Random): Step {
+function generateStep(random: Random): Step {
   const divisor = pick(random, DIVISORS);
   return pick<() => Step>(random, [
     () => {

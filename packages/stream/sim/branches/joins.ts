@@ -2,23 +2,23 @@ import { integerBetween, pick } from "@quorate/runtime";
 import { tumbling } from "../../src/index.ts";
 import type { SimulatedEvent } from "../simulated-events.ts";
 import type { Line } from "../transactional-log.ts";
-import { type Answer, type BranchKind, groupedBy, sameBag } from "./branch.ts";
-import { drawInput, MOST_COPIES } from "./input.ts";
+import { type Expected, type BranchKind, groupedBy, sameBag } from "./branch.ts";
+import { generateInput, MAX_COPIES } from "./input.ts";
 
 /** Pairs of a key that are close in time. */
 export const intervalJoin: BranchKind = (branch, data, random) => {
   if (data.isLate) return undefined;
-  const left = drawInput(data, random, 1);
-  const right = drawInput(data, random, 1);
+  const left = generateInput(data, random, 1);
+  const right = generateInput(data, random, 1);
   const fromMs = integerBetween(random, -20, 5);
   const toMs = fromMs + integerBetween(random, 0, 20);
-  const answers = pairs(left.events, right.events, (one, other) => {
+  const results = pairs(left.events, right.events, (one, other) => {
     return other.atMs >= one.atMs + fromMs && other.atMs <= one.atMs + toMs;
   });
   return {
     name: `${branch}: interval join from ${fromMs} to ${toMs} ms`,
-    forgets: [branch],
-    mostOfOneEvent: Infinity,
+    clearsState: [branch],
+    maxPerEvent: Infinity,
     build: (sources) =>
       left
         .build(sources)
@@ -29,24 +29,24 @@ export const intervalJoin: BranchKind = (branch, data, random) => {
           (one, other): Line => ({ branch, ...pairOf(one, other) }),
         )
         .named(branch),
-    check: (lines) => sameBag(lines, answers),
+    check: (lines) => sameBag(lines, results),
   };
 };
 
 /** Pairs of a key that have a window in common. */
 export const windowJoin: BranchKind = (branch, data, random) => {
   if (data.isLate) return undefined;
-  const left = drawInput(data, random, 1);
-  const right = drawInput(data, random, 1);
+  const left = generateInput(data, random, 1);
+  const right = generateInput(data, random, 1);
   const sizeMs = pick(random, [5, 20]);
   const windowOf = ({ atMs }: SimulatedEvent): number => Math.floor(atMs / sizeMs);
-  const answers = pairs(left.events, right.events, (one, other) => {
+  const results = pairs(left.events, right.events, (one, other) => {
     return windowOf(one) === windowOf(other);
   });
   return {
     name: `${branch}: join of windows of ${sizeMs} ms`,
-    forgets: [branch],
-    mostOfOneEvent: Infinity,
+    clearsState: [branch],
+    maxPerEvent: Infinity,
     build: (sources) =>
       left
         .build(sources)
@@ -55,19 +55,19 @@ export const windowJoin: BranchKind = (branch, data, random) => {
         .window(tumbling(sizeMs))
         .apply((one, other): Line => ({ branch, ...pairOf(one, other) }))
         .named(branch),
-    check: (lines) => sameBag(lines, answers),
+    check: (lines) => sameBag(lines, results),
   };
 };
 
-/** Two sides with one state: each pair of a key, when its second record comes. */
+/** Two inputs with shared state. Each pair is emitted when its second record arrives. */
 export const connected: BranchKind = (branch, data, random) => {
-  const left = drawInput(data, random, 1);
-  const right = drawInput(data, random, 1);
-  const answers = pairs(left.events, right.events, ({ atMs }, other) => atMs === other.atMs);
+  const left = generateInput(data, random, 1);
+  const right = generateInput(data, random, 1);
+  const results = pairs(left.events, right.events, ({ atMs }, other) => atMs === other.atMs);
   return {
     name: `${branch}: connected streams`,
-    forgets: [],
-    mostOfOneEvent: Infinity,
+    clearsState: [],
+    maxPerEvent: Infinity,
     build: (sources) =>
       left
         .build(sources)
@@ -90,23 +90,23 @@ export const connected: BranchKind = (branch, data, random) => {
             },
           };
         }),
-    check: (lines) => sameBag(lines, answers),
+    check: (lines) => sameBag(lines, results),
   };
 };
 
-/** At the end of all event time, each key has heard of all rules. */
+/** At the end of the input, every key must see all broadcast rules. */
 export const broadcast: BranchKind = (branch, data, random) => {
-  const input = drawInput(data, random, 1);
-  const rules = drawInput(data, random, 1);
+  const input = generateInput(data, random, 1);
+  const rules = generateInput(data, random, 1);
   const all = rules.events.map(({ id }) => id).toSorted();
-  const answers: Answer[] = [];
+  const results: Expected[] = [];
   for (const [key, events] of groupedBy(input.events, (one) => one.key)) {
-    answers.push({ key, text: `${events.length} with ${all.join()}` });
+    results.push({ key, text: `${events.length} with ${all.join()}` });
   }
   return {
     name: `${branch}: broadcast`,
-    forgets: [],
-    mostOfOneEvent: MOST_COPIES,
+    clearsState: [],
+    maxPerEvent: MAX_COPIES,
     build: (sources) =>
       input
         .build(sources)
@@ -130,18 +130,18 @@ export const broadcast: BranchKind = (branch, data, random) => {
             },
           };
         }),
-    check: (lines) => sameBag(lines, answers),
+    check: (lines) => sameBag(lines, results),
   };
 };
 
-/** Later than all event time but its end. */
+/** A timer at this time fires only at the end of the input. */
 const AT_END_MS = 1e12;
 
 function pairs(
   lefts: readonly SimulatedEvent[],
   rights: readonly SimulatedEvent[],
   belong: (left: SimulatedEvent, right: SimulatedEvent) => boolean,
-): readonly Answer[] {
+): readonly Expected[] {
   return lefts.flatMap((left) =>
     rights
       .filter((right) => left.key === right.key && belong(left, right))
@@ -149,6 +149,6 @@ function pairs(
   );
 }
 
-function pairOf(left: SimulatedEvent, right: SimulatedEvent): Answer {
+function pairOf(left: SimulatedEvent, right: SimulatedEvent): Expected {
   return { key: left.key, text: `${left.id} and ${right.id}` };
 }

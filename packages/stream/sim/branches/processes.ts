@@ -2,21 +2,21 @@ import { pick } from "@quorate/runtime";
 import { outputTag } from "../../src/index.ts";
 import type { SimulatedEvent } from "../simulated-events.ts";
 import type { Line } from "../transactional-log.ts";
-import { type Answer, type BranchKind, groupedBy, sameBag, sameSequences } from "./branch.ts";
-import { drawInput, MOST_COPIES } from "./input.ts";
+import { type Expected, type BranchKind, groupedBy, sameBag, sameSequences } from "./branch.ts";
+import { generateInput, MAX_COPIES } from "./input.ts";
 
-/** Later than all event time but its end. */
+/** A timer at this time fires only at the end of the input. */
 const AT_END_MS = 1e12;
 
-/** Windows made by hand of a map state and timers; some records go to a side output, too. */
+/** Windows built from map state and timers. Some records also go to a side output. */
 export const buckets: BranchKind = (branch, data, random) => {
   if (data.isLate) return undefined;
-  const input = drawInput(data, random);
+  const input = generateInput(data, random);
   const sizeMs = pick(random, [10, 30]);
   const side = outputTag<string>("side");
   const lastOf = (atMs: number): number => (Math.floor(atMs / sizeMs) + 1) * sizeMs - 1;
   const isSide = ({ value }: SimulatedEvent): boolean => value % 3 === 0;
-  const answers: Answer[] = input.events
+  const answers: Expected[] = input.events
     .filter(isSide)
     .map(({ id }) => ({ key: "side", text: id }));
   for (const [key, events] of groupedBy(input.events, (one) => `${one.key} ${lastOf(one.atMs)}`)) {
@@ -24,9 +24,9 @@ export const buckets: BranchKind = (branch, data, random) => {
     answers.push({ key, text: `${ids.join()} ${ids.length}` });
   }
   return {
-    name: `${branch}: buckets by hand`,
-    forgets: [branch],
-    mostOfOneEvent: MOST_COPIES,
+    name: `${branch}: buckets in map state`,
+    clearsState: [branch],
+    maxPerEvent: MAX_COPIES,
     build(sources, site) {
       const results = input
         .build(sources)
@@ -60,32 +60,32 @@ export const buckets: BranchKind = (branch, data, random) => {
   };
 };
 
-/** Timers of several keys that are always in one subtask: those of one time in the order of setting. */
+/** Timers of keys that share a subtask. Equal times must fire in the order they were set. */
 export const timersInOrder: BranchKind = (branch, data, random) => {
   if (data.isLate) return undefined;
-  const input = drawInput(data, random);
+  const input = generateInput(data, random);
   const everyMs = pick(random, [20, 50, 200]);
   const timeOf = (atMs: number): number => (Math.floor(atMs / everyMs) + 1) * everyMs;
-  const answers: Answer[] = [];
+  const answers: Expected[] = [];
   for (const [split, events] of groupedBy(input.events, (one) => one.split)) {
     const set = new Map<string, number>();
     for (const { bundled, atMs } of events) {
       const name = `${bundled} at ${timeOf(atMs)}`;
       if (!set.has(name)) set.set(name, timeOf(atMs));
     }
-    // The sort is stable: those of one time stay in their order.
+    // The sort is stable, so timers with the same time stay in order.
     const inOrder = [...set].toSorted(([, one], [, other]) => one - other);
     inOrder.forEach(([name], at) => answers.push({ key: split, text: `${at + 1}. ${name}` }));
   }
   return {
     name: `${branch}: timers in order`,
-    forgets: [],
-    mostOfOneEvent: MOST_COPIES,
+    clearsState: [],
+    maxPerEvent: MAX_COPIES,
     build: (sources, site) =>
       input
         .build(sources)
         .keyBy(({ bundled }) => bundled)
-        .process<Answer>((context) => {
+        .process<Expected>((context) => {
           const split = context.state.value<string>("split");
           return {
             onRecord(event, atMs) {
@@ -112,15 +112,15 @@ export const timersInOrder: BranchKind = (branch, data, random) => {
   };
 };
 
-/** Gathers what comes, and lets go of it by the clock: when is open, each record once is not. */
-export const letGoByClock: BranchKind = (branch, data, random) => {
-  const input = drawInput(data, random);
+/** Buffers records until a processing-time timer fires. Each must be emitted exactly once. */
+export const flushedByClock: BranchKind = (branch, data, random) => {
+  const input = generateInput(data, random);
   const everyMs = pick(random, [5, 50]);
   const answers = input.events.map(({ own, id }) => ({ key: own, text: id }));
   return {
-    name: `${branch}: let go by the clock`,
-    forgets: [],
-    mostOfOneEvent: Infinity,
+    name: `${branch}: flushed by processing time`,
+    clearsState: [],
+    maxPerEvent: Infinity,
     build: (sources, site) =>
       input
         .build(sources)
@@ -144,20 +144,22 @@ export const letGoByClock: BranchKind = (branch, data, random) => {
   };
 };
 
-/** What is known of a state that is there still, kept beside it. */
+/** Bookkeeping that is stored next to an expiring state. */
 interface Remembered {
   readonly untilMs: number;
-  /** A watermark below which no subtask may ever begin again. */
+  /** No restore may move the watermark below this. */
   readonly reachedMs: number;
 }
 
 /**
- * A state that is forgotten: there until then, and never after. Until when is in a state that does not
- * expire, with a timer: after a restore the watermark may be below the one at which it was forgotten,
- * that of the slowest subtask. Where there is one, it must be what it was.
+ * State with a time to live, which must exist until it expires and never afterwards.
+ *
+ * The expiry time is tracked in a second state with a timer, because rescaling can move the
+ * watermark back to that of the slowest subtask. With one subtask, the restored watermark
+ * must be unchanged.
  */
-export const forgetting: BranchKind = (branch, data, random) => {
-  const input = drawInput(data, random);
+export const expiringState: BranchKind = (branch, data, random) => {
+  const input = generateInput(data, random);
   const ttlMs = pick(random, [5, 40, 200]);
   const answers = input.events.map(({ own, id }) => ({ key: own, text: id }));
   const before = new Map<string, string>();
@@ -165,9 +167,9 @@ export const forgetting: BranchKind = (branch, data, random) => {
     events.slice(1).forEach(({ id }, at) => before.set(id, (events[at] as SimulatedEvent).id));
   }
   return {
-    name: `${branch}: forgotten after ${ttlMs} ms`,
-    forgets: [branch],
-    mostOfOneEvent: MOST_COPIES,
+    name: `${branch}: state that expires after ${ttlMs} ms`,
+    clearsState: [branch],
+    maxPerEvent: MAX_COPIES,
     build: (sources, site) =>
       input
         .build(sources)
@@ -192,7 +194,7 @@ export const forgetting: BranchKind = (branch, data, random) => {
                 site.fail(new Error(`${branch}: before ${id} there is ${found}, not ${expected}`));
               }
               last.set(id);
-              // One that is written later with an earlier time does not shorten it.
+              // A later write with an earlier timestamp does not shorten the time to live.
               const expiresAtMs = Math.max(untilMs, atMs + ttlMs);
               const reachedMs = site.subtasks === 1 ? context.watermarkMs : -Infinity;
               remembered.set({ untilMs: expiresAtMs, reachedMs });

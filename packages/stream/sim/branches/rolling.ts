@@ -1,7 +1,7 @@
 import { integerBetween } from "@quorate/runtime";
 import type { SimulatedEvent } from "../simulated-events.ts";
-import { type Answer, type BranchKind, groupedBy, sameBag, sameSequences } from "./branch.ts";
-import { drawInput, MOST_COPIES } from "./input.ts";
+import { type Expected, type BranchKind, groupedBy, sameBag, sameSequences } from "./branch.ts";
+import { generateInput, MAX_COPIES } from "./input.ts";
 
 const count = {
   create: () => 0,
@@ -9,73 +9,73 @@ const count = {
   result: (value: number) => value,
 };
 
-/** Each number from 1 on once, whatever the order. */
+/** A running count. Each number from 1 must appear once per key, in any order. */
 export const rollingCount: BranchKind = (branch, data, random) => {
-  const input = drawInput(data, random);
+  const input = generateInput(data, random);
   const groups = groupedBy(input.events, ({ key }) => key);
-  const answers = [...groups].flatMap(([key, events]): Answer[] =>
+  const results = [...groups].flatMap(([key, events]): Expected[] =>
     events.map((_, at) => ({ key, text: `${at + 1}` })),
   );
   return {
     name: `${branch}: rolling count`,
-    forgets: [],
-    mostOfOneEvent: MOST_COPIES,
+    clearsState: [],
+    maxPerEvent: MAX_COPIES,
     build: (sources) =>
       input
         .build(sources)
         .keyBy(({ key }) => key)
         .aggregate(count, (value, key) => ({ branch, key, text: `${value}` })),
-    check: (lines) => sameBag(lines, answers),
+    check: (lines) => sameBag(lines, results),
   };
 };
 
-/** Sums so far, in the order of the split. */
+/** Running sums, in split order. */
 export const rollingSum: BranchKind = (branch, data, random) => {
-  const input = drawInput(data, random);
-  const answers: Answer[] = [];
+  const input = generateInput(data, random);
+  const results: Expected[] = [];
   for (const [key, events] of groupedBy(input.events, ({ own }) => own)) {
     let sum = 0;
-    for (const { value } of events) answers.push({ key, text: `${(sum += value)}` });
+    for (const { value } of events) results.push({ key, text: `${(sum += value)}` });
   }
   return {
     name: `${branch}: rolling sum`,
-    forgets: [],
-    mostOfOneEvent: MOST_COPIES,
+    clearsState: [],
+    maxPerEvent: MAX_COPIES,
     build: (sources) =>
       input
         .build(sources)
         .keyBy(({ own }) => own)
         .reduce((before, event) => ({ ...event, value: before.value + event.value }))
         .map(({ own, value }) => ({ branch, key: own, text: `${value}` })),
-    check: (lines) => sameSequences(lines, answers),
+    check: (lines) => sameSequences(lines, results),
   };
 };
 
-/** So many records of a key at a time, in the order of the split. */
+/** Windows of a fixed number of records per key, in split order. */
 export const countWindow: BranchKind = (branch, data, random) => {
-  const input = drawInput(data, random);
+  const input = generateInput(data, random);
   const size = integerBetween(random, 1, 4);
-  const answers: Answer[] = [];
+  const results: Expected[] = [];
   for (const [key, events] of groupedBy(input.events, ({ own }) => own)) {
     for (let at = size; at <= events.length; at += size) {
-      answers.push({ key, text: idsOf(events.slice(at - size, at)) });
+      results.push({ key, text: idsOf(events.slice(at - size, at)) });
     }
   }
   return {
     name: `${branch}: count window of ${size}`,
-    forgets: [],
-    mostOfOneEvent: MOST_COPIES,
+    clearsState: [],
+    maxPerEvent: MAX_COPIES,
     build: (sources) =>
       input
         .build(sources)
         .keyBy(({ own }) => own)
         .countWindow(size)
         .aggregate(gathered, (ids, { key }) => ({ branch, key, text: ids.join() })),
-    check: (lines) => sameSequences(lines, answers),
+    check: (lines) => sameSequences(lines, results),
   };
 };
 
-/** All that came, in its order. */
+/** Collects IDs in arrival order. */
 const gathered = {
   create: (): string[] => [],
   add: (ids: string[], { id }: SimulatedEvent): string[] => {

@@ -9,13 +9,13 @@ import {
 } from "../../src/index.ts";
 import type { SimulatedEvent } from "../simulated-events.ts";
 import type { Line } from "../transactional-log.ts";
-import { type Answer, type BranchKind, groupedBy, sameBag } from "./branch.ts";
-import { drawInput, MOST_COPIES } from "./input.ts";
+import { type Expected, type BranchKind, groupedBy, sameBag } from "./branch.ts";
+import { generateInput, MAX_COPIES } from "./input.ts";
 
-interface Drawn {
+interface WindowKind {
   readonly text: string;
   readonly assigner: WindowAssigner;
-  /** The windows of all events of one key, in a naive way, with their events. */
+  /** A naive implementation that assigns the events of one key to windows. */
   readonly windows: (events: readonly SimulatedEvent[]) => readonly NaiveWindow[];
 }
 
@@ -24,12 +24,12 @@ interface NaiveWindow {
   readonly events: readonly SimulatedEvent[];
 }
 
-/** Windows of all kinds over records that are never late: each emits once. */
+/** Any kind of window, over records that are never late. Each window fires once. */
 export const window: BranchKind = (branch, data, random) => {
   if (data.isLate) return undefined;
-  const input = drawInput(data, random);
-  const { text, assigner, windows } = drawWindows(random);
-  const answers: Answer[] = [];
+  const input = generateInput(data, random);
+  const { text, assigner, windows } = generateWindows(random);
+  const answers: Expected[] = [];
   for (const [key, events] of groupedBy(input.events, (one) => one.key)) {
     for (const { startMs, events: inside } of windows(events)) {
       answers.push({ key: `${key} ${startMs}`, text: sorted(inside.map(({ id }) => id)) });
@@ -38,8 +38,8 @@ export const window: BranchKind = (branch, data, random) => {
   const latenessMs = pick(random, [0, 0, 30]);
   return {
     name: `${branch}: ${text}`,
-    forgets: [branch],
-    mostOfOneEvent: MOST_COPIES,
+    clearsState: [branch],
+    maxPerEvent: MAX_COPIES,
     build: (sources) =>
       input
         .build(sources)
@@ -54,16 +54,16 @@ export const window: BranchKind = (branch, data, random) => {
   };
 };
 
-/** Each version of the program has windows of another size: each event is in one, and within its time. */
+/** The window size changes with each restart. Each event must be in one window that covers it. */
 export const changingWindow: BranchKind = (branch, data, random) => {
   if (data.isLate) return undefined;
-  const input = drawInput(data, random);
+  const input = generateInput(data, random);
   const sizesMs = Array.from({ length: 3 }, () => pick(random, [10, 20, 30, 100]));
   let version = 0;
   return {
     name: `${branch}: windows of ${sizesMs.join(", then ")} ms`,
-    forgets: [branch],
-    mostOfOneEvent: MOST_COPIES,
+    clearsState: [branch],
+    maxPerEvent: MAX_COPIES,
     build: (sources) =>
       input
         .build(sources)
@@ -83,13 +83,13 @@ export const changingWindow: BranchKind = (branch, data, random) => {
   };
 };
 
-/** Windows of windows: the second ones are complete when the first ones are. */
+/** Windows over the results of windows. The outer ones must wait for the inner ones. */
 export const windowOfWindows: BranchKind = (branch, data, random) => {
   if (data.isLate) return undefined;
-  const input = drawInput(data, random);
+  const input = generateInput(data, random);
   const sizeMs = pick(random, [10, 20]);
   const factor = integerBetween(random, 1, 4);
-  const answers: Answer[] = [];
+  const answers: Expected[] = [];
   const byWindow = groupedBy(input.events, ({ atMs }) => `${start(atMs, sizeMs * factor)}`);
   for (const [key, events] of byWindow) {
     const inner = groupedBy(events, (one) => `${one.key} ${start(one.atMs, sizeMs)}`);
@@ -111,8 +111,8 @@ export const windowOfWindows: BranchKind = (branch, data, random) => {
   };
   return {
     name: `${branch}: windows of windows`,
-    forgets: [branch],
-    mostOfOneEvent: MOST_COPIES,
+    clearsState: [branch],
+    maxPerEvent: MAX_COPIES,
     build: (sources) =>
       input
         .build(sources)
@@ -128,11 +128,11 @@ export const windowOfWindows: BranchKind = (branch, data, random) => {
 };
 
 /**
- * Windows that may emit early, and again for late records: each time all of the time before and more,
- * and in the end all but what is late.
+ * Windows that may fire early, and again for late records. Each result must contain the previous
+ * one, and the last must contain every record that was not reported as late.
  */
 export const growingWindow: BranchKind = (branch, data, random) => {
-  const input = drawInput(data, random);
+  const input = generateInput(data, random);
   const sizeMs = pick(random, [10, 30, 100]);
   const latenessMs = pick(random, [0, 10, 100]);
   const isEarly = random.next() < 0.5;
@@ -140,8 +140,8 @@ export const growingWindow: BranchKind = (branch, data, random) => {
   const expected = groupedBy(input.events, (one) => `${one.key} ${start(one.atMs, sizeMs)}`);
   return {
     name: `${branch}: growing window of ${sizeMs} ms, ${latenessMs} ms late`,
-    forgets: [branch],
-    mostOfOneEvent: MOST_COPIES,
+    clearsState: [branch],
+    maxPerEvent: MAX_COPIES,
     build(sources) {
       const windows = input
         .build(sources)
@@ -177,29 +177,29 @@ export const growingWindow: BranchKind = (branch, data, random) => {
 };
 
 /**
- * With another number of subtasks, all go on from the least of their watermarks: a window that was over
- * in one may begin anew there, for records that would have been late.
+ * After rescaling, all subtasks resume from the lowest watermark. A window that had closed in one
+ * subtask may then reopen for records that would have been late.
  */
 function growsTo(
   emitted: readonly Line[],
   late: readonly Line[],
   right: readonly string[],
-  mayBeginAnew: boolean,
+  mayReopen: boolean,
 ): string | undefined {
   let before: readonly string[] = [];
   for (const { text } of emitted) {
     const now = text.split(",");
     const gone = before.filter((id) => !now.includes(id));
-    if (gone.length > 0 && !mayBeginAnew) return `${before.join()} became ${text}`;
+    if (gone.length > 0 && !mayReopen) return `${before.join()} became ${text}`;
     before = [...gone, ...now];
   }
   const all = sorted([...before, ...late.map(({ text }) => text)]);
   return all === sorted(right) ? undefined : `${all}, and should be ${sorted(right)}`;
 }
 
-function drawWindows(random: Random): Drawn {
+function generateWindows(random: Random): WindowKind {
   const sizeMs = pick(random, [10, 30, 100]);
-  return pick<() => Drawn>(random, [
+  return pick<() => WindowKind>(random, [
     () => ({
       text: `tumbling windows of ${sizeMs} ms`,
       assigner: tumbling(sizeMs),

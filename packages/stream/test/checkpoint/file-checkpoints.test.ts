@@ -50,7 +50,7 @@ const put: fc.Arbitrary<Put> = fc.record({
   slot: fc.nat(1),
   value: fc.option(fc.nat(9), { nil: undefined }),
 });
-/** What happens between two starts of the process. */
+/** The steps between two starts of the process. */
 const life = fc.record({
   checkpoints: fc.array(
     fc.record({ puts: fc.array(put, { maxLength: 5 }), isCommitted: fc.boolean() }),
@@ -61,7 +61,7 @@ const life = fc.record({
 
 describe("file checkpoints", () => {
   it(
-    "whatever operation the power fails at: the newest that was kept, or one tried after it",
+    "restore the last acknowledged checkpoint or a later one after a power loss at any operation",
     { tags: "long" },
     async () => {
       await fc.assert(
@@ -123,7 +123,7 @@ describe("file checkpoints", () => {
     },
   );
 
-  it("a rotted one is passed over if nothing was committed against it, else refused by name", async () => {
+  it("skip a corrupt checkpoint only if sinks have not committed it, and otherwise name the file", async () => {
     await fc.assert(
       fc.asyncProperty(fc.boolean(), fc.nat(), fc.nat(), async (isCommitted, file, at) => {
         const disk = new MemoryFileSystem();
@@ -156,7 +156,7 @@ describe("file checkpoints", () => {
     );
   });
 
-  it("merged: neighbouring layers say what they said, with what is before and after them", async () => {
+  it("restore the same state after any consecutive layers are merged", async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(fc.array(put, { maxLength: 6 }), { minLength: 2, maxLength: 6 }),
@@ -178,7 +178,7 @@ describe("file checkpoints", () => {
     );
   });
 
-  it("in memory are merged as well: a run that goes on for ever keeps what there is", async () => {
+  it("are also merged in memory, so an endless run does not accumulate layers", async () => {
     const store = memoryCheckpoints();
     const state = new State();
     let base: number | undefined;
@@ -193,7 +193,7 @@ describe("file checkpoints", () => {
     }
   });
 
-  it("share layers: a checkpoint writes what changed, not what there is", async () => {
+  it("share layers, so each checkpoint writes only the changes", async () => {
     const disk = new MemoryFileSystem();
     const store = fileCheckpoints({ dir: "/ck", fileSystem: disk });
     const state = new State();
@@ -213,7 +213,7 @@ describe("file checkpoints", () => {
 });
 
 describe("savepoints", () => {
-  it("hold all state by themselves, and refuse to be read when they are damaged or missing", async () => {
+  it("are self-contained, and cannot be read when corrupt or missing", async () => {
     const disk = new MemoryFileSystem();
     const state = new State();
     const layers = [1, 2, 3].map((id) => {
@@ -223,7 +223,7 @@ describe("savepoints", () => {
       return state.layer(id);
     });
     const folder = savepointFolder("/save", { fileSystem: disk });
-    await expect(folder.read()).rejects.toThrow("the savepoint /save/savepoint is not there");
+    await expect(folder.read()).rejects.toThrow("the savepoint /save/savepoint does not exist");
     await folder.write(layers);
     disk.crash();
     const read = await savepointFolder("/save", { fileSystem: disk }).read();

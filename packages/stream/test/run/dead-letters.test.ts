@@ -13,7 +13,7 @@ import {
   runPipeline,
 } from "../../src/index.ts";
 
-/** Fails in the source's strategy, in a map, in state behind an exchange, or nowhere. */
+/** Records fail in the watermark strategy, in a map, or in a keyed operator after an exchange. */
 interface Event {
   readonly id: number;
   readonly fails?: "strategy" | "map" | "sum" | "own";
@@ -31,7 +31,8 @@ function world(events: readonly Event[]): World {
     if (event.fails === where) throw new Error(`${where} fails on ${event.id}`);
     return event;
   };
-  const [sums, letters] = [new MemorySink<string>(), new MemorySink<DeadLetter>()];
+  const sums = new MemorySink<string>();
+  const letters = new MemorySink<DeadLetter>();
   const own = new MemorySink<DeadLetter<Event>>();
   const tag = outputTag<DeadLetter<Event>>("own");
   const pipeline = createPipeline();
@@ -63,7 +64,7 @@ const ids = (letters: readonly DeadLetter[]): readonly number[] =>
 
 describe("dead letters of a whole pipeline", () => {
   it(
-    "of all operators but those with a policy of their own: each once, whatever crashes, on any number of subtasks",
+    "come once from every operator without its own policy, across crashes and at any parallelism",
     { tags: "long" },
     async () => {
       const event = fc.record(
@@ -108,7 +109,7 @@ describe("dead letters of a whole pipeline", () => {
     },
   );
 
-  it("have the record's place, are counted, and are in the graph; the run's policy comes after", async () => {
+  it("have the record's location, are counted, appear in the graph and override the run's policy", async () => {
     const { pipeline, letters } = world([{ id: 4 }, { id: 8, fails: "map" }]);
     const run = runPipeline(pipeline, { onError: "fail" });
     expect(await run.done).toBe("finished");

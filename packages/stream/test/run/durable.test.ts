@@ -37,7 +37,7 @@ function counting(sink: Sink<string>, name = "count"): Pipeline {
 
 describe("a run with checkpoints in files", () => {
   it(
-    "whatever operation the power fails at, again and again: each effect once",
+    "applies each record once across repeated power losses at any operation",
     { tags: "long" },
     async () => {
       await fc.assert(
@@ -99,7 +99,7 @@ describe("a savepoint", () => {
     return disk;
   };
 
-  it("is where another run begins that has no checkpoint", async () => {
+  it("is the starting point of a run without a checkpoint", async () => {
     const from = savepointFolder("/save", { fileSystem: await saved() });
     const sink = new MemorySink<string>();
     const pipeline = createPipeline();
@@ -118,7 +118,7 @@ describe("a savepoint", () => {
     expect((await checkpoints.latest())?.layers).toHaveLength(2);
   });
 
-  it("of a run that is stopped has all that was read, and committed", async () => {
+  it("written by stop() covers everything that was read and committed", async () => {
     const disk = new MemoryFileSystem();
     const clock = new VirtualClock();
     const sink = new MemorySink<string>();
@@ -140,7 +140,7 @@ describe("a savepoint", () => {
     expect([...(layer?.operators.keys() ?? [])]).toContain("count");
   });
 
-  it("that has an operator too many is refused by its name, unless that may be dropped", async () => {
+  it("with a removed operator is rejected, unless allowDropped names it", async () => {
     const from = savepointFolder("/save", { fileSystem: await saved() });
     const sink = new MemorySink<string>();
     const refused = runPipeline(counting(sink, "sums"), { from });
@@ -152,7 +152,7 @@ describe("a savepoint", () => {
     expect(await dropping.done).toBe("finished");
   });
 
-  it("of another version is migrated, also across further checkpoints; of a later one refused", async () => {
+  it("is migrated from an older state version, and rejected if it has a newer one", async () => {
     const disk = await saved();
     const from = savepointFolder("/save", { fileSystem: disk });
     const asText = (values: readonly number[], version: number, sink: Sink<string>): Pipeline => {

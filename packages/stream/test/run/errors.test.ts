@@ -23,7 +23,7 @@ function parse(text: string): number {
 }
 
 describe("a record on which a function throws", () => {
-  it("skipped is counted, by operator or by pipeline", async () => {
+  it("is skipped by the policy of its operator or of the run", async () => {
     for (const isOperators of [true, false]) {
       const sink = new MemorySink<number>();
       const pipeline = createPipeline();
@@ -35,7 +35,7 @@ describe("a record on which a function throws", () => {
     }
   });
 
-  it("as dead letter goes to a side output with its place, each once whatever crashes", async () => {
+  it("becomes one dead letter with its location, even after a crash", async () => {
     const sink = new MemorySink<number>();
     const letters = new MemorySink<DeadLetter<string>>();
     const broken = outputTag<DeadLetter<string>>("broken");
@@ -68,7 +68,7 @@ describe("a record on which a function throws", () => {
     ]);
   });
 
-  it("in the strategy of a source is the source's to skip", async () => {
+  it("in a watermark strategy is handled by the source's policy", async () => {
     const sink = new MemorySink<string>();
     const pipeline = createPipeline();
     pipeline
@@ -88,7 +88,7 @@ it("an operator that skips errors does not hide those of the next one when unobs
 });
 
 describe("clocks", () => {
-  it("set back: processing time stands still until they are where they were", async () => {
+  it("that are set back pause processing time until they catch up", async () => {
     const virtual = new VirtualClock();
     let backMs = 0;
     const clock = {
@@ -124,9 +124,10 @@ describe("clocks", () => {
 });
 
 describe("sources of one subtask", () => {
-  it("further ahead than maxDriftMs wait for the slowest", async () => {
+  it("wait for the slowest when they are more than maxDriftMs ahead", async () => {
     const clock = new VirtualClock();
-    const [slow, fast] = [new Fed<number>(), new Fed<number>()];
+    const slow = new Fed<number>();
+    const fast = new Fed<number>();
     const watermarks = boundedDisorder<number>((value) => value, 0);
     const pipeline = createPipeline();
     const sink = new MemorySink<number>();
@@ -138,7 +139,7 @@ describe("sources of one subtask", () => {
     await pumpUntil(clock, () => sink.committed.length >= 4);
     await clock.advance(100);
     await pumpUntil(clock, () => clock.now() > 300);
-    // Read until its watermark was beyond 100.
+    // It was read until its watermark passed 100.
     expect(Math.max(...sink.committed)).toBe(150);
     slow.feed(500);
     await pumpUntil(clock, () => Math.max(...sink.committed) === 650);

@@ -1,6 +1,6 @@
 import type { Source } from "../../src/index.ts";
 
-/** A source that is fed by hand. */
+/** A source whose batches the test supplies. */
 export class Fed<T> implements Source<T> {
   taken = 0;
   readonly #batches: (readonly T[])[] = [];

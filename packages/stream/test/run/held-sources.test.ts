@@ -22,8 +22,8 @@ function counted(times: DataStream<number>): DataStream<number> {
     .named("counts");
 }
 
-describe("a source that has records and is not read is not idle", () => {
-  it("while a sink takes its time: the records of its other splits are not late", async () => {
+describe("a source with unread records does not become idle", () => {
+  it("while a slow sink blocks reading", async () => {
     const clock = new VirtualClock();
     const source = {
       *open() {
@@ -51,9 +51,27 @@ describe("a source that has records and is not read is not idle", () => {
     expect((await run.metrics()).operators.get("counts")?.lateRecords).toBe(0);
   });
 
-  it("while it is too far ahead of another: what it has next is not late", async () => {
+  it("in a split that is marked with hasMore", async () => {
     const clock = new VirtualClock();
-    const [slow, fast] = [new Fed<number>(), new Fed<number>()];
+    const source = {
+      async *open() {
+        yield { records: [], position: 0, split: "waiting", hasMore: true };
+        yield { records: [500], position: 1, split: "open" };
+        await pause(clock, 300, []);
+        yield { records: [1], position: 1, split: "waiting" };
+      },
+    };
+    const pipeline = createPipeline();
+    const sink = new MemorySink<number>();
+    counted(pipeline.from(source, { watermarks })).to(sink, "sink");
+    await pump(clock, runPipeline(pipeline, { clock }).done);
+    expect(sink.committed).toEqual([1, 1]);
+  });
+
+  it("while it is paused for being too far ahead", async () => {
+    const clock = new VirtualClock();
+    const slow = new Fed<number>();
+    const fast = new Fed<number>();
     const pipeline = createPipeline();
     const patient = boundedDisorder<number>((atMs) => atMs, 0);
     const sink = new MemorySink<number>();

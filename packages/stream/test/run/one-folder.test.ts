@@ -31,7 +31,7 @@ function summing(source: Source<number>, sink: MemorySink<number>): Pipeline {
   return pipeline;
 }
 
-describe("a folder of checkpoints", () => {
+describe("a checkpoint directory", () => {
   let folder: string;
   let dir: string;
 
@@ -42,7 +42,7 @@ describe("a folder of checkpoints", () => {
 
   afterEach(() => rm(folder, { recursive: true }));
 
-  it("is one run's: a second is refused by name, writes nothing, and may begin when the first has ended", async () => {
+  it("rejects a second run, which writes nothing, until the first has ended", async () => {
     const sink = new MemorySink<number>();
     const source = new Fed<number>();
     source.feed(1, 2);
@@ -55,7 +55,7 @@ describe("a folder of checkpoints", () => {
     const second = runPipeline(summing(new Fed(), sink), { checkpoints: fileCheckpoints({ dir }) });
     await expect(second.done).rejects.toMatchObject({
       code: "in-use",
-      message: `checkpoints: ${dir} is in use by process ${process.pid}; stop that run first, or give this one a folder of its own`,
+      message: `checkpoints: ${dir} is in use by process ${process.pid}; stop that run first, or give this one its own directory`,
     });
     expect(await readdir(dir)).toEqual(names);
     await first.stop(savepointFolder(join(folder, "save")));
@@ -68,7 +68,7 @@ describe("a folder of checkpoints", () => {
     expect(sink.committed).toEqual([1, 3, 6]);
   });
 
-  it("that a killed process had is free at once", { tags: "long" }, async () => {
+  it("is released when its process is killed", { tags: "long" }, async () => {
     const program = fileURLToPath(new URL("./programs/counting-for-ever.ts", import.meta.url));
     const flags = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
     const child = spawn(process.execPath, [...flags, program, dir], {
@@ -91,7 +91,7 @@ describe("a folder of checkpoints", () => {
     expect((await run.metrics()).checkpoints.lastId).toBe(before + 1);
   });
 
-  it("is held until what the run gave up on is written", async () => {
+  it("stays locked until an abandoned write has finished", async () => {
     const clock = new VirtualClock();
     const disk = new MemoryFileSystem();
     let isHeld = false;

@@ -21,7 +21,7 @@ import { pump, pumpUntil } from "./pump.ts";
 
 const numbers = Array.from({ length: 200 }, (_, at) => at);
 
-/** A running count by parity, so that any record lost or repeated shows in all that follow. */
+/** A running count by parity, so that a lost or repeated record changes all later results. */
 function counting(source: Source<number>, sink: Sink<string>): Pipeline {
   const pipeline = createPipeline();
   pipeline
@@ -38,7 +38,7 @@ function counting(source: Source<number>, sink: Sink<string>): Pipeline {
 
 const counted = numbers.map((value) => `${value % 2} ${Math.floor(value / 2) + 1}`);
 
-/** Fails, once each, at these calls of all kinds together. */
+/** Fails the calls with the given numbers, counting calls of all kinds together. */
 class Failing {
   readonly #at: Set<number>;
   #calls = 0;
@@ -107,7 +107,7 @@ function failingWorld(at: readonly number[]): { pipeline: Pipeline; sink: Memory
 }
 
 describe("a run", () => {
-  it("ends with its sources, all committed", async () => {
+  it("finishes when its sources end, with all output committed", async () => {
     const sink = new MemorySink<string>();
     const run = runPipeline(counting(fromArray(numbers, { batchSize: 7 }), sink));
     expect(await run.done).toBe("finished");
@@ -120,7 +120,7 @@ describe("a run", () => {
     expect(pipeline.explain(metrics)).toContain("count: aggregate<br/>in 200, out 200, keys 2");
   });
 
-  it("tells of each operator how many bytes its last layer has, and how many it began with", async () => {
+  it("reports the size of each operator's last layer and of its restored state", async () => {
     const clock = new VirtualClock();
     const checkpoints = memoryCheckpoints();
     const source = new Fed<number>();
@@ -157,7 +157,7 @@ describe("a run", () => {
   });
 
   it(
-    "whatever call fails, of sources, functions, sinks and commits: each effect once",
+    "applies each record once when any call of a source, function or sink fails",
     { tags: "long" },
     async () => {
       await fc.assert(
@@ -178,7 +178,7 @@ describe("a run", () => {
     },
   );
 
-  it("stopped takes a last checkpoint, from which the next run goes on", async () => {
+  it("takes a last checkpoint when stopped, from which the next run resumes", async () => {
     const clock = new VirtualClock();
     const checkpoints = memoryCheckpoints();
     const sink = new MemorySink<string>();
@@ -196,7 +196,7 @@ describe("a run", () => {
     expect(sink.committed).toEqual(counted);
   });
 
-  it("cancelled, by its signal or by leaving its scope, commits nothing more", async () => {
+  it("commits nothing more after its signal aborts or it is disposed", async () => {
     const clock = new VirtualClock();
     const sink = new MemorySink<string>();
     const source = new Fed<number>();
@@ -214,9 +214,10 @@ describe("a run", () => {
   });
 });
 
-it("metrics tell what each of several inputs of an operator gave", async () => {
+it("metrics count the records of each input of an operator separately", async () => {
   const pipeline = createPipeline();
-  const [many, few] = [pipeline.from(fromArray(numbers)), pipeline.from(fromArray([1, 2]))];
+  const many = pipeline.from(fromArray(numbers));
+  const few = pipeline.from(fromArray([1, 2]));
   many.named("many").union(few.named("few")).to(new MemorySink(), "sink");
   const run = runPipeline(pipeline);
   await run.done;
@@ -240,7 +241,7 @@ describe("restarts", () => {
     return pipeline;
   };
 
-  it("none: the first failure is the run's, and says which operator and where", async () => {
+  it("are disabled by noRestart, and the error names the operator and the record", async () => {
     const run = runPipeline(broken(), { restart: noRestart });
     await expect(run.done).rejects.toMatchObject({
       code: "record-failed",
@@ -249,11 +250,11 @@ describe("restarts", () => {
     });
   });
 
-  it("none unless checkpoints are kept: a mistake in a new pipeline is told at once", async () => {
+  it("are disabled by default without a checkpoint store", async () => {
     await expect(runPipeline(broken()).done).rejects.toMatchObject({ code: "record-failed" });
   });
 
-  it("with checkpoints, for ever: each is a warning of the process", async () => {
+  it("are enabled by default with a checkpoint store, and emit a warning", async () => {
     const clock = new VirtualClock();
     const warned = vi.spyOn(process, "emitWarning").mockImplementation(() => void run.cancel());
     const run = runPipeline(broken(), { clock, checkpoints: memoryCheckpoints() });
@@ -262,7 +263,7 @@ describe("restarts", () => {
     warned.mockRestore();
   });
 
-  it("of fixed delay: so many, with that pause", async () => {
+  it("follow the limit and the delay of fixedDelay", async () => {
     const clock = new VirtualClock();
     const atMs: number[] = [];
     const run = runPipeline(broken(), {
@@ -276,7 +277,7 @@ describe("restarts", () => {
     for (const pause of pauses) expect(pause).toBeGreaterThanOrEqual(100);
   });
 
-  it("of exponential delay: pauses grow up to the limit", () => {
+  it("back off up to maxMs with exponentialDelay", () => {
     const strategy = exponentialDelay({ maxRestarts: 5, firstMs: 10, factor: 3, maxMs: 100 });
     expect([1, 2, 3, 4, 5, 6].map((failure) => strategy.delayMs(failure))).toEqual([
       10,
@@ -289,8 +290,8 @@ describe("restarts", () => {
   });
 });
 
-describe("the second phase", () => {
-  it("that fails names sink and transaction; the next run commits, and nothing is lost", async () => {
+describe("a failed commit", () => {
+  it("names the sink and the transaction, and the next run commits it", async () => {
     const checkpoints = memoryCheckpoints();
     const sink = new MemorySink<string>();
     const stubborn: Sink<string> = {
@@ -312,21 +313,23 @@ describe("the second phase", () => {
   });
 });
 
-describe("checkpoints while nothing comes", () => {
-  it("store nothing, count as kept, and leave all to go on from", async () => {
+describe("checkpoints without new records", () => {
+  it("write nothing, count as completed, and lose no state", async () => {
     const clock = new VirtualClock();
     const sink = new MemorySink<string>();
     const source = new Fed<number>();
     const store = memoryCheckpoints();
     const save = vi.spyOn(store, "save");
     const run = runPipeline(counting(source, sink), {
-      ...{ clock, checkpoints: store, checkpointIntervalMs: 10 },
+      clock,
+      checkpoints: store,
+      checkpointIntervalMs: 10,
     });
     source.feed(...numbers.slice(0, 50));
     await pumpUntil(clock, () => sink.committed.length === 50);
     const completed = async (): Promise<number> => (await run.metrics()).checkpoints.completed;
     const before = await completed();
-    // The first after a change may still have what came of it.
+    // The first checkpoint after a change may still have something to store.
     const saves = save.mock.calls.length + 1;
     const endMs = clock.now() + 200;
     await pumpUntil(clock, () => clock.now() >= endMs);
@@ -346,7 +349,7 @@ describe("checkpoints while nothing comes", () => {
 });
 
 describe("checkpoints that cannot be stored", () => {
-  /** Refuses the first `failures` saves. */
+  /** Rejects the first `failures` saves. */
   const unreliable = (failures: number): CheckpointStore => {
     const store = memoryCheckpoints();
     let left = failures;
@@ -358,7 +361,7 @@ describe("checkpoints that cannot be stored", () => {
     };
   };
 
-  it("up to the limit are made up for by the next, state and transactions", async () => {
+  it("pass their state and transactions to the next one, up to maxFailedCheckpoints", async () => {
     const clock = new VirtualClock();
     const sink = new MemorySink<string>();
     const source = new Fed<number>();
@@ -378,7 +381,7 @@ describe("checkpoints that cannot be stored", () => {
     expect(sink.committed).toEqual(counted.slice(0, 50));
   });
 
-  it("a savepoint is taken all the same, or answered, with no other checkpoint to come", async () => {
+  it("are retried for a savepoint, even without periodic checkpoints", async () => {
     const start = (failures: number): { clock: VirtualClock; run: PipelineRun } => {
       const clock = new VirtualClock();
       const checkpoints = unreliable(failures);
@@ -401,7 +404,7 @@ describe("checkpoints that cannot be stored", () => {
     await expect(failing.done).rejects.toMatchObject({ code: "checkpoint-failed" });
   });
 
-  it("beyond the limit fail the run, and so do those that take too long", async () => {
+  it("fail the run beyond the limit, or when they time out", async () => {
     const clock = new VirtualClock();
     const options = { clock, restart: noRestart, checkpointIntervalMs: 10 };
     const failing = runPipeline(counting(new Fed<number>(), new MemorySink()), {
@@ -419,7 +422,7 @@ describe("checkpoints that cannot be stored", () => {
 });
 
 describe("a source", () => {
-  it("hears which positions are kept: of what was processed, not of what was read ahead", async () => {
+  it("is notified of checkpointed positions, which exclude batches that were read ahead", async () => {
     const kept: unknown[] = [];
     const sink = new MemorySink<number>();
     const source: Source<number> = {
@@ -432,7 +435,7 @@ describe("a source", () => {
         })();
         return Object.assign(batches, {
           checkpointed: (at: ReadonlyMap<string, unknown>) => {
-            // What is kept is committed, no more and no less.
+            // The checkpointed position matches the committed output exactly.
             expect(at.get("part")).toBe(sink.committed.length);
             kept.push(at.get("part"));
           },
@@ -450,7 +453,7 @@ describe("a source", () => {
 });
 
 describe("backpressure", () => {
-  it("a sink that does not go on stops what is read, within the buffers' bounds", async () => {
+  it("from a blocked sink stops reading once the buffers are full", async () => {
     const clock = new VirtualClock();
     let read = 0;
     let release: () => void = () => {};
@@ -487,7 +490,7 @@ describe("backpressure", () => {
     expect(read).toBe(100);
   });
 
-  it("a sink that never answers keeps no restart from beginning", async () => {
+  it("from a sink that never responds does not block a restart", async () => {
     const clock = new VirtualClock();
     const memory = new MemorySink<number>();
     let opened = 0;
@@ -511,9 +514,10 @@ describe("backpressure", () => {
     expect(memory.committed).toEqual(numbers);
   });
 
-  it("a source that waits delays no other", async () => {
+  it("is not caused by a source that waits for records", async () => {
     const clock = new VirtualClock();
-    const [silent, chatty] = [new Fed<number>(), new Fed<number>()];
+    const silent = new Fed<number>();
+    const chatty = new Fed<number>();
     const pipeline = createPipeline();
     const sink = new MemorySink<number>();
     pipeline.from(silent).union(pipeline.from(chatty)).to(sink, "sink");

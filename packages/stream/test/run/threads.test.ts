@@ -13,7 +13,7 @@ import { resultsOf, type WordCountArgument } from "./programs/word-count.ts";
 const program = new URL("./programs/word-count.ts", import.meta.url);
 const words = Array.from({ length: 900 }, (_, at) => `word ${(at * 7) % 13}`);
 
-/** Each word as often as it was, counted up. */
+/** The running count of each word. */
 function counts(all: readonly string[]): readonly string[] {
   const seen = new Map<string, number>();
   return all
@@ -35,7 +35,7 @@ describe("a program on threads", () => {
     return { words, dir, ...more };
   };
 
-  it("has the same results as in one, whatever their number", async () => {
+  it("gives the same results with any number of threads", async () => {
     const run = await runProgram(program, { parallelism: 3, argument: argument() });
     expect(await run.done).toBe("finished");
     expect(resultsOf(dir).toSorted()).toEqual(counts(words));
@@ -58,7 +58,7 @@ describe("a program on threads", () => {
     expect(resultsOf(dir).toSorted()).toEqual(counts(words));
   });
 
-  it("says what failed, and where, as in one thread", async () => {
+  it("reports the failed operator and record, as a single thread does", async () => {
     const run = await runProgram(program, {
       parallelism: 2,
       argument: argument({ poison: "word 5" }),
@@ -72,7 +72,7 @@ describe("a program on threads", () => {
     });
   });
 
-  it("goes on from its checkpoint with another number of threads", async () => {
+  it("resumes from its checkpoint with a different number of threads", async () => {
     const checkpoints = fileCheckpoints({ dir: join(dir, "checkpoints") });
     const half = words.slice(0, 450);
     const first = await runProgram(program, {
@@ -89,7 +89,7 @@ describe("a program on threads", () => {
     }
   });
 
-  it("is asked for metrics before its threads are ready: they are told when they are", async () => {
+  it("responds to an early request for metrics once its threads are ready", async () => {
     const told: number[] = [];
     const run = await runProgram(program, {
       argument: argument(),
@@ -102,16 +102,14 @@ describe("a program on threads", () => {
     expect((await run.metrics()).operators.get("count")?.recordsIn).toBe(words.length);
   });
 
-  it("that cannot be loaded, or makes no pipeline, is refused by its URL", async () => {
+  it("is rejected with its URL if it cannot be loaded or returns no pipeline", async () => {
     const missing = new URL("./programs/missing.ts", import.meta.url);
-    await expect(runProgram(missing)).rejects.toThrow(
-      /programs\/missing.ts.*; a bundler leaves out/,
-    );
+    await expect(runProgram(missing)).rejects.toThrow(/programs\/missing.ts.*; bundlers omit/);
     const other = new URL("./pump.ts", import.meta.url);
-    await expect(runProgram(other)).rejects.toThrow("makes no pipeline");
+    await expect(runProgram(other)).rejects.toThrow("is not a pipeline program");
   });
 
-  it("in one file with the package: is refused with what to do", async () => {
+  it("that is bundled with the package is rejected with instructions", async () => {
     const bundled = join(dir, "bundled.mjs");
     const runs = `import { isMainThread } from "node:worker_threads";
       import { createPipeline, fromArray, MemorySink, runProgram } from "./index.ts";

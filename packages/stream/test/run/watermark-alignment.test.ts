@@ -15,7 +15,7 @@ import { FARTHEST_AHEAD, type FastAndSlowArgument } from "./programs/fast-and-sl
 
 const DRIFT_MS = 20;
 const MOST_STEP_MS = 9;
-/** Far more than records. */
+/** A limit far above the number of records. */
 const MOST_TURNS = 20_000;
 
 /** Steps between the records of each source, by subtask. */
@@ -32,7 +32,7 @@ interface Runner {
   isDone: boolean;
 }
 
-/** Subtasks of two sources each, all of which are read by hand. */
+/** Subtasks with two sources each, which the test reads step by step. */
 class Race {
   readonly subtasks: readonly Subtask[];
   records = 0;
@@ -65,7 +65,7 @@ class Race {
     return this.subtasks.every(({ isEnded }) => isEnded);
   }
 
-  /** Until each source has a watermark that the others know of. */
+  /** Reads until every source has published a watermark. */
   async begin(): Promise<void> {
     for (const subtask of this.subtasks) {
       await subtask.open();
@@ -92,7 +92,7 @@ class Race {
 }
 
 describe("sources of all subtasks", () => {
-  it("are read to their ends, in whatever turns, none further ahead than maxDriftMs of any other", async () => {
+  it("reach their ends in any reading order, and stay within maxDriftMs of each other", async () => {
     await fc.assert(
       fc.asyncProperty(sources, fc.nat(), async (steps, seed) => {
         const race = new Race(steps);

@@ -1,6 +1,9 @@
 import { createPipeline, fileCheckpoints, MemorySink, runPipeline } from "../../../src/index.ts";
 
-/** Run as a process: counts with checkpoints in a folder and says so, until it is killed or nobody reads that. */
+/**
+ * A process that counts with file checkpoints and prints its progress, until it is killed or its
+ * output is closed.
+ */
 const [dir = ""] = process.argv.slice(2);
 const pipeline = createPipeline();
 pipeline

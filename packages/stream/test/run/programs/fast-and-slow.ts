@@ -7,7 +7,7 @@ import {
   type Pipeline,
 } from "../../../src/index.ts";
 
-/** Event times that threads share, as whole numbers. */
+/** Event times that the threads share, as integers. */
 export const SLOW = 0;
 export const FAST = 1;
 export const FARTHEST_AHEAD = 2;
@@ -30,7 +30,7 @@ export default function fastAndSlow(argument: FastAndSlowArgument): Pipeline {
   return pipeline;
 }
 
-/** From when the slow one has a watermark, as fast as it is read. */
+/** Starts once the slow source has a watermark, and then yields as fast as it is read. */
 async function* fast({ shared, endMs }: FastAndSlowArgument): AsyncGenerator<Batch<number>> {
   const times = new Int32Array(shared);
   while (Atomics.load(times, SLOW) === 0) await setImmediate();
@@ -44,12 +44,12 @@ async function* fast({ shared, endMs }: FastAndSlowArgument): AsyncGenerator<Bat
   }
 }
 
-/** Goes on when the fast one is as far ahead as it may be. */
+/** Continues whenever the fast source has reached the drift limit. */
 async function* slow(argument: FastAndSlowArgument): AsyncGenerator<Batch<number>> {
   const { shared, driftMs, endMs } = argument;
   const times = new Int32Array(shared);
   yield { records: [1], position: 1 };
-  // The second batch is asked for before the first is worked on, the third after.
+  // The second batch is requested before the first is processed, and the third after.
   yield { records: [1], position: 1 };
   for (let atMs = 1; atMs < endMs - driftMs; atMs += driftMs) {
     Atomics.store(times, SLOW, atMs);

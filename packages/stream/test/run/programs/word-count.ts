@@ -3,15 +3,15 @@ import { createPipeline, fromArray, type Pipeline, type Sink } from "../../../sr
 
 export interface WordCountArgument {
   readonly words: readonly string[];
-  /** Where results go: a file a transaction, whose name ends in `.committed` once it is. */
+  /** The output directory, with one file per transaction. */
   readonly dir: string;
-  /** Throws at the first record that is this, once. */
+  /** Throws once, at the first record with this word. */
   readonly poison?: string;
-  /** Ends its thread at the first record that is this, once. */
+  /** Exits the thread once, at the first record with this word. */
   readonly exit?: string;
 }
 
-/** Counts words: splits by word, so that the order of each is kept. */
+/** Counts words. Each word is its own split, which preserves its order. */
 export default function wordCount({ words, dir, poison, exit }: WordCountArgument): Pipeline {
   const pipeline = createPipeline();
   pipeline
@@ -38,7 +38,7 @@ function isFirst(marker: string): boolean {
   return true;
 }
 
-/** All threads and runs share the folder; a transaction is committed by a line in one file. */
+/** All threads and runs share the directory. A line in a log file commits a transaction. */
 function transactionFiles(dir: string): Sink<string> {
   const commit = (transaction: unknown): void => {
     const { lines } = transaction as { lines: readonly string[]; id: string };

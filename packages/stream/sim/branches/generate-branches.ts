@@ -3,7 +3,7 @@ import type { SimulatedData } from "../simulated-events.ts";
 import { asyncCalls, windowsOfCalls } from "./async-calls.ts";
 import type { Branch, BranchKind } from "./branch.ts";
 import { broadcast, connected, intervalJoin, windowJoin } from "./joins.ts";
-import { buckets, forgetting, letGoByClock, timersInOrder } from "./processes.ts";
+import { buckets, expiringState, flushedByClock, timersInOrder } from "./processes.ts";
 import { countWindow, rollingCount, rollingSum } from "./rolling.ts";
 import { changingWindow, growingWindow, window, windowOfWindows } from "./windows.ts";
 
@@ -17,8 +17,8 @@ const KINDS: readonly BranchKind[] = [
   growingWindow,
   buckets,
   timersInOrder,
-  letGoByClock,
-  forgetting,
+  flushedByClock,
+  expiringState,
   intervalJoin,
   windowJoin,
   connected,
@@ -27,7 +27,7 @@ const KINDS: readonly BranchKind[] = [
   windowsOfCalls,
 ];
 
-export function drawBranches(data: SimulatedData, random: Random): readonly Branch[] {
+export function generateBranches(data: SimulatedData, random: Random): readonly Branch[] {
   return Array.from({ length: integerBetween(random, 1, 4) }, (_, number) => {
     const own = random.fork(`branch ${number}`);
     for (;;) {
