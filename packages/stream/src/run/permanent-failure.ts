@@ -53,7 +53,7 @@ export function isPermanentFailure(failure: unknown, hasCheckpointed: boolean): 
   let error = (failure ?? {}) as ErrorFields;
   const isAtRecord = error.place !== undefined;
   for (let depth = 0; depth < MAX_CAUSES && WRAPPER_CODES.has(error.code); depth++) {
-    error = (error.cause ?? {}) as ErrorFields;
+    error = error.cause ?? {};
   }
   if (PERMANENT_CODES.has(error.code)) return true;
   // A Unix socket is missing while its server restarts.

@@ -114,7 +114,7 @@ describe("dropped records", () => {
       const failOnce = (atMs: number): void => {
         if (seen.size < seen.add(atMs).size) throw new Error("temporary");
       };
-      const onDropped = vi.fn();
+      const onDropped = vi.fn<(value: unknown) => void>();
       const run = runPipeline(dropping(failOnce, clock), {
         clock,
         checkpointIntervalMs,
@@ -137,7 +137,7 @@ describe("dropped records", () => {
         await never();
       },
     };
-    const onDropped = vi.fn();
+    const onDropped = vi.fn<(value: unknown) => void>();
     const run = runPipeline(copy(source), { clock, onDropped, tickMs: 60_000 });
     await pumpUntil(clock, () => clock.now() > 5);
     await clock.advance(10_000);
@@ -153,7 +153,7 @@ describe("a run with unlimited restarts", () => {
     ["a missing directory", () => readdirSync(new URL("./missing", import.meta.url))],
     ["a TypeError", throwing(new TypeError("x is not a function"))],
   ])("fails immediately on %s, also in a thread", async (_, fail) => {
-    const onRestart = vi.fn();
+    const onRestart = vi.fn<(value: unknown) => void>();
     const run = runPipeline(copy(failing(fail)), { checkpoints: memoryCheckpoints(), onRestart });
     const error = await run.done.catch((thrown: unknown) => thrown);
     expect(error).toMatchObject({ code: "source-failed" });
