@@ -171,7 +171,8 @@ async function peek(
   await lookahead.fill(HEAD_BYTES, arrival === "live" ? isEnough : undefined);
   const { head, isAtEnd } = lookahead;
   if (!isAtEnd || isEnough(head) || arrival === "complete" || arrival === "live") return lookahead;
-  if (arrival === "quiet" && (hasLineFeed(head) || head.includes(RETURN))) return lookahead;
+  // A CR at the very end may still become a CR LF.
+  if (arrival === "quiet" && /\n|\r[^\r]/.test(head.toString("latin1"))) return lookahead;
   throw new IncompleteHead();
 }
 

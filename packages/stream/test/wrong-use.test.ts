@@ -80,7 +80,7 @@ describe("usage that would lose records", () => {
     const counting = async function* (): AsyncGenerator<number> {
       yield 1;
     };
-    expect(() => iterableSource(counting as never)).toThrow(rejected("what a call returns"));
+    expect(() => iterableSource(counting as never)).toThrow(rejected("call a generator function"));
     expect(() => sseSource({ url: "localhost:80", decode: ({ data }) => data })).toThrow(
       rejected("http://"),
     );

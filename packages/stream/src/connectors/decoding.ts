@@ -1,15 +1,65 @@
 import { RecordsError, type TextReadingOptions } from "@quorate/records";
+import { is, required, type Rule } from "@quorate/runtime/options";
+import type { DroppedInput } from "../connector.ts";
 import { StreamError } from "../stream-error.ts";
 import { reasonOf } from "./failures.ts";
 
 /**
- * What becomes of a record that `decode` throws on. Without one, the source fails with
- * `invalid-record`; with one, the record is left out, and this is called with it: to count it, or to
- * write it elsewhere (a dead-letter queue). After a crash it may be called for the same record again.
+ * Called with each record that cannot be decoded, for example to write it to a dead-letter queue.
+ * The source then skips the record, and the run counts it. Without this callback, the source fails
+ * with `invalid-record`. After a crash, it may be called again for the same record.
  */
 export type OnInvalid<Raw> = (error: StreamError, raw: Raw) => void;
 
-/** Decodes a batch; `placeOf` says where a record is, for people. */
+/** Rule for the `format` option. */
+export const FORMAT: Rule & { readonly required: true } = required(
+  is.object("a format such as textLines(), jsonLines() or csvRows()", ["decode"]),
+);
+
+/** Counts the records that a source passes to `onInvalid`, for `Batch.dropped`. */
+export class InvalidRecords<Raw> {
+  /** Counts a record and calls the user's callback. `undefined` if the user passed none. */
+  readonly onInvalid: OnInvalid<Raw> | undefined;
+  #dropped: { invalid?: number; skipped?: number; readonly reason: string } | undefined;
+
+  constructor(onInvalid: OnInvalid<Raw> | undefined) {
+    this.onInvalid =
+      onInvalid &&
+      ((error, raw) => {
+        try {
+          onInvalid(error, raw);
+        } catch (cause) {
+          // As a `StreamError`, it is not mistaken for a connection error and retried.
+          if (cause instanceof StreamError) throw cause;
+          const message = `onInvalid threw: ${reasonOf(cause)}. It was called for ${error.message}`;
+          throw new StreamError("invalid-record", message, { cause });
+        }
+        this.#dropped ??= { reason: error.message };
+        this.#dropped.invalid = (this.#dropped.invalid ?? 0) + 1;
+      });
+  }
+
+  /** Counts the title rows above the header of a CSV input. */
+  skipTitles(name: string, rows: number): void {
+    if (rows === 0) return;
+    this.#dropped ??= { reason: `${name}: rows above the header` };
+    this.#dropped.skipped = rows;
+  }
+
+  /** Returns the count since the previous call, or `undefined` if no record was dropped. */
+  take(): DroppedInput | undefined {
+    const dropped = this.#dropped;
+    this.#dropped = undefined;
+    return dropped;
+  }
+}
+
+/**
+ * Decodes a batch of messages.
+ *
+ * @param placeOf Describes the location of a message, for errors.
+ * @throws {StreamError} `invalid-record` if `decode` throws and there is no `onInvalid`.
+ */
 export function decodeAll<Raw, T>(
   raws: Iterable<Raw>,
   decode: (raw: Raw) => T,
@@ -22,7 +72,7 @@ export function decodeAll<Raw, T>(
       records.push(decode(raw));
     } catch (cause) {
       const text = `${placeOf(raw)}: ${reasonOf(cause)}`;
-      const advice = onInvalid ? "" : ". Mend decode, or leave such records out by onInvalid";
+      const advice = onInvalid ? "" : ". Fix decode, or set onInvalid to skip such records";
       const error = new StreamError("invalid-record", `${text}${advice}`, { cause });
       if (!onInvalid) throw error;
       onInvalid(error, raw);
@@ -31,7 +81,7 @@ export function decodeAll<Raw, T>(
   return records;
 }
 
-/** The same for whoever reads records of files or bytes; `name` is for people. */
+/** Adapts a source's `onInvalid` for `TextReading`. Errors start with `name`. */
 export function onInvalidOf(
   name: string,
   onInvalid: OnInvalid<string> | undefined,
@@ -39,7 +89,7 @@ export function onInvalidOf(
   return onInvalid && ((error, raw) => onInvalid(invalidRecord(name, error), raw));
 }
 
-/** What reading them threw, as the error of a source. */
+/** Converts a `RecordsError` to `invalid-record`, and returns any other error unchanged. */
 export function sourceError(name: string, error: unknown): unknown {
   return error instanceof RecordsError ? invalidRecord(name, error) : error;
 }

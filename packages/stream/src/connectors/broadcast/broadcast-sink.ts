@@ -6,97 +6,117 @@ import {
   systemRandom,
   type Timer,
 } from "@quorate/runtime";
-import { checkNumbers } from "../../check-numbers.ts";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import type { Sink, SinkWriter } from "../../connector.ts";
 import { StreamError } from "../../stream-error.ts";
-import { encodeRecord } from "../failures.ts";
+import { encodeRecord, unlessStringOrBytes } from "../failures.ts";
 import { type BroadcastCounts, Broadcaster } from "./broadcaster.ts";
 
+/** Options for `sseSink` and `webSocketSink`. */
 export interface BroadcastOptions {
   /**
-   * Bytes of the last events that are kept for clients: for one that comes back, and for one that is
-   * slow; one that is further behind is cut off. When more than half of them are written between two
-   * checkpoints, the job waits longer and longer for the next one, and twice as many as were written are
-   * kept for a while.
+   * Size of the recent events that are retained for slow and reconnecting clients. A client that
+   * falls further behind is disconnected. If more than half of this size is written between two
+   * checkpoints, the sink increasingly slows the pipeline until the next checkpoint, and
+   * temporarily retains twice the size written.
    *
    * @default 16 MiB
    */
   readonly replayBytes?: number;
-  /** Clients at once; one more is answered with 503. @default 10000 */
+  /** Maximum number of connected clients. Further clients are rejected. @default 10000 */
   readonly maxClients?: number;
-  /** Milliseconds between two signs of life. @default 15000 */
+  /** Interval between heartbeats, in ms. @default 15000 */
   readonly heartbeatMs?: number;
 }
 
+const LIMIT = is.number({ min: 1, max: Infinity });
+
+export const BROADCAST_RULES: OptionRules<BroadcastOptions> = {
+  replayBytes: LIMIT,
+  maxClients: LIMIT,
+  heartbeatMs: LIMIT,
+};
+
+/** Replaceable dependencies of `sseSink` and `webSocketSink`. */
 export interface BroadcastDependencies {
+  /** @default systemClock */
   readonly clock?: Clock;
+  /** Generates the prefix of event IDs. @default systemRandom */
   readonly random?: Random;
 }
 
-/** A sink that clients of this process are connected to. */
+/** A sink that sends records to clients connected to this process. */
 export interface BroadcastSink<T> extends Sink<T>, AsyncDisposable {
   readonly counts: BroadcastCounts;
-  /** Ends all connections, and the heartbeat. The server is whose it is, and is not closed. */
+  /** Waits up to 5 seconds for slow clients to catch up, then calls `close`. */
+  stop(): Promise<void>;
+  /** Closes all connections now and stops the heartbeat. Does not close your server. */
   close(): void;
 }
 
-/** The frames of a checkpoint, sent when it is kept: a part of it, also if there are none. */
+/** Maximum time that `stop` waits for slow clients. */
+const DRAIN_TIMEOUT_MS = 5_000;
+
+/** The frames to send when a checkpoint is committed. Every checkpoint stores one, even if empty. */
 interface PreparedFrames {
   readonly run: string;
-  /** The number of the first. */
+  /** Sequence number of the first frame. */
   readonly first: number;
   readonly frames: readonly (string | Uint8Array)[];
 }
 
 type Encode<T> = (record: T, id: string) => string | Uint8Array;
 
-/** What `encode` makes of records, sent when their checkpoint is committed. */
+/** Creates a sink that broadcasts encoded records when their checkpoint is committed. */
 export function broadcastSink<T>(
   encode: Encode<T>,
   { replayBytes = 2 ** 24, maxClients = 10_000, heartbeatMs = 15_000 }: BroadcastOptions,
   { clock = systemClock, random = systemRandom }: BroadcastDependencies,
 ): { readonly broadcaster: Broadcaster; readonly sink: BroadcastSink<T> } {
-  checkNumbers({ replayBytes, maxClients, heartbeatMs }, { from: 1 });
   const broadcaster = new Broadcaster(replayBytes, maxClients);
   let timer: Timer | undefined;
-  let refusal: StreamError | undefined;
-  const beat = (): void => {
-    broadcaster.beat();
-    timer = clock.setTimer(heartbeatMs, beat);
+  let stopping: Promise<void> | undefined;
+  const heartbeat = (): void => {
+    broadcaster.heartbeat();
+    timer = clock.setTimer(heartbeatMs, heartbeat);
   };
   const close = (): void => {
     timer?.cancel();
     timer = undefined;
     broadcaster.end();
   };
+  const drain = async (): Promise<void> => {
+    broadcaster.isOpen = false;
+    await pause(clock, DRAIN_TIMEOUT_MS, [], broadcaster.flushed());
+    close();
+    stopping = undefined;
+  };
+  const stop = (): Promise<void> => (stopping ??= drain());
   const sink: BroadcastSink<T> = {
     get counts() {
       return broadcaster.counts;
     },
     recover: (_, transactions) => {
-      timer ??= clock.setTimer(heartbeatMs, beat);
+      timer ??= clock.setTimer(heartbeatMs, heartbeat);
       const prepared = transactions as readonly PreparedFrames[];
       const last = prepared.at(-1);
       const isGoingBack =
         last?.run === broadcaster.run && last.first + last.frames.length < broadcaster.next;
       if (!last || isGoingBack) {
-        broadcaster.begin(Math.floor(random.next() * 2 ** 48).toString(36), 1);
+        broadcaster.reset(Math.floor(random.next() * 2 ** 48).toString(36), 1);
       } else for (const one of prepared) commit(broadcaster, one);
+      broadcaster.isOpen = true;
     },
     open: ({ id, subtasks }) => {
       if (subtasks > 1) {
-        const text = `${id}: clients are connected to one subtask, so there must be one`;
+        const text = `${id} serves its clients from one subtask, but the pipeline has ${subtasks}. Run it with runPipeline`;
         throw new StreamError("invalid-option", text);
       }
-      // What fails here is not tried again, unlike what fails in a write.
-      const refused = refusal;
-      refusal = undefined;
-      if (refused) throw refused;
-      const onRefused = (error: StreamError): void => void (refusal = error);
-      return new FramesWriter(encode, broadcaster, { id, replayBytes, clock, onRefused });
+      return new FramesWriter(encode, broadcaster, { id, replayBytes, clock });
     },
+    stop,
     close,
-    [Symbol.asyncDispose]: async () => close(),
+    [Symbol.asyncDispose]: stop,
   };
   return { broadcaster, sink };
 }
@@ -105,15 +125,14 @@ interface WriterOptions {
   readonly id: string;
   readonly replayBytes: number;
   readonly clock: Clock;
-  readonly onRefused: (error: StreamError) => void;
 }
 
-/** How long the first write over half of `replayBytes` takes. */
+/** Delay of the first write that exceeds half of `replayBytes`. */
 const FIRST_HOLD_MS = 10;
-/** For how long writes are held without a checkpoint: as long as one may take by default. */
+/** Maximum time to delay writes without a checkpoint. Equals the default checkpoint timeout. */
 const MAX_HOLD_MS = 600_000;
 
-/** Gathers the frames of a checkpoint, and slows the job down when they are many. */
+/** Collects the frames of a checkpoint, and slows the pipeline if there are too many. */
 class FramesWriter<T> implements SinkWriter<T> {
   readonly #encode: Encode<T>;
   readonly #broadcaster: Broadcaster;
@@ -159,12 +178,12 @@ class FramesWriter<T> implements SinkWriter<T> {
   }
 
   /**
-   * A barrier comes between two writes only, and nobody tells when. So each write takes half as long as
-   * all since the first that was held: few more come until the checkpoint (21 in 30 s), which is late by
-   * half of that time at most.
+   * Delays a write. It cannot simply wait for the checkpoint, because a barrier passes only between
+   * writes. Each delay is half of the total delay so far, so few more writes arrive (21 in 30 s),
+   * and the checkpoint is late by at most half of that total.
    */
   async #hold(): Promise<void> {
-    const { id, replayBytes, clock, onRefused } = this.#options;
+    const { id, replayBytes, clock } = this.#options;
     this.#heldSinceMs ??= clock.now();
     const heldMs = clock.now() - this.#heldSinceMs;
     if (heldMs < MAX_HOLD_MS) {
@@ -172,23 +191,19 @@ class FramesWriter<T> implements SinkWriter<T> {
       return;
     }
     const text =
-      `${id}: over half of replayBytes (${replayBytes}) has waited 10 minutes for a checkpoint. ` +
-      "Lower checkpointIntervalMs, or raise replayBytes";
-    const error = new StreamError("invalid-option", text);
-    onRefused(error);
-    throw error;
+      `${id}: more than half of replayBytes (${replayBytes}) has waited 10 minutes for a ` +
+      "checkpoint. Lower checkpointIntervalMs, or raise replayBytes";
+    throw new StreamError("invalid-option", text);
   }
 }
 
 function problemOf(frame: unknown): string | undefined {
-  const isBytes = ArrayBuffer.isView(frame) || frame instanceof ArrayBuffer;
-  if (typeof frame === "string" || isBytes) return undefined;
-  return `it must return text or bytes, not ${typeof frame}`;
+  return frame instanceof ArrayBuffer ? undefined : unlessStringOrBytes(frame);
 }
 
-/** What is sent already is not sent again. */
+/** Publishes the frames that have not been published yet. */
 function commit(broadcaster: Broadcaster, { run, first, frames }: PreparedFrames): void {
-  if (run !== broadcaster.run || first > broadcaster.next) broadcaster.begin(run, first);
+  if (run !== broadcaster.run || first > broadcaster.next) broadcaster.reset(run, first);
   const rest = frames.slice(broadcaster.next - first);
   broadcaster.publish(
     rest.map((frame) => ({

@@ -2,43 +2,48 @@ import { type Frame, ReplayRing } from "./replay-ring.ts";
 
 /** A connection to a client. */
 export interface Outlet {
-  /** Whether there is room for more; if not, the client is told by `hasRoom` when there is. */
+  /** Returns false if the connection's buffer is full. Sending resumes after `drained`. */
   write(frame: Frame): boolean;
-  /** It is too slow. */
-  cutOff(): void;
-  /** Something that keeps the connection alive. */
-  beat(): void;
+  /** Closes the connection immediately, because the client is too slow. */
+  disconnect(): void;
+  /** Sends a heartbeat. */
+  heartbeat(): void;
+  /** Closes the connection after the buffered frames. */
   end(): void;
 }
 
+/** Client statistics of a sink. */
 export interface BroadcastCounts {
-  /** Connected now. */
+  /** Clients that are connected now. */
   readonly clients: number;
-  /** Cut off: `replayBytes` behind. */
+  /** Clients that were disconnected because they fell `replayBytes` behind. */
   readonly slowClients: number;
-  /** Turned away: what they asked to go on after is not kept any more. */
+  /** Clients that were rejected because the events they requested are no longer retained. */
   readonly lateClients: number;
-  /** Turned away: there were `maxClients`. */
+  /** Clients that were rejected at `maxClients`, or while the sink was not running. */
   readonly refusedClients: number;
 }
 
 interface Client {
   readonly outlet: Outlet;
   next: number;
-  hasRoom: boolean;
+  isWritable: boolean;
 }
 
 /**
- * Frames to many clients. There is one buffer, the ring, and each client reads it at its own speed; one
- * that the ring has overtaken is cut off. So a slow client costs neither memory nor time of others.
+ * Sends frames to many clients. Each client reads one shared ring buffer at its own speed, and is
+ * disconnected if the ring overtakes it. A slow client thus uses no memory and delays no others.
  */
 export class Broadcaster {
   readonly #ring: ReplayRing;
   readonly #clients = new Set<Client>();
   readonly #counts = { slowClients: 0, lateClients: 0, refusedClients: 0 };
   readonly #maxClients: number;
-  /** Sets apart numbers that were counted from different starts; "" before there is anything. */
+  /** Random ID of the current sequence of frame numbers. */
   #run = "";
+  /** Whether new clients are admitted. */
+  isOpen = false;
+  #onProgress: (() => void) | undefined;
 
   constructor(replayBytes: number, maxClients: number) {
     this.#ring = new ReplayRing(replayBytes);
@@ -53,49 +58,53 @@ export class Broadcaster {
     return this.#run;
   }
 
-  /** The number of the frame that comes next. */
+  /** Sequence number of the next frame. */
   get next(): number {
     return this.#ring.next;
   }
 
-  /** What a client may ask to go on after. */
+  /** Returns the ID that a client uses to resume after a frame. */
   idOf(number: number): string {
     return `${this.#run}.${number}`;
   }
 
-  /** Whether one more client may begin after this id: now, if it has none. */
+  /** Decides whether to admit a client that resumes after this ID, and counts a rejection. */
   admits(after: string | undefined): "yes" | "full" | "late" {
-    if (this.#run === "" || this.#clients.size >= this.#maxClients) {
+    if (!this.isOpen || this.#clients.size >= this.#maxClients) {
       this.#counts.refusedClients++;
       return "full";
     }
-    if (this.#start(after) !== undefined) return "yes";
+    if (this.#firstFrame(after) !== undefined) return "yes";
     this.#counts.lateClients++;
     return "late";
   }
 
-  /** Begins to send to a client that was admitted. */
-  add(outlet: Outlet, after: string | undefined): { hasRoom(): void; remove(): void } {
-    const client = { outlet, next: this.#start(after) ?? this.#ring.next, hasRoom: true };
+  /** Starts sending to an admitted client. */
+  add(outlet: Outlet, after: string | undefined): { drained(): void; remove(): void } {
+    const client = { outlet, next: this.#firstFrame(after) ?? this.#ring.next, isWritable: true };
     this.#clients.add(client);
     this.#send(client);
     return {
-      hasRoom: () => {
-        client.hasRoom = true;
+      drained: () => {
+        client.isWritable = true;
         if (this.#clients.has(client)) this.#send(client);
+        this.#onProgress?.();
       },
-      remove: () => void this.#clients.delete(client),
+      remove: () => {
+        this.#clients.delete(client);
+        this.#onProgress?.();
+      },
     };
   }
 
-  /** Numbers are counted anew, or as a checkpoint has it; ids of another run are not known any more. */
-  begin(run: string, next: number): void {
+  /** Switches to a new or a restored sequence. IDs of any other sequence become invalid. */
+  reset(run: string, next: number): void {
     this.#run = run;
     this.#ring.reset(next);
     for (const client of this.#clients) client.next = next;
   }
 
-  /** The frames of a checkpoint, also if there are none. */
+  /** Sends the frames of a checkpoint. Call it even if there are none, so that the ring shrinks. */
   publish(frames: readonly Frame[]): void {
     this.#ring.add(frames);
     for (const client of this.#clients) {
@@ -105,20 +114,34 @@ export class Broadcaster {
       }
       this.#clients.delete(client);
       this.#counts.slowClients++;
-      client.outlet.cutOff();
+      client.outlet.disconnect();
     }
   }
 
-  beat(): void {
-    for (const { outlet, hasRoom } of this.#clients) if (hasRoom) outlet.beat();
+  heartbeat(): void {
+    for (const { outlet, isWritable } of this.#clients) if (isWritable) outlet.heartbeat();
+  }
+
+  /** Resolves when every client has been sent all frames or has disconnected. */
+  flushed(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#onProgress = () => {
+        for (const client of this.#clients) if (client.next < this.#ring.next) return;
+        this.#onProgress = undefined;
+        resolve();
+      };
+      this.#onProgress();
+    });
   }
 
   end(): void {
+    this.isOpen = false;
     for (const { outlet } of this.#clients) outlet.end();
     this.#clients.clear();
+    this.#onProgress?.();
   }
 
-  #start(after: string | undefined): number | undefined {
+  #firstFrame(after: string | undefined): number | undefined {
     if (after === undefined) return this.#ring.next;
     const [run, number = ""] = after.split(".");
     const next = Number(number) + 1;
@@ -127,11 +150,11 @@ export class Broadcaster {
   }
 
   #send(client: Client): void {
-    while (client.hasRoom) {
+    while (client.isWritable) {
       const frame = this.#ring.get(client.next);
       if (!frame) return;
       client.next++;
-      client.hasRoom = client.outlet.write(frame);
+      client.isWritable = client.outlet.write(frame);
     }
   }
 }

@@ -1,23 +1,24 @@
-/** What a client is sent. */
+/** An encoded record, as it is sent to clients. */
 export interface Frame {
   readonly bytes: Uint8Array;
   readonly isText: boolean;
 }
 
 /**
- * The last frames by their numbers, at most `maxBytes` of them: an older one goes for a newer. What came
- * at once is never too much: then twice as much is kept, and with each addition after it less by half of
- * `maxBytes`. So whoever keeps up with that half loses nothing.
+ * Retains the most recent frames by sequence number, and evicts the oldest beyond `maxBytes`.
+ *
+ * A large addition raises the limit to twice its size, so it always fits. Each later addition
+ * lowers the limit by half of `maxBytes`, so a client that reads that much each time loses nothing.
  */
 export class ReplayRing {
   readonly #maxBytes: number;
-  /** What is kept now. */
+  /** The current limit, at least `maxBytes`. */
   #limitBytes: number;
   readonly #frames = new Map<number, Frame>();
   #bytes = 0;
-  /** Of the oldest frame. */
+  /** Sequence number of the oldest frame. */
   #first = 0;
-  /** Of the frame that comes next. */
+  /** Sequence number of the next frame. */
   #next = 0;
 
   constructor(maxBytes: number) {
@@ -33,7 +34,7 @@ export class ReplayRing {
     return this.#next;
   }
 
-  /** Forgets all; the next frame has this number. */
+  /** Evicts all frames, and sets the sequence number of the next one. */
   reset(next: number): void {
     this.#frames.clear();
     this.#bytes = 0;
@@ -41,7 +42,7 @@ export class ReplayRing {
     this.#next = next;
   }
 
-  /** Adds what came at once. */
+  /** Adds the frames of one checkpoint. */
   add(frames: readonly Frame[]): void {
     let added = 0;
     for (const frame of frames) {
@@ -56,7 +57,7 @@ export class ReplayRing {
     }
   }
 
-  /** Undefined: it is gone, or not there yet. */
+  /** Returns `undefined` if the frame was evicted or has not been added yet. */
   get(number: number): Frame | undefined {
     return this.#frames.get(number);
   }

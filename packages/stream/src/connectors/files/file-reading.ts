@@ -1,162 +1,197 @@
-import {
-  compressionOf,
-  type TextPosition,
-  TextReading,
-  type TextReadingOptions,
-} from "@quorate/records";
-import type { File } from "@quorate/runtime";
-import type { Batch } from "../../connector.ts";
-import { onInvalidOf, sourceError } from "../decoding.ts";
-import { FileBeginning, type FilePosition, fileSource, START } from "./file-identity.ts";
-import type { FilesSourceOptions } from "./files-source.ts";
+import { type ByteSource, RecordsError, type TextPosition, TextReading } from "@quorate/records";
+import type { DroppedInput } from "../../connector.ts";
+import { InvalidRecords, onInvalidOf, sourceError } from "../decoding.ts";
+import { type FilePosition, fileSource, Fingerprint, isLongerThan } from "./file-identity.ts";
+import type { FilesSourceSettings } from "./files-source.ts";
+import type { InputFile } from "./input-disk.ts";
 
-export type FileReadingOptions<T> = Omit<TextReadingOptions<T>, "onInvalid"> &
-  Pick<FilesSourceOptions<T>, "follow" | "lastLine" | "onInvalid">;
+/**
+ * Time without growth after which a followed file is taken as it is, in ms. Before that, a
+ * compressed file or an ambiguous header is assumed to be incomplete.
+ */
+const QUIET_MS = 1_000;
 
-/** One file, read from a position on as far as it has grown. */
+/** The result of one read. */
+export interface Read<T> {
+  readonly records: readonly T[];
+  readonly position: FilePosition;
+  readonly dropped?: DroppedInput | undefined;
+  /** Whether to read again. Otherwise the file has to grow first, or reach `retryAtQuietMs`. */
+  readonly hasMore: boolean;
+  /** Set if more can be read once the file has not changed for this long. */
+  readonly retryAtQuietMs?: number;
+}
+
+/** An open file that is read from a position up to its current end. */
 export class FileReading<T> {
-  readonly name: string;
-  readonly #file: File;
-  readonly #options: FileReadingOptions<T>;
-  #beginning: FileBeginning;
-  /** Opened once the file has a line. */
+  readonly #name: string;
+  readonly #file: InputFile;
+  readonly #settings: FilesSourceSettings<T>;
+  readonly #invalid: InvalidRecords<string>;
+  readonly #sizeAtOpen: number;
+  #fingerprint: Fingerprint;
+  #position: FilePosition;
   #text: TextReading<T> | undefined;
-  /** The size up to which it was read. */
-  #readSize = -1;
-  /** The size at which it had no line yet. */
-  #unreadySize = -1;
-  position: FilePosition;
-  /** Milliseconds since it has grown, once it was read to its end. */
-  quietMs = 0;
+  /** Whether `#text` was opened as a complete file, and so cannot continue after its end. */
+  #isComplete = false;
+  /** The highest file offset that has been read. */
+  #offset = 0;
 
-  private constructor(
+  constructor(
     name: string,
-    file: File,
+    file: InputFile,
+    fingerprint: Fingerprint,
     position: FilePosition,
-    beginning: FileBeginning,
-    options: FileReadingOptions<T>,
+    settings: FilesSourceSettings<T>,
   ) {
-    this.name = name;
+    this.#name = name;
     this.#file = file;
-    this.position = position;
-    this.#beginning = beginning;
-    this.#options = options;
+    this.#fingerprint = fingerprint;
+    this.#sizeAtOpen = fingerprint.size;
+    this.#position = position;
+    this.#settings = settings;
+    this.#invalid = new InvalidRecords(settings.onInvalid);
   }
 
-  static async open<T>(
-    name: string,
-    file: File,
-    known: FilePosition | undefined,
-    options: FileReadingOptions<T>,
-  ): Promise<FileReading<T>> {
-    const beginning = await FileBeginning.of(file);
-    const position = beginning.unpackedPosition(known ?? START);
-    const reading = new FileReading(name, file, position, beginning, options);
-    const { last, at, decodedBytes = at } = position;
-    // The last line was not complete.
-    if (last && (await file.size()) > decodedBytes) {
-      reading.position = { ...position, ...last, isEnd: false };
-    }
-    return reading;
+  /** Whether reading has reached bytes that were appended after the file was opened. */
+  get isPastOpeningSize(): boolean {
+    return this.#offset > this.#sizeAtOpen;
   }
 
-  /** The next records; undefined if there are none for now. @throws {StreamError} `invalid-record` */
-  async read(): Promise<Batch<T> | undefined> {
+  /** Whether the open file still has the bytes that were read, whatever its name is now. */
+  async isIntact(): Promise<boolean> {
+    return (await Fingerprint.of(this.#file)).matches(this.#position);
+  }
+
+  /**
+   * Reads the next records.
+   *
+   * @param quietMs Time since the file last changed.
+   * @param isRemoved Whether the file has left the directory, so that its last line is final.
+   * @throws {StreamError} `invalid-record`
+   */
+  async read(quietMs: number, isRemoved = false): Promise<Read<T>> {
+    const { follow, settledAfterMs } = this.#settings;
     try {
-      return await this.#next();
+      return await this.#read(isRemoved ? Infinity : quietMs, isRemoved);
     } catch (error) {
-      throw sourceError(this.name, error);
+      const isCutOff = error instanceof RecordsError && error.code === "invalid-input";
+      const mayGrow = follow && !isRemoved && quietMs < settledAfterMs;
+      if (!isCutOff || !mayGrow || !this.#fingerprint.isCompressed) {
+        throw sourceError(this.#name, error);
+      }
+      // The writer of a compressed file has probably stalled.
+      this.#closeText();
+      return this.#nothing(settledAfterMs);
     }
-  }
-
-  async #next(): Promise<Batch<T> | undefined> {
-    const { follow = false } = this.#options;
-    const size = await this.#file.size();
-    const isWaiting = this.#text !== undefined || this.position.isEnd;
-    if (follow && isWaiting && size === this.#readSize) return undefined;
-    if (follow && !(await this.#isReady(size))) return undefined;
-    const text = await this.#opened();
-    const records = await text.read();
-    if (records) {
-      this.quietMs = 0;
-      return this.#batch(records, text.position, false);
-    }
-    this.#readSize = size;
-    if (!follow) return this.#end();
-    if (text.isPlain) {
-      // What follows the last line feed may be half a record.
-      if (this.position.isEnd || text.isInRecord) return undefined;
-      return this.#batch([], text.position, true);
-    }
-    // It cannot be continued in its middle: if it grows, it is read anew up to here.
-    const last = text.last();
-    this.#text = undefined;
-    return this.#batch(last, text.position, true);
-  }
-
-  /** What is left of a file that nobody writes any more. */
-  async *rest(): AsyncGenerator<Batch<T>> {
-    const text = await this.#opened();
-    for (let records = await text.read(); records; records = await text.read()) {
-      yield await this.#batch(records, text.position, false);
-    }
-    yield await this.#batch(text.last(), text.position, true);
   }
 
   async close(): Promise<void> {
-    this.#text?.close();
+    this.#closeText();
     await this.#file.close();
   }
 
-  async #end(): Promise<Batch<T>> {
-    const text = await this.#opened();
-    const begins = text.position;
-    const waits = text.isInRecord && this.#options.lastLine === "wait";
-    const records = waits ? [] : text.last();
-    const batch = await this.#batch(records, waits ? begins : text.position, true);
-    if (records.length > 0) {
-      this.position = { ...this.position, last: { at: begins.at, line: begins.line } };
+  async #read(quietMs: number, isRemoved: boolean): Promise<Read<T>> {
+    const { follow, lastLine, settledAfterMs } = this.#settings;
+    if (!this.#text) {
+      const isQuiet = !follow || quietMs >= QUIET_MS;
+      if (this.#fingerprint.isShorterThan(Infinity) && follow) await this.#refreshFingerprint();
+      if (this.#fingerprint.isCompressed && !isQuiet) return this.#nothing(QUIET_MS);
+      const start = await this.#start();
+      if (!start) return this.#nothing();
+      const isFinal = follow ? isRemoved || this.#isFinished(quietMs) : lastLine === "read";
+      this.#isComplete = isFinal || this.#fingerprint.isCompressed;
+      this.#text = await this.#openText(start, isQuiet);
+      if (!this.#text) {
+        if (this.#fingerprint.size === 0 || !follow) return this.#nothing();
+        if (!isQuiet) return this.#nothing(QUIET_MS);
+        return this.#nothing(this.#position.isRotated ? settledAfterMs : undefined);
+      }
     }
-    await this.close();
-    return { ...batch, position: this.position, isLast: true };
+    const text = this.#text;
+    const records = await text.read();
+    if (records) return { ...(await this.#advance(text, records, false)), hasMore: true };
+    if (!follow) return lastLine === "wait" ? this.#advance(text, [], true) : this.#finish(text);
+    if (isRemoved || this.#isComplete || !text.canGrow) return this.#finish(text);
+    if (!text.isInRecord) return this.#advance(text, [], true);
+    if (this.#isFinished(quietMs)) return this.#finish(text);
+    const read = await this.#advance(text, [], false);
+    return this.#position.isRotated ? { ...read, retryAtQuietMs: settledAfterMs } : read;
   }
 
-  async #opened(): Promise<TextReading<T>> {
-    const from = (position: number): ReturnType<typeof fileSource> =>
-      fileSource(this.#file, position);
-    if (this.#text) return this.#text;
-    const onInvalid = onInvalidOf(this.name, this.#options.onInvalid);
-    this.#text = await TextReading.open(from, this.position, { ...this.#options, onInvalid });
-    // Before, a packed file may not have been complete.
-    this.#beginning = await FileBeginning.of(this.#file);
-    return this.#text;
+  /** A writer may complete its last line after the log was renamed, but not much later. */
+  #isFinished(quietMs: number): boolean {
+    return this.#position.isRotated === true && quietMs >= this.#settings.settledAfterMs;
   }
 
-  /** How a text is written cannot be told before it has a line. */
-  async #isReady(size: number): Promise<boolean> {
-    if (this.#text) return true;
-    const head = Buffer.alloc(Math.min(size, this.#options.maxRecordBytes));
-    const length = await this.#file.read(head, 0);
-    const isSettled = size === this.#unreadySize;
-    this.#unreadySize = size;
-    if (compressionOf(head) !== "none") return isSettled;
-    if (head.includes("\n") || length === this.#options.maxRecordBytes) return true;
-    // Of a file whose lines end with carriage returns alone, nobody writes the rest later.
-    return isSettled && head.includes("\r");
+  /** Returns where to resume, or `undefined` if an unterminated last line has not grown. */
+  async #start(): Promise<TextPosition | undefined> {
+    const { at, head, last, decodedBytes } = this.#position;
+    if (last) {
+      const bytes = decodedBytes ?? at;
+      const isSameSize = (await this.#file.size()) === bytes;
+      if (isSameSize || !(await isLongerThan(this.#file, bytes))) return undefined;
+    }
+    const start = last ?? this.#position;
+    // Offsets in a plain file include the byte-order mark, but those in decompressed text do not.
+    const hadMark = decodedBytes === undefined && head.startsWith("efbbbf");
+    const shift = hadMark && this.#fingerprint.isCompressed ? 3 : 0;
+    return { at: Math.max(0, start.at - shift), line: start.line, anchor: start.anchor };
   }
 
-  async #batch(
-    records: readonly T[],
-    { at, line }: TextPosition,
-    isEnd: boolean,
-  ): Promise<Batch<T>> {
-    if (this.#beginning.isShorterThan(at)) this.#beginning = await FileBeginning.of(this.#file);
-    const decodedBytes = this.#text?.isPlain === false ? await this.#file.size() : undefined;
-    this.position = {
-      ...{ at, ...this.#beginning.identity(at), isEnd },
-      ...(line !== undefined && { line }),
-      ...(decodedBytes !== undefined && { decodedBytes }),
+  /** Returns `undefined` if the file is too short to determine its encoding or header. */
+  #openText(start: TextPosition, isQuiet: boolean): Promise<TextReading<T> | undefined> {
+    const read = async (into: Uint8Array, at: number): Promise<number> => {
+      const count = await this.#file.read(into, at);
+      this.#offset = Math.max(this.#offset, at + count);
+      return count;
     };
-    return { records, split: this.name, position: this.position, isLast: false };
+    const bytesFrom = (at: number): ByteSource => fileSource({ read }, at);
+    const { format, readBytes, maxRecordBytes } = this.#settings;
+    const onInvalid = onInvalidOf(this.#name, this.#invalid.onInvalid);
+    const options = { format, readBytes, maxRecordBytes, onInvalid };
+    return this.#isComplete
+      ? TextReading.open(bytesFrom, start, options)
+      : TextReading.openGrowing(bytesFrom, start, options, isQuiet);
+  }
+
+  /** Reads a last line that has no line end. If the file grows later, the text is opened again. */
+  async #finish(text: TextReading<T>): Promise<Read<T>> {
+    const before = text.position;
+    const read = await this.#advance(text, text.last(), true);
+    if (read.position.at > before.at) this.#position = { ...read.position, last: before };
+    this.#closeText();
+    return { ...read, position: this.#position };
+  }
+
+  async #advance(text: TextReading<T>, records: readonly T[], isEnd: boolean): Promise<Read<T>> {
+    const { at, line, anchor } = text.position;
+    if (this.#position.at === 0) this.#invalid.skipTitles(this.#name, text.skippedRows);
+    if (this.#fingerprint.isShorterThan(at)) await this.#refreshFingerprint();
+    this.#position = {
+      at,
+      // Until the first record is read, all known bytes identify the file.
+      ...this.#fingerprint.identity(at || Infinity),
+      isEnd,
+      ...(line !== undefined && { line }),
+      ...(anchor && { anchor }),
+      ...(!text.isPlain && { decodedBytes: this.#offset }),
+      ...(this.#position.isRotated && { isRotated: true }),
+    };
+    return { records, position: this.#position, dropped: this.#invalid.take(), hasMore: false };
+  }
+
+  #nothing(retryAtQuietMs?: number): Read<T> {
+    const read = { records: [], position: this.#position, hasMore: false };
+    return retryAtQuietMs === undefined ? read : { ...read, retryAtQuietMs };
+  }
+
+  async #refreshFingerprint(): Promise<void> {
+    this.#fingerprint = await Fingerprint.of(this.#file);
+  }
+
+  #closeText(): void {
+    this.#text?.close();
+    this.#text = undefined;
   }
 }

@@ -6,50 +6,79 @@ import {
   systemFileSystem,
   systemRandom,
 } from "@quorate/runtime";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Sink } from "../../connector.ts";
+import { validate } from "../../stream-error.ts";
+import { strictString } from "../failures.ts";
+import { checkLocalPath, FOLDER } from "./folder-option.ts";
 import { RolledFiles, type WrittenFile } from "./rolled-files.ts";
 import { RollingWriter } from "./rolling-writer.ts";
-import { checkNumbers } from "../../check-numbers.ts";
 
+/** Options for `filesSink`. */
 export interface FilesSinkOptions<T> {
-  /** Made if it is not there. */
+  /** The output directory. It is created if missing. */
   readonly folder: string;
-  /** A record as text, to which a line feed is added, or as bytes, to which nothing is. */
+  /** Returns a record as a string, which gets a line feed, or as bytes, which are written as is. */
   readonly encode: (value: T) => string | Uint8Array;
+  /** The first line of every file, without a line feed. For example, the header of a CSV file. */
+  readonly header?: string;
+  /** Starts every file with a byte-order mark, so that Excel reads it as UTF-8. @default false */
+  readonly byteOrderMark?: boolean;
   /**
-   * Begins the name of the file that a record goes to, as the hour of its event time. No slashes.
+   * Returns the start of the file name for a record, such as the hour of its event time. It must
+   * not contain a slash or start with a dot.
    *
    * @default "part"
    */
   readonly bucketOf?: (value: T) => string;
-  /** Ends the names. @default "" */
+  /** The end of every file name, such as `".csv"`. @default "" */
   readonly suffix?: string;
-  /** Bytes from which on the next records go to a new file; each checkpoint begins new ones, too. @default 128 MiB */
+  /** File size at which a new file is started. Each checkpoint also starts one. @default 128 MiB */
   readonly rollBytes?: number;
   /**
-   * Milliseconds of a file's age from which on the next records go to a new one. For checkpoints that
-   * are further apart; files are shown with their checkpoint, not before.
+   * File age at which a new file is started, in ms. Useful only if checkpoints are further apart.
+   * Files still appear only when their checkpoint is committed.
    *
    * @default Infinity
    */
   readonly rollAfterMs?: number;
-  /** Files that are open at once; one more closes that which was written to the longest ago. @default 64 */
+  /** Maximum open files per subtask. The least recently written one is closed first. @default 64 */
   readonly maxOpenFiles?: number;
 }
 
+const LIMIT = is.number({ min: 1, max: Infinity });
+
+const RULES: OptionRules<FilesSinkOptions<unknown>> = {
+  folder: FOLDER,
+  encode: required(is.function),
+  header: is.string,
+  byteOrderMark: is.boolean,
+  bucketOf: is.function,
+  suffix: {
+    expected: "a string without a slash",
+    accepts: (value) => typeof value === "string" && !/[/\\]/.test(value),
+  },
+  rollBytes: LIMIT,
+  rollAfterMs: LIMIT,
+  maxOpenFiles: LIMIT,
+};
+
+/** Replaceable dependencies of `filesSink`. */
 export interface FilesSinkDependencies {
   /** @default systemFileSystem */
   readonly fileSystem?: FileSystem;
-  /** Sets the names of runs apart. @default systemRandom */
+  /** Generates the run ID in file names. @default systemRandom */
   readonly random?: Random;
   /** @default systemClock */
   readonly clock?: Clock;
 }
 
 /**
- * Files that appear, complete and durable, once the checkpoint is kept that their records belong to:
- * `bucket-run-subtask-number` and the suffix. Before, they are hidden by a dot. After a crash, hidden
- * files that no checkpoint has are removed. All is on one file system.
+ * Writes records to files named `bucket-run-subtask-number`, plus the suffix. A file appears,
+ * complete and durable, when the checkpoint of its records is committed. Until then, its name
+ * starts with a dot. After a crash, the sink removes its hidden files that no checkpoint lists.
+ *
+ * @throws {StreamError} `invalid-option`
  */
 export function filesSink<T>(
   options: FilesSinkOptions<T>,
@@ -59,23 +88,24 @@ export function filesSink<T>(
     clock = systemClock,
   }: FilesSinkDependencies = {},
 ): Sink<T> {
-  const { folder, rollBytes = 2 ** 27, rollAfterMs = Infinity, maxOpenFiles = 64 } = options;
-  checkNumbers({ rollBytes, rollAfterMs, maxOpenFiles }, { from: 1 });
+  const checked = validate.options("filesSink", options, RULES);
+  const { folder, rollBytes = 2 ** 27, rollAfterMs = Infinity, maxOpenFiles = 64 } = checked;
+  checkLocalPath(folder);
+  const encode = checked.encode === String ? strictString : checked.encode;
+  const settings = { ...checked, encode, rollBytes, rollAfterMs, maxOpenFiles };
   const files = new RolledFiles(fileSystem, folder);
   return {
     recover: async ({ id }, transactions) => {
       await fileSystem.makeDirectory(folder);
-      for (const transaction of transactions) await files.show(transaction as WrittenFile[]);
-      await files.drop(id);
+      for (const transaction of transactions) await files.commit(transaction as WrittenFile[]);
+      await files.removeUncommitted(id);
     },
     open: ({ id, subtask }) => {
-      const run = Math.floor(random.next() * 2 ** 32).toString(16);
-      const limits = { ...options, rollBytes, rollAfterMs, maxOpenFiles };
-      return new RollingWriter({ fileSystem, clock }, files, limits, {
-        id,
-        subtask,
-        run: run.padStart(8, "0"),
-      });
+      // A repeated run ID would overwrite the files of the earlier run.
+      const run = Math.floor(random.next() * 2 ** 48)
+        .toString(16)
+        .padStart(12, "0");
+      return new RollingWriter({ fileSystem, clock }, files, settings, { id, subtask, run });
     },
   };
 }

@@ -1,5 +1,5 @@
 /**
- * The files of a folder as source, and files that appear complete as sink.
+ * A source that reads or follows the files of a directory, and a sink that writes files atomically.
  *
  * @packageDocumentation
  */
@@ -12,6 +12,7 @@ export {
 } from "./files-source.ts";
 export type { FilePosition } from "./file-identity.ts";
 export {
+  csvRecord,
   csvRows,
   type CsvRowsOptions as CsvOptions,
   jsonLines,

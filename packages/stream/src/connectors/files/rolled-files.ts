@@ -1,38 +1,38 @@
 import { type FileSystem, FileSystemError } from "@quorate/runtime";
 import { StreamError } from "../../stream-error.ts";
 
-/** A file that is written and durable under its hidden name. */
+/** A complete, durable file that still has its hidden name. Stored in checkpoints. */
 export interface WrittenFile {
   readonly hidden: string;
   readonly name: string;
   readonly bytes: number;
 }
 
-/** The files of a folder that belong to one sink: hidden until they are committed. */
+/** The output files of a sink. They have hidden names until they are committed. */
 export class RolledFiles {
   readonly #fileSystem: FileSystem;
-  readonly #folder: string;
+  readonly #directory: string;
 
-  constructor(fileSystem: FileSystem, folder: string) {
+  constructor(fileSystem: FileSystem, directory: string) {
     this.#fileSystem = fileSystem;
-    this.#folder = folder;
+    this.#directory = directory;
   }
 
   path(name: string): string {
-    return `${this.#folder}/${name}`;
+    return `${this.#directory}/${name}`;
   }
 
-  /** A file in progress of that sink; two sinks may share a folder. */
+  /** Returns the hidden name of a file. It includes the sink's ID, so sinks can share a directory. */
   hidden(id: string, name: string): string {
     return `${hiddenPrefix(id)}${name}`;
   }
 
   /**
-   * Shows files under their names, durably. No effect on those that are shown.
+   * Durably renames files to their final names. Has no effect on files that are already committed.
    *
-   * @throws {StreamError} `transaction-lost`: one is neither hidden nor shown, or has other bytes
+   * @throws {StreamError} `transaction-lost` if a file is missing or has the wrong size.
    */
-  async show(files: readonly WrittenFile[]): Promise<void> {
+  async commit(files: readonly WrittenFile[]): Promise<void> {
     if (files.length === 0) return;
     for (const file of files) {
       const size = await this.#size(file.hidden);
@@ -40,15 +40,15 @@ export class RolledFiles {
       if (size !== file.bytes) throw this.#lost(file, size);
       await this.#fileSystem.rename(this.path(file.hidden), this.path(file.name));
     }
-    await this.#fileSystem.syncDirectory(this.#folder);
+    await this.#fileSystem.syncDirectory(this.#directory);
   }
 
-  /** Removes what the sink has hidden. */
-  async drop(id: string): Promise<void> {
-    for (const name of await this.#fileSystem.list(this.#folder)) {
+  /** Removes the sink's uncommitted files. */
+  async removeUncommitted(id: string): Promise<void> {
+    for (const name of await this.#fileSystem.list(this.#directory)) {
       if (name.startsWith(hiddenPrefix(id))) await this.#fileSystem.remove(this.path(name));
     }
-    await this.#fileSystem.syncDirectory(this.#folder);
+    await this.#fileSystem.syncDirectory(this.#directory);
   }
 
   async #size(name: string): Promise<number | undefined> {
@@ -64,10 +64,15 @@ export class RolledFiles {
   }
 
   #lost({ hidden, bytes }: WrittenFile, size: number | undefined): StreamError {
-    const found = size === undefined ? "is gone" : `has ${size} bytes`;
-    const text = `${this.path(hidden)}, which a checkpoint has with ${bytes} bytes, ${found}`;
+    const found = size === undefined ? "is missing" : `has ${size} bytes`;
+    const text = `cannot commit ${this.path(hidden)}: the checkpoint expects ${bytes} bytes, but the file ${found}`;
     return new StreamError("transaction-lost", text);
   }
+}
+
+/** Whether a file name is the hidden name of some sink's uncommitted file. */
+export function isUncommitted(name: string): boolean {
+  return /^\.[^~]+~.*-[0-9a-f]{8,}-\d+-\d+/.test(name);
 }
 
 function hiddenPrefix(id: string): string {

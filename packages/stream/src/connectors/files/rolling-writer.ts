@@ -1,14 +1,17 @@
+import { sep } from "node:path";
 import type { Clock, File, FileSystem } from "@quorate/runtime";
+import type { Rule } from "@quorate/runtime/options";
 import type { SinkWriter } from "../../connector.ts";
-import { StreamError } from "../../stream-error.ts";
+import { validate } from "../../stream-error.ts";
+import { encodeRecord, unlessStringOrBytes } from "../failures.ts";
 import type { FilesSinkOptions } from "./files-sink.ts";
 import type { RolledFiles, WrittenFile } from "./rolled-files.ts";
 
-type Limits<T> = FilesSinkOptions<T> &
+type Settings<T> = FilesSinkOptions<T> &
   Required<Pick<FilesSinkOptions<T>, "rollBytes" | "rollAfterMs" | "maxOpenFiles">>;
 
-/** What sets the names of files apart. */
-interface WriterPlace {
+/** The parts that make a writer's file names unique. */
+interface WriterIdentity {
   readonly id: string;
   readonly subtask: number;
   readonly run: string;
@@ -22,29 +25,34 @@ interface OpenFile {
   bytes: number;
 }
 
-/** Writes the hidden files of one subtask: of each bucket one at a time, and new ones at checkpoints. */
+const BUCKET: Rule = {
+  expected: "a string that contains no slash and does not start with a dot",
+  accepts: (value) => typeof value === "string" && !/^\.|\//.test(value) && !value.includes(sep),
+};
+
+/** Writes the hidden files of one subtask: one file per bucket, replaced at each checkpoint. */
 export class RollingWriter<T> implements SinkWriter<T> {
   readonly #fileSystem: FileSystem;
   readonly #clock: Clock;
   readonly #files: RolledFiles;
-  readonly #options: Limits<T>;
-  readonly #place: WriterPlace;
-  /** By bucket, that which was written to the longest ago first. */
+  readonly #options: Settings<T>;
+  readonly #identity: WriterIdentity;
+  /** The open file of each bucket, least recently written first. */
   readonly #open = new Map<string, OpenFile>();
   #written: WrittenFile[] = [];
   #number = 0;
 
   constructor(
-    world: { readonly fileSystem: FileSystem; readonly clock: Clock },
+    dependencies: { readonly fileSystem: FileSystem; readonly clock: Clock },
     files: RolledFiles,
-    options: Limits<T>,
-    place: WriterPlace,
+    options: Settings<T>,
+    identity: WriterIdentity,
   ) {
-    this.#fileSystem = world.fileSystem;
-    this.#clock = world.clock;
+    this.#fileSystem = dependencies.fileSystem;
+    this.#clock = dependencies.clock;
     this.#files = files;
     this.#options = options;
-    this.#place = place;
+    this.#identity = identity;
   }
 
   async write(records: readonly T[]): Promise<void> {
@@ -52,14 +60,15 @@ export class RollingWriter<T> implements SinkWriter<T> {
     const byBucket = new Map<string, (string | Uint8Array)[]>();
     for (const record of records) {
       const bucket = bucketOf(record);
+      const chunk = encodeRecord(record, encode, unlessStringOrBytes);
       const encoded = byBucket.get(bucket);
-      if (encoded) encoded.push(encode(record));
-      else byBucket.set(bucket, [encode(record)]);
+      if (encoded) encoded.push(chunk);
+      else byBucket.set(bucket, [chunk]);
     }
     for (const [bucket, encoded] of byBucket) await this.#append(bucket, bytesOf(encoded));
   }
 
-  /** All is on the disk under hidden names when it resolves. */
+  /** Resolves when all files are durable under their hidden names. */
   async prepare(): Promise<readonly WrittenFile[] | undefined> {
     for (const bucket of [...this.#open.keys()]) await this.#roll(bucket);
     const written = this.#written;
@@ -70,10 +79,10 @@ export class RollingWriter<T> implements SinkWriter<T> {
   }
 
   async commit(transaction: unknown): Promise<void> {
-    await this.#files.show(transaction as readonly WrittenFile[]);
+    await this.#files.commit(transaction as readonly WrittenFile[]);
   }
 
-  /** What is hidden is left to `recover`: it may belong to a checkpoint. */
+  /** Leaves the hidden files for `recover`, because a checkpoint may refer to them. */
   async close(): Promise<void> {
     for (const { file } of this.#open.values()) await file.close();
     this.#open.clear();
@@ -81,8 +90,7 @@ export class RollingWriter<T> implements SinkWriter<T> {
 
   async #append(bucket: string, bytes: Uint8Array): Promise<void> {
     const open = await this.#fileOf(bucket);
-    await open.file.write(bytes, open.bytes);
-    open.bytes += bytes.length;
+    await append(open, bytes);
     if (open.bytes >= this.#options.rollBytes) await this.#roll(bucket);
   }
 
@@ -98,15 +106,16 @@ export class RollingWriter<T> implements SinkWriter<T> {
     if (this.#open.size >= this.#options.maxOpenFiles) {
       await this.#roll([...this.#open.keys()][0] as string);
     }
-    if (bucket.includes("/") || bucket.startsWith(".")) {
-      throw new StreamError("invalid-option", `a bucket cannot be named ${bucket}`);
-    }
-    const { id, subtask, run } = this.#place;
+    validate.argument("the result of bucketOf", bucket, BUCKET);
+    const { id, subtask, run } = this.#identity;
     const name = `${bucket}-${run}-${subtask}-${this.#number++}${this.#options.suffix ?? ""}`;
     const hidden = this.#files.hidden(id, name);
     const file = await this.#fileSystem.open(this.#files.path(hidden), { create: "new" });
     const open = { name, hidden, file, openedAtMs: nowMs, bytes: 0 };
     this.#open.set(bucket, open);
+    const { header, byteOrderMark } = this.#options;
+    if (byteOrderMark) await append(open, Buffer.from("\ufeff"));
+    if (header !== undefined) await append(open, Buffer.from(`${header}\n`));
     return open;
   }
 
@@ -120,7 +129,12 @@ export class RollingWriter<T> implements SinkWriter<T> {
   }
 }
 
-/** One conversion for all, as a rule. */
+async function append(open: OpenFile, bytes: Uint8Array): Promise<void> {
+  await open.file.write(bytes, open.bytes);
+  open.bytes += bytes.length;
+}
+
+/** Joins encoded records. If all are strings, as is usual, they are converted in one call. */
 function bytesOf(encoded: readonly (string | Uint8Array)[]): Uint8Array {
   if (encoded.every((one) => typeof one === "string"))
     return Buffer.from(`${encoded.join("\n")}\n`);

@@ -1,16 +1,25 @@
 /**
- * Lines of standard input, or of any stream of bytes, as source; of standard output as sink.
+ * A source and a sink for lines of text: standard input and output, or any other byte stream.
  *
  * @packageDocumentation
  */
 import type { Writable } from "node:stream";
-import type { Sink, Source } from "../../connector.ts";
 import { chunkSource, type RecordFormat, textLines, TextReading } from "@quorate/records";
-import { type OnInvalid, onInvalidOf, sourceError } from "../decoding.ts";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import type { Sink, Source } from "../../connector.ts";
+import { validate } from "../../stream-error.ts";
+import { FORMAT, InvalidRecords, type OnInvalid, onInvalidOf, sourceError } from "../decoding.ts";
+import { encodeRecord, strictString } from "../failures.ts";
 import { chunksSink } from "../streams/sinks.ts";
-import { streamSource, type StreamSourceOptions } from "../streams/stream-source.ts";
+import {
+  type Decoded,
+  STREAM_SOURCE_RULES,
+  streamSource,
+  type StreamSourceOptions,
+} from "../streams/stream-source.ts";
 
 export {
+  csvRecord,
   csvRows,
   type CsvRowsOptions as CsvOptions,
   jsonLines,
@@ -19,15 +28,37 @@ export {
   textLines,
 } from "@quorate/records";
 
+/** Options for `linesSource`. */
 export interface LinesSourceOptions<T> extends StreamSourceOptions {
+  /** The format of the records, such as `jsonLines()` or `csvRows()`. */
   readonly format: RecordFormat<T>;
-  /** Bytes of a line, beyond which it is an `invalid-record`: it is never held. @default 1 MiB */
+  /** Maximum size of a record. A larger one is invalid, and is not buffered. @default 1 MiB */
   readonly maxRecordBytes?: number;
-  /** @default the source fails with `invalid-record`, which says where */
+  /** Called with each invalid record, which is then skipped. By default, the source fails. */
   readonly onInvalid?: OnInvalid<string>;
 }
 
-/** Lines of `process.stdin`, a socket or a pipe. It cannot be replayed (see `afterLoss`). */
+const RULES: OptionRules<LinesSourceOptions<unknown>> = {
+  ...STREAM_SOURCE_RULES,
+  format: FORMAT,
+  maxRecordBytes: is.number({ min: 1, max: Infinity }),
+  onInvalid: is.function,
+};
+
+const BYTE_STREAM: Rule = {
+  expected: "a readable stream or an async iterable of bytes",
+  accepts: (value) => Symbol.asyncIterator in Object(value),
+};
+
+/** The name of the input in error messages. */
+const NAME = "the stream";
+const READ_BYTES = 64 * 1_024;
+
+/**
+ * Reads the lines of `process.stdin`, a socket or a pipe. They cannot be replayed; see `afterLoss`.
+ *
+ * @throws {StreamError} `invalid-option`
+ */
 export function linesSource(bytes: AsyncIterable<Uint8Array | string>): Source<string>;
 export function linesSource<T>(
   bytes: AsyncIterable<Uint8Array | string>,
@@ -37,48 +68,63 @@ export function linesSource(
   bytes: AsyncIterable<Uint8Array | string>,
   options: LinesSourceOptions<unknown> = { format: textLines() },
 ): Source<unknown> {
-  const decoder = { push: (read: Read<unknown>) => read(), end: () => [] };
-  return streamSource(recordsOf(bytes, options), decoder, options);
+  validate.argument("bytes", bytes, BYTE_STREAM);
+  const checked = validate.options("linesSource", options, RULES);
+  return streamSource(decode(bytes, checked), merge, checked);
 }
 
 /**
- * A line for each value, to `process.stdout` or another stream. At least once. When nobody reads it
- * any more (`| head`), the job fails with `unavailable`, whose cause is the `EPIPE`.
+ * Writes each record as a line to `process.stdout` or another stream, at least once. If the reader
+ * closes the pipe, as `| head` does, the sink fails with `unavailable`, caused by the `EPIPE`.
+ *
+ * @param encode Returns the line, without a line feed. A record that would be written as
+ * `undefined` or `[object Object]` fails with `invalid-record`.
+ * @throws {StreamError} `invalid-option`
  */
-export function linesSink<T>(writable: Writable, encode: (value: T) => string = String): Sink<T> {
+export function linesSink<T>(
+  writable: Writable,
+  encode: (value: T) => string = strictString,
+): Sink<T> {
+  validate.argument("encode", encode, is.function);
+  const toLine = encode === String ? strictString : (value: T) => strictString(encode(value));
+  const noProblem = (): undefined => undefined;
   return chunksSink<T>(writable, (values) => [
-    values.map((value) => `${encode(value)}\n`).join(""),
+    values.map((value) => `${encodeRecord(value, toLine, noProblem)}\n`).join(""),
   ]);
 }
 
-/** The records of some bytes. @throws {StreamError} `invalid-record` */
-type Read<T> = () => readonly T[];
-
-async function* recordsOf<T>(
+async function* decode<T>(
   bytes: AsyncIterable<Uint8Array | string>,
   { format, maxRecordBytes = 2 ** 20, onInvalid }: LinesSourceOptions<T>,
-): AsyncGenerator<Read<T>> {
+): AsyncGenerator<Decoded<T>> {
+  const invalid = new InvalidRecords(onInvalid);
   const options = {
-    ...{ format, maxRecordBytes, readBytes: READ_BYTES, isLive: true },
-    onInvalid: onInvalidOf(NAME, onInvalid),
+    format,
+    maxRecordBytes,
+    readBytes: READ_BYTES,
+    isLive: true,
+    onInvalid: onInvalidOf(NAME, invalid.onInvalid),
   };
   let text: TextReading<T> | undefined;
-  for (let isEnd = false; !isEnd;) {
-    try {
-      text ??= await TextReading.open(() => chunkSource(bytes), { at: 0 }, options);
-      const records = await text.read();
-      isEnd = records === undefined;
-      const last = records ?? text.last();
-      yield () => last;
-    } catch (error) {
-      // Whoever reads on may do so behind it: a stream cannot be read again.
-      yield () => {
-        throw sourceError(NAME, error);
-      };
-      if (!text) return;
+  try {
+    text = await TextReading.open(() => chunkSource(bytes), { at: 0 }, options);
+    invalid.skipTitles(NAME, text.skippedRows);
+    for (let records = await text.read(); records; records = await text.read()) {
+      yield { records, dropped: invalid.take() };
     }
+    yield { records: text.last(), dropped: invalid.take() };
+  } catch (error) {
+    throw sourceError(NAME, error);
+  } finally {
+    text?.close();
   }
 }
 
-const NAME = "the stream";
-const READ_BYTES = 64 * 1_024;
+function merge<T>(parts: readonly Decoded<T>[]): Decoded<T> {
+  const records = parts.flatMap((part) => part.records);
+  const drops = parts.flatMap((part) => part.dropped ?? []);
+  const total = (kind: "invalid" | "skipped"): number =>
+    drops.reduce((sum, dropped) => sum + (dropped[kind] ?? 0), 0);
+  const dropped = drops[0] && { ...drops[0], invalid: total("invalid"), skipped: total("skipped") };
+  return { records, dropped };
+}

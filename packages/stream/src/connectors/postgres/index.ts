@@ -1,5 +1,5 @@
 /**
- * PostgreSQL as sink, over `pg`.
+ * A sink for PostgreSQL. It needs the `pg` package.
  *
  * @packageDocumentation
  */

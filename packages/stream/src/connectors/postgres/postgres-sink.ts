@@ -1,58 +1,73 @@
 import { type Random, systemRandom } from "@quorate/runtime";
+import { critical, is, type OptionRules, required, secret } from "@quorate/runtime/options";
 import type { Pool, PoolClient } from "pg";
-import { checkNumbers } from "../../check-numbers.ts";
 import type { Sink, SinkContext, SinkWriter } from "../../connector.ts";
-import { StreamError } from "../../stream-error.ts";
+import { StreamError, validate } from "../../stream-error.ts";
+import { atLeastOnce } from "../streams/sinks.ts";
 import { type PreparedRows, Progress } from "./progress.ts";
 import { begin, commit, inTransaction, type Write, writeNamed } from "./transactions.ts";
 
+/** Options for `postgresSink`. */
 export interface PostgresSinkOptions<T> {
   /**
-   * Writes records in the open transaction of a client; must not end it, and must return the promise of
-   * its statements. Called several times for a checkpoint that has more than `maxRecords`.
+   * Writes records in the client's open transaction. It must return a promise that covers all its
+   * statements, and must not end the transaction. It is called several times for a checkpoint with
+   * more than `maxRecords`.
    */
   readonly write: Write<T>;
   /**
-   * - `exactly-once`: the records of a checkpoint are kept in it and written, once it is kept, in one
-   *   transaction together with its number.
-   * - `at-least-once`: written at once, and again after a crash. For writes that have no effect the
-   *   second time (`INSERT … ON CONFLICT DO UPDATE`).
+   * - `exactly-once`: records are stored in the checkpoint. Once it is durable, they are written in
+   *   one transaction together with the checkpoint's ID.
+   * - `at-least-once`: records are written immediately, and again after a crash. Use it for
+   *   idempotent statements such as `INSERT … ON CONFLICT DO UPDATE`.
    *
    * @default "exactly-once"
    */
   readonly guarantee?: "exactly-once" | "at-least-once";
   /**
-   * The table of checkpoint numbers; made if it is not there, as is one with `_rows` after its name.
+   * The table that stores the IDs of written checkpoints. It is created if missing, as is a second
+   * table with the suffix `_rows`.
    *
    * @default "quorate_stream_progress"
    */
   readonly progressTable?: string;
   /**
-   * Records since the last checkpoint that are held in memory, and in the next one. When there are
-   * more, all of them go to the database, to wait there for their checkpoint: what is read waits for
-   * that, and a client of the pool is held until the checkpoint. Only for `exactly-once`.
+   * Maximum number of records to hold in memory and in a checkpoint, with `exactly-once`. Beyond
+   * it, the records are staged in the database until their checkpoint. The pipeline waits for the
+   * staging, and the sink holds a client of the pool until the checkpoint.
    *
    * @default 100000
    */
   readonly maxRecords?: number;
 }
 
-/** Rows of a database. Records must be plain data: they are part of checkpoints. */
+const RULES: OptionRules<PostgresSinkOptions<unknown>> = {
+  write: required(is.function),
+  guarantee: critical(is.oneOf("exactly-once", "at-least-once")),
+  progressTable: critical({
+    expected: "a table name that needs no quotes",
+    accepts: (value) => typeof value === "string" && /^[a-z_][a-z0-9_.]*$/i.test(value),
+  }),
+  maxRecords: is.number({ min: 0, max: Infinity }),
+};
+
+/** Marked as secret because a connection string is often passed by mistake. */
+const POOL = secret(is.object("a pg.Pool", ["connect"]));
+
+/**
+ * Writes records to PostgreSQL. Records must be plain data, because checkpoints store them.
+ *
+ * @throws {StreamError} `invalid-option`
+ */
 export function postgresSink<T>(
   pool: Pool,
   options: PostgresSinkOptions<T>,
   { random = systemRandom }: { readonly random?: Random } = {},
 ): Sink<T> {
-  const { write, progressTable = "quorate_stream_progress", maxRecords = 100_000 } = options;
-  checkNumbers({ maxRecords }, { from: 0 });
-  if (typeof write !== "function") {
-    throw new StreamError("invalid-option", "write must be a function: (client, records) => …");
-  }
-  if (!/^[a-z_][a-z0-9_.]*$/i.test(progressTable)) {
-    const text = `progressTable must be a name without quotes, not ${progressTable}`;
-    throw new StreamError("invalid-option", text);
-  }
-  if (options.guarantee === "at-least-once") {
+  validate.argument("pool", pool, POOL);
+  const checked = validate.options("postgresSink", options, RULES);
+  const { write, progressTable = "quorate_stream_progress", maxRecords = 100_000 } = checked;
+  if (checked.guarantee === "at-least-once") {
     return atLeastOnce((records) =>
       inTransaction(pool, (client) => writeNamed(client, records, write)),
     );
@@ -60,7 +75,7 @@ export function postgresSink<T>(
   const progress = new Progress(progressTable);
   const apply = (rows: PreparedRows<T>): Promise<void> =>
     inTransaction(pool, (client) => progress.applyOnce(client, rows, write));
-  /** Runs of this process that have ended, with their sinks. */
+  /** Maps each run that has ended in this process to the ID of its sink. */
   const ended = new Map<string, string>();
   return {
     recover: async ({ id }, transactions) => {
@@ -85,32 +100,23 @@ export function postgresSink<T>(
   };
 }
 
-function atLeastOnce<T>(write: (records: readonly T[]) => Promise<unknown>): Sink<T> {
-  const writer: SinkWriter<T> = {
-    write: async (records) => void (await write(records)),
-    prepare: () => undefined,
-    commit: () => {},
-  };
-  return { recover: () => {}, open: () => writer };
-}
-
 interface WriterOptions extends SinkContext {
   readonly run: string;
   readonly maxRecords: number;
   readonly onClosed: () => void;
 }
 
-/** How many clients of a pool are held until a checkpoint. The commit of the last one needs another. */
-const heldOf = new WeakMap<Pool, number>();
+/** Number of clients that each pool has lent until a checkpoint. Commits need one more. */
+const heldClients = new WeakMap<Pool, number>();
 
-/** Gathers the records of a checkpoint: in memory, and from `maxRecords` on in the database. */
+/** Collects the records of a checkpoint in memory, and in the database beyond `maxRecords`. */
 class RowsWriter<T> implements SinkWriter<T> {
   readonly commit: (transaction: unknown) => Promise<void>;
   readonly #pool: Pool;
   readonly #progress: Progress;
   readonly #options: WriterOptions;
   #records: T[] = [];
-  /** In its open transaction are the parts of the next checkpoint, so a crash leaves none. */
+  /** Stages the parts of the next checkpoint in an open transaction, so a crash leaves none. */
   #client: PoolClient | undefined;
   #firstPart = 0;
   #nextPart = 0;
@@ -129,7 +135,7 @@ class RowsWriter<T> implements SinkWriter<T> {
 
   write(more: readonly T[]): void | Promise<void> {
     for (const record of more) this.#records.push(record);
-    if (this.#records.length > this.#options.maxRecords) return this.#store();
+    if (this.#records.length > this.#options.maxRecords) return this.#stage();
   }
 
   async prepare(checkpointId: number): Promise<PreparedRows<T> | undefined> {
@@ -138,7 +144,7 @@ class RowsWriter<T> implements SinkWriter<T> {
     const parts = [this.#firstPart, this.#nextPart] as const;
     if (this.#client) {
       await commit(this.#client);
-      this.#letGo();
+      this.#forgetClient();
     }
     this.#records = [];
     this.#firstPart = this.#nextPart;
@@ -149,40 +155,42 @@ class RowsWriter<T> implements SinkWriter<T> {
 
   close(): void {
     this.#client?.release(true);
-    this.#letGo();
+    this.#forgetClient();
     this.#options.onClosed();
   }
 
-  async #store(): Promise<void> {
-    this.#client ??= await this.#hold();
+  async #stage(): Promise<void> {
+    this.#client ??= await this.#holdClient();
     const records = this.#records;
     this.#records = [];
     const { run } = this.#options;
     this.#nextPart = await this.#progress.addParts(this.#client, run, this.#nextPart, records);
   }
 
-  async #hold(): Promise<PoolClient> {
+  async #holdClient(): Promise<PoolClient> {
     const { id, maxRecords } = this.#options;
-    const held = (heldOf.get(this.#pool) ?? 0) + 1;
+    const held = (heldClients.get(this.#pool) ?? 0) + 1;
     if (held >= this.#pool.options.max) {
-      const text = `${id}: over maxRecords (${maxRecords}) between two checkpoints, the pool needs a max above ${held}`;
+      const text =
+        `${id} received more than maxRecords (${maxRecords}) between two checkpoints, and needs ` +
+        `another client to stage them. Set the pool's max above ${held}, or raise maxRecords`;
       throw new StreamError("invalid-option", text);
     }
-    heldOf.set(this.#pool, held);
+    heldClients.set(this.#pool, held);
     try {
       const client = await begin(this.#pool);
-      // Nothing may come for as long as there is no checkpoint.
+      // The transaction may be idle until the next checkpoint.
       await client.query("SET LOCAL idle_in_transaction_session_timeout = 0");
       return client;
     } catch (error) {
-      heldOf.set(this.#pool, held - 1);
+      heldClients.set(this.#pool, held - 1);
       throw error;
     }
   }
 
-  #letGo(): void {
+  #forgetClient(): void {
     if (!this.#client) return;
     this.#client = undefined;
-    heldOf.set(this.#pool, (heldOf.get(this.#pool) ?? 1) - 1);
+    heldClients.set(this.#pool, (heldClients.get(this.#pool) ?? 1) - 1);
   }
 }

@@ -3,37 +3,37 @@ import { StreamError } from "../../stream-error.ts";
 import { v8Codec } from "../../v8-codec.ts";
 import { type Write, writeNamed } from "./transactions.ts";
 
-/** The records of a checkpoint, to be written when it is kept: plain data, a part of it. */
+/** The records to write when a checkpoint is committed. Stored in that checkpoint. */
 export interface PreparedRows<T> {
   readonly sink: string;
   readonly subtask: number;
-  /** Sets runs apart: each counts its checkpoints by itself. */
+  /** Random ID of the writer. Checkpoint IDs are comparable only within one run. */
   readonly run: string;
   readonly checkpointId: number;
-  /** Which parts of the run come before `records`, the second number excluded. @default none */
+  /** The staged parts that precede `records`, as a half-open range. @default none */
   readonly parts?: readonly [number, number];
   readonly records: readonly T[];
 }
 
-/** Records of one part; a value of PostgreSQL has at most 1 GB. */
+/** Records per staged part. A PostgreSQL value is limited to 1 GB. */
 const PART_RECORDS = 5_000;
 
 /**
- * How long it is known what a run has written, after it last wrote or started again: whatever checkpoint
- * it is in. Nothing else tells that a program will not come back.
+ * How long a run's progress is retained after it last wrote or was recovered. There is no other way
+ * to know that a program will not be restarted from its checkpoint.
  */
-const KNOWN_FOR = "1 year";
-/** SQLSTATE insufficient_privilege, also for what only the owner of a table may do. */
-const NOT_ALLOWED = "42501";
+const RETENTION = "1 year";
+/** SQLSTATE insufficient_privilege, which also covers operations reserved for a table's owner. */
+const INSUFFICIENT_PRIVILEGE = "42501";
 
 /**
- * What a sink keeps in the database. `table` has the last checkpoint that each run has written. What
- * was too much for a checkpoint waits in `table_rows` until it is committed.
+ * The sink's own tables. `table` stores the last checkpoint that each run has written. `table_rows`
+ * stages the records that do not fit in a checkpoint until that checkpoint is committed.
  */
 export class Progress {
   readonly #table: string;
   readonly #rows: string;
-  /** Whether rows have a time: not those of a table that somebody else owns, made without. */
+  /** Whether the table has `noted_at`. An older table that another user owns does not. */
   #isDated: Promise<boolean> | undefined;
 
   constructor(table: string) {
@@ -42,14 +42,14 @@ export class Progress {
   }
 
   async createTables(client: ClientBase): Promise<void> {
-    // Two programs that make them at once would both find them missing.
+    // Without the lock, two programs could try to create the tables concurrently.
     await client.query("SELECT pg_advisory_xact_lock(hashtext($1))", [this.#table]);
     await client.query(
       `CREATE TABLE IF NOT EXISTS ${this.#table} (
          sink text, subtask integer, run text, checkpoint bigint NOT NULL,
          noted_at timestamptz NOT NULL DEFAULT now(), PRIMARY KEY (sink, subtask, run))`,
     );
-    if (!(await this.#hasTimes(client))) {
+    if (!(await this.#hasTimestamps(client))) {
       await ifAllowed(
         client,
         `ALTER TABLE ${this.#table} ADD COLUMN noted_at timestamptz NOT NULL DEFAULT now()`,
@@ -62,14 +62,14 @@ export class Progress {
     );
   }
 
-  /** What runs have written that nobody has heard of for `KNOWN_FOR`. */
+  /** Deletes the progress of runs that have been inactive for `RETENTION`. */
   async dropOld(client: ClientBase): Promise<void> {
-    if (!(await this.#hasTimes(client))) return;
-    const old = `noted_at < now() - interval '${KNOWN_FOR}'`;
+    if (!(await this.#hasTimestamps(client))) return;
+    const old = `noted_at < now() - interval '${RETENTION}'`;
     await ifAllowed(client, `DELETE FROM ${this.#table} WHERE ${old}`);
   }
 
-  /** Adds records as parts with these numbers on; returns the number after them. */
+  /** Stages records as parts numbered from `from`. Returns the next unused number. */
   async addParts(
     client: ClientBase,
     run: string,
@@ -85,21 +85,20 @@ export class Progress {
     return part;
   }
 
-  /** What these runs have left: no checkpoint has it that is kept. */
+  /** Deletes the remaining parts of these runs. No stored checkpoint may refer to them. */
   async dropParts(client: ClientBase, runs: readonly string[]): Promise<void> {
     await client.query(`DELETE FROM ${this.#rows} WHERE run = ANY($1)`, [runs]);
   }
 
   /**
-   * Writes the records and notes their checkpoint, in the transaction that the client has open; nothing
-   * if that checkpoint is noted. One that is at it at once waits for the other's row, and then writes
-   * nothing.
+   * Writes the records and their checkpoint's ID in the client's open transaction, unless that
+   * checkpoint was already written. A concurrent call waits for the row lock and writes nothing.
    *
-   * @throws {StreamError} `transaction-lost`: somebody has deleted a part
+   * @throws {StreamError} `transaction-lost` if a staged part was deleted.
    */
   async applyOnce<T>(client: ClientBase, rows: PreparedRows<T>, write: Write<T>): Promise<void> {
     const { sink, subtask, run, checkpointId, parts: [from, to] = [0, 0], records } = rows;
-    const isDated = await this.#hasTimes(client);
+    const isDated = await this.#hasTimestamps(client);
     const { rowCount } = await client.query(
       `INSERT INTO ${this.#table} AS noted (sink, subtask, run, checkpoint) VALUES ($1, $2, $3, $4)
          ON CONFLICT (sink, subtask, run)
@@ -108,7 +107,7 @@ export class Progress {
       [sink, subtask, run, checkpointId],
     );
     if (rowCount !== 1) {
-      // Somebody still has that checkpoint.
+      // The checkpoint is still in use, so extend its retention.
       const which = "sink = $1 AND subtask = $2 AND run = $3";
       const touch = `UPDATE ${this.#table} SET noted_at = now() WHERE ${which}`;
       if (isDated) await client.query(touch, [sink, subtask, run]);
@@ -121,7 +120,7 @@ export class Progress {
       );
       const [found] = taken.rows;
       if (!found) {
-        const text = `${this.#rows} has no part ${part} of run ${run}: checkpoint ${checkpointId} needs it`;
+        const text = `checkpoint ${checkpointId} needs part ${part} of run ${run}, which was deleted from ${this.#rows}`;
         throw new StreamError("transaction-lost", text);
       }
       await writeNamed(client, v8Codec.decode(found.records) as readonly T[], write);
@@ -129,7 +128,7 @@ export class Progress {
     if (records.length > 0) await writeNamed(client, records, write);
   }
 
-  #hasTimes(client: ClientBase): Promise<boolean> {
+  #hasTimestamps(client: ClientBase): Promise<boolean> {
     this.#isDated ??= client
       .query(
         `SELECT FROM pg_attribute
@@ -142,13 +141,13 @@ export class Progress {
   }
 }
 
-/** In the transaction that the client has open, which goes on if the user may not do that. */
+/** Runs a statement in the open transaction, and skips it if the user lacks the privilege. */
 async function ifAllowed(client: ClientBase, statement: string): Promise<void> {
   await client.query("SAVEPOINT before_it");
   try {
     await client.query(statement);
   } catch (error) {
-    if ((error as { readonly code?: string }).code !== NOT_ALLOWED) throw error;
+    if ((error as { readonly code?: string }).code !== INSUFFICIENT_PRIVILEGE) throw error;
     await client.query("ROLLBACK TO SAVEPOINT before_it");
   }
 }

@@ -1,38 +1,38 @@
 import type { ClientBase, Pool, PoolClient } from "pg";
 import { StreamError } from "../../stream-error.ts";
-import { reasonOf, shown } from "../failures.ts";
+import { describeRecord, reasonOf } from "../failures.ts";
 
-/** Writes records in the open transaction of a client. */
+/** Writes records in the client's open transaction. */
 export type Write<T> = (client: ClientBase, records: readonly T[]) => Promise<unknown>;
 
-/** Classes of SQLSTATE that are about values: data exceptions and integrity constraints. */
-const OF_VALUES = /^2[23]...$/;
-/** What to do about a connection that fails, by the code of Node or SQLSTATE. */
-const OF_CONNECTIONS: Readonly<Record<string, string>> = {
+/** SQLSTATE classes that a value causes: data exceptions and integrity constraint violations. */
+const VALUE_ERROR = /^2[23]...$/;
+/** Advice for a failed connection, by Node.js error code or SQLSTATE. */
+const CONNECTION_ADVICE: Readonly<Record<string, string>> = {
   ECONNREFUSED: "Start PostgreSQL there, or correct the pool's host and port",
   ENOTFOUND: "Correct the pool's host",
-  "28000": "Correct the pool's user, or let it in",
+  "28000": "Correct the pool's user, or allow it in pg_hba.conf",
   "28P01": "Correct the pool's user and password",
   "3D000": "Create it, or correct the pool's database",
 };
-/** The same of a statement, by SQLSTATE. */
-const OF_STATEMENTS: Readonly<Record<string, string>> = {
+/** Advice for a failed statement, by SQLSTATE. */
+const STATEMENT_ADVICE: Readonly<Record<string, string>> = {
   "3F000": "Create it, or correct its name",
-  "42501": "Grant it to the pool's user",
+  "42501": "Grant the privilege to the pool's user",
   "42601": "Correct the statement in write",
   "42703": "Add it, or correct its name in write",
   "42P01": "Create it, or correct its name in write",
 };
 
-/** What breaks a connection between two queries is what the next one fails with. */
-const tellLater = (): void => {};
+/** Listener for a connection error between two queries. The next query reports the failure. */
+const ignoreError = (): void => {};
 
-/** A client with an open transaction. To give both up: `release(true)`, and the server rolls back. */
+/** Returns a client with an open transaction. `release(true)` closes it and rolls back. */
 export async function begin(pool: Pool): Promise<PoolClient> {
   const client = await pool.connect().catch((error: unknown) => {
-    throw withAdvice(error, OF_CONNECTIONS);
+    throw withAdvice(error, CONNECTION_ADVICE);
   });
-  client.on("error", tellLater);
+  client.on("error", ignoreError);
   try {
     await client.query("BEGIN");
     return client;
@@ -43,22 +43,22 @@ export async function begin(pool: Pool): Promise<PoolClient> {
 }
 
 /**
- * Commits what `begin` began, and hands the client back.
+ * Commits the transaction, and returns the client to the pool.
  *
- * @throws {StreamError} `sink-failed`: a statement had failed and nobody was told. The server answers
- * the COMMIT of such a transaction by a rollback, without an error, and only the command tag says so.
+ * @throws {StreamError} `sink-failed` if a statement failed and its error was swallowed. PostgreSQL
+ * then rolls back on COMMIT without an error, and only the command tag shows it.
  */
 export async function commit(client: PoolClient): Promise<void> {
   const { command } = await client.query("COMMIT");
   if (command !== "COMMIT") {
-    const text = `PostgreSQL answered COMMIT with ${command}: a statement failed, and write went on`;
+    const text = `PostgreSQL responded to COMMIT with ${command}, because a statement failed. write must await its statements and rethrow their errors`;
     throw new StreamError("sink-failed", text);
   }
-  client.off("error", tellLater);
+  client.off("error", ignoreError);
   client.release();
 }
 
-/** All of the work or nothing; whether a commit that breaks had its effect is not known. */
+/** Runs `work` atomically. If the connection breaks during the commit, the outcome is unknown. */
 export async function inTransaction(
   pool: Pool,
   work: (client: PoolClient) => Promise<unknown>,
@@ -69,11 +69,11 @@ export async function inTransaction(
     await commit(client);
   } catch (error) {
     client.release(true);
-    throw withAdvice(error, OF_STATEMENTS);
+    throw withAdvice(error, STATEMENT_ADVICE);
   }
 }
 
-/** The same error, which also says what to do. */
+/** Appends advice to the error's message, if there is any for its code. */
 function withAdvice(error: unknown, advice: Readonly<Record<string, string>>): unknown {
   const { code = "" } = Object(error) as { readonly code?: string };
   if (error instanceof Error && Object.hasOwn(advice, code)) {
@@ -83,8 +83,8 @@ function withAdvice(error: unknown, advice: Readonly<Record<string, string>>): u
 }
 
 /**
- * Writes records in the client's open transaction, which is over if it fails. When the server refuses
- * a value, the message of its error names the record.
+ * Writes records in the client's open transaction, which is unusable after a failure. If the server
+ * rejects a value, the error's message names the record.
  */
 export async function writeNamed<T>(
   client: ClientBase,
@@ -95,20 +95,22 @@ export async function writeNamed<T>(
     await write(client, records);
   } catch (error) {
     const { code } = Object(error) as { readonly code?: unknown };
-    if (!(error instanceof Error) || typeof code !== "string" || !OF_VALUES.test(code)) throw error;
-    const at = await refused(client, records, write, code).catch(() => undefined);
-    const which = at === undefined ? "one" : `record ${at + 1}`;
-    const record = at === undefined ? "" : `: ${shown(records[at])}`;
-    error.message = `PostgreSQL refuses ${which} of ${records.length}${record}: ${reasonOf(error)}`;
+    if (!(error instanceof Error) || typeof code !== "string" || !VALUE_ERROR.test(code))
+      throw error;
+    const at = await findRejected(client, records, write, code).catch(() => undefined);
+    const which = at === undefined ? "one record" : `record ${at + 1}`;
+    const record = at === undefined ? "" : `: ${describeRecord(records[at])}`;
+    error.message = `PostgreSQL rejected ${which} of ${records.length}${record}: ${reasonOf(error)}`;
     throw error;
   }
 }
 
 /**
- * The first record that fails with this code, given those before it: undefined if that depends on what
- * the transaction had written. Halves what is left, so all are written about twice, and rolled back.
+ * Finds the index of the first record that fails with `code`, by bisection in a new transaction
+ * that is never committed. The records are written about twice in total. Returns `undefined` if the
+ * failure depended on earlier writes of the original transaction.
  */
-async function refused<T>(
+async function findRejected<T>(
   client: ClientBase,
   records: readonly T[],
   write: Write<T>,

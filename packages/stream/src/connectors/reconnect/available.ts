@@ -1,19 +1,19 @@
 import type { Readable } from "node:stream";
 import type { Clock } from "@quorate/runtime";
 
-export interface Silence {
+export interface SilenceLimit {
   readonly clock: Clock;
-  /** Milliseconds without anything, after which the stream is given up. */
+  /** Time without data, in ms, after which the stream fails. */
   readonly maxSilenceMs: number;
 }
 
 /**
- * What a stream has, all that came meanwhile at once, to its end. While nobody asks, it is not read:
- * it holds what it may, and then its sender waits. It is destroyed when the reading ends.
+ * Reads a stream to its end, and yields all buffered chunks together. The stream is read only on
+ * demand, so backpressure reaches the sender. It is destroyed when the iteration ends.
  */
 export async function* available<C>(
   stream: Readable,
-  silence?: Silence,
+  silence?: SilenceLimit,
 ): AsyncGenerator<readonly C[], void> {
   const failure: { error?: Error } = {};
   let wake = (): void => {};
@@ -36,7 +36,7 @@ export async function* available<C>(
       if (stream.readableEnded || stream.destroyed) return;
       const woken = new Promise<void>((resolve) => (wake = resolve));
       const timer = silence?.clock.setTimer(silence.maxSilenceMs, () => {
-        stream.destroy(new Error(`nothing came for ${silence.maxSilenceMs} ms`));
+        stream.destroy(new Error(`no data arrived for ${silence.maxSilenceMs} ms`));
       });
       await woken;
       timer?.cancel();

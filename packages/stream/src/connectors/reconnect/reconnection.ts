@@ -1,88 +1,98 @@
-import { Backoff, type Clock, pause, systemRandom } from "@quorate/runtime";
+import { Backoff, type Clock, emitWarning, pause, systemRandom } from "@quorate/runtime";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import { StreamError } from "../../stream-error.ts";
 import { reasonOf } from "../failures.ts";
-import { checkNumbers } from "../../check-numbers.ts";
 
+/** Options for a source that reconnects. */
 export interface ReconnectOptions {
   /**
-   * Milliseconds before the first attempt to connect again; each that fails doubles them, of which up
-   * to half is then left out at random.
+   * Minimum delay before reconnecting, in ms. The delay doubles after each failed attempt, and is
+   * then shortened by up to half at random.
    *
    * @default 1000
    */
   readonly retryMs?: number;
-  /** Milliseconds between two attempts at most, whatever the server asks for. @default 30000 */
+  /** Maximum delay before reconnecting, in ms, even if the server requests more. @default 30000 */
   readonly maxRetryMs?: number;
   /**
-   * Milliseconds without a connection, beyond which a failed attempt is the last: the source fails
-   * with `unavailable`.
+   * Time without a connection, in ms, after which a failed attempt fails the source with
+   * `unavailable`.
    *
    * @default 120000
    */
   readonly retryForMs?: number;
 }
 
-/** When to connect again, and when no more. */
+const DURATION = is.number({ min: 0, max: Infinity });
+
+export const RECONNECT_RULES: OptionRules<ReconnectOptions> = {
+  retryMs: DURATION,
+  maxRetryMs: DURATION,
+  retryForMs: DURATION,
+};
+
+/** The range that Node.js timers and sockets accept. */
+export const POSITIVE_INT32: Rule = is.number({ min: 1, max: 2 ** 31 - 1 });
+
+/** Decides when a source reconnects, and when it stops trying. */
 export class Reconnection {
   readonly #clock: Clock;
   readonly #signal: AbortSignal;
   readonly #maxRetryMs: number;
   readonly #retryForMs: number;
-  /** What is waited at least. */
-  #retryMs!: number;
+  #minDelayMs!: number;
   #backoff!: Backoff;
-  #giveUpAtMs: number | undefined;
-  /** Whether there was a connection, or somebody was told that there is none. */
-  #isKnown = false;
+  #deadlineMs: number | undefined;
+  /** Only a failure before the first connection causes a warning, and only once. */
+  #shouldWarn = true;
 
   constructor(
     { retryMs = 1_000, maxRetryMs = 30_000, retryForMs = 120_000 }: ReconnectOptions,
     clock: Clock,
     signal: AbortSignal,
   ) {
-    checkNumbers({ retryMs, maxRetryMs, retryForMs }, { from: 0 });
     this.#clock = clock;
     this.#signal = signal;
     this.#maxRetryMs = maxRetryMs;
     this.#retryForMs = retryForMs;
-    this.ask(retryMs);
+    this.setMinDelay(retryMs);
   }
 
-  /** The server asks for this many milliseconds. */
-  ask(retryMs: number): void {
-    this.#retryMs = Math.min(retryMs, this.#maxRetryMs);
-    const backoff = { minBackoffMs: this.#retryMs, maxBackoffMs: this.#maxRetryMs, jitter: 0.5 };
+  /** Sets the minimum delay, for example to the one that the server requests. */
+  setMinDelay(retryMs: number): void {
+    this.#minDelayMs = Math.min(retryMs, this.#maxRetryMs);
+    const backoff = { minBackoffMs: this.#minDelayMs, maxBackoffMs: this.#maxRetryMs, jitter: 0.5 };
     this.#backoff = new Backoff(backoff, systemRandom);
   }
 
-  /** There is a connection: it is tried anew when it ends, but not faster. */
+  /** Call when a connection opens. Clears the deadline, but does not reset the backoff. */
   connected(): void {
-    this.#giveUpAtMs = undefined;
-    this.#isKnown = true;
+    this.#deadlineMs = undefined;
+    this.#shouldWarn = false;
   }
 
-  /** Something was read. */
-  succeeded(): void {
+  /** Call when data arrives. Resets the backoff. */
+  received(): void {
     this.#backoff.reset();
   }
 
   /**
-   * Resolves when it is time to connect again, or nothing more is wanted. If there was no connection
-   * yet, a warning of the process says what is tried.
+   * Resolves when it is time to reconnect, or when the signal aborts.
    *
-   * @throws {StreamError} `unavailable`: it was tried for long enough
+   * @param cause The connection's error, or `undefined` if the server closed the connection.
+   * @throws {StreamError} `unavailable` once `retryForMs` has passed.
    */
   async wait(url: string, cause: unknown): Promise<void> {
     if (this.#signal.aborted) return;
-    this.#giveUpAtMs ??= this.#clock.now() + this.#retryForMs;
-    const reason = cause === undefined ? "it ends each connection" : reasonOf(cause);
-    const text = `${url}: ${reason}. Start the server, or correct url`;
-    const isOver = this.#clock.now() >= this.#giveUpAtMs;
-    if (isOver) throw new StreamError("unavailable", text, { cause });
-    if (!this.#isKnown) {
-      this.#isKnown = true;
-      process.emitWarning(`${text}. It is tried for ${this.#retryForMs} ms`, "StreamWarning");
+    this.#deadlineMs ??= this.#clock.now() + this.#retryForMs;
+    const reason = cause === undefined ? "the server closed the connection" : reasonOf(cause);
+    const text = `cannot read ${url}: ${reason}. Start the server, or correct the url option`;
+    if (this.#clock.now() >= this.#deadlineMs)
+      throw new StreamError("unavailable", text, { cause });
+    if (this.#shouldWarn) {
+      this.#shouldWarn = false;
+      emitWarning("QUORATE_SOURCE_RETRY", `${text}. Retrying for ${this.#retryForMs} ms`);
     }
-    await pause(this.#clock, Math.max(this.#retryMs, this.#backoff.next()), [this.#signal]);
+    await pause(this.#clock, Math.max(this.#minDelayMs, this.#backoff.next()), [this.#signal]);
   }
 }

@@ -1,39 +1,62 @@
+import { is, type OptionRules } from "@quorate/runtime/options";
+import type { SourceContext } from "../../connector.ts";
 import { StreamError } from "../../stream-error.ts";
+import { foreignPosition } from "../failures.ts";
 
-/** How far a server was read that can be asked to go on after something. */
+/** The position of a source whose server can resume after a given record. Stored in checkpoints. */
 export interface ResumePosition<P = unknown> {
-  /** What the server is asked to go on after; undefined: wherever it begins. */
+  /** The position to request from the server. If `undefined`, the server chooses where to start. */
   readonly after: P | undefined;
-  /** Records since then that the server cannot be asked to go on after. */
+  /** Number of records since `after` that carried no position. */
   readonly unmarked: number;
 }
 
+/** Options for a source that cannot always resume. */
 export interface LossOptions {
   /**
-   * When the source connects again after records that the server cannot be asked to go on after:
-   * `fail` with `position-lost`, or `go-on` with what the server sends now.
+   * Reconnecting after records that carried no position may leave a gap. `"fail"` then fails with
+   * `position-lost`, and `"go-on"` continues with whatever the server sends.
    *
    * @default "fail"
    */
   readonly afterLoss?: "fail" | "go-on";
 }
 
+export const LOSS_RULES: OptionRules<LossOptions> = { afterLoss: is.oneOf("fail", "go-on") };
+
 /**
- * Whether a connection at this position follows what was read without a gap. `hasGiven`: records were
- * read in this process before, perhaps by a run whose checkpoint was never kept.
+ * Returns the checkpointed position, or the position after `from` if there is none.
  *
+ * @throws {StreamError} `incompatible-state`
+ */
+export function startPosition<P>(
+  source: string,
+  { id, positions }: SourceContext,
+  from: P | undefined,
+): ResumePosition<P> {
+  const position = (positions.get("") ?? { after: from, unmarked: 0 }) as ResumePosition<P>;
+  if (typeof position.unmarked !== "number") throw foreignPosition(source, id);
+  return position;
+}
+
+/**
+ * Checks that a connection at this position continues without a gap.
+ *
+ * @param hasRead Whether this process has read records before, possibly without a checkpoint.
  * @throws {StreamError} `position-lost`
  */
 export function checkNothingLost(
   url: string,
   { after, unmarked }: ResumePosition,
-  hasGiven: boolean,
+  hasRead: boolean,
   { afterLoss = "fail" }: LossOptions,
 ): void {
   if (afterLoss === "go-on") return;
-  if (unmarked === 0 && (after !== undefined || !hasGiven)) return;
-  const what =
-    unmarked > 0 ? `${unmarked} records had no id` : "no checkpoint was kept, and no from";
-  const text = `${url} cannot resume: ${what}. To read on with a gap, set afterLoss: "go-on"`;
-  throw new StreamError("position-lost", text);
+  if (unmarked === 0 && (after !== undefined || !hasRead)) return;
+  const reason =
+    unmarked > 0
+      ? `the last ${unmarked} records had no ID or position`
+      : "no checkpoint has a position, and the from option is not set";
+  const advice = 'To continue with a possible gap, set afterLoss: "go-on"';
+  throw new StreamError("position-lost", `cannot resume ${url}: ${reason}. ${advice}`);
 }

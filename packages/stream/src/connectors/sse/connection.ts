@@ -1,8 +1,16 @@
-import { type Agent, get, type IncomingMessage, type OutgoingHttpHeaders } from "node:http";
+import {
+  type Agent,
+  type ClientRequest,
+  get,
+  type IncomingMessage,
+  type OutgoingHttpHeaders,
+} from "node:http";
 import { get as getSecure } from "node:https";
-import { type Clock } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
 import { createParser, type EventSourceMessage } from "eventsource-parser";
 import { StreamError } from "../../stream-error.ts";
+import type { OnInvalid } from "../decoding.ts";
+import { describeUrl, reasonOf } from "../failures.ts";
 import { available } from "../reconnect/available.ts";
 
 export interface ConnectionOptions {
@@ -13,37 +21,33 @@ export interface ConnectionOptions {
   readonly maxSilenceMs: number;
   readonly signal: AbortSignal;
   readonly onRetry: (retryMs: number) => void;
+  /** Called for an event that exceeds `maxEventBytes`. Without it, such an event is an error. */
+  readonly onTooLarge?: OnInvalid<EventSourceMessage> | undefined;
 }
 
 /**
- * The answer to a request for events; undefined: the server says that there will be no more (204).
+ * Requests the events after `lastEventId`. Resolves to `undefined` if the server responds with 204,
+ * which means that there will be no more events.
  *
- * @throws {StreamError} `position-lost`: 410; `unavailable`: another answer that trying again does not
- * change. Other errors pass.
+ * @throws {StreamError} `position-lost` for a 410, and `unavailable` for any other response that a
+ * retry would not change. An error of another class can be retried.
  */
 export async function connect(
-  { url, headers, agent, maxSilenceMs, signal }: ConnectionOptions,
+  options: ConnectionOptions,
   lastEventId: string | undefined,
   clock: Clock,
 ): Promise<IncomingMessage | undefined> {
+  const { url, maxSilenceMs } = options;
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    const all = {
-      ...{ accept: "text/event-stream", "cache-control": "no-cache", ...headers },
-      // Text in UTF-8, which a header carries byte by byte (Fetch, section 2.2.2).
-      ...(lastEventId && { "last-event-id": Buffer.from(lastEventId).toString("latin1") }),
-    };
-    const request = (url.startsWith("https:") ? getSecure : get)(url, {
-      ...{ headers: all, signal },
-      ...(agent && { agent }),
-    });
+    const request = sendRequest(options, lastEventId);
     const timer = clock.setTimer(maxSilenceMs, () => {
-      request.destroy(new Error(`no answer in ${maxSilenceMs} ms`));
+      request.destroy(new Error(`no response within ${maxSilenceMs} ms`));
     });
     request.on("close", () => timer.cancel());
     request.on("error", reject);
-    request.on("response", (answer) => {
+    request.on("response", (message) => {
       timer.cancel();
-      resolve(answer);
+      resolve(message);
     });
   });
   const { statusCode: status = 0 } = response;
@@ -51,91 +55,123 @@ export async function connect(
   if (status === 200 && /^text\/event-stream\s*(;|$)/i.test(type)) return response;
   response.destroy();
   if (status === 204) return undefined;
-  const what = status === 200 ? ` with ${type || "no type"}, not text/event-stream` : "";
-  const text = `${url} answers ${status}${what}`;
-  if (status >= 500 || status === 429 || status === 408) throw new Error(`it answers ${status}`);
-  const isLost = status === 410 && lastEventId !== undefined;
-  const isRefused = status === 401 || status === 403;
-  const advice = isRefused ? "Give headers that let the request in" : "Correct url";
-  const rest = isLost ? "What followed the last event is gone" : advice;
-  throw new StreamError(isLost ? "position-lost" : "unavailable", `${text}. ${rest}`);
+  if (status >= 500 || status === 429 || status === 408) {
+    throw new Error(`the server responded with ${status}`);
+  }
+  const text = `${describeUrl(url)} responded with ${status}`;
+  if (status === 410 && lastEventId !== undefined) {
+    throw new StreamError("position-lost", `${text}: it no longer has the events to resume from`);
+  }
+  const detail = status === 200 ? ` and ${type || "no content type"}, not text/event-stream` : "";
+  const isDenied = status === 401 || status === 403;
+  const advice = isDenied ? "Pass credentials in the headers option" : "Correct the url option";
+  throw new StreamError("unavailable", `${text}${detail}. ${advice}`);
 }
 
-/** What came together. */
+/** @throws {StreamError} `invalid-option` if Node.js rejects a header or the agent. */
+function sendRequest(
+  { url, headers: ownHeaders, agent, signal }: ConnectionOptions,
+  lastEventId: string | undefined,
+): ClientRequest {
+  const headers = {
+    accept: "text/event-stream",
+    "cache-control": "no-cache",
+    ...ownHeaders,
+    // A header carries UTF-8 byte by byte (Fetch, section 2.2.2).
+    ...(lastEventId && { "last-event-id": Buffer.from(lastEventId).toString("latin1") }),
+  };
+  try {
+    return (/^https:/i.test(url) ? getSecure : get)(url, { headers, signal, agent });
+  } catch (cause) {
+    const message = `cannot request ${describeUrl(url)}: ${reasonOf(cause)}`;
+    throw new StreamError("invalid-option", message, { cause });
+  }
+}
+
+/** The events that arrived together. */
 export interface Received {
   readonly events: readonly EventSourceMessage[];
-  /** The last event id among it: it counts without an event, too (WHATWG HTML, 9.2.6). */
+  /** The last ID received. An ID without an event also counts (WHATWG HTML, section 9.2.6). */
   readonly lastId: string | undefined;
-  /** Events after it, or all. */
+  /** Number of events after `lastId`, or of all events if there is no ID. */
   readonly unmarked: number;
 }
 
 /**
- * The events of one connection, those that came together at once. What a connection ends in the
- * middle of is no event.
+ * Parses the events of one connection. An incomplete event at the end is discarded.
  *
- * @throws {StreamError} `invalid-record`: an event is over `maxEventBytes`
+ * @throws {StreamError} `invalid-record` if an event exceeds `maxEventBytes`.
  */
 export async function* eventsOf(
   response: IncomingMessage,
-  { url, maxEventBytes, maxSilenceMs, onRetry }: ConnectionOptions,
+  { url, maxEventBytes, maxSilenceMs, onRetry, onTooLarge }: ConnectionOptions,
   clock: Clock,
 ): AsyncGenerator<Received, void> {
-  let place = "the first";
-  const tooLarge = (): never => {
-    const text = `${url}: an event after ${place} is over ${maxEventBytes} bytes`;
-    throw new StreamError("invalid-record", text);
+  let place = "the first event";
+  /** Set while the rest of an oversized event is skipped. */
+  let tooLarge: StreamError | undefined;
+  const skipEvent = (): void => {
+    const text = `${describeUrl(url)}: ${place} exceeds maxEventBytes (${maxEventBytes})`;
+    tooLarge = new StreamError("invalid-record", text);
+    if (!onTooLarge) throw tooLarge;
   };
   let events: EventSourceMessage[] = [];
   const parser = createParser({
     maxBufferSize: maxEventBytes,
     onRetry,
-    onError: ({ type }) => void (type === "max-buffer-size-exceeded" && tooLarge()),
-    onEvent: (event) => {
-      // One that came in one piece was not buffered; its characters are at most its bytes.
-      if (event.data.length > maxEventBytes) tooLarge();
-      events.push(event);
-    },
+    onError: ({ type }) => void (type === "max-buffer-size-exceeded" && skipEvent()),
+    // The parser does not check the size of an event that arrives in one piece.
+    onEvent: (event) => void (event.data.length > maxEventBytes ? skipEvent() : events.push(event)),
   });
   const decoder = new TextDecoder();
   const lines = new Lines();
-  /** Of the block that has not ended. */
+  /** The ID of the event that is being received. */
   let id: string | undefined;
   for await (const chunks of available<Buffer>(response, { clock, maxSilenceMs })) {
     let lastId: string | undefined;
     let marked = 0;
+    let hasSkipped = false;
     const text = chunks.map((chunk) => lines.add(decoder.decode(chunk, { stream: true }))).join("");
     for (const block of blocksOf(text)) {
       const before = events.length;
-      parser.feed(block);
-      // The parser tells of no id that comes without data.
+      if (!tooLarge) parser.feed(block);
+      // The parser does not report an ID that has no data.
       const event = events[before];
       id = event ? event.id : (lastIdIn(block) ?? id);
       if (!block.endsWith("\n\n") && block !== "\n") continue;
-      // An empty one takes the one before it back.
+      if (tooLarge) {
+        onTooLarge?.(tooLarge, { id, data: "" });
+        parser.reset();
+        tooLarge = undefined;
+        hasSkipped = true;
+      }
+      // An empty ID cannot be used to resume.
       if (id) {
         lastId = id;
-        place = id;
+        place = `an event after ID ${id}`;
         marked = events.length;
       }
       id = undefined;
     }
-    if (lines.rest.length > maxEventBytes) tooLarge();
+    if (lines.rest.length > maxEventBytes) {
+      skipEvent();
+      lines.rest = ":"; // Turns the remainder of the line into a comment.
+    }
     const unmarked = events.length - marked;
-    if (events.length > 0 || lastId !== undefined) yield { events, lastId, unmarked };
+    if (events.length > 0 || lastId !== undefined || hasSkipped) yield { events, lastId, unmarked };
     events = [];
   }
 }
 
-/** Text in pieces, as whole lines that end with LF: as it came, they end with CR, LF or both. */
+/** Joins pieces of text into complete lines, and converts CR and CR LF to LF. */
 class Lines {
-  /** Of a line that has not ended. */
+  /** The incomplete last line. */
   rest = "";
   #isAfterCr = false;
 
   add(text: string): string {
     if (text === "") return "";
-    // It belongs to the end of the line before.
+    // This LF completes the CR LF of the previous piece.
     const own = this.#isAfterCr && text.startsWith("\n") ? text.slice(1) : text;
     this.#isAfterCr = text.endsWith("\r");
     const plain = own.includes("\r") ? own.replaceAll(/\r\n?/g, "\n") : own;
@@ -146,7 +182,7 @@ class Lines {
   }
 }
 
-/** Lines up to each empty one, and those after the last of these. */
+/** Splits lines after each empty line. The last block may be incomplete. */
 function* blocksOf(text: string): Generator<string> {
   for (let from = 0; from < text.length;) {
     const isEmpty = text.startsWith("\n", from);

@@ -1,5 +1,5 @@
 /**
- * Server-sent events over HTTP, as source and as sink.
+ * A source and a sink for server-sent events.
  *
  * @packageDocumentation
  */

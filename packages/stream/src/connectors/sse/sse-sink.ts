@@ -1,46 +1,62 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { describeValue, is, type OptionRules } from "@quorate/runtime/options";
+import { validate } from "../../stream-error.ts";
 import {
+  BROADCAST_RULES,
   type BroadcastDependencies,
   type BroadcastOptions,
   broadcastSink,
   type BroadcastSink,
 } from "../broadcast/broadcast-sink.ts";
+import { strictString } from "../failures.ts";
 
+/** Options for `sseSink`. */
 export interface SseSinkOptions<T> extends BroadcastOptions {
-  /** The data of an event, or its type, too. @default JSON.stringify */
+  /** Returns the data of an event, or its type and data. @default JSON.stringify */
   readonly encode?: (record: T) => string | { readonly event: string; readonly data: string };
-  /** Milliseconds after which clients are asked to come back. @default 1000 */
+  /** Delay that clients are asked to wait before they reconnect, in ms. @default 1000 */
   readonly retryMs?: number;
 }
 
+const RULES: OptionRules<SseSinkOptions<unknown>> = {
+  ...BROADCAST_RULES,
+  encode: is.function,
+  retryMs: is.number({ min: 0 }),
+};
+
+/** A sink that serves server-sent events. */
 export interface SseSink<T> extends BroadcastSink<T> {
   /**
-   * Answers a request with events, from now on or after its `Last-Event-ID`; with 410 if events after that
-   * are kept no more, with 503 before the job has started and when there are `maxClients`. Which
-   * requests come here, and CORS (by `response.setHeader` before), are the server's.
+   * Responds with the events after the request's `Last-Event-ID`, or with new events if it has
+   * none. Responds with 410 if those events are no longer retained, and with 503 before the
+   * pipeline starts, after the sink stops, or at `maxClients`. Your server handles routing,
+   * authentication and CORS; call `response.setHeader` first to add headers.
    */
   readonly handle: (request: IncomingMessage, response: ServerResponse) => void;
 }
 
 /**
- * Server-sent events (WHATWG HTML, section 9.2) to any number of clients of a server of yours. An event
- * appears when its checkpoint is committed, with an id that a restart gives it again. A client that
- * comes back with the last id that it has gets each event once, in order, or a 410: as far back as
- * `replayBytes`; after the process died, the events of the last checkpoint.
+ * Sends records as server-sent events (WHATWG HTML, section 9.2) to the clients of your HTTP
+ * server. An event is sent when its checkpoint is committed, and keeps its ID across restarts. A
+ * client that reconnects with its last ID receives each event once and in order, or a 410. The sink
+ * retains `replayBytes` of events; after a process crash, only those of the last checkpoint.
+ *
+ * @throws {StreamError} `invalid-option`
  */
 export function sseSink<T>(
   options: SseSinkOptions<T> = {},
   dependencies: BroadcastDependencies = {},
 ): SseSink<T> {
-  const { encode = (record: T): string => JSON.stringify(record), retryMs = 1_000 } = options;
+  const checked = validate.options("sseSink", options, RULES);
+  const { encode = (record: T): string => JSON.stringify(record), retryMs = 1_000 } = checked;
+  const toEvent = encode === String ? strictString : encode;
   const { broadcaster, sink } = broadcastSink<T>(
-    (record, id) => `id: ${id}\n${eventText(encode(record))}`,
-    options,
+    (record, id) => `id: ${id}\n${eventText(toEvent(record))}`,
+    checked,
     dependencies,
   );
   const handle = (request: IncomingMessage, response: ServerResponse): void => {
     const header = request.headers["last-event-id"];
-    // An empty one is none.
     const after = typeof header === "string" && header !== "" ? header : undefined;
     const admitted = broadcaster.admits(after);
     if (admitted !== "yes") {
@@ -48,17 +64,17 @@ export function sseSink<T>(
       return;
     }
     response.writeHead(200, { "content-type": "text/event-stream", "cache-control": "no-cache" });
-    // The id lets one that leaves before its first event come back to this place.
+    // The ID lets a client that disconnects before its first event resume from here.
     response.write(`retry: ${retryMs}\nid: ${after ?? broadcaster.idOf(broadcaster.next - 1)}\n\n`);
     const outlet = {
       write: ({ bytes }: { readonly bytes: Uint8Array }) => response.write(bytes),
-      cutOff: () => response.destroy(),
-      // One that is full needs no sign of life, and must not grow by them.
-      beat: () => void (response.writableNeedDrain || response.write(":\n\n")),
+      disconnect: () => response.destroy(),
+      // A full buffer needs no heartbeat, and must not grow because of one.
+      heartbeat: () => void (response.writableNeedDrain || response.write(":\n\n")),
       end: () => response.end(),
     };
     const client = broadcaster.add(outlet, after);
-    response.on("drain", () => client.hasRoom());
+    response.on("drain", () => client.drained());
     response.on("close", () => client.remove());
   };
   return Object.defineProperties({ ...sink, handle }, Object.getOwnPropertyDescriptors(sink));
@@ -67,10 +83,11 @@ export function sseSink<T>(
 function eventText(encoded: string | { readonly event: string; readonly data: string }): string {
   const { event = "", data } = typeof encoded === "string" ? { data: encoded } : Object(encoded);
   if (typeof data !== "string") {
-    throw new TypeError(`it must return text, or { event, data } of text, not ${typeof encoded}`);
+    const expected = "a string or { event, data } with strings";
+    throw new TypeError(`encode must return ${expected}, not ${describeValue(encoded)}`);
   }
   const lines = data.split(/\r\n|\r|\n/).map((line) => `data: ${line}\n`);
-  // A line feed in a type would begin another field.
+  // A line feed in the type would start another field.
   const type = event === "" ? "" : `event: ${event.replaceAll(/[\r\n]/g, " ")}\n`;
   return `${type}${lines.join("")}\n`;
 }

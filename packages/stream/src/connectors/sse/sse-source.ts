@@ -1,77 +1,122 @@
 import type { Agent, OutgoingHttpHeaders } from "node:http";
 import { type Clock, systemClock } from "@quorate/runtime";
+import { is, type OptionRules, required, secret } from "@quorate/runtime/options";
 import type { Batch, Source, SourceContext } from "../../connector.ts";
-import { StreamError } from "../../stream-error.ts";
-import { decodeAll, type OnInvalid } from "../decoding.ts";
-import { Reconnection, type ReconnectOptions } from "../reconnect/reconnection.ts";
+import { StreamError, validate } from "../../stream-error.ts";
+import { decodeAll, InvalidRecords, type OnInvalid } from "../decoding.ts";
+import { describeUrl } from "../failures.ts";
+import {
+  POSITIVE_INT32,
+  RECONNECT_RULES,
+  Reconnection,
+  type ReconnectOptions,
+} from "../reconnect/reconnection.ts";
 import {
   checkNothingLost,
+  LOSS_RULES,
   type LossOptions,
   type ResumePosition,
+  startPosition,
 } from "../reconnect/resume-position.ts";
 import { connect, type ConnectionOptions, eventsOf, type Received } from "./connection.ts";
-import { checkNumbers, NODE_LIMITS } from "../../check-numbers.ts";
 
-/** An event as it was sent. */
+/** An event as the server sent it. */
 export interface SseEvent {
-  /** What the server can be asked to go on after. */
+  /** The ID that the source sends as `Last-Event-ID` to resume after this event. */
   readonly id?: string | undefined;
-  /** Its type; undefined: `message`. */
+  /** The event type. `undefined` means `message`. */
   readonly event?: string | undefined;
   readonly data: string;
 }
 
+/** Options for `sseSource`. */
 export interface SseSourceOptions<T> extends ReconnectOptions, LossOptions {
-  /** `http:` or `https:`. Redirections are not followed. */
+  /** An `http:` or `https:` URL. Redirects are not followed. */
   readonly url: string;
+  /** Additional request headers, such as `authorization`. */
   readonly headers?: OutgoingHttpHeaders;
-  /** For certificates, proxies. @default Node's */
+  /** An agent for certificates or a proxy. @default the global agent of Node.js */
   readonly agent?: Agent;
+  /** Converts an event to a record. If it throws, the event is invalid. */
   readonly decode: (event: SseEvent) => T;
-  /** @default the source fails with `invalid-record`, which says where */
+  /** Called with each invalid event, which is then skipped. By default, the source fails. */
   readonly onInvalid?: OnInvalid<SseEvent>;
   /**
-   * The `Last-Event-ID` of a run that starts from nothing. Without one it begins wherever the server
-   * does, so a restart before the first checkpoint is `position-lost`.
+   * The `Last-Event-ID` to send when there is no checkpoint. Without it, the server chooses where
+   * to start, so a restart before the first checkpoint fails with `position-lost`.
    */
   readonly from?: string;
-  /** Bytes of an event, beyond which it is an `invalid-record`: it is never held. @default 1 MiB */
+  /**
+   * Maximum size of an event, counted in UTF-16 code units. A larger event is invalid and is not
+   * buffered, so `onInvalid` receives it with empty `data`.
+   *
+   * @default 1 MiB
+   */
   readonly maxEventBytes?: number;
   /**
-   * Milliseconds in which not even a comment comes, after which it connects again; at most 2^31 - 1.
+   * Time without any data, even a comment, after which the source reconnects, in ms. At most
+   * 2^31 - 1.
    *
    * @default 120000
    */
   readonly maxSilenceMs?: number;
 }
 
+const RULES: OptionRules<SseSourceOptions<unknown>> = {
+  ...RECONNECT_RULES,
+  ...LOSS_RULES,
+  url: required(secret(is.string)),
+  headers: secret(is.object()),
+  agent: is.either(is.object("an http.Agent"), is.oneOf(false)),
+  decode: required(is.function),
+  onInvalid: is.function,
+  from: is.string,
+  maxEventBytes: POSITIVE_INT32,
+  maxSilenceMs: POSITIVE_INT32,
+};
+
 /**
- * Server-sent events (WHATWG HTML, section 9.2), read by one subtask. The id of the last event is in
- * checkpoints and asked for with `Last-Event-ID`. So each event is read exactly once if, and only if,
- * every event has an id and the server sends all that followed the one that it is given. Events
- * without one are read at most once, and connecting again after them is `position-lost` (see
- * `afterLoss`); so is a 410, which a server says that has too little left. A 204 is the end.
+ * Reads server-sent events (WHATWG HTML, section 9.2) in one subtask. Checkpoints store the last
+ * event ID, and the source resumes by sending it as `Last-Event-ID`. Each event is read exactly
+ * once only if every event has an ID and the server replays all events after the requested one.
+ *
+ * Events without an ID are read at most once, and reconnecting after them fails with
+ * `position-lost`; see `afterLoss`. A 410 response also fails with `position-lost`. A 204 response
+ * ends the source.
+ *
+ * @throws {StreamError} `invalid-option`
  */
 export function sseSource<T>(
   options: SseSourceOptions<T>,
   { clock = systemClock }: { readonly clock?: Clock } = {},
 ): Source<T> {
-  const { url, from, decode, onInvalid, headers = {}, agent } = options;
-  const { maxEventBytes = 2 ** 20, maxSilenceMs = 120_000 } = options;
-  checkNumbers({ maxEventBytes, maxSilenceMs }, NODE_LIMITS);
+  const checked = validate.options("sseSource", options, RULES);
+  const { url, from, decode, headers = {}, agent } = checked;
+  const { maxEventBytes = 2 ** 20, maxSilenceMs = 120_000 } = checked;
+  const name = describeUrl(url);
   if (!/^https?:\/\//i.test(url) || !URL.canParse(url)) {
-    throw new StreamError("invalid-option", `url must be one of http:// or https://, not ${url}`);
+    throw new StreamError("invalid-option", `url must be an http:// or https:// URL, not ${name}`);
   }
-  let hasGiven = false;
+  const placeOf = ({ id }: SseEvent): string => `${name}, event ${id ?? "without an ID"}`;
+  let hasRead = false;
 
-  async function* batches({ subtask, positions, signal }: SourceContext): AsyncGenerator<Batch<T>> {
+  async function* batches(context: SourceContext): AsyncGenerator<Batch<T>> {
+    const { subtask, signal } = context;
     if (subtask !== 0) return;
-    const start = { after: from, unmarked: 0 };
-    let position = (positions.get("") ?? start) as ResumePosition<string>;
-    const reconnection = new Reconnection(options, clock, signal);
-    const limits = { maxEventBytes, maxSilenceMs, onRetry: (ms: number) => reconnection.ask(ms) };
-    const connection: ConnectionOptions = { url, headers, agent, signal, ...limits };
-    checkNothingLost(url, position, hasGiven, options);
+    let position = startPosition("sseSource", context, from);
+    const reconnection = new Reconnection(checked, clock, signal);
+    const invalid = new InvalidRecords(checked.onInvalid);
+    const connection: ConnectionOptions = {
+      url,
+      headers,
+      agent,
+      signal,
+      maxEventBytes,
+      maxSilenceMs,
+      onRetry: (ms) => reconnection.setMinDelay(ms),
+      onTooLarge: invalid.onInvalid,
+    };
+    checkNothingLost(name, position, hasRead, checked);
     yield { records: [], position };
     while (!signal.aborted) {
       let failure: unknown;
@@ -79,21 +124,20 @@ export function sseSource<T>(
         const response = await connect(connection, position.after, clock);
         if (!response) return yield { records: [], position, isLast: true };
         reconnection.connected();
-        for await (const { events, ...marks } of eventsOf(response, connection, clock)) {
-          reconnection.succeeded();
-          hasGiven ||= events.length > 0;
-          const place = ({ id }: SseEvent): string => `${url}, event ${id ?? "without id"}`;
-          const records = decodeAll(events, decode, place, onInvalid);
-          position = positionAfter(position, marks);
-          yield { records, position };
+        for await (const received of eventsOf(response, connection, clock)) {
+          reconnection.received();
+          hasRead ||= received.events.length > 0;
+          const records = decodeAll(received.events, decode, placeOf, invalid.onInvalid);
+          position = positionAfter(position, received);
+          yield { records, position, dropped: invalid.take() };
         }
       } catch (error) {
         if (signal.aborted) return;
         if (error instanceof StreamError) throw error;
         failure = error;
       }
-      await reconnection.wait(url, failure);
-      if (!signal.aborted) checkNothingLost(url, position, hasGiven, options);
+      await reconnection.wait(name, failure);
+      if (!signal.aborted) checkNothingLost(name, position, hasRead, checked);
     }
   }
   return { open: (context) => batches(context) };
@@ -101,7 +145,7 @@ export function sseSource<T>(
 
 function positionAfter(
   before: ResumePosition<string>,
-  { lastId, unmarked }: Omit<Received, "events">,
+  { lastId, unmarked }: Received,
 ): ResumePosition<string> {
   if (lastId !== undefined) return { after: lastId, unmarked };
   return { after: before.after, unmarked: before.unmarked + unmarked };

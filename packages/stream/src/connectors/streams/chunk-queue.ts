@@ -1,52 +1,58 @@
 /**
- * Chunks that a stream brings by itself, up to a bound: at it, the stream is not read, so its own
- * backpressure goes to whoever writes. What came meanwhile is taken at once, as one batch.
+ * A bounded queue that reads ahead from a stream. When it is full, it stops reading, so the
+ * stream's own backpressure reaches the producer.
  */
 export class ChunkQueue<C> {
   readonly #maxChunks: number;
   #chunks: C[] = [];
-  #isOver = false;
+  #isEnded = false;
   #failure: { readonly error: unknown } | undefined;
-  #changed: () => void = () => {};
-  #taken: () => void = () => {};
+  #onChange: () => void = () => {};
+  #onTaken: () => void = () => {};
 
   constructor(maxChunks: number) {
     this.#maxChunks = maxChunks;
   }
 
-  /** Reads all chunks, as fast as they are taken. Never rejects: `take` does. */
+  /** Reads the stream as fast as chunks are taken. Never rejects; `take` throws a read error. */
   async fill(chunks: AsyncIterable<C> | Iterable<C>): Promise<void> {
     try {
       for await (const chunk of chunks) {
         this.#chunks.push(chunk);
-        this.#changed();
+        this.#onChange();
         while (this.#chunks.length >= this.#maxChunks) {
-          await new Promise<void>((resolve) => (this.#taken = resolve));
+          await new Promise<void>((resolve) => (this.#onTaken = resolve));
         }
       }
     } catch (error) {
       this.#failure = { error };
     }
-    this.#isOver = true;
-    this.#changed();
+    this.#isEnded = true;
+    this.#onChange();
   }
 
-  /** All that is there, once anything is; undefined at the end, or once `signal` aborts. */
+  /**
+   * Waits for at least one chunk, and returns all queued chunks. Returns `undefined` at the end of
+   * the stream, or when `signal` aborts.
+   */
   async take(signal: AbortSignal): Promise<readonly C[] | undefined> {
     while (this.#chunks.length === 0) {
       if (this.#failure) throw this.#failure.error;
-      if (this.#isOver || signal.aborted) return undefined;
+      if (this.#isEnded || signal.aborted) return undefined;
       await new Promise<void>((resolve) => {
-        this.#changed = () => {
-          signal.removeEventListener("abort", this.#changed);
+        const wake = (): void => {
+          signal.removeEventListener("abort", wake);
           resolve();
         };
-        signal.addEventListener("abort", this.#changed);
+        this.#onChange = wake;
+        signal.addEventListener("abort", wake);
       });
+      // The chunks belong to the reader that replaces this one.
+      if (signal.aborted) return undefined;
     }
     const chunks = this.#chunks;
     this.#chunks = [];
-    this.#taken();
+    this.#onTaken();
     return chunks;
   }
 }

@@ -1,21 +1,33 @@
 /**
- * What Node has as streams, as sources and sinks: async iterables, Node and web streams.
+ * Sources and sinks for iterables, Node.js streams and web streams.
  *
  * @packageDocumentation
  */
+import type { Rule } from "@quorate/runtime/options";
 import type { Source } from "../../connector.ts";
-import { streamSource, type StreamSourceOptions } from "./stream-source.ts";
+import { validate } from "../../stream-error.ts";
+import { STREAM_SOURCE_RULES, streamSource, type StreamSourceOptions } from "./stream-source.ts";
 
 export { webSink, writableSink } from "./sinks.ts";
 export type { StreamSourceOptions } from "./stream-source.ts";
 
+const ITERABLE: Rule = {
+  expected: "an iterable or a stream (call a generator function to get one)",
+  accepts: (value) => Symbol.asyncIterator in Object(value) || Symbol.iterator in Object(value),
+};
+
 /**
- * What an iterable, a Node `Readable` or a web `ReadableStream` brings, as records. It is read once,
- * by one subtask, as fast as the job works; it cannot be replayed (see `afterLoss`).
+ * Reads the values of an iterable, a Node.js `Readable` or a web `ReadableStream` as records. One
+ * subtask reads them, as fast as the pipeline processes them. They cannot be replayed; see
+ * `afterLoss`.
+ *
+ * @throws {StreamError} `invalid-option`
  */
 export function iterableSource<T>(
   iterable: AsyncIterable<T> | Iterable<T>,
   options?: StreamSourceOptions,
 ): Source<T> {
-  return streamSource(iterable, { push: (record) => [record], end: () => [] }, options);
+  validate.argument("iterable", iterable, ITERABLE);
+  const checked = validate.options("iterableSource", options, STREAM_SOURCE_RULES);
+  return streamSource(iterable, (records) => ({ records }), checked);
 }

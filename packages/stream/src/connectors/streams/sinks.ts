@@ -1,29 +1,42 @@
 import type { Writable } from "node:stream";
+import { describeValue, is, messageOf } from "@quorate/runtime/options";
 import type { Sink, SinkWriter } from "../../connector.ts";
-import { StreamError } from "../../stream-error.ts";
+import { StreamError, validate } from "../../stream-error.ts";
+import { encodeRecord, strictString, unlessStringOrBytes } from "../failures.ts";
 
 /**
- * Writes to a Node stream, and waits when it is full. At least once: what was written after the last
- * checkpoint is written again by a restart. The stream is not ended. What it fails with (`EPIPE`: nobody
- * reads any more) is the cause of an `unavailable`.
+ * Writes each record to a Node.js stream, respecting backpressure. Delivery is at least once: a
+ * restart repeats what was written after the last checkpoint. The sink does not end the stream. If
+ * the stream fails, for example with `EPIPE`, the sink fails with `unavailable`.
+ *
+ * @param encode Returns a string or bytes, or any value if the stream is in object mode.
+ * @throws {StreamError} `invalid-option`
  */
 export function writableSink<T>(writable: Writable, encode: (value: T) => unknown): Sink<T> {
-  return chunksSink(writable, (records) => records.map((record) => encode(record)));
+  validate.argument("encode", encode, is.function);
+  const toChunk = encode === String ? strictString : encode;
+  return chunksSink(writable, (records) => {
+    // Other implementations of `Writable` may not have this property.
+    const { writableObjectMode = true } = writable as Partial<Writable>;
+    const problemOf = writableObjectMode ? unlessMissing : unlessStringOrBytes;
+    return records.map((record) => encodeRecord(record, toChunk, problemOf));
+  });
 }
 
-/** Writes what becomes of each batch of records, at least one chunk. */
+/** Writes the chunks that `encode` returns for each batch. It must return at least one. */
 export function chunksSink<T>(
   writable: Writable,
   encode: (records: readonly T[]) => readonly unknown[],
 ): Sink<T> {
-  const failure: { error?: Error } = {};
-  // Kept: without a listener, a pipe that is closed ends the process.
-  writable.on("error", (error) => (failure.error = error));
+  validate.argument("writable", writable, is.object("a Writable", ["write", "on"]));
+  let failure: Error | undefined;
+  // The listener is never removed: without one, a closed pipe crashes the process.
+  writable.on("error", (error) => (failure = error));
   const write = (chunk: unknown, isLast: boolean): Promise<void> =>
     new Promise((resolve, reject) => {
-      if (failure.error) return reject(broken(failure.error));
-      const hasRoom = writable.write(chunk, (error) => (error ? reject(broken(error)) : resolve()));
-      if (hasRoom && !isLast) resolve();
+      if (failure) return reject(writeError(failure));
+      const done = (error?: Error | null): void => (error ? reject(writeError(error)) : resolve());
+      if (writable.write(chunk, done) && !isLast) resolve();
     });
   return atLeastOnce(async (records) => {
     const chunks = encode(records);
@@ -31,8 +44,13 @@ export function chunksSink<T>(
   });
 }
 
-/** The same for a web stream. */
+/**
+ * Same as `writableSink`, for a web stream. Records are written unchanged.
+ *
+ * @throws {StreamError} `invalid-option`
+ */
 export function webSink<T>(stream: WritableStream<T>): Sink<T> {
+  validate.argument("stream", stream, is.object("a WritableStream", ["getWriter"]));
   return atLeastOnce(async (records) => {
     const writer = stream.getWriter();
     try {
@@ -40,25 +58,29 @@ export function webSink<T>(stream: WritableStream<T>): Sink<T> {
       for (const record of records) {
         await writer.ready;
         written = writer.write(record);
-        written.catch(() => {}); // The next `ready`, or the last of them, tells.
+        written.catch(() => {}); // The next `ready`, or the last write, reports the error.
       }
       await written;
     } catch (error) {
-      throw broken(error);
+      throw writeError(error);
     } finally {
       writer.releaseLock();
     }
   });
 }
 
-function atLeastOnce<T>(write: (records: readonly T[]) => Promise<void>): Sink<T> {
+/** Creates a sink that writes immediately and has no transactions. */
+export function atLeastOnce<T>(write: (records: readonly T[]) => Promise<void>): Sink<T> {
   const writer: SinkWriter<T> = { write, prepare: () => undefined, commit: () => {} };
   return { recover: () => {}, open: () => writer };
 }
 
-function broken(error: unknown): StreamError {
-  const { message } = error as Error;
-  return new StreamError("unavailable", `the stream cannot be written to: ${message}`, {
-    cause: error,
-  });
+function unlessMissing(chunk: unknown): string | undefined {
+  if (chunk !== undefined && chunk !== null) return undefined;
+  return `encode must return a value, not ${describeValue(chunk)}`;
+}
+
+function writeError(cause: unknown): StreamError {
+  const message = `cannot write to the stream: ${messageOf(cause)}`;
+  return new StreamError("unavailable", message, { cause });
 }

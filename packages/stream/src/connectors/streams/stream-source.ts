@@ -1,63 +1,70 @@
+import { is, type OptionRules } from "@quorate/runtime/options";
 import type { Batch, Source, SourceContext } from "../../connector.ts";
 import { StreamError } from "../../stream-error.ts";
+import { foreignPosition } from "../failures.ts";
 import { ChunkQueue } from "./chunk-queue.ts";
-import { checkNumbers } from "../../check-numbers.ts";
 
-/** Turns what a stream brings into records; `end` is called once, for what is left. */
-export interface Decoder<C, T> {
-  push(chunk: C): readonly T[];
-  end(): readonly T[];
-}
-
+/** Options for `iterableSource` and `linesSource`. */
 export interface StreamSourceOptions {
-  /** Chunks that are held at most; at them, the stream is not read. @default 1024 */
+  /** Maximum number of chunks to read ahead. At the limit, reading pauses. @default 1024 */
   readonly maxChunks?: number;
   /**
-   * A stream cannot be read again. When a job starts again after its source gave more records than
-   * its checkpoint has: `fail` with `position-lost`, or `go-on` without them.
+   * A stream cannot be read twice, so a restart loses the records that were read after the last
+   * checkpoint. `"fail"` then fails with `position-lost`, and `"go-on"` continues without them.
    *
    * @default "fail"
    */
   readonly afterLoss?: "fail" | "go-on";
 }
 
+export const STREAM_SOURCE_RULES: OptionRules<StreamSourceOptions> = {
+  maxChunks: is.number({ min: 1, max: Infinity }),
+  afterLoss: is.oneOf("fail", "go-on"),
+};
+
+/** A batch without its position. */
+export type Decoded<T> = Pick<Batch<T>, "records" | "dropped">;
+
 /**
- * A stream as a source of one subtask. In one process it is read once, across restarts of the job;
- * its position is the number of records. What it brought after the last checkpoint is lost with the
- * process.
+ * Creates a source that subtask 0 reads from a stream. The stream is read once per process, across
+ * restarts of the pipeline, and the position is the number of records read. If the process dies,
+ * the records read after the last checkpoint are lost.
+ *
+ * @param merge Combines the chunks that have arrived into one batch.
  */
 export function streamSource<C, T>(
   chunks: AsyncIterable<C> | Iterable<C>,
-  decoder: Decoder<C, T>,
-  { maxChunks = 1_024, afterLoss = "fail" }: StreamSourceOptions = {},
+  merge: (chunks: readonly C[]) => Decoded<T>,
+  { maxChunks = 1_024, afterLoss = "fail" }: StreamSourceOptions,
 ): Source<T> {
-  checkNumbers({ maxChunks }, { from: 1 });
-  if (!(Symbol.asyncIterator in Object(chunks) || Symbol.iterator in Object(chunks))) {
-    const message = "a stream must be iterable: of a generator function, what a call returns";
-    throw new StreamError("invalid-option", message);
-  }
   const queue = new ChunkQueue<C>(maxChunks);
-  const state = { isRead: false, isEnded: false, count: 0 };
+  const state = { isStarted: false, isEnded: false, count: 0 };
 
-  async function* batches({ subtask, positions, signal }: SourceContext): AsyncGenerator<Batch<T>> {
+  async function* batches(context: SourceContext): AsyncGenerator<Batch<T>> {
+    const { id, subtask, positions, signal } = context;
     if (subtask !== 0) return;
-    const known = (positions.get("") as number | undefined) ?? state.count;
-    if (known < state.count && afterLoss === "fail") {
-      const text = `the stream gave ${state.count} records, the checkpoint has ${known} of them`;
-      throw new StreamError("position-lost", text);
+    // Without a checkpoint, a restart has lost everything that was read.
+    const checkpointed = positions.get("") ?? 0;
+    if (typeof checkpointed !== "number") throw foreignPosition("a stream source", id);
+    const lost = state.count - checkpointed;
+    const reason = `a restart lost ${lost} records of a stream that cannot be read again`;
+    if (lost > 0 && afterLoss === "fail") {
+      const advice = 'To continue without them, set afterLoss: "go-on"';
+      throw new StreamError("position-lost", `${reason}. ${advice}`);
     }
-    // A process that starts again goes on counting.
-    state.count = Math.max(state.count, known);
-    yield { records: [], position: state.count, isLast: state.isEnded };
-    if (!state.isRead) void queue.fill(chunks);
-    state.isRead = true;
-    while (!state.isEnded) {
+    // A new process continues the count of the checkpoint.
+    state.count = Math.max(state.count, checkpointed);
+    const dropped = lost > 0 ? { skipped: lost, reason } : undefined;
+    yield { records: [], position: state.count, isLast: state.isEnded, dropped };
+    if (!state.isStarted) void queue.fill(chunks);
+    state.isStarted = true;
+    while (!state.isEnded && !signal.aborted) {
       const taken = await queue.take(signal);
       if (!taken && signal.aborted) return;
       state.isEnded = taken === undefined;
-      const records = taken?.flatMap((chunk) => decoder.push(chunk)) ?? decoder.end();
-      state.count += records.length;
-      yield { records, position: state.count, isLast: state.isEnded };
+      const decoded = merge(taken ?? []);
+      state.count += decoded.records.length;
+      yield { ...decoded, position: state.count, isLast: state.isEnded };
     }
   }
   return { open: (context) => batches(context) };

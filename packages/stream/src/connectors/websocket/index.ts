@@ -1,5 +1,5 @@
 /**
- * WebSockets, as source and as sink, over `ws`.
+ * A source and a sink for WebSockets. They need the `ws` package.
  *
  * @packageDocumentation
  */

@@ -2,24 +2,24 @@ import type { Clock } from "@quorate/runtime";
 import type { WebSocket } from "ws";
 
 /**
- * Pings every `pingMs`; one that was not answered by the next ends the connection, also one that
- * does not open. A socket that is paused cannot hear, so it is not asked. Returns what stops it.
+ * Pings every `pingMs`, and terminates a socket that has not opened or has received nothing by the
+ * next ping. A paused socket cannot receive, so it is exempt. Returns a function that stops this.
  */
 export function keepAlive(socket: WebSocket, pingMs: number, clock: Clock): () => void {
-  let isHeard = false;
-  const heard = (): void => void (isHeard = true);
-  for (const event of ["open", "pong", "ping", "message"]) socket.on(event, heard);
-  const beat = (): void => {
-    if (socket.isPaused) isHeard = true;
-    else if (isHeard) {
-      isHeard = false;
+  let hasReceived = false;
+  const onReceived = (): void => void (hasReceived = true);
+  for (const event of ["open", "pong", "ping", "message"]) socket.on(event, onReceived);
+  const ping = (): void => {
+    if (socket.isPaused) hasReceived = true;
+    else if (hasReceived) {
+      hasReceived = false;
       if (socket.readyState === socket.OPEN) socket.ping();
     } else {
       socket.terminate();
       return;
     }
-    timer = clock.setTimer(pingMs, beat);
+    timer = clock.setTimer(pingMs, ping);
   };
-  let timer = clock.setTimer(pingMs, beat);
+  let timer = clock.setTimer(pingMs, ping);
   return () => timer.cancel();
 }

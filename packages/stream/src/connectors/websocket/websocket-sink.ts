@@ -1,74 +1,97 @@
+import { is, type OptionRules } from "@quorate/runtime/options";
 import type { WebSocket } from "ws";
+import { validate } from "../../stream-error.ts";
 import {
+  BROADCAST_RULES,
   type BroadcastDependencies,
   type BroadcastOptions,
   broadcastSink,
   type BroadcastSink,
 } from "../broadcast/broadcast-sink.ts";
 import type { Frame } from "../broadcast/replay-ring.ts";
+import { strictString } from "../failures.ts";
 
+/** Options for `webSocketSink`. */
 export interface WebSocketSinkOptions<T> extends BroadcastOptions {
-  /** A string becomes a text message. The id is what `after` may be later. @default JSON.stringify */
+  /**
+   * Returns a text message as a string, or a binary message as bytes. Include `id` in the message
+   * if clients should be able to resume after it.
+   *
+   * @default JSON.stringify
+   */
   readonly encode?: (record: T, id: string) => string | Uint8Array;
-  /** Bytes that a socket may hold before it is given no more. @default 64 KiB */
+  /** Number of bytes buffered in a socket at which sending to it pauses. @default 64 KiB */
   readonly socketBytes?: number;
 }
 
+const RULES: OptionRules<WebSocketSinkOptions<unknown>> = {
+  ...BROADCAST_RULES,
+  encode: is.function,
+  socketBytes: is.number({ min: 1, max: Infinity }),
+};
+
+/** A sink that sends to WebSocket clients. */
 export interface WebSocketSink<T> extends BroadcastSink<T> {
   /**
-   * Sends to a socket that was accepted (`server.on("connection", …)`): from now on, or after an id
-   * that your protocol carries. It is closed with 4410 if what follows that is kept no more, with 1013
-   * (try again later) before the job has started and when there are `maxClients`.
+   * Starts sending to an accepted socket: the messages after the ID `after`, or new messages if it
+   * is omitted. Closes the socket with 4410 if those messages are no longer retained, and with 1013
+   * (try again later) before the pipeline starts, after the sink stops, or at `maxClients`.
    */
   readonly handle: (socket: WebSocket, after?: string) => void;
 }
 
 /**
- * Messages to any number of clients of a `ws` server of yours, when their checkpoint is committed. A
- * client that is `replayBytes` behind is cut off; one that does not answer a ping, too.
+ * Sends records to the clients of your `ws` server when their checkpoint is committed. Disconnects
+ * a client that falls `replayBytes` behind or does not respond to a ping.
+ *
+ * @throws {StreamError} `invalid-option`
  */
 export function webSocketSink<T>(
   options: WebSocketSinkOptions<T> = {},
   dependencies: BroadcastDependencies = {},
 ): WebSocketSink<T> {
-  const { encode = (record: T): string => JSON.stringify(record), socketBytes = 2 ** 16 } = options;
-  const { broadcaster, sink } = broadcastSink<T>(encode, options, dependencies);
-  const handle = (socket: WebSocket, after?: string): void => {
+  const checked = validate.options("webSocketSink", options, RULES);
+  const { encode = (record: T): string => JSON.stringify(record), socketBytes = 2 ** 16 } = checked;
+  const toMessage = encode === String ? strictString : encode;
+  const { broadcaster, sink } = broadcastSink<T>(toMessage, checked, dependencies);
+  const handle = (socket: WebSocket, id?: string): void => {
+    // As a `connection` listener, this receives the request. `searchParams.get` may return null.
+    const after = typeof id === "string" ? id : undefined;
     socket.on("error", () => socket.terminate());
     const admitted = broadcaster.admits(after);
     if (admitted !== "yes") {
       socket.close(admitted === "late" ? LATE : TRY_AGAIN_LATER);
       return;
     }
-    let isHeard = true;
-    let isHeld = false;
+    let hasPong = true;
+    let isFull = false;
     const written = (): void => {
-      if (!isHeld || socket.bufferedAmount >= socketBytes) return;
-      isHeld = false;
-      client.hasRoom();
+      if (!isFull || socket.bufferedAmount >= socketBytes) return;
+      isFull = false;
+      client.drained();
     };
     const outlet = {
       write: ({ bytes, isText }: Frame) => {
         socket.send(bytes, { binary: !isText }, written);
-        isHeld = socket.bufferedAmount >= socketBytes;
-        return !isHeld;
+        isFull = socket.bufferedAmount >= socketBytes;
+        return !isFull;
       },
-      cutOff: () => socket.terminate(),
-      beat: () => {
-        if (!isHeard) return socket.terminate();
-        isHeard = false;
+      disconnect: () => socket.terminate(),
+      heartbeat: () => {
+        if (!hasPong) return socket.terminate();
+        hasPong = false;
         socket.ping();
       },
       end: () => socket.close(GOING_AWAY),
     };
     const client = broadcaster.add(outlet, after);
-    socket.on("pong", () => (isHeard = true));
+    socket.on("pong", () => (hasPong = true));
     socket.on("close", () => client.remove());
   };
   return Object.defineProperties({ ...sink, handle }, Object.getOwnPropertyDescriptors(sink));
 }
 
-/** RFC 6455, sections 7.4.1 and 7.4.2, and IANA's registry of codes. */
+/** Close codes; see RFC 6455, sections 7.4.1 and 7.4.2, and the IANA registry. */
 const GOING_AWAY = 1_001;
 const TRY_AGAIN_LATER = 1_013;
 const LATE = 4_410;

@@ -1,134 +1,180 @@
 import type { Duplex } from "node:stream";
 import { type Clock, systemClock } from "@quorate/runtime";
+import { is, type OptionRules, required, secret } from "@quorate/runtime/options";
 import { type ClientOptions, createWebSocketStream, WebSocket } from "ws";
 import type { Batch, Source, SourceContext } from "../../connector.ts";
-import { StreamError } from "../../stream-error.ts";
-import { decodeAll, type OnInvalid } from "../decoding.ts";
-import { reasonOf } from "../failures.ts";
+import { StreamError, validate } from "../../stream-error.ts";
+import { decodeAll, InvalidRecords, type OnInvalid } from "../decoding.ts";
+import { describeRecord, describeUrl, reasonOf } from "../failures.ts";
 import { available } from "../reconnect/available.ts";
-import { Reconnection, type ReconnectOptions } from "../reconnect/reconnection.ts";
+import {
+  POSITIVE_INT32,
+  RECONNECT_RULES,
+  Reconnection,
+  type ReconnectOptions,
+} from "../reconnect/reconnection.ts";
 import {
   checkNothingLost,
+  LOSS_RULES,
   type LossOptions,
   type ResumePosition,
+  startPosition,
 } from "../reconnect/resume-position.ts";
 import { keepAlive } from "./keep-alive.ts";
-import { checkNumbers, NODE_LIMITS } from "../../check-numbers.ts";
 
-/** Text messages are strings. */
+/** A text message as a string, or a binary message as a `Buffer`. */
 export type WebSocketMessage = string | Buffer;
 
+/** Options for `webSocketSource`. `P` is the type of a position. */
 export interface WebSocketSourceOptions<T, P = never> extends ReconnectOptions, LossOptions {
-  /** `ws:` or `wss:`; by the position that the server is to go on after, if it takes it there. */
+  /** A `ws:` or `wss:` URL, or a function that returns the URL to resume after a position. */
   readonly url: string | ((after: P | undefined) => string);
+  /** Subprotocols to request. */
   readonly protocols?: readonly string[];
-  /** Of `ws`: headers, certificates, an agent. */
+  /** Options for the `ws` client, such as headers, certificates or an agent. */
   readonly client?: Omit<ClientOptions, "maxPayload">;
+  /** Converts a message to a record. If it throws, the message is invalid. */
   readonly decode: (message: WebSocketMessage) => T;
-  /** @default the source fails with `invalid-record` */
+  /** Called with each invalid message, which is then skipped. By default, the source fails. */
   readonly onInvalid?: OnInvalid<WebSocketMessage>;
-  /** What to say first on each connection: to subscribe, after a position. */
+  /** Returns the first message to send on each connection, such as a request to subscribe. */
   readonly hello?: (after: P | undefined) => WebSocketMessage;
   /**
-   * What a record carries that the server can be asked to go on after, a plain value. Without it, each
-   * connection after the first is `position-lost` (see `afterLoss`).
+   * Returns a record's position: a plain value after which the server can resume. Without this
+   * option, reconnecting after any message fails with `position-lost`; see `afterLoss`.
    */
   readonly positionOf?: (record: T) => P | undefined;
-  /** The position of a run that starts from nothing. @default wherever the server begins */
+  /** The position to resume after when there is no checkpoint. By default, the server chooses. */
   readonly from?: P;
-  /** Bytes of a message, beyond which it is an `invalid-record`: it is never held. @default 1 MiB */
+  /**
+   * Maximum size of a message, in bytes. A larger message is not buffered. It closes the connection
+   * and fails the source with `invalid-record`, even if `onInvalid` is set.
+   *
+   * @default 1 MiB
+   */
   readonly maxPayload?: number;
   /**
-   * Messages that are held, besides those of one read of the socket (64 KiB); at them, it is paused.
+   * Number of buffered messages at which the socket is paused. The messages of one socket read
+   * (64 KiB) can exceed it.
    *
    * @default 1024
    */
   readonly maxMessages?: number;
   /**
-   * Milliseconds between two pings; without an answer to one until the next, it connects again.
+   * Interval between pings, in ms. If nothing arrives before the next ping, the source reconnects.
    *
    * @default 30000
    */
   readonly pingMs?: number;
 }
 
+const RULES: OptionRules<WebSocketSourceOptions<unknown>> = {
+  ...RECONNECT_RULES,
+  ...LOSS_RULES,
+  url: required(secret(is.either(is.string, is.function, is.object("a URL", ["toJSON"])))),
+  protocols: secret(is.arrayOf(is.string)),
+  client: secret(is.object()),
+  decode: required(is.function),
+  onInvalid: is.function,
+  hello: is.function,
+  positionOf: is.function,
+  from: is.anything,
+  maxPayload: POSITIVE_INT32,
+  maxMessages: POSITIVE_INT32,
+  pingMs: POSITIVE_INT32,
+};
+
 /**
- * Messages of a WebSocket (RFC 6455), read by one subtask. The protocol has no positions: what a
- * connection that breaks had on its way is lost, unless messages carry one of their own (`positionOf`)
- * and the server goes on after it. Then, and only then, each is read exactly once. A server ends the
- * source by closing with 1000.
+ * Reads the messages of a WebSocket (RFC 6455) in one subtask. The protocol has no positions, so
+ * messages in flight are lost when a connection breaks. Each message is read exactly once only if
+ * it carries its own position (`positionOf`) and the server can resume after it. The server ends
+ * the source by closing the connection with code 1000.
+ *
+ * @throws {StreamError} `invalid-option`
  */
 export function webSocketSource<T, P = never>(
   options: WebSocketSourceOptions<T, P>,
   { clock = systemClock }: { readonly clock?: Clock } = {},
 ): Source<T> {
-  const { url, protocols = [], client, decode, onInvalid, hello, positionOf, from } = options;
-  const { maxPayload = 2 ** 20, maxMessages = 1_024, pingMs = 30_000 } = options;
-  checkNumbers({ maxPayload, maxMessages, pingMs }, NODE_LIMITS);
-  let hasGiven = false;
+  const checked = validate.options("webSocketSource", options, RULES);
+  const { url, protocols = [], client, decode, hello, positionOf, from } = checked;
+  const { maxPayload = 2 ** 20, maxMessages = 1_024, pingMs = 30_000 } = checked;
+  let hasRead = false;
 
-  async function* batches({ subtask, positions, signal }: SourceContext): AsyncGenerator<Batch<T>> {
+  async function* batches(context: SourceContext): AsyncGenerator<Batch<T>> {
+    const { subtask, signal } = context;
     if (subtask !== 0) return;
-    const start = { after: from, unmarked: 0 };
-    let position = (positions.get("") ?? start) as ResumePosition<P>;
-    const urlNow = (): string => (typeof url === "function" ? url(position.after) : url);
-    const reconnection = new Reconnection(options, clock, signal);
-    checkNothingLost(urlNow(), position, hasGiven, options);
+    let position = startPosition("webSocketSource", context, from);
+    const currentUrl = (): string => urlAt(url, position.after);
+    const name = (): string => describeUrl(currentUrl());
+    const reconnection = new Reconnection(checked, clock, signal);
+    const invalid = new InvalidRecords(checked.onInvalid);
+    checkNothingLost(name(), position, hasRead, checked);
     yield { records: [], position };
     while (!signal.aborted) {
       let failure: unknown;
       const greeting = hello?.(position.after);
-      const socket = socketTo(urlNow(), [...protocols], { ...client, maxPayload });
-      // One that is given up before it is open says so, perhaps when nobody reads it any more.
+      if (greeting !== undefined) validate.argument("the result of hello", greeting, MESSAGE);
+      const socket = openSocket(currentUrl(), [...protocols], { ...client, maxPayload });
+      // A socket that is terminated before it opens emits an error, possibly after the last read.
       socket.on("error", () => {});
       const abort = (): void => socket.terminate();
       signal.addEventListener("abort", abort);
       const closed = new Promise<number>((resolve) => socket.once("close", resolve));
-      const stop = keepAlive(socket, pingMs, clock);
+      const stopPings = keepAlive(socket, pingMs, clock);
       socket.once("open", () => {
         reconnection.connected();
         if (greeting !== undefined) socket.send(greeting);
       });
       try {
         for await (const messages of available<WebSocketMessage>(messagesOf(socket, maxMessages))) {
-          reconnection.succeeded();
-          hasGiven = true;
-          const records = decodeAll(messages, decode, () => urlNow(), onInvalid);
+          reconnection.received();
+          hasRead = true;
+          const records = decodeAll(messages, decode, name, invalid.onInvalid);
           position = positionAfter(position, records, positionOf);
-          yield { records, position };
+          yield { records, position, dropped: invalid.take() };
         }
-        if ((await closed) === NORMAL) return yield { records: [], position, isLast: true };
+        if ((await closed) === NORMAL_CLOSURE) return yield { records: [], position, isLast: true };
       } catch (error) {
         if (signal.aborted) return;
-        failure = typed(error, urlNow(), maxPayload);
+        failure = translateError(error, name(), maxPayload);
         if (failure instanceof StreamError) throw failure;
       } finally {
-        stop();
+        stopPings();
         signal.removeEventListener("abort", abort);
         socket.terminate();
       }
-      await reconnection.wait(urlNow(), failure);
-      if (!signal.aborted) checkNothingLost(urlNow(), position, hasGiven, options);
+      await reconnection.wait(name(), failure);
+      if (!signal.aborted) checkNothingLost(name(), position, hasRead, checked);
     }
   }
   return { open: (context) => batches(context) };
 }
 
-/** RFC 6455, section 7.4.1: what the connection was there for is done. */
-const NORMAL = 1_000;
+/** The close code of a connection that has fulfilled its purpose (RFC 6455, section 7.4.1). */
+const NORMAL_CLOSURE = 1_000;
+
+const MESSAGE = secret(is.either(is.string, is.bytes, is.number()));
+
+/** JavaScript callers also pass `URL` objects, as `ws` accepts them. */
+function urlAt<P>(url: string | URL | ((after: P) => string | URL), after: P): string {
+  return String(typeof url === "function" ? url(after) : url);
+}
 
 /** @throws {StreamError} `invalid-option` */
-function socketTo(url: string, protocols: string[], options: ClientOptions): WebSocket {
+function openSocket(url: string, protocols: string[], options: ClientOptions): WebSocket {
+  if (!/^(wss?|https?|ws\+unix):/i.test(url) || !URL.canParse(url)) {
+    const message = `url must be a ws:// or wss:// URL, not ${describeUrl(url)}`;
+    throw new StreamError("invalid-option", message);
+  }
   try {
     return new WebSocket(url, protocols, options);
   } catch (cause) {
-    const text = `url must be one of ws:// or wss://, not ${url}`;
-    const isOne = /^(wss?|https?|ws\+unix):/i.test(url);
-    throw new StreamError("invalid-option", isOne ? reasonOf(cause) : text, { cause });
+    throw new StreamError("invalid-option", reasonOf(cause), { cause });
   }
 }
 
-/** It pauses the socket by itself when it holds so many. */
+/** Returns a stream of messages that pauses the socket when it holds `maxMessages`. */
 function messagesOf(socket: WebSocket, maxMessages: number): Duplex {
   return createWebSocketStream(socket, {
     readableObjectMode: true,
@@ -141,15 +187,21 @@ function positionAfter<T, P>(
   records: readonly T[],
   positionOf: ((record: T) => P | undefined) | undefined,
 ): ResumePosition<P> {
-  const last = records.findLastIndex((record) => positionOf?.(record) !== undefined);
-  if (last >= 0) {
-    return { after: positionOf?.(records[last] as T), unmarked: records.length - 1 - last };
+  if (!positionOf) return { after, unmarked: unmarked + records.length };
+  for (let at = records.length - 1; at >= 0; at--) {
+    try {
+      const position = positionOf(records[at] as T);
+      if (position !== undefined) return { after: position, unmarked: records.length - 1 - at };
+    } catch (cause) {
+      const message = `positionOf threw for ${describeRecord(records[at])}: ${reasonOf(cause)}`;
+      throw new StreamError("invalid-record", message, { cause });
+    }
   }
   return { after, unmarked: unmarked + records.length };
 }
 
-function typed(error: unknown, url: string, maxPayload: number): unknown {
+function translateError(error: unknown, url: string, maxPayload: number): unknown {
   if ((error as NodeJS.ErrnoException).code !== "WS_ERR_UNSUPPORTED_MESSAGE_LENGTH") return error;
-  const text = `${url}: a message is over maxPayload (${maxPayload} bytes)`;
+  const text = `${url}: a message exceeds maxPayload (${maxPayload} bytes)`;
   return new StreamError("invalid-record", text, { cause: error });
 }

@@ -1,15 +1,19 @@
 import { FileSystemError, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
-import { filesSink, type FilesSinkOptions } from "../../../src/connectors/files/index.ts";
+import {
+  csvRecord,
+  filesSink,
+  type FilesSinkOptions,
+} from "../../../src/connectors/files/index.ts";
 import type { Sink } from "../../../src/index.ts";
 
 const context = { id: "out", subtask: 0, subtasks: 1 };
 const options: FilesSinkOptions<string> = { folder: "/out", encode: (value) => value };
 const RECORDS = Array.from({ length: 12 }, (_, at) => `record ${at}`);
 
-/** What a reader of the folder sees: all files but hidden ones. */
-async function shown(disk: MemoryFileSystem): Promise<Map<string, string>> {
+/** Returns the contents of the committed files, by name. */
+async function visibleFiles(disk: MemoryFileSystem): Promise<Map<string, string>> {
   const files = new Map<string, string>();
   for (const name of await disk.list("/out")) {
     if (name.startsWith(".")) continue;
@@ -21,34 +25,38 @@ async function shown(disk: MemoryFileSystem): Promise<Map<string, string>> {
   return files;
 }
 
-async function linesShown(disk: MemoryFileSystem): Promise<readonly string[]> {
-  const files = await shown(disk);
+async function visibleLines(disk: MemoryFileSystem): Promise<readonly string[]> {
+  const files = await visibleFiles(disk);
   return [...files.values()].flatMap((text) => text.split("\n").filter((line) => line !== ""));
 }
 
-interface Kept {
+interface Checkpoint {
   readonly checkpointId: number;
   readonly position: number;
   readonly transactions: readonly unknown[];
 }
 
-/** Two records a write, two writes a checkpoint; from the checkpoint that is kept to the end. */
-async function run(sink: Sink<string>, kept: Kept, keep: (kept: Kept) => void): Promise<void> {
-  await sink.recover(context, kept.transactions);
+/** Writes the records after a checkpoint, with two per write and two writes per checkpoint. */
+async function run(
+  sink: Sink<string>,
+  stored: Checkpoint,
+  store: (next: Checkpoint) => void,
+): Promise<void> {
+  await sink.recover(context, stored.transactions);
   const writer = await sink.open(context);
-  for (let { position, checkpointId } = kept; position < RECORDS.length; position += 4) {
+  for (let { position, checkpointId } = stored; position < RECORDS.length; position += 4) {
     await writer.write(RECORDS.slice(position, position + 2));
     await writer.write(RECORDS.slice(position + 2, position + 4));
     checkpointId++;
     const transaction = await writer.prepare(checkpointId);
-    // In plain data, as a checkpoint is kept.
+    // A checkpoint stores only plain data.
     const transactions = [JSON.parse(JSON.stringify(transaction))];
-    keep({ checkpointId, position: position + 4, transactions });
+    store({ checkpointId, position: position + 4, transactions });
     await writer.commit(transaction);
   }
-  // A checkpoint of nothing forgets the transaction before: that must be on the disk by then.
+  // An empty checkpoint no longer lists the previous transaction, so that must be durable.
   expect(await writer.prepare(Infinity)).toBeUndefined();
-  keep({ checkpointId: Infinity, position: RECORDS.length, transactions: [] });
+  store({ checkpointId: Infinity, position: RECORDS.length, transactions: [] });
   await writer.close?.();
 }
 
@@ -61,15 +69,15 @@ describe("filesSink", () => {
     await writer.write(["a", "b"]);
     const first = await writer.prepare(1);
     await writer.write(["c"]);
-    expect(await shown(disk)).toEqual(new Map());
+    expect(await visibleFiles(disk)).toEqual(new Map());
     await writer.commit(first);
-    expect([...(await shown(disk)).values()]).toEqual(["a\nb\n"]);
+    expect([...(await visibleFiles(disk)).values()]).toEqual(["a\nb\n"]);
     await writer.commit(first);
-    expect([...(await shown(disk)).values()]).toEqual(["a\nb\n"]);
+    expect([...(await visibleFiles(disk)).values()]).toEqual(["a\nb\n"]);
     expect(await (await sink.open(context)).prepare(2)).toBeUndefined();
   });
 
-  it("rollAfterMs: records go to a new file once the last one is as old", async () => {
+  it("starts a new file once the current one is rollAfterMs old", async () => {
     const disk = new MemoryFileSystem();
     const clock = new VirtualClock();
     const sink = filesSink({ ...options, rollAfterMs: 1_000 }, { fileSystem: disk, clock });
@@ -80,10 +88,10 @@ describe("filesSink", () => {
       await clock.advance(500);
     }
     await writer.commit(await writer.prepare(1));
-    expect([...(await shown(disk)).values()]).toEqual(["a\nb\n", "c\nd\n"]);
+    expect([...(await visibleFiles(disk)).values()]).toEqual(["a\nb\n", "c\nd\n"]);
   });
 
-  it("power fails at any operation: each record is shown exactly once in the end", async () => {
+  it("commits each record exactly once after a power loss at any operation", async () => {
     for (const isTorn of [false, true]) {
       let failed = true;
       for (let operation = 1; failed; operation++) {
@@ -95,29 +103,29 @@ describe("filesSink", () => {
           failed = true;
           throw new FileSystemError("io-error", path, "the power failed");
         };
-        let kept: Kept = { checkpointId: 0, position: 0, transactions: [] };
+        let stored: Checkpoint = { checkpointId: 0, position: 0, transactions: [] };
         const random = seededRandom(`${operation}`);
-        // Another one at each restart: runs have names of their own.
+        // Each restart creates a new sink with a new run ID.
         const sink = (): Sink<string> =>
           filesSink({ ...options, rollBytes: 20 }, { fileSystem: disk, random });
-        const keep = (now: Kept): void => void (kept = now);
-        await run(sink(), kept, keep).catch((error: unknown) => {
+        const store = (next: Checkpoint): void => void (stored = next);
+        await run(sink(), stored, store).catch((error: unknown) => {
           if (!failed) throw error;
         });
         disk.onOperation = () => {};
         if (failed) {
           disk.crash(isTorn ? random : undefined);
-          await run(sink(), kept, keep);
+          await run(sink(), stored, store);
         }
         disk.crash();
-        expect((await linesShown(disk)).toSorted()).toEqual(RECORDS.toSorted());
+        expect((await visibleLines(disk)).toSorted()).toEqual(RECORDS.toSorted());
         const names = await disk.list("/out");
         expect(names.filter((name) => name.startsWith("."))).toEqual([]);
       }
     }
   });
 
-  it("rolls by size and by bucket, and closes the bucket that waited longest at the bound", async () => {
+  it("rolls by size and by bucket, and closes the least recently written file at maxOpenFiles", async () => {
     const disk = new MemoryFileSystem();
     const bucketOf = (value: string): string => value[0] as string;
     const limits = { bucketOf, rollBytes: 8, maxOpenFiles: 2, suffix: ".txt" };
@@ -126,22 +134,18 @@ describe("filesSink", () => {
     const writer = await sink.open(context);
     for (const record of ["a1", "b1", "a2", "c1", "b2", "a3", "a4"]) await writer.write([record]);
     await writer.commit(await writer.prepare(1));
-    const files = await shown(disk);
+    const files = await visibleFiles(disk);
     const byBucket = [...files].map(([name, text]) => [name[0], name.endsWith(".txt"), text]);
     expect(byBucket.toSorted((a, b) => (String(a) < String(b) ? -1 : 1))).toEqual([
-      ...[
-        ["a", true, "a1\na2\n"],
-        ["a", true, "a3\na4\n"],
-      ],
-      ...[
-        ["b", true, "b1\n"],
-        ["b", true, "b2\n"],
-        ["c", true, "c1\n"],
-      ],
+      ["a", true, "a1\na2\n"],
+      ["a", true, "a3\na4\n"],
+      ["b", true, "b1\n"],
+      ["b", true, "b2\n"],
+      ["c", true, "c1\n"],
     ]);
   });
 
-  it("two sinks and two runs share a folder", async () => {
+  it("two sinks can share a directory", async () => {
     const disk = new MemoryFileSystem();
     const sink = filesSink(options, { fileSystem: disk });
     await sink.recover(context, []);
@@ -154,10 +158,10 @@ describe("filesSink", () => {
     await writer.write(["of the other"]);
     await writer.commit(await writer.prepare(1));
     await sink.recover(context, [prepared]);
-    expect((await linesShown(disk)).toSorted()).toEqual(["of one", "of the other"]);
+    expect((await visibleLines(disk)).toSorted()).toEqual(["of one", "of the other"]);
   });
 
-  it("what a checkpoint promised and is not there any more is lost by name", async () => {
+  it("a missing prepared file fails recovery with transaction-lost and its name", async () => {
     const disk = new MemoryFileSystem();
     const sink = filesSink(options, { fileSystem: disk });
     await sink.recover(context, []);
@@ -167,11 +171,28 @@ describe("filesSink", () => {
     const [hidden] = await disk.list("/out");
     await disk.remove(`/out/${hidden}`);
     await expect(sink.recover(context, [prepared])).rejects.toMatchObject({
-      ...{ code: "transaction-lost", message: expect.stringContaining(hidden as string) },
+      code: "transaction-lost",
+      message: expect.stringContaining(hidden as string),
     });
   });
 
-  it("a bucket that is no name of a file is refused", async () => {
+  it("starts every file with the byte-order mark and the header", async () => {
+    const disk = new MemoryFileSystem();
+    const encode = (row: readonly string[]): string => csvRecord(row, ",");
+    const csv = { folder: "/out", encode, header: "city,n", byteOrderMark: true, rollBytes: 1 };
+    const sink = filesSink(csv, { fileSystem: disk });
+    await sink.recover(context, []);
+    const writer = await sink.open(context);
+    await writer.write([["北京", "1"]]);
+    await writer.write([["a,b", "2"]]);
+    await writer.commit(await writer.prepare(1));
+    expect([...(await visibleFiles(disk)).values()]).toEqual([
+      "\ufeffcity,n\n北京,1\n",
+      '\ufeffcity,n\n"a,b",2\n',
+    ]);
+  });
+
+  it("rejects a bucket that is not a file name", async () => {
     const disk = new MemoryFileSystem();
     const sink = filesSink({ ...options, bucketOf: () => "../up" }, { fileSystem: disk });
     await sink.recover(context, []);

@@ -1,134 +1,87 @@
-import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { FileSystemError } from "@quorate/runtime";
-import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
+import { VirtualClock } from "@quorate/runtime/testing";
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import {
   csvRows,
   filesSink,
-  type FilesSourceOptions,
   filesSource,
   jsonLines,
   textLines,
 } from "../../../src/connectors/files/index.ts";
-import { type Batch, createPipeline, runPipeline, type Source } from "../../../src/index.ts";
-
-const context = { id: "in", subtask: 0, subtasks: 1 };
-const lines = { folder: "/in", format: textLines() };
-
-/** A folder `/in` of these files. */
-async function folderOf(files: Readonly<Record<string, string>>): Promise<MemoryFileSystem> {
-  const disk = new MemoryFileSystem();
-  await disk.makeDirectory("/in");
-  for (const [name, content] of Object.entries(files)) await append(disk, name, content);
-  return disk;
-}
-
-async function append(
-  disk: MemoryFileSystem,
-  name: string,
-  content: string | Uint8Array,
-): Promise<void> {
-  const names = await disk.list("/in");
-  const create = names.includes(name) ? "existing" : "new";
-  const file = await disk.open(`/in/${name}`, { create });
-  await file.write(Buffer.from(content as string), await file.size());
-  await file.close();
-}
-
-async function opened<T>(
-  source: Source<T>,
-  positions: ReadonlyMap<string, unknown> = new Map(),
-  signal: AbortSignal = new AbortController().signal,
-): Promise<AsyncIterator<Batch<T>>> {
-  const reader = await source.open({ ...context, positions, signal });
-  return (reader as AsyncIterable<Batch<T>>)[Symbol.asyncIterator]();
-}
-
-async function batchesOf<T>(
-  source: Source<T>,
-  positions?: ReadonlyMap<string, unknown>,
-): Promise<readonly Batch<T>[]> {
-  const iterator = await opened(source, positions);
-  const batches: Batch<T>[] = [];
-  for (let next = await iterator.next(); !next.done; next = await iterator.next()) {
-    batches.push(next.value);
-  }
-  return batches;
-}
-
-async function recordsOf<T>(
-  disk: MemoryFileSystem,
-  options: FilesSourceOptions<T>,
-  positions?: ReadonlyMap<string, unknown>,
-): Promise<readonly T[]> {
-  const batches = await batchesOf(filesSource(options, { fileSystem: disk }), positions);
-  return batches.flatMap(({ records }) => records);
-}
+import {
+  type Batch,
+  createPipeline,
+  memoryCheckpoints,
+  MemorySink,
+  runPipeline,
+  type Source,
+} from "../../../src/index.ts";
+import {
+  append,
+  batchesOf,
+  diskWith,
+  Follower,
+  lines,
+  opened,
+  positionsOf,
+  recordsOf,
+} from "./reading.ts";
 
 describe("filesSource", () => {
-  it("announces all files, reads them in turns, and ends each with its last batch", async () => {
-    const disk = await folderOf({ a: "1\n2\n3\n", b: "4\n", ".hidden": "no\n" });
+  it("announces all files, reads them round-robin, and ends each with its last batch", async () => {
+    const disk = await diskWith({ a: "1\n2\n3\n", b: "4\n", ".hidden": "no\n" });
     const source = filesSource({ ...lines, readBytes: 4 }, { fileSystem: disk });
     const batches = await batchesOf(source);
     const seen = batches.map(({ split, records, isLast }) => [split, records, isLast ?? false]);
     expect(seen).toEqual([
-      ...[
-        ["a", [], false],
-        ["b", [], false],
-      ],
-      ...[
-        ["a", ["1", "2"], false],
-        ["b", ["4"], false],
-      ],
-      ...[
-        ["a", ["3"], false],
-        ["b", [], true],
-        ["a", [], true],
-      ],
+      ["a", [], false],
+      ["b", [], false],
+      ["a", ["1", "2"], false],
+      ["b", ["4"], false],
+      ["a", ["3"], false],
+      ["b", [], true],
+      ["a", [], true],
     ]);
   });
 
-  it(
-    "from any batch's position on, exactly the records after it follow, however reads cut the file",
-    { tags: "long" },
-    async () => {
-      const line = fc
-        .string({ unit: "grapheme", maxLength: 8 })
-        .filter((text) => !/[\r\n]/.test(text));
-      const content = fc.record({
-        all: fc.array(fc.tuple(line, fc.constantFrom("\n", "\r\n")), {
-          minLength: 1,
-          maxLength: 12,
-        }),
-        hasEnd: fc.boolean(),
-        readBytes: fc.integer({ min: 1, max: 20 }),
-      });
-      await fc.assert(
-        fc.asyncProperty(content, async ({ all, hasEnd, readBytes }) => {
-          const text = all.map(([one, end]) => one + end).join("") + (hasEnd ? "" : "last é");
-          const expected = [...all.map(([one]) => one), ...(hasEnd ? [] : ["last é"])];
-          const disk = await folderOf({ a: text });
-          const options = { ...lines, readBytes };
-          const batches = await batchesOf(filesSource(options, { fileSystem: disk }));
-          expect(batches.flatMap(({ records }) => records)).toEqual(expected);
-          let before = 0;
-          for (const { records, position } of batches) {
-            before += records.length;
-            const after = await recordsOf(disk, options, new Map([["a", position]]));
-            expect(after).toEqual(expected.slice(before));
-          }
-        }),
-        { numRuns: 40 },
-      );
-    },
-  );
+  it("resumes exactly after any batch, whatever the read size", { tags: "long" }, async () => {
+    const line = fc
+      .string({ unit: "grapheme", maxLength: 8 })
+      .filter((text) => !/[\r\n]/.test(text));
+    const content = fc.record({
+      all: fc.array(fc.tuple(line, fc.constantFrom("\n", "\r\n")), {
+        minLength: 1,
+        maxLength: 12,
+      }),
+      hasEnd: fc.boolean(),
+      readBytes: fc.integer({ min: 1, max: 20 }),
+    });
+    await fc.assert(
+      fc.asyncProperty(content, async ({ all, hasEnd, readBytes }) => {
+        const text = all.map(([one, end]) => one + end).join("") + (hasEnd ? "" : "last é");
+        const expected = [...all.map(([one]) => one), ...(hasEnd ? [] : ["last é"])];
+        const disk = await diskWith({ a: text });
+        const options = { ...lines, readBytes };
+        const batches = await batchesOf(filesSource(options, { fileSystem: disk }));
+        expect(batches.flatMap(({ records }) => records)).toEqual(expected);
+        let before = 0;
+        for (const { records, position } of batches) {
+          before += records.length;
+          const after = await recordsOf(disk, options, new Map([["a", position]]));
+          expect(after).toEqual(expected.slice(before));
+        }
+      }),
+      { numRuns: 40 },
+    );
+  });
 
   it("follows files that grow, reads a line once it is complete, and finds new files", async () => {
-    const disk = await folderOf({ a: "1\nhal" });
+    const disk = await diskWith({ a: "1\nhal" });
     const clock = new VirtualClock();
     const stop = new AbortController();
     const source = filesSource({ ...lines, follow: true }, { fileSystem: disk, clock });
@@ -139,30 +92,37 @@ describe("filesSource", () => {
     await append(disk, "a", "f\n");
     await append(disk, "b", "new\n");
     await clock.advance(1_000);
-    expect([await waiting, await next(), await next()]).toEqual([[], ["half"], ["new"]]);
+    const read = [...(await waiting)];
+    while (read.length < 2) {
+      const more = next();
+      await clock.advance(1_000);
+      read.push(...(await more));
+    }
+    expect(read.toSorted()).toEqual(["half", "new"]);
     const done = iterator.next();
     stop.abort();
     await clock.advance(1_000);
     expect((await consumed(iterator, done)).done).toBe(true);
   });
 
-  it("a file that was truncated is an error that names it", async () => {
-    const disk = await folderOf({ a: "one\ntwo\n" });
+  it("fails with the name of a file that was truncated", async () => {
+    const disk = await diskWith({ a: "one\ntwo\n" });
     const positions = new Map([
       ["a", (await batchesOf(filesSource(lines, { fileSystem: disk }))).at(-1)?.position],
     ]);
     disk.file("/in/a").truncate(4);
     await expect(recordsOf(disk, lines, positions)).rejects.toMatchObject({
-      ...{ code: "position-lost", message: expect.stringContaining("/in/a") },
+      code: "position-lost",
+      message: expect.stringContaining("/in/a"),
     });
   });
 
   it.each([
     ["renamed", (text: string) => text],
-    ["renamed and packed", (text: string) => gzipSync(text)],
-  ])("a log that was %s is read on, and the new one from its start", async (_, pack) => {
+    ["renamed and compressed", (text: string) => gzipSync(text)],
+  ])("resumes a log that was %s, and reads the new log from its start", async (_, pack) => {
     const log = Array.from({ length: 200 }, (__, at) => `record ${at}\n`).join("");
-    const disk = await folderOf({ "app.log": log.slice(0, 1_000) });
+    const disk = await diskWith({ "app.log": log.slice(0, 1_000) });
     const batches = await batchesOf(
       filesSource({ ...lines, lastLine: "wait" }, { fileSystem: disk }),
     );
@@ -178,8 +138,8 @@ describe("filesSource", () => {
     expect(rest.filter((one) => one === "record of today")).toHaveLength(1);
   });
 
-  it("only one log is wanted: what it had when it was renamed is read, and no other file", async () => {
-    const disk = await folderOf({ "app.log": "one\n", "app.log.1": "old\n", "db.log": "no\n" });
+  it("reads the rest of a rotated log whose new name does not match, and no other file", async () => {
+    const disk = await diskWith({ "app.log": "one\n", "app.log.1": "old\n", "db.log": "no\n" });
     const options = { ...lines, matches: (name: string) => name === "app.log" };
     const batches = await batchesOf(filesSource(options, { fileSystem: disk }));
     expect(batches.flatMap(({ records }) => records)).toEqual(["one"]);
@@ -192,7 +152,7 @@ describe("filesSource", () => {
   });
 
   it("a log that is rotated while it is followed loses and repeats nothing", async () => {
-    const disk = await folderOf({ "app.log": "one\n" });
+    const disk = await diskWith({ "app.log": "one\n" });
     const clock = new VirtualClock();
     const source = filesSource({ ...lines, follow: true }, { fileSystem: disk, clock });
     const iterator = await opened(source);
@@ -214,8 +174,8 @@ describe("filesSource", () => {
     expect(read).toEqual(["one", "two, before", "three, of a new file", "four"]);
   });
 
-  it("a last line without its end is read, and once more as a whole when it was not complete", async () => {
-    const disk = await folderOf({ a: "login ann\nlogin bo" });
+  it("reads an unterminated last line, and reads it again in full if it grows", async () => {
+    const disk = await diskWith({ a: "login ann\nlogin bo" });
     const batches = await batchesOf(filesSource(lines, { fileSystem: disk }));
     expect(batches.flatMap(({ records }) => records)).toEqual(["login ann", "login bo"]);
     const positions = new Map([["a", batches.at(-1)?.position]]);
@@ -226,7 +186,7 @@ describe("filesSource", () => {
 
   it("follows a file that is larger than a read", async () => {
     const numbers = Array.from({ length: 100 }, (_, at) => `${at}`);
-    const disk = await folderOf({ a: `${numbers.join("\n")}\n` });
+    const disk = await diskWith({ a: `${numbers.join("\n")}\n` });
     const iterator = await opened(
       filesSource({ ...lines, follow: true, readBytes: 10 }, { fileSystem: disk }),
     );
@@ -235,8 +195,8 @@ describe("filesSource", () => {
     expect(read).toEqual(numbers);
   });
 
-  it("a followed file that does not grow holds nothing back, until it grows", async () => {
-    const disk = await folderOf({ monday: "1\n", tuesday: "2\n" });
+  it("a followed file stops holding the watermark back until it grows again", async () => {
+    const disk = await diskWith({ monday: "1\n", tuesday: "2\n" });
     const clock = new VirtualClock();
     const source = filesSource({ ...lines, follow: true }, { fileSystem: disk, clock });
     const iterator = await opened(source);
@@ -263,8 +223,8 @@ describe("filesSource", () => {
     expect(batches.at(-1)).toMatchObject({ split: "tuesday", isLast: false });
   });
 
-  it("follows packed files, each once it is written", async () => {
-    const disk = await folderOf({});
+  it("reads a followed compressed file once it is complete", async () => {
+    const disk = await diskWith({});
     const packed = gzipSync("one\ntwo\n");
     await append(disk, "a.gz", packed.subarray(0, 15));
     const clock = new VirtualClock();
@@ -288,9 +248,9 @@ describe("filesSource", () => {
     expect(read).toEqual(["one", "two", "three"]);
   });
 
-  it("UTF-16 that grows in its last line gives no half record", async () => {
+  it("reads a grown last line of a UTF-16 file again in full", async () => {
     const utf16 = (text: string): Buffer => Buffer.from(text, "utf16le");
-    const disk = await folderOf({});
+    const disk = await diskWith({});
     await append(disk, "a", utf16("\ufefflogin ann\nlogin bo"));
     const batches = await batchesOf(filesSource(lines, { fileSystem: disk }));
     const positions = new Map([["a", batches.at(-1)?.position]]);
@@ -299,8 +259,8 @@ describe("filesSource", () => {
     expect(await recordsOf(disk, lines, positions)).toEqual(["login bob", "login cy"]);
   });
 
-  it("reads a single file, in any encoding, with any ends of lines", async () => {
-    const disk = await folderOf({ "other.csv": "no,CSV\nof ours\n" });
+  it("reads a single file with a byte-order mark and CR line ends", async () => {
+    const disk = await diskWith({ "other.csv": "no,CSV\nof ours\n" });
     await append(disk, "mac.csv", "\ufeffcity;n\rZ\u00fcrich;1,5\r");
     const list = disk.list.bind(disk);
     disk.list = async (path) => {
@@ -313,8 +273,8 @@ describe("filesSource", () => {
     expect(rows).toEqual([{ city: "Z\u00fcrich", N: 1.5 }]);
   });
 
-  it("a file that is gone is no loss if it had been read to its end", async () => {
-    const disk = await folderOf({ a: "one\n", b: "two\n" });
+  it("a removed file is position-lost only if it was not read to its end", async () => {
+    const disk = await diskWith({ a: "one\n", b: "two\n" });
     const batches = await batchesOf(filesSource(lines, { fileSystem: disk }));
     const ends = new Map(batches.map(({ split, position }) => [split as string, position]));
     await disk.remove("/in/a");
@@ -324,7 +284,7 @@ describe("filesSource", () => {
     await expect(recordsOf(disk, lines, halfway)).rejects.toMatchObject({ code: "position-lost" });
   });
 
-  it("on a real disk: folders in it are left out, and a sink may write to one of them", async () => {
+  it("skips subdirectories by default, so a sink can write to one", async () => {
     const folder = await mkdtemp(join(tmpdir(), "quorate-files-"));
     try {
       await writeFile(join(folder, "in"), "a\nb\n");
@@ -343,16 +303,17 @@ describe("filesSource", () => {
     }
   });
 
-  it("a line longer than allowed is refused with its place, and never held", async () => {
-    const disk = await folderOf({ a: `ok\n${"x".repeat(1_000)}` });
+  it("rejects a line above maxRecordBytes with its file and line number", async () => {
+    const disk = await diskWith({ a: `ok\n${"x".repeat(1_000)}` });
     const options = { ...lines, maxRecordBytes: 100, readBytes: 50 };
     await expect(recordsOf(disk, options)).rejects.toMatchObject({
-      ...{ code: "invalid-record", message: expect.stringContaining("a, line 2") },
+      code: "invalid-record",
+      message: expect.stringContaining("a, line 2"),
     });
   });
 
-  it("JSON lines: empty ones are left out, poisoned ones fail or are told", async () => {
-    const disk = await folderOf({ a: '{"a":1}\n\n{"a":\n{"a":3}\n' });
+  it("skips blank JSON lines, and fails on invalid ones unless onInvalid is set", async () => {
+    const disk = await diskWith({ a: '{"a":1}\n\n{"a":\n{"a":3}\n' });
     const options = { folder: "/in", format: jsonLines<{ a: number }>() };
     await expect(recordsOf(disk, options)).rejects.toMatchObject({ code: "invalid-record" });
     const dead: string[] = [];
@@ -361,21 +322,17 @@ describe("filesSource", () => {
     expect(dead).toEqual(['{"a":']);
   });
 
-  it("CSV: rows by their header, with quotes, delimiters and line feeds in fields, from any position", async () => {
+  it("resumes CSV with quotes, delimiters and line feeds in fields from any position", async () => {
     const rows = [
-      ...[
-        { name: "a", note: "plain" },
-        { name: "b, c", note: 'says "hi"' },
-      ],
-      ...[
-        { name: "two\nlines", note: "" },
-        { name: "é", note: "end" },
-      ],
+      { name: "a", note: "plain" },
+      { name: "b, c", note: 'says "hi"' },
+      { name: "two\nlines", note: "" },
+      { name: "é", note: "end" },
     ];
     const quoted = (field: string): string =>
       /[",\n]/.test(field) ? `"${field.replaceAll('"', '""')}"` : field;
     const text = rows.map(({ name, note }) => `${quoted(name)},${quoted(note)}\r\n`).join("");
-    const disk = await folderOf({ a: `name,note\r\n${text}` });
+    const disk = await diskWith({ a: `name,note\r\n${text}` });
     const options = { folder: "/in", format: csvRows(), readBytes: 7 };
     const batches = await batchesOf(filesSource(options, { fileSystem: disk }));
     expect(batches.flatMap(({ records }) => records)).toEqual(rows);
@@ -387,9 +344,9 @@ describe("filesSource", () => {
     }
   });
 
-  it("deals files out to subtasks, each to one", async () => {
+  it("assigns each file to exactly one subtask", async () => {
     const names = Array.from({ length: 20 }, (_, at) => `file ${at}`);
-    const disk = await folderOf(Object.fromEntries(names.map((name) => [name, `${name}\n`])));
+    const disk = await diskWith(Object.fromEntries(names.map((name) => [name, `${name}\n`])));
     const read: string[] = [];
     for (const subtask of [0, 1, 2]) {
       const { signal } = new AbortController();
@@ -398,6 +355,157 @@ describe("filesSource", () => {
       for await (const { records } of reader) read.push(...records);
     }
     expect(read.toSorted()).toEqual(names.toSorted());
+  });
+});
+
+describe("filesSource selects files:", () => {
+  async function directoryWith(files: Readonly<Record<string, string>>): Promise<string> {
+    const folder = await mkdtemp(join(tmpdir(), "quorate-files-"));
+    onTestFinished(() => rm(folder, { recursive: true }));
+    for (const [name, text] of Object.entries(files)) {
+      await mkdir(join(folder, name, ".."), { recursive: true });
+      await writeFile(join(folder, name), text, { mode: 0o400 });
+    }
+    return folder;
+  }
+
+  async function sorted(source: Source<string>): Promise<readonly string[]> {
+    return (await batchesOf(source)).flatMap(({ records }) => records).toSorted();
+  }
+
+  it("skips the bookkeeping files of jobs and sinks, unless one is named", async () => {
+    const disk = await diskWith({
+      "part-00000.jsonl": "result\n",
+      "_type=order": "partition\n",
+      _SUCCESS: "marker\n",
+      "_bad-records.jsonl": "bad\n",
+      ".part-00000.crc": "checksum\n",
+      ".out~part-0123456789ab-0-0.jsonl": "uncommitted\n",
+    });
+    const read = (matches: (name: string) => boolean) => recordsOf(disk, { ...lines, matches });
+    expect(await recordsOf(disk, lines)).toEqual(["partition", "result"]);
+    expect(await read((name) => name.endsWith(".jsonl"))).toEqual(["result"]);
+    expect(await read((name) => name === "_bad-records.jsonl")).toEqual(["bad"]);
+    expect(await recordsOf(disk, { ...lines, folder: "/in/_bad-records.jsonl" })).toEqual(["bad"]);
+  });
+
+  it("reads each subdirectory once with recursive, and warns without it", async () => {
+    const folder = await directoryWith({
+      "day=1/part-00000": "a\n",
+      "day=2/hour=3/part-00000": "b\n",
+      "_temporary/part-00000": "no\n",
+    });
+    await symlink(folder, join(folder, "day=2", "cycle"));
+    expect(await sorted(filesSource({ ...lines, folder, recursive: true }))).toEqual(["a", "b"]);
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    expect(await sorted(filesSource({ ...lines, folder }))).toEqual([]);
+    expect(warn.mock.calls[0]?.[0]).toContain("recursive: true");
+  });
+
+  it("fails without a restart if the directory is missing", async () => {
+    const folder = join(await directoryWith({}), "missing");
+    for (const follow of [false, true]) {
+      const pipeline = createPipeline();
+      pipeline.from(filesSource({ ...lines, folder, follow })).to(new MemorySink(), "out");
+      const run = runPipeline(pipeline, { checkpoints: memoryCheckpoints() });
+      await expect(run.done).rejects.toThrow(`${folder} does not exist`);
+    }
+  });
+
+  it("rejects a URL", () => {
+    const folder = "s3://key:secret@bucket/logs";
+    const message = "folder must be a local path, not the URL s3://bucket/logs";
+    expect(() => filesSource({ ...lines, folder })).toThrow(message);
+    expect(() => filesSink({ folder, encode: String })).toThrow(message);
+  });
+});
+
+describe("filesSource with dropped records", () => {
+  it("counts the rows above a CSV header once, also across a restart", async () => {
+    const disk = await diskWith({ a: "Report\ncity,n\nOslo,1\n" });
+    const source = filesSource(
+      { folder: "/in", format: csvRows({ skipRows: 1 }) },
+      { fileSystem: disk },
+    );
+    const first = await batchesOf(source);
+    const both = [...first, ...(await batchesOf(source, positionsOf(first)))];
+    expect(both.flatMap(({ dropped }) => dropped?.skipped ?? [])).toEqual([1]);
+  });
+
+  it("passes an oversized record to onInvalid, counts it and continues", async () => {
+    const disk = await diskWith({ a: `first\n${"x".repeat(1_000)}\nlast\n` });
+    const onInvalid = vi.fn<() => void>();
+    const options = { ...lines, maxRecordBytes: 100, readBytes: 50, onInvalid };
+    const batches = await batchesOf(filesSource(options, { fileSystem: disk }));
+    expect(batches.flatMap(({ records }) => records)).toEqual(["first", "last"]);
+    expect(onInvalid).toHaveBeenCalledOnce();
+    expect(batches.flatMap(({ dropped }) => dropped ?? [])).toEqual([
+      { invalid: 1, reason: expect.stringContaining("a, line 2") },
+    ]);
+  });
+});
+
+describe("filesSource during log rotation", () => {
+  it("does not tear a line that the writer completes after the rename", async () => {
+    const disk = await diskWith({ "app.log": "one\ntw" });
+    const follower = await Follower.start(disk, lines);
+    await disk.rename("/in/app.log", "/in/app.log.1");
+    await append(disk, "app.log", "new\n");
+    await follower.poll();
+    await append(disk, "app.log.1", "o\nunterminated");
+    await follower.poll(12);
+    expect(follower.records).toEqual(["one", "new", "two", "unterminated"]);
+  });
+
+  it("reads the last records of an open log that is removed", async () => {
+    const disk = await diskWith({ "app.log": "one\n" });
+    const follower = await Follower.start(disk, lines);
+    await append(disk, "app.log", "two\nthree");
+    await disk.remove("/in/app.log");
+    await follower.poll();
+    expect(follower.records).toEqual(["one", "two", "three"]);
+  });
+
+  it("does not repeat a log while it is being compressed", async () => {
+    const disk = await diskWith({ "app.log.1": "one\ntwo\n" });
+    const follower = await Follower.start(disk, lines);
+    const compressed = gzipSync("one\ntwo\n");
+    await append(disk, "app.log.1.gz", compressed.subarray(0, 15));
+    await follower.poll(3);
+    await append(disk, "app.log.1.gz", compressed.subarray(15));
+    await follower.poll(3);
+    await disk.remove("/in/app.log.1");
+    await follower.poll(3);
+    expect(follower.records).toEqual(["one", "two"]);
+  });
+
+  it("resumes exactly from a checkpoint after any batch of a rotation", async () => {
+    const disk = await diskWith({ "app.log": "b1\n", "app.log.1": "a1\n" });
+    const before = await batchesOf(filesSource(lines, { fileSystem: disk }));
+    await append(disk, "app.log", "b2\n");
+    await disk.rename("/in/app.log.1", "/in/app.log.2");
+    await disk.rename("/in/app.log", "/in/app.log.1");
+    await append(disk, "app.log", "c1\n");
+    const after = await batchesOf(filesSource(lines, { fileSystem: disk }), positionsOf(before));
+    for (let count = 0; count <= after.length; count++) {
+      const done = [...before, ...after.slice(0, count)];
+      const rest = await recordsOf(disk, lines, positionsOf(done));
+      const all = [...done.flatMap(({ records }) => records), ...rest];
+      expect(all.toSorted()).toEqual(["a1", "b1", "b2", "c1"]);
+    }
+  });
+
+  it("finds a file that is renamed while it waits to be opened", async () => {
+    const disk = await diskWith({ a: "1\n", "b.log": "2\n" });
+    const options = { ...lines, maxOpenFiles: 1 };
+    const read: string[] = [];
+    const batches = await opened(filesSource(options, { fileSystem: disk }));
+    for (let next = await batches.next(); !next.done; next = await batches.next()) {
+      read.push(...next.value.records);
+      if (next.value.records[0] === "1") await disk.rename("/in/b.log", "/in/b.log.1");
+    }
+    expect(read).toEqual(["1", "2"]);
   });
 });
 

@@ -34,7 +34,7 @@ describe.skipIf(missing !== "")(`postgresSink on a real server${missing}`, () =>
     return rows.map(({ word }) => word);
   }
 
-  it("rows are there when their checkpoint is committed, once however often it is", async () => {
+  it("writes rows once, when their checkpoint is first committed", async () => {
     const sink = postgresSink<string>(pool, { write: insert });
     await sink.recover(context, []);
     const writer = await sink.open(context);
@@ -48,20 +48,20 @@ describe.skipIf(missing !== "")(`postgresSink on a real server${missing}`, () =>
     expect(await (await sink.open(context)).prepare(2)).toBeUndefined();
   });
 
-  it("crash between the phases: recovery writes what the checkpoint promised, and nothing else", async () => {
+  it("recovery writes exactly the checkpoint's records after a crash before the commit", async () => {
     const sink = postgresSink<string>(pool, { write: insert });
     await sink.recover(context, []);
     const writer = await sink.open(context);
     await writer.write(["promised"]);
-    const kept = JSON.parse(JSON.stringify(await writer.prepare(1))) as PreparedRows<string>;
+    const stored = JSON.parse(JSON.stringify(await writer.prepare(1))) as PreparedRows<string>;
     await writer.write(["not promised"]);
-    await sink.recover(context, [kept]);
-    await sink.recover(context, [kept]);
-    await writer.commit(kept); // The one that was thought dead.
+    await sink.recover(context, [stored]);
+    await sink.recover(context, [stored]);
+    await writer.commit(stored); // The writer that was presumed dead.
     expect(await words()).toEqual(["promised"]);
   });
 
-  it("a crash inside of the commit leaves nothing, and it can be done again", async () => {
+  it("a crash during the commit writes nothing, and the commit can be retried", async () => {
     let isFailing = true;
     const sink = postgresSink<string>(pool, {
       write: async (client, records) => {
@@ -80,7 +80,7 @@ describe.skipIf(missing !== "")(`postgresSink on a real server${missing}`, () =>
     expect(await words()).toEqual(["a"]);
   });
 
-  it("a statement whose error write does not pass on loses nothing: the commit fails, and is done again", async () => {
+  it("an error that write swallows fails the commit, which can be retried", async () => {
     let isFailing = true;
     const sink = postgresSink<string>(pool, {
       write: async (client, records) => {
@@ -92,13 +92,13 @@ describe.skipIf(missing !== "")(`postgresSink on a real server${missing}`, () =>
     const writer = await sink.open(context);
     await writer.write(["a"]);
     const transaction = await writer.prepare(1);
-    await expect(writer.commit(transaction)).rejects.toThrow("answered COMMIT with ROLLBACK");
+    await expect(writer.commit(transaction)).rejects.toThrow("responded to COMMIT with ROLLBACK");
     isFailing = false;
     await writer.commit(transaction);
     expect(await words()).toEqual(["a"]);
   });
 
-  it("two that commit the same at once write it once", async () => {
+  it("concurrent commits of one transaction write it once", async () => {
     const sink = postgresSink<string>(pool, { write: insert });
     await sink.recover(context, []);
     const writer = await sink.open(context);
@@ -108,7 +108,7 @@ describe.skipIf(missing !== "")(`postgresSink on a real server${missing}`, () =>
     expect(await words()).toEqual(["a"]);
   });
 
-  it("a program that starts from nothing counts its checkpoints anew", async () => {
+  it("a program without a checkpoint can reuse checkpoint IDs", async () => {
     for (const word of ["of the first", "of the second"]) {
       const sink = postgresSink<string>(pool, { write: insert });
       await sink.recover(context, []);
@@ -132,8 +132,8 @@ describe.skipIf(missing !== "")(`postgresSink on a real server${missing}`, () =>
     }
   });
 
-  describe("what runs have written", () => {
-    const noted = async (): Promise<number> => {
+  describe("the progress of a run", () => {
+    const progressRows = async (): Promise<number> => {
       const { rows } = await pool.query("SELECT count(*)::int FROM quorate_stream_progress");
       return (rows[0] as { readonly count: number }).count;
     };
@@ -149,23 +149,23 @@ describe.skipIf(missing !== "")(`postgresSink on a real server${missing}`, () =>
       return transaction;
     };
 
-    it("is known for a year after they last wrote or started, and then forgotten", async () => {
+    it("is retained for a year after its last write or recovery", async () => {
       const first = await run("a");
       await run("b");
       await age("364 days");
       await postgresSink(pool, { write: insert }).recover(context, [first]);
-      expect(await noted()).toBe(2);
-      // One has started meanwhile.
+      expect(await progressRows()).toBe(2);
+      // The first run was recovered, so only the second one expires.
       await pool.query(
         "UPDATE quorate_stream_progress SET noted_at = noted_at - interval '2 days'",
       );
       await run("c");
-      expect(await noted()).toBe(2);
+      expect(await progressRows()).toBe(2);
       await postgresSink(pool, { write: insert }).recover(context, [first]);
       expect(await words()).toEqual(["a", "b", "c"]);
     });
 
-    it("a program that comes back after longer writes nothing twice as long as nobody else started", async () => {
+    it("prevents duplicates after a year, unless another program has started", async () => {
       const transaction = await run("a");
       await age("10 years");
       for (let start = 0; start < 2; start++) {
@@ -174,7 +174,7 @@ describe.skipIf(missing !== "")(`postgresSink on a real server${missing}`, () =>
       expect(await words()).toEqual(["a"]);
     });
 
-    it("a run that writes is not forgotten, however old it is", async () => {
+    it("is retained while the run writes, whatever its age", async () => {
       const sink = postgresSink<string>(pool, { write: insert });
       await sink.recover(context, []);
       const writer = await sink.open(context);
@@ -186,22 +186,22 @@ describe.skipIf(missing !== "")(`postgresSink on a real server${missing}`, () =>
         else await postgresSink(pool, { write: insert }).recover({ id: "another" }, []);
         await writer.commit(transaction);
       }
-      expect([await words(), await noted()]).toEqual([["a", "b"], 1]);
+      expect([await words(), await progressRows()]).toEqual([["a", "b"], 1]);
     });
 
-    it("a table of earlier versions goes on, also if it belongs to somebody else", async () => {
+    it("is read from a table of an earlier version, even one that another user owns", async () => {
       const earlier = `CREATE TABLE quorate_stream_progress (
         sink text, subtask integer, run text, checkpoint bigint NOT NULL,
         PRIMARY KEY (sink, subtask, run))`;
-      const kept = { sink: "out", subtask: 0, run: "r", checkpointId: 1, records: ["written"] };
+      const stored = { sink: "out", subtask: 0, run: "r", checkpointId: 1, records: ["written"] };
       const add = "INSERT INTO quorate_stream_progress VALUES ('out', 0, 'r', 1)";
       await pool.query(earlier);
       await pool.query(add);
-      await postgresSink(pool, { write: insert }).recover(context, [kept]);
+      await postgresSink(pool, { write: insert }).recover(context, [stored]);
       await run("a");
       await age("2 years");
       await run("b");
-      expect([await words(), await noted()]).toEqual([["a", "b"], 1]);
+      expect([await words(), await progressRows()]).toEqual([["a", "b"], 1]);
 
       await pool.query("DROP TABLE quorate_stream_progress");
       await pool.query(earlier);
@@ -210,10 +210,10 @@ describe.skipIf(missing !== "")(`postgresSink on a real server${missing}`, () =>
       await pool.query("GRANT SELECT, INSERT, UPDATE ON quorate_stream_progress, words TO guest");
       await pool.query("ALTER TABLE quorate_stream_progress_rows OWNER TO guest");
       const guest = server.pool(2, "guest");
-      await postgresSink(guest, { write: insert }).recover(context, [kept]);
+      await postgresSink(guest, { write: insert }).recover(context, [stored]);
       await run("c", guest);
       await guest.end();
-      expect([await words(), await noted()]).toEqual([["a", "b", "c"], 2]);
+      expect([await words(), await progressRows()]).toEqual([["a", "b", "c"], 2]);
     });
   });
 
@@ -221,7 +221,7 @@ describe.skipIf(missing !== "")(`postgresSink on a real server${missing}`, () =>
     ["INSERT INTO totals VALUES (1)", 'relation "totals" does not exist. Create it, or correct'],
     ["INSERT INTO words (a) VALUES (1)", '"words" does not exist. Add it, or correct its name'],
     ["INSERT …", 'syntax error at or near "…". Correct the statement in write'],
-  ])("%s: the error says what to do, after a short name of the checkpoint", async (text, error) => {
+  ])("%s: the error names the transaction briefly and gives advice", async (text, error) => {
     const sink = postgresSink<string>(pool, { write: (client) => client.query(text) });
     const pipeline = createPipeline();
     pipeline.from(fromArray(["a"])).to(sink, "out");
@@ -232,7 +232,7 @@ describe.skipIf(missing !== "")(`postgresSink on a real server${missing}`, () =>
     expect(message).toContain(error);
   });
 
-  it("at least once writes at once; an upsert has no effect the second time", async () => {
+  it("at-least-once writes immediately, and a repeated upsert has no effect", async () => {
     await pool.query("ALTER TABLE words ADD PRIMARY KEY (word)");
     const sink = postgresSink<string>(pool, {
       guarantee: "at-least-once",
@@ -250,7 +250,7 @@ describe.skipIf(missing !== "")(`postgresSink on a real server${missing}`, () =>
     expect(await words()).toEqual(["a", "b", "c"]);
   });
 
-  describe("a value that the server refuses", () => {
+  describe("a value that the server rejects", () => {
     const poisoned = Array.from({ length: 5_000 }, (_, at) => (at === 41 ? "4\0" : `word ${at}`));
 
     it("is named with its record in a short message, at the commit and at each restart", async () => {
@@ -274,18 +274,16 @@ describe.skipIf(missing !== "")(`postgresSink on a real server${missing}`, () =>
       expect(await words()).toEqual([]);
     });
 
-    it("is named at least once, too; a record that others conflict with is the later one", async () => {
+    it("is named with at-least-once too, and in a conflict it is the later record", async () => {
       await pool.query("ALTER TABLE words ADD PRIMARY KEY (word)");
       const sink = postgresSink<string>(pool, { write: insert, guarantee: "at-least-once" });
       const writer = await sink.open(context);
       await expect(writer.write(["a", "b", "c", "a", "d"])).rejects.toMatchObject({
-        ...{
-          code: "23505",
-          message: expect.stringMatching(/record 4 of 5: 'a': duplicate key/),
-        },
+        code: "23505",
+        message: expect.stringMatching(/record 4 of 5: 'a': duplicate key/),
       });
       await writer.write(["a"]);
-      // Not by itself, but for what is there.
+      // This record conflicts with a row that already exists.
       await expect(writer.write(["x", "a"])).rejects.toThrow(/record 2 of 2: 'a'/);
       expect(await words()).toEqual(["a"]);
     });
@@ -298,7 +296,7 @@ describe.skipIf(missing !== "")(`postgresSink on a real server${missing}`, () =>
       return (rows[0] as { readonly count: number }).count;
     };
 
-    it("wait in the database, and are there in their order when the checkpoint is committed", async () => {
+    it("are staged in the database, and written in order at the commit", async () => {
       const written: string[] = [];
       const sink = postgresSink<string>(pool, {
         maxRecords: 2,
@@ -326,18 +324,18 @@ describe.skipIf(missing !== "")(`postgresSink on a real server${missing}`, () =>
       await writer.close?.();
     });
 
-    it("a crash leaves none that no checkpoint has", async () => {
+    it("are deleted after a crash if no checkpoint refers to them", async () => {
       const sink = postgresSink(pool, few);
       await sink.recover(context, []);
       const writer = await sink.open(context);
       await writer.write(["a", "b", "c"]);
-      const kept = JSON.parse(JSON.stringify(await writer.prepare(1))) as PreparedRows<string>;
+      const stored = JSON.parse(JSON.stringify(await writer.prepare(1))) as PreparedRows<string>;
       await writer.write(["not kept", "when it", "crashed"]);
       await writer.prepare(2);
       await writer.write(["not", "even", "prepared"]);
       expect(await waiting()).toBe(2);
-      // Another process, and then this one.
-      await postgresSink(pool, few).recover(context, [kept]);
+      // Recover in another process first, and then in this one.
+      await postgresSink(pool, few).recover(context, [stored]);
       expect([await words(), await waiting()]).toEqual([["a", "b", "c"], 0]);
       await writer.close?.();
 
@@ -347,7 +345,7 @@ describe.skipIf(missing !== "")(`postgresSink on a real server${missing}`, () =>
       await second.close?.();
       await sink.recover({ id: "another" }, []);
       expect(await waiting()).toBe(1);
-      await sink.recover(context, [kept]);
+      await sink.recover(context, [stored]);
       expect([await words(), await waiting()]).toEqual([["a", "b", "c"], 0]);
     });
 
@@ -358,7 +356,8 @@ describe.skipIf(missing !== "")(`postgresSink on a real server${missing}`, () =>
       const [first, second] = [await sink.open(context), await sink.open(context)];
       await first.write(["a", "b", "c"]);
       await expect(second.write(["d", "e", "f"])).rejects.toMatchObject({
-        ...{ code: "invalid-option", message: expect.stringContaining("a max above 2") },
+        code: "invalid-option",
+        message: expect.stringContaining("max above 2"),
       });
       await first.commit(await first.prepare(1));
       const third = await sink.open(context);

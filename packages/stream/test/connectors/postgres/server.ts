@@ -1,10 +1,10 @@
 import { noPostgres, type StartedServer, startPostgres } from "@quorate/servers";
 import pg from "pg";
 
-/** A part of a suite's title: why it is left out; empty when nothing is missing. */
-export const missing: string = noPostgres ? ` (left out: ${noPostgres})` : "";
+/** Suffix for a suite's title that explains why it is skipped. Empty if PostgreSQL is installed. */
+export const missing: string = noPostgres ? ` (skipped: ${noPostgres})` : "";
 
-/** A real server, with pools of connections to it. */
+/** A real PostgreSQL server. */
 export class PostgresServer {
   readonly #server: StartedServer;
 

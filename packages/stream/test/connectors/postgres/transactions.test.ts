@@ -4,9 +4,9 @@ import type { ClientBase, Pool } from "pg";
 import { describe, expect, it } from "vitest";
 import { inTransaction, writeNamed } from "../../../src/connectors/postgres/transactions.ts";
 
-/** A pool of one client that keeps to the server's rules of transactions; `BAD …` fails. */
+/** A pool whose client follows PostgreSQL's transaction rules. A `BAD …` statement fails. */
 class FakePool {
-  /** What it ended transactions with, and whether each client came back sound. */
+  /** How each transaction ended, and whether its client was returned or dropped. */
   readonly log: string[] = [];
 
   async connect(): Promise<unknown> {
@@ -35,17 +35,18 @@ function run(pool: FakePool, work: Parameters<typeof inTransaction>[1]): Promise
 }
 
 describe("inTransaction", () => {
-  it("commits, and hands the client back", async () => {
+  it("commits, and returns the client to the pool", async () => {
     const pool = new FakePool();
     await run(pool, (client) => client.query("INSERT"));
     expect(pool.log).toEqual(["COMMIT", "back"]);
   });
 
-  it("COMMIT: in an aborted transaction it returns a command tag of the form ROLLBACK, which is a failure", async () => {
+  it("fails if COMMIT returns the command tag ROLLBACK", async () => {
     const pool = new FakePool();
     const work = run(pool, (client) => client.query("BAD").catch(() => {}));
     await expect(work).rejects.toMatchObject({
-      ...{ code: "sink-failed", message: expect.stringContaining("COMMIT with ROLLBACK") },
+      code: "sink-failed",
+      message: expect.stringContaining("COMMIT with ROLLBACK"),
     });
     expect(pool.log).toEqual(["ROLLBACK", "dropped"]);
   });
@@ -63,30 +64,30 @@ describe("inTransaction", () => {
 
 describe("writeNamed", () => {
   const client = { query: async () => ({}) } as unknown as ClientBase;
-  const refusal = (code: string, message: string): Error =>
+  const serverError = (code: string, message: string): Error =>
     Object.assign(new Error(message), { code });
 
-  it("names the first record that is refused, whichever it is, and says no more than that", async () => {
+  it("names the first rejected record in a short message", async () => {
     const records = fc.array(fc.nat(9), { minLength: 1, maxLength: 40 });
     await fc.assert(
       fc.asyncProperty(records, async (numbers) => {
         const first = numbers.indexOf(7);
         const written = writeNamed(client, numbers, async (_, some) => {
-          if (some.includes(7)) throw refusal("22021", "invalid".repeat(1_000));
+          if (some.includes(7)) throw serverError("22021", "invalid".repeat(1_000));
         });
         const message = await written.then(
           () => "",
           (error: Error) => error.message,
         );
-        const text = `PostgreSQL refuses record ${first + 1} of ${numbers.length}: 7: invalid`;
+        const text = `PostgreSQL rejected record ${first + 1} of ${numbers.length}: 7: invalid`;
         expect(message.slice(0, text.length)).toBe(first < 0 ? "" : text);
         expect(message.length).toBeLessThan(400);
       }),
     );
   });
 
-  it("leaves errors alone that are not about values", async () => {
-    const other = refusal("40001", "could not serialize access");
+  it("does not change an error that no value caused", async () => {
+    const other = serverError("40001", "could not serialize access");
     let calls = 0;
     const written = writeNamed(client, [1, 2], async () => {
       calls++;

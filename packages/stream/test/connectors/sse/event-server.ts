@@ -2,15 +2,15 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 
-/** A server on a port of its own; `close` ends all connections. */
+/** An HTTP server on a free port. Disposing of it closes all connections. */
 export class EventServer implements AsyncDisposable {
   readonly server: Server;
   /** The `Last-Event-ID` of each request. */
-  readonly asked: (string | undefined)[] = [];
+  readonly requests: (string | undefined)[] = [];
 
   constructor(handle: (request: IncomingMessage, response: ServerResponse) => void) {
     this.server = createServer((request, response) => {
-      this.asked.push(request.headers["last-event-id"] as string | undefined);
+      this.requests.push(request.headers["last-event-id"] as string | undefined);
       handle(request, response);
     });
   }
@@ -18,10 +18,10 @@ export class EventServer implements AsyncDisposable {
   static async start(
     handle: (request: IncomingMessage, response: ServerResponse) => void,
   ): Promise<EventServer> {
-    const made = new EventServer(handle);
-    made.server.listen(0, "127.0.0.1");
-    await once(made.server, "listening");
-    return made;
+    const started = new EventServer(handle);
+    started.server.listen(0, "127.0.0.1");
+    await once(started.server, "listening");
+    return started;
   }
 
   get url(): string {
@@ -35,7 +35,7 @@ export class EventServer implements AsyncDisposable {
   }
 }
 
-/** Begins an answer of events. */
+/** Starts a response of server-sent events. */
 export function events(response: ServerResponse): ServerResponse {
   return response.writeHead(200, { "content-type": "text/event-stream" });
 }

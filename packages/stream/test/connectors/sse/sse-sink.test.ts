@@ -16,7 +16,7 @@ import { EventServer } from "./event-server.ts";
 
 const context = { id: "out", subtask: 0, subtasks: 1 };
 
-async function ask(url: string, after?: string): Promise<IncomingMessage> {
+async function subscribe(url: string, after?: string): Promise<IncomingMessage> {
   const headers = after === undefined ? {} : { "last-event-id": after };
   const request = get(url, { headers, agent: false });
   const [response] = (await once(request, "response")) as [IncomingMessage];
@@ -24,7 +24,7 @@ async function ask(url: string, after?: string): Promise<IncomingMessage> {
   return response;
 }
 
-/** What comes up to and with `end`; the response stays open. */
+/** Reads up to and including `end`, and leaves the response open. */
 async function until(response: IncomingMessage, end: string): Promise<string> {
   let text = "";
   while (!text.endsWith(end)) {
@@ -42,17 +42,20 @@ async function commit<T>(writer: SinkWriter<T>, records: readonly T[], id = 1): 
   return transaction;
 }
 
-async function begin<T>(sink: SseSink<T>, transactions: unknown[] = []): Promise<SinkWriter<T>> {
+async function startSink<T>(
+  sink: SseSink<T>,
+  transactions: unknown[] = [],
+): Promise<SinkWriter<T>> {
   await sink.recover(context, transactions);
   return sink.open(context);
 }
 
-/** The clock moves on until it is, at most an hour: a job also gives way to others on its thread. */
+/** Advances the clock until `work` settles, for at most an hour, and lets the event loop run. */
 async function settled<T>(clock: VirtualClock, work: Promise<T>): Promise<T> {
-  const state = { isOver: false };
-  const end = (): void => void (state.isOver = true);
+  const state = { isDone: false };
+  const end = (): void => void (state.isDone = true);
   work.then(end, end);
-  while (!state.isOver && clock.now() < 3_600_000) {
+  while (!state.isDone && clock.now() < 3_600_000) {
     await clock.advance(100);
     await new Promise((resolve) => setImmediate(resolve));
   }
@@ -64,11 +67,11 @@ function ids(text: string): string[] {
 }
 
 describe("sseSink", () => {
-  it("events appear when their checkpoint is committed, once however often it is", async () => {
+  it("sends events once, when their checkpoint is first committed", async () => {
     await using sink = sseSink<string>({ encode: (data) => ({ event: "word", data }) });
     await using server = await EventServer.start(sink.handle);
-    const writer = await begin(sink);
-    const client = await ask(server.url);
+    const writer = await startSink(sink);
+    const client = await subscribe(server.url);
     await until(client, "\n\n");
     await writer.write(["a\nb"]);
     const transaction = await writer.prepare(1);
@@ -83,11 +86,11 @@ describe("sseSink", () => {
     );
   });
 
-  it("a client that comes back with Last-Event-ID gets what it missed, and nothing twice", async () => {
+  it("a client that reconnects with Last-Event-ID receives exactly the events it missed", async () => {
     await using sink = sseSink<number>();
     await using server = await EventServer.start(sink.handle);
-    const writer = await begin(sink);
-    const client = await ask(server.url);
+    const writer = await startSink(sink);
+    const client = await subscribe(server.url);
     const [start] = ids(await until(client, "\n\n"));
     await commit(writer, [1, 2, 3]);
     const [first, second] = ids(await until(client, "data: 3\n\n"));
@@ -98,51 +101,51 @@ describe("sseSink", () => {
       [first, [2, 3, 4]],
       [second, [3, 4]],
     ] as const) {
-      const text = await until(await ask(server.url, after), "data: 4\n\n");
+      const text = await until(await subscribe(server.url, after), "data: 4\n\n");
       expect([...text.matchAll(/^data: (.*)$/gm)].map(([, data]) => Number(data))).toEqual(numbers);
     }
   });
 
-  it("a process that starts again gives the last checkpoint's events their ids again", async () => {
-    let kept: unknown;
+  it("the last checkpoint's events keep their IDs after a process restart", async () => {
+    let stored: unknown;
     let last = "";
     {
       await using sink = sseSink<number>();
       await using server = await EventServer.start(sink.handle);
-      const writer = await begin(sink);
-      const client = await ask(server.url);
+      const writer = await startSink(sink);
+      const client = await subscribe(server.url);
       await until(client, "\n\n");
       await commit(writer, [1, 2]);
       last = ids(await until(client, "data: 2\n\n"))[1] as string;
       await writer.write([3]);
-      kept = structuredClone(await writer.prepare(2)); // And dies before it is committed.
+      stored = structuredClone(await writer.prepare(2)); // The process dies before the commit.
     }
     await using sink = sseSink<number>();
     await using server = await EventServer.start(sink.handle);
-    expect((await ask(server.url, last)).statusCode).toBe(503);
-    const writer = await begin(sink, [kept]);
-    const client = await ask(server.url, last);
+    expect((await subscribe(server.url, last)).statusCode).toBe(503);
+    const writer = await startSink(sink, [stored]);
+    const client = await subscribe(server.url, last);
     expect(await until(client, "data: 3\n\n")).not.toContain("data: 2");
     await commit(writer, [4], 3);
     await until(client, "data: 4\n\n");
-    // Of before the last checkpoint, and of a program that started from nothing.
+    // An ID before the last checkpoint, one of another run, and a malformed one.
     const [run, number] = last.split(".") as [string, string];
     for (const late of [`${run}.${Number(number) - 1}`, "another.1", "nonsense"]) {
-      expect((await ask(server.url, late)).statusCode).toBe(410);
+      expect((await subscribe(server.url, late)).statusCode).toBe(410);
     }
     expect(sink.counts).toMatchObject({ lateClients: 3, refusedClients: 1 });
   });
 
-  it("a slow client is cut off once it is replayBytes behind; others get all", async () => {
+  it("disconnects a client that is replayBytes behind, and the others receive everything", async () => {
     await using sink = sseSink<string>({ replayBytes: 400_000, encode: (text) => text });
     await using server = await EventServer.start(sink.handle);
-    const writer = await begin(sink);
-    const slow = await ask(server.url);
+    const writer = await startSink(sink);
+    const slow = await subscribe(server.url);
     await once(slow, "readable");
     slow.pause();
     const cut = new Promise((resolve) => slow.on("close", resolve));
     slow.on("error", () => {});
-    const quick = await ask(server.url);
+    const quick = await subscribe(server.url);
     let received = 0;
     let committed = 0;
     let isAll = (): void => {};
@@ -170,10 +173,10 @@ describe("sseSink", () => {
     const dataOf = (text: string): string[] =>
       [...text.matchAll(/^data: (.*)$/gm)].map(([, data]) => data as string);
 
-    it("holds the job back, for longer with each write, until a checkpoint comes", async () => {
+    it("delays each write longer until the next checkpoint", async () => {
       const clock = new VirtualClock();
       await using sink = sseSink<string>(hundreds, { clock });
-      const writer = await begin(sink);
+      const writer = await startSink(sink);
       const pausesMs: number[] = [];
       const write = async (): Promise<void> => {
         const beforeMs = clock.now();
@@ -189,55 +192,55 @@ describe("sseSink", () => {
       expect(pausesMs.at(-1)).toBe(10);
     });
 
-    it("loses nothing and doubles nothing: to clients, to those that come back, and after a crash", async () => {
-      let kept: unknown;
+    it("delivers each event once, also to reconnecting clients and after a crash", async () => {
+      let stored: unknown;
       let start = "";
       {
         await using sink = sseSink<string>(hundreds);
         await using server = await EventServer.start(sink.handle);
-        const writer = await begin(sink);
-        const client = await ask(server.url);
+        const writer = await startSink(sink);
+        const client = await subscribe(server.url);
         start = ids(await until(client, "\n\n"))[0] as string;
         await writer.write(large);
         expect(client.read()).toBeNull();
-        kept = structuredClone(await writer.prepare(1));
-        await writer.commit(kept);
+        stored = structuredClone(await writer.prepare(1));
+        await writer.commit(stored);
         await commit(writer, ["end"], 2);
         expect(dataOf(await until(client, "data: end\n\n"))).toEqual([...large, "end"]);
-        const again = await until(await ask(server.url, start), "data: end\n\n");
+        const again = await until(await subscribe(server.url, start), "data: end\n\n");
         expect(dataOf(again)).toEqual([...large, "end"]);
       }
       await using sink = sseSink<string>(hundreds);
       await using server = await EventServer.start(sink.handle);
-      await commit(await begin(sink, [kept]), ["end"], 2);
-      const after = await until(await ask(server.url, start), "data: end\n\n");
+      await commit(await startSink(sink, [stored]), ["end"], 2);
+      const after = await until(await subscribe(server.url, start), "data: end\n\n");
       expect(dataOf(after)).toEqual([...large, "end"]);
     });
 
-    it("is kept for less long with each checkpoint, down to replayBytes", async () => {
+    it("shrinks the retained events with each checkpoint, down to replayBytes", async () => {
       await using sink = sseSink<string>(hundreds);
       await using server = await EventServer.start(sink.handle);
-      const writer = await begin(sink);
-      const [start] = ids(await until(await ask(server.url), "\n\n"));
+      const writer = await startSink(sink);
+      const [start] = ids(await until(await subscribe(server.url), "\n\n"));
       await commit(writer, large);
-      const isThere = async (): Promise<boolean> => {
-        const response = await ask(server.url, start);
+      const isRetained = async (): Promise<boolean> => {
+        const response = await subscribe(server.url, start);
         response.destroy();
         return response.statusCode === 200;
       };
       let checkpoints = 1;
-      for (; await isThere(); checkpoints++) await commit(writer, [], checkpoints + 1);
-      // Twice 50 events of over 100 bytes, less 100 each time, until they are over it.
+      for (; await isRetained(); checkpoints++) await commit(writer, [], checkpoints + 1);
+      // The limit starts at twice the size of 50 events, and shrinks by 100 bytes per checkpoint.
       expect(checkpoints).toBeGreaterThan(50);
       expect(checkpoints).toBeLessThan(70);
     });
 
-    it("does not restart the job: all events come, in several checkpoints", async () => {
+    it("delivers all events over several checkpoints, without a restart", async () => {
       const clock = new VirtualClock();
       await using sink = sseSink<string>(hundreds, { clock });
       await using server = await EventServer.start(sink.handle);
-      await begin(sink);
-      const client = await ask(server.url);
+      await startSink(sink);
+      const client = await subscribe(server.url);
       await until(client, "\n\n");
       const pipeline = createPipeline();
       pipeline.from(fromArray([...large, "end"], { batchSize: 1 })).to(sink, "out");
@@ -247,83 +250,94 @@ describe("sseSink", () => {
       expect(dataOf(await until(client, "data: end\n\n"))).toEqual([...large, "end"]);
     });
 
-    it("a job that takes no checkpoint for 10 minutes fails for good, and is told what to change", async () => {
+    it("fails without a restart if there is no checkpoint for 10 minutes", async () => {
       const clock = new VirtualClock();
       await using sink = sseSink<string>({ replayBytes: 200 }, { clock });
       const pipeline = createPipeline();
       pipeline.from(fromArray(large, { batchSize: 1 })).to(sink, "out");
       const restarts: string[] = [];
       const run = runPipeline(pipeline, {
-        ...{ clock, checkpoints: memoryCheckpoints(), checkpointIntervalMs: Infinity },
+        clock,
+        checkpoints: memoryCheckpoints(),
+        checkpointIntervalMs: Infinity,
         onRestart: (error) => restarts.push((error as Error).message),
       });
       const failed = expect(run.done).rejects.toMatchObject({
-        code: "invalid-option",
-        message:
-          "out: over half of replayBytes (200) has waited 10 minutes for a checkpoint. " +
-          "Lower checkpointIntervalMs, or raise replayBytes",
+        message: expect.stringContaining("Lower checkpointIntervalMs, or raise replayBytes"),
       });
       await settled(clock, failed);
-      expect(restarts).toHaveLength(1);
+      expect(restarts).toEqual([]);
     });
   });
 
-  it("a checkpoint that has what an earlier one could not store brings back both", async () => {
+  it("recovers the events of several uncommitted checkpoints", async () => {
     await using first = sseSink<string>({ encode: (text) => text });
-    const writer = await begin(first);
+    const writer = await startSink(first);
     await writer.write(["a"]);
     const transactions = [await writer.prepare(1)];
     await writer.write(["b"]);
     transactions.push(await writer.prepare(2));
     await using sink = sseSink<string>({ encode: (text) => text });
     await using server = await EventServer.start(sink.handle);
-    await commit(await begin(sink, transactions), ["end"], 3);
+    await commit(await startSink(sink, transactions), ["end"], 3);
     const { run } = transactions[0] as { readonly run: string };
-    const text = await until(await ask(server.url, `${run}.0`), "data: end\n\n");
+    const text = await until(await subscribe(server.url, `${run}.0`), "data: end\n\n");
     expect([...text.matchAll(/^data: (.*)$/gm)].map(([, data]) => data)).toEqual(["a", "b", "end"]);
   });
 
-  it("clients are connected to one subtask, so several are refused", async () => {
+  it("stop sends a slow client its remaining events, and rejects new clients", async () => {
+    const sink = sseSink<string>({ encode: (text) => text }, { clock: new VirtualClock() });
+    await using server = await EventServer.start(sink.handle);
+    const writer = await startSink(sink);
+    const client = await subscribe(server.url);
+    await commit(writer, [...Array.from({ length: 20 }, () => "x".repeat(100_000)), "end"]);
+    const stopped = sink.stop();
+    expect((await client.toArray()).join("").endsWith("data: end\n\n")).toBe(true);
+    await stopped;
+    expect((await subscribe(server.url)).statusCode).toBe(503);
+  });
+
+  it("rejects more than one subtask", async () => {
     await using sink = sseSink<string>();
-    await begin(sink);
+    await startSink(sink);
     expect(() => sink.open({ ...context, subtasks: 2 })).toThrow(/one subtask/);
   });
 
-  it("9.2.7: comments keep connections alive; one client more than maxClients is answered 503", async () => {
+  it("9.2.7: sends comments as heartbeats, and responds with 503 at maxClients", async () => {
     const clock = new VirtualClock();
     await using sink = sseSink<string>({ heartbeatMs: 5_000, maxClients: 1 }, { clock });
     await using server = await EventServer.start(sink.handle);
-    await begin(sink);
-    const client = await ask(server.url);
+    await startSink(sink);
+    const client = await subscribe(server.url);
     await until(client, "\n\n");
-    expect((await ask(server.url)).statusCode).toBe(503);
+    expect((await subscribe(server.url)).statusCode).toBe(503);
     await clock.advance(5_000);
     expect(await until(client, "\n\n")).toBe(":\n\n");
     client.destroy();
   });
 
-  it("to a source: what is committed between a break and the first event is not lost", async () => {
+  it("sseSource loses nothing if the connection breaks before its first event", async () => {
     await using sink = sseSink<string>({ encode: (text) => text, retryMs: 1 });
     let isAway = false;
-    let onAsked = (): void => {};
+    let onRequest = (): void => {};
     await using server = await EventServer.start((request, response) => {
       if (isAway) response.writeHead(503).end();
       else sink.handle(request, response);
-      onAsked();
+      onRequest();
     });
-    const asked = (): Promise<void> => new Promise((resolve) => (onAsked = resolve));
-    const writer = await begin(sink);
+    const requested = (): Promise<void> => new Promise((resolve) => (onRequest = resolve));
+    const writer = await startSink(sink);
     const stop = new AbortController();
     const source = sseSource({ url: server.url, decode: ({ data }) => data, retryMs: 1 });
     const place = { id: "in", subtask: 0, subtasks: 1, positions: new Map() };
     const reader = await source.open({ ...place, signal: stop.signal });
     const batches = (reader as AsyncIterable<Batch<string>>)[Symbol.asyncIterator]();
     await batches.next();
-    // What it opens with has come, and no event.
+    // The initial ID has arrived, without an event.
     expect(await batches.next()).toMatchObject({ value: { records: [] } });
     isAway = true;
     const next = batches.next();
-    const again = asked();
+    const again = requested();
     server.server.closeAllConnections();
     await again;
     await commit(writer, ["meanwhile"]);
@@ -333,20 +347,26 @@ describe("sseSink", () => {
     await batches.return?.(undefined);
   });
 
-  it("from a job to a job: each record once, though the first crashes and the connection is cut", async () => {
+  it("sseSource receives each record once despite crashes and a broken connection", async () => {
     const input = Array.from({ length: 40 }, (_, at) => at);
     for (const at of ["batch", "before-commit"] as const) {
       await using sink = sseSink<number>();
       await using server = await EventServer.start(sink.handle);
       const pipeline = createPipeline();
       pipeline.from(fromArray(input, { batchSize: 5 })).to(sink, "out");
-      await begin(sink);
+      await startSink(sink);
       const stop = new AbortController();
       const source = sseSource({
-        ...{ url: server.url, decode: ({ data }) => Number(data), retryMs: 1 },
+        url: server.url,
+        decode: ({ data }) => Number(data),
+        retryMs: 1,
       });
       const reader = await source.open({
-        ...{ id: "in", subtask: 0, subtasks: 1, positions: new Map(), signal: stop.signal },
+        id: "in",
+        subtask: 0,
+        subtasks: 1,
+        positions: new Map(),
+        signal: stop.signal,
       });
       const batches = (reader as AsyncIterable<{ records: readonly number[] }>)[
         Symbol.asyncIterator

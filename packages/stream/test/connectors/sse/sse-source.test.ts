@@ -19,21 +19,23 @@ async function read(
   url: string,
   options: Options = {},
   positions = new Map<string, unknown>(),
-): Promise<{ records: string[]; last: Batch<string> | undefined }> {
+): Promise<{ records: string[]; last: Batch<string> | undefined; invalid: number }> {
   const { signal } = new AbortController();
   const records: string[] = [];
   let last: Batch<string> | undefined;
   const context = { id: "in", subtask: 0, subtasks: 1, positions, signal };
+  let invalid = 0;
   for await (const batch of await source(url, options).open(context)) {
     records.push(...batch.records);
     last = batch;
+    invalid += batch.dropped?.invalid ?? 0;
   }
-  return { records, last };
+  return { records, last, invalid };
 }
 
 const LETTERS = ["a", "b", "c", "d", "e", "f", "g", "h", "i", "j"];
 
-/** Replays after an id; ends each connection after `perConnection` bytes of events, anywhere. */
+/** Replays the events after an ID, and breaks each connection after `perConnection` bytes. */
 function letters(perConnection: () => number) {
   return (request: IncomingMessage, response: ServerResponse): void => {
     const after = Number(request.headers["last-event-id"] ?? 0);
@@ -54,32 +56,32 @@ function* endless(chunk: string): Generator<string> {
 }
 
 describe("sseSource", () => {
-  it("9.2.4: connects again with the id of the last event, after the milliseconds of retry", async () => {
+  it("9.2.4: reconnects with the last event ID after the delay in the retry field", async () => {
     await using server = await EventServer.start((_, response) => {
-      if (server.asked.length === 1) {
+      if (server.requests.length === 1) {
         events(response).end("retry: 1\n\nid: é1\nevent: word\ndata: one\ndata: two\n\n");
       } else response.writeHead(204).end();
     });
     const { records, last } = await read(server.url, { retryMs: 1e9, maxRetryMs: 1e9 });
     expect(records).toEqual(["one\ntwo"]);
     expect(last).toMatchObject({ isLast: true, position: { after: "é1", unmarked: 0 } });
-    expect(server.asked).toEqual([undefined, Buffer.from("é1").toString("latin1")]);
+    expect(server.requests).toEqual([undefined, Buffer.from("é1").toString("latin1")]);
   });
 
-  it("9.2.6: an id counts without data, so what follows it is asked for also before the first event", async () => {
+  it("9.2.6: an ID without data counts, so the source can resume before its first event", async () => {
     await using server = await EventServer.start((_, response) => {
       const parts = ["retry: 1\nid: 7\n\n", "id: 8\ndata: a\n\nid: 9\n\n:\n\n"];
-      const part = parts[server.asked.length - 1];
+      const part = parts[server.requests.length - 1];
       if (part) events(response).end(part);
       else response.writeHead(204).end();
     });
     const { records, last } = await read(server.url);
     expect(records).toEqual(["a"]);
     expect(last).toMatchObject({ isLast: true, position: { after: "9", unmarked: 0 } });
-    expect(server.asked).toEqual([undefined, "7", "9"]);
+    expect(server.requests).toEqual([undefined, "7", "9"]);
   });
 
-  it("9.2.5: lines end with CR, LF or both, wherever the stream is cut", async () => {
+  it("9.2.5: lines end with CR, LF or both, whatever the chunk boundaries", async () => {
     const line = fc.constantFrom("id: 1", "id", "id:2", "data: é", "data", "event: e", ":", "", "");
     const limits = { maxEventBytes: 100, maxSilenceMs: 1_000, onRetry: () => {} };
     const connection = { url: "", headers: {}, agent: undefined, ...limits };
@@ -96,7 +98,8 @@ describe("sseSource", () => {
     };
     await fc.assert(
       fc.asyncProperty(
-        ...[fc.array(line, { maxLength: 12 }), fc.constantFrom("\r", "\n", "\r\n")],
+        fc.array(line, { maxLength: 12 }),
+        fc.constantFrom("\r", "\n", "\r\n"),
         async (lines, end) => {
           const whole = Buffer.from(lines.map((text) => `${text}\n`).join(""));
           const other = Buffer.from(lines.map((text) => `${text}${end}`).join(""));
@@ -107,12 +110,12 @@ describe("sseSource", () => {
     );
   });
 
-  it("a server that dies anywhere, also in the middle of an event: each once, in order", async () => {
+  it("reads each event once and in order when connections break at any byte", async () => {
     const cut = fc.integer({ min: 16, max: 70 });
     await fc.assert(
       fc.asyncProperty(fc.array(cut, { minLength: 10, maxLength: 10 }), async (cuts) => {
         await using server = await EventServer.start(
-          letters(() => cuts[server.asked.length % 10] as number),
+          letters(() => cuts[server.requests.length % 10] as number),
         );
         expect((await read(server.url)).records).toEqual(LETTERS);
       }),
@@ -120,7 +123,7 @@ describe("sseSource", () => {
     );
   });
 
-  it("exactly once through crashes, when the server replays after an id", async () => {
+  it("reads exactly once across crashes if the server replays after an ID", async () => {
     for (const at of ["batch", "before-commit"] as const) {
       await using server = await EventServer.start(letters(() => 40));
       const sink = new MemorySink<string>();
@@ -132,24 +135,25 @@ describe("sseSource", () => {
     }
   });
 
-  it("events without an id cannot be asked for again: position-lost, or go-on", async () => {
+  it("fails with position-lost after events without an ID, unless afterLoss is go-on", async () => {
     await using server = await EventServer.start((_, response) => {
-      if (server.asked.length % 2 === 1) events(response).end("id: 1\ndata: a\n\ndata: b\n\n");
+      if (server.requests.length % 2 === 1) events(response).end("id: 1\ndata: a\n\ndata: b\n\n");
       else response.writeHead(204).end();
     });
     await expect(read(server.url)).rejects.toMatchObject({
-      ...{ code: "position-lost", message: expect.stringContaining("1 records had no id") },
+      code: "position-lost",
+      message: expect.stringContaining("1 records had no ID"),
     });
     const position = { after: "1", unmarked: 1 };
     const restarted = read(server.url, {}, new Map([["", position]]));
     await expect(restarted).rejects.toMatchObject({ code: "position-lost" });
-    expect(server.asked).toHaveLength(1);
+    expect(server.requests).toHaveLength(1);
     await read(server.url, { afterLoss: "go-on" });
     const { records, last } = await read(server.url, { afterLoss: "go-on" });
     expect([records, last?.position]).toEqual([["a", "b"], position]);
   });
 
-  it("a restart without a checkpoint, after events came, is position-lost without from", async () => {
+  it("a restart before the first checkpoint is position-lost unless from is set", async () => {
     await using server = await EventServer.start((_, response) => {
       events(response).write("id: 1\ndata: a\n\n");
     });
@@ -169,46 +173,79 @@ describe("sseSource", () => {
     }
   });
 
-  it("410 after an id is position-lost; what trying again does not change is unavailable at once", async () => {
+  it("does not retry a 410 or another permanent error response", async () => {
     for (const [status, after, code] of [
       [410, "5", "position-lost"],
       [410, undefined, "unavailable"],
       [404, undefined, "unavailable"],
-      [200, undefined, "unavailable"], // Of no type.
+      [200, undefined, "unavailable"], // No content type.
     ] as const) {
       await using server = await EventServer.start((_, response) => {
         response.writeHead(status).end();
       });
       const positions = new Map(after ? [["", { after, unmarked: 0 }]] : []);
       await expect(read(server.url, {}, positions)).rejects.toMatchObject({ code });
-      expect(server.asked).toHaveLength(1);
+      expect(server.requests).toHaveLength(1);
     }
   });
 
-  it("a server that is not well is tried again, for retryForMs", async () => {
+  it("retries a 503 for retryForMs", async () => {
     await using server = await EventServer.start((_, response) => {
-      response.writeHead(server.asked.length < 4 ? 503 : 204).end();
+      response.writeHead(server.requests.length < 4 ? 503 : 204).end();
     });
     expect((await read(server.url)).records).toEqual([]);
-    expect(server.asked).toHaveLength(4);
-    server.asked.length = 0;
+    expect(server.requests).toHaveLength(4);
+    server.requests.length = 0;
     await expect(read(server.url, { retryForMs: 0 })).rejects.toMatchObject({
-      ...{ code: "unavailable", message: expect.stringContaining("503") },
+      code: "unavailable",
+      message: expect.stringContaining("503"),
     });
   });
 
-  it("an event over maxEventBytes is refused before it is held", async () => {
+  it("passes an oversized event to onInvalid and continues", async () => {
+    const large = [
+      `data: ${"x".repeat(2_000)}\n`,
+      "data: line\n".repeat(500),
+      `data: ${"x".repeat(500_000)}\n`,
+    ];
+    for (const data of large) {
+      await using server = await EventServer.start((_, response) => {
+        if (server.requests.length > 1) response.writeHead(204).end();
+        else events(response).end(`id: 1\ndata: a\n\nid: 2\n${data}\nid: 3\ndata: c\n\n`);
+      });
+      const ids: unknown[] = [];
+      const { records, invalid } = await read(server.url, {
+        maxEventBytes: 1_000,
+        onInvalid: (_, { id }) => void ids.push(id),
+      });
+      expect([records, ids, invalid]).toEqual([["a", "c"], ["2"], 1]);
+    }
+  });
+
+  it("fails instead of reconnecting when onInvalid throws", async () => {
+    await using server = await EventServer.start((_, response) => {
+      events(response).end("id: 1\ndata: a\n\n");
+    });
+    const fail = (): never => {
+      throw new TypeError("a bug");
+    };
+    await expect(read(server.url, { decode: fail, onInvalid: fail })).rejects.toThrow("a bug");
+    expect(server.requests).toHaveLength(1);
+  });
+
+  it("rejects an event above maxEventBytes without buffering it", async () => {
     for (const chunk of [`data: ${"x".repeat(2_000)}\n\n`, "data: line\n", "x".repeat(100)]) {
       await using server = await EventServer.start((_, response) => {
         Readable.from(endless(chunk)).pipe(events(response));
       });
       await expect(read(server.url, { maxEventBytes: 1_000 })).rejects.toMatchObject({
-        ...{ code: "invalid-record", message: expect.stringContaining("over 1000 bytes") },
+        code: "invalid-record",
+        message: expect.stringContaining("maxEventBytes (1000)"),
       });
     }
   });
 
-  it("keeps backpressure: while nobody asks, the server cannot write on", async () => {
+  it("applies backpressure to the server while no batch is requested", async () => {
     let written = 0;
     let isFull = (): void => {};
     const full = new Promise<void>((resolve) => (isFull = resolve));
@@ -216,15 +253,15 @@ describe("sseSource", () => {
       events(response);
       const line = `id: 1\ndata: ${"x".repeat(1_000)}\n\n`;
       const more = (): void => {
-        // A write that is not taken in a turn of 100 of the event loop, the kernel's buffers are full.
+        // If a write does not drain within 100 turns, the kernel's buffers are full.
         let turns = 0;
         while (response.write(line)) written++;
-        const look = (): void => {
+        const poll = (): void => {
           if (!response.writableNeedDrain) more();
-          else if (++turns < 100) setImmediate(look);
+          else if (++turns < 100) setImmediate(poll);
           else isFull();
         };
-        look();
+        poll();
       };
       more();
     });
@@ -246,9 +283,9 @@ describe("sseSource", () => {
     await batches.return(undefined);
   });
 
-  it("poisoned events are told, and left out", async () => {
+  it("passes invalid events to onInvalid and skips them", async () => {
     await using server = await EventServer.start((_, response) => {
-      if (server.asked.length > 1) response.writeHead(204).end();
+      if (server.requests.length > 1) response.writeHead(204).end();
       else events(response).end("id: 1\ndata: {\n\nid: 2\ndata: 2\n\n");
     });
     const dead: unknown[] = [];
@@ -259,10 +296,10 @@ describe("sseSource", () => {
     expect([records, dead]).toEqual([[2], [["invalid-record", "1"]]]);
   });
 
-  it("a connection on which nothing comes for maxSilenceMs is given up, and made again", async () => {
+  it("reconnects after maxSilenceMs without data", async () => {
     const clock = new VirtualClock();
     await using server = await EventServer.start((_, response) => {
-      if (server.asked.length > 1) response.writeHead(204).end();
+      if (server.requests.length > 1) response.writeHead(204).end();
       else events(response).write("id: 1\ndata: a\n\n");
     });
     const stop = new AbortController();
@@ -277,14 +314,14 @@ describe("sseSource", () => {
     expect((await batches.next()).value.records).toEqual(["a"]);
     const next = batches.next();
     await clock.advance(999);
-    expect(server.asked).toHaveLength(1);
-    const state = { isOver: false };
-    void next.then(() => (state.isOver = true));
-    while (!state.isOver) {
+    expect(server.requests).toHaveLength(1);
+    const state = { isDone: false };
+    void next.then(() => (state.isDone = true));
+    while (!state.isDone) {
       await clock.advance(1);
       await new Promise((resolve) => setImmediate(resolve));
     }
     expect(await next).toMatchObject({ value: { isLast: true } });
-    expect(server.asked.slice(0, 2)).toEqual([undefined, "1"]);
+    expect(server.requests.slice(0, 2)).toEqual([undefined, "1"]);
   });
 });

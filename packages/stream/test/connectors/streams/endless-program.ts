@@ -1,4 +1,4 @@
-/** Writes lines to standard output for ever; says on standard error what ends that. */
+/** Writes lines to standard output until that fails, and prints the error codes. */
 import { linesSink } from "../../../src/connectors/lines/index.ts";
 import type { StreamError } from "../../../src/index.ts";
 

@@ -1,12 +1,18 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
-import { PassThrough, Readable, Writable } from "node:stream";
+import { Readable, Writable } from "node:stream";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { jsonLines, linesSource } from "../../../src/connectors/lines/index.ts";
 import { iterableSource, webSink, writableSink } from "../../../src/connectors/streams/index.ts";
-import { createPipeline, MemorySink, runForTest, type Source } from "../../../src/index.ts";
+import {
+  type Batch,
+  createPipeline,
+  MemorySink,
+  runForTest,
+  type Source,
+} from "../../../src/index.ts";
 
 const context = { id: "in", subtask: 0, subtasks: 1 };
 
@@ -38,10 +44,10 @@ describe("iterableSource", () => {
     expect(sink.committed).toEqual([2, 4, 6]);
   });
 
-  it("keeps backpressure: no more than maxChunks are read ahead", async () => {
-    let asked = 0;
+  it("reads at most maxChunks ahead", async () => {
+    let produced = 0;
     async function* endless(): AsyncGenerator<number> {
-      for (;;) yield asked++;
+      for (;;) yield produced++;
     }
     const stop = new AbortController();
     const source = iterableSource(endless(), { maxChunks: 10 });
@@ -52,16 +58,13 @@ describe("iterableSource", () => {
     for (let turn = 0; turn < 5; turn++) {
       taken += (await batches.next()).value.records.length;
       await new Promise((resolve) => setImmediate(resolve));
-      expect(asked - taken).toBeLessThanOrEqual(11);
+      expect(produced - taken).toBeLessThanOrEqual(11);
     }
     stop.abort();
     await batches.return?.(undefined);
   });
 
-  it("a restart with a checkpoint that has fewer records is refused, or goes on without them", async () => {
-    const stream = new PassThrough({ objectMode: true });
-    stream.write("a");
-    stream.write("b");
+  it("a restart that loses records is position-lost unless afterLoss is go-on", async () => {
     for (const afterLoss of ["fail", "go-on"] as const) {
       const source = iterableSource<string>(Readable.from(["a", "b"]), { afterLoss });
       expect(await read(source)).toEqual(["a", "b"]);
@@ -72,7 +75,13 @@ describe("iterableSource", () => {
     }
   });
 
-  it("what the stream fails with comes out of the read", async () => {
+  it("a restart before the first checkpoint is position-lost too", async () => {
+    const source = iterableSource(["a"]);
+    await read(source);
+    await expect(read(source)).rejects.toMatchObject({ code: "position-lost" });
+  });
+
+  it("rethrows the stream's error", async () => {
     async function* broken(): AsyncGenerator<number> {
       yield 1;
       throw new Error("the line is cut");
@@ -82,13 +91,14 @@ describe("iterableSource", () => {
 });
 
 describe("linesSource", () => {
-  it("wherever chunks are cut, in characters and line ends too, the lines are the same", async () => {
+  it("reads the same lines whatever the chunk boundaries", async () => {
     const line = fc
       .string({ unit: "grapheme", maxLength: 6 })
       .filter((text) => !/[\r\n]/.test(text));
     await fc.assert(
       fc.asyncProperty(
-        ...[fc.array(line, { maxLength: 8 }), fc.array(fc.nat(60), { maxLength: 8 })],
+        fc.array(line, { maxLength: 8 }),
+        fc.array(fc.nat(60), { maxLength: 8 }),
         async (lines, cuts) => {
           const bytes = Buffer.from(lines.map((one) => `${one}\r\n`).join(""));
           const places = [0, ...cuts.map((cut) => cut % (bytes.length + 1)), bytes.length];
@@ -100,7 +110,7 @@ describe("linesSource", () => {
     );
   });
 
-  it("an endless line is refused before it is held", async () => {
+  it("rejects an endless line without buffering it", async () => {
     let chunks = 0;
     async function* endless(): AsyncGenerator<Buffer> {
       for (;;) {
@@ -110,33 +120,36 @@ describe("linesSource", () => {
     }
     const options = { format: jsonLines(), maxRecordBytes: 10_000, maxChunks: 1 };
     await expect(read(linesSource(endless(), options))).rejects.toMatchObject({
-      ...{
-        code: "invalid-record",
-        message: expect.stringContaining("longer than maxRecordBytes, 10000"),
-      },
+      code: "invalid-record",
+      message: expect.stringContaining("maxRecordBytes"),
     });
-    // What tells how the text is written, and a record.
+    // The bytes needed to detect the encoding, plus one record.
     expect(chunks).toBeLessThan(80);
   });
 
-  it("poisoned lines are told, and left out", async () => {
+  it("passes invalid lines to onInvalid, skips them and counts them", async () => {
     const dead: string[] = [];
     const onInvalid = (_: unknown, line: string): void => void dead.push(line);
     const source = linesSource(Readable.from(['{"a":1}\n{\n\n2']), {
       format: jsonLines(),
       onInvalid,
     });
-    expect(await read(source)).toEqual([{ a: 1 }, 2]);
+    const place = { ...context, positions: new Map(), signal: new AbortController().signal };
+    const batches: Batch<unknown>[] = [];
+    for await (const batch of await source.open(place)) batches.push(batch);
+    expect(batches.flatMap(({ records }) => records)).toEqual([{ a: 1 }, 2]);
+    expect(batches.flatMap(({ dropped }) => dropped?.invalid ?? [])).toEqual([1]);
     expect(dead).toEqual(["{"]);
   });
 });
 
-describe("sinks of streams", () => {
-  it("wait for a slow stream, in order, and have written all when a write resolves", async () => {
+describe("stream sinks", () => {
+  it("writableSink waits until a slow stream has written all records in order", async () => {
     const written: unknown[] = [];
     let open = 0;
     const slow = new Writable({
-      ...{ objectMode: true, highWaterMark: 2 },
+      objectMode: true,
+      highWaterMark: 2,
       write: (chunk, _, done) => {
         expect(++open).toBe(1);
         setImmediate(() => {
@@ -151,7 +164,7 @@ describe("sinks of streams", () => {
     expect(written).toEqual([1, 2, 3, 4, 5]);
   });
 
-  it("web streams, too", async () => {
+  it("webSink writes in order, and fails with unavailable if the stream fails", async () => {
     const written: number[] = [];
     const stream = new WritableStream<number>({
       write: async (chunk) => {
@@ -168,15 +181,15 @@ describe("sinks of streams", () => {
     await expect(failing.write([1])).rejects.toMatchObject({ code: "unavailable" });
   });
 
-  it("a pipe that nobody reads any more is an error with its EPIPE, not the end of the process", async () => {
+  it("a closed pipe fails the sink with its EPIPE, and does not crash the process", async () => {
     const source = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
     const program = join(import.meta.dirname, "endless-program.ts");
     const child = spawn(process.execPath, [...source, program]);
     await once(child.stdout, "data");
-    let said = "";
-    child.stderr.on("data", (chunk: Buffer) => (said += chunk.toString()));
+    let stderr = "";
+    child.stderr.on("data", (chunk: Buffer) => (stderr += chunk.toString()));
     child.stdout.destroy();
     const [code] = (await once(child, "close")) as [number];
-    expect([code, said]).toEqual([0, "unavailable EPIPE\n"]);
+    expect([code, stderr]).toEqual([0, "unavailable EPIPE\n"]);
   });
 });

@@ -13,7 +13,7 @@ import { type Batch, createPipeline, MemorySink, runForTest } from "../../../src
 
 const context = { id: "it", subtask: 0, subtasks: 1 };
 
-/** On a port of its own; `close` ends all connections. */
+/** Starts a server on a free port. Disposing of it closes all connections. */
 async function serve(
   handle: (socket: WebSocket, path: string) => void,
   options: { readonly autoPong?: boolean } = {},
@@ -54,7 +54,7 @@ async function read<P = never>(url: string, options: Options<string, P> = {}): P
 
 const LETTERS = ["a", "b", "c", "d", "e", "f", "g", "h", "i", "j"];
 
-/** Goes on after the number in its path; three messages a connection. */
+/** Sends the three messages after the position in the path, then closes the connection. */
 function letters(socket: WebSocket, path: string): void {
   const after = Number(path.slice(1));
   const some = LETTERS.slice(after, after + 3);
@@ -65,8 +65,8 @@ function letters(socket: WebSocket, path: string): void {
 describe("webSocketSource", () => {
   it("reads text and binary messages until the server closes with 1000", async () => {
     await using server = await serve((socket) => {
-      socket.on("message", (said: Buffer) => {
-        socket.send(said.toString());
+      socket.on("message", (hello: Buffer) => {
+        socket.send(hello.toString());
         socket.send(Buffer.from([1, 2]));
         socket.close(1_000);
       });
@@ -82,14 +82,17 @@ describe("webSocketSource", () => {
     expect(kinds).toEqual(["hello", Buffer.from([1, 2])]);
   });
 
-  it("exactly once through crashes and broken connections, when messages carry a position", async () => {
+  it("reads exactly once across crashes and broken connections if messages carry a position", async () => {
     for (const at of ["batch", "before-commit"] as const) {
       await using server = await serve(letters);
       const sink = new MemorySink<string>();
       const pipeline = createPipeline();
       const source = webSocketSource<string, number>({
         url: (after) => `${server.url}/${after}`,
-        ...{ from: 0, decode: String, positionOf: (text) => Number.parseInt(text, 10), retryMs: 0 },
+        from: 0,
+        decode: String,
+        positionOf: (text) => Number.parseInt(text, 10),
+        retryMs: 0,
       });
       pipeline.from(source).to(sink, "out");
       const crashes = [1, 2, 3].map((afterBatches) => ({ afterBatches, at }));
@@ -98,7 +101,7 @@ describe("webSocketSource", () => {
     }
   });
 
-  it("without positions, what a broken connection lost is said: position-lost, or go-on", async () => {
+  it("without positions, a broken connection is position-lost unless afterLoss is go-on", async () => {
     await using server = await serve((socket) => {
       socket.send("a");
       socket.close(server.paths.length % 2 === 1 ? 1_011 : 1_000);
@@ -108,21 +111,43 @@ describe("webSocketSource", () => {
     expect(await read(server.url, { afterLoss: "go-on" })).toEqual(["a", "a"]);
   });
 
-  it("a message over maxPayload is an invalid-record", async () => {
+  it("counts the messages that it passes to onInvalid", async () => {
+    await using server = await serve((socket) => {
+      for (const text of ["1", "{", "2"]) socket.send(text);
+      socket.close(1_000);
+    });
+    const decode = (message: unknown): string => JSON.parse(String(message)) as string;
+    const place = { ...context, positions: new Map(), signal: new AbortController().signal };
+    const batches: Batch<string>[] = [];
+    const source = texts(server.url, { decode, onInvalid: () => {} });
+    for await (const batch of await source.open(place)) batches.push(batch);
+    expect(batches.flatMap(({ records }) => records)).toEqual([1, 2]);
+    expect(batches.flatMap(({ dropped }) => dropped?.invalid ?? [])).toEqual([1]);
+  });
+
+  it("fails instead of reconnecting when positionOf throws", async () => {
+    await using server = await serve((socket) => socket.send("a"));
+    const positionOf = (text: string): number => JSON.parse(text) as number;
+    await expect(read(server.url, { positionOf })).rejects.toThrow("positionOf threw for 'a'");
+    expect(server.paths).toHaveLength(1);
+  });
+
+  it("fails with invalid-record on a message above maxPayload", async () => {
     await using server = await serve((socket) => socket.send("x".repeat(1_001)));
     await expect(read(server.url, { maxPayload: 1_000 })).rejects.toMatchObject({
-      ...{ code: "invalid-record", message: expect.stringContaining("maxPayload (1000 bytes)") },
+      code: "invalid-record",
+      message: expect.stringContaining("maxPayload (1000 bytes)"),
     });
   });
 
-  it("nobody listens: unavailable after retryForMs", async () => {
+  it("fails with unavailable after retryForMs if no server listens", async () => {
     const server = await serve(() => {});
     await server[Symbol.asyncDispose]();
     const failed = read(server.url, { retryForMs: 0 });
     await expect(failed).rejects.toMatchObject({ code: "unavailable" });
   });
 
-  it("keeps backpressure: at maxMessages the socket is paused", async () => {
+  it("pauses the socket at maxMessages", async () => {
     let sent = 0;
     await using server = await serve((socket) => {
       for (; sent < 500; sent++) socket.send(String(sent).padEnd(10_000));
@@ -133,7 +158,7 @@ describe("webSocketSource", () => {
     const opened = texts(server.url, { maxMessages: 10 }).open(place);
     const records: string[] = [];
     for await (const batch of (await opened) as AsyncIterable<Batch<string>>) {
-      // Those that are held, and those of one read of the socket (64 KiB).
+      // The buffered messages, plus those of one socket read (64 KiB).
       expect(batch.records.length).toBeLessThanOrEqual(10 + 7);
       records.push(...batch.records);
       for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
@@ -141,7 +166,7 @@ describe("webSocketSource", () => {
     expect(records.map(Number)).toEqual(Array.from({ length: 500 }, (_, at) => at));
   });
 
-  it("a ping without an answer until the next ends the connection", async () => {
+  it("reconnects if a ping gets no response before the next one", async () => {
     const clock = new VirtualClock();
     const isPinged = { count: 0 };
     const handle = (socket: WebSocket): void => {
@@ -163,9 +188,9 @@ describe("webSocketSource", () => {
     await clock.advance(1_000);
     while (isPinged.count === 0) await new Promise((resolve) => setImmediate(resolve));
     await clock.advance(1_000);
-    const state = { isOver: false };
-    void next.then(() => (state.isOver = true));
-    while (!state.isOver) {
+    const state = { isDone: false };
+    void next.then(() => (state.isDone = true));
+    while (!state.isDone) {
       await clock.advance(1);
       await new Promise((resolve) => setImmediate(resolve));
     }
@@ -175,7 +200,7 @@ describe("webSocketSource", () => {
 });
 
 describe("webSocketSink", () => {
-  it("messages appear when their checkpoint is committed; a client may go on after an id", async () => {
+  it("sends messages when their checkpoint is committed, and resumes after an ID", async () => {
     await using sink = webSocketSink<number>({ encode: (value, id) => `${id} ${value}` });
     await using server = await serve((socket, path) =>
       sink.handle(socket, path === "/" ? undefined : path.slice(1)),
@@ -187,30 +212,31 @@ describe("webSocketSink", () => {
     while (sink.counts.clients === 0) await new Promise((resolve) => setImmediate(resolve));
     await writer.write([1, 2]);
     const transaction = await writer.prepare(1);
-    const said: string[] = [];
+    const inbox: string[] = [];
     const both = new Promise<void>((resolve) => {
-      client.on("message", (message: Buffer) => said.push(message.toString()) === 2 && resolve());
+      client.on("message", (message: Buffer) => inbox.push(message.toString()) === 2 && resolve());
     });
-    expect(said).toEqual([]);
+    expect(inbox).toEqual([]);
     await writer.commit(transaction);
     await writer.commit(transaction);
     await both;
-    const [id] = (said[0] as string).split(" ");
+    const [id] = (inbox[0] as string).split(" ");
     const again = new WebSocket(`${server.url}/${id}`);
     const [message] = (await once(again, "message")) as [Buffer];
-    expect(message.toString()).toBe(said[1]);
+    expect(message.toString()).toBe(inbox[1]);
     const late = new WebSocket(`${server.url}/other.1`);
     expect((await once(late, "close"))[0]).toBe(4_410);
-    expect(said).toHaveLength(2);
+    expect(inbox).toHaveLength(2);
     for (const one of [client, again]) one.terminate();
   });
 
-  it("a slow client is cut off once it is replayBytes behind; others get all", async () => {
+  it("disconnects a client that is replayBytes behind, and the others receive everything", async () => {
     await using sink = webSocketSink<string>({ replayBytes: 400_000, encode: (text) => text });
     await using server = await serve((socket) => sink.handle(socket));
     await sink.recover(context, []);
     const writer = await sink.open(context);
-    const [slow, quick] = [new WebSocket(server.url), new WebSocket(server.url)];
+    const slow = new WebSocket(server.url);
+    const quick = new WebSocket(server.url);
     await Promise.all([once(slow, "open"), once(quick, "open")]);
     while (sink.counts.clients < 2) await new Promise((resolve) => setImmediate(resolve));
     slow.pause();
@@ -232,9 +258,10 @@ describe("webSocketSink", () => {
     quick.terminate();
   });
 
-  it("more than replayBytes in one checkpoint come whole to those connected, and who come back", async () => {
+  it("delivers a checkpoint larger than replayBytes to connected and reconnecting clients", async () => {
     await using sink = webSocketSink<number>({
-      ...{ replayBytes: 20, encode: (value, id) => `${id} ${value}` },
+      replayBytes: 20,
+      encode: (value, id) => `${id} ${value}`,
     });
     await using server = await serve((socket, path) =>
       sink.handle(socket, path === "/" ? undefined : path.slice(1)),
@@ -243,10 +270,10 @@ describe("webSocketSink", () => {
     const writer = await sink.open(context);
     const numbers = Array.from({ length: 100 }, (_, at) => at);
     const messagesOf = (client: WebSocket, count: number): Promise<readonly string[]> => {
-      const said: string[] = [];
+      const inbox: string[] = [];
       return new Promise((resolve) => {
         client.on("message", (message: Buffer) => {
-          if (said.push(message.toString()) === count) resolve(said);
+          if (inbox.push(message.toString()) === count) resolve(inbox);
         });
       });
     };
@@ -255,14 +282,14 @@ describe("webSocketSink", () => {
     while (sink.counts.clients === 0) await new Promise((resolve) => setImmediate(resolve));
     await writer.write(numbers);
     await writer.commit(await writer.prepare(1));
-    const said = await all;
-    expect(said.map((text) => Number(text.split(" ")[1]))).toEqual(numbers);
-    const again = new WebSocket(`${server.url}/${said[0]?.split(" ")[0]}`);
-    expect(await messagesOf(again, 99)).toEqual(said.slice(1));
+    const inbox = await all;
+    expect(inbox.map((text) => Number(text.split(" ")[1]))).toEqual(numbers);
+    const again = new WebSocket(`${server.url}/${inbox[0]?.split(" ")[0]}`);
+    expect(await messagesOf(again, 99)).toEqual(inbox.slice(1));
     for (const one of [client, again]) one.terminate();
   });
 
-  it("a client that does not answer a ping until the next is cut off", async () => {
+  it("disconnects a client that does not respond to a ping before the next one", async () => {
     const clock = new VirtualClock();
     await using sink = webSocketSink<string>({ heartbeatMs: 1_000 }, { clock });
     await using server = await serve((socket) => sink.handle(socket));

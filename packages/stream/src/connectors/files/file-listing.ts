@@ -1,0 +1,140 @@
+import { basename, dirname, resolve } from "node:path";
+import { isHiddenFileName } from "@quorate/records";
+import { emitWarning } from "@quorate/runtime";
+import type { SourceContext } from "../../connector.ts";
+import { keyGroup } from "../../core/state/key-groups.ts";
+import { StreamError } from "../../stream-error.ts";
+import type { FilesSourceOptions } from "./files-source.ts";
+import type { Entry, InputDisk } from "./input-disk.ts";
+import { isUncommitted } from "./rolled-files.ts";
+
+type ListingOptions = Pick<FilesSourceOptions<unknown>, "folder" | "matches" | "recursive">;
+
+/** The files that a MapReduce job writes next to its results. */
+const JOB_FILES: ReadonlySet<string> = new Set(["_SUCCESS", "_bad-records.jsonl"]);
+
+/** Finds the files that one subtask reads. Names are relative to the directory, with slashes. */
+export class FileListing {
+  readonly #disk: InputDisk;
+  readonly #options: ListingOptions;
+  readonly #context: SourceContext;
+  #directory: string;
+  /** The file's name if `folder` is a single file. */
+  #only: string | undefined;
+  #isFirst = true;
+
+  constructor(disk: InputDisk, options: ListingOptions, context: SourceContext) {
+    this.#disk = disk;
+    this.#options = options;
+    this.#context = context;
+    this.#directory = options.folder;
+  }
+
+  path(name: string): string {
+    return `${this.#directory}/${name}`;
+  }
+
+  /** Whether the options select this file. */
+  isWanted(name: string): boolean {
+    if (this.#only !== undefined) return name === this.#only;
+    const { matches } = this.#options;
+    const start = name.lastIndexOf("/") + 1;
+    const fileName = name.slice(start);
+    if (!matches) return !isHiddenFileName(fileName);
+    if (isUncommitted(fileName) || !matches(name)) return false;
+    // A test for ".jsonl" must not select `_bad-records.jsonl`, but a test for that name does.
+    return !JOB_FILES.has(fileName) || !matches(name.slice(0, start) + fileName.slice(1));
+  }
+
+  /** Whether this subtask reads the file. A log and its rotated files share a subtask. */
+  isOurs(name: string): boolean {
+    return keyGroup(logOf(name), this.#context.subtasks) === this.#context.subtask;
+  }
+
+  /**
+   * Lists this subtask's wanted files, and the files that a wanted or `known` log may have been
+   * rotated to.
+   *
+   * @throws {StreamError} `invalid-option` if the directory does not exist.
+   */
+  async list(known: Iterable<string>): Promise<ReadonlyMap<string, Entry>> {
+    const isFirst = this.#isFirst;
+    this.#isFirst = false;
+    if (isFirst) await this.#resolveFolder();
+    const top = await this.#disk.list(this.#directory);
+    if (!top) throw this.#notFound();
+    const isRecursive = this.#options.recursive && this.#only === undefined;
+    const all = isRecursive ? await this.#withDescendants("", top, new Set()) : top;
+    const logs = new Set([...known, ...all.filter((name) => this.isWanted(name))].map(logOf));
+    const names = all.filter((name) => logs.has(logOf(name)) && this.isOurs(name));
+    const files = await this.#entries(names, "file");
+    if (isFirst && files.size === 0) await this.#warnOfSubdirectories(top);
+    return files;
+  }
+
+  async #resolveFolder(): Promise<void> {
+    const { folder } = this.#options;
+    const [entry] = await this.#disk.stat([folder]);
+    if (entry?.kind === "directory") return;
+    if (entry?.kind === "other") {
+      const message = `${folder} is not a directory or a regular file. Read a pipe with linesSource`;
+      throw new StreamError("invalid-option", message);
+    }
+    // A single log is missing if it was rotated and has not been written since.
+    if (!entry && !this.#context.positions.has(basename(folder))) throw this.#notFound();
+    this.#only = basename(folder);
+    this.#directory = dirname(folder);
+  }
+
+  #notFound(): StreamError {
+    const { folder } = this.#options;
+    const advice = /[*?]/.test(folder)
+      ? "Patterns are not expanded; pass the directory, and select files with the matches option"
+      : "Create it, or correct the folder option";
+    return new StreamError("invalid-option", `${resolve(folder)} does not exist. ${advice}`);
+  }
+
+  /** @param visited IDs of the directories entered so far, because links can form cycles. */
+  async #withDescendants(
+    prefix: string,
+    children: readonly string[],
+    visited: Set<string>,
+  ): Promise<readonly string[]> {
+    if (prefix === "") visited.add((await this.#disk.stat([this.#directory]))[0]?.id ?? "");
+    const names = children.map((name) => prefix + name);
+    const visible = children.filter((name) => !isHiddenFileName(name)).map((name) => prefix + name);
+    for (const [name, { id }] of await this.#entries(visible, "directory")) {
+      if (visited.has(id)) continue;
+      visited.add(id);
+      const inside = (await this.#disk.list(this.path(name))) ?? [];
+      for (const path of await this.#withDescendants(`${name}/`, inside, visited)) names.push(path);
+    }
+    return names;
+  }
+
+  /** Partitioned output, such as `day=1/part-00000`, would otherwise look like an empty input. */
+  async #warnOfSubdirectories(top: readonly string[]): Promise<void> {
+    const { folder, recursive } = this.#options;
+    if (recursive !== undefined || this.#only !== undefined || this.#context.subtask !== 0) return;
+    const visible = top.filter((name) => !isHiddenFileName(name));
+    if (visible.length === 0) return;
+    if ((await this.#entries(visible, "directory")).size < visible.length) return;
+    const advice = "Set recursive: true to read them, or recursive: false to hide this warning";
+    emitWarning("QUORATE_FILES_NOT_RECURSIVE", `${folder} contains only subdirectories. ${advice}`);
+  }
+
+  async #entries(names: readonly string[], kind: Entry["kind"]): Promise<Map<string, Entry>> {
+    const entries = await this.#disk.stat(names.map((name) => this.path(name)));
+    const found = new Map<string, Entry>();
+    for (const [at, name] of names.entries()) {
+      const entry = entries[at];
+      if (entry?.kind === kind) found.set(name, entry);
+    }
+    return found;
+  }
+}
+
+/** Returns `app.log` for `app.log`, `app.log.1` and `app.log-20240131.gz`. */
+export function logOf(name: string): string {
+  return name.replace(/([.-]\d{8}|\.\d+)?(\.(gz|zst))?$/, "");
+}

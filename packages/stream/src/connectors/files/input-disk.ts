@@ -1,0 +1,123 @@
+import { open, stat } from "node:fs/promises";
+import { crc32 } from "node:zlib";
+import {
+  type File,
+  type FileSystem,
+  FileSystemError,
+  fileSystemError,
+  systemFileSystem,
+} from "@quorate/runtime";
+
+export type InputFile = Pick<File, "read" | "size" | "close">;
+
+/** The status of a path. */
+export interface Entry {
+  readonly kind: "file" | "directory" | "other";
+  /** Stays the same when the file is renamed or grows, if the file system has such an ID. */
+  readonly id: string;
+  /** Changes when the file is modified or replaced. */
+  readonly version: string;
+}
+
+/** The file operations of `filesSource`. A path that does not exist gives `undefined`. */
+export interface InputDisk {
+  list(directory: string): Promise<readonly string[] | undefined>;
+  stat(paths: readonly string[]): Promise<readonly (Entry | undefined)[]>;
+  open(path: string): Promise<InputFile | undefined>;
+}
+
+/** Maximum number of `stat` calls in flight. They use no file descriptors. */
+const MAX_CONCURRENT_STATS = 64;
+
+/** Number of leading bytes that stand in for the modification time, which `FileSystem` lacks. */
+const VERSION_BYTES = 4_096;
+
+/**
+ * Adapts a file system. The real one is accessed directly, because `FileSystem.open` needs write
+ * permission, which a reader of logs rarely has, and because polling by `stat` is cheaper.
+ */
+export function inputDisk(fileSystem: FileSystem): InputDisk {
+  const list: InputDisk["list"] = (directory) => ifExists(fileSystem.list(directory));
+  if (fileSystem === systemFileSystem) {
+    return { list, stat: statAll, open: (path) => ifExists(openReadOnly(path)) };
+  }
+  const disk: InputDisk = {
+    list,
+    open: (path) => ifExists(fileSystem.open(path)),
+    stat: async (paths) => {
+      const entries: (Entry | undefined)[] = [];
+      for (const path of paths) entries.push(await statByOpening(disk, path));
+      return entries;
+    },
+  };
+  return disk;
+}
+
+/** Opens a file, calls `use` and closes the file. Returns `undefined` if the file is missing. */
+export async function withFile<R>(
+  disk: InputDisk,
+  path: string,
+  use: (file: InputFile) => Promise<R>,
+): Promise<R | undefined> {
+  const file = await disk.open(path);
+  try {
+    return file && (await use(file));
+  } finally {
+    await file?.close();
+  }
+}
+
+async function statAll(paths: readonly string[]): Promise<readonly (Entry | undefined)[]> {
+  const entries: (Entry | undefined)[] = [];
+  for (let at = 0; at < paths.length; at += MAX_CONCURRENT_STATS) {
+    const some = paths.slice(at, at + MAX_CONCURRENT_STATS);
+    entries.push(...(await Promise.all(some.map((path) => ifExists(statOne(path))))));
+  }
+  return entries;
+}
+
+async function statOne(path: string): Promise<Entry> {
+  const stats = await stat(path, { bigint: true }).catch(rethrow("stat", path));
+  const kind = stats.isFile() ? "file" : stats.isDirectory() ? "directory" : "other";
+  const id = `${stats.dev}:${stats.ino}`;
+  return { kind, id, version: `${id}:${stats.size}:${stats.mtimeNs}` };
+}
+
+async function statByOpening(disk: InputDisk, path: string): Promise<Entry | undefined> {
+  const version = await withFile(disk, path, async (file) => {
+    const head = Buffer.alloc(VERSION_BYTES);
+    await file.read(head, 0);
+    return `${await file.size()}:${crc32(head)}`;
+  });
+  if (version !== undefined) return { kind: "file", id: path, version };
+  return (await disk.list(path)) && { kind: "directory", id: path, version: "" };
+}
+
+async function openReadOnly(path: string): Promise<InputFile> {
+  const handle = await open(path, "r").catch(rethrow("open", path));
+  const fail = rethrow("read", path);
+  return {
+    read: async (into, position) =>
+      (await handle.read(into, 0, into.length, position).catch(fail)).bytesRead,
+    size: async () => (await handle.stat().catch(fail)).size,
+    close: () => handle.close(),
+  };
+}
+
+function rethrow(operation: string, path: string): (error: unknown) => never {
+  return (error) => {
+    throw fileSystemError(operation, path, error);
+  };
+}
+
+/** Resolves to `undefined` if the path is missing or is the wrong kind of entry. */
+async function ifExists<R>(operation: Promise<R>): Promise<R | undefined> {
+  try {
+    return await operation;
+  } catch (error) {
+    if (!(error instanceof FileSystemError)) throw error;
+    const { code } = Object(error.cause) as NodeJS.ErrnoException;
+    if (error.code === "not-found" || code === "EISDIR" || code === "ENOTDIR") return undefined;
+    throw error;
+  }
+}

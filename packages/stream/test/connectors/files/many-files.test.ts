@@ -1,0 +1,78 @@
+import type { MemoryFileSystem } from "@quorate/runtime/testing";
+import { describe, expect, it } from "vitest";
+import { filesSource } from "../../../src/connectors/files/index.ts";
+import type { Batch } from "../../../src/index.ts";
+import { append, batchesOf, diskWith, Follower, lines, opened } from "./reading.ts";
+
+/** Counts the files that are open at the same time. */
+function countOpenFiles(disk: MemoryFileSystem): { now: number; most: number } {
+  const counts = { now: 0, most: 0 };
+  const open = disk.open.bind(disk);
+  disk.open = async (path, options) => {
+    const file = await open(path, options);
+    counts.most = Math.max(counts.most, ++counts.now);
+    const close = file.close.bind(file);
+    file.close = () => {
+      counts.now--;
+      return close();
+    };
+    return file;
+  };
+  return counts;
+}
+
+const NAMES = Array.from({ length: 200 }, (_, at) => `hour-${String(at).padStart(3, "0")}`);
+const FILES = Object.fromEntries(NAMES.map((name) => [name, `${name}\n`]));
+
+/** Returns the splits that hold the watermark back when the first record is read. */
+function waitingAtFirstRecord(batches: readonly Batch<string>[]): readonly string[] {
+  const before = batches.slice(
+    0,
+    batches.findIndex(({ records }) => records.length > 0),
+  );
+  return before.filter(({ hasMore }) => hasMore).map(({ split = "" }) => split);
+}
+
+describe("filesSource with more files than maxOpenFiles", () => {
+  it("announces all files first, and opens at most maxOpenFiles", async () => {
+    const disk = await diskWith(FILES);
+    const counts = countOpenFiles(disk);
+    const batches = await batchesOf(filesSource(lines, { fileSystem: disk }));
+    expect(batches.flatMap(({ records }) => records)).toEqual(NAMES);
+    expect(waitingAtFirstRecord(batches)).toEqual(NAMES);
+    expect(counts).toMatchObject({ most: 64, now: 0 });
+  });
+
+  it("follows all files, and announces the grown ones before it reads any", async () => {
+    const disk = await diskWith(FILES);
+    const counts = countOpenFiles(disk);
+    const follower = await Follower.start(disk, { ...lines, maxOpenFiles: 4, settledAfterMs: 0 });
+    await follower.poll(2);
+    expect(follower.records).toEqual(NAMES);
+    expect(follower.batches.splice(0).at(-1)).toMatchObject({ isIdle: true });
+    for (const name of NAMES) await append(disk, name, `${name} again\n`);
+    await follower.poll();
+    expect(follower.records).toEqual(NAMES.map((name) => `${name} again`));
+    expect(waitingAtFirstRecord(follower.batches)).toEqual(NAMES);
+    expect(counts.most).toBe(4 + 1);
+  });
+
+  it("a file that never stops growing does not starve the others", async () => {
+    const disk = await diskWith({ a: "hot\n", b: "cold\n" });
+    const options = { ...lines, follow: true, maxOpenFiles: 1 };
+    const batches = await opened(filesSource(options, { fileSystem: disk }));
+    const read: string[] = [];
+    for (let count = 0; count < 10; count++) {
+      read.push(...(await batches.next()).value.records);
+      await append(disk, "a", "hot\n");
+    }
+    await batches.return?.();
+    expect(read).toContain("cold");
+  });
+
+  it("a following subtask without files goes idle", async () => {
+    const follower = await Follower.start(await diskWith({}), lines);
+    await follower.poll(12);
+    expect(follower.batches).toMatchObject([{ records: [], isIdle: true }]);
+  });
+});
