@@ -1,5 +1,5 @@
 import { is, type Rule } from "@quorate/runtime/options";
-import { accumulate, type Aggregate, applyReduce, shallowCopy } from "./core/aggregate.ts";
+import { accumulate, type Aggregate, applyReduce, detach, shallowCopy } from "./core/aggregate.ts";
 import { type CoKeys, type CoProcessFactory, CoProcessOperator } from "./core/co-process.ts";
 import { deduplicate, type DeduplicateOptions } from "./core/deduplicate.ts";
 import { type Interval, intervalJoin } from "./core/joins/interval-join.ts";
@@ -51,7 +51,7 @@ export class KeyedStream<K extends Key, T> {
       new RollingOperator(context, next, this.#keyOf, {
         add: (before: T | undefined, value: T) =>
           before === undefined ? shallowCopy(value) : applyReduce(reduce, before, value),
-        result: (accumulator: T) => accumulator,
+        result: (accumulator: T, mayChange) => (mayChange ? shallowCopy(accumulator) : accumulator),
       }),
     ]);
   }
@@ -71,7 +71,11 @@ export class KeyedStream<K extends Key, T> {
     return this.#pipeline.operator<unknown>("aggregate", [this.#input], (context, next) => [
       new RollingOperator(context, next, this.#keyOf, {
         add: (before: Acc | undefined, value: T) => accumulate(aggregate, before, value),
-        result: (accumulator: Acc, key: K) => withKey(aggregate.result(accumulator), key),
+        result(accumulator: Acc, mayChange, key: K) {
+          const value = aggregate.result(accumulator);
+          const output = withKey(value, key);
+          return mayChange && (value as unknown) === accumulator ? detach(output, value) : output;
+        },
         keeps: kindOf(aggregate.create()),
       }),
     ]);

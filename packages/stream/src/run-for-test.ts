@@ -76,8 +76,9 @@ const RULES: OptionRules<TestRunOptions> = {
 };
 
 /**
- * Runs a pipeline to its end in virtual time, reading one batch from each source in turn. After each
- * of the `crashes`, it restarts from the last checkpoint. Resolves when all output is committed.
+ * Runs a pipeline to its end in virtual time, reading one batch from each source in turn.
+ * After each of the `crashes`, it restarts from the last checkpoint. Resolves when all
+ * output is committed.
  *
  * @throws {StreamError} `invalid-option`, `invalid-graph`, or the first failure of the pipeline
  */
@@ -94,9 +95,13 @@ export async function runForTest(
   for (const [run, crash] of [...crashes, undefined].entries()) {
     const subtasks = counts[Math.min(run, counts.length - 1)] as number;
     const attempt = new Attempt(graph, checked, subtasks, checkpoint, nowMs);
-    const isDone = await attempt.run(crash).finally(() => attempt.close());
-    ({ checkpoint, nowMs } = attempt);
-    if (isDone) break;
+    try {
+      const isDone = await attempt.run(crash);
+      ({ checkpoint, nowMs } = attempt);
+      if (isDone) break;
+    } finally {
+      await attempt.close();
+    }
   }
   const { dropped } = checkpoint as TestCheckpoint;
   if (dropped.total > 0) onDropped(dropped);
@@ -104,7 +109,7 @@ export async function runForTest(
 }
 
 interface TestCheckpoint extends Checkpoint {
-  /** Each subtask's order of sources, so that a restart interleaves them as if it had not crashed. */
+  /** The order of each subtask's sources, so that a crash does not change how they interleave. */
   readonly turns: readonly (readonly string[])[];
   /** The records that all attempts dropped before this checkpoint. */
   readonly dropped: DropReport;

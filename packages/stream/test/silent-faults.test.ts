@@ -84,6 +84,8 @@ describe("accumulators", () => {
     const expected = [{ n: 1 }, { n: 2 }, { n: 3 }];
     expect(await run(keyed().reduce(addInPlace))).toEqual(expected);
     expect(await run(keyed().aggregate(aggregate))).toEqual(expected);
+    const wrapped = await run(keyed().aggregate(aggregate, (total, key) => ({ key, total })));
+    expect(wrapped.map(({ total }) => total)).toEqual(expected);
     expect(input).toEqual(ones());
   });
 
@@ -142,7 +144,7 @@ describe("promises", () => {
   it("from filter or flatMap fail the record, and from map give a warning", async () => {
     const promise = (): never => Promise.resolve(false) as never;
     await expect(run(from([1]).filter(promise))).rejects.toThrow("returned a promise");
-    await expect(run(from([1]).flatMap((_, __) => promise()))).rejects.toThrow("a promise");
+    await expect(run(from([1]).flatMap((_value, _emit) => promise()))).rejects.toThrow("a promise");
     const warnings = captureWarnings();
     await run(from([1, 2]).map(promise));
     expect(warnings).toEqual([expect.stringContaining("map-1 returned a promise")]);
@@ -178,7 +180,7 @@ describe("warnings", () => {
     ["EVENT_TIME", "looks like seconds", () => inWindows(timed([1_700_000_000]))],
     ["EVENT_TIME", "looks like microseconds", () => inWindows(timed([1.7e15]))],
     ["EVENT_TIME", "have the timestamp 0", () => inWindows(from([1]).keyBy(String))],
-    ["RETURN_VALUE", "returned records", () => run(from([1, 2]).flatMap((n, _) => [n]))],
+    ["RETURN_VALUE", "returned records", () => run(from([1, 2]).flatMap((n, _index) => [n]))],
     ["OPEN_WINDOWS", "without a trigger", () => timed([1]).window(global()).reduce(sum)],
     [
       "OPEN_WINDOWS",

@@ -8,8 +8,8 @@ import type { TimeToLive } from "./state/time-to-live.ts";
 export interface DeduplicateOptions {
   /**
    * - `"first"` emits the first record of each key immediately, and no others.
-   * - `"last"` emits each record whose event time is not older than that of the last one emitted for
-   *   its key. A sink that upserts by key ends up with the newest record.
+   * - `"last"` emits each record whose event time is not older than that of the last one emitted
+   *   for its key. A sink that upserts by key ends up with the newest record.
    */
   readonly keep: "first" | "last";
   /**

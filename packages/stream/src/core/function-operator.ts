@@ -40,8 +40,8 @@ export abstract class FunctionOperator<K extends Key, Out> extends KeyedCore<K, 
   protected abstract readonly timerFunction: TimerFunction;
   readonly #expiring: ExpiringCell[] = [];
   /**
-   * The time of the event timer that is firing. State expires by this time and not by the watermark,
-   * which may have jumped far ahead, as it does at the end of the input.
+   * The time of the event timer that is firing. State expires by this time and not by the
+   * watermark, which may have jumped far ahead, as it does at the end of the input.
    */
   #firingAtMs: number | undefined;
 
@@ -115,6 +115,6 @@ function checkDomain(domain: TimeDomain): void {
 }
 
 function noKey(member: string): StreamError {
-  const message = `context.${member} is available only while a keyed record or a timer is processed`;
+  const message = `context.${member} is available only while a keyed record or timer is processed`;
   return new StreamError("record-failed", message);
 }

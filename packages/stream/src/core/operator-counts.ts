@@ -2,7 +2,7 @@ import type { StateSize } from "./operator-context.ts";
 import type { OperatorInput } from "./operator-input.ts";
 import type { SlowestSplit } from "./source-splits.ts";
 
-/** Numbers of records that were dropped, by cause. Records sent to a side output are not dropped. */
+/** Counts of dropped records, by cause. A record that a side output receives is not dropped. */
 export interface DroppedRecords {
   /** Records that arrived too late for a window or join, and that no `lateTo` output received. */
   readonly late: number;

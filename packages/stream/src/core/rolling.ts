@@ -1,4 +1,3 @@
-import { shallowCopy } from "./aggregate.ts";
 import type { Channel } from "./channel.ts";
 import { KeyedOperator } from "./keyed-operator.ts";
 import type { OperatorContext } from "./operator-context.ts";
@@ -7,7 +6,8 @@ import type { Key } from "./state/key-groups.ts";
 /** The functions of a running aggregate. `before` is `undefined` for a key's first record. */
 export interface Fold<K, In, Acc, Out> {
   readonly add: (before: Acc | undefined, value: In) => Acc;
-  readonly result: (accumulator: Acc, key: K) => Out;
+  /** `mayChange` is true if the next `add` may modify the accumulator in place. */
+  readonly result: (accumulator: Acc, mayChange: boolean, key: K) => Out;
   /** The accumulator's type, if known. A restore compares it with that in the checkpoint. */
   readonly keeps?: string | undefined;
 }
@@ -37,11 +37,10 @@ export class RollingOperator<K extends Key, In, Acc, Out> extends KeyedOperator<
     const before = row.slots[this.#slot] as Acc | undefined;
     const accumulator = this.#fold.add(before, value);
     this.rows.put(this.#slot, accumulator);
-    const result = this.#fold.result(accumulator, row.key);
-    // A fold that returns a new accumulator each time does not modify it later, and needs no copy.
+    // A fold that returns a new accumulator each time does not modify it later.
     const mayChange =
-      (result as unknown) === accumulator && (before === undefined || before === accumulator);
-    this.next.record(mayChange ? shallowCopy(result) : result, timestampMs);
+      typeof accumulator === "object" && (before === undefined || before === accumulator);
+    this.next.record(this.#fold.result(accumulator, mayChange, row.key), timestampMs);
   }
 
   protected onTimer(): void {

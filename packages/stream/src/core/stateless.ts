@@ -95,6 +95,6 @@ function notIterable(returned: unknown): StreamError {
   if (isPromiseLike(returned)) return returnedPromise("flatMap");
   return new StreamError(
     "record-failed",
-    `the function of flatMap must return an array or another iterable, not ${formatValue(returned)}`,
+    `the function of flatMap must return an array or iterable, not ${formatValue(returned)}`,
   );
 }
