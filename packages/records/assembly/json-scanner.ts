@@ -1,6 +1,10 @@
 /**
- * Finds the wanted fields of one JSON object without making anything of the others. AssemblyScript;
- * `pnpm assemble` compiles it. `scan` says no to whatever is not plain: then `JSON.parse` decides.
+ * Locates selected fields in one JSON object, and only validates the others. This is
+ * AssemblyScript, which `pnpm assemble` compiles. `scan` returns false for anything invalid or
+ * unusual, and the caller then uses `JSON.parse`.
+ *
+ * Each parsing function takes the address of a value's first byte. It returns the address after
+ * the value, or 0 if it cannot parse it.
  */
 
 const SPACE: u8 = 0x20;
@@ -17,16 +21,20 @@ const CLOSE_LIST: u8 = 0x5d;
 const OPEN: u8 = 0x7b;
 const CLOSE: u8 = 0x7d;
 
-/** What a value is; as `Found` in `src/json/json-scanner.ts` has it. */
+/** The kinds of value. Must match `Found` in `src/json/json-scanner.ts`. */
 const ABSENT: u32 = 0;
 const NUMBER: u32 = 1;
 const TEXT: u32 = 2;
-/** The same short text as in the record before. */
+/** The same short string as in the previous record. */
 const SAME_TEXT: u32 = 3;
-/** Anything else, to be parsed. */
+/** Any other value, which the caller passes to `JSON.parse`. */
 const JSON: u32 = 4;
 
-/** Bytes of a field: name, its length, what was found, start, end, length of the last text, it, number, next field. */
+/**
+ * The size of a field's entry, followed by the offsets in it: the name and its length, the kind,
+ * start and end of the value, the previous short string and its length, the numeric value, and the
+ * next field in the same hash bucket.
+ */
 const FIELD_BYTES: usize = 48;
 const NAME: usize = 0;
 const NAME_LENGTH: usize = 4;
@@ -43,17 +51,17 @@ const BUCKETS: u32 = 64;
 const NO_LENGTH: u32 = u32.MAX_VALUE;
 
 const MAX_DEPTH: i32 = 64;
-/** As many digits are exact in a number. */
+/** A double represents every integer of this many digits exactly. */
 const MAX_DIGITS: usize = 15;
 
 let fields: usize = 0;
 let fieldsEnd: usize = 0;
-/** Fields by their names: the first of each bucket. */
+/** A hash table of field names. Each bucket holds the address of its first field. */
 let buckets: usize = 0;
-/** Where texts are written that had escapes. */
+/** The address at which the next unescaped copy of a string is written. */
 let unescaped: usize = 0;
 
-/** `count` fields from `at` on; `table` is room for the buckets, which are 0. */
+/** Registers `count` field entries at `at`. `table` is zeroed memory for the hash buckets. */
 export function useFields(at: usize, count: i32, table: usize): void {
   fields = at;
   fieldsEnd = at + <usize>count * FIELD_BYTES;
@@ -65,21 +73,20 @@ export function useFields(at: usize, count: i32, table: usize): void {
   }
 }
 
-/** What is found in the object that the bytes from `start` to before `end` are; whether they are one. */
+/** Scans the object in `[start, end)` into the field entries. Returns false on failure. */
 export function scan(start: usize, end: usize, spare: usize): bool {
   for (let field = fields; field < fieldsEnd; field += FIELD_BYTES)
     store<u32>(field, ABSENT, FOUND);
   unescaped = spare;
   const close = object(start, true, 0);
   if (close != 0 && close <= end && afterSpaces(close) >= end) return true;
-  // Nobody reads what was found: the next text is the same as none.
+  // The caller will not see these strings, so the next record must not refer back to them.
   for (let field = fields; field < fieldsEnd; field += FIELD_BYTES)
     store<u32>(field, NO_LENGTH, LAST_LENGTH);
   return false;
 }
 
-/** Behind the object; 0 if there is none. */
-function object(start: usize, isWanted: bool, depth: i32): usize {
+function object(start: usize, isTopLevel: bool, depth: i32): usize {
   if (load<u8>(start) != OPEN || depth > MAX_DEPTH) return 0;
   let at = afterSpaces(start + 1);
   if (load<u8>(at) == CLOSE) return at + 1;
@@ -93,14 +100,14 @@ function object(start: usize, isWanted: bool, depth: i32): usize {
       if (load<u8>(at) != COLON) return 0;
     }
     at = afterSpaces(at + 1);
-    const field = isWanted ? fieldOf(name, <u32>(nameEnd - name)) : 0;
+    const field = isTopLevel ? fieldOf(name, <u32>(nameEnd - name)) : 0;
     if (field) {
-      at = wanted(field, at);
+      at = readValue(field, at);
     } else if (load<u8>(at) == QUOTE) {
       const end = plainEnd(at + 1);
       at = load<u8>(end) == QUOTE ? end + 1 : stringEnd(at);
     } else {
-      at = unwanted(at, depth + 1);
+      at = skipValue(at, depth + 1);
     }
     if (!at) return 0;
     at = afterSpaces(at);
@@ -117,7 +124,7 @@ function list(start: usize, depth: i32): usize {
   let at = afterSpaces(start + 1);
   if (load<u8>(at) == CLOSE_LIST) return at + 1;
   for (let isOpen = true; isOpen; at = afterSpaces(at + 1)) {
-    at = unwanted(at, depth + 1);
+    at = skipValue(at, depth + 1);
     if (!at) return 0;
     at = afterSpaces(at);
     const next = load<u8>(at);
@@ -150,15 +157,15 @@ function isSame(field: usize, name: usize, length: u32): bool {
   return true;
 }
 
-/** Behind the value at `start`, which is kept for its field; 0 if there is none. */
-function wanted(field: usize, start: usize): usize {
+/** Parses the value of a selected field, and records it in the field's entry. */
+function readValue(field: usize, start: usize): usize {
   const first = load<u8>(start);
-  if (first == QUOTE) return wantedText(field, start);
+  if (first == QUOTE) return readString(field, start);
   if (first == MINUS || first - ZERO <= 9) {
-    const end = wantedNumber(field, start);
+    const end = readNumber(field, start);
     if (end) return end;
   }
-  const end = unwanted(start, 1);
+  const end = skipValue(start, 1);
   found(field, JSON, start, end);
   return end;
 }
@@ -169,11 +176,11 @@ function found(field: usize, what: u32, start: usize, end: usize): void {
   store<u32>(field, <u32>end, END);
 }
 
-function wantedText(field: usize, quote: usize): usize {
+function readString(field: usize, quote: usize): usize {
   const start = quote + 1;
   let end = plainEnd(start);
   if (load<u8>(end) == QUOTE) {
-    keepText(field, start, end);
+    recordString(field, start, end);
     return end + 1;
   }
   const text = unescaped;
@@ -186,17 +193,17 @@ function wantedText(field: usize, quote: usize): usize {
       return end;
     }
     append(from, end);
-    // What was escaped begins the next piece, whatever it is.
+    // The escaped character starts the next run, even if it is a quote or a backslash.
     from = end + 1;
     end = plainEnd(end + 2);
   }
   if (load<u8>(end) != QUOTE) return 0;
   append(from, end);
-  keepText(field, text, unescaped);
+  recordString(field, text, unescaped);
   return end + 1;
 }
 
-/** Whole blocks, since pieces are short; what is too much is written over. */
+/** Copies whole 16-byte blocks, which suits short runs. The next copy overwrites any excess. */
 function append(start: usize, end: usize): void {
   let to = unescaped;
   for (let at = start; at < end; at += 16) {
@@ -206,13 +213,13 @@ function append(start: usize, end: usize): void {
   unescaped += end - start;
 }
 
-function keepText(field: usize, start: usize, end: usize): void {
+function recordString(field: usize, start: usize, end: usize): void {
   const length = <u32>(end - start);
   let what = TEXT;
   if (length <= 8) {
     const text: u64 = length == 0 ? 0 : load<u64>(start) << ((8 - length) * 8);
     const isLast = text == load<u64>(field, LAST) && length == load<u32>(field, LAST_LENGTH);
-    // Of a name that comes twice, the first text was not read.
+    // If a name occurs twice, the caller never saw its first value.
     if (isLast && load<u32>(field, FOUND) == ABSENT) what = SAME_TEXT;
     store<u64>(field, text, LAST);
     store<u32>(field, length, LAST_LENGTH);
@@ -222,8 +229,8 @@ function keepText(field: usize, start: usize, end: usize): void {
   found(field, what, start, end);
 }
 
-/** Of up to 15 digits, with or without a fraction; 0 for others. */
-function wantedNumber(field: usize, start: usize): usize {
+/** Parses a number of up to 15 digits without an exponent. Returns 0 for any other. */
+function readNumber(field: usize, start: usize): usize {
   const isNegative = load<u8>(start) == MINUS;
   const digits = start + <usize>isNegative;
   let at = digits;
@@ -246,7 +253,7 @@ function wantedNumber(field: usize, start: usize): usize {
       digit = load<u8>(++at) - ZERO;
     }
     if (at == fraction || whole + (at - fraction) > MAX_DIGITS) return 0;
-    // Both are exact, so the quotient is the nearest there is.
+    // Both operands are exact, so the quotient is correctly rounded.
     number = <f64>value / unit;
   }
   const next = load<u8>(at) | 0x20;
@@ -256,8 +263,8 @@ function wantedNumber(field: usize, start: usize): usize {
   return at;
 }
 
-/** Behind any value; 0 if there is none. */
-function unwanted(start: usize, depth: i32): usize {
+/** Validates and skips a value of any kind. */
+function skipValue(start: usize, depth: i32): usize {
   const first = load<u8>(start);
   if (first == QUOTE) return stringEnd(start);
   if (first == OPEN) return object(start, false, depth);
@@ -294,7 +301,6 @@ function digitsEnd(start: usize): usize {
   return at;
 }
 
-/** Behind the string that begins with the quote at `start`; 0 if it is none. */
 function stringEnd(start: usize): usize {
   let at = plainEnd(start + 1);
   while (load<u8>(at) == BACKSLASH) {
@@ -328,7 +334,7 @@ function isEscape(byte: u8): bool {
   );
 }
 
-/** The first byte that a string cannot have as it is: a quote, a backslash, a control character. */
+/** Returns the address of the next quote, backslash or control character. */
 function plainEnd(start: usize): usize {
   let at = start;
   let found: i32 = 0;
@@ -344,10 +350,10 @@ function plainEnd(start: usize): usize {
 }
 
 function afterSpaces(start: usize): usize {
-  return load<u8>(start) > SPACE ? start : behindSpaces(start);
+  return load<u8>(start) > SPACE ? start : skipSpaces(start);
 }
 
-function behindSpaces(start: usize): usize {
+function skipSpaces(start: usize): usize {
   let at = start;
   while (isSpace(load<u8>(at))) at++;
   return at;

@@ -6,7 +6,7 @@ import { RecordsError, validate } from "./records-error.ts";
  * with one, and may contain delimiters, line ends and doubled quotes. Anywhere else, a quote is an
  * ordinary character.
  *
- * @param delimiter One character. If a space follows it (`", "`), spaces before a field are ignored.
+ * @param delimiter One character. With a space after it (`", "`), leading spaces are ignored.
  * @throws {RecordsError} `invalid-record` if a quote is not closed or text follows a closing quote.
  */
 export function csvFields(record: string, delimiter: string): string[] {
@@ -132,7 +132,7 @@ function csvCell(text: string, separator: string): string {
   return /["\r\n]|^ /.test(text) || text.includes(separator) ? quoted(text) : text;
 }
 
-/** The prefixes that OWASP lists under "CSV Injection", and the full-width forms of some locales. */
+/** The prefixes that OWASP lists under "CSV Injection", and their full-width forms. */
 const FORMULA = /^[=+\-@\t\r\n\0＝＋－＠]/;
 const NEGATIVE = /^-\d+([.,]\d+)*(e[+-]?\d+)?$/i;
 /** A spreadsheet may split a cell at any of these characters, and find a formula after it. */

@@ -42,11 +42,11 @@ export function describeInvalidText(text: Uint8Array): string {
 interface Candidate {
   readonly encoding: string;
   readonly usedFor: string;
-  /** Matches the frequent non-ASCII characters of the encoding, in bytes read as Latin-1. */
+  /** Its group captures the encoding's frequent non-ASCII characters, in bytes read as Latin-1. */
   readonly frequent: RegExp;
 }
 
-/** In order of preference when scores are equal. The second alternative consumes rare characters. */
+/** In order of preference for equal scores. Alternatives outside the group skip rare characters. */
 const CANDIDATES: readonly Candidate[] = [
   {
     encoding: "windows-1252",

@@ -18,14 +18,14 @@ export const NUMBER_FORMAT_RULES: OptionRules<NumberFormat> = {
   thousands: is.oneOf(".", ",", " ", "'"),
 };
 
-/** Full-width signs, separators, digits and the exponent letter, as East Asian keyboards type them. */
+/** Full-width signs, separators, digits and exponents, as East Asian keyboards type them. */
 const FULL_WIDTH = /[\uff0b-\uff0e\uff10-\uff19\uff25\uff45]/g;
 const PLAIN = /^[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?$/;
 const SPACES = /[\s\u00a0\u2009\u202f]/g;
 
 /**
- * Returns a function that parses numbers as people and spreadsheets write them. That function throws
- * `invalid-record` for text that is not a number, and for an integer beyond 2^53.
+ * Returns a function that parses numbers as people and spreadsheets write them. That function
+ * throws `invalid-record` for text that is not a number, and for an integer beyond 2^53.
  *
  * @throws {RecordsError} `invalid-option`
  */

@@ -40,10 +40,22 @@ export class RecordsError extends QuorateError<RecordsErrorCode> {
   ) {
     const where =
       place && (place.line === undefined ? `byte ${place.offset}` : `line ${place.line}`);
-    super(code, where ? `${reason} (${where})` : reason, cause === undefined ? {} : { cause });
-    this.reason = reason;
+    const printable = escapeControls(reason);
+    super(
+      code,
+      where ? `${printable} (${where})` : printable,
+      cause === undefined ? {} : { cause },
+    );
+    this.reason = printable;
     this.place = place;
   }
+}
+
+/** Messages quote the input, whose control characters must not reach a terminal. */
+function escapeControls(text: string): string {
+  return text.replaceAll(/(?!\t)\p{Cc}/gu, (character) =>
+    character === "\n" ? "\\n" : `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
 }
 
 /** Validates options and arguments, and throws `invalid-option`. */

@@ -35,7 +35,7 @@ export class RecordTexts {
     this.encoding = isAscii(all) ? "ascii" : isUtf8(all) ? "utf8" : "other";
   }
 
-  /** @throws {RecordsError} `invalid-record` if the bytes are not UTF-8, with the likely encoding. */
+  /** @throws {RecordsError} `invalid-record` if the bytes are not UTF-8. */
   text(start: number, end: number): string {
     const bytes = this.#bytes;
     if (this.encoding === "ascii") return slices.latin1Slice.call(bytes, start, end);

@@ -98,6 +98,12 @@ describe("readRecords", () => {
     await expect(records.next()).rejects.toMatchObject({ place: { line: 3 } });
   });
 
+  it("escapes control characters when a message quotes the input", async () => {
+    const error = await all("\u001b[2J\n", jsonLines()).catch((thrown) => thrown);
+    expect(error.message).toContain("\\u001b[2J");
+    expect(error.message).not.toContain("\u001b");
+  });
+
   it("joins a surrogate pair that is split between two strings", async () => {
     const records = readRecords(Readable.from(["a\ud83d", "\ude00\n"]), textLines());
     expect((await records.next()).value).toBe("a\u{1f600}");
