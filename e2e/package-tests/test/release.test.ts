@@ -41,14 +41,12 @@ async function expectExampleToRun(app, code) {
 describe("`pnpm pack:one`", { timeout: TIMEOUT_MS }, () => {
   const CONSENSUS = ["replication", "runtime", "transport", "wal"];
   const FOR_MAPREDUCE = [
-    "@hono/node-server",
     "ansi-regex",
     "bytes",
     "cli-progress",
     "commander",
     "emoji-regex",
     "fzstd",
-    "hono",
     "is-fullwidth-code-point",
     "jiti",
     "picocolors",

@@ -12,7 +12,7 @@ const EXIT_USAGE = 2;
 /** The code that a shell reports after Ctrl-C. */
 const EXIT_INTERRUPTED = 130;
 
-/** Runs the command in `argv`, which has the form of `process.argv`, and sets `process.exitCode`. */
+/** Runs a command line in the form of `process.argv`, and sets `process.exitCode`. */
 export async function runCommandLine(argv: readonly string[]): Promise<void> {
   const program = new Command("quorate-mapreduce")
     .description("Run MapReduce jobs on this machine or on Hadoop Streaming.")

@@ -7,9 +7,9 @@ import type { Job } from "../job/job.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { parseHadoopPath } from "./job-conf.ts";
 import { outputToLines } from "./output-to-lines.ts";
+import { hasOtherEncoding } from "./partial-file.ts";
 import {
   checkReadsLines,
-  hasOtherEncoding,
   MIN_CSV_SPLIT_BYTES,
   MIN_SPLIT_SIZE,
   RECORD_DELIMITER,
@@ -160,7 +160,8 @@ function inputSettings({ sources }: Job, options: HadoopJobOptions): Record<stri
 
 /**
  * With `keyonlytext`, Hadoop stores each output line unchanged instead of appending a tab to those
- * without one. It would parse a `-combiner`'s lines in the same way, so the mapper combines instead.
+ * without one. That setting would also apply to the lines of a `-combiner` and break it, so the
+ * mapper does the combining.
  */
 function shuffleSettings(job: Job): Record<string, string> {
   if (job.kind === "map") return { "stream.map.output": "keyonlytext" };

@@ -53,6 +53,8 @@ export async function mapRecords(
     for (let index = 0; index < batch.count; index++) {
       record.moveTo(index);
       try {
+        // Throws for bytes that the encoding rejects, even if the job never decodes the record.
+        if (batch.hasInvalidText) record.text();
         mapper.map(record);
       } catch (error) {
         counters.drop();

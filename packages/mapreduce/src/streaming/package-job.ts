@@ -68,7 +68,8 @@ async function importEsbuild(): Promise<typeof import("esbuild")> {
     return await import("esbuild");
   } catch (cause) {
     const message = "packaging a job for Hadoop needs esbuild: npm install --save-dev esbuild";
-    throw new MapReduceError("invalid-job", message, { cause });
+    const isMissing = (cause as NodeJS.ErrnoException).code?.endsWith("MODULE_NOT_FOUND");
+    throw new MapReduceError("invalid-job", message, isMissing ? {} : { cause });
   }
 }
 

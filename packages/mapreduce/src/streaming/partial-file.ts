@@ -5,7 +5,7 @@
  */
 import { chunkSource, csvColumnNames, csvFields, readBatches } from "@quorate/records";
 import { messageOf } from "@quorate/runtime/options";
-import type { CsvFormat, RecordBatch } from "../input/input.ts";
+import type { CsvFormat, Input, RecordBatch } from "../input/input.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import type { TaskInput } from "./task-input.ts";
 
@@ -13,7 +13,7 @@ const NO_COLUMNS =
   "this split does not contain the header; pass the header line with " +
   "--columns first,second or -D quorate.columns=first,second";
 
-/** Returns the columns from the settings, or undefined if there are none or the input is not CSV. */
+/** Returns the columns in the settings. Undefined if there are none or the input is not CSV. */
 export function configuredColumns({ input, source, conf }: TaskInput): string[] | undefined {
   const setting = conf.get(`quorate.columns.${source}`) ?? conf.get("quorate.columns");
   if (setting === undefined || !input.csv) return undefined;
@@ -28,7 +28,14 @@ export function configuredColumns({ input, source, conf }: TaskInput): string[] 
 /** If the position in the file is unknown, a first line that equals the columns is the header. */
 export async function* readPartialFile(task: TaskInput): AsyncIterable<RecordBatch> {
   const { input, conf, stdin, options } = task;
-  const columns = configuredColumns(task);
+  if (hasOtherEncoding(input)) {
+    throw new MapReduceError(
+      "invalid-job",
+      `a part of a file must be UTF-8, but the input's encoding is ${input.lines!.encoding}; ` +
+        "pass the whole file, without --columns",
+    );
+  }
+  const columns = configuredColumns(task) ?? input.csv?.columns;
   const csv = input.csv && csvFormat(columns, input.csv.delimiter);
   const batches = readBatches(chunkSource(stdin), {
     delimiter: input.csv?.multiline === false ? undefined : input.csv?.delimiter,
@@ -101,6 +108,11 @@ export async function* checkFirstSplit(
     }
     yield batch;
   }
+}
+
+/** Whether the input has an `encoding` option other than UTF-8. */
+export function hasOtherEncoding({ lines }: Input): boolean {
+  return lines?.encoding !== undefined && new TextDecoder(lines.encoding).encoding !== "utf-8";
 }
 
 function csvFormat(columns: readonly string[] | undefined, delimiter: string): CsvFormat {

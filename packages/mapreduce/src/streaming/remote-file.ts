@@ -10,7 +10,7 @@ import { chunkSource, compressionOf, openText } from "@quorate/records";
 import type { Input, RecordBatch } from "../input/input.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import type { JobConf } from "./job-conf.ts";
-import { checkFirstSplit, readPartialFile, withColumns } from "./partial-file.ts";
+import { checkFirstSplit, hasOtherEncoding, readPartialFile, withColumns } from "./partial-file.ts";
 import type { TaskInput } from "./task-input.ts";
 
 export const RECORD_DELIMITER = "textinputformat.record.delimiter";
@@ -70,11 +70,6 @@ export async function* readRemoteFile(task: TaskInput): AsyncIterable<RecordBatc
     task,
   );
   yield* isWhole ? batches : checkFirstSplit(batches, task, USE_WHOLE_FILES);
-}
-
-/** Whether the input has an `encoding` option other than UTF-8. */
-export function hasOtherEncoding({ lines }: Input): boolean {
-  return lines?.encoding !== undefined && new TextDecoder(lines.encoding).encoding !== "utf-8";
 }
 
 function checkSplittable(input: Input, conf: JobConf, minSplitBytes: number): void {

@@ -95,7 +95,7 @@ function readPipe(task: TaskInput): AsyncIterable<RecordBatch> {
 /** Reads the lines of an `-inputformat` that the user chose, such as a sequence file's records. */
 function readOtherFormat(task: TaskInput, format: string): AsyncIterable<RecordBatch> {
   const { lines, csv } = task.input;
-  if (lines && lines.encoding === undefined && !csv?.header) return readPartialFile(task);
+  if (lines && !csv?.header) return readPartialFile(task);
   throw new MapReduceError(
     "invalid-job",
     `-inputformat ${format} works only with UTF-8 lines that have no header; remove the argument`,

@@ -120,6 +120,7 @@ describe("a mapper fails if Hadoop's lines could give other records", () => {
     ["quoted fields may contain newlines", csvFiles("unused"), "city\n", large],
     ["minsize is below", singleLine, "city\n", REMOTE],
     ["set the delimiter option", singleLine, "city;total\nRome;1\n", large],
+    ["must be UTF-8", textLines("-", { encoding: "gbk" }), "a\n", { map_input_start: "9" }],
     ["file: URI", fixedRecords("unused", { recordBytes: 2 }), "a\n", WHOLE],
     ["a custom input", customInput({ splits: () => [], async *read() {} }), "a\n", {}],
     ["-inputformat", singleLine, "city\n", { mapred_input_format_class: "CombineTextInputFormat" }],
@@ -152,6 +153,11 @@ describe("a mapper's output", () => {
     const key = (): string => "all";
     const average = averageByKey({ input, key, value: (record) => Number(record.text()) });
     expect(await output(average, "1\nbad\n", env)).toBe(await output(average, "1\n"));
+  });
+
+  it("has no bytes that the encoding rejects, even if the job does not decode them", async () => {
+    const job = distinct({ input: textLines("unused", { encoding: "gb18030" }) });
+    expect(await output(job, Buffer.of(0x61, 0x81, 0x20, 0x0a))).toContain("bad-record");
   });
 
   it("is combined with quorate.map.combine", async () => {
