@@ -45,7 +45,8 @@ export interface OrderedCodec<T> extends Codec<T> {
 export const CODEC: Rule = is.object("a codec such as json(), float64 or utf8", ["write", "read"]);
 export const ORDERED_CODEC: Rule = {
   expected: "an ordered codec such as utf8, int, float64 or tuple(…)",
-  accepts: (value) => CODEC.accepts(value) && Boolean((value as OrderedCodec<unknown>).isOrdered),
+  accepts: (value) =>
+    CODEC.accepts(value) && (value as Partial<OrderedCodec<unknown>>).isOrdered === true,
 };
 
 /**

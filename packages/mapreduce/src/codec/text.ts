@@ -36,8 +36,8 @@ const SHORT_CHARACTERS = 64;
 
 /**
  * Strings, ordered by code point. JavaScript's `<` compares UTF-16 code units, which differs above
- * U+FFFF. As on the web platform, a lone surrogate is written as U+FFFD, so strings that differ only
- * in a lone surrogate are the same key.
+ * U+FFFF. As on the web platform, a lone surrogate is written as U+FFFD, so strings that differ
+ * only in a lone surrogate are the same key.
  */
 export const utf8: OrderedCodec<string> = {
   name: "utf8",

@@ -72,8 +72,8 @@ export function dfsFailure(path: string, status: number, detail: string): FileSy
 }
 
 /**
- * Reads files from a WebHDFS server. Tasks read synchronously, so a helper thread sends each request
- * while the calling thread blocks.
+ * Reads files from a WebHDFS server. Tasks read synchronously, so a helper thread sends each
+ * request while the calling thread blocks.
  */
 export const dfsDisk: ReadableDisk & { blocks(path: string): readonly DfsBlock[] } = {
   exists: (path) => statusOf(path) !== undefined,

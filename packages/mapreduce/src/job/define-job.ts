@@ -128,8 +128,8 @@ export interface Emitter<K, V> {
 }
 
 /**
- * A secondary sort, which orders the values of a key by a derived sort key. The sort key is appended
- * to the encoded key, so the regular external sort handles groups of any size.
+ * A secondary sort, which orders the values of a key by a derived sort key. The sort key is
+ * appended to the encoded key, so the regular external sort handles groups of any size.
  */
 export interface ValueOrder<V> {
   readonly by: (value: V) => unknown;

@@ -18,8 +18,8 @@ interface RangeOptions {
 const RULES: OptionRules<RangeOptions> = { sampleRecords: is.integer({ min: 1 }) };
 
 /**
- * Partitions keys by range, so that the concatenated output parts are sorted. Before the job starts,
- * a sample from across the input is mapped to choose ranges of similar size.
+ * Partitions keys by range, so that the concatenated output parts are sorted. Before the job
+ * starts, a sample from across the input is mapped to choose ranges of similar size.
  */
 export function byRanges(options: RangeOptions = {}): RangePartition {
   const { sampleRecords = 10_000 } = validate.options("byRanges", options, RULES);

@@ -7,10 +7,10 @@ import { JOB_ID, outputNames, type OutputNames, SUCCESS_NAME } from "./output-na
  * Completes an output replacement that a crash interrupted, and otherwise does nothing. Every job
  * calls it before reading or writing the directory.
  *
- * The new output is committed as soon as the intent file is durable. It then replaces the old output
- * in two renames, between which the path does not exist. Any process can resume the replacement,
- * even concurrently with another: each step is a rename that has no effect if it is repeated, and
- * the replaced directory is checked before it is removed.
+ * The new output is committed as soon as the intent file is durable. It then replaces the old
+ * output in two renames, between which the path does not exist. Any process can resume the
+ * replacement, even concurrently with another: each step is a rename that has no effect if it is
+ * repeated, and the replaced directory is checked before it is removed.
  *
  * @param output The output directory, absolute or relative to the working directory.
  * @throws {FileSystemError} if the disk fails. The call can be retried.

@@ -17,8 +17,8 @@ export interface LineFormat<R> {
 }
 
 /**
- * Writes each string or `Uint8Array` as a line that ends with LF. Bytes are written unchanged, which
- * is fastest. Line breaks inside a record are not escaped, so such a record becomes several lines.
+ * Writes each string or `Uint8Array` as a line that ends with LF. Bytes are written unchanged,
+ * which is fastest. Line breaks are not escaped, so a record that has them becomes several lines.
  */
 export function textFiles(options: PartFileOptions = {}): Output<string | Uint8Array> {
   return lineOutput<string | Uint8Array>(validate.options("textFiles", options, PART_FILE_RULES), {

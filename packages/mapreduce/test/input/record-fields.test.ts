@@ -130,7 +130,7 @@ it("splits within one huge line do not each read the rest of it", async () => {
 });
 
 it.each([distinct, wordCount])("undecodable bytes fail a job that never decodes", async (job) => {
-  const disk = diskWith(Buffer.from("c8d5c6da0a" + "81200a" + "bdf0b6ee0a", "hex"));
+  const disk = diskWith(Buffer.from("c8d5c6da0a81200abdf0b6ee0a", "hex")); // line 2 is not GB18030
   const input = textLines("/a", { encoding: "gb18030" }, { disk });
   const sizes = { splitBytes: 100, partitions: 1, memoryBytes: 16_000_000 };
   await expect(runInMemory(disk, job({ input }), sizes)).rejects.toMatchObject({

@@ -69,7 +69,8 @@ it("emits every whitespace-separated run of bytes", { tags: "long" }, () =>
     fc.asyncProperty(records, memory, combines, async (lines, memoryBytes, combine) => {
       const disk = new MemoryDisk();
       putFile(disk, "/in/a", Buffer.from(lines.map((line) => `${line}\n`).join(""), "latin1"));
-      const input = textLines("/in", {}, { disk });
+      // These options turn off the detection of binary data and of UTF-16.
+      const input = textLines("/in", { compression: "none", encoding: "utf-8" }, { disk });
       expect(await counted(disk, input, memoryBytes, combine)).toEqual(expected(lines));
     }),
   ),

@@ -309,7 +309,7 @@ describe("built-in jobs at their limits", () => {
       sizes,
     );
     const texts = found.map((one) => (JSON.parse(one) as { readonly text: string }).text);
-    expect(texts).toEqual(lines.slice(-10_000).reverse());
+    expect(texts).toEqual(lines.slice(-10_000).toReversed());
   });
 });
 
