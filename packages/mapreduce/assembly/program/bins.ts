@@ -1,23 +1,23 @@
 import { combineInto } from "./combine";
 import { copyKey } from "./keys";
 import { HASH, KEY, pairBytes, VALUE } from "./pairs";
-import { bins, held, heldBytes, STATE_BYTES, STATES } from "./regions";
-import { insert, look, stateOf } from "./table";
+import { bins, buffers, bufferBytes, STATE_BYTES, STATES } from "./regions";
+import { insert, lookUp, stateOf } from "./table";
 
 /**
- * A large table is not in the processor's caches, so each look-up of a rare key waits for memory. Pairs
- * are held back in bins by the first bits of their keys' hashes, and put in their place one bin at a time:
- * the part of the table that its keys are in stays in the caches meanwhile (a radix partition: Boncz,
- * Manegold, Kersten, "Database Architecture Optimized for the New Bottleneck: Memory Access", VLDB 1999,
- * section 3.3).
+ * A large table does not fit into the processor's caches, so each lookup of a rare key waits for
+ * memory. Pairs are therefore buffered in bins, by the high bits of their hashes, and inserted one
+ * bin at a time, while that bin's part of the table stays cached. This is radix partitioning:
+ * Boncz, Manegold, Kersten, "Database Architecture Optimized for the New Bottleneck: Memory
+ * Access", VLDB 1999, section 3.3.
  */
 
-/** In a bin's state: from where to where its pairs stand. */
+/** Offsets in a bin's state: the start and end address of its buffered pairs. */
 const FROM: u32 = 16;
 const TO: u32 = 20;
 
-function heldOf(state: u32): u32 {
-  return held + heldBytes * ((state - STATES) / STATE_BYTES);
+function bufferOf(state: u32): u32 {
+  return buffers + bufferBytes * ((state - STATES) / STATE_BYTES);
 }
 
 export function clearBins(): void {
@@ -25,20 +25,20 @@ export function clearBins(): void {
 }
 
 function empty(state: u32): void {
-  const start = heldOf(state);
+  const start = bufferOf(state);
   store<u32>(state, start, FROM);
   store<u32>(state, start, TO);
 }
 
-/** Takes the pair; false, and it is not taken, when the table is full. */
-export function holdBack(key: u32, length: u32, hash: u32, number: f64): bool {
+/** Buffers the pair. Returns false without buffering it if the table is full. */
+export function addToBin(key: u32, length: u32, hash: u32, number: f64): bool {
   const state = stateOf(hash);
   const bytes = pairBytes(length);
   let to = load<u32>(state, TO);
-  if (bytes > heldOf(state) + heldBytes - to) {
+  if (bytes > bufferOf(state) + bufferBytes - to) {
     if (!settleBin(state)) return false;
-    if (bytes > heldBytes) return put(key, length, hash, number);
-    to = heldOf(state);
+    if (bytes > bufferBytes) return put(key, length, hash, number);
+    to = bufferOf(state);
   }
   store<u32>(to, length);
   store<u32>(to, hash, HASH);
@@ -48,7 +48,7 @@ export function holdBack(key: u32, length: u32, hash: u32, number: f64): bool {
   return true;
 }
 
-/** Puts all pairs in their place; false when the table is full, and some are left. */
+/** Inserts all buffered pairs. Returns false if the table is full and some remain. */
 export function settleBins(): bool {
   for (let bin: u32 = 0; bin < bins; bin++) {
     if (!settleBin(STATES + STATE_BYTES * bin)) return false;
@@ -70,15 +70,15 @@ function settleBin(state: u32): bool {
   return true;
 }
 
-/** Combines a pair with its entry, or makes one; false, and nothing is done, when the table is full. */
+/** Combines a pair into its entry, or creates one. Returns false if the table is full. */
 export function put(key: u32, length: u32, hash: u32, number: f64): bool {
-  const entry = look(key, length, hash);
+  const entry = lookUp(key, length, hash);
   if (entry != 0) {
     combineInto(entry + VALUE, number);
     return true;
   }
-  const made = insert(key, length, hash, 0, u32.MAX_VALUE);
-  if (made == 0) return false;
-  store<f64>(made, number, VALUE);
+  const created = insert(key, length, hash, 0, u32.MAX_VALUE);
+  if (created == 0) return false;
+  store<f64>(created, number, VALUE);
   return true;
 }

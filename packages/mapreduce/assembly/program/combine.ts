@@ -1,7 +1,7 @@
-/** The job's own function, in JavaScript. */
-declare function combineOutside(left: f64, right: f64): f64;
+/** The job's `combine` function. */
+declare function combineInJavaScript(left: f64, right: f64): f64;
 
-/** Which function combines two numbers: one of these, or the job's own. */
+/** The combine function: one of the constants below, or 0 for the job's own function. */
 export let fold: u32 = 0;
 const SUM: u32 = 1;
 const MAX: u32 = 2;
@@ -11,7 +11,7 @@ export function useFold(which: u32): void {
   fold = which;
 }
 
-/** Adds a number to the one that stands at `at`. */
+/** Combines a number with the one stored at `at`. */
 export function combineInto(at: u32, right: f64): void {
   const left = load<f64>(at);
   store<f64>(at, fold == SUM ? left + right : combined(left, right));
@@ -20,5 +20,5 @@ export function combineInto(at: u32, right: f64): void {
 function combined(left: f64, right: f64): f64 {
   if (fold == MAX) return max(left, right);
   if (fold == MIN) return min(left, right);
-  return combineOutside(left, right);
+  return combineInJavaScript(left, right);
 }

@@ -1,17 +1,17 @@
 import { HASH, pairBytes } from "./pairs";
 import { bins, entries, slots, STATE_BYTES, STATES } from "./regions";
 
-/** In a bin's state: where the next entry of its newest block goes, and where the block ends. */
+/** Offsets in a bin's state: the next free address and the end of its newest block. */
 const NEXT: u32 = 8;
 const LIMIT: u32 = 12;
-/** What is taken at once for a bin, so that what is looked up together lies together. */
+/** Each bin allocates entries in blocks, so that the entries it looks up are adjacent. */
 const BLOCK_BYTES: u32 = 4096;
-/** In the place of a key's length: no entry, but so many unused bytes as the next word says. */
+/** As a key length, marks a gap instead of an entry. The next word is the size of the gap. */
 const UNUSED: u32 = u32.MAX_VALUE;
 
-/** Up to here blocks were taken. */
+/** The end of the allocated blocks, which grow upward. */
 let used: u32 = 0;
-/** From here on the owners' values are, up to the slots. */
+/** The start of the allocated values, which grow downward from the slots. */
 let free: u32 = 0;
 
 export function clearEntries(): void {
@@ -22,19 +22,19 @@ export function clearEntries(): void {
   }
 }
 
-/** Takes so many bytes, a multiple of eight, for an owner's value; 0 when they are not there. */
+/** Allocates a multiple of eight bytes for a value. Returns 0 if they do not fit. */
 export function allocate(bytes: u32): u32 {
   if (bytes > free - used) return 0;
   free -= bytes;
   return free;
 }
 
-/** As many, which are good until the next call. */
+/** Same as `allocate`, but the memory is valid only until the next allocation. */
 export function borrow(bytes: u32): u32 {
   return bytes > free - used ? 0 : free - bytes;
 }
 
-/** So many bytes for an entry, before `limit` and with so much room left for its value; or 0. */
+/** Allocates an entry below `limit`, leaving `room` bytes for its value. Returns 0 if full. */
 export function takeEntry(state: u32, bytes: u32, room: u32, limit: u32): u32 {
   const left = min(limit, free) - used;
   if (room > left) return 0;
@@ -44,7 +44,7 @@ export function takeEntry(state: u32, bytes: u32, room: u32, limit: u32): u32 {
   return next;
 }
 
-/** The bin's block becomes longer if it is the last one; else it gets another. */
+/** Extends the bin's block if it is the last one in memory, and otherwise starts a new block. */
 function takeMore(state: u32, bytes: u32, end: u32): u32 {
   const isLast = load<u32>(state, LIMIT) == used;
   const start = isLast ? load<u32>(state, NEXT) : used;
@@ -64,10 +64,10 @@ function closeBlock(state: u32): void {
   store<u32>(next, unused, HASH);
 }
 
-/** JavaScript that wants the entries. */
+/** The JavaScript callback of `forEach`. */
 declare function visit(entry: u32): void;
 
-/** Shows each entry; those of one bin in the order in which they were made. */
+/** Visits each entry. The entries of one bin are visited in the order of their creation. */
 export function forEach(): void {
   for (let bin: u32 = 0; bin < bins; bin++) closeBlock(STATES + STATE_BYTES * bin);
   for (let at = entries; at < used;) {

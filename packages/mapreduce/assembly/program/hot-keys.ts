@@ -4,21 +4,21 @@ import { copyKey, isSame } from "./keys";
 import { hot, hotPlaces, PLACE_BYTES } from "./regions";
 
 /**
- * The keys that come first, with their numbers, in a table so small that it stays in the nearest caches:
- * keys that come often come early. One that finds its place taken goes the long way.
+ * A direct-mapped table for the first keys seen, small enough to stay in the fastest caches.
+ * Frequent keys tend to appear early. A key whose place is occupied goes to the bins.
  */
 
-/** In a place, after the key: its hash, one more than its length, and its number. */
+/** Offsets in a place, after the key: its hash, its length plus one, and its value. */
 const HASH: u32 = 16;
 const LENGTH: u32 = 20;
 const NUMBER: u32 = 24;
-export const MOST_HOT_BYTES: u32 = 16;
+export const MAX_HOT_BYTES: u32 = 16;
 
 export function clearHotKeys(): void {
   memory.fill(hot, 0, PLACE_BYTES * hotPlaces);
 }
 
-/** Takes the pair if its key is there, or has a place; it is no longer than `MOST_HOT_BYTES`. */
+/** Combines the pair if its key is present or its place is free. Requires a short key. */
 export function combineHot(key: u32, length: u32, hash: u32, number: f64): bool {
   const place = hot + PLACE_BYTES * (hash & (hotPlaces - 1));
   const found = load<u32>(place, LENGTH);
@@ -34,7 +34,7 @@ export function combineHot(key: u32, length: u32, hash: u32, number: f64): bool 
   return true;
 }
 
-/** Puts all of them into the table; false when that is full, and some are left. */
+/** Moves the hot keys to the main table. Returns false if that is full and some remain. */
 export function settleHotKeys(): bool {
   for (let place = hot; place < hot + PLACE_BYTES * hotPlaces; place += PLACE_BYTES) {
     const found = load<u32>(place, LENGTH);

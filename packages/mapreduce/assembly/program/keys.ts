@@ -1,18 +1,18 @@
-/** Keys are looked at eight bytes at a time; behind the last one stand zeros, wherever it comes from. */
+/** Keys are processed in pieces of eight bytes. The last piece is padded with zeros. */
 
-/** What a key takes: whole pieces, and at least one. */
+/** The stored size of a key: a whole number of pieces, and at least one. */
 export function paddedBytes(length: u32): u32 {
   return (max(length, 1) + 7) & ~7;
 }
 
-/** The one to eight last bytes of a key, `left` of them; none of an empty one. */
+/** Loads the last `left` bytes of a key: 1 to 8, or 0 for an empty key. */
 function lastPiece(at: u32, left: u32): u64 {
   return left == 0 ? 0 : load<u64>(at) & (u64.MAX_VALUE >>> (64 - 8 * (left as u64)));
 }
 
 /**
- * This table's alone, so it is a cheaper one than what decides partitions: multiplicative (Knuth, The
- * Art of Computer Programming, volume 3, section 6.4), 64 bits at a time.
+ * A multiplicative hash, 64 bits at a time (Knuth, "The Art of Computer Programming", volume 3,
+ * section 6.4). Only this table uses it, so it can be cheaper than the hash for partitions.
  */
 export function hashOf(key: u32, length: u32): u32 {
   let hash: u64 = length;
@@ -26,7 +26,7 @@ function mixed(bits: u64): u64 {
   return (bits ^ (bits >>> 32)) * 0x9e3779b97f4a7c15;
 }
 
-/** Whether a key is the same as one of its length that `copyKey` has written. */
+/** Whether a key equals a key of the same length that `copyKey` wrote. */
 export function isSame(key: u32, copy: u32, length: u32): bool {
   let at = key;
   let other = copy;
@@ -37,7 +37,7 @@ export function isSame(key: u32, copy: u32, length: u32): bool {
   return lastPiece(at, left) == load<u64>(other);
 }
 
-/** Writes `paddedBytes(length)`. */
+/** Writes `paddedBytes(length)` bytes. */
 export function copyKey(key: u32, to: u32, length: u32): void {
   let at = key;
   let other = to;

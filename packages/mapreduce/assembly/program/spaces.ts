@@ -1,4 +1,4 @@
-/** Which of the next 64 bytes are ASCII white space: a bit each, the first one lowest. */
+/** Returns a bit mask of the ASCII whitespace in the next 64 bytes, lowest bit first. */
 export function nextSpaces(at: u32): u64 {
   return (
     spacesOf(v128.load(at)) |
@@ -9,7 +9,7 @@ export function nextSpaces(at: u32): u64 {
 }
 
 function spacesOf(bytes: v128): u64 {
-  // The other ones, tab to carriage return, are five in a row.
+  // Tab to carriage return are five consecutive codes.
   const isControl = i8x16.lt_u(i8x16.sub(bytes, i8x16.splat(0x09)), i8x16.splat(5));
   return i8x16.bitmask(v128.or(i8x16.eq(bytes, i8x16.splat(0x20)), isControl)) as u64;
 }

@@ -1,20 +1,20 @@
-import { holdBack } from "./bins";
-import { combineHot, MOST_HOT_BYTES } from "./hot-keys";
+import { addToBin } from "./bins";
+import { combineHot, MAX_HOT_BYTES } from "./hot-keys";
 import { hashOf } from "./keys";
 import { HASH, KEY, pairBytes, VALUE } from "./pairs";
 import { staged } from "./regions";
 import { nextSpaces } from "./spaces";
 
 /**
- * What JavaScript has written one after the other, to be taken in one call: pairs of keys and numbers, or,
- * told by `TEXT` where the hash belongs, texts of which each word is a key with that number.
+ * JavaScript writes pairs to the staging area so that one call can process many. A pair with `TEXT`
+ * in its hash word is a text in which each word is a key with that number.
  */
 const TEXT: u32 = 1;
 
-/** The first that was not taken yet, and of a text the first word, if some were taken. */
+/** The next staged pair, and the next word if that pair is a partly processed text. */
 let next: u32 = 0;
 let word: u32 = 0;
-/** Words of texts that were taken, since the beginning. */
+/** The number of words processed since `begin`. */
 export let words: f64 = 0;
 
 export function clearStaged(): void {
@@ -23,7 +23,7 @@ export function clearStaged(): void {
   words = 0;
 }
 
-/** Takes what stands up to `end`. False when the table is full: it goes on there once that is empty. */
+/** Processes pairs up to `end`. Returns false if the table is full; call it again to resume. */
 export function take(end: u32): bool {
   while (next < end) {
     const key = next + KEY;
@@ -43,15 +43,15 @@ export function take(end: u32): bool {
 
 function takePair(key: u32, length: u32, number: f64): bool {
   const hash = hashOf(key, length);
-  if (length <= MOST_HOT_BYTES && combineHot(key, length, hash, number)) return true;
-  return holdBack(key, length, hash, number);
+  if (length <= MAX_HOT_BYTES && combineHot(key, length, hash, number)) return true;
+  return addToBin(key, length, hash, number);
 }
 
 function takeWords(from: u32, end: u32, number: f64): bool {
   let start = from;
   for (let at = from; at <= end; at += 64) {
     let spaces = nextSpaces(at);
-    // The end of the text is one, too.
+    // The end of the text counts as whitespace.
     if (end - at < 64) {
       const last: u64 = 1 << ((end - at) as u64);
       spaces = (spaces & (last - 1)) | last;

@@ -4,16 +4,16 @@ import { HASH, KEY, pairBytes } from "./pairs";
 import { bins, binSlots, order, slots, STATE_BYTES, STATES } from "./regions";
 
 /**
- * An open-addressing hash table. The keys of one bin, told by the first bits of their hashes, have slots
- * of their own, of which they use a power of two, and entries in blocks of their own.
+ * An open-addressing hash table. Each bin, chosen by the high bits of the hash, has its own range
+ * of slots and its own blocks of entries. It uses a power of two of its slots.
  */
 
-/** In a bin's state: one less than the slots it uses, and how many of them are taken. */
+/** Offsets in a bin's state: the number of slots in use minus one, and the occupied slots. */
 const MASK: u32 = 0;
 const TAKEN: u32 = 4;
-const FEWEST_SLOTS: u32 = 64;
+const MIN_SLOTS: u32 = 64;
 
-/** Entries of all bins. */
+/** The number of entries in all bins. */
 export let count: u32 = 0;
 
 export function stateOf(hash: u32): u32 {
@@ -24,15 +24,15 @@ function slotsOf(state: u32): u32 {
   return slots + 4 * binSlots * ((state - STATES) / STATE_BYTES);
 }
 
-/** Whatever was in the memory. */
+/** Initializes the table. The memory may contain anything. */
 export function beginTable(): void {
   for (let bin: u32 = 0; bin < bins; bin++) {
-    store<u32>(STATES + STATE_BYTES * bin, min(FEWEST_SLOTS, binSlots) - 1, MASK);
+    store<u32>(STATES + STATE_BYTES * bin, min(MIN_SLOTS, binSlots) - 1, MASK);
   }
   clearTable();
 }
 
-/** Forgets all entries; each bin uses as many slots as before. */
+/** Removes all entries. Each bin keeps its number of slots. */
 export function clearTable(): void {
   for (let bin: u32 = 0; bin < bins; bin++) {
     const state = STATES + STATE_BYTES * bin;
@@ -43,16 +43,16 @@ export function clearTable(): void {
   clearEntries();
 }
 
-/** The entry of a key, or 0. */
-export function look(key: u32, length: u32, hash: u32): u32 {
+/** Returns the entry of a key, or 0. */
+export function lookUp(key: u32, length: u32, hash: u32): u32 {
   const state = stateOf(hash);
   const own = slotsOf(state);
   const mask = load<u32>(state, MASK);
   let slot = hash & mask;
   let entry = load<u32>(own + 4 * slot);
   while (entry != 0) {
-    const isLike = load<u32>(entry, HASH) == hash && load<u32>(entry) == length;
-    if (isLike && isSame(key, entry + KEY, length)) break;
+    const mayMatch = load<u32>(entry, HASH) == hash && load<u32>(entry) == length;
+    if (mayMatch && isSame(key, entry + KEY, length)) break;
     slot = (slot + 1) & mask;
     entry = load<u32>(own + 4 * slot);
   }
@@ -60,13 +60,13 @@ export function look(key: u32, length: u32, hash: u32): u32 {
 }
 
 /**
- * Makes the entry of a key that has none. 0, and nothing is done, if there is no room before `limit` for
- * it, and for so many bytes that its owner is about to allocate.
+ * Creates the entry of a key that has none. Returns 0 if the entry and the `room` bytes that the
+ * caller will allocate do not fit below `limit`.
  */
 export function insert(key: u32, length: u32, hash: u32, room: u32, limit: u32): u32 {
   const state = stateOf(hash);
   const taken = load<u32>(state, TAKEN);
-  // Three fifths: beyond it the chains to be gone along grow.
+  // Above a load factor of 3/5, probe sequences get long.
   if (5 * taken >= 3 * (load<u32>(state, MASK) + 1) && !grow(state)) return 0;
   const entry = takeEntry(state, pairBytes(length), room, limit);
   if (entry == 0) return 0;
@@ -79,12 +79,12 @@ export function insert(key: u32, length: u32, hash: u32, room: u32, limit: u32):
   return entry;
 }
 
-/** Doubles the slots that a bin uses; false when it has no more. */
+/** Doubles the slots that a bin uses. Returns false if it has no more. */
 function grow(state: u32): bool {
   const before = load<u32>(state, MASK) + 1;
   if (before >= binSlots) return false;
   const own = slotsOf(state);
-  // Nothing is sorted now, so there is room for them.
+  // No sort is running, so its region can hold the old slots.
   memory.copy(order, own, 4 * before);
   memory.fill(own, 0, 8 * before);
   store<u32>(state, 2 * before - 1, MASK);

@@ -1,3 +1,4 @@
+import { messageOf } from "@quorate/runtime/options";
 import { leavingOut } from "../input/input-files.ts";
 import type { Job } from "../job/job.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
@@ -6,30 +7,39 @@ import { joinedSplits, type SourceSplit } from "./joined-splits.ts";
 import type { RunSettings } from "./run-options.ts";
 import { sampledRanges } from "./sample-ranges.ts";
 
-/** What a job's tasks are. */
+/** The tasks of a job. */
 export interface JobPlan {
   readonly maps: readonly Omit<MapWork, "attempt">[];
   /** 0 for a job without a reduce. */
   readonly reduces: number;
-  /** `undefined` where an input does not say. */
+  /** `undefined` if the size of an input is unknown. */
   readonly totalBytes: number | undefined;
 }
 
-const MOST_SPLIT_BYTES = 128 * 2 ** 20;
-const LEAST_SPLIT_BYTES = 2 ** 20;
-/** So that a worker that is done early finds more to do; with more of them, more is merged. */
+const MAX_SPLIT_BYTES = 128 * 2 ** 20;
+const MIN_SPLIT_BYTES = 2 ** 20;
+/** A worker that finishes early can take another task. More tasks would mean more runs to merge. */
 const TASKS_PER_WORKER = 2;
+/**
+ * With `combine`, every task writes most of the distinct keys again, and the reduce merges them.
+ * Below this much input per worker, that costs more than a second task gains.
+ */
+const SINGLE_TASK_BYTES = 64 * 2 ** 20;
 
-/** @throws {MapReduceError} `invalid-input`. */
+/**
+ * Divides a job into tasks.
+ *
+ * @throws {MapReduceError} `invalid-input`.
+ */
 export async function planned(job: Job, settings: RunSettings): Promise<JobPlan> {
-  const splits = await leavingOut(settings.ownFolders, () => suitableSplits(job, settings));
+  const { splits, tasks } = await leavingOut(settings.ownFolders, () => splitInput(job, settings));
   const reduces = job.kind === "reduce" ? settings.partitions : 0;
   const ranges =
     job.kind === "reduce" && typeof job.partition === "object" && reduces > 1
       ? await sampledRanges(job, splits, job.partition.sampleRecords, settings)
       : undefined;
-  const { splitBytes = MOST_SPLIT_BYTES } = settings;
-  const joined = joinedSplits(splits, TASKS_PER_WORKER * settings.workers, splitBytes);
+  const { splitBytes = MAX_SPLIT_BYTES } = settings;
+  const joined = joinedSplits(splits, tasks, splitBytes);
   const maps = joined.map(({ source, split }, task) => ({
     kind: "map" as const,
     task,
@@ -41,13 +51,24 @@ export async function planned(job: Job, settings: RunSettings): Promise<JobPlan>
   return { maps, reduces, totalBytes: totalBytes(splits) };
 }
 
-async function suitableSplits(job: Job, settings: RunSettings): Promise<readonly SourceSplit[]> {
-  if (settings.splitBytes !== undefined) return splitsOf(job, settings.splitBytes);
-  const wanted = TASKS_PER_WORKER * settings.workers;
-  const largest = await splitsOf(job, MOST_SPLIT_BYTES);
-  const bytes = totalBytes(largest);
-  if (largest.length >= wanted || bytes === undefined) return largest;
-  return splitsOf(job, Math.max(LEAST_SPLIT_BYTES, Math.ceil(bytes / wanted)));
+/** Splits the input, and chooses the minimum number of map tasks that should share it. */
+async function splitInput(
+  job: Job,
+  { splitBytes, workers }: RunSettings,
+): Promise<{ readonly splits: readonly SourceSplit[]; readonly tasks: number }> {
+  const splits = await splitsOf(job, splitBytes ?? MAX_SPLIT_BYTES);
+  const bytes = totalBytes(splits);
+  const tasks = workers * tasksPerWorker(job, (bytes ?? Infinity) / workers);
+  if (splitBytes !== undefined || splits.length >= tasks || bytes === undefined) {
+    return { splits, tasks };
+  }
+  const smallerSplitBytes = Math.max(MIN_SPLIT_BYTES, Math.ceil(bytes / tasks));
+  return { splits: await splitsOf(job, smallerSplitBytes), tasks };
+}
+
+function tasksPerWorker(job: Job, bytesPerWorker: number): number {
+  const combines = job.kind === "reduce" && job.combine !== undefined;
+  return combines && bytesPerWorker <= SINGLE_TASK_BYTES ? 1 : TASKS_PER_WORKER;
 }
 
 async function splitsOf(job: Job, splitBytes: number): Promise<readonly SourceSplit[]> {
@@ -57,7 +78,7 @@ async function splitsOf(job: Job, splitBytes: number): Promise<readonly SourceSp
       for (const split of await input.splits({ splitBytes })) all.push({ source, split });
     } catch (error) {
       if (error instanceof MapReduceError) throw error;
-      const message = `an input of job "${job.name}" failed: ${(error as Error)?.message ?? error}`;
+      const message = `an input of job "${job.name}" failed: ${messageOf(error)}`;
       throw new MapReduceError("invalid-input", message, { cause: error });
     }
   }

@@ -1,21 +1,20 @@
 /**
- * Entries in one piece of memory that is reserved as a whole: pages that are never touched cost
- * nothing, and there is no growing. An entry begins at a multiple of 8 bytes, and is referred to by
- * its offset divided by 8: the length of its key, twelve bytes of its owner's, then the key.
+ * The layout of entries in an arena, a block of memory of at most 4 GiB that is reserved up front
+ * and never grows. An entry starts at a multiple of 8 bytes, and its reference is its address
+ * divided by 8. It consists of four 32-bit words and the key:
+ *
+ *     key length, partition, value address, value length, key bytes
+ *
+ * A combine table stores the key's hash in the partition word until it spills, and stores a numeric
+ * value as a 64-bit float in the two value words.
  */
-export interface Arena {
-  readonly bytes: Uint8Array;
-  /** The same memory: `words[2 * ref]` is the length of entry `ref`'s key. */
-  readonly words: Uint32Array;
-}
-
-/** Where an entry's key stands after its beginning. */
+export const PARTITION_WORD = 1;
+export const VALUE_START_WORD = 2;
+export const VALUE_LENGTH_WORD = 3;
+/** In bytes from the start of the entry. */
 export const KEY_OFFSET = 16;
 
-/** References have 29 bits. */
-export const MAX_ARENA_BYTES: number = 8 * 2 ** 29;
-
-/** The next multiple of 8. */
+/** Rounds up to a multiple of 8. */
 export function padded(bytes: number): number {
   return bytes + (-bytes & 7);
 }

@@ -7,13 +7,13 @@ import { BLOCK_HEADER_BYTES, varintBytes, writeU32, writeVarint } from "./run-fo
 export interface RunWriterOptions {
   readonly disk: Disk;
   readonly file: string;
-  /** Pairs are written in blocks of about this size; a longer pair has one of its own. */
+  /** The maximum size of a block. A larger pair gets a block of its own. */
   readonly blockBytes: number;
-  /** Deflates each block, as fast as zlib can. */
+  /** Whether to deflate each block, at zlib's fastest level. */
   readonly isCompressed: boolean;
 }
 
-/** Writes one run: the pairs of a partition between `begin` and `end`, sorted already. */
+/** Writes one run. Append the sorted pairs of each partition between `begin` and `end`. */
 export class RunWriter {
   readonly segments: Segment[] = [];
   readonly #options: RunWriterOptions;
@@ -30,6 +30,10 @@ export class RunWriter {
     this.#options = options;
     this.#block = new Uint8Array(BLOCK_HEADER_BYTES + options.blockBytes);
     this.#out = options.disk.create(options.file);
+  }
+
+  get blockBytes(): number {
+    return this.#options.blockBytes;
   }
 
   begin(partition: number): void {
@@ -50,7 +54,7 @@ export class RunWriter {
     const keyLength = keyEnd - keyStart;
     const valueLength = valueEnd - valueStart;
     const size = varintBytes(keyLength) + varintBytes(valueLength) + keyLength + valueLength;
-    if (this.#length + size > this.#block.length) this.#makeRoom(size);
+    if (this.#length + size > this.#block.length) this.#startBlock(size);
     const block = this.#block;
     const at = writeVarint(block, writeVarint(block, this.#length, keyLength), valueLength);
     copy(key, keyStart, keyEnd, block, at);
@@ -59,7 +63,15 @@ export class RunWriter {
     this.#records++;
   }
 
-  /** A segment without pairs is left out. */
+  /** Appends pairs that are already in the run format. */
+  appendEncoded(pairs: Uint8Array, count: number): void {
+    if (this.#length + pairs.length > this.#block.length) this.#startBlock(pairs.length);
+    this.#block.set(pairs, this.#length);
+    this.#length += pairs.length;
+    this.#records += count;
+  }
+
+  /** Finishes the segment. An empty segment is omitted. */
   end(): void {
     this.#flush();
     if (this.#records === 0) return;
@@ -77,7 +89,7 @@ export class RunWriter {
     this.#out.close();
   }
 
-  #makeRoom(size: number): void {
+  #startBlock(size: number): void {
     this.#flush();
     const { blockBytes } = this.#options;
     const needed = BLOCK_HEADER_BYTES + Math.max(size, blockBytes);
@@ -101,7 +113,7 @@ export class RunWriter {
     this.#length = BLOCK_HEADER_BYTES;
   }
 
-  /** Nothing where that would not save space. */
+  /** Returns `undefined` if compression would not save space. */
   #deflated(): Uint8Array | undefined {
     const block = this.#block.subarray(BLOCK_HEADER_BYTES, this.#length);
     const deflated = deflateRawSync(block, { level: 1 });

@@ -1,38 +1,39 @@
 import { copy } from "../codec/bytes.ts";
-import { type Arena, KEY_OFFSET, MAX_ARENA_BYTES, padded } from "./arena.ts";
+import { KEY_OFFSET, padded, PARTITION_WORD, VALUE_LENGTH_WORD, VALUE_START_WORD } from "./arena.ts";
+import { EntrySorter, MAX_CHUNK_BYTES, MIN_CHUNK_BYTES, ORDER_BYTES } from "./entry-sorter.ts";
 import type { RunWriter } from "./run-writer.ts";
-import { EntrySorter } from "./sort-entries.ts";
+import type { PagedMemory } from "./web-assembly.ts";
 
-/** Words of an entry after its key's length. */
-const VALUE_LENGTH = 1;
-const PARTITION = 2;
-/** What sorting takes for each entry, out of the same memory. */
-const ORDER_BYTES = 8;
-
-/** Pairs that wait to be sorted and written, at most so many that the given memory holds them. */
-export class SortBuffer implements Arena {
-  readonly bytes: Uint8Array;
-  readonly words: Uint32Array;
-  readonly #perPartition: Uint32Array;
+/** Buffers pairs in a fixed amount of memory until they are sorted and spilled. */
+export class SortBuffer {
+  readonly #bytes: Uint8Array;
+  readonly #words: Uint32Array;
+  readonly #sorter: EntrySorter;
+  readonly #counts: Uint32Array;
+  /** The sorter's chunk follows the memory for entries. */
+  readonly #chunkBytes: number;
+  readonly #capacity: number;
   #used = 0;
   #count = 0;
 
   /**
-   * @param memory what is in it does not matter.
-   * @param memoryBytes so much of it the buffer takes, and sorting it.
+   * @param memory Its contents are overwritten.
+   * @param memoryBytes How much of `memory` to use, including the space for sorting.
    */
-  constructor(memory: ArrayBuffer, memoryBytes: number, partitions: number) {
-    const size = 8 * Math.floor(Math.min(memoryBytes, MAX_ARENA_BYTES) / 8);
-    this.bytes = new Uint8Array(memory, 0, size);
-    this.words = new Uint32Array(memory, 0, size / 4);
-    this.#perPartition = new Uint32Array(partitions);
+  constructor(memory: PagedMemory, memoryBytes: number, partitions: number) {
+    this.#bytes = new Uint8Array(memory.buffer);
+    this.#words = new Uint32Array(memory.buffer);
+    this.#sorter = new EntrySorter(memory);
+    this.#counts = new Uint32Array(partitions);
+    this.#chunkBytes = MIN_CHUNK_BYTES + Math.min(MAX_CHUNK_BYTES, Math.floor(memoryBytes / 16));
+    this.#capacity = memoryBytes - this.#chunkBytes;
   }
 
   get count(): number {
     return this.#count;
   }
 
-  /** Copies the pair; false, and nothing is done, when there is no room for it. */
+  /** Copies the pair. Returns false and changes nothing if the buffer is full. */
   add(
     partition: number,
     key: Uint8Array,
@@ -45,58 +46,45 @@ export class SortBuffer implements Arena {
     const keyLength = keyEnd - keyStart;
     const valueLength = valueEnd - valueStart;
     const next = this.#used + padded(KEY_OFFSET + keyLength + valueLength);
-    if (next + ORDER_BYTES * (this.#count + 1) > this.bytes.length) return false;
+    if (next + ORDER_BYTES * (this.#count + 1) > this.#capacity) return false;
+    const words = this.#words;
     const word = this.#used / 4;
-    this.words[word] = keyLength;
-    this.words[word + VALUE_LENGTH] = valueLength;
-    this.words[word + PARTITION] = partition;
     const at = this.#used + KEY_OFFSET;
-    copy(key, keyStart, keyEnd, this.bytes, at);
-    copy(value, valueStart, valueEnd, this.bytes, at + keyLength);
-    this.#perPartition[partition]!++;
+    words[word] = keyLength;
+    words[word + PARTITION_WORD] = partition;
+    words[word + VALUE_START_WORD] = at + keyLength;
+    words[word + VALUE_LENGTH_WORD] = valueLength;
+    copy(key, keyStart, keyEnd, this.#bytes, at);
+    copy(value, valueStart, valueEnd, this.#bytes, at + keyLength);
+    this.#counts[partition]!++;
     this.#used = next;
     this.#count++;
     return true;
   }
 
-  /** Writes all pairs as one sorted segment for each partition that has some, and is empty then. */
+  /** Writes one sorted segment for each partition that has pairs, and empties the buffer. */
   writeTo(run: RunWriter): void {
-    const order = new BigUint64Array(this.bytes.buffer, this.#used, this.#count);
-    const sorter = new EntrySorter(this, order);
-    this.#place(sorter);
-    let end = 0;
-    for (let partition = 0; partition < this.#perPartition.length; partition++) {
-      const start = end;
-      end += this.#perPartition[partition]!;
-      if (start === end) continue;
-      sorter.sort(start, end);
-      run.begin(partition);
-      for (let index = start; index < end; index++) this.#write(sorter.refAt(index), run);
-      run.end();
-    }
-    this.#perPartition.fill(0);
+    this.#sorter.write(
+      {
+        counts: this.#counts,
+        forEach: (visit) => this.#forEach(visit),
+        order: this.#used,
+        chunk: this.#capacity,
+        chunkBytes: this.#chunkBytes,
+      },
+      run,
+    );
+    this.#counts.fill(0);
     this.#used = 0;
     this.#count = 0;
   }
 
-  /** Each entry to its partition's part of the order, in the order in which they came. */
-  #place(sorter: EntrySorter): void {
-    const next = new Uint32Array(this.#perPartition.length);
-    for (let partition = 1; partition < next.length; partition++) {
-      next[partition] = next[partition - 1]! + this.#perPartition[partition - 1]!;
-    }
-    const { words } = this;
+  #forEach(visit: (ref: number) => void): void {
+    const words = this.#words;
     for (let at = 0; at < this.#used;) {
       const word = at / 4;
-      sorter.put(next[words[word + PARTITION]!]!++, at / 8);
-      at += padded(KEY_OFFSET + words[word]! + words[word + VALUE_LENGTH]!);
+      visit(at / 8);
+      at += padded(KEY_OFFSET + words[word]! + words[word + VALUE_LENGTH_WORD]!);
     }
-  }
-
-  #write(ref: number, run: RunWriter): void {
-    const keyStart = 8 * ref + KEY_OFFSET;
-    const keyEnd = keyStart + this.words[2 * ref]!;
-    const valueEnd = keyEnd + this.words[2 * ref + VALUE_LENGTH]!;
-    run.append(this.bytes, keyStart, keyEnd, this.bytes, keyEnd, valueEnd);
   }
 }

@@ -1,23 +1,45 @@
 import { copy } from "../codec/bytes.ts";
-import { type Arena, KEY_OFFSET, padded } from "../sort/arena.ts";
+import { KEY_OFFSET, padded } from "../sort/arena.ts";
+import type { Entries } from "../sort/entry-sorter.ts";
+import { addressOf, instantiate, type PagedMemory } from "../sort/web-assembly.ts";
 import { max, min, sum } from "./folds.ts";
-import { addressOf, type PagedMemory, type TableProgram, tableProgram } from "./table-program.ts";
+import { TABLE_CODE } from "./table-code.ts";
 
-/** Where an entry's eight bytes for its value stand after its beginning. */
-export const VALUE_OFFSET = 8;
-/** In the hash's place of what is staged: each word of it is a key. */
+/** The exports of `../../assembly/program/index.ts`. */
+interface TableProgram {
+  begin(bytes: number, bins: number, hasNumbers: boolean, fold: number): void;
+  take(end: number): number;
+  settle(): number;
+  clear(): void;
+  roomForKey(length: number): number;
+  find(key: number, length: number, valueBytes: number): number;
+  allocate(bytes: number): number;
+  forEach(): void;
+  readonly slots: Global;
+  readonly order: Global;
+  readonly staged: Global;
+  readonly stagedBytes: Global;
+  readonly words: Global;
+  readonly count: Global;
+}
+
+interface Global {
+  readonly value: number;
+}
+
+/** In the hash word of a staged pair, marks a text in which each word is a key. */
 const TEXT = 1;
-/** Up to here a loop is faster than a call that copies. */
+/** Up to this length, a loop copies faster than `set`. */
 const SHORT_BYTES = 80;
-/** Those that the program knows by their number. */
+/** The combine functions that the program implements itself, numbered from 1. */
 const FOLDS: readonly ((left: number, right: number) => number)[] = [sum, max, min];
 
 export interface KeyTableOptions {
-  /** What is in it does not matter. */
+  /** Its contents are overwritten. */
   readonly memory: PagedMemory;
-  /** So much of it, from its beginning, is the table's: at least 2 KiB. */
+  /** How much of `memory` to use. At least 2 KiB. */
   readonly memoryBytes: number;
-  /** If values are numbers, which `stage` takes. */
+  /** Set if the values are numbers. `stage` requires it. */
   readonly numbers?: {
     readonly combine: (left: number, right: number) => number;
     /** A power of two. */
@@ -26,23 +48,24 @@ export interface KeyTableOptions {
 }
 
 /**
- * A hash table of keys that are bytes, in a fixed memory. What is done for each pair is a program in
- * WebAssembly, whose source is in `../../assembly/program`: there eight bytes of a key are one number.
+ * A hash table with byte keys in a fixed amount of memory. The work per pair is done in
+ * WebAssembly (`../../assembly/program`), which handles eight bytes of a key at a time.
  *
- * The eight bytes of an entry from `VALUE_OFFSET` on are its owner's, and what it allocates besides.
+ * Entries have the layout of `../sort/arena.ts`. The caller manages their value words.
  */
-export class KeyTable implements Arena {
+export class KeyTable {
   readonly bytes: Uint8Array;
+  /** A view of the same memory: `words[2 * ref]` is the key length of an entry. */
   readonly words: Uint32Array;
-  /** The same memory: `floats[ref + 1]` is what an entry's owner may keep in it. */
+  /** A view of the same memory: `floats[ref + 1]` is the numeric value of an entry. */
   readonly floats: Float64Array;
   readonly #program: TableProgram;
-  readonly #staged: number;
-  /** Up to here there is room for one more. */
-  readonly #most: number;
-  #end: number;
+  readonly #stagedStart: number;
+  /** Another pair can be staged as long as `#stagedEnd` has not passed this address. */
+  readonly #stagedLimit: number;
+  #stagedEnd: number;
   #visit: (ref: number) => void = () => {};
-  /** Whether the entry that `find` returned last was made by it. */
+  /** Whether the last call of `find` created its entry. */
   isNew = false;
 
   constructor({ memory, memoryBytes, numbers }: KeyTableOptions) {
@@ -51,97 +74,98 @@ export class KeyTable implements Arena {
     this.words = new Uint32Array(buffer);
     this.floats = new Float64Array(buffer);
     const combine = numbers?.combine ?? sum;
-    const program = tableProgram(memory, {
-      combine,
-      visit: (address) => this.#visit(addressOf(address) / 8),
+    const program = instantiate<TableProgram>(TABLE_CODE, memory, {
+      combine: { combineInJavaScript: combine },
+      entries: { visit: (address: number) => this.#visit(address >>> 3) },
     });
     const fold = FOLDS.indexOf(combine) + 1;
     program.begin(memoryBytes, numbers?.bins ?? 1, numbers !== undefined, fold);
     this.#program = program;
-    this.#staged = this.#end = program.staged.value;
-    this.#most = this.#staged + 8 * Math.floor(program.stagedBytes.value / 16);
+    this.#stagedStart = this.#stagedEnd = program.staged.value;
+    this.#stagedLimit = this.#stagedStart + 8 * Math.floor(program.stagedBytes.value / 16);
   }
 
-  /** Entries. */
+  /** The number of entries. */
   get count(): number {
     return this.#program.count.value;
   }
 
-  /** Words that were taken from texts, since the beginning. */
+  /** The number of words found in staged texts since the table was created. */
   get wordsTaken(): number {
     return this.#program.words.value;
   }
 
-  /** The most bytes of a key or a text for `stage`. */
-  get mostStaged(): number {
-    return this.#most - this.#staged - KEY_OFFSET - 8;
+  /** The maximum length of a key or text for `stage`. */
+  get maxStagedBytes(): number {
+    return this.#stagedLimit - this.#stagedStart - KEY_OFFSET - 8;
   }
 
   /**
-   * Copies a key with its number, or a text whose words are keys with this number; no longer than
-   * `mostStaged`. False when there is no room for another one: `takeStaged` makes it.
+   * Copies a key and its number to the staging area. With `isText`, each word of the bytes is a key
+   * with that number. Returns false if `takeStaged` must be called before the next pair.
    */
   stage(bytes: Uint8Array, start: number, end: number, number: number, isText = false): boolean {
-    const at = this.#end;
+    const at = this.#stagedEnd;
     const word = at >>> 2;
     this.words[word] = end - start;
     this.words[word + 1] = isText ? TEXT : 0;
     this.floats[(word + 2) >>> 1] = number;
     if (end - start <= SHORT_BYTES) copyWords(bytes, start, end, this.words, word + KEY_OFFSET / 4);
     else copy(bytes, start, end, this.bytes, at + KEY_OFFSET);
-    this.#end = at + KEY_OFFSET + padded(end - start || 1);
-    return this.#end <= this.#most;
+    this.#stagedEnd = at + KEY_OFFSET + padded(end - start || 1);
+    return this.#stagedEnd <= this.#stagedLimit;
   }
 
-  /** Takes what is staged on its way to its entries. False when the table is full, and some is left. */
+  /** Empties the staging area. Returns false if the table is full and some pairs remain. */
   takeStaged(): boolean {
-    if (!this.#program.take(this.#end)) return false;
-    this.#end = this.#staged;
+    if (!this.#program.take(this.#stagedEnd)) return false;
+    this.#stagedEnd = this.#stagedStart;
     return true;
   }
 
-  /** Combines what was taken with its entries; false when the table is full, and some is left. */
+  /** Combines all taken pairs into entries. Returns false if the table is full and some remain. */
   settle(): boolean {
     return this.#program.settle() !== 0;
   }
 
   /**
-   * The entry of a key, made if there is none (see `isNew`); 0 when there is no room for it and for
-   * `room` bytes that its owner is about to allocate. Nothing may be staged.
+   * Returns the entry of a key, and creates it if necessary (see `isNew`). Returns 0 if a new entry
+   * and the `valueBytes` that the caller will allocate do not fit. The staging area must be empty.
    */
-  find(key: Uint8Array, start: number, end: number, room: number): number {
+  find(key: Uint8Array, start: number, end: number, valueBytes: number): number {
     const at = addressOf(this.#program.roomForKey(end - start));
     if (at === 0) return 0;
     copy(key, start, end, this.bytes, at);
-    const ref = this.#program.find(at, end - start, padded(room));
+    const ref = this.#program.find(at, end - start, padded(valueBytes));
     this.isNew = ref < 0;
     return Math.abs(ref);
   }
 
-  /** Takes so many bytes for an owner's value; 0 when they are not there. */
+  /** Allocates memory for a value and returns its address, or 0 if the table is full. */
   allocate(bytes: number): number {
     return addressOf(this.#program.allocate(padded(bytes)));
   }
 
-  /** Room for all entries to be sorted in, until the next pair. */
-  order(): BigUint64Array<ArrayBuffer> {
-    const at = addressOf(this.#program.order.value);
-    return new BigUint64Array(this.bytes.buffer as ArrayBuffer, at, this.count);
+  /** The memory for sorting. It includes the hash slots, so `clear` must follow its use. */
+  sortingSpace(): Pick<Entries, "order" | "chunk" | "chunkBytes"> {
+    const order = addressOf(this.#program.order.value);
+    const chunk = addressOf(this.#program.slots.value);
+    return { order, chunk, chunkBytes: order - chunk };
   }
 
-  /** Calls with each entry, in the same order each time. */
+  /** Calls `visit` with each entry, in the same order every time. */
   forEach(visit: (ref: number) => void): void {
     this.#visit = visit;
     this.#program.forEach();
   }
 
-  /** Forgets the entries, not what is on its way to them. */
+  /** Removes all entries. Pairs that are staged or not yet settled remain. */
   clear(): void {
     this.#program.clear();
   }
 }
 
-/** Four bytes at a time, up to three beyond the end: what is there does not matter. */
+/** Copies four bytes at a time. Up to three bytes past the end are copied too, and ignored. */
 function copyWords(
   bytes: Uint8Array,
   start: number,

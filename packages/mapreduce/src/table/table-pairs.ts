@@ -1,53 +1,40 @@
 import { type Codec, type NumberRange, refuse } from "../codec/codec.ts";
-import { KeyTable, VALUE_OFFSET } from "./key-table.ts";
-import type { PagedMemory } from "./table-program.ts";
+import { KeyTable } from "./key-table.ts";
+import type { PagedMemory } from "../sort/web-assembly.ts";
 import { ByteSink, copy } from "../codec/bytes.ts";
 import { writeCombined } from "./folds.ts";
-import { padded } from "../sort/arena.ts";
+import { padded, VALUE_LENGTH_WORD, VALUE_START_WORD } from "../sort/arena.ts";
 
-/** Gives the value of two that have the same key. */
+/** Combines two values of the same key. */
 export type Combine<V> = (left: V, right: V) => V;
 
-/** All that a table takes, and spilling it. */
+/** The memory of a table, including the space needed to spill it. */
 export interface TableMemory {
   readonly memory: PagedMemory;
   readonly memoryBytes: number;
   /**
-   * In so many parts numbers come into the table, one after the other: a power of two.
+   * The number of bins in which numeric pairs are buffered. A power of two.
    *
-   * @default for 2 MB of memory each, up to 64
+   * @default one for each 2 MiB of memory, up to 64
    */
   readonly bins?: number;
 }
 
-/** How pairs come into a combine table, and what it keeps of them. */
+/** Adds pairs to a combine table and stores their values. See `CombineTable` for the methods. */
 export interface TablePairs<V> {
   readonly keys: KeyTable;
-  /** The longest text that `addWords` takes; less than 0 if none. */
-  readonly mostText: number;
-  /**
-   * Takes the pair. False when `settle` must be called now, before the key's bytes change.
-   *
-   * @throws what the value's codec does.
-   */
+  /** The maximum length of a text for `addWords`. Negative if texts are not supported. */
+  readonly maxTextBytes: number;
+  /** @throws The codec's error if the value is invalid. */
   add(key: Uint8Array, start: number, end: number, value: V): boolean;
-  /** The same with each word of a text as the key. */
   addWords(text: Uint8Array, start: number, end: number, value: V): boolean;
-  /** Makes room for the next pair; false when the table is full, and must be written first. */
   settle(): boolean;
-  /** Puts all pairs that were added in their place; false when the table is full. */
   settleAll(): boolean;
-  /** The value of an entry; good until the next call. */
-  encoded(ref: number): EncodedValue;
+  /** Encodes the value of an entry. Present if the entries hold numbers. */
+  readonly writeNumber?: (value: number, into: ByteSink) => void;
 }
 
-export interface EncodedValue {
-  readonly bytes: Uint8Array;
-  readonly start: number;
-  readonly end: number;
-}
-
-/** Numbers stand in the entries as they are, anything else as its codec writes it. */
+/** Numbers are stored in the entries as floats, and other values in encoded form. */
 export function tablePairs<V>(
   value: Codec<V>,
   combine: Combine<V>,
@@ -61,12 +48,12 @@ export function tablePairs<V>(
   ) as TablePairs<unknown>;
 }
 
-const MOST_BINS = 64;
-/** What a bin and its part of the table take: as much as stays in a processor's caches. */
-const BYTES_OF_BIN = 2 ** 21;
+const MAX_BINS = 64;
+/** A bin and its part of the table should fit into the processor's caches. */
+const BYTES_PER_BIN = 2 ** 21;
 
-/** Nothing is surely in it. */
-const UNKNOWN: NumberRange = { least: Infinity, most: -Infinity, isWhole: false };
+/** An empty range, so that the codec validates every value. */
+const EMPTY_RANGE: NumberRange = { least: Infinity, most: -Infinity, isWhole: false };
 
 interface Pair {
   readonly key: Uint8Array;
@@ -76,15 +63,15 @@ interface Pair {
 }
 
 /**
- * Numbers stand in the entries as they are, and come to them many at a time. Pairs of one key are
- * combined in the order in which they came.
+ * Stores numbers as floats, and adds them to the table in batches. The values of one key are
+ * combined in the order in which they were added.
  */
 class NumberPairs implements TablePairs<number> {
   readonly keys: KeyTable;
-  readonly mostText: number;
+  readonly maxTextBytes: number;
   readonly #codec: Codec<number>;
   readonly #combine: Combine<number>;
-  /** One whose key is too long to be staged. */
+  /** A pending pair whose key is too long to be staged. */
   #long: Pair | undefined;
   readonly #range: NumberRange;
   readonly #sink = new ByteSink();
@@ -92,15 +79,15 @@ class NumberPairs implements TablePairs<number> {
   constructor(codec: Codec<number>, combine: Combine<number>, memory: TableMemory) {
     const { bins = binsFor(memory.memoryBytes) } = memory;
     this.keys = new KeyTable({ ...memory, numbers: { combine, bins } });
-    this.mostText = this.keys.mostStaged;
+    this.maxTextBytes = this.keys.maxStagedBytes;
     this.#codec = codec;
-    this.#range = codec.range ?? UNKNOWN;
+    this.#range = codec.range ?? EMPTY_RANGE;
     this.#combine = combine;
   }
 
   add(key: Uint8Array, start: number, end: number, value: number): boolean {
     this.#check(value);
-    if (end - start <= this.mostText) return this.keys.stage(key, start, end, value);
+    if (end - start <= this.maxTextBytes) return this.keys.stage(key, start, end, value);
     this.#long = { key, start, end, value };
     return false;
   }
@@ -121,16 +108,13 @@ class NumberPairs implements TablePairs<number> {
     return this.settle() && this.keys.settle();
   }
 
-  encoded(ref: number): EncodedValue {
-    const sink = this.#sink;
-    sink.length = 0;
-    writeCombined(this.#codec, this.keys.floats[ref + 1]!, sink);
-    return { bytes: sink.bytes, start: 0, end: sink.length };
-  }
+  readonly writeNumber = (value: number, into: ByteSink): void => {
+    writeCombined(this.#codec, value, into);
+  };
 
   /**
-   * Refuses what is no value of the codec. In the table text and null would be numbers, and what is
-   * wrong with a sum is no longer known to be of a record.
+   * Rejects a value that the codec would reject. This cannot wait for the spill: the table would
+   * convert a string or null to a number, and an invalid sum cannot be traced to its record.
    */
   #check(value: number): void {
     const { least, most, isWhole } = this.#range;
@@ -152,20 +136,20 @@ class NumberPairs implements TablePairs<number> {
 }
 
 function binsFor(bytes: number): number {
-  return 2 ** Math.floor(Math.log2(Math.max(1, Math.min(bytes / BYTES_OF_BIN, MOST_BINS))));
+  return 2 ** Math.floor(Math.log2(Math.max(1, Math.min(bytes / BYTES_PER_BIN, MAX_BINS))));
 }
 
 /**
- * Values are encoded, so that their size is known and the table stays within its memory. One that is
- * combined is written over where it still fits (averages and sketches always do), else at the arena's
- * end, which then fills a little sooner.
+ * Stores values in encoded form, so that their size is known and the table stays within its memory.
+ * A combined value overwrites the old one if it fits, as averages and sketches always do. Otherwise
+ * it gets new memory, and the table fills up sooner.
  */
 class EncodedPairs<V> implements TablePairs<V> {
   readonly keys: KeyTable;
-  readonly mostText = -1;
+  readonly maxTextBytes = -1;
   readonly #codec: Codec<V>;
   readonly #combine: Combine<V>;
-  /** The key of the pair that there was no room for. */
+  /** The key of the pending pair that did not fit. */
   #key: readonly [bytes: Uint8Array, start: number, end: number] | undefined;
   readonly #value = new ByteSink();
   readonly #sink = new ByteSink();
@@ -185,7 +169,7 @@ class EncodedPairs<V> implements TablePairs<V> {
   }
 
   addWords(): never {
-    throw new RangeError("no text is as short as mostText says");
+    throw new RangeError("addWords requires numeric values");
   }
 
   settle(): boolean {
@@ -198,32 +182,27 @@ class EncodedPairs<V> implements TablePairs<V> {
     return this.settle();
   }
 
-  encoded(ref: number): EncodedValue {
-    const { bytes, words } = this.keys;
-    const word = 2 * ref + VALUE_OFFSET / 4;
-    const start = words[word]!;
-    return { bytes, start, end: start + words[word + 1]! };
-  }
-
   #put(key: Uint8Array, start: number, end: number): boolean {
-    const room = this.#value.length;
-    const ref = this.keys.find(key, start, end, room);
+    const valueBytes = this.#value.length;
+    const ref = this.keys.find(key, start, end, valueBytes);
     if (ref === 0) return false;
-    if (!this.keys.isNew) return this.#combined(ref);
-    this.#set(ref, this.keys.allocate(room), this.#value);
+    if (!this.keys.isNew) return this.#combineInto(ref);
+    this.#set(ref, this.keys.allocate(valueBytes), this.#value);
     return true;
   }
 
-  /** False, and nothing is done, when there is no room for what comes out. */
-  #combined(ref: number): boolean {
-    const { bytes, start, end } = this.encoded(ref);
+  /** Returns false and changes nothing if the combined value does not fit. */
+  #combineInto(ref: number): boolean {
+    const { bytes, words } = this.keys;
+    const start = words[2 * ref + VALUE_START_WORD]!;
+    const end = start + words[2 * ref + VALUE_LENGTH_WORD]!;
     const left = this.#codec.read(bytes, start, end);
     const value = this.#value;
     const combined = this.#combine(left, this.#codec.read(value.bytes, 0, value.length));
     this.#sink.length = 0;
     writeCombined(this.#codec, combined, this.#sink);
-    const hasRoom = this.#sink.length <= padded(end - start);
-    const at = hasRoom ? start : this.keys.allocate(this.#sink.length);
+    const fits = this.#sink.length <= padded(end - start);
+    const at = fits ? start : this.keys.allocate(this.#sink.length);
     if (at === 0) return false;
     this.#set(ref, at, this.#sink);
     return true;
@@ -231,9 +210,8 @@ class EncodedPairs<V> implements TablePairs<V> {
 
   #set(ref: number, at: number, from: ByteSink): void {
     const { bytes, words } = this.keys;
-    const word = 2 * ref + VALUE_OFFSET / 4;
-    words[word] = at;
-    words[word + 1] = from.length;
+    words[2 * ref + VALUE_START_WORD] = at;
+    words[2 * ref + VALUE_LENGTH_WORD] = from.length;
     copy(from.bytes, 0, from.length, bytes, at);
   }
 }

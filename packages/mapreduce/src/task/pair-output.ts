@@ -147,7 +147,7 @@ export class CombiningOutput<K, V> implements PairOutput<K, V> {
   }
 
   emitWords(text: Uint8Array, start: number, end: number, value: V): boolean {
-    if (!this.#table.takesText(end - start)) return false;
+    if (!this.#table.acceptsText(end - start)) return false;
     if (!this.#table.addWords(text, start, end, value)) this.#settle(false);
     return true;
   }

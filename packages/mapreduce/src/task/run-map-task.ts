@@ -256,7 +256,7 @@ function pairOutput(
     const options = { ...job, partitioner, mostBytes: shares.pair };
     return new SortingOutput(
       options,
-      new SortBuffer(memory.buffer, memoryBytes, partitions),
+      new SortBuffer(memory, memoryBytes, partitions),
       spiller,
     );
   }

@@ -1,47 +1,46 @@
-import { type PagedMemory, webAssembly } from "../table/table-program.ts";
+import { type PagedMemory, reserveMemory } from "../sort/web-assembly.ts";
 
 const PAGE_BYTES = 65_536;
-/** What 32 bits can tell apart, but for one, so that the end is an address, too. */
-const MOST_PAGES = 65_535;
+/** One page less than 4 GiB, so that the end of the memory is also a 32-bit address. */
+const MAX_PAGES = 65_535;
 
 /**
- * The one large piece of memory of a worker, given to its tasks one after the other. What they
- * leave in it stays: whoever takes it must not expect zeros.
+ * A worker's one large block of memory, which its tasks use in sequence. It is not cleared
+ * between tasks.
  */
 export class TaskMemory {
   #memory: PagedMemory | undefined;
 
-  /** So many bytes or a few more, but at most 4 GiB. Good until the next call. */
+  /** Returns `bytes` rounded up to whole pages, at most 4 GiB. Valid until the next call. */
   take(bytes: number): PagedMemory {
-    const pages = Math.min(MOST_PAGES, Math.ceil(bytes / PAGE_BYTES));
+    const pages = Math.min(MAX_PAGES, Math.ceil(bytes / PAGE_BYTES));
     if (this.#memory?.buffer.byteLength !== pages * PAGE_BYTES) {
       this.#memory = undefined;
-      this.#memory = new webAssembly.Memory({ initial: pages, maximum: pages });
+      this.#memory = reserveMemory(pages);
     }
     return this.#memory;
   }
 }
 
-/** How a task's memory is shared out. The rest is for what the input and the output hold. */
+/** The division of a task's memory, in bytes. The remainder is for input and output buffers. */
 export interface MemoryShares {
-  /** The table or the sort buffer, or the runs that are merged. */
+  /** For the combine table, the sort buffer, or the blocks of the runs being merged. */
   readonly pairs: number;
-  /** What is written to or read from a run at once, if no single pair is larger. */
+  /** The unit in which runs are written and read, unless a single pair is larger. */
   readonly block: number;
-  /** The largest pair, so that two runs can always be merged. */
+  /** The maximum size of a pair. It guarantees that two runs can be merged. */
   readonly pair: number;
 }
 
-/** The least that a task can work with. */
-const LEAST_TASK_BYTES = 16 * 1_024;
+const MIN_TASK_BYTES = 16 * 1_024;
 
-const MOST_BLOCK_BYTES = 256 * 1_024;
+const MAX_BLOCK_BYTES = 256 * 1_024;
 
 export function memoryShares(memoryBytes: number): MemoryShares {
-  const memory = Math.max(LEAST_TASK_BYTES, memoryBytes);
+  const memory = Math.max(MIN_TASK_BYTES, memoryBytes);
   return {
     pairs: 8 * Math.floor((memory * 0.75) / 8),
-    block: Math.min(MOST_BLOCK_BYTES, Math.floor(memory / 64)),
+    block: Math.min(MAX_BLOCK_BYTES, Math.floor(memory / 64)),
     pair: Math.floor(memory / 8),
   };
 }

@@ -8,6 +8,7 @@ import { RunWriter } from "../../src/sort/run-writer.ts";
 import { SortBuffer } from "../../src/sort/sort-buffer.ts";
 import { sum } from "../../src/table/folds.ts";
 import type { Segment } from "../../src/task/task.ts";
+import { TaskMemory } from "../../src/task/task-memory.ts";
 import { MemoryDisk } from "../../src/testing/index.ts";
 import { byKey, keyed, type Pair, pairsOf, readSegment, someKeys } from "./pairs.ts";
 
@@ -18,6 +19,8 @@ interface Plan {
   readonly isCompressed: boolean;
 }
 
+const MEMORY = new TaskMemory();
+
 const plans: fc.Arbitrary<Plan> = fc.record({
   memoryBytes: fc.integer({ min: 256, max: 4_096 }),
   partitions: fc.integer({ min: 1, max: 4 }),
@@ -27,11 +30,7 @@ const plans: fc.Arbitrary<Plan> = fc.record({
 
 /** Spills whenever the buffer is full, as a map task does; the segments of all runs in their order. */
 function spilled(pairs: readonly Pair[], plan: Plan, disk: MemoryDisk): Segment[] {
-  const buffer = new SortBuffer(
-    new ArrayBuffer(plan.memoryBytes),
-    plan.memoryBytes,
-    plan.partitions,
-  );
+  const buffer = new SortBuffer(MEMORY.take(plan.memoryBytes), plan.memoryBytes, plan.partitions);
   const segments: Segment[] = [];
   const spill = (): void => {
     const run = new RunWriter({ ...plan, disk, file: `/run-${segments.length}` });

@@ -1,0 +1,35 @@
+/** Memory that JavaScript shares with a WebAssembly program. */
+export interface PagedMemory {
+  readonly buffer: ArrayBuffer;
+}
+
+type Imports = Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+
+/** The parts of the WebAssembly API that this package uses. Node's types do not declare it. */
+interface WebAssemblyApi {
+  readonly Memory: new (pages: { initial: number; maximum: number }) => PagedMemory;
+  readonly Module: new (code: Uint8Array) => object;
+  readonly Instance: new (module: object, imports: Imports) => { readonly exports: unknown };
+}
+
+const webAssembly = (globalThis as unknown as { readonly WebAssembly: WebAssemblyApi }).WebAssembly;
+
+/** Compiled programs by their code. Each thread compiles a program once. */
+const modules = new Map<string, object>();
+
+/** Reserves a fixed number of 64 KiB pages. A page costs nothing until it is touched. */
+export function reserveMemory(pages: number): PagedMemory {
+  return new webAssembly.Memory({ initial: pages, maximum: pages });
+}
+
+/** Returns the exports of a new instance of the base64-encoded program. */
+export function instantiate<Exports>(code: string, memory: PagedMemory, imports: Imports): Exports {
+  const module = modules.get(code) ?? new webAssembly.Module(Buffer.from(code, "base64"));
+  modules.set(code, module);
+  return new webAssembly.Instance(module, { ...imports, env: { memory } }).exports as Exports;
+}
+
+/** Converts an address from a program, which JavaScript receives as a signed 32-bit integer. */
+export function addressOf(value: number): number {
+  return value >>> 0;
+}
