@@ -1,10 +1,9 @@
 import { setMaxListeners } from "node:events";
 import type { BackoffOptions, Clock } from "@quorate/runtime";
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue, isProgrammingError } from "@quorate/runtime/options";
 import type { Cancellation } from "./cancellation.ts";
 import { LockError } from "./lock-error.ts";
 import type { StoreCall } from "./store/coordination-store.ts";
-import { isProgrammingError } from "./store/programming-error.ts";
 
 /** Delays between retries of a failed store request. */
 export const STORE_BACKOFF: BackoffOptions = {

@@ -25,6 +25,11 @@ describe("threadProgram", () => {
     });
   });
 
+  it("built: throws the caller's error if a bundler left the module out", () => {
+    const module = { ...MODULE, createError: (message: string) => new RangeError(message) };
+    expect(() => threadProgram("file:///nowhere/bundle.js", module)).toThrow(/main.mjs not found/);
+  });
+
   it("built: the module beside what was built, and nothing else", async () => {
     const folder = mkdtempSync(join(tmpdir(), "quorate-threads-"));
     try {

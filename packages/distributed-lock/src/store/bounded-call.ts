@@ -1,6 +1,5 @@
 import { type Clock, emitWarning } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
-import { isProgrammingError } from "./programming-error.ts";
+import { isProgrammingError, messageOf } from "@quorate/runtime/options";
 import { StoreError } from "./store-error.ts";
 
 /** The limits of one call to a server, and how to classify its errors. */

@@ -7,6 +7,7 @@
  * holds four bytes of the key, how many of them exist (or `MORE`), and the entry's reference. Items
  * that tie and have more bytes are then sorted by the next four, as in an MSD radix sort.
  */
+import { compare, firstDifference } from "./compare";
 import { KEY, VALUE } from "./pairs";
 
 /** Sorts items as unsigned integers, with the native sort of `BigUint64Array`. */
@@ -69,7 +70,8 @@ function setPrefixes(from: u32, to: u32, depth: u32): void {
   for (let item = from; item < to; item += ITEM_BYTES) {
     const entry = entryOf(item);
     const remaining = load<u32>(entry) - depth;
-    const mask: u32 = remaining >= PREFIX_BYTES ? u32.MAX_VALUE : ~(u32.MAX_VALUE >>> (8 * remaining));
+    const mask: u32 =
+      remaining >= PREFIX_BYTES ? u32.MAX_VALUE : ~(u32.MAX_VALUE >>> (8 * remaining));
     store<u32>(item, (min(remaining, MORE) << REF_BITS) | (entry >>> 3));
     store<u32>(item, bswap<u32>(load<u32>(entry + depth, KEY)) & mask, 4);
   }
@@ -88,17 +90,9 @@ function commonLength(from: u32, to: u32, depth: u32): u32 {
   let common = load<u32>(first);
   for (let item = from + ITEM_BYTES; item < to && common > depth; item += ITEM_BYTES) {
     const entry = entryOf(item);
-    common = firstDifference(first, entry, depth, min(common, load<u32>(entry)));
+    common = firstDifference(first + KEY, entry + KEY, depth, min(common, load<u32>(entry)));
   }
   return common;
-}
-
-function firstDifference(left: u32, right: u32, from: u32, limit: u32): u32 {
-  for (let at = from; at < limit; at += 8) {
-    const different = load<u64>(left + at, KEY) ^ load<u64>(right + at, KEY);
-    if (different != 0) return min(limit, at + ((ctz(different) as u32) >>> 3));
-  }
-  return limit;
 }
 
 function insertionSort(from: u32, to: u32, depth: u32): void {
@@ -113,10 +107,7 @@ function insertionSort(from: u32, to: u32, depth: u32): void {
 }
 
 function isBefore(left: u32, right: u32, depth: u32): bool {
-  const shorter = min(load<u32>(left), load<u32>(right));
-  const at = firstDifference(left, right, depth, shorter);
-  if (at == shorter) return load<u32>(left) < load<u32>(right);
-  return load<u8>(left + at, KEY) < load<u8>(right + at, KEY);
+  return compare(left + KEY, load<u32>(left), right + KEY, load<u32>(right), depth) < 0;
 }
 
 /**

@@ -102,7 +102,7 @@ function runOptions(given: RunArguments): RunOptions {
     ...(partitions !== undefined && { partitions }),
     ...(split !== undefined && { splitBytes: split }),
     ...(given.overwrite && { overwrite: true }),
-    ...(skipBad !== undefined && { badRecords: { limit: skipBad } }),
+    ...(skipBad !== undefined && { badRecords: { limit: skipBad, warn: false } }),
     ...(maxRecord !== undefined && { maxRecordBytes: maxRecord }),
     ...(given.compress && { compressSpills: true }),
     ...(scratch !== undefined && { scratchFolder: scratch }),

@@ -1,46 +1,32 @@
 import { setImmediate } from "node:timers/promises";
-import { systemDisk } from "../disk/system-disk.ts";
 import type { Job } from "../job/job.ts";
-import {
-  type LoadedJob,
-  type MapReport,
-  setUp,
-  type TaskOptions,
-  type TaskProgress,
-  type TaskReport,
-} from "../task/task.ts";
-import { TaskMemory } from "../task/task-memory.ts";
-import { runAssignment } from "./run-assignment.ts";
+import type { MapReport, TaskOptions, TaskProgress, TaskReport } from "../task/task.ts";
+import { assignmentRunner, type RunAssignment } from "./assignment-runner.ts";
 import type { Assignment, Worker } from "./worker.ts";
 
-/** Runs tasks in this thread, and lets it do something else now and then. */
+/** Runs tasks in the calling thread, and yields to its event loop between batches. */
 export class InProcessWorker implements Worker {
-  readonly #job: Job;
+  readonly #run: RunAssignment;
   readonly #memoryBytes: number;
   readonly #options: TaskOptions;
-  readonly #memory = new TaskMemory();
   readonly #stopping = new AbortController();
-  #loaded: Promise<LoadedJob> | undefined;
 
   constructor(job: Job, memoryBytes: number, options: TaskOptions) {
-    this.#job = job;
+    this.#run = assignmentRunner(job);
     this.#memoryBytes = memoryBytes;
     this.#options = options;
   }
 
-  async run(
+  run(
     assignment: Assignment,
     onProgress: (done: TaskProgress) => void,
   ): Promise<MapReport | TaskReport> {
-    this.#loaded ??= setUp(this.#job);
-    return runAssignment(await this.#loaded, assignment, {
-      disk: systemDisk,
+    return this.#run(assignment, {
       memoryBytes: this.#memoryBytes,
-      memory: this.#memory,
       options: this.#options,
       signal: this.#stopping.signal,
       onProgress,
-      breathe: () => setImmediate(),
+      yieldToEventLoop: () => setImmediate(),
     });
   }
 

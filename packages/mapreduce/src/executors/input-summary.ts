@@ -1,18 +1,19 @@
+import { messageOf } from "@quorate/runtime/options";
 import type { Input, Split } from "../input/input.ts";
 import { STANDARD_INPUT } from "../input/input-files.ts";
 import type { Job } from "../job/job.ts";
 import { RecordView } from "../job/record-view.ts";
 import type { JobPlan } from "./job-plan.ts";
 
-/** What a job is about to read from one of its inputs. */
+/** A summary of one input that a job is about to read. */
 export interface InputSummary {
-  /** Those with something in them, or what stands for files. */
+  /** The number of non-empty files, or of named splits for a custom input. */
   readonly files: number;
-  /** The first of them; `-` is standard input. */
+  /** The first file. `-` is standard input. */
   readonly first: string | undefined;
-  /** As they are stored, packed or not; `undefined` where the input does not say. */
+  /** The stored size, before decompression. `undefined` if the input does not report it. */
   readonly bytes: number | undefined;
-  /** Format, columns and first record, for people: see `Input.describe`. */
+  /** A human-readable description of the format, columns and first record. */
   readonly lines: readonly string[];
 }
 
@@ -21,7 +22,7 @@ interface Reading {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Looks at the beginning of each input. What is wrong with one is left for the tasks to tell. */
+/** Inspects the start of each input. Errors are ignored here, because the tasks report them. */
 export async function inputSummaries(
   job: Job,
   maps: JobPlan["maps"],
@@ -72,8 +73,8 @@ function formatOf({ csv }: Input): readonly string[] {
 }
 
 /**
- * Nothing of what can be read only once, or does not tell its size: reading that may take minutes, or
- * take records out of a queue.
+ * Skips a split that can be read only once or has no known size, because reading it may take
+ * minutes or consume records from a queue.
  */
 async function firstRecord(
   input: Input,
@@ -88,23 +89,26 @@ async function firstRecord(
       const record = new RecordView(split.file);
       record.useBatch(batch);
       record.moveTo(0);
-      return input.csv ? csvInWords(record, batch.csv?.columns) : textInWords(record);
+      return input.csv ? describeCsv(record, batch.csv?.columns) : describeText(record);
     }
   }
   return tasks.length > 0 ? ["no records"] : [];
 }
 
-function csvInWords(record: RecordView, columns: readonly string[] | undefined): readonly string[] {
+function describeCsv(
+  record: RecordView,
+  columns: readonly string[] | undefined,
+): readonly string[] {
   const names = columns ? [`${columns.length} columns: ${shortened(columns.join(" | "))}`] : [];
   try {
     const fields = record.csv();
     return [...names, `first record, ${fields.length} fields: ${shortened(fields.join(" | "))}`];
   } catch (error) {
-    return [...names, (error as Error).message];
+    return [...names, messageOf(error)];
   }
 }
 
-function textInWords(record: RecordView): readonly string[] {
+function describeText(record: RecordView): readonly string[] {
   try {
     return [`first record: ${shortened(record.text())}`];
   } catch {
@@ -112,10 +116,10 @@ function textInWords(record: RecordView): readonly string[] {
   }
 }
 
-const MOST_CHARACTERS = 200;
+const MAX_CHARACTERS = 200;
 
-/** Without what would move a terminal's cursor. */
+/** Truncates the text, and replaces control characters that a terminal would interpret. */
 function shortened(text: string): string {
-  const start = text.slice(0, MOST_CHARACTERS).replace(/\p{Cc}/gu, " ");
-  return text.length > MOST_CHARACTERS ? `${start}…` : start;
+  const start = text.slice(0, MAX_CHARACTERS).replace(/\p{Cc}/gu, " ");
+  return text.length > MAX_CHARACTERS ? `${start}…` : start;
 }

@@ -1,9 +1,11 @@
 import type { Clock } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
+import { checkAborted } from "../check-aborted.ts";
 import { systemDisk } from "../disk/system-disk.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import type { OutputCommitter } from "../output/committer.ts";
 import { tooManyBadRecords } from "../task/bad-records.ts";
-import { taskError } from "../task/task-error.ts";
+import { isPermanentFailure, taskError } from "../task/task-error.ts";
 import type { MapReport, MapWork, ReduceWork, TaskProgress, TaskReport } from "../task/task.ts";
 import { type AttemptId, attemptName } from "../tracker/attempt.ts";
 import { Tracker } from "../tracker/tracker.ts";
@@ -15,23 +17,25 @@ import type { Worker } from "./worker.ts";
 export interface DriverOptions {
   readonly plan: JobPlan;
   readonly workers: readonly Worker[];
-  /** For splits that can be read in this thread only, instead of the worker whose turn it is. */
+  /** Runs the splits that only this thread can read, in place of the assigned worker. */
   readonly inThisThread: Worker;
   readonly committer: OutputCommitter;
-  /** Where attempts have their folders for runs. */
+  /** The parent of the directories in which attempts write their runs. */
   readonly scratchFolder: string;
   readonly maxAttempts: number;
   readonly maxBadRecords: number;
   readonly clock: Clock;
-  readonly onProgress: (done: TaskProgress, driver: JobDriver) => void;
+  readonly signal: AbortSignal | undefined;
+  readonly onProgress: (done: TaskProgress, tracker: Tracker<MapReport>) => void;
 }
 
 /**
- * Carries out on workers of this process what the tracker decides. A thread's death is a failure of
- * what it ran: its files are here, and the thread is started again.
+ * Carries out the tracker's decisions on the workers of this process. A thread's death counts as a
+ * failed attempt and not as a lost worker: its files are still present, and it is restarted.
  */
 export class JobDriver {
   readonly #options: DriverOptions;
+  readonly plan: JobPlan;
   readonly tracker: Tracker<MapReport>;
   readonly #inputs: TrackerInput<MapReport>[] = [];
   readonly #running = new Set<Promise<void>>();
@@ -39,11 +43,12 @@ export class JobDriver {
   #isApplying = false;
   #settle: { readonly resolve: () => void; readonly reject: (error: unknown) => void } | undefined;
   failedAttempts = 0;
-  /** When the last map was done. */
+  /** The time at which the last map task finished. */
   mappedAtMs: number | undefined;
 
   constructor(options: DriverOptions) {
     this.#options = options;
+    this.plan = options.plan;
     const { maps, reduces } = options.plan;
     const { maxAttempts } = options;
     this.tracker = new Tracker(
@@ -52,27 +57,37 @@ export class JobDriver {
     );
   }
 
-  /** Resolves when each task is committed; rejects with the job's error. */
-  run(): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#settle = { resolve, reject };
-      for (const index of this.#options.workers.keys()) {
-        this.#tell({ kind: "worker-joined", worker: String(index), host: "", slots: 1 });
-      }
-    });
+  /** Resolves when every task is committed. Rejects with the job's error. */
+  async run(): Promise<void> {
+    const { signal, workers } = this.#options;
+    checkAborted(signal);
+    const abort = (): void => {
+      this.#abort(new MapReduceError("aborted", "the job was aborted", { cause: signal!.reason }));
+    };
+    signal?.addEventListener("abort", abort, { once: true });
+    try {
+      await new Promise<void>((resolve, reject) => {
+        this.#settle = { resolve, reject };
+        for (const index of workers.keys()) {
+          this.#apply({ kind: "worker-joined", worker: String(index), host: "", slots: 1 });
+        }
+      });
+    } finally {
+      signal?.removeEventListener("abort", abort);
+    }
   }
 
-  abort(error: MapReduceError): void {
-    this.#tell({ kind: "aborted", error: this.#noted(error) });
-  }
-
-  /** Resolves when nothing runs any more; the workers are stopped before. */
-  async ended(): Promise<void> {
+  /** Resolves when no attempt is running. Stop the workers first. */
+  async drained(): Promise<void> {
     await Promise.all(this.#running);
   }
 
-  /** One after the other, since what is done for one may bring about the next. */
-  #tell(input: TrackerInput<MapReport>): void {
+  #abort(error: MapReduceError): void {
+    this.#apply({ kind: "aborted", error: this.#toTaskError(error) });
+  }
+
+  /** Applies inputs in sequence, because carrying out an effect may produce another input. */
+  #apply(input: TrackerInput<MapReport>): void {
     this.#inputs.push(input);
     if (this.#isApplying) return;
     this.#isApplying = true;
@@ -94,7 +109,7 @@ export class JobDriver {
       case "commit":
         return this.#commit(effect.attempt);
       case "cancel":
-        // Only at the end of the job, when all workers are stopped and all folders removed.
+        // Happens only when the job ends, which stops all workers and removes all files.
         return;
       case "forget":
         return;
@@ -110,26 +125,27 @@ export class JobDriver {
     try {
       const report = await this.#run(worker, attempt);
       const tookMs = this.#options.clock.now() - startedAtMs;
-      this.#tell({ kind: "attempt-finished", worker, attempt, report, tookMs });
-      if (attempt.kind === "map") this.#mapped(report);
-      this.#options.onProgress(NOTHING_MORE, this);
+      this.#apply({ kind: "attempt-finished", worker, attempt, report, tookMs });
+      if (attempt.kind === "map") this.#onMapFinished(report);
+      this.#reportProgress({ records: 0, bytes: 0 });
     } catch (thrown) {
       const error = taskError(thrown);
-      this.#dropAttempt(attempt);
-      const retry = error.code === "task-failed" && !this.#isReadOnce(attempt);
+      const isRetryable = error.code === "task-failed" && !isPermanentFailure(error);
+      // A job that fails removes all its files anyway.
+      const retry = isRetryable && !this.#isReadOnce(attempt) && this.#dropAttempt(attempt);
       if (retry) this.failedAttempts++;
-      this.#tell({
+      this.#apply({
         kind: "attempt-failed",
         worker,
         attempt,
-        error: this.#noted(error),
+        error: this.#toTaskError(error),
         retry,
       });
     }
   }
 
   async #run(worker: string, attempt: AttemptId): ReturnType<Worker["run"]> {
-    const { workers, inThisThread, scratchFolder, committer, onProgress } = this.#options;
+    const { workers, inThisThread, scratchFolder, committer } = this.#options;
     const folder = `${scratchFolder}/${attemptName(attempt)}`;
     systemDisk.makeFolder(folder);
     const outputFolder = this.#writesOutput(attempt)
@@ -138,53 +154,68 @@ export class JobDriver {
     const runner = this.#isReadOnce(attempt) ? inThisThread : workers[Number(worker)]!;
     return runner.run({ work: this.#work(attempt), folder, outputFolder }, (done) => {
       this.tracker.progressed(worker, attempt, this.#options.clock.now());
-      onProgress(done, this);
+      this.#reportProgress(done);
     });
   }
 
   #work({ kind, task, attempt }: AttemptId): MapWork | ReduceWork {
-    if (kind === "map") return { ...this.#options.plan.maps[task]!, attempt };
+    if (kind === "map") return { ...this.plan.maps[task]!, attempt };
     const segments = this.tracker
       .mapOutputs()!
       .flatMap(({ report }) => report.segments.filter(({ partition }) => partition === task));
     return { kind, task, attempt, segments };
   }
 
-  #mapped({ skipped }: TaskReport): void {
+  #onMapFinished({ skipped }: TaskReport): void {
     const { completed, tasks } = this.tracker.state.maps;
     if (completed === tasks.length) this.mappedAtMs ??= this.#options.clock.now();
-    if (skipped === 0) return; // summing up all tasks at the end of each is for those that need it
+    if (skipped === 0) return; // Avoids summing over all tasks in the common case.
     const all = this.tracker.totals().maps.skipped;
     const tooMany = tooManyBadRecords(all, this.#options.maxBadRecords);
-    if (tooMany) this.abort(tooMany);
+    if (tooMany) this.#abort(tooMany);
   }
 
   #commit(attempt: AttemptId): void {
     try {
       this.#options.committer.commitTask(attempt);
-      this.#tell({ kind: "committed", attempt });
+      this.#apply({ kind: "committed", attempt });
     } catch (thrown) {
       const error = taskError(thrown);
-      if (error.code !== "output-failed") return this.abort(error);
-      this.#tell({ kind: "commit-failed", attempt, error: this.#noted(error) });
+      if (error.code !== "output-failed") return this.#abort(error);
+      this.#apply({ kind: "commit-failed", attempt, error: this.#toTaskError(error) });
     }
   }
 
-  #dropAttempt(attempt: AttemptId): void {
-    systemDisk.remove(`${this.#options.scratchFolder}/${attemptName(attempt)}`);
-    if (this.#writesOutput(attempt)) this.#options.committer.dropAttempt(attempt);
+  /** Removes the files of a failed attempt. Returns false if the disk fails. */
+  #dropAttempt(attempt: AttemptId): boolean {
+    try {
+      systemDisk.remove(`${this.#options.scratchFolder}/${attemptName(attempt)}`);
+      if (this.#writesOutput(attempt)) this.#options.committer.dropAttempt(attempt);
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  #reportProgress(done: TaskProgress): void {
+    try {
+      this.#options.onProgress(done, this.tracker);
+    } catch (cause) {
+      const message = `onProgress threw: ${messageOf(cause)}`;
+      this.#abort(new MapReduceError("task-failed", message, { cause }));
+    }
   }
 
   #writesOutput({ kind }: AttemptId): boolean {
-    return kind === "reduce" || this.#options.plan.reduces === 0;
+    return kind === "reduce" || this.plan.reduces === 0;
   }
 
   #isReadOnce({ kind, task }: AttemptId): boolean {
-    return kind === "map" && this.#options.plan.maps[task]!.split.once === true;
+    return kind === "map" && this.plan.maps[task]!.split.once === true;
   }
 
-  /** As plain data for the tracker; the error itself is found again by its message. */
-  #noted(error: MapReduceError): TaskError {
+  /** Converts an error to plain data for the tracker, and retains the original by its message. */
+  #toTaskError(error: MapReduceError): TaskError {
     const { code, message, place } = error;
     this.#errors.set(message, error);
     return { code, message, ...(place && { place }) };
@@ -196,5 +227,3 @@ export class JobDriver {
     return new MapReduceError(code, message, { place, cause: cause && this.#errorOf(cause) });
   }
 }
-
-const NOTHING_MORE: TaskProgress = { records: 0, bytes: 0 };

@@ -4,20 +4,20 @@ import { isJob, type Job } from "../job/job.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { loadModule } from "./load-module.ts";
 
-/** Which job a worker is to run, as plain data: a job is code, so each worker loads its module. */
+/** Identifies a job as plain data. Code cannot be sent, so each worker loads the module. */
 export interface JobReference {
   /** The module's URL; its default export is a job or a chain. */
   readonly module: string;
   readonly step: JobStep;
 }
 
-/** One job of a chain, or the only one, and what it reads. */
+/** One job of a chain, or the only job, and its input. */
 export interface JobStep {
-  /** From 0. */
+  /** The index in the chain, from 0. */
   readonly number: number;
-  /** What the step before it has written. */
+  /** The output directory of the previous step. */
   readonly previous?: string;
-  /** Paths that are read instead of those of the job's input. */
+  /** Paths to read instead of those of the job's input. */
   readonly input?: readonly string[];
 }
 
@@ -38,7 +38,7 @@ export async function loadJobModule(url: string): Promise<Job | Chain> {
   }
   throw new MapReduceError(
     "invalid-job",
-    `${url} has no job: its default export must be what defineJob, defineMapJob or defineChain returns`,
+    `${url} has no job: its default export must be the result of defineJob, defineMapJob or defineChain`,
   );
 }
 
@@ -56,14 +56,17 @@ export function jobOfStep(job: Job | Chain, { number, previous, input }: JobStep
 function nextJob(chain: Chain, number: number, previous: string): Job {
   const job = chain.next[number - 1]!(previous);
   if (isJob(job)) return job;
-  throw new MapReduceError("invalid-job", `step ${number} of chain "${chain.name}" gives no job`);
+  throw new MapReduceError(
+    "invalid-job",
+    `step ${number} of chain "${chain.name}" did not return a job`,
+  );
 }
 
 function withInput(job: Job, paths: readonly string[]): Job {
   const [source, ...others] = job.sources;
   const input = source!.input.at?.(paths);
   if (!input || others.length > 0) {
-    const reason = input ? "it has several" : "that has no paths";
+    const reason = input ? "the job has several inputs" : "its input does not read paths";
     throw new MapReduceError(
       "invalid-job",
       `the input of job "${job.name}" cannot be replaced: ${reason}`,

@@ -1,33 +1,38 @@
 import type { Job } from "../job/job.ts";
 import type { JobDriver } from "./job-driver.ts";
-import type { JobPlan } from "./job-plan.ts";
 import { peakRssBytes } from "./peak-rss.ts";
 import type { RunSettings } from "./run-options.ts";
 
-/** What a job did. */
+/** Statistics of a finished job. For a chain, they describe its last job; see `previous`. */
 export interface JobResult {
   readonly job: string;
-  /** Its output's folder. */
+  /** The output directory. */
   readonly output: string;
   readonly counters: Readonly<Record<string, number>>;
+  /** The number of map tasks. */
   readonly splits: number;
+  /** The number of reduce tasks. */
   readonly partitions: number;
-  /** Tries that failed and were repeated. */
+  /** The number of attempts that failed and were retried. */
   readonly failedAttempts: number;
   readonly recordsIn: number;
   readonly bytesIn: number;
-  /** Pairs that map gave, before they were combined. */
+  /** The number of pairs that `map` emitted, before combining. */
   readonly pairs: number;
-  /** Bytes that went from map to reduce. */
+  /** Bytes passed from the map tasks to the reduce tasks. */
   readonly shuffledBytes: number;
+  /** The number of sorted runs that the map tasks wrote to disk. */
   readonly spills: number;
   readonly recordsOut: number;
   readonly bytesOut: number;
-  /** Records set aside, which `_bad-records.jsonl` in the output is about. */
+  /**
+   * The number of records skipped because they were invalid or too large, or because `map` threw.
+   * `_bad-records.jsonl` in the output lists them.
+   */
   readonly badRecords: number;
-  /** How many times as many pairs as the average the largest partition has; 1 is even. */
+  /** The largest partition's number of pairs divided by the average. 1 means perfectly even. */
   readonly skew: number;
-  /** Milliseconds. `total` is more than the others together by setting up and cleaning up. */
+  /** The duration of each phase and of the whole job, in ms. */
   readonly times: {
     readonly plan: number;
     readonly map: number;
@@ -35,15 +40,15 @@ export interface JobResult {
     readonly commit: number;
     readonly total: number;
   };
-  /** Of the input, over all of the time. */
+  /** Input bytes divided by the total time. */
   readonly bytesPerSecond: number;
-  /** The most that this process ever held, with its threads and whatever else it does. */
+  /** The peak resident memory of the whole process, including work unrelated to the job. */
   readonly peakRssBytes: number;
-  /** Of a chain: the results of the jobs before this one. */
+  /** For a chain, the results of its earlier jobs. */
   readonly previous?: readonly JobResult[];
 }
 
-/** When a job came how far. */
+/** The time at which a job reached each stage, in ms. */
 export interface JobTimes {
   readonly startedAtMs: number;
   readonly plannedAtMs: number;
@@ -54,8 +59,7 @@ export interface JobTimes {
 export function resultOf(
   { name }: Job,
   { output }: RunSettings,
-  plan: JobPlan,
-  { tracker, failedAttempts, mappedAtMs }: JobDriver,
+  { plan, tracker, failedAttempts, mappedAtMs }: JobDriver,
   { startedAtMs, plannedAtMs, doneAtMs, committedAtMs }: JobTimes,
 ): JobResult {
   const { counters, maps, reduces } = tracker.totals();

@@ -5,18 +5,18 @@ import { join } from "node:path";
 import { FileSystemError } from "@quorate/runtime";
 import type { Disk } from "../disk/disk.ts";
 
-/** Names a run after its process, so that a later one knows what belongs to nobody any more. */
+/** Creates a run ID that contains the process ID, so that a later run can detect orphaned files. */
 export function newRunId(): string {
-  return `run-${process.pid}-${processesHere()}-${randomUUID()}`;
+  return `run-${process.pid}-${pidScope()}-${randomUUID()}`;
 }
 
 const RUN_ID = /run-(\d+)-([0-9a-f]{8})-[0-9a-f-]{36}/;
 
 /**
- * What runs that were killed have left in `folder`. Those of other machines and containers, which may
- * share it, are left alone: nobody can tell from here whether they go on.
+ * Returns the paths in `folder` that belong to runs whose process no longer exists. Runs of other
+ * machines or containers that share the directory are skipped, because they may still be running.
  *
- * @param pathOf where a run of that id has its own.
+ * @param pathOf Returns the path that the run with this ID uses.
  */
 export function leftByKilledRuns(
   disk: Disk,
@@ -24,14 +24,14 @@ export function leftByKilledRuns(
   pathOf: (run: string) => string,
 ): string[] {
   return namesIn(disk, folder).flatMap((name) => {
-    const [run, pid, processes] = RUN_ID.exec(name) ?? [];
+    const [run, pid, scope] = RUN_ID.exec(name) ?? [];
     const path = join(folder, name);
     if (run === undefined || path !== pathOf(run)) return [];
-    return processes === processesHere() && !isAlive(Number(pid)) ? [path] : [];
+    return scope === pidScope() && !isAlive(Number(pid)) ? [path] : [];
   });
 }
 
-/** None where this process may not look, or where there is no folder yet. */
+/** Returns no names if the directory is missing or unreadable. */
 function namesIn(disk: Disk, folder: string): string[] {
   try {
     return disk.list(folder);
@@ -41,7 +41,7 @@ function namesIn(disk: Disk, folder: string): string[] {
   }
 }
 
-/** As far as this process may: they may be another user's. */
+/** Ignores disk errors, because the paths may belong to another user. */
 export function removeLeftovers(disk: Disk, paths: readonly string[]): void {
   for (const path of paths) {
     try {
@@ -56,17 +56,17 @@ function isAlive(pid: number): boolean {
   try {
     return process.kill(pid, 0);
   } catch (error) {
-    return (error as NodeJS.ErrnoException).code !== "ESRCH"; // another user's may not be asked
+    return (error as NodeJS.ErrnoException).code !== "ESRCH"; // EPERM means another user's process.
   }
 }
 
-/** Tells apart where process ids mean something else: another machine, or container. */
-function processesHere(): string {
+/** Identifies the machine or container within which process IDs are meaningful. */
+function pidScope(): string {
   const names = `${hostname()} ${pidNamespace()}`;
   return createHash("sha256").update(names).digest("hex").slice(0, 8);
 }
 
-/** Linux has several; elsewhere, and where /proc is hidden, the host's name is all there is. */
+/** The PID namespace on Linux. Empty elsewhere, or if /proc is not mounted. */
 function pidNamespace(): string {
   try {
     return readlinkSync("/proc/self/ns/pid");

@@ -3,8 +3,8 @@ import { existsSync, readFileSync } from "node:fs";
 const STATUS = "/proc/self/status";
 
 /**
- * The most bytes that this process has held. On Linux `ru_maxrss` is no less than what the process
- * held that started this one, even after `exec`, so the memory's own mark is read there.
+ * The peak resident memory of this process. On Linux, `ru_maxrss` inherits the value of the parent
+ * process even across `exec`, so this reads the high-water mark from /proc instead.
  */
 export function peakRssBytes(): number {
   const status = existsSync(STATUS) ? readFileSync(STATUS, "utf8") : "";

@@ -1,58 +1,89 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { type Clock, systemClock } from "@quorate/runtime";
+import { type Clock, emitWarning, systemClock } from "@quorate/runtime";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { inDfs } from "../disk/dfs-disk.ts";
 import { systemDisk } from "../disk/system-disk.ts";
 import { type Chain, isChain } from "../job/chain.ts";
 import { isJob, type Job } from "../job/job.ts";
-import { MapReduceError } from "../mapreduce-error.ts";
+import { validate } from "../mapreduce-error.ts";
 import { copyToDfs, requireDfsOutput } from "../output/dfs-output.ts";
 import { taskError } from "../task/task-error.ts";
+import type { BadRecord } from "../task/task.ts";
 import { type JobStep, jobOfStep, loadJobModule } from "./job-reference.ts";
 import type { JobResult } from "./job-result.ts";
+import { removeLeftovers } from "./killed-runs.ts";
 import { type RunOptions, type RunSettings, validated } from "./run-options.ts";
 import { runStep } from "./run-step.ts";
-import { inDfs } from "../disk/dfs-disk.ts";
 import { makeScratchFolder } from "./scratch-folder.ts";
 
+/** Replaceable dependencies of `runJob`, for tests. */
 export interface RunDependencies {
   /** @default systemClock */
   readonly clock?: Clock;
 }
 
+const DEPENDENCY_RULES: OptionRules<RunDependencies> = { clock: is.object("a Clock", ["now"]) };
+const MODULE_RULE: Rule = {
+  expected:
+    "the result of defineJob, defineMapJob or defineChain, or the path or URL of its module",
+  accepts: (value) => value instanceof URL || is.nonEmptyString.accepts(value),
+};
+
 /**
- * Runs a job on this machine. Given by the path or URL of its module, it runs in worker threads,
- * each of which loads the module; given as an object, in this thread.
+ * Runs a job on this machine. A job given as the path or URL of its module runs in worker threads,
+ * each of which loads the module. A job given as an object runs in the calling thread.
  *
- * Resolves when the output is in its place, durably. When it rejects, the output's folder is as it
- * was before; nothing else of the job stays, either.
+ * Resolves when the output is complete and durable. If it rejects, the output directory is
+ * unchanged and the job's temporary files are removed.
  *
- * @throws {MapReduceError} any of its codes but `worker-lost`.
+ * @throws {MapReduceError} Any code except `worker-lost` and `journal-failed`.
  */
 export async function runJob(
   job: Job | Chain | URL | string,
   options: RunOptions,
-  { clock = systemClock }: RunDependencies = {},
+  dependencies?: RunDependencies,
 ): Promise<JobResult> {
   const isObject = isJob(job) || isChain(job);
-  const settings = validated(options, isObject);
   const module = isObject ? undefined : moduleUrl(job);
+  const settings = validated(options, isObject);
+  const { clock = systemClock } = validate.options("runJob", dependencies, DEPENDENCY_RULES);
   const loaded = isObject ? job : await loadJobModule(module!);
   const scratchFolder = makeScratchFolder(systemDisk, settings.scratchFolder);
   try {
-    const run = (output: string) =>
-      runSteps(loaded, module, { ...withScratch(settings, scratchFolder), output }, clock);
-    const { output, overwrite } = settings;
-    const within = inDfs(output);
-    if (within === undefined) return await run(output);
-    requireDfsOutput(within, overwrite);
-    const result = await run(join(scratchFolder, "result"));
-    await copyToDfs(result.output, output, options);
-    return { ...result, output };
+    const result = await runToOutput(settings, scratchFolder, (output) =>
+      runSteps(loaded, module, { ...withScratch(settings, scratchFolder), output }, clock),
+    );
+    if (settings.warnsOfBadRecords) warnOfBadRecords(result);
+    return result;
   } catch (error) {
     throw taskError(error);
   } finally {
-    systemDisk.remove(scratchFolder);
+    // A failure here must not hide the result or the error. A later run removes what remains.
+    removeLeftovers(systemDisk, [scratchFolder]);
   }
+}
+
+/** An output in the distributed file system is written locally first, and then copied. */
+async function runToOutput(
+  { output, overwrite, signal }: RunSettings,
+  scratchFolder: string,
+  run: (output: string) => Promise<JobResult>,
+): Promise<JobResult> {
+  const dfsPath = inDfs(output);
+  if (dfsPath === undefined) return run(output);
+  requireDfsOutput(dfsPath, overwrite);
+  const result = await run(join(scratchFolder, "result"));
+  await copyToDfs(result.output, output, { overwrite, signal });
+  return { ...result, output };
+}
+
+function warnOfBadRecords({ job, output, badRecords, previous = [] }: JobResult): void {
+  const count = previous.reduce((total, step) => total + step.badRecords, badRecords);
+  if (count === 0) return;
+  const records = count === 1 ? "1 bad record" : `${count} bad records`;
+  const message = `job "${job}" skipped ${records}; see ${output}/_bad-records.jsonl`;
+  emitWarning("QUORATE_BAD_RECORDS", message);
 }
 
 function withScratch(settings: RunSettings, scratchFolder: string): RunSettings {
@@ -60,12 +91,9 @@ function withScratch(settings: RunSettings, scratchFolder: string): RunSettings 
 }
 
 function moduleUrl(path: URL | string): string {
-  if (path instanceof URL || /^(file|data|node):/.test(path)) return String(path);
-  if (typeof path === "string" && path !== "") return pathToFileURL(path).href;
-  throw new MapReduceError(
-    "invalid-job",
-    "runJob takes what defineJob or defineChain returns, or the path of a module that exports it",
-  );
+  validate.argument("job", path, MODULE_RULE);
+  const isUrl = path instanceof URL || /^(file|data|node):/.test(path);
+  return isUrl ? String(path) : pathToFileURL(path).href;
 }
 
 async function runSteps(
@@ -76,26 +104,29 @@ async function runSteps(
 ): Promise<JobResult> {
   const last = job.kind === "chain" ? job.next.length : 0;
   const results: JobResult[] = [];
+  let earlierBadRecords: readonly BadRecord[] = [];
   for (let number = 0; ; number++) {
     const { input } = settings;
-    const between = (of: number): string => join(settings.scratchFolder, `step-${of}`);
+    const outputOfStep = (index: number): string => join(settings.scratchFolder, `step-${index}`);
     const step: JobStep = {
       number,
-      ...(number > 0 && { previous: between(number - 1) }),
+      ...(number > 0 && { previous: outputOfStep(number - 1) }),
       ...(number === 0 && input && { input }),
     };
-    const output = number === last ? settings.output : between(number);
-    const result = await runStep(
+    const output = number === last ? settings.output : outputOfStep(number);
+    const { result, badRecords } = await runStep(
       {
         job: jobOfStep(job, step),
         number,
         reference: module === undefined ? undefined : { module, step },
+        earlierBadRecords,
       },
       { ...settings, output, scratchFolder: join(settings.scratchFolder, `job-${number}`) },
       clock,
     );
-    if (number > 0) systemDisk.remove(between(number - 1));
+    if (number > 0) systemDisk.remove(outputOfStep(number - 1));
     if (number === last) return results.length === 0 ? result : { ...result, previous: results };
     results.push(result);
+    earlierBadRecords = badRecords;
   }
 }

@@ -1,91 +1,102 @@
 import { availableParallelism, tmpdir } from "node:os";
-import { MapReduceError } from "../mapreduce-error.ts";
+import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { MapReduceError, validate } from "../mapreduce-error.ts";
 import type { InputSummary } from "./input-summary.ts";
 import type { JobProgress } from "./job-progress.ts";
 
-/** How a job is run on this machine. */
+/** Options for running a job on this machine. */
 export interface RunOptions {
-  /** The folder of the result: `part-00000` and so on, and `_SUCCESS`. It appears when all is done. */
+  /**
+   * The output directory, with `part-00000` and so on, and `_SUCCESS`. It appears atomically when
+   * the job is complete.
+   */
   readonly output: string;
-  /** Files, folders or globs to be read instead of those that the job's input names. */
+  /** Files, directories or globs to read instead of the paths of the job's input. */
   readonly input?: string | readonly string[];
   /**
-   * Threads, from 1. A job that is given as an object runs in this thread, as 1.
+   * The number of worker threads, from 1 to 1,024. A job given as an object runs in the calling
+   * thread, so its only valid value is 1.
    *
-   * @default all cores, as far as the memory is enough for so many
+   * @default the number of cores, or fewer if `memoryBytes` is too small for that many
    */
   readonly workers?: number;
   /**
-   * Bytes that this process may take with all of its threads; at least 64 MiB and 40 MiB a thread.
-   * What the process held before, beyond the 64 MiB of an empty one, is not counted in.
+   * The memory limit for the process and all its threads: at least 64 MiB plus 40 MiB per worker.
+   * Memory that your program already uses, beyond the 64 MiB of an empty process, is not counted.
    *
    * @default 512 MiB
    */
   readonly memoryBytes?: number;
   /**
-   * Parts of the result, from 1 to 65,536; not of a job without a reduce.
+   * The number of reduce tasks and output files, from 1 to 65,536. Ignored without a reduce.
    *
-   * @default as many as workers
+   * @default `workers`
    */
   readonly partitions?: number;
   /**
-   * Bytes of input that one map task reads: a piece of a file, or several small files.
+   * The input of one map task, in bytes: a part of a file, or several small files.
    *
-   * @default 128 MiB, less where each worker would not have two tasks, but 1 MiB at least
+   * @default 1 MiB to 128 MiB, chosen so that every worker gets a task or two
    */
   readonly splitBytes?: number;
   /**
-   * Whether the result takes the place of an earlier one.
+   * Whether to replace an earlier job's output.
    *
    * @default false
    */
   readonly overwrite?: boolean;
   /**
-   * So many records of the job may be bad (not to be decoded, too long, or thrown on by map): they
-   * are set aside in `_bad-records.jsonl` beside the parts, the first 1,000 of each task with what
-   * they are. One more fails the job.
+   * Allows the job to skip up to `limit` bad records: those that cannot be decoded, are too large,
+   * or make `map` throw. One more fails the job. `_bad-records.jsonl` in the output lists the first
+   * 1,000 of each task.
    *
-   * @default { limit: 0 }
+   * If any were skipped, `runJob` emits the process warning `QUORATE_BAD_RECORDS`. Set `warn:
+   * false` if your program reports the result's `badRecords` itself.
+   *
+   * @default { limit: 0, warn: true }
    */
-  readonly badRecords?: { readonly limit: number };
+  readonly badRecords?: { readonly limit: number; readonly warn?: boolean };
   /**
-   * A longer record is a bad one; it never is in memory as a whole.
+   * The maximum size of a record. A longer one is a bad record, and is never fully in memory.
    *
-   * @default 16 MiB, less where a worker's memory is small
+   * @default 16 MiB, or less if a worker has little memory
    */
   readonly maxRecordBytes?: number;
   /**
-   * Deflates what goes from map to reduce: for slow disks.
+   * Whether to compress the data passed from map to reduce. Useful on slow disks.
    *
    * @default false
    */
   readonly compressSpills?: boolean;
   /**
-   * Where a folder is made for what goes from map to reduce; it is removed whatever happens.
+   * The parent of the job's temporary directory, which holds the data passed from map to reduce and
+   * is removed when the job ends.
    *
    * @default os.tmpdir()
    */
   readonly scratchFolder?: string;
   /**
-   * Tries of one task.
+   * The maximum number of attempts per task, from 1 to 1,000. A task is not retried after a bad
+   * record, a programming error or running out of memory.
    *
    * @default 4
    */
   readonly maxAttempts?: number;
-  /** Ends the job, which rejects with `aborted`. Nothing of it stays. */
+  /** Aborts the job. It then rejects with `aborted` and leaves no files behind. */
   readonly signal?: AbortSignal;
+  /** Called periodically and after each task. If it throws, the job fails. */
   readonly onProgress?: (progress: JobProgress) => void;
   /**
-   * Told before the first task starts what is to be read, an entry for each input; of a chain, those of
-   * its first job.
+   * Called before the first task starts, with a summary of each input. For a chain, these are the
+   * inputs of its first job.
    */
   readonly onInput?: (inputs: readonly InputSummary[]) => void;
 }
 
-/** Every default filled in; what each worker gets of the memory. */
+/** `RunOptions` after validation, with all defaults applied. */
 export interface RunSettings {
   readonly output: string;
-  /** What the run writes, in all steps of a chain: no input of it, see `leavingOut`. */
+  /** The directories that the run writes in any step. Inputs skip them; see `leavingOut`. */
   readonly ownFolders: readonly string[];
   readonly input: readonly string[] | undefined;
   readonly workers: number;
@@ -94,6 +105,7 @@ export interface RunSettings {
   readonly splitBytes: number | undefined;
   readonly overwrite: boolean;
   readonly maxBadRecords: number;
+  readonly warnsOfBadRecords: boolean;
   readonly maxRecordBytes: number;
   readonly compressSpills: boolean;
   readonly scratchFolder: string;
@@ -104,72 +116,91 @@ export interface RunSettings {
 }
 
 const MIB = 2 ** 20;
-/** Measured: an empty process of Node 20 to 24 on Linux, and a thread with its heap's first pages. */
+/** Measured on Linux with Node.js 20 to 24: an empty process, and a thread with a small heap. */
 const PROCESS_BYTES = 64 * MIB;
 const THREAD_BYTES = 32 * MIB;
-const LEAST_WORKER_BYTES = THREAD_BYTES + 8 * MIB;
+const MIN_WORKER_BYTES = THREAD_BYTES + 8 * MIB;
 
-/** @param inThisThread the job is an object: it cannot be sent to threads. */
+const PATHS: Rule = {
+  expected: "a path or a non-empty array of paths",
+  accepts: (value) => {
+    const paths: readonly unknown[] = Array.isArray(value) ? value : [value];
+    return paths.length > 0 && paths.every(is.nonEmptyString.accepts);
+  },
+};
+
+const RULES: OptionRules<RunOptions> = {
+  output: required(is.nonEmptyString),
+  input: critical(PATHS, ["paths", "files"]),
+  workers: is.integer({ min: 1, max: 1_024 }),
+  memoryBytes: is.number({ min: 0, max: Number.MAX_SAFE_INTEGER }),
+  partitions: is.integer({ min: 1, max: 65_536 }),
+  splitBytes: is.integer({ min: 1 }),
+  overwrite: is.boolean,
+  badRecords: is.options<NonNullable<RunOptions["badRecords"]>>({
+    limit: required(is.integer({ min: 0 })),
+    warn: is.boolean,
+  }),
+  maxRecordBytes: is.integer({ min: 1, max: 2 ** 31 - 1 }),
+  compressSpills: is.boolean,
+  scratchFolder: is.nonEmptyString,
+  maxAttempts: is.integer({ min: 1, max: 1_000 }),
+  signal: is.abortSignal,
+  onProgress: is.function,
+  onInput: is.function,
+};
+
+/**
+ * Validates the options and applies the defaults.
+ *
+ * @param inThisThread Whether the job is an object, which cannot be sent to threads.
+ * @throws {MapReduceError} `invalid-job`.
+ */
 export function validated(
   options: RunOptions,
   inThisThread: boolean,
   cores: number = availableParallelism(),
 ): RunSettings {
-  const { memoryBytes = 512 * MIB, splitBytes, maxAttempts = 4 } = options;
-  const most = Math.max(1, Math.floor((memoryBytes - PROCESS_BYTES) / LEAST_WORKER_BYTES));
-  const workers = inThisThread ? 1 : (options.workers ?? Math.min(cores, most));
-  const { partitions = workers } = options;
-  const maxBadRecords = options.badRecords?.limit ?? 0;
-  check("workers", workers, 1, 1_024);
-  if (inThisThread) {
-    check("workers of a job that is not given by its module's path", options.workers ?? 1, 1, 1);
+  const checked = validate.options("runJob", options, RULES);
+  const { output, input, memoryBytes = 512 * MIB, badRecords } = checked;
+  const workersThatFit = Math.max(1, Math.floor((memoryBytes - PROCESS_BYTES) / MIN_WORKER_BYTES));
+  const { workers = inThisThread ? 1 : Math.min(cores, workersThatFit) } = checked;
+  if (inThisThread && workers > 1) {
+    throw new MapReduceError(
+      "invalid-job",
+      `workers is ${workers}, but a job given as an object runs in one thread; ` +
+        "make the job the default export of a module, and pass the module's path",
+    );
   }
-  check("partitions", partitions, 1, 65_536);
   checkMemory(memoryBytes, workers);
-  if (splitBytes !== undefined) check("splitBytes", splitBytes, 1, Number.MAX_SAFE_INTEGER);
-  check("badRecords.limit", maxBadRecords, 0, Number.MAX_SAFE_INTEGER);
-  check("maxAttempts", maxAttempts, 1, 1_000);
-  if (typeof options.output !== "string" || options.output === "") {
-    throw new MapReduceError("invalid-job", "output must be the folder that the result goes to");
-  }
   const taskBytes = Math.floor((memoryBytes - PROCESS_BYTES) / workers) - THREAD_BYTES;
-  const maxRecordBytes = options.maxRecordBytes ?? Math.min(16 * MIB, Math.floor(taskBytes / 8));
-  check("maxRecordBytes", maxRecordBytes, 1, 2 ** 31 - 1);
   return {
-    output: options.output,
-    ownFolders: [options.output],
-    input: typeof options.input === "string" ? [options.input] : options.input,
+    output,
+    ownFolders: [output],
+    input: typeof input === "string" ? [input] : input,
     workers,
     taskBytes,
-    partitions,
-    splitBytes,
-    overwrite: options.overwrite ?? false,
-    maxBadRecords,
-    maxRecordBytes,
-    compressSpills: options.compressSpills ?? false,
-    scratchFolder: options.scratchFolder ?? tmpdir(),
-    maxAttempts,
-    signal: options.signal,
-    onProgress: options.onProgress,
-    onInput: options.onInput,
+    partitions: checked.partitions ?? workers,
+    splitBytes: checked.splitBytes,
+    overwrite: checked.overwrite ?? false,
+    maxBadRecords: badRecords?.limit ?? 0,
+    warnsOfBadRecords: badRecords?.warn ?? true,
+    maxRecordBytes: checked.maxRecordBytes ?? Math.min(16 * MIB, Math.floor(taskBytes / 8)),
+    compressSpills: checked.compressSpills ?? false,
+    scratchFolder: checked.scratchFolder ?? tmpdir(),
+    maxAttempts: checked.maxAttempts ?? 4,
+    signal: checked.signal,
+    onProgress: checked.onProgress,
+    onInput: checked.onInput,
   };
 }
 
 function checkMemory(memoryBytes: number, workers: number): void {
-  const least = PROCESS_BYTES + workers * LEAST_WORKER_BYTES;
-  if (memoryBytes >= least && memoryBytes <= Number.MAX_SAFE_INTEGER) return;
-  const parts = `${PROCESS_BYTES / MIB} and ${LEAST_WORKER_BYTES / MIB} for each worker`;
+  const minimum = PROCESS_BYTES + workers * MIN_WORKER_BYTES;
+  if (memoryBytes >= minimum) return;
+  const parts = `${PROCESS_BYTES / MIB} MiB plus ${MIN_WORKER_BYTES / MIB} MiB per worker`;
   throw new MapReduceError(
     "invalid-job",
-    `memoryBytes must be at least ${least / MIB} MiB (${parts}), and is ${memoryBytes}`,
-  );
-}
-
-function check(name: string, value: number, from: number, to: number): void {
-  if (Number.isInteger(value) && value >= from && value <= to) return;
-  const range = to === Number.MAX_SAFE_INTEGER ? `from ${from}` : `from ${from} to ${to}`;
-  throw new MapReduceError(
-    "invalid-job",
-    `${name} must be a whole number ${range}, and is ${value}`,
+    `memoryBytes must be at least ${minimum / MIB} MiB (${parts}), not ${memoryBytes} bytes`,
   );
 }

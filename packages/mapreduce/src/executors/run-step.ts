@@ -1,17 +1,18 @@
 import { resolve } from "node:path";
 import type { Clock } from "@quorate/runtime";
-import { systemDisk } from "../disk/system-disk.ts";
 import { checkAborted } from "../check-aborted.ts";
+import { systemDisk } from "../disk/system-disk.ts";
 import type { Job } from "../job/job.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { OutputCommitter } from "../output/committer.ts";
 import { outputNames } from "../output/output-names.ts";
 import { commitBadRecords } from "../task/bad-records.ts";
-import type { MapReport, TaskOptions, TaskProgress } from "../task/task.ts";
+import type { BadRecord } from "../task/task.ts";
 import { InProcessWorker } from "./in-process-worker.ts";
 import { inputSummaries } from "./input-summary.ts";
 import { JobDriver } from "./job-driver.ts";
-import { type JobPlan, planned } from "./job-plan.ts";
+import { planned } from "./job-plan.ts";
+import { progressReporter } from "./job-progress.ts";
 import type { JobReference } from "./job-reference.ts";
 import { type JobResult, resultOf } from "./job-result.ts";
 import { leftByKilledRuns, newRunId, removeLeftovers } from "./killed-runs.ts";
@@ -19,53 +20,61 @@ import type { RunSettings } from "./run-options.ts";
 import { ThreadWorker } from "./thread-worker.ts";
 import type { Worker } from "./worker.ts";
 
-/** One job, and how threads find it: without that it runs in this one. */
+/** A single job, or one step of a chain. */
 export interface StepJob {
   readonly job: Job;
-  /** Of a chain: which of its jobs, from 0. */
+  /** The index in the chain, from 0. */
   readonly number: number;
+  /** How worker threads load the job. Without it, the job runs in this thread. */
   readonly reference: JobReference | undefined;
+  /** The bad records of earlier steps, which this step's `_bad-records.jsonl` also lists. */
+  readonly earlierBadRecords: readonly BadRecord[];
 }
 
-/** Runs one job to its committed output, or leaves nothing of it. */
+export interface StepResult {
+  readonly result: JobResult;
+  /** The contents of `_bad-records.jsonl`. */
+  readonly badRecords: readonly BadRecord[];
+}
+
+interface Workers {
+  readonly workers: readonly Worker[];
+  readonly inThisThread: Worker;
+}
+
+/** Runs one job and commits its output. If it fails, none of its output remains. */
 export async function runStep(
   step: StepJob,
   settings: RunSettings,
   clock: Clock,
-): Promise<JobResult> {
-  const { job } = step;
+): Promise<StepResult> {
   const startedAtMs = clock.now();
   checkAborted(settings.signal);
-  const committer = new OutputCommitter({
-    output: settings.output,
-    job: newRunId(),
-    overwrite: settings.overwrite,
-  });
-  const names = outputNames(resolve(settings.output));
-  const leftovers = leftByKilledRuns(systemDisk, names.parent, (run) => names.staging(run));
-  committer.begin(); // finishes what one of them had committed
-  removeLeftovers(systemDisk, leftovers);
+  const committer = beginOutput(settings);
   try {
-    const plan = await planned(job, settings);
-    if (step.number === 0) {
-      settings.onInput?.(await inputSummaries(job, plan.maps, settings));
-    }
-    const plannedAtMs = clock.now();
-    const driver = await drive(step, plan, settings, committer, clock);
+    const { driver, plannedAtMs } = await runTasks(step, settings, committer, clock);
     const doneAtMs = clock.now();
-    const parts = plan.reduces || plan.maps.length;
-    const badRecords = driver.tracker.badRecords();
+    const parts = driver.plan.reduces || driver.plan.maps.length;
+    const badRecords = [...step.earlierBadRecords, ...driver.tracker.badRecords()];
     committer.commitJob(commitBadRecords(badRecords, parts, committer, systemDisk));
-    const committedAtMs = clock.now();
-    const times = { startedAtMs, plannedAtMs, doneAtMs, committedAtMs };
-    return resultOf(job, settings, plan, driver, times);
+    const times = { startedAtMs, plannedAtMs, doneAtMs, committedAtMs: clock.now() };
+    return { result: resultOf(step.job, settings, driver, times), badRecords };
   } catch (error) {
     abandon(committer);
     throw error;
   }
 }
 
-/** What fails here is told by the error that is being thrown, which is what matters. */
+function beginOutput({ output, overwrite }: RunSettings): OutputCommitter {
+  const committer = new OutputCommitter({ output, job: newRunId(), overwrite });
+  const names = outputNames(resolve(output));
+  const leftovers = leftByKilledRuns(systemDisk, names.parent, (run) => names.staging(run));
+  committer.begin(); // Completes a killed run's commit, so it must precede the removal.
+  removeLeftovers(systemDisk, leftovers);
+  return committer;
+}
+
+/** Ignores a disk error, because the error that failed the job is the one to report. */
 function abandon(committer: OutputCommitter): void {
   try {
     committer.abort();
@@ -74,83 +83,48 @@ function abandon(committer: OutputCommitter): void {
   }
 }
 
-async function drive(
-  { job, number, reference }: StepJob,
-  plan: JobPlan,
+/** Plans the job and runs all its tasks. All workers have stopped when it settles. */
+async function runTasks(
+  step: StepJob,
   settings: RunSettings,
   committer: OutputCommitter,
   clock: Clock,
-): Promise<JobDriver> {
-  const { taskBytes, signal, maxAttempts, maxBadRecords, scratchFolder } = settings;
-  const { maxRecordBytes, compressSpills } = settings;
-  const options: TaskOptions = { maxRecordBytes, compressSpills, maxBadRecords };
-  const inThisThread = new InProcessWorker(job, taskBytes, options);
-  const data = { memoryBytes: taskBytes, options };
-  const count = Math.min(settings.workers, Math.max(plan.maps.length, plan.reduces, 1));
-  const workers: readonly Worker[] = reference
-    ? Array.from({ length: count }, () => new ThreadWorker({ ...data, job: reference }))
-    : [inThisThread];
-  const onProgress = progressTeller(plan, number, settings, clock);
-  const driver = new JobDriver({
-    plan,
-    workers,
-    inThisThread,
-    committer,
-    scratchFolder,
-    maxAttempts,
-    maxBadRecords,
-    clock,
-    onProgress,
-  });
-  const abort = (): void => {
-    const { reason } = signal!;
-    driver.abort(new MapReduceError("aborted", "the job was aborted", { cause: reason }));
-  };
-  signal?.addEventListener("abort", abort, { once: true });
+): Promise<{ readonly driver: JobDriver; readonly plannedAtMs: number }> {
+  const { workers, inThisThread } = startWorkers(step, settings);
+  let driver: JobDriver | undefined;
   try {
+    const plan = await planned(step.job, settings);
+    if (step.number === 0) settings.onInput?.(await inputSummaries(step.job, plan.maps, settings));
+    const plannedAtMs = clock.now();
+    driver = new JobDriver({
+      ...settings,
+      plan,
+      workers: workers.slice(0, Math.max(plan.maps.length, plan.reduces, 1)),
+      inThisThread,
+      committer,
+      clock,
+      onProgress: progressReporter(plan, step.number, settings.onProgress, clock),
+    });
     await driver.run();
-    return driver;
+    return { driver, plannedAtMs };
   } finally {
-    signal?.removeEventListener("abort", abort);
     await Promise.all([...workers, inThisThread].map((worker) => worker.stop()));
-    await driver.ended();
+    await driver?.drained();
   }
 }
 
-function progressTeller(
-  plan: JobPlan,
-  step: number,
-  { onProgress }: RunSettings,
-  clock: Clock,
-): (done: TaskProgress, driver: JobDriver) => void {
-  const startedAtMs = clock.now();
-  let [phase, records, bytes] = ["map" as "map" | "reduce", 0, 0];
-  let totalRecords: number | undefined;
-  const tell = (done: number, tasks: number): void => {
-    const totalBytes = phase === "map" ? plan.totalBytes : undefined;
-    const elapsedMs = clock.now() - startedAtMs;
-    const totals = { totalBytes, totalRecords };
-    onProgress?.({ phase, step, done, tasks, records, bytes, ...totals, elapsedMs });
-  };
-  return (done, driver) => {
-    if (!onProgress) return;
-    const { maps, reduces } = driver.tracker.state;
-    const isMapped = maps.completed === maps.tasks.length && reduces.tasks.length > 0;
-    const now = isMapped ? "reduce" : "map";
-    if (now !== phase) {
-      tell(maps.tasks.length, maps.tasks.length);
-      [phase, records, bytes] = [now, 0, 0];
-      totalRecords = pairsOf(driver.tracker.mapOutputs() ?? []);
-    }
-    records += done.records;
-    bytes += done.bytes;
-    const { completed, tasks } = phase === "map" ? maps : reduces;
-    tell(completed, tasks.length);
-  };
-}
-
-function pairsOf(outputs: readonly { readonly report: MapReport }[]): number {
-  let pairs = 0;
-  for (const { report } of outputs) for (const { records } of report.segments) pairs += records;
-  return pairs;
+/**
+ * Creates the workers, and starts the threads that are certain to get a task. They load their
+ * modules while the job is planned, and the reduce phase does not wait for a new thread.
+ */
+function startWorkers({ job, reference }: StepJob, settings: RunSettings): Workers {
+  const { taskBytes, maxRecordBytes, compressSpills, maxBadRecords } = settings;
+  const options = { maxRecordBytes, compressSpills, maxBadRecords };
+  const inThisThread = new InProcessWorker(job, taskBytes, options);
+  if (!reference) return { workers: [inThisThread], inThisThread };
+  const data = { job: reference, memoryBytes: taskBytes, options };
+  const workers = Array.from({ length: settings.workers }, () => new ThreadWorker(data));
+  const needed = job.kind === "reduce" ? settings.partitions : 1;
+  for (const worker of workers.slice(0, needed)) worker.start();
+  return { workers, inThisThread };
 }

@@ -7,12 +7,12 @@ import { setUp } from "../task/task.ts";
 import type { SourceSplit } from "./joined-splits.ts";
 import type { RunSettings } from "./run-options.ts";
 
-/** Splits that are looked into: each costs a seek. */
-const MOST_SPLITS = 100;
-/** Of a map that emits very many pairs. */
-const MOST_KEYS_PER_RECORD = 10;
+/** The maximum number of splits to sample. Each costs a seek. */
+const MAX_SPLITS = 100;
+/** Bounds the sample if `map` emits very many pairs. */
+const MAX_KEYS_PER_RECORD = 10;
 
-/** The first keys of all partitions but the first, by base64. */
+/** Samples the input, and returns the first key of each partition after the first, in base64. */
 export async function sampledRanges(
   job: ReduceJob,
   splits: readonly SourceSplit[],
@@ -21,11 +21,11 @@ export async function sampledRanges(
 ): Promise<string[]> {
   const { side } = await setUp(job);
   const keys: Uint8Array[] = [];
-  const emitter = keyCollector(job, keys, MOST_KEYS_PER_RECORD * sampleRecords);
+  const emitter = keyCollector(job, keys, MAX_KEYS_PER_RECORD * sampleRecords);
   const context = { side, count: () => {} };
-  // Standard input is gone when it was read, and has no beginning to go back to.
+  // Standard input cannot be read a second time.
   const readable = splits.filter(({ split }) => !split.once);
-  const step = Math.max(1, readable.length / MOST_SPLITS);
+  const step = Math.max(1, readable.length / MAX_SPLITS);
   const perSplit = Math.ceil((sampleRecords * step) / Math.max(1, readable.length));
   for (let at = 0; at < readable.length; at += step) {
     const { source, split } = readable[Math.floor(at)]!;
@@ -39,7 +39,7 @@ export async function sampledRanges(
         try {
           map(record, emitter, context);
         } catch {
-          // A bad record is the map task's matter; here it only makes the sample smaller.
+          // The map task reports a bad record. Here it only makes the sample smaller.
         }
       }
       if (left === 0) break;
@@ -48,22 +48,22 @@ export async function sampledRanges(
   return rangesOf(keys, partitions).map((key) => Buffer.from(key).toString("base64"));
 }
 
-/** Takes the keys of pairs, as bytes, up to so many. */
+/** Returns an emitter that collects up to `maxKeys` encoded keys. */
 export function keyCollector(
   { key: codec }: ReduceJob,
   keys: Uint8Array[],
-  most: number,
+  maxKeys: number,
 ): Emitter<unknown, unknown> {
   const sink = new ByteSink();
   return {
     emit(key) {
-      if (keys.length >= most) return;
+      if (keys.length >= maxKeys) return;
       sink.length = 0;
       codec.write(key, sink);
       keys.push(sink.bytes.slice(0, sink.length));
     },
     emitBytes(bytes, start, end) {
-      if (keys.length < most) keys.push(bytes.slice(start, end));
+      if (keys.length < maxKeys) keys.push(new Uint8Array(bytes.subarray(start, end)));
     },
   };
 }

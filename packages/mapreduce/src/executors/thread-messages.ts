@@ -1,44 +1,54 @@
-import type { MapReduceErrorCode, Place } from "../mapreduce-error.ts";
-import { MapReduceError } from "../mapreduce-error.ts";
+import { messageOf } from "@quorate/runtime/options";
+import { MapReduceError, type MapReduceErrorCode, type Place } from "../mapreduce-error.ts";
 import type { MapReport, TaskOptions, TaskProgress, TaskReport } from "../task/task.ts";
 import type { JobReference } from "./job-reference.ts";
 
-/** What a thread is started with. */
+/** The `workerData` of a thread. */
 export interface ThreadData {
   readonly job: JobReference;
   readonly memoryBytes: number;
   readonly options: TaskOptions;
 }
 
-/** What a thread says about the assignment that it was sent. */
+/** A message from a thread about its current assignment. */
 export type ThreadMessage =
   | { readonly kind: "progress"; readonly done: TaskProgress }
+  | { readonly kind: "large-group"; readonly key: string | undefined }
   | { readonly kind: "done"; readonly report: MapReport | TaskReport }
   | { readonly kind: "failed"; readonly error: SentError };
 
-/** An error as plain data. */
+/** A `MapReduceError` as plain data. */
 export interface SentError {
   readonly code: MapReduceErrorCode;
   readonly message: string;
   readonly stack: string | undefined;
   readonly place: Place | undefined;
-  readonly cause:
-    | { readonly name: string; readonly message: string; readonly stack?: string }
-    | undefined;
+  readonly cause: SentCause | undefined;
+}
+
+interface SentCause {
+  readonly name: string;
+  readonly message: string;
+  readonly stack?: string;
+  /** The message of its own cause. A `TypeError` that has one is not a programming error. */
+  readonly cause?: string;
 }
 
 export function sentError({ code, message, stack, place, cause }: MapReduceError): SentError {
-  const of = cause instanceof Error ? cause : undefined;
+  const sent = cause instanceof Error ? sentCause(cause) : undefined;
+  return { code, message, stack, place, cause: sent };
+}
+
+function sentCause({ name, message, stack, cause }: Error): SentCause {
   return {
-    code,
+    name,
     message,
-    stack,
-    place,
-    cause: of && { name: of.name, message: of.message, ...(of.stack && { stack: of.stack }) },
+    ...(stack && { stack }),
+    ...(cause !== undefined && { cause: messageOf(cause) }),
   };
 }
 
-/** With the stack of where it was thrown: in the thread, in the job's own code perhaps. */
+/** Recreates the error with its original stack, which may point into the job's code. */
 export function receivedError({ code, message, stack, place, cause }: SentError): MapReduceError {
   const error = new MapReduceError(code, message, {
     ...(cause && { cause: Object.assign(new Error(cause.message), cause) }),

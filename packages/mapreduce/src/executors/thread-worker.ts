@@ -1,28 +1,50 @@
 import { Worker as Thread } from "node:worker_threads";
+import { messageOf } from "@quorate/runtime/options";
+import { threadProgram } from "@quorate/runtime/threads";
 import { MapReduceError } from "../mapreduce-error.ts";
+import { isOutOfMemory } from "../task/task-error.ts";
 import type { MapReport, TaskProgress, TaskReport } from "../task/task.ts";
-import { threadProgram } from "./thread-program.ts";
 import { receivedError, type ThreadData, type ThreadMessage } from "./thread-messages.ts";
 import type { Assignment, Worker } from "./worker.ts";
 
+/** The part of a thread's old generation that its modules need, in MiB. */
+const BASE_OLD_GENERATION_MB = 64;
+const YOUNG_GENERATION_MB = 24;
+
 interface Running {
+  readonly work: Assignment["work"];
   readonly onProgress: (done: TaskProgress) => void;
   readonly resolve: (report: MapReport | TaskReport) => void;
   readonly reject: (error: MapReduceError) => void;
+  /** The key being reduced, if it has very many values. */
+  largeGroup?: string | undefined;
 }
 
 /**
- * Runs tasks in a thread, which loads the job's module. A thread that dies (the job's code calls
- * `process.exit`, or runs out of heap) takes its attempt with it, and nothing else.
+ * Runs tasks in a worker thread, which loads the job's module. If the thread dies, for example by
+ * `process.exit` or a full heap, only its current attempt fails.
  */
 export class ThreadWorker implements Worker {
-  readonly #program = threadProgram();
+  readonly #program = threadProgram(import.meta.url, {
+    source: "./thread-main.ts",
+    built: "./executors/thread-main.js",
+    createError: (message) => new MapReduceError("invalid-job", message),
+  });
   readonly #data: ThreadData;
+  readonly #heapMb: number;
   #thread: Thread | undefined;
   #running: Running | undefined;
 
+  /** @throws {MapReduceError} `invalid-job` if a bundler left out the thread's program. */
   constructor(data: ThreadData) {
     this.#data = data;
+    // The job's own objects may use as much memory as the task's buffers.
+    this.#heapMb = BASE_OLD_GENERATION_MB + Math.ceil(data.memoryBytes / 2 ** 20);
+  }
+
+  /** Starts the thread ahead of its first assignment. Otherwise, `run` starts it. */
+  start(): void {
+    this.#thread ??= this.#createThread();
   }
 
   run(
@@ -30,8 +52,8 @@ export class ThreadWorker implements Worker {
     onProgress: (done: TaskProgress) => void,
   ): Promise<MapReport | TaskReport> {
     return new Promise((resolve, reject) => {
-      this.#running = { onProgress, resolve, reject };
-      const port = (this.#thread ??= this.#start());
+      this.#running = { work: assignment.work, onProgress, resolve, reject };
+      const port = (this.#thread ??= this.#createThread());
       port.postMessage(assignment);
     });
   }
@@ -40,47 +62,58 @@ export class ThreadWorker implements Worker {
     await this.#thread?.terminate();
   }
 
-  #start(): Thread {
+  #createThread(): Thread {
     const { program, options } = this.#program;
     const thread = new Thread(program, {
       ...options,
       workerData: this.#data,
       resourceLimits: {
-        maxYoungGenerationSizeMb: YOUNG_MB,
-        // What the job's own objects may take: as much as the task's.
-        maxOldGenerationSizeMb: LEAST_OLD_MB + Math.ceil(this.#data.memoryBytes / 2 ** 20),
+        maxYoungGenerationSizeMb: YOUNG_GENERATION_MB,
+        maxOldGenerationSizeMb: this.#heapMb,
       },
     });
-    let reason = "it ended by itself";
-    thread.on("message", (message: ThreadMessage) => this.#hear(message));
-    thread.on("error", (error) => (reason = error.message));
+    let cause: unknown;
+    thread.on("message", (message: ThreadMessage) => this.#receive(message));
+    thread.on("error", (error) => (cause = error));
     thread.on("exit", (code) => {
-      if (this.#thread === thread) this.#thread = undefined;
-      this.#settle()?.reject(
-        new MapReduceError("task-failed", `the worker thread died: ${reason} (exit code ${code})`),
-      );
+      this.#thread = undefined;
+      const running = this.#takeRunning();
+      running?.reject(this.#exitError(running, code, cause));
     });
     return thread;
   }
 
-  #hear(message: ThreadMessage): void {
+  #exitError({ work, largeGroup }: Running, exitCode: number, cause: unknown): MapReduceError {
+    if (isOutOfMemory(cause)) {
+      const key =
+        largeGroup === undefined ? "" : ` at the key ${largeGroup}, which has many values`;
+      const message =
+        `${work.kind} task ${work.task} ran out of memory${key}: the job's code exceeded the ` +
+        `thread's heap of ${this.#heapMb} MiB; hold fewer objects, raise memoryBytes or use fewer workers`;
+      return new MapReduceError("task-failed", message, { cause });
+    }
+    const reason = cause === undefined ? "it exited" : messageOf(cause);
+    const message = `the worker thread died: ${reason} (exit code ${exitCode})`;
+    return new MapReduceError("task-failed", message, cause === undefined ? {} : { cause });
+  }
+
+  #receive(message: ThreadMessage): void {
     switch (message.kind) {
       case "progress":
         return this.#running?.onProgress(message.done);
+      case "large-group":
+        if (this.#running) this.#running.largeGroup = message.key;
+        return;
       case "done":
-        return this.#settle()?.resolve(message.report);
+        return this.#takeRunning()?.resolve(message.report);
       case "failed":
-        return this.#settle()?.reject(receivedError(message.error));
+        return this.#takeRunning()?.reject(receivedError(message.error));
     }
   }
 
-  #settle(): Running | undefined {
+  #takeRunning(): Running | undefined {
     const running = this.#running;
     this.#running = undefined;
     return running;
   }
 }
-
-/** Of a thread's heap: its modules and what lives on; and what user code throws away at once. */
-const LEAST_OLD_MB = 64;
-const YOUNG_MB = 24;

@@ -3,21 +3,22 @@ import type { MapReport, MapWork, ReduceWork, TaskProgress, TaskReport } from ".
 /** One attempt of one task, as plain data. */
 export interface Assignment {
   readonly work: MapWork | ReduceWork;
-  /** The attempt's own folders, which are there: for runs, and for its part of the output. */
+  /** An existing directory for the attempt's runs. */
   readonly folder: string;
+  /** An existing directory for the attempt's part of the output. */
   readonly outputFolder: string;
 }
 
 /** Runs one attempt at a time. */
 export interface Worker {
   /**
-   * @throws {MapReduceError} as the tasks do; `task-failed` when the worker died: it is started
-   *   again for the next.
+   * @throws {MapReduceError} The task's error, or `task-failed` if the worker died. It is restarted
+   * for the next assignment.
    */
   run(
     assignment: Assignment,
     onProgress: (done: TaskProgress) => void,
   ): Promise<MapReport | TaskReport>;
-  /** Ends what it runs; that rejects. */
+  /** Stops the worker. A running attempt rejects. */
   stop(): Promise<void>;
 }

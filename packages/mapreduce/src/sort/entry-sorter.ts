@@ -122,7 +122,14 @@ export class EntrySorter {
       run.append(bytes, keyStart, keyEnd, this.#number.bytes, 0, this.#number.length);
     } else {
       const start = words[2 * ref + VALUE_START_WORD]!;
-      run.append(bytes, keyStart, keyEnd, bytes, start, start + words[2 * ref + VALUE_LENGTH_WORD]!);
+      run.append(
+        bytes,
+        keyStart,
+        keyEnd,
+        bytes,
+        start,
+        start + words[2 * ref + VALUE_LENGTH_WORD]!,
+      );
     }
   }
 }

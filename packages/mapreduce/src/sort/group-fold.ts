@@ -4,7 +4,7 @@ import { writeCombined } from "../table/folds.ts";
 import type { GroupedMerge } from "./grouped-merge.ts";
 import type { RunWriter } from "./run-writer.ts";
 
-/** Joins the values of each key into one by the job's `combine`. */
+/** Writes one pair per key, combining its values with the job's `combine`. */
 export class GroupFold<V = unknown> {
   readonly #codec: Codec<V>;
   readonly #combine: (left: V, right: V) => V;
@@ -18,12 +18,11 @@ export class GroupFold<V = unknown> {
 
   write(groups: GroupedMerge, run: RunWriter): void {
     const left = this.#left;
-    while (groups.nextGroup()) {
+    const { merge } = groups;
+    while (groups.nextGroup() && groups.next()) {
       left.length = 0;
-      for (let pair = groups.next(), isFirst = true; pair; pair = groups.next(), isFirst = false) {
-        if (isFirst) left.append(pair.bytes, pair.keyEnd, pair.valueEnd);
-        else this.#join(pair.bytes, pair.keyEnd, pair.valueEnd);
-      }
+      left.append(merge.bytes, merge.keyEnd, merge.valueEnd);
+      while (groups.next()) this.#join(merge.bytes, merge.keyEnd, merge.valueEnd);
       run.append(groups.key.bytes, 0, groups.key.length, left.bytes, 0, left.length);
     }
   }
@@ -31,7 +30,7 @@ export class GroupFold<V = unknown> {
   #join(bytes: Uint8Array, start: number, end: number): void {
     const left = this.#codec.read(this.#left.bytes, 0, this.#left.length);
     const joined = this.#combine(left, this.#codec.read(bytes, start, end));
-    // By way of another sink: what was joined may be a view of this one.
+    // A second sink is needed, because the combined value may be a view of the first.
     const sink = this.#joined;
     sink.length = 0;
     writeCombined(this.#codec, joined, sink);

@@ -1,67 +1,79 @@
 import { ByteSink, compareBytes } from "../codec/bytes.ts";
 import type { Merge } from "./merge.ts";
-import type { RunReader } from "./run-reader.ts";
 
-/** Tells where the part of a key that makes a group ends. */
-export type GroupEnd = (bytes: Uint8Array, start: number, end: number) => number;
+export interface GroupingOptions {
+  /** Returns the end of the part of a key that defines its group. By default, the whole key. */
+  readonly groupEnd?: ((bytes: Uint8Array, start: number, end: number) => number) | undefined;
+  /** Called once for each group that spans `LARGE_GROUP_BATCHES`, while its pairs are read. */
+  readonly onLargeGroup?: () => void;
+}
 
-/** The pairs of a merge, a group of one key after the other. */
+/** A batch of a merge ends after 512 pairs or with a block, so this is 8,192 pairs or about 4 MB. */
+const LARGE_GROUP_BATCHES = 16;
+
+/** Iterates over the pairs of a merge in groups that share a key. */
 export class GroupedMerge {
-  readonly #merge: Merge;
-  readonly #groupEnd: GroupEnd | undefined;
-  /** What makes the current group: its key, or the part of it before the order of values. */
+  /** Positioned at the current pair after `next` has returned true. */
+  readonly merge: Merge;
+  /** The key of the current group, without the suffix for a secondary sort. */
   readonly key: ByteSink = new ByteSink();
-  /** The first pair that was not taken yet. */
-  #ahead: RunReader | undefined;
-  /** Pairs that were gone past. */
+  /** The number of pairs read or skipped so far. */
   pairs = 0;
-  /** `next` has returned the pair ahead: what it stands in changes when the merge steps on. */
-  #isTaken = false;
-  /** There may be more of the group. */
-  #isInside = false;
+  readonly #groupEnd: GroupingOptions["groupEnd"];
+  readonly #onLargeGroup: GroupingOptions["onLargeGroup"];
+  #hasPair: boolean;
+  #state: "first-pair" | "inside" | "between" = "between";
+  #batchesInGroup = 0;
 
-  /** Without `groupEnd` a group has all of its key in common. */
-  constructor(merge: Merge, groupEnd?: GroupEnd) {
-    this.#merge = merge;
+  constructor(merge: Merge, { groupEnd, onLargeGroup }: GroupingOptions = {}) {
+    this.merge = merge;
     this.#groupEnd = groupEnd;
-    this.#advance();
+    this.#onLargeGroup = onLargeGroup;
+    this.#hasPair = merge.advance();
   }
 
-  /** Steps to the next group, past what is left of this one; false after the last. */
+  /** Skips the rest of this group and moves to the next. Returns false after the last group. */
   nextGroup(): boolean {
-    while (this.next() !== undefined);
-    const reader = this.#ahead;
-    if (reader === undefined) return false;
+    while (this.#state !== "between") this.next();
+    if (!this.#hasPair) return false;
+    const { bytes, keyStart, keyEnd } = this.merge;
+    const end = this.#groupEnd ? this.#groupEnd(bytes, keyStart, keyEnd) : keyEnd;
     this.key.length = 0;
-    this.key.append(reader.bytes, reader.keyStart, this.#end(reader));
-    this.#isInside = true;
+    this.key.append(bytes, keyStart, end);
+    this.#state = "first-pair";
+    this.#batchesInGroup = 0;
     return true;
   }
 
-  /** Steps to the next pair of the group, good until the next call; nothing after the last. */
-  next(): RunReader | undefined {
-    if (this.#isTaken) this.#advance();
-    const reader = this.#ahead;
-    this.#isTaken = this.#isInside && reader !== undefined && this.#isInGroup(reader);
-    if (this.#isTaken) {
-      this.pairs++;
-      return reader;
+  /** Moves to the next pair of the group. Returns false after its last pair. */
+  next(): boolean {
+    const state = this.#state;
+    if (state === "between") return false;
+    if (state === "first-pair") {
+      this.#state = "inside";
+    } else if (!this.#advanceInGroup()) {
+      this.#state = "between";
+      return false;
     }
-    this.#isInside = false;
-    return undefined;
+    this.pairs++;
+    return true;
   }
 
-  #advance(): void {
-    this.#ahead = this.#merge.advance() ? this.#merge.current : undefined;
+  #advanceInGroup(): boolean {
+    const { merge } = this;
+    if (!merge.advance()) return (this.#hasPair = false);
+    if (merge.repeatsKey) return true;
+    return (merge.startsBatch || this.#groupEnd !== undefined) && this.#isInGroup();
   }
 
-  #isInGroup(reader: RunReader): boolean {
-    const { bytes, length } = this.key;
-    const end = this.#end(reader);
-    return compareBytes(bytes, 0, length, reader.bytes, reader.keyStart, end) === 0;
-  }
-
-  #end({ bytes, keyStart, keyEnd }: RunReader): number {
-    return this.#groupEnd ? this.#groupEnd(bytes, keyStart, keyEnd) : keyEnd;
+  #isInGroup(): boolean {
+    const { bytes, keyStart, keyEnd, startsBatch } = this.merge;
+    const end = this.#groupEnd ? this.#groupEnd(bytes, keyStart, keyEnd) : keyEnd;
+    const isInGroup = compareBytes(this.key.bytes, 0, this.key.length, bytes, keyStart, end) === 0;
+    this.#batchesInGroup += startsBatch ? 1 : 0;
+    if (this.#batchesInGroup === LARGE_GROUP_BATCHES && startsBatch && isInGroup) {
+      this.#onLargeGroup?.();
+    }
+    return isInGroup;
   }
 }

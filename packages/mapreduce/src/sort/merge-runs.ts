@@ -1,51 +1,56 @@
 import type { Disk } from "../disk/disk.ts";
 import type { Segment } from "../task/task.ts";
+import type { TaskMemory } from "../task/task-memory.ts";
 import type { GroupFold } from "./group-fold.ts";
 import { GroupedMerge } from "./grouped-merge.ts";
 import { Merge } from "./merge.ts";
-import { RunReader } from "./run-reader.ts";
 import { RunWriter } from "./run-writer.ts";
 
 /** Each segment of a merge is an open file. */
-const MOST_OPEN_RUNS = 256;
+const MAX_OPEN_RUNS = 256;
+/** Keeps the blocks well within the 4 GiB that a WebAssembly memory can have. */
+const MAX_BLOCKS_BYTES = 2 ** 31;
 
 export interface MergeOptions {
   readonly disk: Disk;
-  /** Where runs go that are merged from others. */
+  /** The directory for intermediate runs. */
   readonly folder: string;
-  /** What the blocks of all segments that are read at once may take, if it is two at least. */
+  readonly memory: TaskMemory;
+  /** The memory for the blocks of the open segments. Two segments are opened regardless. */
   readonly memoryBytes: number;
   readonly blockBytes: number;
   readonly isCompressed: boolean;
-  /** Joins the values of a key when runs are merged into one. */
+  /** Combines the values of each key in intermediate runs. */
   readonly fold?: GroupFold | undefined;
 }
 
 /**
- * Merges all segments. Where they are more than memory has room for, neighbours are merged into new
- * runs first, the smallest ones, until there is.
+ * Merges all segments. If too many exist to be read together, first merges the smallest adjacent
+ * segments into intermediate runs until the rest fit.
  */
 export function mergeRuns(segments: readonly Segment[], options: MergeOptions): Merge {
-  let left = segments;
+  let remaining = segments;
   for (let run = 0; ; run++) {
-    const most = fanIn(left, options.memoryBytes);
-    if (left.length <= most) return open(left, options.disk);
-    const count = Math.min(most, left.length - most + 1);
-    const from = smallestNeighbours(left, count);
-    const chosen = left.slice(from, from + count);
+    const limit = fanIn(remaining, options.memoryBytes);
+    if (remaining.length <= limit) return open(remaining, options);
+    const count = Math.min(limit, remaining.length - limit + 1);
+    const from = smallestAdjacent(remaining, count);
+    const chosen = remaining.slice(from, from + count);
     const merged = mergeToRun(chosen, `${options.folder}/merged-${run}`, options);
-    left = [...left.slice(0, from), ...merged, ...left.slice(from + count)];
+    remaining = [...remaining.slice(0, from), ...merged, ...remaining.slice(from + count)];
   }
 }
 
-/** How many may be read at once, were they all as the largest. At least two. */
+/** The number of segments that can be open together, assuming the largest block size. */
 function fanIn(segments: readonly Segment[], memoryBytes: number): number {
-  const largest = segments.reduce((most, { blockBytes }) => Math.max(most, blockBytes), 1);
-  return Math.max(2, Math.min(MOST_OPEN_RUNS, Math.floor(memoryBytes / largest)));
+  const fixedBytes = Merge.memoryBytes([]);
+  const largest = segments.reduce((max, segment) => Math.max(max, Merge.memoryBytes([segment])), 0);
+  const available = Math.min(memoryBytes, MAX_BLOCKS_BYTES) - fixedBytes;
+  return Math.max(2, Math.min(MAX_OPEN_RUNS, Math.floor(available / (largest - fixedBytes))));
 }
 
-/** Only neighbours: the order of the segments is the order of equal keys. */
-function smallestNeighbours(segments: readonly Segment[], count: number): number {
+/** Only adjacent segments are merged, because their order is the order of equal keys. */
+function smallestAdjacent(segments: readonly Segment[], count: number): number {
   let bytes = 0;
   let smallest = Number.POSITIVE_INFINITY;
   let from = 0;
@@ -58,28 +63,24 @@ function smallestNeighbours(segments: readonly Segment[], count: number): number
   return from;
 }
 
-function open(segments: readonly Segment[], disk: Disk): Merge {
-  const readers: RunReader[] = [];
-  try {
-    for (const segment of segments) readers.push(new RunReader(disk, segment));
-  } catch (error) {
-    for (const reader of readers) reader.close();
-    throw error;
-  }
-  return new Merge(readers);
+function open(segments: readonly Segment[], { disk, memory, memoryBytes }: MergeOptions): Merge {
+  // Taking the whole share every time lets all merges and map tasks reuse the same memory.
+  const bytes = Math.max(memoryBytes, Merge.memoryBytes(segments));
+  return new Merge(segments, disk, memory.take(bytes));
 }
 
 function mergeToRun(segments: readonly Segment[], file: string, options: MergeOptions): Segment[] {
-  const merge = open(segments, options.disk);
   const run = new RunWriter({ ...options, file });
+  let merge: Merge | undefined;
   try {
+    merge = open(segments, options);
     run.begin(segments[0]!.partition);
     if (options.fold) options.fold.write(new GroupedMerge(merge), run);
     else copyAll(merge, run);
     run.end();
   } finally {
     run.close();
-    merge.close();
+    merge?.close();
   }
   for (const segment of segments) {
     if (segment.file.startsWith(`${options.folder}/merged-`)) options.disk.remove(segment.file);
@@ -89,7 +90,7 @@ function mergeToRun(segments: readonly Segment[], file: string, options: MergeOp
 
 function copyAll(merge: Merge, run: RunWriter): void {
   while (merge.advance()) {
-    const { bytes, keyStart, keyEnd, valueEnd } = merge.current!;
+    const { bytes, keyStart, keyEnd, valueEnd } = merge;
     run.append(bytes, keyStart, keyEnd, bytes, keyEnd, valueEnd);
   }
 }

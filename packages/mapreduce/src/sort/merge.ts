@@ -1,84 +1,107 @@
-import { compareBytes } from "../codec/bytes.ts";
-import type { RunReader } from "./run-reader.ts";
+import type { Disk } from "../disk/disk.ts";
+import type { Segment } from "../task/task.ts";
+import { MERGE_CODE } from "./merge-code.ts";
+import { BLOCK_HEADER_BYTES } from "./run-format.ts";
+import { RunReader } from "./run-reader.ts";
+import { instantiate, type PagedMemory } from "./web-assembly.ts";
+
+/** The exports of `../../assembly/program/merge.ts`. */
+interface MergeProgram {
+  begin(runs: number): void;
+  setBlock(run: number, start: number, end: number): void;
+  merge(positions: number, limit: number): number;
+  readonly exhaustedRun: { readonly value: number };
+  readonly corruptRun: { readonly value: number };
+}
+
+/** Same as in the program. */
+const CURSOR_BYTES = 32;
+const POSITION_WORDS = 4;
+/** The maximum number of pairs that one call of the program merges. */
+const BATCH_PAIRS = 512;
+const POSITIONS_BYTES = 4 * POSITION_WORDS * BATCH_PAIRS;
+/** The program may read this far past the last block. */
+const OVERRUN_BYTES = 16;
 
 /**
- * Merges sorted segments; pairs of one key come in the order of the segments. A tree of losers
- * (Knuth, "The Art of Computer Programming", volume 3, section 5.4.1): one comparison for each
- * doubling of the segments.
+ * A cursor over the merged pairs of sorted segments. Pairs with equal keys come in the order of
+ * their segments. The public fields describe the current pair until the next `advance`.
  */
 export class Merge {
-  readonly #readers: readonly RunReader[];
-  /** `#losers[0]` is the winner; the others are who lost at that node. */
-  readonly #losers: Int32Array;
-  /** The reader whose pair is next. Only what `advance` returned true for counts. */
-  current: RunReader | undefined;
+  readonly bytes: Uint8Array;
+  keyStart = 0;
+  keyEnd = 0;
+  valueEnd = 0;
+  /** Whether the pair is the first of a batch. The previous pair may have been overwritten. */
+  startsBatch = false;
+  /** Whether the key equals that of the previous pair. Always false if `startsBatch`. */
+  repeatsKey = false;
+  readonly #program: MergeProgram;
+  readonly #runs: { readonly reader: RunReader; readonly address: number }[] = [];
+  readonly #positions: Uint32Array;
+  #at = 0;
+  #end = 0;
 
-  /** The readers have not been advanced yet. */
-  constructor(readers: readonly RunReader[]) {
-    this.#readers = readers;
-    this.#losers = new Int32Array(Math.max(1, readers.length)).fill(-1);
+  /** The memory that a merge of these segments needs. */
+  static memoryBytes(segments: readonly Segment[]): number {
+    const overhead = CURSOR_BYTES + BLOCK_HEADER_BYTES;
+    const blocks = segments.reduce((total, { blockBytes }) => total + blockBytes + overhead, 0);
+    return POSITIONS_BYTES + blocks + OVERRUN_BYTES;
   }
 
-  /** Steps to the next pair of all. */
-  advance(): boolean {
-    if (this.current === undefined) {
-      this.#start();
-    } else {
-      this.current.advance();
-      this.#replay(this.#losers[0]!);
+  /** @param memory At least `Merge.memoryBytes(segments)`. Its contents are overwritten. */
+  constructor(segments: readonly Segment[], disk: Disk, memory: PagedMemory) {
+    const cursorsEnd = CURSOR_BYTES * segments.length;
+    this.bytes = new Uint8Array(memory.buffer);
+    this.#positions = new Uint32Array(memory.buffer, cursorsEnd, POSITIONS_BYTES / 4);
+    this.#program = instantiate(MERGE_CODE, memory, {});
+    this.#program.begin(segments.length);
+    let address = cursorsEnd + POSITIONS_BYTES;
+    try {
+      for (const [run, segment] of segments.entries()) {
+        const length = segment.blockBytes + BLOCK_HEADER_BYTES;
+        const reader = new RunReader(disk, segment, new Uint8Array(memory.buffer, address, length));
+        this.#runs.push({ reader, address });
+        this.#readBlock(run);
+        address += length;
+      }
+    } catch (error) {
+      this.close();
+      throw error;
     }
-    this.current = this.#readers[this.#losers[0]!];
-    return this.current !== undefined && this.current.prefix !== Number.POSITIVE_INFINITY;
+  }
+
+  /** Moves to the next pair. Returns false after the last one. */
+  advance(): boolean {
+    this.startsBatch = this.#at === this.#end;
+    if (this.startsBatch && !this.#nextBatch()) return false;
+    const positions = this.#positions;
+    const at = this.#at;
+    this.keyStart = positions[at]!;
+    this.keyEnd = positions[at + 1]!;
+    this.valueEnd = positions[at + 2]!;
+    this.repeatsKey = positions[at + 3] === 1;
+    this.#at = at + POSITION_WORDS;
+    return true;
   }
 
   close(): void {
-    for (const reader of this.#readers) reader.close();
+    for (const { reader } of this.#runs) reader.close();
   }
 
-  #start(): void {
-    for (const [index, reader] of this.#readers.entries()) {
-      reader.advance();
-      this.#enter(index);
-    }
+  #nextBatch(): boolean {
+    if (this.#runs.length === 0) return false;
+    const program = this.#program;
+    if (program.exhaustedRun.value >= 0) this.#readBlock(program.exhaustedRun.value);
+    const count = program.merge(this.#positions.byteOffset, BATCH_PAIRS);
+    if (program.corruptRun.value >= 0) throw this.#runs[program.corruptRun.value]!.reader.corrupt();
+    this.#at = 0;
+    this.#end = POSITION_WORDS * count;
+    return count > 0;
   }
 
-  /** Up from its leaf until it meets an empty node, where it waits for who comes later. */
-  #enter(entrant: number): void {
-    let winner = entrant;
-    let node = (winner + this.#readers.length) >> 1;
-    for (; node > 0; node >>= 1) {
-      const other = this.#losers[node]!;
-      if (other < 0) {
-        this.#losers[node] = winner;
-        return;
-      }
-      if (this.#isBefore(other, winner)) {
-        this.#losers[node] = winner;
-        winner = other;
-      }
-    }
-    this.#losers[0] = winner;
-  }
-
-  #replay(advanced: number): void {
-    const losers = this.#losers;
-    let winner = advanced;
-    for (let node = (winner + this.#readers.length) >> 1; node > 0; node >>= 1) {
-      const other = losers[node]!;
-      if (this.#isBefore(other, winner)) {
-        losers[node] = winner;
-        winner = other;
-      }
-    }
-    losers[0] = winner;
-  }
-
-  #isBefore(left: number, right: number): boolean {
-    const a = this.#readers[left]!;
-    const b = this.#readers[right]!;
-    if (a.prefix !== b.prefix) return a.prefix < b.prefix;
-    if (a.prefix === Number.POSITIVE_INFINITY) return left < right;
-    const difference = compareBytes(a.bytes, a.keyStart, a.keyEnd, b.bytes, b.keyStart, b.keyEnd);
-    return difference === 0 ? left < right : difference < 0;
+  #readBlock(run: number): void {
+    const { reader, address } = this.#runs[run]!;
+    this.#program.setBlock(run, address, address + reader.nextBlock());
   }
 }

@@ -1,13 +1,13 @@
 /**
- * A run is a file with sorted pairs, a segment for each partition. A segment is a sequence of
- * blocks, and no pair stands in two of them:
+ * A run is a file of sorted pairs, with one segment per partition. A segment is a sequence of
+ * blocks, and a pair never spans two blocks:
  *
- *     u32 size (little endian), u32 stored size or 0 when it is stored as it is, block
- *     block: pairs; pair: varint key's length, varint value's length, key, value
+ *     block: u32 size, u32 compressed size or 0 if not compressed (little endian), pairs
+ *     pair:  varint key length, varint value length, key, value
  */
 export const BLOCK_HEADER_BYTES = 8;
 
-/** Bytes that a length takes as a varint (7 bits a byte, the lowest first). */
+/** The size of a varint: 7 bits per byte, lowest bits first. */
 export function varintBytes(value: number): number {
   if (value < 0x80) return 1;
   if (value < 0x4000) return 2;
@@ -15,7 +15,7 @@ export function varintBytes(value: number): number {
   return value < 0x10000000 ? 4 : 5;
 }
 
-/** Returns where the next byte goes. */
+/** Returns the offset after the varint. */
 export function writeVarint(bytes: Uint8Array, at: number, value: number): number {
   let to = at;
   let rest = value;

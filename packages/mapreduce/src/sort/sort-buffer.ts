@@ -1,5 +1,11 @@
 import { copy } from "../codec/bytes.ts";
-import { KEY_OFFSET, padded, PARTITION_WORD, VALUE_LENGTH_WORD, VALUE_START_WORD } from "./arena.ts";
+import {
+  KEY_OFFSET,
+  padded,
+  PARTITION_WORD,
+  VALUE_LENGTH_WORD,
+  VALUE_START_WORD,
+} from "./arena.ts";
 import { EntrySorter, MAX_CHUNK_BYTES, MIN_CHUNK_BYTES, ORDER_BYTES } from "./entry-sorter.ts";
 import type { RunWriter } from "./run-writer.ts";
 import type { PagedMemory } from "./web-assembly.ts";

@@ -1,7 +1,6 @@
 /**
- * MurmurHash3 (x86, 32 bits, seed 0; Austin Appleby, public domain) of the bytes from `start` to
- * before `end`, as a signed 32-bit number. It decides which partition a key goes to, so it is the
- * same for ever, on every machine.
+ * MurmurHash3 (x86, 32 bits, seed 0; Austin Appleby, public domain) of the bytes from `start` up to
+ * `end`, as a signed 32-bit integer. It determines a key's partition, so it must never change.
  */
 export function hashBytes(bytes: Uint8Array, start: number, end: number): number {
   let hash = 0;
@@ -16,7 +15,7 @@ export function hashBytes(bytes: Uint8Array, start: number, end: number): number
   return finished(hash ^ scrambled(tail) ^ (end - start));
 }
 
-/** The hash with four more bytes, the first one lowest. */
+/** Mixes a little-endian block of four bytes into the hash. */
 function mixedBlock(hash: number, block: number): number {
   const mixed = hash ^ scrambled(block);
   return (Math.imul((mixed << 13) | (mixed >>> 19), 5) + 0xe6546b64) | 0;
@@ -33,7 +32,7 @@ function finished(hash: number): number {
   return twice ^ (twice >>> 16);
 }
 
-/** A hash as one of so many partitions. By its high bits: tables use the low ones. */
+/** Maps a hash to a partition, by its high bits. */
 export function partitionOf(hash: number, partitions: number): number {
   return Math.floor(((hash >>> 0) * partitions) / 0x1_0000_0000);
 }

@@ -6,17 +6,17 @@ import type { BadRecord } from "./task.ts";
 import type { Disk } from "../disk/disk.ts";
 import type { OutputCommitter } from "../output/committer.ts";
 
-/** Of each record that was set aside, so many bytes are kept. */
+/** The number of bytes retained from the start of each bad record. */
 const SAMPLE_BYTES = 1_024;
-/** So many are kept one by one; the others are only counted. Reports travel as a whole. */
-const MOST_KEPT = 1_000;
+/** Further bad records are only counted, because a report is sent as one message. */
+const MAX_RETAINED = 1_000;
 
-/** The records that a task could not take, up to a limit. */
+/** Collects the bad records of a task, up to a limit. */
 export class BadRecords {
   readonly #limit: number;
   readonly kept: BadRecord[] = [];
   count = 0;
-  /** Those of them that the input passed over. */
+  /** How many of them the input skipped because they exceed `maxRecordBytes`. */
   tooLargeCount = 0;
 
   constructor(limit: number) {
@@ -27,7 +27,7 @@ export class BadRecords {
     return this.#limit > 0;
   }
 
-  /** @throws {MapReduceError} when there is one too many. */
+  /** @throws {MapReduceError} If the limit is exceeded. */
   setAside(error: unknown, record: RecordView): void {
     const { bytes, start, end, exactPlace: place } = record;
     const failure = mapFailure(error, place);
@@ -41,7 +41,7 @@ export class BadRecords {
     });
   }
 
-  /** One that the input passed over. @throws the same. */
+  /** Counts a record that the input skipped for its size. Throws if the limit is exceeded. */
   tooLarge(place: Place, bytes: number): void {
     this.tooLargeCount++;
     const message = `a record of ${bytes} bytes is larger than maxRecordBytes`;
@@ -61,11 +61,11 @@ export class BadRecords {
   }
 
   #keep(record: BadRecord): void {
-    if (this.kept.length < MOST_KEPT) this.kept.push(record);
+    if (this.kept.length < MAX_RETAINED) this.kept.push(record);
   }
 }
 
-/** Why a job must end whose tasks have set so many records aside; undefined while it may go on. */
+/** Returns the job's error if its tasks together have skipped more than `limit` records. */
 export function tooManyBadRecords(skipped: number, limit: number): MapReduceError | undefined {
   if (skipped <= limit) return undefined;
   return new MapReduceError(
@@ -75,8 +75,8 @@ export function tooManyBadRecords(skipped: number, limit: number): MapReduceErro
 }
 
 /**
- * Puts the records that were set aside, if there are any, into the output, as one more task of it.
- * Returns how many tasks the output has then.
+ * Commits `_bad-records.jsonl` as an additional task of the output, if there are bad records.
+ * Returns the resulting number of tasks.
  */
 export function commitBadRecords(
   badRecords: readonly BadRecord[],

@@ -10,21 +10,21 @@ import type { Disk } from "../disk/disk.ts";
 import { RunWriter } from "../sort/run-writer.ts";
 import type { Segment } from "./task.ts";
 
-/** Where the pairs of a map task go. */
+/** Receives the pairs of a map task. */
 export interface PairOutput<K, V> extends Emitter<K, V> {
-  /** Pairs that were taken. */
+  /** The number of pairs emitted. */
   readonly count: number;
-  /** A pair as its codecs write it: the key from `start`, the value from `keyEnd` to before `end`. */
+  /** Emits an encoded pair: the key from `start` to `keyEnd`, and the value up to `end`. */
   emitEncoded(bytes: Uint8Array, start: number, keyEnd: number, end: number): void;
-  /** Writes what is in memory yet. */
+  /** Spills the pairs that are still in memory. */
   flush(): void;
 }
 
 function pairTooLarge(bytes: number, limit: number): MapReduceError {
   return new MapReduceError(
     "record-too-large",
-    `a pair of ${bytes} bytes is too large for this job's memory, of which a pair may take ` +
-      `${limit} bytes; emit less at once, or raise memoryBytes`,
+    `a pair of ${bytes} bytes is too large: this job's memory allows ${limit} bytes per pair; ` +
+      "emit smaller keys and values, or raise memoryBytes",
   );
 }
 
@@ -33,10 +33,10 @@ export interface SortingOutputOptions<K, V> {
   readonly value: Codec<V>;
   readonly sort?: ValueOrder<V> | undefined;
   readonly partitioner: Partitioner;
-  readonly mostBytes: number;
+  readonly maxPairBytes: number;
 }
 
-/** Pairs of a job without `combine`. */
+/** Buffers and sorts the pairs of a job without `combine`. */
 export class SortingOutput<K, V> implements PairOutput<K, V> {
   readonly #options: SortingOutputOptions<K, V>;
   readonly #buffer: SortBuffer;
@@ -80,7 +80,7 @@ export class SortingOutput<K, V> implements PairOutput<K, V> {
     return this.#options.partitioner(bytes, start, end);
   }
 
-  /** The key stands in the sink; what its values are sorted by goes behind it. */
+  /** Appends the secondary sort key to the key that is in the sink, and adds the pair. */
   #addInOrder(value: V, { codec, by }: ValueOrder<V>): void {
     const sink = this.#sink;
     const partition = this.#partition(sink.bytes, 0, sink.length);
@@ -89,44 +89,45 @@ export class SortingOutput<K, V> implements PairOutput<K, V> {
     this.#add(partition, sink.bytes, 0, sink.length, value);
   }
 
-  /** The value goes behind what stands in the sink. */
+  /** Encodes the value after the sink's current contents, and adds the pair. */
   #add(partition: number, key: Uint8Array, start: number, end: number, value: V): void {
     const sink = this.#sink;
     const valueStart = sink.length;
     this.#options.value.write(value, sink);
     const { bytes, length: valueEnd } = sink;
     const pairBytes = end - start + valueEnd - valueStart;
-    if (pairBytes > this.#options.mostBytes) throw pairTooLarge(pairBytes, this.#options.mostBytes);
+    if (pairBytes > this.#options.maxPairBytes)
+      throw pairTooLarge(pairBytes, this.#options.maxPairBytes);
     this.count++;
     if (this.#buffer.add(partition, key, start, end, bytes, valueStart, valueEnd)) return;
     this.flush();
     if (this.#buffer.add(partition, key, start, end, bytes, valueStart, valueEnd)) return;
-    throw pairTooLarge(pairBytes, this.#options.mostBytes);
+    throw pairTooLarge(pairBytes, this.#options.maxPairBytes);
   }
 }
 
-/** Pairs of a job with `combine`: one value a key, as long as memory lasts. */
+/** Combines the pairs of a job with `combine` into one value per key, and spills when full. */
 export class CombiningOutput<K, V> implements PairOutput<K, V> {
   readonly #key: OrderedCodec<K>;
   readonly #value: Codec<V>;
   readonly #table: CombineTable<V>;
   readonly #spiller: Spiller;
-  readonly #mostBytes: number;
+  readonly #maxPairBytes: number;
   readonly #sink = new ByteSink();
-  /** Pairs that did not come as words of a text. */
+  /** The number of pairs that were not emitted through `emitWords`. */
   #single = 0;
 
   constructor(
     { key, value }: { readonly key: OrderedCodec<K>; readonly value: Codec<V> },
     table: CombineTable<V>,
     spiller: Spiller,
-    mostBytes: number,
+    maxPairBytes: number,
   ) {
     this.#key = key;
     this.#value = value;
     this.#table = table;
     this.#spiller = spiller;
-    this.#mostBytes = mostBytes;
+    this.#maxPairBytes = maxPairBytes;
   }
 
   get count(): number {
@@ -141,7 +142,7 @@ export class CombiningOutput<K, V> implements PairOutput<K, V> {
   }
 
   emitBytes(bytes: Uint8Array, start: number, end: number, value: V): void {
-    if (end - start > this.#mostBytes) throw pairTooLarge(end - start, this.#mostBytes);
+    if (end - start > this.#maxPairBytes) throw pairTooLarge(end - start, this.#maxPairBytes);
     this.#single++;
     if (!this.#table.add(bytes, start, end, value)) this.#settle(false);
   }
@@ -161,12 +162,12 @@ export class CombiningOutput<K, V> implements PairOutput<K, V> {
     if (this.#table.count > 0) this.#spiller.spill(this.#table);
   }
 
-  /** What goes wrong here is of pairs that other records may have emitted: it is the task's failure. */
+  /** An error here can come from the pairs of any earlier record, so it fails the whole task. */
   #settle(isAll: boolean): void {
     const table = this.#table;
     try {
       while (!(isAll ? table.settleAll() : table.settle())) {
-        if (table.count === 0) throw pairTooLarge(this.#mostBytes, this.#mostBytes);
+        if (table.count === 0) throw pairTooLarge(this.#maxPairBytes, this.#maxPairBytes);
         this.#spiller.spill(table);
       }
     } catch (error) {
@@ -176,30 +177,27 @@ export class CombiningOutput<K, V> implements PairOutput<K, V> {
   }
 }
 
-/**
- * Holds the pairs of one record back until its map has returned, so that a record that is set aside
- * leaves nothing behind.
- */
+/** Buffers the pairs of one record until `map` returns, so that a bad record emits nothing. */
 export class StagedPairs<K, V> implements Emitter<K, V> {
   readonly #key: OrderedCodec<K>;
   readonly #value: Codec<V>;
   readonly #sort: ValueOrder<V> | undefined;
   readonly #output: PairOutput<K, V>;
-  readonly #mostBytes: number;
+  readonly #maxPairBytes: number;
   readonly #sink = new ByteSink();
-  /** Where each pair's key and value end. */
+  /** The end offsets of each pair's key and value. */
   readonly #ends: number[] = [];
 
   constructor(
     { key, value, sort }: Pick<SortingOutputOptions<K, V>, "key" | "value" | "sort">,
     output: PairOutput<K, V>,
-    mostBytes: number,
+    maxPairBytes: number,
   ) {
     this.#key = key;
     this.#value = value;
     this.#sort = sort;
     this.#output = output;
-    this.#mostBytes = mostBytes;
+    this.#maxPairBytes = maxPairBytes;
   }
 
   emit(key: K, value: V): void {
@@ -231,13 +229,13 @@ export class StagedPairs<K, V> implements Emitter<K, V> {
   #stage(value: V): void {
     const keyEnd = this.#sink.length;
     if (this.#sort) {
-      // Not kept: it shows while the record can yet be set aside whether its order can be written.
+      // Encode the sort key and discard it, so that an invalid one counts as a bad record.
       this.#sort.codec.write(this.#sort.by(value), this.#sink);
       this.#sink.length = keyEnd;
     }
     this.#value.write(value, this.#sink);
-    if (this.#sink.length > this.#mostBytes) {
-      throw pairTooLarge(this.#sink.length, this.#mostBytes);
+    if (this.#sink.length > this.#maxPairBytes) {
+      throw pairTooLarge(this.#sink.length, this.#maxPairBytes);
     }
     this.#ends.push(keyEnd, this.#sink.length);
   }
@@ -250,14 +248,14 @@ export interface SpillerOptions {
   readonly isCompressed: boolean;
 }
 
-/** Writes what a map task has in memory as a sorted run, each time that it is full. */
+/** Writes a map task's buffered pairs as a sorted run each time its memory is full. */
 export class Spiller {
   readonly segments: Segment[] = [];
-  /** Runs written. */
+  /** The number of runs written. */
   count = 0;
   /**
-   * What went wrong. It was thrown from `emit` through the job's own code, which may have caught it:
-   * the task must not go on as if nothing had happened.
+   * The first error. It is thrown from `emit` through the job's code, which may catch it, but the
+   * task must still fail.
    */
   failure: { readonly error: unknown } | undefined;
   readonly #options: SpillerOptions;

@@ -27,14 +27,14 @@ import {
 import { memoryShares, TaskMemory } from "./task-memory.ts";
 
 /**
- * Maps the records of one split. Where the job has a reduce, its pairs are in sorted runs in the
- * environment's folder then, as the report tells; else its part of the output is in `outputFolder`.
+ * Maps the records of one split. If the job has a reduce, the pairs are written as sorted runs to
+ * the environment's directory and listed in the report. Otherwise, the task writes its part of the
+ * output to `outputFolder`.
  *
- * A record that is set aside leaves nothing behind: neither what it had emitted or written before it
- * failed, nor what it had counted.
+ * A skipped bad record has no effect: anything it emitted, wrote or counted is discarded.
  *
  * @throws {MapReduceError} `bad-record`, `record-too-large`, `invalid-input`, `no-space`,
- *   `task-failed`, `aborted`. What was written is left to whoever owns the folders.
+ * `task-failed`, `aborted`. The caller removes any files that were written.
  */
 export async function runMapTask(
   loaded: LoadedJob,
@@ -78,12 +78,12 @@ interface Reading {
   readonly badRecords: BadRecords;
 }
 
-/** Shows each record of a split to the job's map. */
+/** Passes each record of the split to the job's `map`. */
 async function readRecords(
   reading: Reading,
 ): Promise<{ readonly recordsIn: number; readonly bytesIn: number }> {
   const { input, work, environment, badRecords, map } = reading;
-  const { signal, onProgress, breathe, options } = environment;
+  const { signal, onProgress, yieldToEventLoop, options } = environment;
   const { file } = work.split;
   const record = new RecordView(file);
   const batches = input.read(work.split, {
@@ -106,7 +106,7 @@ async function readRecords(
     recordsIn += batch.count;
     bytesIn += bytes;
     onProgress?.({ records: batch.count, bytes });
-    await breathe?.();
+    await yieldToEventLoop?.();
     checkAborted(signal);
   }
   return { recordsIn: recordsIn + badRecords.tooLargeCount, bytesIn };
@@ -115,12 +115,12 @@ async function readRecords(
 function mapBatch(reading: Reading, record: RecordView, batch: RecordBatch): void {
   const { map, counters, badRecords } = reading;
   const isStaged = badRecords.areAllowed;
-  let takesSeveral = map.mapSeveral !== undefined;
+  let mapsSeveral = map.mapSeveral !== undefined;
   for (let index = 0; index < batch.count; index++) {
-    if (takesSeveral) {
+    if (mapsSeveral) {
       const next = map.mapSeveral!(batch, index);
-      // Where it cannot be done, looking how far it would go costs more than the records.
-      takesSeveral = next > index;
+      // After one refusal, further attempts would cost more than mapping each record.
+      mapsSeveral = next > index;
       index = next;
       if (index === batch.count) break;
     }
@@ -129,7 +129,7 @@ function mapBatch(reading: Reading, record: RecordView, batch: RecordBatch): voi
       if (batch.hasInvalidText) record.text();
       map.map(record);
     } catch (error) {
-      if (map.failure || !isOfRecord(error)) throw error;
+      if (map.failure || !isCausedByRecord(error)) throw error;
       map.drop();
       counters.drop();
       badRecords.setAside(error, record);
@@ -141,28 +141,28 @@ function mapBatch(reading: Reading, record: RecordView, batch: RecordBatch): voi
   }
 }
 
-/** Whether the record is to blame, and not the job or the machine. */
-function isOfRecord(error: unknown): boolean {
+/** Whether the record caused the error, as opposed to the job definition or the machine. */
+function isCausedByRecord(error: unknown): boolean {
   if (!(error instanceof MapReduceError)) return true;
   return error.code === "bad-record" || error.code === "record-too-large";
 }
 
-/** What a map task does with its records. */
+/** Processes the records of a map task. */
 export interface RecordMap {
-  /** @throws what the job's code throws. What came of the record counts after `keep`. */
+  /** Throws whatever the job's code throws. The record's results take effect on `keep`. */
   map(record: InputRecord): void;
-  /** See `MapFunction`; there only where no record may be set aside. */
+  /** See `MapFunction`. Present only if bad records are not allowed. */
   mapSeveral?(batch: RecordBatch, first: number): number;
   keep(): void;
-  /** Forgets what came of the record. */
+  /** Discards the current record's results. */
   drop(): void;
-  /** What makes the whole task fail, whatever has become of it in the job's code. */
+  /** An engine error that fails the task, even if the job's code caught it. */
   readonly failure: { readonly error: unknown } | undefined;
   finish(): Pick<MapReport, "recordsOut" | "bytesOut" | "spills" | "segments">;
   abandon(): void;
 }
 
-/** The map of a job without a reduce: it writes a part of the output. */
+/** For a job without a reduce: writes a part of the output. */
 function recordMap(
   job: MapJob,
   work: MapWork,
@@ -204,7 +204,7 @@ function recordMap(
   };
 }
 
-/** The map of a job with a reduce: its pairs become sorted runs. */
+/** For a job with a reduce: writes the pairs as sorted runs. */
 function pairMap(
   job: ReduceJob,
   work: MapWork,
@@ -253,12 +253,8 @@ function pairOutput(
   const firstKeys = ranges.map((key) => Buffer.from(key, "base64"));
   const partitioner = partitionerOf(job, partitions, firstKeys);
   if (!combine) {
-    const options = { ...job, partitioner, mostBytes: shares.pair };
-    return new SortingOutput(
-      options,
-      new SortBuffer(memory, memoryBytes, partitions),
-      spiller,
-    );
+    const options = { ...job, partitioner, maxPairBytes: shares.pair };
+    return new SortingOutput(options, new SortBuffer(memory, memoryBytes, partitions), spiller);
   }
   const table = new CombineTable({
     memory,

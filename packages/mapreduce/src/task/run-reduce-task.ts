@@ -1,13 +1,16 @@
+import { checkAborted } from "../check-aborted.ts";
 import { ByteSink } from "../codec/bytes.ts";
+import type { Codec } from "../codec/codec.ts";
 import { endOfEscaped, readEscaped } from "../codec/tuple.ts";
+import type { TaskContext } from "../job/define-job.ts";
 import type { ReduceJob } from "../job/job.ts";
 import type { RecordWriter } from "../output/output.ts";
 import { GroupFold } from "../sort/group-fold.ts";
 import { GroupedMerge } from "../sort/grouped-merge.ts";
 import type { Merge } from "../sort/merge.ts";
-import { mergeRuns } from "../sort/merge-runs.ts";
-import { checkAborted } from "../check-aborted.ts";
-import { reduceFailure, taskError } from "./task-error.ts";
+import { type MergeOptions, mergeRuns } from "../sort/merge-runs.ts";
+import { describeKey, reduceFailure, taskError } from "./task-error.ts";
+import { memoryShares, TaskMemory } from "./task-memory.ts";
 import {
   type LoadedJob,
   type ReduceWork,
@@ -15,15 +18,15 @@ import {
   type TaskEnvironment,
   type TaskReport,
 } from "./task.ts";
-import { memoryShares } from "./task-memory.ts";
-import type { Codec } from "../codec/codec.ts";
-import type { RunReader } from "../sort/run-reader.ts";
+
+/** The task reports progress and checks its signal after about this many pairs. */
+const PAIRS_PER_STEP = 50_000;
 
 /**
- * Merges the runs of one partition, and writes what the job's reduce makes of each key as the
- * partition's part of the output. One pair at a time is in memory, and a block of each run.
+ * Merges the runs of one partition, calls `reduce` for each key, and writes the partition's part of
+ * the output. Only one block of each run is in memory at a time.
  *
- * @throws {MapReduceError} `task-failed`, also for what reduce throws; `no-space`, `aborted`.
+ * @throws {MapReduceError} `bad-record` if `reduce` throws; `task-failed`, `no-space`, `aborted`.
  */
 export async function runReduceTask(
   { job, side }: LoadedJob<ReduceJob>,
@@ -31,15 +34,15 @@ export async function runReduceTask(
   environment: TaskEnvironment,
   outputFolder: string,
 ): Promise<TaskReport> {
-  const { disk } = environment;
+  const { disk, folder, onLargeGroup } = environment;
   const counters = new TaskCounters(false);
   let merge: Merge | undefined;
   let out: RecordWriter<unknown> | undefined;
   try {
     merge = mergeRuns(work.segments, mergeOptions(job, environment));
     out = job.output.open({ disk, folder: outputFolder, part: work.task });
-    const context = { side, count: counters.count, scratch: { disk, folder: environment.folder } };
-    const reducer = new Reducer(job, merge, out, context);
+    const context = { side, count: counters.count, scratch: { disk, folder } };
+    const reducer = new Reducer(job, merge, out, context, onLargeGroup);
     await reduceAll(reducer, environment);
     out.close();
     return {
@@ -61,12 +64,13 @@ export async function runReduceTask(
 
 function mergeOptions(
   { combine, value }: ReduceJob,
-  { disk, folder, memoryBytes, options }: TaskEnvironment,
-): Parameters<typeof mergeRuns>[1] {
+  { disk, folder, memoryBytes, memory = new TaskMemory(), options }: TaskEnvironment,
+): MergeOptions {
   const { pairs, block } = memoryShares(memoryBytes);
   return {
     disk,
     folder,
+    memory,
     memoryBytes: pairs,
     blockBytes: block,
     isCompressed: options.compressSpills,
@@ -74,29 +78,31 @@ function mergeOptions(
   };
 }
 
-/** Pairs between two looks at what else there is to do. */
-const PAIRS_AT_ONCE = 50_000;
-
 async function reduceAll(reducer: Reducer, environment: TaskEnvironment): Promise<void> {
-  const { signal, onProgress, breathe } = environment;
+  const { signal, onProgress, yieldToEventLoop } = environment;
   let pairs = 0;
-  for (let isMore = true; isMore;) {
-    isMore = reducer.reduceUpTo(pairs + PAIRS_AT_ONCE);
+  for (let hasMore = true; hasMore;) {
+    hasMore = reducer.reduceUpTo(pairs + PAIRS_PER_STEP);
     onProgress?.({ records: reducer.pairs - pairs, bytes: 0 });
     pairs = reducer.pairs;
-    await breathe?.();
+    await yieldToEventLoop?.();
     checkAborted(signal);
   }
 }
 
-/** Calls the job's reduce with one key after the other. */
+/** Calls the job's `reduce` for one key after another. */
 class Reducer {
   readonly #job: ReduceJob;
   readonly #groups: GroupedMerge;
   readonly #values: GroupValues<unknown>;
-  readonly #context: Parameters<ReduceJob["reduce"]>[3];
+  readonly #context: TaskContext<unknown>;
   readonly #write: (record: unknown) => void;
+  readonly #onLargeGroup: TaskEnvironment["onLargeGroup"];
   readonly #scratch = new ByteSink();
+  /** The key for which `reduce` is running. */
+  #key: unknown;
+  #isLargeGroup = false;
+  /** An error from writing the output. It fails the task even if `reduce` catches it. */
   #failure: { readonly error: unknown } | undefined;
   recordsOut = 0;
 
@@ -104,10 +110,18 @@ class Reducer {
     job: ReduceJob,
     merge: Merge,
     out: RecordWriter<unknown>,
-    context: Parameters<ReduceJob["reduce"]>[3],
+    context: TaskContext<unknown>,
+    onLargeGroup: TaskEnvironment["onLargeGroup"],
   ) {
     this.#job = job;
-    this.#groups = new GroupedMerge(merge, job.sort && endOfEscaped);
+    this.#onLargeGroup = onLargeGroup;
+    this.#groups = new GroupedMerge(merge, {
+      groupEnd: job.sort && endOfEscaped,
+      onLargeGroup: () => {
+        this.#isLargeGroup = true;
+        onLargeGroup?.(describeKey(this.#key));
+      },
+    });
     this.#values = new GroupValues(this.#groups, job.value);
     this.#context = context;
     this.#write = (record) => {
@@ -121,45 +135,47 @@ class Reducer {
     };
   }
 
-  /** Pairs that were gone through. */
+  /** The number of pairs read or skipped so far. */
   get pairs(): number {
     return this.#groups.pairs;
   }
 
-  /** Ends with the group that has that pair; false after the last group. */
+  /** Reduces whole groups until `pairs` is reached. Returns false after the last group. */
   reduceUpTo(pairs: number): boolean {
-    while (this.#groups.pairs < pairs) {
-      if (!this.#groups.nextGroup()) return false;
-      this.#reduceGroup();
-      if (this.#values.failure) throw this.#values.failure.error;
-      if (this.#failure) throw this.#failure.error;
+    const groups = this.#groups;
+    const values = this.#values;
+    const { key: codec, sort, reduce } = this.#job;
+    while (groups.pairs < pairs) {
+      const hasGroup = groups.nextGroup();
+      if (this.#isLargeGroup) {
+        this.#isLargeGroup = false;
+        this.#onLargeGroup?.(undefined);
+      }
+      if (!hasGroup) return false;
+      const { bytes, length } = groups.key;
+      const key = sort
+        ? readEscaped(codec, bytes, 0, length, this.#scratch)
+        : codec.read(bytes, 0, length);
+      this.#key = key;
+      try {
+        reduce(key, values, this.#write, this.#context);
+      } catch (error) {
+        if (!values.failure && !this.#failure) throw reduceFailure(error, key);
+      }
+      const failure = values.failure ?? this.#failure;
+      if (failure) throw failure.error;
     }
     return true;
   }
-
-  #reduceGroup(): void {
-    const { bytes, length } = this.#groups.key;
-    const { key: codec, sort, reduce } = this.#job;
-    const key = sort
-      ? readEscaped(codec, bytes, 0, length, this.#scratch)
-      : codec.read(bytes, 0, length);
-    try {
-      reduce(key, this.#values, this.#write, this.#context);
-    } catch (error) {
-      if (this.#failure || this.#values.failure) throw error;
-      throw reduceFailure(error, key);
-    }
-  }
 }
 
-/** The values of one group after the other, each decoded when it is asked for. */
+/** Iterates over the values of the current group, and decodes each on demand. */
 class GroupValues<V> implements Iterable<V>, Iterator<V> {
   readonly #groups: GroupedMerge;
   readonly #codec: Codec<V>;
-  /** One for all: whoever goes through values looks at it before the next. */
+  /** Reused for all values: a consumer reads a result before it requests the next. */
   readonly #result: { done: boolean; value: V } = { done: false, value: undefined as V };
-
-  /** What went wrong in reading: the job's own code may have caught it. */
+  /** An error from reading the runs. It fails the task even if `reduce` catches it. */
   failure: { readonly error: unknown } | undefined;
 
   constructor(groups: GroupedMerge, codec: Codec<V>) {
@@ -172,21 +188,16 @@ class GroupValues<V> implements Iterable<V>, Iterator<V> {
   }
 
   next(): IteratorResult<V> {
-    const pair = this.#step();
+    const groups = this.#groups;
     const result = this.#result;
-    result.done = pair === undefined;
-    result.value = pair
-      ? this.#codec.read(pair.bytes, pair.keyEnd, pair.valueEnd)
-      : (undefined as V);
-    return result as IteratorResult<V>;
-  }
-
-  #step(): RunReader | undefined {
     try {
-      return this.#groups.next();
+      result.done = !groups.next();
     } catch (error) {
       this.failure ??= { error };
       throw error;
     }
+    const { bytes, keyEnd, valueEnd } = groups.merge;
+    result.value = result.done ? (undefined as V) : this.#codec.read(bytes, keyEnd, valueEnd);
+    return result as IteratorResult<V>;
   }
 }

@@ -11,11 +11,10 @@ const MAX_PAGES = 65_535;
 export class TaskMemory {
   #memory: PagedMemory | undefined;
 
-  /** Returns `bytes` rounded up to whole pages, at most 4 GiB. Valid until the next call. */
+  /** Returns at least `bytes`, up to a limit of 4 GiB. Valid until the next call. */
   take(bytes: number): PagedMemory {
     const pages = Math.min(MAX_PAGES, Math.ceil(bytes / PAGE_BYTES));
-    if (this.#memory?.buffer.byteLength !== pages * PAGE_BYTES) {
-      this.#memory = undefined;
+    if (!this.#memory || this.#memory.buffer.byteLength < pages * PAGE_BYTES) {
       this.#memory = reserveMemory(pages);
     }
     return this.#memory;

@@ -1,3 +1,4 @@
+import { messageOf } from "@quorate/runtime/options";
 import type { TaskMemory } from "./task-memory.ts";
 import type { Disk } from "../disk/disk.ts";
 import type { Split } from "../input/input.ts";
@@ -5,34 +6,39 @@ import type { Job } from "../job/job.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { refuse } from "../codec/codec.ts";
 
-/** What a task runs with, wherever it runs: a thread, this thread, a worker of a cluster. */
+/** The resources of a task, whether it runs in a worker thread, in this thread or on a cluster. */
 export interface TaskEnvironment {
   readonly disk: Disk;
-  /** A folder of this attempt's own, which is there. Its owner removes it. */
+  /** An existing directory for this attempt alone. The caller removes it. */
   readonly folder: string;
-  /** Bytes that buffers, tables and merges of this task may take together. */
+  /** The total memory for the task's buffers, tables and merges, in bytes. */
   readonly memoryBytes: number;
   readonly options: TaskOptions;
-  /** Memory that tasks use one after the other, so that it is not asked for again by each. */
+  /** Memory shared by consecutive tasks, so that each does not have to reserve its own. */
   readonly memory?: TaskMemory;
   readonly signal?: AbortSignal;
-  /** Told now and then how much more was done, for progress bars. */
+  /** Called periodically with the work done since the previous call. */
   readonly onProgress?: (done: TaskProgress) => void;
-  /** Called now and then between records, so that a thread may do something else meanwhile. */
-  readonly breathe?: () => Promise<void>;
+  /** Awaited periodically between records, so that the thread can handle other events. */
+  readonly yieldToEventLoop?: () => Promise<void>;
+  /**
+   * Called with a key that has very many values while it is being reduced, and with `undefined`
+   * afterward. If the thread runs out of memory in between, the error can name the key.
+   */
+  readonly onLargeGroup?: (key: string | undefined) => void;
 }
 
-/** How the tasks of a job run. Plain data, the same for all of them. */
+/** Options shared by all tasks of a job. Plain data. */
 export interface TaskOptions {
-  /** Longer records are bad ones. */
+  /** A longer record is a bad record. */
   readonly maxRecordBytes: number;
-  /** Whether what goes from map to reduce is compressed on its way. */
+  /** Whether spills are compressed. */
   readonly compressSpills: boolean;
-  /** Bad records of the whole job that are set aside; one more fails the task. */
+  /** The number of bad records that the whole job may skip. One more fails the task. */
   readonly maxBadRecords: number;
 }
 
-/** What was done since the last time. */
+/** The work done since the previous report. */
 export interface TaskProgress {
   readonly records: number;
   readonly bytes: number;
@@ -40,15 +46,15 @@ export interface TaskProgress {
 
 export interface MapWork {
   readonly kind: "map";
-  /** From 0 in the order of the splits. */
+  /** The task's number, from 0 in the order of the splits. */
   readonly task: number;
-  /** From 0; each attempt of a task has a number of its own. */
+  /** The attempt's number, from 0. It is unique within the task. */
   readonly attempt: number;
-  /** Which of the job's sources the split is of. */
+  /** The index of the source that the split belongs to. */
   readonly source: number;
   readonly split: Split;
   readonly partitions: number;
-  /** By base64, of a job that is partitioned `byRanges`: the first keys of all partitions but one. */
+  /** For `byRanges`: the first key of each partition after the first, in base64. */
   readonly ranges?: readonly string[];
 }
 
@@ -57,23 +63,23 @@ export interface ReduceWork {
   /** The partition's number. */
   readonly task: number;
   readonly attempt: number;
-  /** Sorted runs with this partition's pairs, on the environment's disk, in the maps' order. */
+  /** The partition's segments on the environment's disk, in the order of the map tasks. */
   readonly segments: readonly Segment[];
 }
 
-/** The pairs of one partition in one file: a sorted run. */
+/** The sorted pairs of one partition in one file. */
 export interface Segment {
   readonly file: string;
   readonly partition: number;
-  /** Bytes. */
+  /** The offset in the file, in bytes. */
   readonly position: number;
   readonly bytes: number;
   readonly records: number;
-  /** The largest of its blocks: what it takes of memory to read it. */
+  /** The size of its largest block, which is the memory needed to read it. */
   readonly blockBytes: number;
 }
 
-/** What an attempt did. Plain data: it is sent from workers as JSON. */
+/** The result of an attempt. Plain data, because a cluster's workers send it as JSON. */
 export interface TaskReport {
   readonly counters: Readonly<Record<string, number>>;
   readonly recordsIn: number;
@@ -81,51 +87,55 @@ export interface TaskReport {
   readonly bytesIn: number;
   readonly bytesOut: number;
   readonly spills: number;
-  /** Records set aside, see `badRecords`. */
+  /** The number of bad records that were skipped. */
   readonly skipped: number;
-  /** The first 1,000 of them, if there are any. */
+  /** The first 1,000 bad records. Absent if there are none. */
   readonly badRecords?: readonly BadRecord[];
 }
 
-/** A record that was set aside, as it is written to the file of those. */
+/** A skipped record, as written to `_bad-records.jsonl`. */
 export interface BadRecord {
   readonly file: string;
   readonly offset: number;
   readonly error: string;
-  /** Its first bytes, as text, or by base64 where they are not UTF-8. */
+  /** The record's first bytes: in `text` if they are UTF-8, and otherwise in `base64`. */
   readonly text?: string;
   readonly base64?: string;
 }
 
 export interface MapReport extends TaskReport {
-  /** At least one for each partition that has pairs; several when there were several spills. */
+  /** One segment per spill and non-empty partition. */
   readonly segments: readonly Segment[];
 }
 
-/** A job with the side data that its `setup` returned, in one worker. */
+/** A job and the side data that its `setup` returned in this worker. */
 export interface LoadedJob<J extends Job = Job> {
   readonly job: J;
   readonly side: unknown;
 }
 
-/** @throws {MapReduceError} `task-failed` when `setup` does. */
+/**
+ * Runs the job's `setup`.
+ *
+ * @throws {MapReduceError} `task-failed` if `setup` throws.
+ */
 export async function setUp<J extends Job>(job: J): Promise<LoadedJob<J>> {
   try {
     return { job, side: await job.setup?.() };
   } catch (error) {
-    const message = `setup of job "${job.name}" failed: ${(error as Error)?.message ?? error}`;
+    const message = `setup of job "${job.name}" failed: ${messageOf(error)}`;
     throw new MapReduceError("task-failed", message, { cause: error });
   }
 }
 
-/** What a task's own code counts. */
+/** The counters that the job's code increments in one task. */
 export class TaskCounters {
   readonly #counts = new Map<string, number>();
-  /** What was counted since the last `keep`. */
+  /** The increments since the last `keep`. */
   readonly #pending: (readonly [name: string, by: number])[] = [];
   readonly #isStaged: boolean;
 
-  /** @param isStaged whether what is counted may yet be dropped. */
+  /** @param isStaged Whether increments are pending until `keep`, so that `drop` can undo them. */
   constructor(isStaged: boolean) {
     this.#isStaged = isStaged;
   }

@@ -1,5 +1,7 @@
 import fc from "fast-check";
-import { RunReader } from "../../src/sort/run-reader.ts";
+import type { Merge } from "../../src/sort/merge.ts";
+import { mergeRuns } from "../../src/sort/merge-runs.ts";
+import { TaskMemory } from "../../src/task/task-memory.ts";
 import type { MemoryDisk } from "../../src/testing/index.ts";
 import type { Segment } from "../../src/task/task.ts";
 
@@ -9,7 +11,7 @@ export interface Pair {
   readonly text: string;
 }
 
-/** Keys that are often equal, begin with each other, have zeros, or differ late. */
+/** Keys that are often equal, are prefixes of each other, contain zeros, or differ late. */
 export const someKeys: fc.Arbitrary<Uint8Array> = fc.oneof(
   fc.array(fc.constantFrom(0, 1, 255), { maxLength: 6 }).map((bytes) => Uint8Array.from(bytes)),
   fc.integer({ min: 0, max: 40 }).map((length) => new Uint8Array(length).fill(97)),
@@ -29,13 +31,20 @@ export function byKey(left: Pair, right: Pair): number {
   return Buffer.compare(left.key, right.key);
 }
 
-export function keyed({ bytes, keyStart, keyEnd, valueEnd }: RunReader): string {
-  const buffer = Buffer.from(bytes);
+export function keyed({ bytes, keyStart, keyEnd, valueEnd }: Merge): string {
+  const buffer = Buffer.from(bytes.buffer);
   return `${buffer.toString("hex", keyStart, keyEnd)}=${buffer.toString("utf8", keyEnd, valueEnd)}`;
 }
 
+const MERGE_MEMORY = new TaskMemory();
+
+export function openSegment(disk: MemoryDisk, segment: Segment): Merge {
+  const unused = { folder: "/", memoryBytes: 0, blockBytes: 0, isCompressed: false };
+  return mergeRuns([segment], { ...unused, disk, memory: MERGE_MEMORY });
+}
+
 export function readSegment(disk: MemoryDisk, segment: Segment): string[] {
-  const reader = new RunReader(disk, segment);
+  const reader = openSegment(disk, segment);
   const pairs: string[] = [];
   while (reader.advance()) pairs.push(keyed(reader));
   return pairs;

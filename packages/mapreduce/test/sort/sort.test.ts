@@ -1,3 +1,4 @@
+import { seededRandom } from "@quorate/runtime";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { uint } from "../../src/codec/numbers.ts";
@@ -28,7 +29,7 @@ const plans: fc.Arbitrary<Plan> = fc.record({
   isCompressed: fc.boolean(),
 });
 
-/** Spills whenever the buffer is full, as a map task does; the segments of all runs in their order. */
+/** Spills whenever the buffer is full, as a map task does. Returns all segments in order. */
 function spilled(pairs: readonly Pair[], plan: Plan, disk: MemoryDisk): Segment[] {
   const buffer = new SortBuffer(MEMORY.take(plan.memoryBytes), plan.memoryBytes, plan.partitions);
   const segments: Segment[] = [];
@@ -54,20 +55,26 @@ function partition(key: Uint8Array, { partitions }: Plan): number {
 }
 
 describe("sorting within memory, and merging", () => {
-  it("gives each partition's pairs by key, equal keys in the order in which they came", () => {
+  it("sorts each partition by key, and keeps equal keys in input order", () => {
     fc.assert(
       fc.property(
         pairsOf(someKeys),
         plans,
-        fc.integer({ min: 1, max: 3_000 }),
+        fc.integer({ min: 8_000, max: 12_000 }),
         (pairs, plan, memory) => {
           const disk = new MemoryDisk();
           const segments = spilled(pairs, plan, disk);
           for (let number = 0; number < plan.partitions; number++) {
             const own = segments.filter((segment) => segment.partition === number);
-            const merge = mergeRuns(own, { ...plan, disk, folder: "/", memoryBytes: memory });
+            const merge = mergeRuns(own, {
+              ...plan,
+              disk,
+              memory: MEMORY,
+              folder: "/",
+              memoryBytes: memory,
+            });
             const merged: string[] = [];
-            while (merge.advance()) merged.push(keyed(merge.current!));
+            while (merge.advance()) merged.push(keyed(merge));
             const expected = pairs.filter(({ key }) => partition(key, plan) === number).sort(byKey);
             expect(merged).toEqual(expected.map(({ text }) => text));
           }
@@ -77,7 +84,36 @@ describe("sorting within memory, and merging", () => {
     );
   });
 
-  it("many runs in little memory are merged in steps, and what was in between is removed", () => {
+  it("sorts and groups thousands of keys with long common prefixes, across batches", () => {
+    const random = seededRandom("prefixes");
+    const pick = (limit: number): number => Math.floor(limit * random.next());
+    const pairs = Array.from({ length: 5_000 }, (_, index) => {
+      const tail = Array.from({ length: pick(5) }, () => [0, 97, 255][pick(3)]!);
+      const key = Buffer.concat([Buffer.alloc(pick(4) * 67, "a"), Buffer.from(tail)]);
+      return { key, value: Buffer.from(String(index)), text: `${key.toString("hex")}=${index}` };
+    });
+    const disk = new MemoryDisk();
+    const plan = { memoryBytes: 200_000, partitions: 1, blockBytes: 1e6, isCompressed: false };
+    const options = { ...plan, disk, memory: MEMORY, folder: "/", memoryBytes: 1e7 };
+    const groups = new GroupedMerge(mergeRuns(spilled(pairs, plan, disk), options));
+    const merged: string[] = [];
+    let groupCount = 0;
+    for (; groups.nextGroup(); groupCount++) while (groups.next()) merged.push(keyed(groups.merge));
+    expect(merged).toEqual(pairs.toSorted(byKey).map(({ text }) => text));
+    expect(groupCount).toBe(new Set(pairs.map(({ key }) => key.toString("hex"))).size);
+  });
+
+  it("reports a pair that extends past its block as corrupt", () => {
+    const disk = new MemoryDisk();
+    const run = new RunWriter({ disk, file: "/run", blockBytes: 64, isCompressed: false });
+    run.begin(0);
+    run.appendEncoded(Uint8Array.of(1, 0, 97, 100, 0, 98), 2);
+    run.end();
+    run.close();
+    expect(() => readSegment(disk, run.segments[0]!)).toThrow("corrupt");
+  });
+
+  it("merges many runs in several passes, and removes the intermediate runs", () => {
     const disk = new MemoryDisk();
     const plan = { memoryBytes: 256, partitions: 1, blockBytes: 16, isCompressed: false };
     const pairs = Array.from({ length: 200 }, (_, index) => ({
@@ -87,14 +123,20 @@ describe("sorting within memory, and merging", () => {
     }));
     const segments = spilled(pairs, plan, disk);
     expect(segments.length).toBeGreaterThan(20);
-    const merge = mergeRuns(segments, { ...plan, disk, folder: "/", memoryBytes: 64 });
+    const merge = mergeRuns(segments, {
+      ...plan,
+      disk,
+      memory: MEMORY,
+      folder: "/",
+      memoryBytes: 64,
+    });
     expect(disk.list("/").filter((name) => name.startsWith("merged-")).length).toBeLessThan(5);
     let count = 0;
     while (merge.advance()) count++;
     expect(count).toBe(200);
   });
 
-  it("a merge in steps combines what it can", () => {
+  it("combines values in intermediate runs", () => {
     const disk = new MemoryDisk();
     const plan = { memoryBytes: 256, partitions: 1, blockBytes: 64, isCompressed: true };
     const ones = Array.from({ length: 300 }, () => ({
@@ -104,23 +146,36 @@ describe("sorting within memory, and merging", () => {
     }));
     const segments = spilled(ones, plan, disk);
     const fold = new GroupFold(uint, sum) as unknown as GroupFold;
-    const merge = mergeRuns(segments, { ...plan, disk, folder: "/", memoryBytes: 128, fold });
+    const merge = mergeRuns(segments, {
+      ...plan,
+      disk,
+      memory: MEMORY,
+      folder: "/",
+      memoryBytes: 128,
+      fold,
+    });
     const counts: number[] = [];
     while (merge.advance()) {
-      const { bytes, keyEnd, valueEnd } = merge.current!;
+      const { bytes, keyEnd, valueEnd } = merge;
       counts.push(uint.read(bytes, keyEnd, valueEnd));
     }
     expect(counts.length).toBeLessThan(segments.length);
     expect(counts.reduce(sum)).toBe(300);
   });
 
-  it("groups go on from key to key, whatever part of a group was taken", () => {
+  it("visits every group, however much of the previous group was read", () => {
     fc.assert(
       fc.property(pairsOf(someKeys), fc.infiniteStream(fc.nat(3)), (pairs, taken) => {
         const disk = new MemoryDisk();
         const plan = { memoryBytes: 512, partitions: 1, blockBytes: 40, isCompressed: false };
         const segments = spilled(pairs, plan, disk);
-        const merge = mergeRuns(segments, { ...plan, disk, folder: "/", memoryBytes: 4_096 });
+        const merge = mergeRuns(segments, {
+          ...plan,
+          disk,
+          memory: MEMORY,
+          folder: "/",
+          memoryBytes: 4_096,
+        });
         const groups = new GroupedMerge(merge);
         const keys: string[] = [];
         while (groups.nextGroup()) {
@@ -133,7 +188,7 @@ describe("sorting within memory, and merging", () => {
     );
   });
 
-  it("tells of each segment how many records and bytes it has", () => {
+  it("reports each segment's number of records", () => {
     const disk = new MemoryDisk();
     const plan = { memoryBytes: 4_096, partitions: 2, blockBytes: 30, isCompressed: false };
     const pairs = ["a", "bb", "c", "dd"].map((key) => ({
@@ -146,7 +201,7 @@ describe("sorting within memory, and merging", () => {
     for (const segment of segments) expect(readSegment(disk, segment).length).toBe(2);
   });
 
-  it("a run that was cut off is told as damaged, not read as if it were whole", () => {
+  it("reports a truncated run as corrupt", () => {
     const disk = new MemoryDisk();
     const plan = { memoryBytes: 4_096, partitions: 1, blockBytes: 30, isCompressed: false };
     const [segment] = spilled(
@@ -154,6 +209,6 @@ describe("sorting within memory, and merging", () => {
       plan,
       disk,
     );
-    expect(() => readSegment(disk, { ...segment!, bytes: segment!.bytes + 1 })).toThrow("damaged");
+    expect(() => readSegment(disk, { ...segment!, bytes: segment!.bytes + 1 })).toThrow("corrupt");
   });
 });

@@ -3,7 +3,6 @@ import { describe, expect, it } from "vitest";
 import type { Codec } from "../../src/codec/codec.ts";
 import { float64 } from "../../src/codec/numbers.ts";
 import { json } from "../../src/codec/text.ts";
-import { RunReader } from "../../src/sort/run-reader.ts";
 import { RunWriter } from "../../src/sort/run-writer.ts";
 import { CombineTable } from "../../src/table/combine-table.ts";
 import { max, min, sum } from "../../src/table/folds.ts";
@@ -11,7 +10,7 @@ import { hashBytes, partitionOf } from "../../src/table/hash.ts";
 import type { Combine } from "../../src/table/table-pairs.ts";
 import { TaskMemory } from "../../src/task/task-memory.ts";
 import { MemoryDisk } from "../../src/testing/index.ts";
-import { someKeys } from "../sort/pairs.ts";
+import { openSegment, someKeys } from "../sort/pairs.ts";
 
 /** Some are too long to be staged. */
 const longKeys = fc.integer({ min: 40, max: 400 }).map((length) => new Uint8Array(length).fill(1));
@@ -53,10 +52,10 @@ function combined<V>(
     table.writeTo(run);
     run.close();
     for (const segment of run.segments) {
-      const reader = new RunReader(disk, segment);
+      const reader = openSegment(disk, segment);
       const entries: [string, V][] = [];
       while (reader.advance()) {
-        const key = Buffer.from(reader.bytes).toString("hex", reader.keyStart, reader.keyEnd);
+        const key = hex(reader.bytes.subarray(reader.keyStart, reader.keyEnd));
         entries.push([key, value.read(reader.bytes, reader.keyEnd, reader.valueEnd)]);
       }
       found.segments.push(entries);

@@ -235,7 +235,7 @@ describe("a value that its codec would change", () => {
       output: textFiles(),
     });
     await expect(runByHand(job, disk, ONE)).rejects.toThrow(
-      "combine returned what cannot be written: uint takes integers from 0 to 2^53 - 1, not NaN",
+      "combine returned a value that cannot be encoded: uint takes integers from 0 to 2^53 - 1, not NaN",
     );
   });
 });

@@ -27,5 +27,6 @@
  * @packageDocumentation
  */
 export { describeValue, messageOf } from "./describe-value.ts";
+export { isProgrammingError } from "./programming-error.ts";
 export { critical, is, type OptionRules, required, type Rule, secret } from "./rules.ts";
 export { Validator } from "./validator.ts";

@@ -1,6 +1,7 @@
 import { createRequire } from "node:module";
 import { pathToFileURL } from "node:url";
 import type { WorkerOptions } from "node:worker_threads";
+import { checkPackageFile, moduleUrl } from "../package-files.ts";
 
 /** Not written as a literal in the call, where webpack would try to bundle it. */
 const LOADER = "@oxc-node/core";
@@ -11,6 +12,8 @@ export interface ThreadModule {
   readonly source: string;
   /** Path in the build output, relative to the chunk that contains the calling module. */
   readonly built: string;
+  /** If set, creates the error to throw when the built module is missing, as after bundling. */
+  readonly createError?: (message: string) => Error;
 }
 
 /** Arguments for `new Worker(program, options)`. */
@@ -26,7 +29,7 @@ export interface ThreadProgram {
  * worker, whatever flags the process has. From the sources, the program is therefore a line of code
  * that first registers `@oxc-node/core`, and the export condition `@quorate/source` is set.
  *
- * @param url `import.meta.url` of the calling module.
+ * @param importMetaUrl `import.meta.url` of the calling module. A CommonJS bundle has none.
  * @throws Error `MODULE_NOT_FOUND` if the package runs from its sources without `@oxc-node/core`.
  * @example
  * ```ts
@@ -37,8 +40,16 @@ export interface ThreadProgram {
  * const thread = new Worker(program, { ...options, workerData });
  * ```
  */
-export function threadProgram(url: string, { source, built }: ThreadModule): ThreadProgram {
-  if (!url.endsWith(".ts")) return { program: new URL(built, url), options: {} };
+export function threadProgram(
+  importMetaUrl: string | undefined,
+  { source, built, createError }: ThreadModule,
+): ThreadProgram {
+  const url = moduleUrl(importMetaUrl);
+  if (!url.endsWith(".ts")) {
+    const program = new URL(built, url);
+    if (createError) checkPackageFile(program, createError);
+    return { program, options: {} };
+  }
   // Evaluated code resolves imports from the working directory, so it needs an absolute URL.
   const core = createRequire(url).resolve(LOADER);
   const loader = JSON.stringify(new URL("register.mjs", pathToFileURL(core)).href);

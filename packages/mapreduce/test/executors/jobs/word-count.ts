@@ -5,7 +5,7 @@ import { defineJob } from "../../../src/job/define-job.ts";
 import { textFiles } from "../../../src/output/text-files.ts";
 import { sum } from "../../../src/table/folds.ts";
 
-/** Counts words; what it does at a word that begins with "!" is what a test wants to see. */
+/** Counts words. A word that starts with "!" triggers a failure. */
 export default defineJob({
   name: "word count",
   input: textLines("replaced by the test"),
