@@ -44,12 +44,15 @@ interface Case {
   readonly scheme: "file" | "viewfs";
   /** Arguments that match are removed from the generated command. */
   readonly without?: RegExp;
+  /** Whether to add Hadoop's `-combiner`, as a command that is written by hand may. */
+  readonly hasCombiner?: boolean;
   /** The task's error, if the job must fail. */
   readonly error?: string;
 }
 
 const CASES: readonly Case[] = [
   { job: "wordCount", scheme: "viewfs" },
+  { job: "wordCount", scheme: "file", without: /keyonlytext|map\.combine/, hasCombiner: true },
   { job: "distinct", scheme: "file" },
   { job: "grep", scheme: "viewfs" },
   { job: "sortRecordsBy", scheme: "file" },
@@ -87,7 +90,7 @@ describe.skipIf(hadoop.missing !== "")(`on real Hadoop${hadoop.missing}`, () => 
     }
     const bundle = join(directory, "it's-packaged.mjs");
     writeFileSync(bundle, await packageJob(CATALOG, [btoa("m")]));
-    const argumentFiles = CASES.map(({ job: name, scheme, without }, index) => {
+    const argumentFiles = CASES.map(({ job: name, scheme, without, hasCombiner }, index) => {
       const job = catalog[name]!;
       const root = scheme === "file" ? `file:${data("")}` : "viewfs://test/data";
       const flags = hadoopArguments(job, {
@@ -100,6 +103,7 @@ describe.skipIf(hadoop.missing !== "")(`on real Hadoop${hadoop.missing}`, () => 
       });
       const file = join(directory, `arguments-${index}`);
       const kept = flags.filter(([, value]) => !without?.test(value));
+      if (hasCombiner) kept.push(["-combiner", `${process.execPath} quorate-job.mjs combine`]);
       writeFileSync(file, `${kept.flat().join("\0")}\0`);
       return file;
     });

@@ -20,8 +20,8 @@ function field(of: Uint8Array): Buffer {
   return Buffer.from(sink.bytes.subarray(0, sink.length));
 }
 
-describe("fields of lines", () => {
-  it("stand for any bytes, and have no TAB, newline, CR or NUL in them", () => {
+describe("escaped fields", () => {
+  it("round-trip any bytes, and contain no tab, LF, CR or NUL", () => {
     fc.assert(
       fc.property(bytes, (some) => {
         const escaped = field(some);
@@ -34,7 +34,7 @@ describe("fields of lines", () => {
     );
   });
 
-  it("are sorted as the bytes are, alone or with a TAB and more behind them", () => {
+  it("sort like the original bytes, also when other fields follow", () => {
     fc.assert(
       fc.property(bytes, bytes, bytes, (one, other, rest) => {
         const order = Math.sign(Buffer.compare(one, other));
@@ -53,7 +53,7 @@ describe("fields of lines", () => {
 });
 
 describe("GroupSpool", () => {
-  it("gives the values back in their order, from memory and from the disk", () => {
+  it("returns the values in order, from memory and from disk", () => {
     const values = fc.array(fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 20 }));
     fc.assert(
       fc.property(values, fc.integer({ min: 1, max: 100 }), (groups, memoryBytes) => {

@@ -65,7 +65,7 @@ describe("a mapper reads the same records as a local run", () => {
     [text, `${text}\n`].map((each) => each.replaceAll("\n", end)),
   );
 
-  it.each(ENCODINGS)("%s, with every line end", async (_, encode, encoding) => {
+  it.each(ENCODINGS)("%s, with every line end", { tags: "long" }, async (_, encode, encoding) => {
     const options = encoding ? { encoding } : {};
     for (const input of [textLines(PATH, options), csvFiles(PATH, { ...options, skipRows: 1 })]) {
       for (const file of [...texts, ""].map(encode)) {
