@@ -6,7 +6,7 @@ import { GroupSpool } from "../../src/streaming/group-spool.ts";
 import { MemoryDisk } from "../../src/testing/index.ts";
 
 const bytes = fc.uint8Array({ maxLength: 12 }).chain((some) =>
-  // Many of the bytes that are escaped, and prefixes of each other.
+  // Favors bytes that need escaping, and fields that are prefixes of each other.
   fc.constantFrom(
     some,
     some.map((byte) => byte % 0x12),
@@ -47,7 +47,7 @@ describe("escaped fields", () => {
     );
   });
 
-  it("leave text as it is", () => {
+  it("leave ordinary text unchanged", () => {
     expect(field(Buffer.from("Köln, am Rhein \\t 🎈")).toString()).toBe("Köln, am Rhein \\t 🎈");
   });
 });
