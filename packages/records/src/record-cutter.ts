@@ -168,17 +168,19 @@ export class RecordCutter {
     // A quote that is the last byte of the input closes its field.
     if (this.#isInQuotes) this.#nextOutsideQuotes(true);
     const start = this.#start;
-    const end = this.#view.length;
+    let end = this.#view.length;
     if (start === end && this.#dropped === 0) return this.#batch(0, 0);
     if (this.#isInQuotes) {
       const message = "a quoted field is still open at the end of the input; add its closing quote";
       throw new RecordsError("invalid-input", message, { place: this.#place() });
     }
+    // The input may have ended between the CR and the LF of a line end.
+    while (end > start && this.#bytes[end - 1] === RETURN) end--;
     const line = this.#lines;
     const { skipsBlank = false, maxRecordBytes } = this.#options;
     const isTooLarge = this.#dropped > 0 || end - start > maxRecordBytes;
     if (isTooLarge) this.#tooLarge(start, end);
-    this.#startRecord(end);
+    this.#startRecord(this.#view.length);
     if (isTooLarge || (skipsBlank && this.#isBlank(start, end))) return this.#batch(0, 0);
     this.#starts[0] = start;
     this.#ends[0] = end;

@@ -59,7 +59,7 @@ function naive(text, { lineEnd = "\n", delimiter } = {}) {
     isFieldStart = character === delimiter && !isQuoted;
   }
   if (start < text.length)
-    records.push({ text: text.slice(start), offset: start, line: startLine });
+    records.push({ text: text.slice(start).replace(/\r+$/, ""), offset: start, line: startLine });
   return { records, isQuoted };
 }
 
