@@ -80,7 +80,7 @@ class ProgressBars implements ProgressView {
   }
 
   end(): void {
-    this.#bars.stop();
+    if (this.#bars.isActive) this.#bars.stop();
   }
 }
 
