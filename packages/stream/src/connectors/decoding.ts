@@ -1,5 +1,4 @@
 import { RecordsError, type TextReadingOptions } from "@quorate/records";
-import { is, required, type Rule } from "@quorate/runtime/options";
 import type { DroppedInput } from "../connector.ts";
 import { StreamError } from "../stream-error.ts";
 import { reasonOf } from "./failures.ts";
@@ -10,11 +9,6 @@ import { reasonOf } from "./failures.ts";
  * with `invalid-record`. After a crash, it may be called again for the same record.
  */
 export type OnInvalid<Raw> = (error: StreamError, raw: Raw) => void;
-
-/** Rule for the `format` option. */
-export const FORMAT: Rule & { readonly required: true } = required(
-  is.object("a format such as textLines(), jsonLines() or csvRows()", ["decode"]),
-);
 
 /** Counts the records that a source passes to `onInvalid`, for `Batch.dropped`. */
 export class InvalidRecords<Raw> {

@@ -57,7 +57,7 @@ export interface BroadcastSink<T> extends Sink<T>, AsyncDisposable {
 /** Maximum time that `stop` waits for slow clients. */
 const DRAIN_TIMEOUT_MS = 5_000;
 
-/** The frames to send when a checkpoint is committed. Every checkpoint stores one, even if empty. */
+/** The frames to send when a checkpoint is committed. Stored even if there are none. */
 interface PreparedFrames {
   readonly run: string;
   /** Sequence number of the first frame. */

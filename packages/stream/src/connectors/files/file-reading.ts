@@ -93,22 +93,8 @@ export class FileReading<T> {
 
   async #read(quietMs: number, isRemoved: boolean): Promise<Read<T>> {
     const { follow, lastLine, settledAfterMs } = this.#settings;
-    if (!this.#text) {
-      const isQuiet = !follow || quietMs >= QUIET_MS;
-      if (this.#fingerprint.isShorterThan(Infinity) && follow) await this.#refreshFingerprint();
-      if (this.#fingerprint.isCompressed && !isQuiet) return this.#nothing(QUIET_MS);
-      const start = await this.#start();
-      if (!start) return this.#nothing();
-      const isFinal = follow ? isRemoved || this.#isFinished(quietMs) : lastLine === "read";
-      this.#isComplete = isFinal || this.#fingerprint.isCompressed;
-      this.#text = await this.#openText(start, isQuiet);
-      if (!this.#text) {
-        if (this.#fingerprint.size === 0 || !follow) return this.#nothing();
-        if (!isQuiet) return this.#nothing(QUIET_MS);
-        return this.#nothing(this.#position.isRotated ? settledAfterMs : undefined);
-      }
-    }
-    const text = this.#text;
+    const text = this.#text ?? (await this.#open(quietMs, isRemoved));
+    if (!(text instanceof TextReading)) return text;
     const records = await text.read();
     if (records) return { ...(await this.#advance(text, records, false)), hasMore: true };
     if (!follow) return lastLine === "wait" ? this.#advance(text, [], true) : this.#finish(text);
@@ -117,6 +103,24 @@ export class FileReading<T> {
     if (this.#isFinished(quietMs)) return this.#finish(text);
     const read = await this.#advance(text, [], false);
     return this.#position.isRotated ? { ...read, retryAtQuietMs: settledAfterMs } : read;
+  }
+
+  /** Opens the text, or returns an empty read if there is nothing to read yet. */
+  async #open(quietMs: number, isRemoved: boolean): Promise<TextReading<T> | Read<T>> {
+    const { follow, lastLine, settledAfterMs } = this.#settings;
+    const isQuiet = !follow || quietMs >= QUIET_MS;
+    // A file that has grown since it was opened may turn out to be compressed.
+    if (follow && this.#fingerprint.isShorterThan(Infinity)) await this.#refreshFingerprint();
+    if (this.#fingerprint.isCompressed && !isQuiet) return this.#nothing(QUIET_MS);
+    const start = await this.#start();
+    if (!start) return this.#nothing();
+    const isFinal = follow ? isRemoved || this.#isFinished(quietMs) : lastLine === "read";
+    this.#isComplete = isFinal || this.#fingerprint.isCompressed;
+    this.#text = await this.#openText(start, isQuiet);
+    if (this.#text) return this.#text;
+    if (this.#fingerprint.size === 0 || !follow) return this.#nothing();
+    if (!isQuiet) return this.#nothing(QUIET_MS);
+    return this.#nothing(this.#position.isRotated ? settledAfterMs : undefined);
   }
 
   /** A writer may complete its last line after the log was renamed, but not much later. */

@@ -1,9 +1,9 @@
-import type { RecordFormat } from "@quorate/records";
+import { RECORD_FORMAT, type RecordFormat } from "@quorate/records";
 import { type Clock, type FileSystem, systemClock, systemFileSystem } from "@quorate/runtime";
-import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Source } from "../../connector.ts";
 import { validate } from "../../stream-error.ts";
-import { FORMAT, type OnInvalid } from "../decoding.ts";
+import type { OnInvalid } from "../decoding.ts";
 import { FilesReader } from "./files-reader.ts";
 import { checkLocalPath, FOLDER } from "./folder-option.ts";
 import { inputDisk } from "./input-disk.ts";
@@ -69,7 +69,7 @@ export type FilesSourceSettings<T> = FilesSourceOptions<T> &
 
 const RULES: OptionRules<FilesSourceOptions<unknown>> = {
   folder: FOLDER,
-  format: FORMAT,
+  format: required(RECORD_FORMAT),
   matches: critical(is.function, ["filter", "glob", "pattern"]),
   recursive: is.boolean,
   follow: is.boolean,

@@ -22,7 +22,7 @@ export class RolledFiles {
     return `${this.#directory}/${name}`;
   }
 
-  /** Returns the hidden name of a file. It includes the sink's ID, so sinks can share a directory. */
+  /** Returns a file's hidden name. It includes the sink's ID, so sinks can share a directory. */
   hidden(id: string, name: string): string {
     return `${hiddenPrefix(id)}${name}`;
   }

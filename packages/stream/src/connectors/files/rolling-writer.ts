@@ -1,4 +1,5 @@
 import { sep } from "node:path";
+import { BYTE_ORDER_MARK } from "@quorate/records";
 import type { Clock, File, FileSystem } from "@quorate/runtime";
 import type { Rule } from "@quorate/runtime/options";
 import type { SinkWriter } from "../../connector.ts";
@@ -114,7 +115,7 @@ export class RollingWriter<T> implements SinkWriter<T> {
     const open = { name, hidden, file, openedAtMs: nowMs, bytes: 0 };
     this.#open.set(bucket, open);
     const { header, byteOrderMark } = this.#options;
-    if (byteOrderMark) await append(open, Buffer.from("\ufeff"));
+    if (byteOrderMark) await append(open, Buffer.from(BYTE_ORDER_MARK));
     if (header !== undefined) await append(open, Buffer.from(`${header}\n`));
     return open;
   }

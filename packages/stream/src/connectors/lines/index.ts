@@ -4,11 +4,17 @@
  * @packageDocumentation
  */
 import type { Writable } from "node:stream";
-import { chunkSource, type RecordFormat, textLines, TextReading } from "@quorate/records";
-import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import {
+  chunkSource,
+  RECORD_FORMAT,
+  type RecordFormat,
+  textLines,
+  TextReading,
+} from "@quorate/records";
+import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import type { Sink, Source } from "../../connector.ts";
 import { validate } from "../../stream-error.ts";
-import { FORMAT, InvalidRecords, type OnInvalid, onInvalidOf, sourceError } from "../decoding.ts";
+import { InvalidRecords, type OnInvalid, onInvalidOf, sourceError } from "../decoding.ts";
 import { encodeRecord, strictString } from "../failures.ts";
 import { chunksSink } from "../streams/sinks.ts";
 import {
@@ -40,7 +46,7 @@ export interface LinesSourceOptions<T> extends StreamSourceOptions {
 
 const RULES: OptionRules<LinesSourceOptions<unknown>> = {
   ...STREAM_SOURCE_RULES,
-  format: FORMAT,
+  format: required(RECORD_FORMAT),
   maxRecordBytes: is.number({ min: 1, max: Infinity }),
   onInvalid: is.function,
 };

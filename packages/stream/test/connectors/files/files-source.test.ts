@@ -344,6 +344,53 @@ describe("filesSource", () => {
     }
   });
 
+  it("resumes from the positions that earlier versions stored", async () => {
+    const stored = {
+      _SUCCESS: {
+        at: 3,
+        head: "7b7d0a",
+        sum: { bytes: 3, crc32: 3718361094 },
+        isEnd: true,
+        line: 1,
+      },
+      empty: { at: 0, head: "", sum: { bytes: 0, crc32: 0 }, isEnd: true, line: 0 },
+      "packed.gz": {
+        at: 2,
+        head: "640a",
+        sum: { bytes: 2, crc32: 2694665538 },
+        isEnd: true,
+        line: 1,
+        decodedBytes: 22,
+      },
+      plain: {
+        at: 6,
+        head: "efbbbf610a62",
+        sum: { bytes: 6, crc32: 1687168724 },
+        isEnd: true,
+        line: 2,
+        last: { at: 5, line: 1 },
+      },
+      utf16: {
+        at: 6,
+        head: "fffe17530d00",
+        sum: { bytes: 6, crc32: 3029886417 },
+        isEnd: true,
+        line: 2,
+        decodedBytes: 10,
+        last: { at: 5, line: 1 },
+      },
+    };
+    const disk = await diskWith({
+      _SUCCESS: "{}\n",
+      empty: "first\n",
+      "packed.gz": Buffer.concat([gzipSync("d\n"), gzipSync("e\n")]),
+      plain: "\ufeffa\nb grown\n",
+      utf16: Buffer.from("\ufeff北\r\nc grown\r\n", "utf16le"),
+    });
+    const records = await recordsOf(disk, lines, new Map(Object.entries(stored)));
+    expect(records.toSorted()).toEqual(["b grown", "c grown", "e", "first"]);
+  });
+
   it("assigns each file to exactly one subtask", async () => {
     const names = Array.from({ length: 20 }, (_, at) => `file ${at}`);
     const disk = await diskWith(Object.fromEntries(names.map((name) => [name, `${name}\n`])));

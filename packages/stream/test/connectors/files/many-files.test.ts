@@ -1,7 +1,16 @@
-import type { MemoryFileSystem } from "@quorate/runtime/testing";
+import { setImmediate } from "node:timers/promises";
+import { pause } from "@quorate/runtime";
+import { type MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { filesSource } from "../../../src/connectors/files/index.ts";
-import type { Batch } from "../../../src/index.ts";
+import {
+  type Batch,
+  boundedDisorder,
+  createPipeline,
+  MemorySink,
+  runPipeline,
+  tumbling,
+} from "../../../src/index.ts";
 import { append, batchesOf, diskWith, Follower, lines, opened } from "./reading.ts";
 
 /** Counts the files that are open at the same time. */
@@ -55,6 +64,34 @@ describe("filesSource with more files than maxOpenFiles", () => {
     expect(follower.records).toEqual(NAMES.map((name) => `${name} again`));
     expect(waitingAtFirstRecord(follower.batches)).toEqual(NAMES);
     expect(counts.most).toBe(4 + 1);
+  });
+
+  it("records of a waiting file are not late, even after idleAfterMs", async () => {
+    // Each file is older than the one before it, and each disk operation outlasts idleAfterMs.
+    const disk = await diskWith({ a: "3000\n", b: "2000\n", c: "1000\n" });
+    const clock = new VirtualClock();
+    disk.onOperation = () => pause(clock, 1_000);
+    const source = filesSource({ ...lines, maxOpenFiles: 1 }, { fileSystem: disk, clock });
+    const sink = new MemorySink<number>();
+    const pipeline = createPipeline();
+    pipeline
+      .from(source, { watermarks: boundedDisorder(Number, 0, { idleAfterMs: 100 }) })
+      .keyBy(() => "all")
+      .window(tumbling(1_000))
+      .aggregate(
+        { create: () => 0, add: (count) => count + 1, result: (count) => count },
+        (_, { startMs }) => startMs,
+      )
+      .to(sink, "out");
+    const run = runPipeline(pipeline, { clock });
+    const state = { isDone: false };
+    const done = run.done.finally(() => (state.isDone = true));
+    while (!state.isDone) {
+      await clock.advance(100);
+      await setImmediate();
+    }
+    await done;
+    expect(sink.committed).toEqual([1_000, 2_000, 3_000]);
   });
 
   it("a file that never stops growing does not starve the others", async () => {
