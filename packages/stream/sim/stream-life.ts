@@ -78,6 +78,8 @@ export class StreamLife {
       codec: textCodec,
       clock,
       ...(from && { from }),
+      // Every branch either has no late records or sends them to a side output.
+      onDropped: ({ total }) => this.#world.fail(new Error(`${total} records were dropped`)),
       onRestart: () => cover("restarts after a failure"),
     });
     const pieces = {
