@@ -28,7 +28,7 @@ export interface HeadRow {
   readonly end: number;
 }
 
-export interface HeadLayout {
+interface HeadLayout {
   readonly head: Buffer;
   readonly extent: Extent;
   readonly lineEnd: "\n" | "\r";

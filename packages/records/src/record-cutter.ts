@@ -29,6 +29,8 @@ export interface CutOptions {
   readonly lineEnd?: "\n" | "\r";
   /** The delimiter of CSV whose quoted fields may span lines. Without it, each line is a record. */
   readonly delimiter?: string | undefined;
+  /** With false, each line is a record, and `delimiter` serves only `skipsBlank`. @default true */
+  readonly isMultiline?: boolean | undefined;
   /** Skips records that contain only spaces, tabs and delimiters. @default false */
   readonly skipsBlank?: boolean;
   /** Offset of the first byte in the input. @default 0 */
@@ -138,12 +140,13 @@ export class RecordCutter {
   /** Returns the next complete records. An empty batch means that more bytes are needed. */
   cut(): RecordBatch {
     const { skipsBlank = false, maxRecordBytes } = this.#options;
+    const isQuoted = this.#separator !== undefined && this.#options.isMultiline !== false;
     const bytes = this.#bytes;
     let count = 0;
     let line = 0;
     while (count < MAX_BATCH_RECORDS) {
       if (this.#end === RETURN) this.#skipLineFeed();
-      const lineEnd = this.#separator ? this.#nextOutsideQuotes(false) : this.#nextLineEnd();
+      const lineEnd = isQuoted ? this.#nextOutsideQuotes(false) : this.#nextLineEnd();
       if (lineEnd < 0) break;
       const start = this.#start;
       let end = lineEnd;

@@ -150,6 +150,12 @@ describe("RecordCutter", () => {
     expect(pieces).toBe(2);
   });
 
+  it("isMultiline: false ignores quotes and still skips rows of delimiters", () => {
+    const options = { delimiter: ",", skipsBlank: true, isMultiline: false };
+    const records = cut(Buffer.from('1,"a\n,,\n2,b\n'), options);
+    expect(records.map((record) => record.text)).toEqual(['1,"a', "2,b"]);
+  });
+
   it("skipsBlank skips records of only spaces and delimiters", () => {
     const options = { delimiter: ",", skipsBlank: true };
     const records = cut(Buffer.from('a,b\n\n , ,\n1,2\n""\n ,'), options);

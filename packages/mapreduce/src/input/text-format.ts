@@ -82,7 +82,9 @@ export class TextFormat implements FileFormat {
       }),
     };
     const batches = readBatches(range.source, {
-      ...borders,
+      lineEnd,
+      delimiter: csv?.delimiter,
+      isMultiline: this.csv?.multiline,
       skipsBlank: this.#kind !== "text",
       offset: range.offset,
       line: isFromStart ? (csv?.line ?? 0) : NaN,
