@@ -63,7 +63,8 @@ export class EntrySorter {
       if (length <= MAX_NUMBER_BYTES) copy(number.bytes, 0, length, bytes, addressOf(at));
       return length;
     };
-    this.#program = instantiate(SORT_CODE, memory, { sort: { sortItems, encodeNumber } });
+    const imports = { sort: { sortItems, encodeNumber } };
+    this.#program = instantiate(SORT_CODE, memory, imports) as SortProgram;
   }
 
   /** Writes one sorted segment for each partition that has entries. The sort is stable. */

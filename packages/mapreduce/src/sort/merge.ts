@@ -54,7 +54,7 @@ export class Merge {
     const cursorsEnd = CURSOR_BYTES * segments.length;
     this.bytes = new Uint8Array(memory.buffer);
     this.#positions = new Uint32Array(memory.buffer, cursorsEnd, POSITIONS_BYTES / 4);
-    this.#program = instantiate(MERGE_CODE, memory, {});
+    this.#program = instantiate(MERGE_CODE, memory, {}) as MergeProgram;
     this.#program.begin(segments.length);
     let address = cursorsEnd + POSITIONS_BYTES;
     try {

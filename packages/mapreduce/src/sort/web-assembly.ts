@@ -23,10 +23,10 @@ export function reserveMemory(pages: number): PagedMemory {
 }
 
 /** Returns the exports of a new instance of the base64-encoded program. */
-export function instantiate<Exports>(code: string, memory: PagedMemory, imports: Imports): Exports {
+export function instantiate(code: string, memory: PagedMemory, imports: Imports): unknown {
   const module = modules.get(code) ?? new webAssembly.Module(Buffer.from(code, "base64"));
   modules.set(code, module);
-  return new webAssembly.Instance(module, { ...imports, env: { memory } }).exports as Exports;
+  return new webAssembly.Instance(module, { ...imports, env: { memory } }).exports;
 }
 
 /** Converts an address from a program, which JavaScript receives as a signed 32-bit integer. */

@@ -74,10 +74,10 @@ export class KeyTable {
     this.words = new Uint32Array(buffer);
     this.floats = new Float64Array(buffer);
     const combine = numbers?.combine ?? sum;
-    const program = instantiate<TableProgram>(TABLE_CODE, memory, {
+    const program = instantiate(TABLE_CODE, memory, {
       combine: { combineInJavaScript: combine },
       entries: { visit: (address: number) => this.#visit(address >>> 3) },
-    });
+    }) as TableProgram;
     const fold = FOLDS.indexOf(combine) + 1;
     program.begin(memoryBytes, numbers?.bins ?? 1, numbers !== undefined, fold);
     this.#program = program;

@@ -35,8 +35,8 @@ function counting(events: string[], ...inputs: Input[]): Job {
   });
 }
 
-/** What is told before the first record is mapped; `events` has what came after it. */
-async function told(...inputs: Input[]): Promise<string> {
+/** Returns the formatted summary from `onInput`, and records the order of events in `events`. */
+async function summarize(...inputs: Input[]): Promise<string> {
   const events: string[] = [];
   const job = counting(events, ...inputs);
   await runJob(
@@ -51,11 +51,11 @@ async function told(...inputs: Input[]): Promise<string> {
   return events[0]!.replaceAll(`${folder}/`, "");
 }
 
-describe("before a job starts it is told what was understood of its input", () => {
-  it("of CSV: files, bytes, delimiter, columns and the first record", async () => {
+describe("onInput describes the input before the job starts", () => {
+  it("for CSV: files, bytes, delimiter, columns and the first record", async () => {
     put("a.csv", 'shop;total\n"A;B";30\nC;10\n');
     put("b.csv", "shop;total\n");
-    expect(await told(csvFiles(`${folder}/*.csv`, { delimiter: ";" }))).toBe(
+    expect(await summarize(csvFiles(`${folder}/*.csv`, { delimiter: ";" }))).toBe(
       [
         "reading 2 files, 36 B: a.csv and so on",
         '  CSV, UTF-8, delimiter ";"',
@@ -63,11 +63,13 @@ describe("before a job starts it is told what was understood of its input", () =
         "  first record, 2 fields: A;B | 30",
       ].join("\n"),
     );
-    expect(await told(csvFiles(put("none", "a\t1\n"), { header: false, delimiter: "\t" }))).toBe(
+    expect(
+      await summarize(csvFiles(put("none", "a\t1\n"), { header: false, delimiter: "\t" })),
+    ).toBe(
       'reading 1 file, 4 B: none\n  CSV, UTF-8, delimiter "\\t", no header\n  first record, 2 fields: a | 1',
     );
     const guessed = csvFiles(put("guess", "\ufeffa;b\n1;2\n"));
-    expect(await told(guessed)).toContain(
+    expect(await summarize(guessed)).toContain(
       'delimiter ";" (detected; if it is wrong, set delimiter)',
     );
   });
@@ -80,14 +82,14 @@ describe("before a job starts it is told what was understood of its input", () =
     put("out/_SUCCESS", "");
     put(name, content);
     put("z.csv", "shop;total\nA;30\n");
-    const lines = await told(csvFiles(folder));
+    const lines = await summarize(csvFiles(folder));
     expect(lines).toContain("reading 1 file, 16 B: z.csv");
     expect(lines).toContain('delimiter ";"');
   });
 
-  it("of several inputs: text, JSON, bytes, packed or not", async () => {
+  it("for several inputs: text, JSON and bytes, compressed or not", async () => {
     const packed = put("a.gz", gzipSync(`${"x".repeat(500)}\u001b[2J\n`));
-    const words = await told(
+    const words = await summarize(
       textLines(packed),
       jsonLines(put("b", '{"a":1}\n')),
       fixedRecords(put("c", Uint8Array.of(255, 0, 1, 2)), { recordBytes: 2 }),
@@ -101,26 +103,26 @@ describe("before a job starts it is told what was understood of its input", () =
         "reading nothing: there are no records",
       ].join("\n"),
     );
-    expect(await told(textLines(put("e", "a\u001b[2Jb\n")))).toContain("first record: a [2Jb");
+    expect(await summarize(textLines(put("e", "a\u001b[2Jb\n")))).toContain("first record: a [2Jb");
   });
 
-  it("in the input's own words, where it has some", async () => {
+  it("with the input's own description, if it has one", async () => {
     const input = textLines(put("a", "a\n"));
     const describing = (lines: () => string[]): Input => ({
       splits: (options) => input.splits(options),
       read: (split, options) => input.read(split, options),
       describe: lines,
     });
-    expect(await told(describing(() => ["Latin-1", "a letter"]))).toBe(
+    expect(await summarize(describing(() => ["Latin-1", "a letter"]))).toBe(
       "reading 1 file, 2 B: a\n  Latin-1\n  a letter\n  first record: a",
     );
     const failing = describing(() => {
       throw new Error("no");
     });
-    expect(await told(failing)).toBe("reading 1 file, 2 B: a");
+    expect(await summarize(failing)).toBe("reading 1 file, 2 B: a");
   });
 
-  it("and an input that does not tell its size is not read for that: it may be a queue", async () => {
+  it("without reading an input of unknown size, which may be a queue", async () => {
     let reads = 0;
     const queue = customInput({
       splits: () => [{ file: "queue", start: 0, end: null }],
@@ -129,7 +131,7 @@ describe("before a job starts it is told what was understood of its input", () =
         yield "taken";
       },
     });
-    expect(await told(queue)).toBe("reading 1 file: queue");
+    expect(await summarize(queue)).toBe("reading 1 file: queue");
     expect(reads).toBe(1);
   });
 });

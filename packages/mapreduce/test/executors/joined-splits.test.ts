@@ -18,13 +18,13 @@ const sumOf = (splits: readonly { readonly bytes?: number }[]): number =>
   splits.reduce((sum, { bytes = Infinity }) => sum + bytes, 0);
 
 describe("joinedSplits", () => {
-  it("thousands of small files are a task or two for each worker", () => {
+  it("joins thousands of small files into one or two tasks per worker", () => {
     const files = Array.from({ length: 5_000 }, (_, at) => file(`f${at}`, 10));
     const tasks = joinedSplits(files, 4, 128 * MIB);
     expect(tasks.map((task) => filesOf(task).length)).toEqual([1_250, 1_250, 1_250, 1_250]);
   });
 
-  it("keeps every piece, in its order and of its source, and no task above its share", () => {
+  it("preserves every split with its order and source, and limits each task to its share", () => {
     const splits = fc.array(
       fc.record({
         source: fc.nat(1),

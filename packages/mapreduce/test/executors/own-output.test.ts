@@ -35,8 +35,8 @@ function resultIn(output: string): string[] {
     .sort();
 }
 
-describe("a job whose output is in its input gives the same each time that it is run", () => {
-  it("of folders, globs and several paths", async () => {
+describe("a job whose output is in its input gives the same result on every run", () => {
+  it("for directories, globs and several paths", async () => {
     const output = join(folder, "out");
     for (const paths of [folder, `${folder}/**`, [join(folder, "a"), `${folder}/*/*`]]) {
       for (let run = 0; run < 3; run++) {
@@ -46,7 +46,7 @@ describe("a job whose output is in its input gives the same each time that it is
     }
   });
 
-  it("of a chain: in no step the result, nor what the steps write for each other", async () => {
+  it("for a chain, in which no step reads the output or intermediate files as input", async () => {
     const output = join(folder, "out");
     const chain = defineChain("chain", marking(folder), (previous) => marking([previous, folder]));
     for (let run = 0; run < 2; run++) {
@@ -65,7 +65,7 @@ describe("a job whose output is in its input gives the same each time that it is
     expect(files.map(({ file }) => file)).toEqual([join(folder, "a"), join(folder, "more", "b")]);
   });
 
-  it("on a cluster, whose master alone knows what is read", async () => {
+  it("on a cluster where only the master knows the input", async () => {
     const module = new URL("./jobs/word-count.ts", import.meta.url);
     const own = [{ file: join(folder, "a"), start: 0, end: 2 }];
     const run = { job: "told", slots: 2, input: folder, output: join(folder, "out") };
@@ -73,7 +73,7 @@ describe("a job whose output is in its input gives the same each time that it is
     expect(splits).toEqual([{ source: 0, split: own[0] }]);
   });
 
-  it("but a result that is the input itself is rewritten in its place", async () => {
+  it("but an output that is itself the input is rewritten in place", async () => {
     await runJob(marking(folder), { output: join(folder, "out") });
     const output = join(folder, "out");
     await runJob(marking(output), { output, overwrite: true });

@@ -6,7 +6,7 @@ import { expect, it } from "vitest";
 const RUN = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
 const MODULE = pathToFileURL(join(import.meta.dirname, "../../src/executors/peak-rss.ts")).href;
 
-it("what the process held that started this one is not counted in", { tags: "long" }, () => {
+it("excludes the parent process's memory", { tags: "long" }, () => {
   const held = Buffer.alloc(400 * 2 ** 20, 1);
   const code = `import(${JSON.stringify(MODULE)}).then((it) => console.log(it.peakRssBytes()))`;
   const peak = Number(execFileSync(process.execPath, [...RUN, "-e", code]));

@@ -21,7 +21,7 @@ const BINS = fc.constantFrom(1, 2, 8);
 const PARTITIONS = 3;
 const MEMORY = new TaskMemory();
 
-/** What comes out of all spills of a table, by partition, as [key, value] of each segment in order. */
+/** Adds the pairs to a table, and returns the contents and partition of each spilled segment. */
 function combined<V>(
   pairs: readonly (readonly [Uint8Array, V])[],
   value: Codec<V>,
@@ -30,7 +30,7 @@ function combined<V>(
   bins: number,
 ): { readonly segments: [string, V][][]; readonly partitions: number[] } {
   const disk = new MemoryDisk();
-  // Not zeroed: a task's memory was another's before.
+  // A task inherits the previous task's memory, so it must not rely on zeros.
   const memory = MEMORY.take(65_536);
   new Uint8Array(memory.buffer).fill(255);
   const table = new CombineTable<V>({
@@ -89,7 +89,7 @@ function hex(key: Uint8Array): string {
 }
 
 describe("CombineTable", () => {
-  it("has one sorted value a key in each segment, and together what a Map has, at any memory", () => {
+  it("writes sorted, distinct keys per segment, and matches a Map for any memory size", () => {
     const memory = fc.integer({ min: 4_096, max: 65_536 });
     fc.assert(
       fc.property(
@@ -120,7 +120,7 @@ describe("CombineTable", () => {
     );
   });
 
-  it("combines the values of a key in the order in which they came", () => {
+  it("combines the values of a key in the order in which they were added", () => {
     const inOrder: Combine<number> = (left, right) => (31 * left + right) % 1_000_003;
     const words = fc.constantFrom("a", "b", "pear", "orange", "a key of more than sixteen bytes");
     const pairs = fc.array(fc.tuple(words, fc.nat(1_000)), { size: "max", maxLength: 2_000 });
@@ -137,7 +137,7 @@ describe("CombineTable", () => {
     );
   });
 
-  it("keeps values of any codec, also as they grow, and fills up instead of growing itself", () => {
+  it("stores growing values of any codec, and spills instead of exceeding its memory", () => {
     const concat: Combine<number[]> = (left, right) => [...left, ...right];
     fc.assert(
       fc.property(
@@ -157,7 +157,7 @@ describe("CombineTable", () => {
     );
   });
 
-  it("MurmurHash3 gives what its author's code gives: keys never change their partition", () => {
+  it("hashes like the reference MurmurHash3, so keys never change their partition", () => {
     const hashes = ["", "a", "hello", "The quick brown fox jumps over the lazy dog"].map((text) => {
       const bytes = Buffer.from(`x${text}`);
       return hashBytes(bytes, 1, bytes.length) >>> 0;

@@ -12,7 +12,7 @@ import { putFile, runByHand, SMALL } from "./run-by-hand.ts";
 
 const LINES = [`{"k":"a"}`, `{"k":`, `{"k":"b"}`, `{"k":"thrown"}`, `{"k":"a"}`];
 
-/** Emits and counts before it looks at the record: what is set aside must take that back. */
+/** Emits and counts before it checks the record, so skipping the record must undo both. */
 function job(disk: MemoryDisk, isCombined = false): Job {
   return defineJob({
     name: "keys",
@@ -62,27 +62,24 @@ describe("a bad record", () => {
     });
   });
 
-  it.each([true, false])(
-    "set aside, it leaves nothing behind (combine: %s)",
-    async (isCombined) => {
-      const disk = diskWith(LINES.join("\n"));
-      const plan = { ...ONE, maxBadRecords: 2 };
-      const { parts, maps } = await runByHand(job(disk, isCombined), disk, plan);
-      expect(parts).toEqual([["a 2", "b 1", "records 3"]]);
-      expect(maps[0]).toMatchObject({ counters: { records: 3 }, skipped: 2, recordsIn: 5 });
-      expect(maps[0]!.badRecords).toMatchObject([
-        {
-          file: "/in/a.txt",
-          offset: 10,
-          text: `{"k":`,
-          error: expect.stringContaining("invalid JSON"),
-        },
-        { offset: 26, text: `{"k":"thrown"}`, error: expect.stringContaining("RangeError") },
-      ]);
-    },
-  );
+  it.each([true, false])("has no effect when it is skipped (combine: %s)", async (isCombined) => {
+    const disk = diskWith(LINES.join("\n"));
+    const plan = { ...ONE, maxBadRecords: 2 };
+    const { parts, maps } = await runByHand(job(disk, isCombined), disk, plan);
+    expect(parts).toEqual([["a 2", "b 1", "records 3"]]);
+    expect(maps[0]).toMatchObject({ counters: { records: 3 }, skipped: 2, recordsIn: 5 });
+    expect(maps[0]!.badRecords).toMatchObject([
+      {
+        file: "/in/a.txt",
+        offset: 10,
+        text: `{"k":`,
+        error: expect.stringContaining("invalid JSON"),
+      },
+      { offset: 26, text: `{"k":"thrown"}`, error: expect.stringContaining("RangeError") },
+    ]);
+  });
 
-  it("one more than the limit fails the task", async () => {
+  it("fails the task if it exceeds the limit", async () => {
     const disk = diskWith(LINES.join("\n"));
     await expect(runByHand(job(disk), disk, { ...ONE, maxBadRecords: 1 })).rejects.toMatchObject({
       code: "bad-record",
@@ -92,7 +89,7 @@ describe("a bad record", () => {
     });
   });
 
-  it("that is not UTF-8 is told so, and kept by base64", async () => {
+  it("is listed in base64 if it is not UTF-8", async () => {
     const disk = diskWith(Uint8Array.of(0x22, 0xe9, 0x22, 0x0a, 0x31));
     await expect(runByHand(job(disk), disk, ONE)).rejects.toThrow(
       /UTF-8.* \(\/in\/a.txt, line 1, byte 0\)/,
@@ -102,7 +99,7 @@ describe("a bad record", () => {
     expect(maps[0]!.badRecords).toMatchObject([{ offset: 0, base64: "Iuki" }]);
   });
 
-  it("that is longer than maxRecordBytes is one, too", async () => {
+  it("can be a record longer than maxRecordBytes", async () => {
     const disk = diskWith(`ab\n${"x".repeat(100)}\nc`);
     const plan = { ...ONE, maxRecordBytes: 50 };
     await expect(runByHand(textsOf(disk), disk, plan)).rejects.toMatchObject({
@@ -115,7 +112,7 @@ describe("a bad record", () => {
     expect(maps[0]).toMatchObject({ skipped: 1, recordsIn: 3, badRecords: [{ offset: 3 }] });
   });
 
-  it("whose pair is larger than memory has room for is record-too-large, with its place", async () => {
+  it("is record-too-large, with its place, if its pair does not fit into memory", async () => {
     const disk = diskWith(`a\n${JSON.stringify({ k: "k".repeat(50_000) })}`);
     const plan = { ...ONE, maxBadRecords: 1 };
     const { maps } = await runByHand(job(disk), disk, { ...plan, maxBadRecords: 2 });
@@ -134,8 +131,8 @@ function textsOf(disk: MemoryDisk): Job {
   });
 }
 
-describe("what is no fault of a record", () => {
-  it("a full disk in a spill is no-space, also when the job's code catches what emit throws", async () => {
+describe("errors that are not skipped as bad records", () => {
+  it("a full disk during a spill is no-space, even if map catches the error", async () => {
     const disk = diskWith(Array.from({ length: 3_000 }, (_, line) => `line ${line}`).join("\n"));
     const catching = defineJob({
       name: "catching",
@@ -164,7 +161,7 @@ describe("what is no fault of a record", () => {
     });
   });
 
-  it("a partition that does not exist is the job's fault, not a record's", async () => {
+  it("a partition number out of range is invalid-job", async () => {
     const disk = diskWith("a");
     const wrong = defineJob({
       name: "wrong",
@@ -180,7 +177,7 @@ describe("what is no fault of a record", () => {
     await expect(runByHand(wrong, disk, plan)).rejects.toThrow("partition returned 7");
   });
 
-  it("reduce that throws is told with its key", async () => {
+  it("an error in reduce names the key", async () => {
     const disk = diskWith("some words");
     const throwing = defineJob({
       name: "throwing",

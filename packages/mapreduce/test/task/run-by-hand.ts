@@ -38,7 +38,7 @@ export const SMALL: Plan = {
   order: (tasks) => Array.from({ length: tasks }, (_, task) => task),
 };
 
-/** Runs every task of a job once, one after the other, on a disk in memory, without any executor. */
+/** Runs each task of a job once, in sequence, on an in-memory disk and without an executor. */
 export async function runByHand(job: Job, disk: MemoryDisk, plan: Plan): Promise<Outcome> {
   const loaded = await setUp(job);
   const memory = new TaskMemory();

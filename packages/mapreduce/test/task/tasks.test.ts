@@ -63,7 +63,7 @@ function textOf(corpus: readonly (readonly string[])[]): string {
   return corpus.map((words) => `${words.join(" ")}\n`).join("");
 }
 
-describe("a job gives what the same thing done in memory gives: any splits, partitions, memory, order of tasks", () => {
+describe("a job matches an in-memory model for any splits, partitions, memory and task order", () => {
   it("counting words, with and without combine", { tags: "long" }, async () => {
     await fc.assert(
       fc.asyncProperty(corpora, plans, fc.boolean(), async (corpus, plan, isCombined) => {
@@ -87,7 +87,7 @@ describe("a job gives what the same thing done in memory gives: any splits, part
     );
   });
 
-  it("one memory's output is another memory's, byte by byte", async () => {
+  it("the output is identical for any memory limit", async () => {
     const disk = new MemoryDisk();
     const corpus = Array.from({ length: 500 }, (_, line) => [`word-${(line * 7) % 300}`, "the"]);
     putFile(disk, "/in/a.txt", textOf(corpus));
@@ -102,7 +102,7 @@ describe("a job gives what the same thing done in memory gives: any splits, part
   });
 
   it(
-    "secondary sort: reduce gets a key's values by what sortBy says, equal ones in input order",
+    "secondary sort: reduce receives values in sortBy order, and ties in input order",
     { tags: "long" },
     async () => {
       interface Visit {
@@ -150,43 +150,35 @@ describe("a job gives what the same thing done in memory gives: any splits, part
     },
   );
 
-  it(
-    "byRanges: the parts one after the other are in the order of the keys",
-    { tags: "long" },
-    async () => {
-      await fc.assert(
-        fc.asyncProperty(
-          fc.array(fc.integer(), { maxLength: 200 }),
-          plans,
-          async (numbers, plan) => {
-            const disk = new MemoryDisk();
-            putFile(disk, "/in/a.txt", numbers.map((number) => `${number}\n`).join(""));
-            const job = defineJob({
-              name: "sort",
-              input: textLines("/in", {}, { disk }),
-              key: int,
-              value: utf8,
-              partition: byRanges(),
-              map: (record, pairs) => pairs.emit(Number(record.text()), ""),
-              reduce: (key, values, write) => {
-                for (const _ of values) write(String(key));
-              },
-              output: textFiles(),
-            });
-            const sample = numbers.slice(0, 20).map((number) => encodedInt(number));
-            const ranges = rangesOf(sample, plan.partitions).map((key) =>
-              Buffer.from(key).toString("base64"),
-            );
-            const { parts } = await runByHand(job, disk, { ...plan, ranges });
-            expect(parts.flat().map(Number)).toEqual([...numbers].sort((a, b) => a - b));
+  it("byRanges: the concatenated parts are sorted by key", { tags: "long" }, async () => {
+    await fc.assert(
+      fc.asyncProperty(fc.array(fc.integer(), { maxLength: 200 }), plans, async (numbers, plan) => {
+        const disk = new MemoryDisk();
+        putFile(disk, "/in/a.txt", numbers.map((number) => `${number}\n`).join(""));
+        const job = defineJob({
+          name: "sort",
+          input: textLines("/in", {}, { disk }),
+          key: int,
+          value: utf8,
+          partition: byRanges(),
+          map: (record, pairs) => pairs.emit(Number(record.text()), ""),
+          reduce: (key, values, write) => {
+            for (const _ of values) write(String(key));
           },
-        ),
-        { numRuns: 100 },
-      );
-    },
-  );
+          output: textFiles(),
+        });
+        const sample = numbers.slice(0, 20).map((number) => encodedInt(number));
+        const ranges = rangesOf(sample, plan.partitions).map((key) =>
+          Buffer.from(key).toString("base64"),
+        );
+        const { parts } = await runByHand(job, disk, { ...plan, ranges });
+        expect(parts.flat().map(Number)).toEqual([...numbers].sort((a, b) => a - b));
+      }),
+      { numRuns: 100 },
+    );
+  });
 
-  it("a job without reduce writes what map writes, part by split, in the order of the input", async () => {
+  it("a job without reduce writes one part per split, in input order", async () => {
     await fc.assert(
       fc.asyncProperty(corpora, plans, async (corpus, plan) => {
         const disk = new MemoryDisk();
@@ -216,7 +208,7 @@ function encodedInt(number: number): Uint8Array {
   return sink.bytes.slice(0, sink.length);
 }
 
-it("a join: each source has a map of its own", async () => {
+it("a join: each source has its own map", async () => {
   const disk = new MemoryDisk();
   putFile(disk, "/people/a.txt", "1 ann\n2 bo\n");
   putFile(disk, "/orders/a.txt", "1 tea\n2 pie\n1 jam\n");

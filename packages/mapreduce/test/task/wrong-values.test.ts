@@ -13,7 +13,7 @@ import { textFiles } from "../../src/output/text-files.ts";
 import { MemoryDisk } from "../../src/testing/index.ts";
 import { putFile, runByHand, SMALL } from "./run-by-hand.ts";
 
-/** Each with what a message calls it. */
+/** Each value with its description in an error message. */
 const NO_NUMBERS: readonly (readonly [value: unknown, name: string])[] = [
   ["30", "the string '30'"],
   ["", "the string ''"],
@@ -28,7 +28,7 @@ const NO_NUMBERS: readonly (readonly [value: unknown, name: string])[] = [
 
 const ONE = { ...SMALL, splitBytes: 1_000, partitions: 1 };
 
-/** The job has two records, `1` and `2`; what is wrong is given for the second. */
+/** The input has two records, `1` and `2`. The second produces the invalid value. */
 async function expectRefusal(jobOf: (disk: MemoryDisk) => Job, name: string): Promise<void> {
   for (const maxBadRecords of [0, 1]) {
     const disk = new MemoryDisk();
@@ -89,7 +89,7 @@ const NUMERIC: readonly (readonly [
   ),
 ];
 
-describe("what is no number is no number: a bad record that names the value and the place", () => {
+describe("a value that is not a number is a bad record, and the error names the value and place", () => {
   for (const [codec, of] of NUMERIC) {
     it(`${codec.name}, as a key, and as a value that is combined or not`, async () => {
       for (const [wrong, name] of NO_NUMBERS) {
@@ -104,7 +104,7 @@ describe("what is no number is no number: a bad record that names the value and 
     });
   }
 
-  it("a numeric codec of one's own, which writes all that it is given", async () => {
+  it("a custom numeric codec that does not validate", async () => {
     const own: Codec<unknown> = {
       name: "own",
       isNumeric: true,
@@ -125,7 +125,7 @@ describe("what is no number is no number: a bad record that names the value and 
     }
   });
 
-  it("what values are sorted by", async () => {
+  it("a secondary sort key", async () => {
     for (const [wrong, name] of NO_NUMBERS) {
       const jobOf = (disk: MemoryDisk): Job =>
         defineJob<string, string, string>({
@@ -151,16 +151,16 @@ describe("what is no number is no number: a bad record that names the value and 
         const sorted = { by: number, codec: descending(float64) };
         await expectRefusal((disk) => sortRecordsBy({ input: input(disk), ...sorted }), name);
       }
-      if (wrong === undefined) continue; // it leaves the record out
+      if (wrong === undefined) continue; // undefined skips the record.
       const average = { key: () => "a", value: number };
       await expectRefusal((disk) => averageByKey({ input: input(disk), ...average }), name);
       await expectRefusal((disk) => topK({ input: input(disk), k: 1, score: number }), name);
     }
   });
 
-  it("what a counter is raised by", async () => {
+  it("a counter's increment", async () => {
     for (const [wrong, name] of NO_NUMBERS) {
-      if (wrong === undefined) continue; // it stands for 1
+      if (wrong === undefined) continue; // undefined means the default of 1.
       const jobOf = (disk: MemoryDisk): Job =>
         defineJob<string, number, string>({
           name: "counting",
@@ -199,7 +199,7 @@ describe("a value that its codec would change", () => {
     }
   });
 
-  it("emitted for all words of a text is one, too", async () => {
+  it("is a bad record when it is emitted for all words of a text", async () => {
     const disk = new MemoryDisk();
     putFile(disk, "/in/a.txt", "some words");
     const job = defineJob<string, number, string>({
@@ -221,7 +221,7 @@ describe("a value that its codec would change", () => {
   it.each([
     ["a number", uint, 1],
     ["a pair", tuple<[number, number]>(uint, uint), [1, 1]],
-  ] as const)("made by combine names that, and no record: %s", async (_, codec, right) => {
+  ] as const)("is attributed to combine if combine returned it: %s", async (_, codec, right) => {
     const disk = new MemoryDisk();
     putFile(disk, "/in/a.txt", "1\n2\n");
     const job = defineJob<string, unknown, string>({

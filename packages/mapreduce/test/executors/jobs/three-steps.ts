@@ -8,7 +8,7 @@ import { textFiles } from "../../../src/output/text-files.ts";
 import { sum } from "../../../src/table/folds.ts";
 import wordCount from "./word-count.ts";
 
-/** How many words there are of each count; the most frequent counts first. */
+/** Counts how many words have each frequency, and sorts the most common frequencies first. */
 export default defineChain(
   "counts of counts",
   wordCount,
