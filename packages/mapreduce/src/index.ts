@@ -67,7 +67,7 @@ export { descending, tuple } from "./codec/tuple.ts";
 export { max, min, sum } from "./table/folds.ts";
 
 export type { Input, ReadOptions, RecordBatch, Split, SplitOptions } from "./input/input.ts";
-export { csvFiles, jsonLines, textLines } from "./input/text-input.ts";
+export { csvFiles, jsonArrays, jsonLines, textLines } from "./input/text-input.ts";
 export type { CsvOptions, JsonOptions, TextFileOptions } from "./input/text-input.ts";
 export { fixedRecords, type FixedRecordOptions } from "./input/fixed-records.ts";
 export { customInput, type CustomReader } from "./input/custom-input.ts";

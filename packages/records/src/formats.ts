@@ -20,7 +20,7 @@ import { RecordTexts } from "./text.ts";
 
 /**
  * Defines how text is split into records and how each record is decoded. Use `textLines`,
- * `jsonLines` or `csvRows`, or write an object with these three members.
+ * `jsonLines`, `jsonArray` or `csvRows`, or write an object with these three members.
  */
 export interface RecordFormat<T> {
   /** Whether a line end inside a quoted CSV field belongs to the record. */
@@ -64,6 +64,7 @@ const OPTIONS: unique symbol = Symbol.for("quorate.records.formatOptions");
 interface FormatOptions {
   readonly text: TextOptions;
   readonly csv?: CsvRowsOptions;
+  readonly isJsonArray?: boolean;
 }
 
 function optionsOf(format: RecordFormat<unknown>): FormatOptions | undefined {
@@ -97,6 +98,11 @@ class BatchFormat<T> implements RecordFormat<T> {
 /** Returns the compression and encoding that a format was created with. */
 export function textOptionsOf(format: RecordFormat<unknown>): TextOptions {
   return optionsOf(format)?.text ?? {};
+}
+
+/** Whether the text must be converted from a JSON array to lines before the format reads it. */
+export function readsJsonArray(format: RecordFormat<unknown>): boolean {
+  return optionsOf(format)?.isJsonArray ?? false;
 }
 
 /** @throws {RecordsError} `invalid-input` if the text does not have the format. */
@@ -200,8 +206,28 @@ export function jsonLines<F extends Fields>(
   options: JsonLinesOptions<F> & { readonly fields: F },
 ): RecordFormat<RowOf<F>>;
 export function jsonLines<T>(options?: TextOptions & JsonOptions): RecordFormat<T>;
-export function jsonLines(given?: JsonLinesOptions<Fields>): RecordFormat<unknown> {
-  const options = validate.options("jsonLines", given, JSON_LINES_RULES);
+export function jsonLines(options?: JsonLinesOptions<Fields>): RecordFormat<unknown> {
+  return jsonFormat(validate.options("jsonLines", options, JSON_LINES_RULES), false);
+}
+
+/**
+ * The format of a text that is one JSON array, on any number of lines. Each element is a record.
+ * The array is never held in memory as a whole. Errors report byte offsets instead of lines.
+ *
+ * @throws {RecordsError} `invalid-option`
+ */
+export function jsonArray<F extends Fields>(
+  options: JsonLinesOptions<F> & { readonly fields: F },
+): RecordFormat<RowOf<F>>;
+export function jsonArray<T>(options?: TextOptions & JsonOptions): RecordFormat<T>;
+export function jsonArray(options?: JsonLinesOptions<Fields>): RecordFormat<unknown> {
+  return jsonFormat(validate.options("jsonArray", options, JSON_LINES_RULES), true);
+}
+
+function jsonFormat(
+  options: JsonLinesOptions<Fields>,
+  isJsonArray: boolean,
+): RecordFormat<unknown> {
   checkValueOptions(options);
   const { fields, largeIntegers } = options;
   const parse = (line: string): unknown => parseJson(line, largeIntegers);
@@ -212,7 +238,7 @@ export function jsonLines(given?: JsonLinesOptions<Fields>): RecordFormat<unknow
     lineReader ??= new JsonFields(fields, options);
     return lineReader.parse(Buffer.from(line));
   };
-  return new BatchFormat(decode, { text: options }, async ({ source }) => {
+  return new BatchFormat(decode, { text: options, isJsonArray }, async ({ source }) => {
     const layout = { source, above: NO_HEADER, skipsBlank: true };
     if (!fields) return { ...layout, ...decodeEach(parse) };
     const reader = new JsonFields(fields, options);

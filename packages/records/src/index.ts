@@ -1,7 +1,7 @@
 /**
  * Reads CSV, JSON lines and plain text, compressed or not, in any encoding and with any line ends.
  * `readRecords` reads a stream of bytes. The other exports are building blocks for engines that
- * read many files in parallel or resume in the middle of a file. This package opens no files.
+ * read many files in parallel or resume in the middle of a file.
  *
  * @packageDocumentation
  */
@@ -9,6 +9,7 @@ export { type ReadOptions, readRecords } from "./read-records.ts";
 export {
   csvRows,
   type CsvRowsOptions,
+  jsonArray,
   jsonLines,
   type JsonLinesOptions,
   RECORD_FORMAT,
@@ -51,6 +52,7 @@ export { openCsv } from "./open-csv.ts";
 export { type CutOptions, lineOf, type RecordBatch, RecordCutter } from "./record-cutter.ts";
 export { type RandomAccess, type RecordBorders, recordStart } from "./record-start.ts";
 export { type BatchOptions, readBatches } from "./read-batches.ts";
+export { jsonArrayText } from "./json/json-array.ts";
 export { JsonFields } from "./json/json-fields.ts";
 export { JsonRecord } from "./json/json-record.ts";
 export {

@@ -7,17 +7,20 @@ import { TextReading, type TextReadingOptions } from "./text-reading.ts";
 
 export interface ReadOptions {
   /** A longer record is rejected without being held in memory. @default 1 MiB */
-  readonly maxRecordBytes?: number;
+  readonly maxRecordBytes?: number | undefined;
   /**
    * Called for each record that is invalid or too large, which is then skipped. `raw` is the text
    * of the record, or empty if it is too large.
    *
    * @default the error is thrown
    */
-  readonly onInvalid?: (error: RecordsError, raw: string) => void;
+  readonly onInvalid?: ((error: RecordsError, raw: string) => void) | undefined;
 }
 
-const RULES: OptionRules<ReadOptions> = { maxRecordBytes: RECORD_BYTES, onInvalid: is.function };
+export const READ_OPTION_RULES: OptionRules<ReadOptions> = {
+  maxRecordBytes: RECORD_BYTES,
+  onInvalid: is.function,
+};
 
 const CHUNKS: Rule = {
   expected: "an async iterable of bytes, such as createReadStream(path)",
@@ -46,7 +49,11 @@ export function readRecords<T>(
 ): AsyncGenerator<T, void> {
   validate.argument("bytes", bytes, CHUNKS);
   validate.argument("format", format, RECORD_FORMAT);
-  const { maxRecordBytes = 2 ** 20, onInvalid } = validate.options("readRecords", options, RULES);
+  const { maxRecordBytes = 2 ** 20, onInvalid } = validate.options(
+    "readRecords",
+    options,
+    READ_OPTION_RULES,
+  );
   return iterate(bytes, { format, maxRecordBytes, onInvalid, readBytes: READ_BYTES, isLive: true });
 }
 

@@ -2,12 +2,14 @@ import { is, messageOf } from "@quorate/runtime/options";
 import { type ByteSource, skip } from "./byte-source.ts";
 import { type DecodingAnchor, DecodingSource } from "./decoding.ts";
 import {
+  readsJsonArray,
   RECORD_FORMAT,
   type RecordFormat,
   type RecordReader,
   recordReader,
   textOptionsOf,
 } from "./formats.ts";
+import { jsonArrayText } from "./json/json-array.ts";
 import { type Arrival, IncompleteHead } from "./lookahead.ts";
 import { HEAD_BYTES, openArrivingText } from "./open-text.ts";
 import { lineOf, type RecordBatch, RecordCutter } from "./record-cutter.ts";
@@ -131,6 +133,10 @@ export class TextReading<T> {
     options: TextReadingOptions<T>,
     isQuiet = false,
   ): Promise<TextReading<T> | undefined> {
+    // A JSON array cannot be appended to, so it is read once its file has stopped growing.
+    if (readsJsonArray(options.format)) {
+      return isQuiet ? TextReading.open(bytesFrom, position, options) : undefined;
+    }
     try {
       const opened = await openAt(bytesFrom, position, options, isQuiet ? "quiet" : "growing");
       return new TextReading(options, opened);
@@ -238,9 +244,11 @@ async function openAt<T>(
   validate.argument("format", format, RECORD_FORMAT);
   validate.argument("readBytes", readBytes, is.integer({ min: 1 }));
   validate.argument("position.at", position.at, is.integer({ min: 0 }));
+  const isArray = readsJsonArray(format);
   let source = bytesFrom(0);
   try {
-    const text = await openArrivingText(source, textOptionsOf(format), arrival);
+    const opened = await openArrivingText(source, textOptionsOf(format), arrival);
+    const text = isArray ? jsonArrayText(opened) : opened;
     source = text.source;
     const reader = await recordReader(format, text);
     source = reader.source;
@@ -270,7 +278,10 @@ async function openAt<T>(
       reader,
       source,
       decoder,
-      position: position.at > first ? position : { at: first, line: reader.above.lines },
+      position:
+        position.at > first
+          ? position
+          : { at: first, line: isArray ? undefined : reader.above.lines },
       bytesToSkip: missing,
       lineEnd: reader.lineEnd ?? text.lineEnd,
       isPlain,

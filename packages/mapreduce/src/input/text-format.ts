@@ -4,6 +4,7 @@ import {
   csvFields,
   type CsvHead,
   isPlainText,
+  jsonArrayText,
   lineOf,
   openCsv,
   type OpenedText,
@@ -20,7 +21,9 @@ import { compressionNamed, type FileFormat, type OpenedFile } from "./file-input
 import type { CsvLines, Input, ReadOptions, RecordBatch, Split } from "./input.ts";
 import type { CsvOptions, JsonOptions } from "./text-input.ts";
 
-type Kind = "text" | "json" | "csv";
+type Kind = "text" | "json" | "json-array" | "csv";
+
+const NAMES = { text: "text", json: "JSON lines", "json-array": "JSON array", csv: "CSV" } as const;
 
 /** A file whose encoding and layout have been detected. `source` starts after any CSV header. */
 interface Opened {
@@ -29,7 +32,7 @@ interface Opened {
   readonly source: ByteSource;
 }
 
-/** Reads plain text, JSON lines or CSV. Every split detects the layout from the file's start. */
+/** Reads plain text, JSON or CSV. Every split detects the layout from the file's start. */
 export class TextFormat implements FileFormat {
   readonly alignment = 1;
   readonly csv: CsvLines | undefined;
@@ -44,12 +47,12 @@ export class TextFormat implements FileFormat {
     this.#kind = kind;
     this.#options = options;
     this.csv = kind === "csv" ? { delimiter, header, multiline, columns } : undefined;
-    this.lines = { encoding };
-    this.ofRecords = { isJson: kind === "json", numbers: options };
+    this.lines = kind === "json-array" ? undefined : { encoding };
+    this.ofRecords = { isJson: kind === "json" || kind === "json-array", numbers: options };
   }
 
   canSplit(path: string, head: Uint8Array): boolean {
-    return isPlainText(head, this.#textOptions(path));
+    return this.#kind !== "json-array" && isPlainText(head, this.#textOptions(path));
   }
 
   async describe(file: OpenedFile, path: string): Promise<readonly string[]> {
@@ -57,12 +60,12 @@ export class TextFormat implements FileFormat {
     source.close();
     const compression = text.compression === "none" ? "" : `, compressed with ${text.compression}`;
     const storage = `${text.encoding.toUpperCase()}${compression}`;
-    if (!csv) return [`${this.#kind === "json" ? "JSON lines" : "text"}, ${storage}`];
+    if (!csv) return [`${NAMES[this.#kind]}, ${storage}`];
     const guess = csv.isDelimiterGuessed ? " (detected; if it is wrong, set delimiter)" : "";
     const header = this.csv?.header ? "" : ", no header";
     const skipped = csv.skippedRows > 0 ? `, rows skipped at the top: ${csv.skippedRows}` : "";
     const delimiter = `delimiter ${JSON.stringify(csv.delimiter)}${guess}`;
-    return [`CSV, ${storage}, ${delimiter}${header}${skipped}`];
+    return [`${NAMES.csv}, ${storage}, ${delimiter}${header}${skipped}`];
   }
 
   async *read(file: OpenedFile, split: Split, options: ReadOptions): AsyncGenerator<RecordBatch> {
@@ -74,6 +77,7 @@ export class TextFormat implements FileFormat {
     const range = isPartial ? recordRange(file, split, first, borders) : { source, offset: first };
     if (!range) return;
     const isFromStart = range.offset === first;
+    const hasLines = this.lines !== undefined;
     const lines = new LineNumbers(file, lineEnd);
     const common = {
       ...this.ofRecords,
@@ -87,7 +91,7 @@ export class TextFormat implements FileFormat {
       isMultiline: this.csv?.multiline,
       skipsBlank: this.#kind !== "text",
       offset: range.offset,
-      line: isFromStart ? (csv?.line ?? 0) : NaN,
+      line: isFromStart && hasLines ? (csv?.line ?? 0) : NaN,
       maxRecordBytes: options.maxRecordBytes,
       onTooLarge: options.onTooLarge,
       onChunk: () => checkAborted(options.signal),
@@ -95,7 +99,7 @@ export class TextFormat implements FileFormat {
     try {
       for await (const batch of batches) {
         const hasInvalidText = text.encoding !== "utf-8" && !isUtf8(bytesOf(batch));
-        yield { ...batch, ...common, hasInvalidText, lineOf: lines.of(batch) };
+        yield { ...batch, ...common, hasInvalidText, ...(hasLines && { lineOf: lines.of(batch) }) };
       }
     } catch (error) {
       throw this.#kind === "json" ? withJsonArrayHint(error, text.head) : error;
@@ -107,6 +111,10 @@ export class TextFormat implements FileFormat {
     try {
       const text = await openText(source, this.#textOptions(path));
       source = text.source;
+      if (this.#kind === "json-array") {
+        const lines = jsonArrayText(text);
+        return { text: lines, source: lines.source };
+      }
       if (this.#kind !== "csv") return { text, source };
       return { text, ...(await openCsv(text, this.#options)) };
     } catch (error) {

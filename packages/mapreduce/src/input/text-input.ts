@@ -27,7 +27,7 @@ export interface TextFileOptions extends FileOptions {
   readonly encoding?: string;
 }
 
-/** Options for `jsonLines`. The number format applies when `record.number()` parses a string. */
+/** Options for JSON input. The number format applies when `record.number()` parses a string. */
 export interface JsonOptions extends TextFileOptions, NumberFormat, JsonValueOptions {}
 
 /** Options for `csvFiles`. The number format applies to `record.number()`. */
@@ -77,12 +77,33 @@ export function jsonLines(
   options: JsonOptions = {},
   dependencies: FileInputDependencies = {},
 ): Input {
-  const checked = validate.options("jsonLines", options, JSON_RULES);
+  return new FileInput(
+    paths,
+    new TextFormat("json", jsonOptions("jsonLines", options)),
+    dependencies,
+  );
+}
+
+/**
+ * Reads files that each contain one JSON array, with each element as a record. Access the values
+ * as with `jsonLines`. A file is one split, and is never held in memory as a whole.
+ */
+export function jsonArrays(
+  paths: string | readonly string[],
+  options: JsonOptions = {},
+  dependencies: FileInputDependencies = {},
+): Input {
+  const format = new TextFormat("json-array", jsonOptions("jsonArrays", options));
+  return new FileInput(paths, format, dependencies);
+}
+
+function jsonOptions(owner: string, options: JsonOptions): JsonOptions {
+  const checked = validate.options(owner, options, JSON_RULES);
   checkJob(() => {
     checkTextOptions(checked);
     numberReader(checked);
   });
-  return new FileInput(paths, new TextFormat("json", checked), dependencies);
+  return checked;
 }
 
 /**

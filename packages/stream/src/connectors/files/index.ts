@@ -15,6 +15,7 @@ export {
   csvRecord,
   csvRows,
   type CsvRowsOptions as CsvOptions,
+  jsonArray,
   jsonLines,
   type JsonLinesOptions,
   type RecordFormat as FileFormat,

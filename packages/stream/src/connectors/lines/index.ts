@@ -28,6 +28,7 @@ export {
   csvRecord,
   csvRows,
   type CsvRowsOptions as CsvOptions,
+  jsonArray,
   jsonLines,
   type JsonLinesOptions,
   type RecordFormat as FileFormat,

@@ -1,0 +1,9 @@
+/**
+ * Apache Parquet as a job's input and output. Needs the optional dependencies `hyparquet` and
+ * `hyparquet-writer`.
+ *
+ * @packageDocumentation
+ */
+export { parquetFiles, type ParquetFilesOptions } from "./parquet-input.ts";
+export { parquetOutput, type ParquetOutputOptions } from "./parquet-output.ts";
+export type { ParquetColumnType } from "./column-types.ts";

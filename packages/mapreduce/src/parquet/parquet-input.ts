@@ -1,0 +1,76 @@
+import { chunkSource, JSON_OPTION_RULES, type JsonOptions, readBatches } from "@quorate/records";
+import { PARQUET_RULES, ParquetFile, type ParquetOptions } from "@quorate/records/parquet";
+import type { OptionRules } from "@quorate/runtime/options";
+import { checkAborted } from "../check-aborted.ts";
+import {
+  type FileFormat,
+  FileInput,
+  type FileInputDependencies,
+  type OpenedFile,
+} from "../input/file-input.ts";
+import { STANDARD_INPUT } from "../input/input-files.ts";
+import type { Input, ReadOptions, RecordBatch, Split } from "../input/input.ts";
+import { MapReduceError, validate } from "../mapreduce-error.ts";
+
+/** Options for {@link parquetFiles}. */
+export interface ParquetFilesOptions extends ParquetOptions, JsonOptions {}
+
+const RULES: OptionRules<ParquetFilesOptions> = { ...PARQUET_RULES, ...JSON_OPTION_RULES };
+
+/**
+ * Reads the rows of Parquet files, directories or globs. Each record is a row as a JSON object:
+ * access it with `record.field(name)`, `record.number(name)` or `record.json()`. Files are split
+ * between row groups. Set `columns`, so that the other columns are not read.
+ */
+export function parquetFiles(
+  paths: string | readonly string[],
+  options: ParquetFilesOptions = {},
+  dependencies: FileInputDependencies = {},
+): Input {
+  const format = new ParquetFormat(validate.options("parquetFiles", options, RULES));
+  return new FileInput(paths, format, dependencies);
+}
+
+class ParquetFormat implements FileFormat {
+  readonly alignment = 1;
+  readonly ofRecords: Input["ofRecords"];
+  readonly #options: ParquetFilesOptions;
+
+  constructor(options: ParquetFilesOptions) {
+    this.#options = options;
+    this.ofRecords = { isJson: true, numbers: options };
+  }
+
+  /** An empty file is not split, so that it is read and rejected instead of having no splits. */
+  canSplit(_path: string, head: Uint8Array): boolean {
+    return head.length > 0;
+  }
+
+  async describe(file: OpenedFile): Promise<readonly string[]> {
+    const { rowGroups } = await ParquetFile.open(file, this.#options);
+    return [`Parquet, row groups: ${rowGroups.length}`];
+  }
+
+  /** A row group belongs to the split that contains its offset. */
+  async *read(file: OpenedFile, split: Split, options: ReadOptions): AsyncGenerator<RecordBatch> {
+    if (split.file === STANDARD_INPUT) {
+      const message = "parquetFiles cannot read standard input; save the data to a file first";
+      throw new MapReduceError("invalid-input", message);
+    }
+    const parquet = await ParquetFile.open(file, this.#options);
+    for (const rowGroup of parquet.rowGroups) {
+      if (rowGroup.offset < split.start || rowGroup.offset >= (split.end ?? Infinity)) continue;
+      const batches = readBatches(chunkSource(parquet.lines(rowGroup)), {
+        lineEnd: "\n",
+        offset: rowGroup.offset,
+        line: rowGroup.firstRow,
+        maxRecordBytes: options.maxRecordBytes,
+        onTooLarge: options.onTooLarge,
+        onChunk: () => checkAborted(options.signal),
+      });
+      for await (const batch of batches) {
+        yield { ...batch, ...this.ofRecords, lineOf: (index) => batch.line + index + 1 };
+      }
+    }
+  }
+}

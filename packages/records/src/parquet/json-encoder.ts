@@ -1,0 +1,155 @@
+/**
+ * Converts Parquet values to JSON text without losing digits. hyparquet's own conversions round
+ * decimals and cut timestamps to milliseconds, so this file replaces them.
+ */
+import type { ParquetParsers, SchemaElement, SchemaTree } from "hyparquet";
+import { RecordsError } from "../records-error.ts";
+
+/** Returns the JSON text of a value that hyparquet has decoded. */
+export type JsonEncoder = (value: unknown) => string;
+
+const UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+const MS_PER_DAY = 86_400_000;
+
+/** Conversions that hyparquet applies to annotated values. */
+export const PARSERS: Partial<ParquetParsers> = {
+  timestampFromMilliseconds: (ticks) => formatTimestamp(ticks, 3),
+  timestampFromMicroseconds: (ticks) => formatTimestamp(ticks, 6),
+  timestampFromNanoseconds: (ticks) => formatTimestamp(ticks, 9),
+  dateFromDays: (days) => formatDate(days),
+  stringFromBytes: (bytes) => bytes && UTF8.decode(bytes),
+  jsonFromBytes: (bytes) => bytes && UTF8.decode(bytes),
+};
+
+/** Removes the annotations whose values hyparquet must leave as they are stored. */
+export function withoutLossyAnnotation(element: SchemaElement): SchemaElement {
+  if (!["DECIMAL", "GEOMETRY", "GEOGRAPHY"].includes(annotationOf(element))) return element;
+  const { converted_type: _converted, logical_type: _logical, ...rest } = element;
+  return rest;
+}
+
+/**
+ * Returns the encoder for a column, which may be nested.
+ *
+ * @throws {RecordsError} `invalid-input` for a type that is not supported.
+ */
+export function jsonEncoder(column: SchemaTree, binaryAsString: boolean): JsonEncoder {
+  const encode = valueEncoder(column, binaryAsString);
+  return column.element.repetition_type === "REPEATED" ? listEncoder(encode) : encode;
+}
+
+/** Encodes one occurrence of a field, whether or not the field is repeated. */
+function valueEncoder(node: SchemaTree, binaryAsString: boolean): JsonEncoder {
+  const annotation = annotationOf(node.element);
+  if (["INTERVAL", "BSON", "VARIANT"].includes(annotation)) throw unsupported(node, annotation);
+  const [group] = node.children;
+  if (!group) return orNull(leafEncoder(node.element, binaryAsString));
+  // Like hyparquet, recognize lists and maps by the converted type, and treat the rest as structs.
+  const { converted_type: kind } = node.element;
+  if (kind === "LIST" && group.children.length <= 1) {
+    const [item] = group.children;
+    return listEncoder(
+      item ? jsonEncoder(item, binaryAsString) : valueEncoder(group, binaryAsString),
+    );
+  }
+  if (kind === "MAP" && group.children.length === 2) return mapEncoder(group, binaryAsString);
+  const fields = node.children.map((child) => ({
+    name: child.element.name,
+    encode: jsonEncoder(child, binaryAsString),
+  }));
+  return orNull((struct: Record<string, unknown>) =>
+    formatObject(fields.map(({ name, encode }) => [name, encode(struct[name])])),
+  );
+}
+
+function listEncoder(encodeItem: JsonEncoder): JsonEncoder {
+  return orNull((items: ArrayLike<unknown>) => `[${Array.from(items, encodeItem).join(",")}]`);
+}
+
+function mapEncoder(pair: SchemaTree, binaryAsString: boolean): JsonEncoder {
+  const [key, value] = pair.children as [SchemaTree, SchemaTree];
+  // hyparquet uses keys as property names, which garbles those that are not text or integers.
+  const annotation = annotationOf(key.element);
+  const isBinary = key.element.type?.endsWith("BYTE_ARRAY") && !TEXTS.includes(annotation);
+  if (key.children.length > 0 || annotation === "DECIMAL" || isBinary) {
+    throw unsupported(pair, "MAP with binary, decimal or nested keys");
+  }
+  const encode = jsonEncoder(value, binaryAsString);
+  return orNull((map: object) =>
+    formatObject(Object.entries(map).map(([name, item]) => [name, encode(item)])),
+  );
+}
+
+/** Annotations of byte arrays that hyparquet decodes to strings. */
+const TEXTS = ["STRING", "UTF8", "UUID"];
+
+function leafEncoder(element: SchemaElement, binaryAsString: boolean): (value: never) => string {
+  const annotation = annotationOf(element);
+  if (annotation === "DECIMAL") {
+    return (value: number | bigint | Uint8Array) => formatDecimal(value, element.scale ?? 0);
+  }
+  if (annotation === "JSON") return formatEmbeddedJson;
+  const isText = binaryAsString || annotation === "ENUM";
+  return (value: string | number | bigint | boolean | Uint8Array) => {
+    if (typeof value === "string") return JSON.stringify(value);
+    if (typeof value === "number") return formatNumber(value);
+    if (typeof value !== "object") return String(value);
+    return JSON.stringify(isText ? UTF8.decode(value) : Buffer.from(value).toString("base64"));
+  };
+}
+
+function orNull(encode: (value: never) => string): JsonEncoder {
+  return (value) => (value === null || value === undefined ? "null" : encode(value as never));
+}
+
+function formatObject(members: readonly (readonly [name: string, json: string])[]): string {
+  return `{${members.map(([name, json]) => `${JSON.stringify(name)}:${json}`).join(",")}}`;
+}
+
+function formatNumber(value: number): string {
+  if (!Number.isFinite(value)) return `"${value}"`;
+  // Without an exponent, a large float would look like an integer that has lost digits.
+  return Math.abs(value) > Number.MAX_SAFE_INTEGER ? value.toExponential() : String(value);
+}
+
+function formatDecimal(stored: number | bigint | Uint8Array, scale: number): string {
+  const unscaled =
+    typeof stored === "object"
+      ? BigInt.asIntN(8 * stored.length, BigInt(`0x0${Buffer.from(stored).toString("hex")}`))
+      : BigInt(stored);
+  if (scale === 0) return String(unscaled);
+  const digits = String(unscaled < 0n ? -unscaled : unscaled).padStart(scale + 1, "0");
+  return `${unscaled < 0n ? "-" : ""}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
+}
+
+/** Validates the text, because it becomes part of the row's line. */
+function formatEmbeddedJson(text: string): string {
+  JSON.parse(text);
+  return text.replaceAll(/[\n\r]/g, " ");
+}
+
+/** ISO 8601 in UTC, with three digits of fraction unless the value has more. */
+function formatTimestamp(ticks: bigint, digits: number): string {
+  const perMs = 10n ** BigInt(digits - 3);
+  const rest = ((ticks % perMs) + perMs) % perMs;
+  const date = new Date(Number((ticks - rest) / perMs));
+  // DuckDB and PostgreSQL store infinite dates as the largest values of the type.
+  if (Number.isNaN(date.getTime())) return ticks < 0n ? "-infinity" : "infinity";
+  const fraction = rest === 0n ? "" : String(rest).padStart(digits - 3, "0");
+  return `${date.toISOString().slice(0, -1)}${fraction}Z`;
+}
+
+function formatDate(days: number): string {
+  return formatTimestamp(BigInt(days) * BigInt(MS_PER_DAY), 3).replace(/T.*/, "");
+}
+
+function annotationOf(element: SchemaElement): string {
+  return element.logical_type?.type ?? element.converted_type ?? "";
+}
+
+function unsupported(node: SchemaTree, type: string): RecordsError {
+  const message =
+    `column ${JSON.stringify(node.path[0])} has the Parquet type ${type}, which is not ` +
+    "supported; list the other columns in the columns option";
+  return new RecordsError("invalid-input", message);
+}

@@ -1,0 +1,229 @@
+import { brotliDecompressSync, gunzipSync } from "node:zlib";
+import { describeValue, is, messageOf, type OptionRules } from "@quorate/runtime/options";
+import { decompress as decompressZstd } from "fzstd";
+import {
+  type AsyncBuffer,
+  type ColumnMetaData,
+  type Compressors,
+  type FileMetaData,
+  parquetMetadataAsync,
+  parquetScan,
+  parquetSchema,
+  type RowGroup,
+} from "hyparquet";
+import { columnIndex } from "../csv-head.ts";
+import type { RandomAccess } from "../record-start.ts";
+import { RecordsError } from "../records-error.ts";
+import { type JsonEncoder, jsonEncoder, PARSERS, withoutLossyAnnotation } from "./json-encoder.ts";
+
+/** Options for reading Parquet. */
+export interface ParquetOptions {
+  /**
+   * The top-level columns to read. The bytes of the other columns are never fetched.
+   *
+   * @default all columns
+   */
+  readonly columns?: readonly string[] | undefined;
+  /**
+   * Reads binary columns as UTF-8 strings instead of base64. Old versions of Hive and Impala
+   * stored strings this way.
+   *
+   * @default false
+   */
+  readonly binaryAsString?: boolean | undefined;
+  /**
+   * Maximum uncompressed size of the selected columns in one row group, which is decoded in memory
+   * as a whole. A file with a larger row group is rejected before any row is read.
+   *
+   * @default 256 MiB
+   */
+  readonly maxRowGroupBytes?: number | undefined;
+}
+
+/** @internal */
+export const PARQUET_RULES: OptionRules<ParquetOptions> = {
+  columns: {
+    ...is.arrayOf(is.string),
+    expected: "a non-empty array of column names",
+    accepts: (value) => Array.isArray(value) && value.length > 0,
+  },
+  binaryAsString: is.boolean,
+  maxRowGroupBytes: is.integer({ min: 1, max: Infinity }),
+};
+
+/** @internal */
+export interface ParquetRowGroup {
+  /** Position of the group's first byte in the file. */
+  readonly offset: number;
+  /** Number of rows in the groups before this one. */
+  readonly firstRow: number;
+  readonly rows: number;
+}
+
+interface Column {
+  /** The name in the file. */
+  readonly name: string;
+  /** The JSON text before the column's value: `{"name":` or `,"name":`. */
+  readonly prefix: string;
+  readonly encode: JsonEncoder;
+}
+
+const MAX_ROW_GROUP_BYTES = 256 * 2 ** 20;
+const CHUNK_CHARACTERS = 64 * 2 ** 10;
+const MAGIC = "PAR1";
+const FOOTER_OPTIONS = { initialFetchSize: 64 * 2 ** 10, geoparquet: false };
+
+/** Snappy is built into hyparquet. */
+const DECOMPRESSORS: Compressors = {
+  GZIP: (bytes) => gunzipSync(bytes),
+  BROTLI: (bytes) => brotliDecompressSync(bytes),
+  ZSTD: (bytes, length) => decompressZstd(bytes, new Uint8Array(length)),
+};
+
+/**
+ * A Parquet file whose rows are read as JSON lines, so that fields, invalid records and size limits
+ * work as they do for text.
+ *
+ * @internal
+ */
+export class ParquetFile {
+  readonly rowGroups: readonly ParquetRowGroup[];
+  readonly #bytes: AsyncBuffer;
+  readonly #metadata: FileMetaData;
+  readonly #columns: readonly Column[];
+
+  private constructor(bytes: AsyncBuffer, metadata: FileMetaData, options: ParquetOptions) {
+    const { binaryAsString = false, maxRowGroupBytes = MAX_ROW_GROUP_BYTES } = options;
+    const { children } = parquetSchema(metadata);
+    const names = children.map(({ element }) => element.name);
+    this.#columns = [...new Set(options.columns ?? names)].map((name, index) => {
+      const column = children[columnIndex(names, name)]!;
+      const prefix = `${index === 0 ? "{" : ","}${JSON.stringify(name)}:`;
+      return { name: column.element.name, prefix, encode: jsonEncoder(column, binaryAsString) };
+    });
+    this.#bytes = bytes;
+    this.#metadata = { ...metadata, schema: metadata.schema.map(withoutLossyAnnotation) };
+    const selected = new Set(this.#columns.map(({ name }) => name));
+    const groups = metadata.row_groups.filter((group) => group.num_rows > 0n);
+    let firstRow = 0;
+    this.rowGroups = groups.map((group) => {
+      checkRowGroup(group, selected, maxRowGroupBytes);
+      const offset = Number(chunksOf(group)[0]!.data_page_offset);
+      const rows = Number(group.num_rows);
+      firstRow += rows;
+      return { offset, firstRow: firstRow - rows, rows };
+    });
+  }
+
+  /** Reads the footer. @throws {RecordsError} `invalid-input` */
+  static async open(file: RandomAccess, options: ParquetOptions): Promise<ParquetFile> {
+    const bytes = asyncBuffer(file);
+    await checkMagic(bytes);
+    try {
+      const metadata = await parquetMetadataAsync(bytes, FOOTER_OPTIONS);
+      return new ParquetFile(bytes, metadata, options);
+    } catch (error) {
+      throw unreadable("the footer", error);
+    }
+  }
+
+  /** Yields a row group's JSON lines in chunks. @throws {RecordsError} `invalid-input` */
+  async *lines({ firstRow, rows }: ParquetRowGroup): AsyncGenerator<string> {
+    const columns = this.#columns;
+    try {
+      const values = await this.#decode(firstRow, rows);
+      let chunk = "";
+      for (let row = 0; row < rows; row++) {
+        for (let index = 0; index < columns.length; index++) {
+          const { prefix, encode } = columns[index]!;
+          chunk += prefix + encode(values[index]![row]);
+        }
+        chunk += "}\n";
+        if (chunk.length < CHUNK_CHARACTERS) continue;
+        yield chunk;
+        chunk = "";
+      }
+      yield chunk;
+    } catch (error) {
+      throw unreadable(`rows ${firstRow + 1} to ${firstRow + rows}`, error);
+    }
+  }
+
+  async #decode(rowStart: number, rows: number): Promise<ArrayLike<unknown>[]> {
+    const range = { rowStart, rowEnd: rowStart + rows };
+    const scan = await parquetScan({
+      ...range,
+      file: this.#bytes,
+      metadata: this.#metadata,
+      compressors: DECOMPRESSORS,
+      parsers: PARSERS,
+      utf8: false,
+      useOffsetIndex: false,
+    });
+    const decoded: ArrayLike<unknown>[] = [];
+    for (const { name } of this.#columns) {
+      const values = await scan.readColumn({ ...range, column: name });
+      if (values.length !== rows) {
+        throw new Error(`column ${describeValue(name)} has ${values.length} values`);
+      }
+      decoded.push(values);
+    }
+    return decoded;
+  }
+}
+
+function chunksOf(group: RowGroup): ColumnMetaData[] {
+  return group.columns.flatMap((chunk) => chunk.meta_data ?? []);
+}
+
+function checkRowGroup(group: RowGroup, selected: ReadonlySet<string>, maxBytes: number): void {
+  let bytes = 0;
+  for (const { path_in_schema: path, codec, total_uncompressed_size: size } of chunksOf(group)) {
+    if (!selected.has(path[0]!)) continue;
+    bytes += Number(size);
+    if (codec === "UNCOMPRESSED" || codec === "SNAPPY" || codec in DECOMPRESSORS) continue;
+    throw invalid(
+      `Parquet compression ${codec} is not supported; use Snappy, zstd, gzip or Brotli`,
+    );
+  }
+  if (bytes <= maxBytes) return;
+  throw invalid(
+    `a Parquet row group has ${bytes} bytes, more than maxRowGroupBytes (${maxBytes}); ` +
+      "select fewer columns, or raise the limit",
+  );
+}
+
+async function checkMagic(bytes: AsyncBuffer): Promise<void> {
+  const magicAt = async (position: number): Promise<string> =>
+    Buffer.from(await bytes.slice(position, position + MAGIC.length)).toString("latin1");
+  if (bytes.byteLength === 0) throw invalid("the file is empty, which no Parquet file is");
+  const first = bytes.byteLength < MAGIC.length ? "" : await magicAt(0);
+  if (first === "PARE") throw invalid("encrypted Parquet files are not supported");
+  if (first.startsWith("\x1f\x8b")) throw invalid("the file is gzipped; decompress it first");
+  if (first !== MAGIC) throw invalid(`the file is not Parquet: it does not start with ${MAGIC}`);
+  if ((await magicAt(bytes.byteLength - MAGIC.length)) !== MAGIC) {
+    throw invalid("the Parquet file has no footer: it is truncated, or still being written");
+  }
+}
+
+function asyncBuffer(file: RandomAccess): AsyncBuffer {
+  return {
+    byteLength: file.size,
+    slice(start, end = file.size) {
+      if (end > file.size) throw new Error(`byte ${end} is past the end of the file`);
+      const bytes = new Uint8Array(end - start);
+      if (file.read(bytes, start) < bytes.length) throw new Error("the file was truncated");
+      return bytes.buffer;
+    },
+  };
+}
+
+function invalid(message: string): RecordsError {
+  return new RecordsError("invalid-input", message);
+}
+
+function unreadable(part: string, cause: unknown): RecordsError {
+  if (cause instanceof RecordsError) return cause;
+  const message = `cannot read ${part} of the Parquet file: ${messageOf(cause)}`;
+  return new RecordsError("invalid-input", message, { cause });
+}

@@ -1,0 +1,104 @@
+import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import { is, type OptionRules } from "@quorate/runtime/options";
+import { checkFields, type Fields, type RowOf } from "../fields.ts";
+import { jsonLines, type RecordFormat } from "../formats.ts";
+import { JSON_OPTION_RULES, type JsonOptions } from "../json/parse-json.ts";
+import { READ_OPTION_RULES, type ReadOptions, readRecords } from "../read-records.ts";
+import type { RandomAccess } from "../record-start.ts";
+import { validate } from "../records-error.ts";
+import { PARQUET_RULES, ParquetFile, type ParquetOptions } from "./parquet-file.ts";
+
+/** Options for {@link readParquet}. */
+export interface ReadParquetOptions<F extends Fields = Fields>
+  extends ParquetOptions, JsonOptions, ReadOptions {
+  /**
+   * The columns to read, with their types: `{ id: "text", total: "number", note: "text?" }`. Takes
+   * the place of `columns`.
+   *
+   * @default all columns, as JSON values
+   */
+  readonly fields?: F;
+}
+
+const RULES: OptionRules<ReadParquetOptions> = {
+  ...PARQUET_RULES,
+  ...JSON_OPTION_RULES,
+  ...READ_OPTION_RULES,
+  fields: is.anything,
+};
+
+const FILE = is.either({ ...is.nonEmptyString, expected: "a path" }, is.bytes);
+
+/**
+ * Reads the rows of a Parquet file, one row group at a time.
+ *
+ * @param file The path of a local file, or the file's bytes.
+ * @example
+ * ```ts
+ * const fields = { city: "text", total: "number" } as const;
+ * for await (const { city, total } of readParquet("orders.parquet", { fields })) {
+ *   console.log(city, total);
+ * }
+ * ```
+ * @throws {RecordsError} `invalid-option` immediately. The iteration throws the other codes, with
+ *   the row number as the line, or the error of `fs.open`.
+ */
+export function readParquet<F extends Fields>(
+  file: string | Uint8Array,
+  options: ReadParquetOptions<F> & { readonly fields: F },
+): AsyncGenerator<RowOf<F>, void>;
+export function readParquet<T = Record<string, unknown>>(
+  file: string | Uint8Array,
+  options?: ReadParquetOptions,
+): AsyncGenerator<T, void>;
+export function readParquet(
+  file: string | Uint8Array,
+  given?: ReadParquetOptions,
+): AsyncGenerator<unknown, void> {
+  validate.argument("file", file, FILE);
+  const options = validate.options("readParquet", given, RULES);
+  const { fields, largeIntegers, maxRecordBytes, onInvalid } = options;
+  if (fields !== undefined) checkFields(fields);
+  const columns = fields ? Object.keys(fields) : options.columns;
+  const format: RecordFormat<unknown> = fields
+    ? jsonLines({ fields, largeIntegers })
+    : jsonLines({ largeIntegers });
+  return readRecords(linesOf(file, { ...options, columns }), format, { maxRecordBytes, onInvalid });
+}
+
+async function* linesOf(
+  file: string | Uint8Array,
+  options: ParquetOptions,
+): AsyncGenerator<string> {
+  const bytes = typeof file === "string" ? openFile(file) : inMemory(file);
+  try {
+    const parquet = await ParquetFile.open(bytes, options);
+    for (const rowGroup of parquet.rowGroups) yield* parquet.lines(rowGroup);
+  } finally {
+    bytes.close?.();
+  }
+}
+
+interface OpenBytes extends RandomAccess {
+  close?(): void;
+}
+
+function openFile(path: string): OpenBytes {
+  const descriptor = openSync(path, "r");
+  return {
+    size: fstatSync(descriptor).size,
+    read: (into, position) => readSync(descriptor, into, { position }),
+    close: () => closeSync(descriptor),
+  };
+}
+
+function inMemory(bytes: Uint8Array): OpenBytes {
+  return {
+    size: bytes.length,
+    read(into, position) {
+      const part = bytes.subarray(position, position + into.length);
+      into.set(part);
+      return part.length;
+    },
+  };
+}
