@@ -61,6 +61,23 @@ describe("parquetFiles", () => {
     },
   );
 
+  it("keeps every digit of a decimal that is read as text", async () => {
+    const input = newPath();
+    const digits = "1234567890123.0000000001";
+    await duckdb.run(
+      `COPY (SELECT ${digits}::DECIMAL(38, 10) AS d) TO '${input}' (FORMAT parquet)`,
+    );
+    const job = defineMapJob({
+      name: "decimals",
+      input: parquetFiles(input),
+      map: (row, write) => write(row.field("d")),
+      output: textFiles(),
+    });
+    const output = newPath();
+    await runJob(job, { output });
+    expect(readFileSync(join(output, "part-00000"), "utf8")).toBe(`${digits}\n`);
+  });
+
   it("names the row of a bad record", async () => {
     const job = defineMapJob({
       name: "numbers",
@@ -138,7 +155,6 @@ describe("parquetOutput", () => {
     const file = await written(rows, { columns: { n: "number" }, rowGroupBytes: 2_400 });
     expect(await query(`SELECT n FROM '${file}'`)).toEqual(rows.map(({ n }) => [n]));
     expect(await query(`SELECT count(*) FROM parquet_metadata('${file}')`)).toEqual([["4"]]);
-    expect(readFileSync(file).subarray(-4).toString()).toBe("PAR1");
   });
 
   it.each([

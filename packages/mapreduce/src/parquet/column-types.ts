@@ -28,6 +28,8 @@ export interface ColumnType {
   readonly expected: string;
   /** Returns the value to store, or `undefined` if the column cannot hold it exactly. */
   convert(value: unknown): StoredValue | undefined;
+  /** Turns the result of `convert` into the form that the library takes, if that differs. */
+  readonly prepare?: (value: StoredValue) => unknown;
 }
 
 export const COLUMN_TYPES: Readonly<Record<ParquetColumnType, ColumnType>> = {
@@ -63,13 +65,11 @@ export const COLUMN_TYPES: Readonly<Record<ParquetColumnType, ColumnType>> = {
     convert: (value) => (value instanceof Uint8Array ? new Uint8Array(value) : undefined),
   },
   json: {
-    // With `converted_type: "JSON"`, the library would serialize the text a second time.
-    schema: { type: "BYTE_ARRAY", logical_type: { type: "JSON" } },
+    schema: { type: "BYTE_ARRAY", converted_type: "JSON" },
     expected: "a JSON value",
-    convert(value) {
-      const json: string | undefined = JSON.stringify(value);
-      return json === undefined ? undefined : Buffer.from(json);
-    },
+    // Serialized now, because the job may change the value after writing it.
+    convert: (value) => (value === null ? undefined : JSON.stringify(value)),
+    prepare: (json) => JSON.parse(json as string) as unknown,
   },
 };
 

@@ -121,9 +121,9 @@ class RowWriter implements RecordWriter<object> {
 
   #writeRowGroup(): void {
     const rows = this.#rows;
-    const columnData = this.#columns.map(({ name }, index) => ({
+    const columnData = this.#columns.map(({ name, prepare }, index) => ({
       name,
-      data: rows.map((row) => row[index]),
+      data: rows.map(({ [index]: value }) => (prepare && value ? prepare(value) : value)),
     }));
     // The library returns a promise only if its writer has a `flush` method.
     void this.#parquet.write({ columnData, rowGroupSize: rows.length });

@@ -40,10 +40,10 @@ function hadoopMissing(): Missing {
     : [];
   if (jars.length < JARS) return skipped("Hadoop's jars are missing");
   try {
-    execFileSync("java", ["-version"], { stdio: "ignore" });
+    execFileSync("javac", ["-version"], { stdio: "ignore" });
     return "";
   } catch {
-    return " (skipped: Java is missing; apt-get install openjdk-17-jdk-headless)";
+    return " (skipped: the JDK is missing; apt-get install openjdk-17-jdk-headless)";
   }
 }
 

@@ -9,6 +9,8 @@ import {
 } from "./parse-json.ts";
 
 const SHOWN_CHARACTERS = 40;
+/** Matches every fraction that has more digits than a number is sure to hold. */
+const LONG_DECIMAL = /(?<![\d.])(?=[\d.]{17})\d+\./;
 
 /**
  * One JSON object whose fields are read by name, without losing digits. Every method throws a
@@ -43,7 +45,10 @@ export class JsonRecord {
     if (typeof value === "string") return value;
     if (value === undefined || value === null) throw missingField(name, value);
     if (typeof value === "number") {
-      return Math.abs(value) <= Number.MAX_SAFE_INTEGER ? String(value) : this.source(name);
+      const isSafe = Math.abs(value) <= Number.MAX_SAFE_INTEGER;
+      if (isSafe && !LONG_DECIMAL.test(this.#text)) return String(value);
+      const source = this.source(name);
+      return isSafe && !LONG_DECIMAL.test(source) ? String(value) : source;
     }
     const isExact = !mayHaveLargeInteger(this.#text) || !mayHaveLargeInteger(this.source(name));
     return isExact ? JSON.stringify(value) : compactJson(this.source(name));
