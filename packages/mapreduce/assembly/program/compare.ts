@@ -1,4 +1,4 @@
-/** Byte strings are compared eight bytes at a time, so up to seven bytes past their end are read. */
+/** Keys are compared eight bytes at a time, so up to seven bytes past their end are read. */
 
 /** The first offset from `from` at which two byte strings differ, or `limit` if there is none. */
 export function firstDifference(left: u32, right: u32, from: u32, limit: u32): u32 {

@@ -141,7 +141,7 @@ export function encode(from: u32, to: u32, chunk: u32, chunkBytes: u32, hasNumbe
   return item;
 }
 
-/** WebAssembly has no prefetch instruction, but the processor runs independent loads in parallel. */
+/** WebAssembly has no prefetch instruction, but independent loads run in parallel. */
 function prefetch(from: u32, to: u32): void {
   const end = from + min(to - from, ITEM_BYTES * PREFETCH_ITEMS);
   let bits: u32 = 0;

@@ -89,7 +89,8 @@ export class ThreadWorker implements Worker {
         largeGroup === undefined ? "" : ` at the key ${largeGroup}, which has many values`;
       const message =
         `${work.kind} task ${work.task} ran out of memory${key}: the job's code exceeded the ` +
-        `thread's heap of ${this.#heapMb} MiB; hold fewer objects, raise memoryBytes or use fewer workers`;
+        `thread's heap of ${this.#heapMb} MiB; ` +
+        "hold fewer objects, raise memoryBytes or use fewer workers";
       return new MapReduceError("task-failed", message, { cause });
     }
     const reason = cause === undefined ? "it exited" : messageOf(cause);

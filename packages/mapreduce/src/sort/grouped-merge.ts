@@ -8,7 +8,7 @@ export interface GroupingOptions {
   readonly onLargeGroup?: () => void;
 }
 
-/** A batch of a merge ends after 512 pairs or with a block, so this is 8,192 pairs or about 4 MB. */
+/** A batch ends after 512 pairs or with a block, so this is at most 8,192 pairs or 16 blocks. */
 const LARGE_GROUP_BATCHES = 16;
 
 /** Iterates over the pairs of a merge in groups that share a key. */
