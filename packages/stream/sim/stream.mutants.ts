@@ -168,7 +168,7 @@ const mutants: MutantsOfTarget = {
       bug: "expired state is never deleted",
       file: `${SRC}/core/state/time-to-live.ts`,
       original: "    if (expiresAtMs <= this.#host.nowMs(domain)) this.#empty();\n",
-      planted: "    if (expiresAtMs <= this.#host.nowMs(domain)) return true;\n",
+      planted: "    if (expiresAtMs <= this.#host.nowMs(domain)) return;\n",
     },
     {
       bug: "the watermark becomes infinite when some inputs end while the others are idle",

@@ -1,40 +1,78 @@
-import { deserialize, serialize } from "node:v8";
-import { isMap, isSet } from "node:util/types";
+import { isDataView, isMap, isSet } from "node:util/types";
+import { DefaultDeserializer, serialize } from "node:v8";
 import type { StateCodec } from "./core/state/layer.ts";
 
-/** State as V8's structured clone format: all plain data, maps, sets, dates and bytes. */
+/** Encodes state in V8's structured clone format: plain data, maps, sets, dates and bytes. */
 export const v8Codec: StateCodec = {
   encode: (value) => serialize(value),
-  decode: (bytes) => deserialize(bytes),
+  decode(bytes) {
+    const deserializer = new CopyingDeserializer(bytes);
+    deserializer.readHeader();
+    return deserializer.readValue();
+  },
   unfit(value) {
-    if (typeof value !== "object" || value === null) return undefined;
-    left = MOST_OBJECTS;
-    return lossIn(value);
+    if (!isObject(value)) return undefined;
+    untrackedLeft = MAX_UNTRACKED_OBJECTS;
+    try {
+      return findLoss(value, 0);
+    } finally {
+      visited = undefined;
+    }
   },
 };
 
-/** Objects of one value that are looked at: a longer list has more of the same, and a cycle ends. */
-const MOST_OBJECTS = 10_000;
-let left = 0;
+/** The hook that reads typed arrays. Node.js documents it, but its types omit it. */
+const BaseDeserializer = DefaultDeserializer as unknown as new (
+  bytes: Uint8Array,
+) => DefaultDeserializer & { _readHostObject(): ArrayBufferView };
 
-/** What of an object would come back without its methods, if anything. Loops of their own are faster. */
-function lossIn(value: object): string | undefined {
-  if (left-- <= 0) return undefined;
-  // Asking most for their prototypes would take longer.
+/**
+ * Node.js decodes a typed array as a view of the input. Modifying restored state in place would
+ * then modify the checkpoint that it came from, so each array gets its own memory.
+ */
+class CopyingDeserializer extends BaseDeserializer {
+  override _readHostObject(): ArrayBufferView {
+    const view = super._readHostObject();
+    if (Buffer.isBuffer(view)) return Buffer.from(view);
+    if (!isDataView(view)) return (view as Uint8Array).slice();
+    return new DataView(view.buffer.slice(view.byteOffset, view.byteOffset + view.byteLength));
+  }
+}
+
+/**
+ * Most values are small trees, which are faster to scan without tracking visited objects. Tracking
+ * starts beyond either limit, so that the scan of a cyclic value terminates.
+ */
+const MAX_UNTRACKED_OBJECTS = 10_000;
+const MAX_UNTRACKED_DEPTH = 64;
+let untrackedLeft = 0;
+let visited: Set<object> | undefined;
+
+/** Describes the first object that would lose its methods. The loops are separate for speed. */
+function findLoss(value: object, depth: number): string | undefined {
+  if (untrackedLeft-- <= 0 || depth > MAX_UNTRACKED_DEPTH) {
+    untrackedLeft = 0;
+    visited ??= new Set();
+    if (visited.has(value)) return undefined;
+    visited.add(value);
+  }
+  // Reading `constructor` is faster than `Object.getPrototypeOf`.
   const isPlain = value.constructor === Object || value.constructor === Array;
   let loss = isPlain ? undefined : ownLoss(value);
   if (loss) return loss;
+  const next = depth + 1;
   if (Array.isArray(value)) {
-    for (const one of value) if (isObject(one) && (loss = lossIn(one))) return loss;
+    for (const one of value) if (isObject(one) && (loss = findLoss(one, next))) return loss;
   } else if (isMap(value)) {
-    for (const one of value.values()) if (isObject(one) && (loss = lossIn(one))) return loss;
-    for (const one of value.keys()) if (isObject(one) && (loss = lossIn(one))) return loss;
+    for (const one of value.values())
+      if (isObject(one) && (loss = findLoss(one, next))) return loss;
+    for (const one of value.keys()) if (isObject(one) && (loss = findLoss(one, next))) return loss;
   } else if (isSet(value)) {
-    for (const one of value) if (isObject(one) && (loss = lossIn(one))) return loss;
+    for (const one of value) if (isObject(one) && (loss = findLoss(one, next))) return loss;
   } else if (!ArrayBuffer.isView(value)) {
     for (const name in value) {
       const one: unknown = value[name as never];
-      if (isObject(one) && (loss = lossIn(one))) return loss;
+      if (isObject(one) && (loss = findLoss(one, next))) return loss;
     }
   }
   return undefined;
@@ -48,7 +86,7 @@ function ownLoss(value: object): string | undefined {
   const prototype: object | null = Object.getPrototypeOf(value);
   if (!prototype || !hasMethods(prototype)) return undefined;
   const { name } = prototype.constructor;
-  return `it has a ${name}, which would come back without its methods: keep plain data`;
+  return `an instance of ${name} would lose its methods in a checkpoint; store plain data`;
 }
 
 /** By prototype: state is of few kinds. */
@@ -61,14 +99,14 @@ function hasMethods(prototype: object): boolean {
     const parent: object | null = Object.getPrototypeOf(prototype);
     const own = Reflect.ownKeys(prototype).some((name) => name !== "constructor");
     // What has no parent is the `Object.prototype` of some context.
-    has = parent !== null && !comesBack(prototype) && (own || hasMethods(parent));
+    has = parent !== null && !isBuiltIn(prototype) && (own || hasMethods(parent));
     known.set(prototype, has);
   }
   return has;
 }
 
 /** Those of the language are what they were; `Buffer` is one of Node. */
-function comesBack({ constructor }: object): boolean {
+function isBuiltIn({ constructor }: object): boolean {
   return constructor === Buffer || BUILT_IN.test(Function.prototype.toString.call(constructor));
 }
 

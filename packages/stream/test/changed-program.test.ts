@@ -246,8 +246,8 @@ describe.each(backends)("a program that changed since its checkpoint, state $nam
       (s) => s.aggregate(gathering).named("sums"),
       ["a rolling result that keeps a number", "keeps a list"],
     ],
-    ["a list was a value", value("clicks"), list, ["state clicks is a list", "has 1 in it"]],
-    ["a map was a list", list, map, ["state clicks is a map", "has [ 1, 1, 1, 1 ] in it"]],
+    ["a list was a value", value("clicks"), list, ["state clicks is a list", "contains 1;"]],
+    ["a map was a list", list, map, ["state clicks is a map", "contains [ 1, 1, 1, 1 ];"]],
     [
       "an operator without a name may be another one",
       unnamed(30),

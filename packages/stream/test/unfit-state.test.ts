@@ -54,10 +54,11 @@ describe("what would come back from a checkpoint without its methods", () => {
     ["URL", new URL("http://localhost")],
     ["Money", { by: [new Map([["ann", new Set([new Money(1)])]])] }],
     ["Money", new Map([[new Money(1), 1]])],
+    ["Money", [...Array.from({ length: 20_000 }, () => ({})), new Money(1)]],
     ["Money", Object.assign(new Point(), { price: new Money(1) })],
   ])("is told: %s", (name, value) => {
     expect(v8Codec.unfit?.(value)).toBe(
-      `it has a ${name}, which would come back without its methods: keep plain data`,
+      `an instance of ${name} would lose its methods in a checkpoint; store plain data`,
     );
   });
 
@@ -133,7 +134,8 @@ describe.each(backends)(
         "state price of key all",
         (values) =>
           values.keyBy(all).process<never>(({ state }) => {
-            const [fine, price] = [state.value("fine"), state.value("price")];
+            const fine = state.value("fine");
+            const price = state.value("price");
             return {
               onRecord: (cents) => {
                 fine.set(cents);
@@ -144,7 +146,7 @@ describe.each(backends)(
       ],
       [
         "broadcast state",
-        "what it keeps for all keys",
+        "unkeyed state",
         (values) =>
           values
             .keyBy(all)
@@ -157,7 +159,7 @@ describe.each(backends)(
     ])("%s: with the operator, the state and the key", async (_, what, build) => {
       await expect(run(build)).rejects.toMatchObject({
         code: "state-failed",
-        message: `sum: ${what} cannot be encoded: it has a Money, which would come back without its methods: keep plain data`,
+        message: `sum: ${what} cannot be encoded: an instance of Money would lose its methods in a checkpoint; store plain data`,
       });
     });
 

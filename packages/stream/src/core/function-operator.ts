@@ -52,7 +52,11 @@ export abstract class FunctionOperator<K extends Key, Out> extends KeyedCore<K, 
   }
 
   #fire(timer: KeyTimer<K>): void {
-    if (timer.namespace !== 0 && this.#expiring.some((cell) => cell.onTimer(timer))) return;
+    // The function's own timers have namespace 0. All others expire state.
+    if (timer.namespace !== 0) {
+      for (const cell of this.#expiring) cell.expire();
+      return;
+    }
     this.timestampMs = timer.timeMs;
     this.timerFunction.onTimer?.(timer.timeMs, timer.domain);
   }

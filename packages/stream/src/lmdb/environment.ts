@@ -1,4 +1,5 @@
 import { makeDirectoriesSync } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
 import { moduleUrl } from "@quorate/runtime/package-files";
 import {
   closeSync,
@@ -19,12 +20,12 @@ import { bootId } from "./boot.ts";
 export type Environment = RootDatabase<Buffer, Buffer>;
 
 const MAX_DATABASES = 8;
-const required = createRequire(moduleUrl(import.meta.url));
+const requireModule = createRequire(moduleUrl(import.meta.url));
 const LOCK = "-lock";
 const BOOT = "-boot";
 /** In the header of the first page, after that of all pages. */
 const MAGIC = Buffer.from("dec0efbe", "hex");
-const BEGINNING_BYTES = 64;
+const HEADER_BYTES = 64;
 
 /**
  * Opens the LMDB file at `path`, or a new one if that cannot be trusted: it is not waited for the disk,
@@ -38,7 +39,7 @@ export function openEnvironment(path: string): Environment {
     const boot = bootId();
     if (boot === undefined || read(path + BOOT) !== boot) removeEnvironment(path);
     writeFileSync(path + BOOT, boot ?? "");
-    return openWhole(path) ?? openNew(path);
+    return openExisting(path) ?? openNew(path);
   } catch (cause) {
     if (cause instanceof StreamError) throw cause;
     throw stateFailed(path, "cannot be opened", cause);
@@ -51,13 +52,13 @@ export function removeEnvironment(path: string): void {
 
 /** @returns an error whose message says what to do */
 export function stateFailed(path: string, what: string, cause?: unknown): StreamError {
-  const why = cause === undefined ? "" : `: ${(cause as Error)?.message ?? cause}`;
-  const message = `${path} ${what}${why}. It is a cache of checkpoints, and may be deleted while nothing runs`;
+  const why = cause === undefined ? "" : `: ${messageOf(cause)}`;
+  const message = `${path} ${what}${why}. State files are a cache of the checkpoints, so you can delete them while the pipeline is stopped`;
   return new StreamError("state-failed", message, { cause });
 }
 
 /** What is there; undefined if that is no whole file of LMDB's. */
-function openWhole(path: string): Environment | undefined {
+function openExisting(path: string): Environment | undefined {
   if (!isLmdb(path)) return undefined;
   let environment: Environment;
   try {
@@ -79,9 +80,9 @@ function isLmdb(path: string): boolean {
   if (!existsSync(path)) return false;
   const file = openSync(path, "r");
   try {
-    const beginning = Buffer.alloc(BEGINNING_BYTES);
-    readSync(file, beginning, 0, BEGINNING_BYTES, 0);
-    return beginning.includes(MAGIC);
+    const header = Buffer.alloc(HEADER_BYTES);
+    readSync(file, header, 0, HEADER_BYTES, 0);
+    return header.includes(MAGIC);
   } finally {
     closeSync(file);
   }
@@ -115,9 +116,9 @@ export function transact(environment: Environment, write: () => void): void {
 /** Loaded when a file is opened, so that a missing one is an error that says so. */
 function lmdb(): typeof import("lmdb") {
   try {
-    return required("lmdb") as typeof import("lmdb");
+    return requireModule("lmdb") as typeof import("lmdb");
   } catch (cause) {
-    const message = "state on LMDB needs the package lmdb: npm install lmdb@3";
+    const message = "lmdbState needs the package lmdb; install it with: npm install lmdb@3";
     throw new StreamError("invalid-option", message, { cause });
   }
 }

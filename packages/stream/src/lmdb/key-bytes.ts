@@ -4,6 +4,7 @@ import { type Key, keyGroup } from "../core/state/key-groups.ts";
 /** LMDB takes 1,978; a longer key is known by its hash. */
 const MAX_KEY_BYTES = 1_900;
 const GROUP_BYTES = 2;
+export const MAX_KEY_GROUPS: number = 2 ** (8 * GROUP_BYTES);
 
 const TEXT = 1;
 const NUMBER = 2;

@@ -1,13 +1,14 @@
 import { makeDirectoriesSync } from "@quorate/runtime";
+import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import { createHash } from "node:crypto";
-import { readdirSync, rmSync } from "node:fs";
+import { readdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
-import { checkNumbers } from "../check-numbers.ts";
 import type { Key } from "../core/state/key-groups.ts";
 import type { PagedRows } from "../core/state/row-store.ts";
 import type { OpenState, StateBackend, StatePlace } from "../core/state/state-backend.ts";
-import { StreamError } from "../stream-error.ts";
+import { StreamError, validate } from "../stream-error.ts";
 import { removeEnvironment, stateFailed } from "./environment.ts";
+import { MAX_KEY_GROUPS } from "./key-bytes.ts";
 import { PagedRowsInFile } from "./paged-rows.ts";
 import { RowFile } from "./row-file.ts";
 
@@ -24,22 +25,26 @@ export interface LmdbStateOptions {
   readonly maxRowsInMemory?: number;
 }
 
-/** `module`: that of `stateBackend`. @throws {StreamError} `invalid-option` */
-export function lmdbBackend(
-  { folder, maxRowsInMemory = 100_000 }: LmdbStateOptions,
-  module: string,
-): StateBackend {
-  checkNumbers({ maxRowsInMemory }, { from: 1, isWhole: true });
-  if (folder === "") throw new StreamError("invalid-option", "folder must be the name of one");
-  const options = { folder, maxRowsInMemory };
+const RULES: OptionRules<LmdbStateOptions> = {
+  folder: required(critical(is.nonEmptyString, ["dir", "directory", "path"])),
+  maxRowsInMemory: is.integer({ min: 1 }),
+};
+
+/**
+ * @param module The URL of the module that exports `stateBackend`.
+ * @throws {StreamError} `invalid-option`
+ */
+export function lmdbBackend(given: LmdbStateOptions, module: string): StateBackend {
+  const options = { maxRowsInMemory: 100_000, ...validate.options("lmdbState", given, RULES) };
   return { module, options, open: (place) => new LmdbState(options, place) };
 }
 
-const SUBTASK = "subtask-";
-const FILE = ".mdb";
-/** Of a file's name. */
+/** Maximum number of characters of an operator's ID in a file name. */
 const NAME_CHARACTERS = 100;
 const HASH_DIGITS = 16;
+/** The names that this backend creates. Nothing else in its directory is ever deleted. */
+const SUBTASK_DIRECTORY = /^subtask-(0|[1-9]\d*)$/;
+const STATE_FILE = /^[\w-]*-[\da-f]{16}\.mdb$/;
 
 class LmdbState implements OpenState {
   readonly #options: Required<LmdbStateOptions>;
@@ -50,13 +55,17 @@ class LmdbState implements OpenState {
   constructor(options: Required<LmdbStateOptions>, place: StatePlace) {
     this.#options = options;
     this.#place = place;
-    this.#dir = join(options.folder, `${SUBTASK}${place.subtask}`);
+    this.#dir = join(options.folder, `subtask-${place.subtask}`);
   }
 
   rowsOf<K extends Key>(operator: string): PagedRows<K> {
     const { keyGroups, codec, subtask, subtasks } = this.#place;
+    if (keyGroups > MAX_KEY_GROUPS) {
+      const message = `keyGroups must be at most ${MAX_KEY_GROUPS} with lmdbState, not ${keyGroups}`;
+      throw new StreamError("invalid-option", message);
+    }
     const { maxRowsInMemory: maxRows } = this.#options;
-    const name = `${nameOf(operator)}${FILE}`;
+    const name = fileNameOf(operator);
     const file = new RowFile<K>(join(this.#dir, name), keyGroups);
     this.#files.set(name, file);
     return new PagedRowsInFile({ file, codec, keyGroups, subtask, subtasks, maxRows });
@@ -68,13 +77,14 @@ class LmdbState implements OpenState {
     const { subtask, subtasks } = this.#place;
     try {
       makeDirectoriesSync(this.#dir);
-      for (const name of readdirSync(this.#dir)) {
-        if (name.endsWith(FILE) && !this.#files.has(name)) removeEnvironment(join(this.#dir, name));
-      }
+      removeStateFiles(this.#dir, new Set(this.#files.keys()));
       if (subtask > 0) return;
-      for (const name of readdirSync(folder)) {
-        const isGone = name.startsWith(SUBTASK) && !(Number(name.slice(SUBTASK.length)) < subtasks);
-        if (isGone) rmSync(join(folder, name), { recursive: true, force: true });
+      for (const entry of readdirSync(folder, { withFileTypes: true })) {
+        const match = SUBTASK_DIRECTORY.exec(entry.name);
+        if (!match || !entry.isDirectory() || Number(match[1]) < subtasks) continue;
+        const directory = join(folder, entry.name);
+        removeStateFiles(directory);
+        if (readdirSync(directory).length === 0) rmdirSync(directory);
       }
     } catch (cause) {
       throw stateFailed(folder, "cannot be read or written", cause);
@@ -86,9 +96,15 @@ class LmdbState implements OpenState {
   }
 }
 
+function removeStateFiles(directory: string, inUse: ReadonlySet<string> = new Set()): void {
+  for (const name of readdirSync(directory)) {
+    if (STATE_FILE.test(name) && !inUse.has(name)) removeEnvironment(join(directory, name));
+  }
+}
+
 /** A name for people, and what tells it from any other, on file systems that know no capitals, too. */
-function nameOf(operator: string): string {
+function fileNameOf(operator: string): string {
   const hash = createHash("sha256").update(Buffer.from(operator, "utf16le")).digest("hex");
   const name = operator.replaceAll(/[^\w-]/g, "_").slice(0, NAME_CHARACTERS);
-  return `${name}-${hash.slice(0, HASH_DIGITS)}`;
+  return `${name}-${hash.slice(0, HASH_DIGITS)}.mdb`;
 }

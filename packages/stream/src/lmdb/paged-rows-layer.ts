@@ -78,7 +78,7 @@ export class PagedRowsLayer<K extends Key> implements PagedLayer, RowUser<K> {
         }
         group = of;
         const chunk = chunkOf(bytes);
-        if (!chunk) throw file.damaged("has a damaged row");
+        if (!chunk) throw file.damaged("has a corrupt row");
         chunks.push(chunk);
       }
       yield;

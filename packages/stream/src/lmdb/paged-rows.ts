@@ -219,7 +219,7 @@ export class PagedRowsInFile<K extends Key> implements PagedRows<K> {
     if (!bytes || isDrop(bytes)) return undefined;
     const row = this.#rowOf(bytes);
     if (row.key !== key && !Number.isNaN(key)) {
-      throw this.#file.damaged(`has another row at key ${String(key)}`);
+      throw this.#file.damaged(`has the wrong row for key ${String(key)}`);
     }
     if (this.#timers.delete(key)) for (const timer of row.timers) timer.row = row;
     this.#add(key, row);
@@ -274,7 +274,7 @@ export class PagedRowsInFile<K extends Key> implements PagedRows<K> {
 
   #decoded(bytes: Uint8Array): EncodedRow {
     const row = decodeRow(bytes, this.#codec);
-    if (!row) throw this.#file.damaged("has a damaged row");
+    if (!row) throw this.#file.damaged("has a corrupt row");
     return row;
   }
 

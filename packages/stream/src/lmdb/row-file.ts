@@ -329,7 +329,10 @@ export class RowFile<K extends Key> {
     this.#guarded(() =>
       transact(this.#environment, () => {
         if (!this.#records.getBinary(OWNER)?.equals(this.#owner)) {
-          throw stateFailed(this.path, "was opened by another run of this or another pipeline");
+          throw stateFailed(
+            this.path,
+            "was opened by another run; each running pipeline needs its own state directory",
+          );
         }
         write();
       }),

@@ -137,7 +137,7 @@ export const RUN_RULES: OptionRules<RunOptions> = {
   restart: is.object("a strategy such as fixedDelay()", ["delayMs"]),
   onError: ERROR_POLICY,
   codec: CODEC,
-  state: is.object("a state backend such as lmdbState({ dir })", ["open"]),
+  state: is.object("a state backend such as lmdbState({ folder })", ["open"]),
   keyGroups: critical(is.integer({ min: 1 })),
   sinkRecords: is.integer({ min: 1 }),
   maxDriftMs: DURATION,

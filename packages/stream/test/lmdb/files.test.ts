@@ -1,5 +1,6 @@
 import {
   existsSync,
+  mkdirSync,
   readdirSync,
   readFileSync,
   statSync,
@@ -8,7 +9,7 @@ import {
 } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { keyedLayer } from "../../src/core/state/keyed-layers.ts";
 import type { OperatorLayer } from "../../src/core/state/layer.ts";
@@ -208,7 +209,9 @@ describe("a file of state", () => {
     const damaged = open();
     const failure = expect.objectContaining({
       code: "state-failed",
-      message: expect.stringMatching(/has a damaged row\. .*may be deleted while nothing runs/),
+      message: expect.stringMatching(
+        /has a corrupt row\. .*delete them while the pipeline is stopped/,
+      ),
     });
     expect(() => damaged.put("key 30", "one", 1)).toThrow(failure);
     // Whoever goes on all the same gets no checkpoint.
@@ -262,6 +265,24 @@ describe("a file of state", () => {
       readdirSync(join(folder, "subtask-0")).filter((name) => name.endsWith(".mdb")),
     ).toHaveLength(1);
     expect(existsSync(file(1))).toBe(true);
+  });
+
+  it("is the only kind of file that a start deletes", () => {
+    const foreign = ["subtask-notes/plan.txt", "subtask-7/plan.txt", "subtask-0/customers.mdb"];
+    for (const name of foreign) {
+      mkdirSync(dirname(join(folder, name)));
+      writeFileSync(join(folder, name), "mine");
+    }
+    const place = { keyGroups: KEY_GROUPS, codec: v8Codec, subtask: 0, subtasks: 1 };
+    lmdbState({ folder }).open(place).opened();
+    expect(foreign.filter((name) => existsSync(join(folder, name)))).toEqual(foreign);
+  });
+
+  it("needs the option folder, and at most 65,536 key groups", () => {
+    expect(() => lmdbState({ dir: folder } as never)).toThrow('did you mean "folder"?');
+    expect(() => lmdbState(folder as never)).toThrow("such as { folder: ... }");
+    const place = { keyGroups: 65_537, codec: v8Codec, subtask: 0, subtasks: 1 };
+    expect(() => lmdbState({ folder }).open(place).rowsOf("sum")).toThrow("at most 65536");
   });
 
   it.each([0, 1.5, Number.NaN, -1])("holding %d rows in memory is refused", (maxRowsInMemory) => {

@@ -146,7 +146,7 @@ describe("a savepoint", () => {
     const refused = runPipeline(counting(sink, "sums"), { from });
     await expect(refused.done).rejects.toMatchObject({
       code: "incompatible-state",
-      message: expect.stringMatching(/operator count, .*allowDropped/),
+      message: expect.stringMatching(/operator count .*allowDropped/),
     });
     const dropping = runPipeline(counting(sink, "sums"), { from, allowDropped: ["count"] });
     expect(await dropping.done).toBe("finished");
@@ -177,7 +177,7 @@ describe("a savepoint", () => {
     await expect(runPipeline(asText([1], 1, sink), options).done).rejects.toMatchObject({
       code: "incompatible-state",
       message: expect.stringContaining(
-        "operator count: state accumulator is of version 2, this program knows 1",
+        "operator count: state accumulator has version 2, but this program supports only version 1",
       ),
     });
   });

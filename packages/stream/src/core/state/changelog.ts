@@ -40,7 +40,7 @@ export function changesOf({ operators }: CheckpointLayer, codec: StateCodec): re
     for (const bytes of groups.values()) {
       for (const row of rowsOfGroup(bytes, codec)) {
         const value = row.slots ? codec.encode({ row, names, versions }) : null;
-        changes.push({ key: `${place}/${typeof row.key}/${row.key}`, value });
+        changes.push({ key: `${place}/${formatKey(row.key)}`, value });
       }
     }
   }
@@ -57,7 +57,7 @@ export function layersOf(changes: Iterable<Change>, codec: StateCodec): readonly
   const owns = new Map<string, Uint8Array>();
   const rows = new Map<string, ChangedRow[]>();
   for (const [key, value] of latest) {
-    const { id, kind } = placeOf(key);
+    const { id, kind } = parseChangeKey(key);
     if (kind === OWN) {
       owns.set(id, (codec.decode(value) as ChangedOwn).own);
       continue;
@@ -77,7 +77,7 @@ export function layersOf(changes: Iterable<Change>, codec: StateCodec): readonly
 }
 
 export function isOfNoKey({ key }: Change): boolean {
-  return placeOf(key).kind === OWN;
+  return parseChangeKey(key).kind === OWN;
 }
 
 /**
@@ -91,7 +91,7 @@ export function lastOwn(
   const owns = new Map<string, ChangedOwn>();
   let last: ChangedOwn | undefined;
   for (const { key, value } of changes) {
-    const { id, kind } = placeOf(key);
+    const { id, kind } = parseChangeKey(key);
     if (kind !== OWN || !value) continue;
     last = codec.decode(value) as ChangedOwn;
     // In the order of their last ones.
@@ -109,9 +109,9 @@ export function rowsByOperator(
 ): ReadonlyMap<string, Uint8Array> {
   const chunks = new Map<string, Uint8Array[]>();
   for (const { key, value } of changes) {
-    const { id, kind, name } = placeOf(key);
+    const { id, kind, name } = parseChangeKey(key);
     if (kind === OWN) continue;
-    const dropped: ChangedRow = { row: { key: keyOf(kind, name) }, names: [] };
+    const dropped: ChangedRow = { row: { key: parseKey(kind, name) }, names: [] };
     const chunk = value ?? codec.encode(dropped);
     const of = chunks.get(id);
     if (of) of.push(chunk);
@@ -146,7 +146,7 @@ function operatorLayers(
   return [...layers, { groups: new Map(), own: [own] }];
 }
 
-function placeOf(key: string): {
+function parseChangeKey(key: string): {
   readonly id: string;
   readonly kind: string;
   readonly name: string;
@@ -155,8 +155,18 @@ function placeOf(key: string): {
   return { id: decodeURIComponent(place), kind, name: key.slice(place.length + kind.length + 2) };
 }
 
-/** The key of that type whose text it is. */
-function keyOf(type: string, text: string): Key {
+/**
+ * Formats a key as `type/text`. The log stores it as UTF-8, in which all lone surrogates (half of
+ * an emoji, for example) are the same character, so a string that has one is escaped as JSON.
+ */
+function formatKey(key: Key): string {
+  const needsEscaping = typeof key === "string" && /\p{Surrogate}/u.test(key);
+  return needsEscaping ? `json/${JSON.stringify(key)}` : `${typeof key}/${key}`;
+}
+
+/** The inverse of `formatKey`. */
+function parseKey(type: string, text: string): Key {
+  if (type === "json") return JSON.parse(text) as string;
   if (type === "number") return Number(text);
   if (type === "bigint") return BigInt(text);
   return type === "boolean" ? text === "true" : text;

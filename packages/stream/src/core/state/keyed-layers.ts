@@ -1,3 +1,4 @@
+import { emitWarning } from "@quorate/runtime";
 import { addTimer, type EncodedTimer, type KeyTimers } from "../time/key-timers.ts";
 import { rowsOfGroup } from "./group-chunks.ts";
 import type { Key } from "./key-groups.ts";
@@ -44,17 +45,16 @@ export function keyedLayer<K extends Key>(
 ): LayerPieces {
   const versions = versionsOf(rows.migrations);
   const paged = rows.paged?.freeze((options.pieces ?? PIECES).rows);
-  const stamp = paged && { stamp: paged.stamp };
   const { names, definition } = rows;
   const own: OwnState = {
     names,
     watermarkMs,
     versions,
     more,
-    ...stamp,
+    ...(paged && { stamp: paged.stamp }),
     ...(definition && { definition }),
   };
-  const whole = encodeState(options.codec, own, () => `${rows.id}: what it keeps for all keys`);
+  const whole = encodeState(options.codec, own, () => `${rows.id}: unkeyed state`);
   return pieces(paged ?? new LayerEncoding(rows, options), whole);
 }
 
@@ -74,6 +74,7 @@ export function restoreKeyed<K extends Key>(
   codec: StateCodec,
   restoring: (filling: Filling) => void = () => {},
 ): number {
+  warnOfUnusedMigrations(rows);
   if (rows.paged) {
     const filling = rows.paged.restore(layers, timers);
     if (filling) restoring(filling);
@@ -83,7 +84,8 @@ export function restoreKeyed<K extends Key>(
   for (const { groups, own } of layers) {
     const form = formOf(codec.decode(own[0] as Uint8Array) as OwnState, rows);
     for (const bytes of groups.values()) {
-      if (!(bytes instanceof Uint8Array)) throw new Error("layers for memory are read before");
+      if (!(bytes instanceof Uint8Array))
+        throw new Error("in-memory state needs fully loaded layers");
       for (const row of rowsOfGroup(bytes, codec)) {
         if (row.slots) latest.set(row.key, { row, form });
         else latest.delete(row.key);
@@ -96,6 +98,17 @@ export function restoreKeyed<K extends Key>(
   kept.sort(([, one], [, other]) => one.sequence - other.sequence);
   for (const [row, timer] of kept) addTimer(row, timers.adopt(row.key, timer));
   return watermarkAt(layers.at(-1), codec);
+}
+
+/** A misspelled name would leave the old values unconverted. */
+function warnOfUnusedMigrations<K>({ id, names, migrations }: KeyedRows<K>): void {
+  for (const name of Object.keys(migrations)) {
+    if (names.includes(name)) continue;
+    emitWarning(
+      "QUORATE_UNKNOWN_OPTION",
+      `operator ${id} ignores migrateState for the unknown state ${name}; its states are: ${names.join(", ")}`,
+    );
+  }
 }
 
 /** The least of all subtasks; -Infinity if there is no layer. */

@@ -1,6 +1,7 @@
 import { FrozenRows, type RowUser } from "./frozen-rows.ts";
 import type { StateDefinition, StateMigrations } from "./migrations.ts";
 import { checkKey } from "../../check-values.ts";
+import { StreamError } from "../../stream-error.ts";
 import { Row } from "./row.ts";
 import type { PagedRows, RowStore } from "./row-store.ts";
 
@@ -73,7 +74,8 @@ export class KeyedRows<K> {
 
   /** Fills or empties a slot of the current row. */
   put(slot: number, value: unknown): void {
-    const row = this.#row as Row<K>;
+    const row = this.#row;
+    if (!row) throw noCurrentKey();
     const before = row.slots[slot];
     row.slots[slot] = value;
     if (before === undefined) {
@@ -120,7 +122,7 @@ export class KeyedRows<K> {
    * or was, in layers; one that went and came back is both dropped and there. Until `thaw`.
    */
   freeze(user: RowUser<K>): FrozenRows<K> {
-    if (this.#frozen) throw new Error("rows are frozen before the last layer is complete");
+    if (this.#frozen) throw new Error("cannot freeze rows before the previous layer is complete");
     const frozen = new FrozenRows(this.#dropped, this.#changed, user);
     this.#dropped = new Set();
     this.#changed = [];
@@ -169,4 +171,9 @@ export class KeyedRows<K> {
     }
     row.changedAt = -1;
   }
+}
+
+function noCurrentKey(): StreamError {
+  const message = "keyed state can be written only while a keyed record or timer is processed";
+  return new StreamError("record-failed", message);
 }

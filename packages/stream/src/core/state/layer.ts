@@ -1,3 +1,4 @@
+import { messageOf } from "@quorate/runtime/options";
 import { StreamError } from "../../stream-error.ts";
 
 /** Turns state into bytes at a barrier, so that what runs on cannot change what was kept. */
@@ -17,13 +18,14 @@ export interface StateCodec {
  * @throws {StreamError} `state-failed`: `what` names the value
  */
 export function encodeState(codec: StateCodec, value: unknown, what: () => string): Uint8Array {
-  let reason = codec.unfit?.(value);
+  let reason: string | undefined;
   let cause: unknown;
   try {
+    reason = codec.unfit?.(value);
     if (reason === undefined) return codec.encode(value);
   } catch (error) {
     cause = error;
-    reason = error instanceof Error ? error.message : String(error);
+    reason = messageOf(error);
   }
   throw new StreamError("state-failed", `${what()} cannot be encoded: ${reason}`, { cause });
 }

@@ -46,12 +46,12 @@ export function misfit(
   const isOther = differs("of") || differs("keeps") || (!isNamed && differs("as"));
   if (!isOther && !isCut && !isGone) return undefined;
   const advice = isNamed
-    ? "name the operator anew, and allow the old name in allowDropped, to begin without it"
-    : "it may be another operator's, since this one has no name: give those with state names";
-  return `the checkpoint has state of ${inWords(before)}, the program ${inWords(now)}: ${advice}`;
+    ? "to start without that state, rename the operator and list its old name in allowDropped"
+    : "this operator has no name, so the state may belong to another one; name stateful operators with named()";
+  return `the checkpoint has the state of ${formatDefinition(before)}, but the program has ${formatDefinition(now)}; ${advice}`;
 }
 
-function inWords({ of, keeps, as }: StateDefinition): string {
+function formatDefinition({ of, keeps, as }: StateDefinition): string {
   return `${as ?? of}${as ? ` (${of})` : ""}${keeps ? ` that keeps ${keeps}` : ""}`;
 }
 
@@ -81,10 +81,9 @@ export function migrationOf(
   const from = versions[name] ?? 1;
   const { version = 1, migrate } = migrations[name] ?? {};
   if (from > version) {
-    const rule = `state ${name} is of version ${from}, this program knows ${version}`;
     throw new StreamError(
       "incompatible-state",
-      `${rule}: run the program that wrote it, or a later`,
+      `state ${name} has version ${from}, but this program supports only version ${version}; run the program that wrote it, or a newer one`,
     );
   }
   return from < version && migrate ? (value) => migrate(value as never, from) : undefined;

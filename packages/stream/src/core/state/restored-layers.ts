@@ -31,7 +31,7 @@ export function checkFits(
       if (ids.has(id) || ids.has(name) || allowDropped.includes(name)) continue;
       throw new StreamError(
         "incompatible-state",
-        `the checkpoint has an operator ${name}, which the pipeline does not have: name an operator so, or drop the state with allowDropped`,
+        `the checkpoint has an operator ${name} that is not in the pipeline; give an operator that name, or discard its state with allowDropped`,
       );
     }
   }

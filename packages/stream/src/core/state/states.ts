@@ -1,8 +1,10 @@
+import { is } from "@quorate/runtime/options";
 import { isMap } from "node:util/types";
 import { formatValue } from "../../check-values.ts";
-import { StreamError } from "../../stream-error.ts";
+import { StreamError, validate } from "../../stream-error.ts";
 import type { Aggregate } from "../aggregate.ts";
 import { type Cell, SlotCell } from "./cell.ts";
+import type { KeyedRows } from "./keyed-rows.ts";
 import { ExpiringCell, type ExpiryHost, type TimeToLive, validTimeToLive } from "./time-to-live.ts";
 
 /** One value of the current key. `undefined` is the absence of a value. */
@@ -65,6 +67,14 @@ export function statesOf(host: ExpiryHost, expiring: ExpiringCell[]): KeyedState
     return rows.declare(name);
   };
   const declare = (name: string, ttl: TimeToLive | undefined): Cell => {
+    validate.argument("the name of a state", name, is.string);
+    // `definition` is set by the restore, which discards the values of undeclared states.
+    if (rows.definition) {
+      throw new StreamError(
+        "invalid-option",
+        `state ${name} is declared too late to be restored from a checkpoint; declare it in the function passed to process, before that returns`,
+      );
+    }
     const slot = slotOf(name);
     if (!ttl) return new SlotCell(rows, slot);
     const expirySlot = slotOf(`${name}: expires at`);
@@ -73,15 +83,16 @@ export function statesOf(host: ExpiryHost, expiring: ExpiringCell[]): KeyedState
     return cell;
   };
   return {
-    value: <T>(name: string, ttl?: TimeToLive) => valueState<T>(declare(name, ttl)),
-    list: <T>(name: string, ttl?: TimeToLive) => listState<T>(name, declare(name, ttl)),
-    map: <K, V>(name: string, ttl?: TimeToLive) => mapState<K, V>(name, declare(name, ttl)),
+    value: <T>(name: string, ttl?: TimeToLive) => valueState<T>(rows, declare(name, ttl)),
+    list: <T>(name: string, ttl?: TimeToLive) => listState<T>(rows, name, declare(name, ttl)),
+    map: <K, V>(name: string, ttl?: TimeToLive) => mapState<K, V>(rows, name, declare(name, ttl)),
     reducing: <T>(name: string, reduce: (before: T, value: T) => T, ttl?: TimeToLive) =>
-      aggregatingState<T, T, T>(declare(name, ttl), (before, value) =>
+      aggregatingState<T, T, T>(rows, declare(name, ttl), (before, value) =>
         before === undefined ? value : reduce(before, value),
       ),
     aggregating: (name, { create, add, result }, ttl) =>
       aggregatingState(
+        rows,
         declare(name, ttl),
         (before, value) => add(before === undefined ? create() : before, value),
         result,
@@ -89,9 +100,18 @@ export function statesOf(host: ExpiryHost, expiring: ExpiringCell[]): KeyedState
   };
 }
 
-function valueState<T>(cell: Cell): ValueState<T> {
+/**
+ * Marks the current row as changed when an object from it is returned to the user, who may modify
+ * it in place. Otherwise the next checkpoint, which contains only changed rows, would miss that.
+ */
+function expose<T>(rows: KeyedRows<unknown>, value: T): T {
+  if (typeof value === "object" && value !== null) rows.touch();
+  return value;
+}
+
+function valueState<T>(rows: KeyedRows<unknown>, cell: Cell): ValueState<T> {
   return {
-    get: () => cell.get() as T | undefined,
+    get: () => expose(rows, cell.get() as T | undefined),
     set: (value) => cell.put(value),
     clear: () => cell.put(undefined),
   };
@@ -99,21 +119,18 @@ function valueState<T>(cell: Cell): ValueState<T> {
 
 /** A version of the program before may have declared another kind of state by that name. */
 function wrongKind(name: string, kind: string, value: unknown): StreamError {
-  const message = `state ${name} is a ${kind}, and the checkpoint has ${formatValue(value)} in it`;
-  return new StreamError(
-    "incompatible-state",
-    `${message}: say by migrateState what becomes of it`,
-  );
+  const message = `state ${name} is a ${kind}, but the checkpoint contains ${formatValue(value)}`;
+  return new StreamError("incompatible-state", `${message}; convert it with migrateState`);
 }
 
-function listState<T>(name: string, cell: Cell): ListState<T> {
+function listState<T>(rows: KeyedRows<unknown>, name: string, cell: Cell): ListState<T> {
   const list = (): T[] | undefined => {
     const value = cell.get();
     if (value === undefined || Array.isArray(value)) return value;
     throw wrongKind(name, "list", value);
   };
   return {
-    get: () => list() ?? [],
+    get: () => expose(rows, list()) ?? [],
     add(value) {
       const values = list();
       if (!values) return cell.put([value]);
@@ -125,14 +142,14 @@ function listState<T>(name: string, cell: Cell): ListState<T> {
   };
 }
 
-function mapState<K, V>(name: string, cell: Cell): MapState<K, V> {
+function mapState<K, V>(rows: KeyedRows<unknown>, name: string, cell: Cell): MapState<K, V> {
   const map = (): Map<K, V> | undefined => {
     const value = cell.get();
     if (value === undefined || isMap(value)) return value as Map<K, V> | undefined;
     throw wrongKind(name, "map", value);
   };
   return {
-    get: (key) => map()?.get(key),
+    get: (key) => expose(rows, map()?.get(key)),
     set(key, value) {
       const entries = map();
       if (!entries) return cell.put(new Map([[key, value]]));
@@ -145,12 +162,13 @@ function mapState<K, V>(name: string, cell: Cell): MapState<K, V> {
       if (entries.size === 0) cell.put(undefined);
       else cell.touch();
     },
-    entries: () => map() ?? new Map<K, V>(),
+    entries: () => expose(rows, map()) ?? new Map<K, V>(),
     clear: () => cell.put(undefined),
   };
 }
 
 function aggregatingState<In, Acc, Out>(
+  rows: KeyedRows<unknown>,
   cell: Cell,
   add: (before: Acc | undefined, value: In) => Acc,
   result: (accumulator: Acc) => Out = (accumulator) => accumulator as unknown as Out,
@@ -158,7 +176,7 @@ function aggregatingState<In, Acc, Out>(
   const accumulator = (): Acc | undefined => cell.get() as Acc | undefined;
   return {
     get() {
-      const current = accumulator();
+      const current = expose(rows, accumulator());
       return current === undefined ? undefined : result(current);
     },
     add: (value) => cell.put(add(accumulator(), value)),

@@ -1,5 +1,7 @@
-import { checkNumbers } from "../../check-numbers.ts";
-import type { KeyTimer, TimeDomain } from "../time/key-timer.ts";
+import { critical, is, required } from "@quorate/runtime/options";
+import { TIME_DOMAIN } from "../../check-values.ts";
+import { validate } from "../../stream-error.ts";
+import type { TimeDomain } from "../time/key-timer.ts";
 import type { KeyTimers } from "../time/key-timers.ts";
 import type { Cell } from "./cell.ts";
 import type { KeyedRows } from "./keyed-rows.ts";
@@ -19,10 +21,16 @@ export interface TimeToLive {
   readonly refreshOn?: "write" | "read-and-write";
 }
 
+const TIME_TO_LIVE = is.options<TimeToLive>({
+  ttlMs: required(is.positiveNumber),
+  domain: critical(TIME_DOMAIN),
+  refreshOn: critical(is.oneOf("write", "read-and-write")),
+});
+
 /** @throws {StreamError} `invalid-option` */
 export function validTimeToLive(name: string, options: TimeToLive): Required<TimeToLive> {
+  validate.argument(`state ${name}: ttl`, options, TIME_TO_LIVE);
   const { ttlMs, domain = "processing", refreshOn = "write" } = options;
-  checkNumbers({ [`${name}: ttlMs`]: ttlMs }, { above: 0, isFinite: true });
   return { ttlMs, domain, refreshOn };
 }
 
@@ -84,15 +92,18 @@ export class ExpiringCell implements Cell {
     if (!timers.has(this.#namespace)) timers.set(domain, expiresAtMs, this.#namespace);
   }
 
-  /** Whether the timer was this cell's. */
-  onTimer({ namespace, domain }: KeyTimer<unknown>): boolean {
-    if (namespace !== this.#namespace) return false;
+  /**
+   * Called when any expiry timer of the current key fires. Removes the value if it has expired, and
+   * otherwise ensures that it has a timer. The timer's namespace does not identify the cell,
+   * because a restored timer may come from a version that declared its states in another order.
+   */
+  expire(): void {
     const { rows, timers } = this.#host;
-    if (rows.row?.slots[this.#expirySlot] === undefined) return true;
+    const { domain } = this.#options;
+    if (rows.row?.slots[this.#expirySlot] === undefined) return;
     const expiresAtMs = this.#expiresAtMs;
     if (expiresAtMs <= this.#host.nowMs(domain)) this.#empty();
-    else timers.set(domain, expiresAtMs, this.#namespace);
-    return true;
+    else if (!timers.has(this.#namespace)) timers.set(domain, expiresAtMs, this.#namespace);
   }
 
   /** Without one, the value was written by a version whose state did not expire. */
