@@ -858,6 +858,9 @@ importers:
       '@quorate/simulation':
         specifier: workspace:^
         version: link:../simulation
+      '@quorate/stream':
+        specifier: workspace:^
+        version: link:../stream
       '@types/bytes':
         specifier: ^3.1.6
         version: 3.1.6

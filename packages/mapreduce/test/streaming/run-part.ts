@@ -28,3 +28,9 @@ export async function runPart(
   const [out, error] = await Promise.all(collected);
   return { code, out: Buffer.concat(out ?? []), error: Buffer.concat(error ?? []).toString() };
 }
+
+/** Returns the bytes that Hadoop passes for a whole file when LF is the record delimiter. */
+export function viaHadoop(file: Buffer): Buffer {
+  const bytes = file.toString("latin1").replace(/^\xef\xbb\xbf/, "");
+  return Buffer.from(bytes === "" || bytes.endsWith("\n") ? bytes : `${bytes}\n`, "latin1");
+}

@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { csvFiles, customInput, defineMapJob, fixedRecords, type Input } from "../../src/index.ts";
 import { type Job, jsonLines, textFiles, textLines } from "../../src/index.ts";
-import { RecordView } from "../../src/job/record-view.ts";
 import { averageByKey, distinct, wordCount } from "../../src/jobs/index.ts";
 import { streamingMap } from "../../src/streaming/index.ts";
 import { echo } from "./jobs/catalog.ts";
@@ -21,76 +20,12 @@ const REMOTE = {
 };
 const WHOLE = { ...REMOTE, mapreduce_input_fileinputformat_split_minsize: "9223372036854775807" };
 
-/** Returns the bytes that Hadoop passes for a whole file when LF is the record delimiter. */
-function viaHadoop(file: Buffer): Buffer {
-  const bytes = file.toString("latin1").replace(/^\xef\xbb\xbf/, "");
-  return Buffer.from(bytes === "" || bytes.endsWith("\n") ? bytes : `${bytes}\n`, "latin1");
-}
-
 async function output(job: Job, stdin: Buffer | string, env = {}): Promise<string> {
   const { code, out, error } = await runPart(streamingMap, job, stdin, env);
   return code === 0 ? out.toString() : error;
 }
 
-async function readLocally(input: Input): Promise<string> {
-  const lines: string[] = [];
-  const record = new RecordView(PATH);
-  const { map } = echo(input).sources[0]!;
-  for (const split of await input.splits({ splitBytes: 1e9 })) {
-    for await (const batch of input.read(split, { maxRecordBytes: 1e6 })) {
-      record.useBatch(batch);
-      for (let index = 0; index < batch.count; index++) {
-        record.moveTo(index);
-        const write = (value: unknown): number => lines.push(`${JSON.stringify(value)}\n`);
-        map(record, write as never, { side: undefined, count() {} });
-      }
-    }
-  }
-  return lines.join("");
-}
-
-/** Each encoding has a character outside ASCII for `@`. 上 contains the byte of LF in UTF-16. */
-const ENCODINGS: readonly [name: string, encode: (text: string) => Buffer, option?: string][] = [
-  ["UTF-8", (text) => Buffer.from(text.replaceAll("@", "上"))],
-  ["UTF-8 with BOM", (text) => Buffer.from(`\ufeff${text.replaceAll("@", "上")}`)],
-  ["UTF-16LE", (text) => Buffer.from(`\ufeff${text.replaceAll("@", "上")}`, "utf16le")],
-  ["UTF-16BE", (text) => Buffer.from(`\ufeff${text.replaceAll("@", "上")}`, "utf16le").swap16()],
-  ["GB18030", (text) => Buffer.from(text.replaceAll("@", "\xc9\xcf"), "latin1"), "gb18030"],
-  ["Windows-1252", (text) => Buffer.from(text.replaceAll("@", "\xe9"), "latin1"), "windows-1252"],
-];
-
 describe("a mapper reads the same records as a local run", () => {
-  const text = 'Report,2026\ncity,total\n@,1\n"two\nlines",2\n\nOslo,@';
-  const texts = ["\n", "\r\n", "\r"].flatMap((end) =>
-    [text, `${text}\n`].map((each) => each.replaceAll("\n", end)),
-  );
-
-  it.each(ENCODINGS)("%s, with every line end", { tags: "long" }, async (_, encode, encoding) => {
-    const options = encoding ? { encoding } : {};
-    for (const input of [textLines(PATH, options), csvFiles(PATH, { ...options, skipRows: 1 })]) {
-      for (const file of [...texts, ""].map(encode)) {
-        writeFileSync(PATH, file);
-        const job = echo(input);
-        const expected = await readLocally(input);
-        const split = (start: number, end: number): Promise<string> =>
-          output(job, "ignored\n", {
-            mapreduce_map_input_file: `file:${PATH}`,
-            mapreduce_map_input_start: String(start),
-            mapreduce_map_input_length: String(end - start),
-          });
-        const cut = Math.min(25, file.length);
-        const whole = { ...WHOLE, mapreduce_map_input_length: String(file.length) };
-        const gzip = { ...REMOTE, mapreduce_map_input_file: "hdfs://nn/file.gz" };
-        expect({
-          pipe: await output(job, file),
-          local: (await split(0, cut)) + (cut < file.length ? await split(cut, file.length) : ""),
-          remote: await output(job, viaHadoop(file), whole),
-          gzip: await output(job, viaHadoop(file), gzip),
-        }).toEqual({ pipe: expected, local: expected, remote: expected, gzip: expected });
-      }
-    }
-  });
-
   it("skips blank JSON lines in every split", async () => {
     const job = echo(jsonLines("unused"));
     for (const env of [{}, REMOTE, { ...REMOTE, mapreduce_map_input_start: "99" }]) {
