@@ -14,8 +14,8 @@ import type { RecordPlace } from "./core/record-place.ts";
  *   key. The message names the operator, and `place` locates the record.
  * - `window-too-large`: a window that stores its elements reached `maxElements`. The message names
  *   the operator, window and key. Raise the limit, or aggregate.
- * - `timeout`: an operation exceeded its time limit, such as the last attempt of
- *   an asynchronous call.
+ * - `timeout`: the last attempt of an asynchronous call exceeded `timeoutMs`, or `stop()` exceeded
+ *   `stopTimeoutMs`.
  * - `source-failed`, `sink-failed`: a source failed to read, or a sink failed to write or prepare.
  *   The message names it.
  * - `commit-failed`: a sink could not commit a transaction of a stored checkpoint. Nothing is lost,

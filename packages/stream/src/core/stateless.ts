@@ -6,21 +6,26 @@ import type { Channel } from "./channel.ts";
 import { Operator } from "./operator.ts";
 
 export class MapOperator<In, Out> extends Operator<In, Out> {
-  #transform: (value: In, timestampMs: number) => Out;
+  readonly #id: string;
+  readonly #transform: (value: In, timestampMs: number) => Out;
+  #isFirst = true;
 
   constructor(id: string, next: Channel<Out>, transform: (value: In, timestampMs: number) => Out) {
     super(next);
-    // Only the first result is checked, so that later records pay nothing.
-    this.#transform = (value, timestampMs) => {
-      this.#transform = transform;
-      const result = transform(value, timestampMs);
-      warnIfPromise(id, result);
-      return result;
-    };
+    this.#id = id;
+    this.#transform = transform;
   }
 
   record(value: In, timestampMs: number): void {
-    this.next.record(this.#transform(value, timestampMs), timestampMs);
+    const result = this.#transform(value, timestampMs);
+    // Only the first result is checked, because a property lookup on every record is costly.
+    if (this.#isFirst) this.#checkFirst(result);
+    this.next.record(result, timestampMs);
+  }
+
+  #checkFirst(result: Out): void {
+    this.#isFirst = false;
+    warnIfPromise(this.#id, result);
   }
 }
 
@@ -34,11 +39,16 @@ export class FilterOperator<T> extends Operator<T, T> {
 
   record(value: T, timestampMs: number): void {
     const accepted: unknown = this.#accepts(value, timestampMs);
-    if (!accepted) return;
-    // A promise is truthy, so it would let every record pass.
-    if (accepted !== true && isPromiseLike(accepted)) throw returnedPromise("filter");
-    this.next.record(value, timestampMs);
+    if (accepted === true || (accepted !== false && isAccepted(accepted))) {
+      this.next.record(value, timestampMs);
+    }
   }
+}
+
+/** Interprets a filter's result that is not a boolean. A promise would let every record pass. */
+function isAccepted(returned: unknown): boolean {
+  if (isPromiseLike(returned)) throw returnedPromise("filter");
+  return Boolean(returned);
 }
 
 type FlatMapFunction<In, Out> = (value: In, emit: (value: Out) => void) => Iterable<Out> | void;
@@ -65,12 +75,13 @@ export class FlatMapOperator<In, Out> extends Operator<In, Out> {
   }
 
   record(value: In, timestampMs: number): void {
-    if (this.#takesEmit) {
-      this.#timestampMs = timestampMs;
-      const returned = this.#transform(value, this.#emit);
-      if (returned) this.#checkIgnored(returned);
-      return;
-    }
+    if (!this.#takesEmit) return this.#emitReturned(value, timestampMs);
+    this.#timestampMs = timestampMs;
+    const returned = this.#transform(value, this.#emit);
+    if (returned !== undefined) this.#checkIgnored(returned);
+  }
+
+  #emitReturned(value: In, timestampMs: number): void {
     const returned = (this.#transform as (value: In) => Iterable<Out>)(value);
     if (!returned?.[Symbol.iterator]) throw notIterable(returned);
     for (const result of returned) this.next.record(result, timestampMs);
@@ -79,7 +90,7 @@ export class FlatMapOperator<In, Out> extends Operator<In, Out> {
   /** Catches `(value, index) => [...]`, written as for an array, and calls that emit too late. */
   #checkIgnored(returned: Iterable<Out>): void {
     if (isPromiseLike(returned)) throw returnedPromise("flatMap");
-    if (this.#hasEmitted || this.#hasWarned || typeof returned !== "object") return;
+    if (this.#hasEmitted || this.#hasWarned || !returned || typeof returned !== "object") return;
     if (Array.isArray(returned) ? returned.length === 0 : !(Symbol.iterator in returned)) return;
     this.#hasWarned = true;
     warnIgnoredRecords(this.#id);
