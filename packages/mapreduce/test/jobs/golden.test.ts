@@ -2,15 +2,13 @@
 import { createHash } from "node:crypto";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { runJob } from "../../src/executors/run-job.ts";
 import { textLines } from "../../src/input/text-input.ts";
 import { grep, invertedIndex, sortRecords, topK } from "../../src/jobs/index.ts";
 import { bible } from "../peers/peers.ts";
 
-const jobs = join(dirname(fileURLToPath(import.meta.url)), "..", "streaming", "jobs");
 
 let folder: string;
 beforeEach(() => {
@@ -36,7 +34,7 @@ describe.skipIf(bible.missing !== "")(`the King James Bible${bible.missing}`, ()
   });
 
   it("wordCount on two threads gives the known counts", async () => {
-    const job = join(jobs, "word-count.ts");
+    const job = new URL("./word-count.ts", import.meta.url);
     await runJob(job, { ...options(), input: bible.path, workers: 2, partitions: 3 });
     const counts = outputLines().map((line) => line.split("\t"));
     const total = counts.reduce((sum, [, count]) => sum + Number(count), 0);
