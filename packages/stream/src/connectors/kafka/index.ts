@@ -1,5 +1,6 @@
 /**
- * Apache Kafka as source and sink, over `@platformatic/kafka`.
+ * A source and a sink for Apache Kafka, and `runOnKafka`, which runs a pipeline on several
+ * machines. Requires `@platformatic/kafka`.
  *
  * @packageDocumentation
  */
@@ -9,4 +10,5 @@ export type { KafkaRecord } from "./kafka-record.ts";
 export { kafkaSink, type KafkaSinkOptions } from "./kafka-sink.ts";
 export { kafkaSource, type KafkaSourceOptions } from "./kafka-source.ts";
 export type { KafkaMessage } from "./outgoing.ts";
-export { type KafkaProgram, type KafkaProgramOptions, runOnKafka } from "./tasks/run-on-kafka.ts";
+export { type KafkaProgramOptions, runOnKafka } from "./tasks/run-on-kafka.ts";
+export type { KafkaProgram } from "./tasks/running-program.ts";

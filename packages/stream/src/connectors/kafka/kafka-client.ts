@@ -5,73 +5,72 @@ import {
   FindCoordinatorKeyTypes,
   findCoordinatorV4,
 } from "@platformatic/kafka";
-import { type Clock, pause, systemClock } from "@quorate/runtime";
+import { Backoff, type Clock, emitWarning, pause, systemClock } from "@quorate/runtime";
 import { StreamError } from "../../stream-error.ts";
-import { isPassing, isTimeout, kafkaError } from "./kafka-errors.ts";
-import { type KafkaOptions, validatedConnection } from "./kafka-options.ts";
+import { isRetriable, isTimeout, kafkaError } from "./kafka-errors.ts";
+import { clientOptions, type KafkaOptions } from "./kafka-options.ts";
 
-const RETRY_FIRST_MS = 20;
-const RETRY_MAX_MS = 1_000;
+const BACKOFF = { minBackoffMs: 20, maxBackoffMs: 1_000, jitter: 0 };
 
 /**
- * Finds the broker that a request must go to, and tries again while that changes. A broker answers the
- * requests of one client in their order: what waits for records needs a client of its own.
+ * Routes requests to the right broker, and retries them while leaders and coordinators change. A
+ * broker handles the requests of a connection in order, so a long poll needs its own client.
  */
 export class KafkaClient {
   readonly #base: Base;
   readonly #clock: Clock;
   readonly #retryForMs: number;
   readonly #coordinators = new Map<string, number>();
-  /** The lowest version of each request that brokers take. */
+  /** The lowest version of each API that the brokers support, by API key. */
   #lowestVersions: ReadonlyMap<number, number> | undefined;
   readonly #closed = new AbortController();
-  #isTold = false;
+  #hasWarned = false;
 
   constructor(options: KafkaOptions, clock: Clock = systemClock) {
-    const { brokers, clientId, requestTimeoutMs, retryForMs, tls, sasl } =
-      validatedConnection(options);
     this.#clock = clock;
-    this.#retryForMs = retryForMs;
-    this.#base = new Base({
-      clientId,
-      bootstrapBrokers: [...brokers],
-      requestTimeout: requestTimeoutMs,
-      retries: 0,
-      ...(tls && { tls }),
-      ...(sasl && { sasl }),
-    });
+    this.#retryForMs = options.retryForMs ?? 60_000;
+    this.#base = new Base({ ...clientOptions(options), retries: 0 });
   }
 
   get isClosed(): boolean {
     return this.#closed.signal.aborted;
   }
 
+  /** Returns a topic's metadata, which the library caches for 5 seconds. */
   async topic(name: string): Promise<ClusterTopicMetadata> {
     const { topics } = await this.#base.metadata({ topics: [name] });
     const topic = topics.get(name);
     if (topic) return topic;
-    const text = `there is no topic ${name}. Create it, or correct its name`;
-    throw new StreamError("unavailable", text);
+    const message = `topic ${name} not found. Create the topic, or correct its name`;
+    throw new StreamError("unavailable", message);
   }
 
-  /** As brokers have it now, not as they had it some seconds ago. */
+  /** Same as `topic`, but bypasses the cache. */
   async freshTopic(name: string): Promise<ClusterTopicMetadata> {
     await this.#base.metadata({ topics: [name], forceUpdate: true });
     return this.topic(name);
   }
 
-  /** The node that leads a partition. */
+  /** Returns a topic's number of partitions, with retries. */
+  async partitionCount(name: string, metadata: "cached" | "fresh" = "cached"): Promise<number> {
+    const { partitionsCount } = await this.retrying(`list the partitions of ${name}`, () =>
+      metadata === "fresh" ? this.freshTopic(name) : this.topic(name),
+    );
+    return partitionsCount;
+  }
+
+  /** Returns the node ID of a partition's leader. */
   async leaderOf(topic: string, partition: number): Promise<number> {
     const found = (await this.topic(topic)).partitions[partition];
     if (found) return found.leader;
-    const text = `there is no partition ${topic}/${partition}. Correct its number, or add it`;
-    throw new StreamError("position-lost", text);
+    const message = `partition ${topic}/${partition} not found. Correct its number, or add it`;
+    throw new StreamError("position-lost", message);
   }
 
   async connectionTo(node: number): Promise<Connection> {
     const { brokers } = await this.#base.metadata({});
     const broker = brokers.get(node);
-    if (!broker) throw Object.assign(new Error(`no broker ${node}`), { canRetry: true });
+    if (!broker) throw Object.assign(new Error(`unknown broker ${node}`), { canRetry: true });
     return this.#base.connections.get(broker);
   }
 
@@ -79,8 +78,8 @@ export class KafkaClient {
     return [...(await this.#base.metadata({})).brokers.keys()];
   }
 
-  /** Whether brokers take a request in a version that newer ones may have dropped. */
-  async knows(apiKey: number, version: number): Promise<boolean> {
+  /** Whether the brokers still support an old version of an API. */
+  async supports(apiKey: number, version: number): Promise<boolean> {
     if (!this.#lowestVersions) {
       const found = await this.#base.listApis();
       this.#lowestVersions = new Map(found.map((api) => [api.apiKey, api.minVersion]));
@@ -88,7 +87,7 @@ export class KafkaClient {
     return version >= (this.#lowestVersions.get(apiKey) ?? Infinity);
   }
 
-  /** The broker that keeps the offsets of a group, or the state of a transactional id. */
+  /** Connects to the coordinator of a consumer group or a transactional ID. */
   async coordinatorOf(kind: "GROUP" | "TRANSACTION", key: string): Promise<Connection> {
     const name = `${kind} ${key}`;
     let node = this.#coordinators.get(name);
@@ -104,28 +103,32 @@ export class KafkaClient {
   }
 
   /**
-   * Tries until `attempt` succeeds, fails for good, or `retryForMs` have passed. The first time that it
-   * takes longer, a warning of the process says what is tried.
+   * Calls `attempt` until it succeeds, fails permanently, or `retryForMs` has passed. Emits one
+   * process warning per client, when the backoff first reaches its maximum.
    *
+   * @param action Completes the sentence "cannot ...".
    * @throws {StreamError} `fenced` or `unavailable`
    */
-  async retrying<R>(what: string, attempt: () => Promise<R>): Promise<R> {
-    const giveUpAtMs = this.#clock.now() + this.#retryForMs;
-    for (let waitMs = RETRY_FIRST_MS; ; waitMs = Math.min(2 * waitMs, RETRY_MAX_MS)) {
+  async retrying<R>(action: string, attempt: () => Promise<R>): Promise<R> {
+    const deadlineMs = this.#clock.now() + this.#retryForMs;
+    let backoff: Backoff | undefined;
+    for (;;) {
       try {
         return await attempt();
       } catch (error) {
-        const isOver = this.isClosed || this.#clock.now() >= giveUpAtMs;
-        if (isOver || error instanceof StreamError || !isPassing(error)) {
-          throw kafkaError(what, error);
+        const isExpired = this.isClosed || this.#clock.now() >= deadlineMs;
+        if (isExpired || error instanceof StreamError || !isRetriable(error)) {
+          throw kafkaError(action, error);
         }
         if (isTimeout(error)) this.#disconnect();
         this.#base.clearMetadata();
         this.#coordinators.clear();
-        if (waitMs === RETRY_MAX_MS && !this.#isTold) {
-          this.#isTold = true;
-          const text = `${kafkaError(what, error).message}. It is tried for ${this.#retryForMs} ms`;
-          process.emitWarning(text, "StreamWarning");
+        backoff ??= new Backoff(BACKOFF);
+        const waitMs = backoff.next();
+        if (waitMs === BACKOFF.maxBackoffMs && !this.#hasWarned) {
+          this.#hasWarned = true;
+          const { message } = kafkaError(action, error);
+          emitWarning("QUORATE_KAFKA_RETRY", `${message}. Retrying for ${this.#retryForMs} ms`);
         }
         await pause(this.#clock, waitMs, [this.#closed.signal]);
       }
@@ -133,14 +136,14 @@ export class KafkaClient {
   }
 
   /**
-   * A connection that a network has forgotten stays silent, and the client cannot read on after an
-   * answer that comes late. Other requests under way are tried again, too.
+   * Closes all connections after a timeout. A half-open connection never responds, and the library
+   * cannot continue reading after a late response. Other requests in flight fail and are retried.
    */
   #disconnect(): void {
     for (const [, connection] of this.#base.connections) connection.socket?.destroy();
   }
 
-  /** Requests under way fail. May be called twice. */
+  /** Closes the connections, which fails the requests in flight. Idempotent. */
   async close(): Promise<void> {
     if (this.isClosed) return;
     this.#closed.abort();

@@ -2,70 +2,76 @@ import { TimeoutError } from "@platformatic/kafka";
 import { StreamError } from "../../stream-error.ts";
 import { reasonOf } from "../failures.ts";
 
+/** An error of the client library. It may aggregate others. */
 interface ClientError extends Error {
   readonly code?: string;
+  /** The protocol's name for the error, such as `NOT_LEADER_OR_FOLLOWER`. */
   readonly apiId?: string;
   readonly canRetry?: boolean;
   readonly errors?: readonly ClientError[];
 }
 
-/** Another producer has this one's transactional id, or the broker took it from one that was late. */
+/** Another producer took over the transactional ID, or the broker revoked it after a timeout. */
 const FENCED: readonly string[] = [
   "INVALID_PRODUCER_EPOCH",
   "PRODUCER_FENCED",
   "INVALID_PRODUCER_ID_MAPPING",
 ];
 
-/** What the client does not try again: a topic that was just made is not known everywhere at once. */
-const PASSING = /^Unknown topic/;
+/** The library does not retry this error, but a new topic takes time to reach every broker. */
+const UNKNOWN_TOPIC = /^Unknown topic/;
 
-/** What to do about what a broker, or the client, says. */
+/** Remedies, by the text of the broker's or the library's error. */
 const ADVICE: readonly (readonly [RegExp, string])[] = [
-  [/^Connection/, "Start Kafka there, or correct brokers, tls or sasl"],
-  [/^Unknown topic|^UNKNOWN_TOPIC_OR_PARTITION/, "Create it, or correct its name"],
-  [/^INVALID_TOPIC/, "Names of topics have only letters, digits, dots, _ and -"],
+  [/^Connection/, "Check that Kafka is running, and check the options brokers, tls and sasl"],
+  [/^Unknown topic|^UNKNOWN_TOPIC_OR_PARTITION/, "Create the topic, or correct its name"],
+  [/^INVALID_TOPIC/, "A topic name may contain only letters, digits, dots, _ and -"],
   [/^INVALID_TRANSACTION_TIMEOUT/, "Lower transactionTimeoutMs, or raise the brokers' maximum"],
-  [/SASL/, "Correct sasl"],
-  [/AUTHORIZATION_FAILED/, "Allow it to this user by the brokers' ACLs"],
+  [/SASL/, "Check the option sasl"],
+  [/AUTHORIZATION_FAILED/, "Grant this user the permission in the brokers' ACLs"],
 ];
 
-/** Whether the broker says so, by its own name of the error. */
-export function saysAny(error: unknown, ids: readonly string[]): boolean {
-  return leaves(error as ClientError).some(({ apiId }) => ids.includes(apiId ?? ""));
+/** Whether `error` contains one of the named protocol errors. */
+export function hasProtocolError(error: unknown, names: readonly string[]): boolean {
+  return leaves(error).some(({ apiId }) => names.includes(apiId ?? ""));
 }
 
-function isFenced(error: unknown): boolean {
-  return saysAny(error, FENCED);
-}
-
-/** Whether some broker did not answer in time: nobody knows what has become of the request. */
+/** Whether a broker did not respond in time. The outcome of the request is then unknown. */
 export function isTimeout(error: unknown): boolean {
-  return leaves(error as ClientError).some((one) => one instanceof TimeoutError);
+  return leaves(error).some((leaf) => leaf instanceof TimeoutError);
 }
 
-/** Whether the same request may succeed later: nothing in it speaks against that. */
-export function isPassing(error: unknown): boolean {
-  const causes = leaves(error as ClientError);
-  return causes.every((one) => one.canRetry || isTimeout(one) || PASSING.test(one.message));
+/** Whether the same request may succeed later. */
+export function isRetriable(error: unknown): boolean {
+  return leaves(error).every(
+    (leaf) => leaf.canRetry || isTimeout(leaf) || UNKNOWN_TOPIC.test(leaf.message),
+  );
 }
 
-/** The error of a request, in the words of this package. */
-export function kafkaError(what: string, error: unknown): StreamError {
+/**
+ * Converts the error of a request to a `StreamError`.
+ *
+ * @param action Completes the sentence "cannot ...".
+ */
+export function kafkaError(action: string, error: unknown): StreamError {
   if (error instanceof StreamError) return error;
-  const reasons = new Set(leaves(error as ClientError).map(reasonFor));
-  const advice = ADVICE.find(([pattern]) => [...reasons].some((reason) => pattern.test(reason)));
-  const text = `${what}: ${[...reasons].join(", ")}${advice ? `. ${advice[1]}` : ""}`;
-  return new StreamError(isFenced(error) ? "fenced" : "unavailable", text, { cause: error });
+  const reasons = [...new Set(leaves(error).map(describeLeaf))];
+  const advice = ADVICE.find(([pattern]) => reasons.some((reason) => pattern.test(reason)));
+  const message = `cannot ${action}: ${reasons.join(", ")}${advice ? `. ${advice[1]}` : ""}`;
+  const code = hasProtocolError(error, FENCED) ? "fenced" : "unavailable";
+  return new StreamError(code, message, { cause: error });
 }
 
-function reasonFor({ apiId, message, cause }: ClientError): string {
+function describeLeaf({ apiId, message, cause }: ClientError): string {
   if (apiId !== undefined || cause === undefined) return apiId ?? reasonOf(message);
   const { code = "" } = Object(cause) as { readonly code?: string };
-  // The system's codes are known to people, the client's are not.
+  // Users know system codes such as ECONNREFUSED, but not the library's codes.
   return `${reasonOf(message)} (${/^E[A-Z]+$/.test(code) ? code : reasonOf(cause)})`;
 }
 
-function leaves(error: ClientError): readonly ClientError[] {
-  const { errors = [] } = error;
-  return errors.length === 0 ? [error] : errors.flatMap((one) => (one ? leaves(one) : []));
+/** Flattens nested aggregate errors. */
+function leaves(error: unknown): readonly ClientError[] {
+  const { errors = [] } = error as ClientError;
+  if (errors.length === 0) return [error as ClientError];
+  return errors.flatMap((inner) => (inner ? leaves(inner) : []));
 }

@@ -1,50 +1,88 @@
 import type { BaseOptions } from "@platformatic/kafka";
-import { StreamError } from "../../stream-error.ts";
-import { checkNumbers } from "../../check-numbers.ts";
+import type { Clock } from "@quorate/runtime";
+import {
+  critical,
+  is,
+  type OptionRules,
+  required,
+  type Rule,
+  secret,
+} from "@quorate/runtime/options";
+import { validate } from "../../stream-error.ts";
 
-/** How brokers are reached. */
+/** Connection options shared by `kafkaSource`, `kafkaSink` and `runOnKafka`. */
 export interface KafkaOptions {
-  /** `host:port` of some brokers; the others are found through them. */
+  /** Bootstrap brokers, as `host:port`. The other brokers are discovered through them. */
   readonly brokers: readonly string[];
-  /** Names this program in the brokers' logs and quotas. @default "quorate-stream" */
+  /** Identifies this program in the brokers' logs and quotas. @default "quorate-stream" */
   readonly clientId?: string;
-  /** As @platformatic/kafka takes it: options of `tls.connect`. */
+  /** Enables TLS. Takes the options of `tls.connect`. */
   readonly tls?: NonNullable<BaseOptions["tls"]>;
-  /** As @platformatic/kafka takes it: mechanism, username, password and so on. */
+  /** Enables SASL. Takes `mechanism`, and `username` and `password` or a `token`. */
   readonly sasl?: NonNullable<BaseOptions["sasl"]>;
-  /** Milliseconds that one request is waited for. @default 30000 */
+  /** Timeout for one request, in ms. @default 30000 */
   readonly requestTimeoutMs?: number;
   /**
-   * Milliseconds for which a request is tried again while brokers cannot be reached or change their
-   * leaders; then it fails with `unavailable`.
+   * How long a request is retried while brokers are unreachable or change leaders, in ms. The
+   * request then fails with `unavailable`.
    *
    * @default 60000
    */
   readonly retryForMs?: number;
 }
 
-export type ConnectionOptions = Required<Omit<KafkaOptions, "tls" | "sasl">> &
-  Pick<KafkaOptions, "tls" | "sasl">;
+const MAX_PORT = 65_535;
 
-/** Every default filled in, every field checked. */
-export function validatedConnection(options: KafkaOptions): ConnectionOptions {
-  const { clientId = "quorate-stream", requestTimeoutMs = 30_000, retryForMs = 60_000 } = options;
-  checkBrokers(options.brokers);
-  checkNumbers({ requestTimeoutMs, retryForMs }, { above: 0, isFinite: true });
-  return { ...options, clientId, requestTimeoutMs, retryForMs };
+const BROKER: Rule = {
+  expected: 'host:port without a scheme or credentials, such as "localhost:9092"',
+  accepts: (broker) => {
+    // The client library also takes `{ host, port }`.
+    if (typeof broker !== "string") return typeof Object(broker).host === "string";
+    const [, port = "9092"] = broker.split(":");
+    return broker !== "" && !broker.includes("@") && Number(port) >= 0 && Number(port) <= MAX_PORT;
+  },
+};
+
+const SASL: Rule = {
+  expected: 'an object such as { mechanism: "SCRAM-SHA-512", username, password }',
+  // `sasl: isProduction && { ... }` leaves SASL off.
+  accepts: (sasl) => sasl === false || sasl === null || typeof Object(sasl).mechanism === "string",
+};
+
+/** Rules for the connection options. A mistaken broker URL may contain a password. */
+export const CONNECTION_RULES: OptionRules<KafkaOptions> = {
+  brokers: required(secret(nonEmptyArrayOf(BROKER, '["localhost:9092"]'))),
+  clientId: is.string,
+  tls: critical(secret(is.either(is.object(), is.oneOf(true, false, null))), ["ssl"]),
+  sasl: critical(secret(SASL), ["auth", "username", "password"]),
+  requestTimeoutMs: is.positiveNumber,
+  retryForMs: is.positiveNumber,
+};
+
+export function nonEmptyArrayOf(items: Rule, example: string): Rule {
+  return {
+    expected: `a non-empty array such as ${example}`,
+    accepts: (value) => Array.isArray(value) && value.length > 0,
+    items,
+  };
 }
 
-function checkBrokers(brokers: unknown): void {
-  const example = 'as in ["localhost:9092"]';
-  if (!Array.isArray(brokers) || brokers.length === 0) {
-    throw new StreamError("invalid-option", `brokers must be a list with an address, ${example}`);
-  }
-  for (const broker of brokers as readonly unknown[]) {
-    const [, port = "9092"] = typeof broker === "string" ? broker.split(":") : [];
-    if (Number(port) >= 0 && Number(port) < 2 ** 16) continue;
-    throw new StreamError(
-      "invalid-option",
-      `brokers has ${String(broker)}, not host:port, ${example}`,
-    );
-  }
+/** Validates the `dependencies` argument of a public function, and returns its clock. */
+export function clockOf(
+  owner: string,
+  dependencies: { readonly clock?: Clock } | undefined,
+): Clock | undefined {
+  return validate.options(owner, dependencies, { clock: is.object("a Clock", ["now"]) }).clock;
+}
+
+/** Converts validated options to those of the client library. */
+export function clientOptions(options: KafkaOptions): BaseOptions {
+  const { brokers, clientId = "quorate-stream", requestTimeoutMs = 30_000, tls, sasl } = options;
+  return {
+    clientId,
+    bootstrapBrokers: [...brokers],
+    requestTimeout: requestTimeoutMs,
+    ...(tls && { tls }),
+    ...(sasl && { sasl }),
+  };
 }

@@ -1,6 +1,6 @@
 import { type Clock, pause, systemClock } from "@quorate/runtime";
 import type { Batch, SourceContext } from "../../connector.ts";
-import { decodeAll } from "../decoding.ts";
+import { decodeAll, InvalidRecords } from "../decoding.ts";
 import { KafkaClient } from "./kafka-client.ts";
 import { type KafkaRecord, recordsOf } from "./kafka-record.ts";
 import type { KafkaSourceOptions } from "./kafka-source.ts";
@@ -13,7 +13,7 @@ import {
   PartitionReader,
 } from "./partition-reader.ts";
 
-/** Reads the partitions of one subtask, and those that come to it while it does. */
+/** Reads the partitions of one subtask, including those that are added while it runs. */
 export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
   readonly #options: KafkaSourceOptions<T>;
   readonly #signal: AbortSignal;
@@ -22,8 +22,9 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
   readonly #partitions: OwnPartitions;
   #cursors: readonly PartitionCursor[];
   readonly #clock: Clock;
-  /** Not the one that waits for records. */
-  #committing: KafkaClient | undefined;
+  readonly #invalid: InvalidRecords<KafkaRecord>;
+  /** A second client, so that offset commits do not queue behind a long poll. */
+  #commitClient: KafkaClient | undefined;
 
   constructor(
     options: KafkaSourceOptions<T>,
@@ -40,9 +41,10 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
     this.#partitions = partitions;
     this.#cursors = cursors;
     this.#clock = clock;
+    this.#invalid = new InvalidRecords(options.onInvalid);
   }
 
-  /** An iterator that closes its client, also if nothing was asked of it. */
+  /** Unlike a generator's, this iterator's `return` cleans up even before the first `next`. */
   [Symbol.asyncIterator](): AsyncIterator<Batch<T>, void> {
     const batches = this.#batches();
     return {
@@ -57,18 +59,18 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
   async checkpointed(positions: ReadonlyMap<string, unknown>): Promise<void> {
     const { group } = this.#options;
     if (!group) return;
-    this.#committing ??= new KafkaClient(this.#options, this.#clock);
+    this.#commitClient ??= new KafkaClient(this.#options, this.#clock);
     const offsets = new Map<TopicPartition, number>();
     for (const cursor of this.#cursors) {
       const position = positions.get(splitName(cursor));
       if (position !== undefined) offsets.set(cursor, position as number);
     }
-    await commitOffsets(this.#committing, group, offsets);
+    await commitOffsets(this.#commitClient, group, offsets);
   }
 
   async *#batches(): AsyncGenerator<Batch<T>, void> {
     try {
-      yield* this.#counts();
+      yield* this.#partitionCounts();
       yield* announcements(this.#cursors);
       yield* this.#read();
     } catch (error) {
@@ -79,19 +81,20 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
   }
 
   /**
-   * A split a topic, whose position is how many partitions it had at first: in the checkpoint it tells
-   * which ones came later, for whoever begins at the latest.
+   * Yields one empty split per topic, whose position is the topic's initial number of partitions.
+   * After a restart, `from: "latest"` uses it to recognize added partitions. A subtask without
+   * partitions uses it to report that it is idle.
    */
-  *#counts(): Generator<Batch<T>> {
-    if (!this.#mayGrow) return;
+  *#partitionCounts(): Generator<Batch<T>> {
+    if (!this.#discoversPartitions) return;
     const isIdle = this.#cursors.length === 0;
     if (this.#options.from !== "latest" && !isIdle) return;
-    for (const [split, position] of this.#partitions.countsAtFirst) {
+    for (const [split, position] of this.#partitions.initialCounts) {
       yield { records: [], split, position, isLast: true, isIdle };
     }
   }
 
-  get #mayGrow(): boolean {
+  get #discoversPartitions(): boolean {
     const { until = "never", partitions, discoverEveryMs } = this.#options;
     return until === "never" && !partitions && discoverEveryMs !== Infinity;
   }
@@ -107,41 +110,57 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
     const isReadCommitted = isolation !== "uncommitted";
     const limits = { maxWaitMs, maxPartitionBytes, maxAnswerBytes, isReadCommitted, afterLoss };
     const reader = new PartitionReader(this.#client, this.#cursors, limits);
-    const lookAtMs = (): number => (this.#mayGrow ? this.#clock.now() + discoverEveryMs : Infinity);
-    let nextLookAtMs = lookAtMs();
+    const nextDiscoveryMs = (): number =>
+      this.#discoversPartitions ? this.#clock.now() + discoverEveryMs : Infinity;
+    let discoverAtMs = nextDiscoveryMs();
     while (!this.#client.isClosed) {
       const fetched = await reader.next();
       for (const one of fetched ?? []) yield this.#batch(one);
       if (!fetched) {
-        if (!this.#mayGrow) return;
-        await pause(this.#clock, nextLookAtMs - this.#clock.now(), [this.#signal]);
+        if (!this.#discoversPartitions) return;
+        await pause(this.#clock, discoverAtMs - this.#clock.now(), [this.#signal]);
       }
-      if (this.#clock.now() < nextLookAtMs || this.#signal.aborted) continue;
-      const found = await this.#partitions.find();
+      if (this.#clock.now() < discoverAtMs || this.#signal.aborted) continue;
+      const found = await this.#partitions.discover();
       this.#cursors = [...this.#cursors, ...found];
       yield* announcements(found);
       reader.add(found);
-      nextLookAtMs = lookAtMs();
+      discoverAtMs = nextDiscoveryMs();
     }
   }
 
   async #close(): Promise<void> {
     this.#signal.removeEventListener("abort", this.#onAbort);
     await this.#client.close();
-    await this.#committing?.close();
+    await this.#commitClient?.close();
   }
 
   #batch(fetched: Fetched): Batch<T> {
-    const { decode, onInvalid } = this.#options;
+    const { decode } = this.#options;
+    const invalid = this.#invalid;
     const { cursor } = fetched;
     const { endOffset = Infinity } = cursor;
     const position = Math.min(Number(fetched.nextOffset), endOffset);
-    const placeOf = (record: KafkaRecord): string => `${splitName(cursor)} at ${record.offset}`;
-    const records = decodeAll(recordsBefore(fetched, endOffset), decode, placeOf, onInvalid);
-    return { records, split: splitName(cursor), position, isLast: position >= endOffset };
+    const placeOf = (record: KafkaRecord): string =>
+      `${splitName(cursor)} at offset ${record.offset}`;
+    const records = decodeAll(
+      recordsBefore(fetched, endOffset),
+      decode,
+      placeOf,
+      invalid.onInvalid,
+    );
+    const dropped = fetched.dropped ?? invalid.take();
+    return {
+      records,
+      split: splitName(cursor),
+      position,
+      isLast: position >= endOffset,
+      ...(dropped && { dropped }),
+    };
   }
 }
 
+/** Yields an empty batch per partition, so that each counts for the watermark from the start. */
 function* announcements(cursors: readonly PartitionCursor[]): Generator<Batch<never>> {
   for (const cursor of cursors) {
     const position = Number(cursor.offset);

@@ -1,6 +1,6 @@
 import { compressionsAlgorithms, type RecordsBatch } from "@platformatic/kafka";
 
-/** A record as a partition has it. Its bytes are shared with others: copy what outlives the call. */
+/** A record read from Kafka. Its buffers are shared, so copy any that you keep after `decode`. */
 export interface KafkaRecord {
   readonly topic: string;
   readonly partition: number;
@@ -11,10 +11,10 @@ export interface KafkaRecord {
   readonly headers: readonly (readonly [Buffer | null, Buffer | null])[];
 }
 
-/** The broker's time instead of the producer's, one for all records of a batch. */
+/** Batch attribute: all records have the broker's append time instead of the producer's time. */
 const LOG_APPEND_TIME = 0b1000;
 
-/** The records of a batch from `fromOffset` on: brokers send whole batches. */
+/** Yields a batch's records from `fromOffset` on. Brokers always send whole batches. */
 export function* recordsOf(
   { topic, partition }: { readonly topic: string; readonly partition: number },
   { firstOffset, firstTimestamp, maxTimestamp, attributes, records }: RecordsBatch,
@@ -34,7 +34,7 @@ export function* recordsOf(
   }
 }
 
-/** What begins blocks of snappy: 8 bytes of magic, then two versions. */
+/** The header of snappy-java's framing is these 8 magic bytes, followed by two version numbers. */
 const XERIAL = Buffer.from("\x82SNAPPY\0", "latin1");
 const XERIAL_HEADER_BYTES = 16;
 
@@ -42,9 +42,8 @@ const { snappy } = compressionsAlgorithms;
 const uncompressBlock = snappy.decompressSync;
 
 /**
- * Java's producers, and brokers that compress themselves, write snappy as snappy-java does: blocks with
- * their lengths before them. The client knows a single bare block, and has no other place for codecs
- * than this table.
+ * Java producers and brokers write snappy as length-prefixed blocks. The client library reads only
+ * a single unframed block, and patching its codec table is the only way to extend it.
  */
 Object.assign(snappy, {
   decompressSync: (data: Parameters<typeof uncompressBlock>[0]): Buffer => {

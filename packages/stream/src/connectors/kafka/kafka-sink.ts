@@ -1,58 +1,74 @@
 import type { CompressionAlgorithmValue } from "@platformatic/kafka";
 import type { Clock } from "@quorate/runtime";
+import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Sink, SinkContext, SinkWriter } from "../../connector.ts";
-import { StreamError } from "../../stream-error.ts";
+import { StreamError, validate } from "../../stream-error.ts";
 import { KafkaClient } from "./kafka-client.ts";
-import type { KafkaOptions } from "./kafka-options.ts";
+import { clockOf, CONNECTION_RULES, type KafkaOptions } from "./kafka-options.ts";
 import { Outgoing, type KafkaMessage } from "./outgoing.ts";
 import { type PreparedTransaction, recoverTransactions } from "./recovery.ts";
 import { PlainWriter, TransactionalWriter } from "./writers.ts";
-import { checkNumbers } from "../../check-numbers.ts";
 
+/** Options for `kafkaSink`. */
 export interface KafkaSinkOptions<T> extends KafkaOptions {
-  /** Where messages go that name no other. It must be there. */
+  /** Topic for messages that do not name one. It must exist. */
   readonly topic: string;
-  /** What a value becomes: `{ key, value }`, of text or bytes. */
+  /** Converts a value to a message `{ key, value }` of strings or bytes. */
   readonly encode: (value: T) => KafkaMessage;
   /**
-   * - `exactly-once`: in transactions, visible to readers of committed records once the checkpoint is
-   *   kept. Needs `transactionalIdPrefix`.
-   * - `at-least-once`: visible at once; after a crash, what came after the last checkpoint is written
-   *   again.
+   * - `exactly-once`: Writes in transactions. Consumers with `read_committed` see the records once
+   *   their checkpoint is stored. Requires `transactionalIdPrefix`.
+   * - `at-least-once`: Records are visible immediately. After a crash, the records since the last
+   *   checkpoint are written again.
    *
-   * @default "exactly-once" with a transactionalIdPrefix, else "at-least-once"
+   * @default "exactly-once" with a transactionalIdPrefix, otherwise "at-least-once"
    */
   readonly guarantee?: "exactly-once" | "at-least-once";
   /**
-   * Begins the transactional ids: one for each sink of each program of the cluster, always the same.
-   * Two that run at once with one prefix fence each other.
+   * Prefix of the transactional IDs. It must be unique to this sink in the Kafka cluster, and the
+   * same after a restart. Two sinks that run with the same prefix fence each other.
    */
   readonly transactionalIdPrefix?: string;
   /**
-   * Milliseconds for which a transaction may be open: longer than the time between two checkpoints
-   * and the longest outage after which the program starts again. Beyond it the broker aborts, and the
-   * restart fails with `transaction-lost`. At most the broker's `transaction.max.timeout.ms`.
+   * Maximum duration of a transaction, in ms. It must exceed the checkpoint interval plus the
+   * longest downtime after a crash. The broker aborts an older transaction, and the restart then
+   * fails with `transaction-lost`. At most the broker's `transaction.max.timeout.ms`.
    *
-   * @default 900000, what brokers allow without being configured
+   * @default 900000, the brokers' default maximum
    */
   readonly transactionTimeoutMs?: number;
   /**
-   * What follows when nothing tells any more that a transaction of the checkpoint was committed:
-   * `fail` with `transaction-lost`, or `go-on` without its records if it was not; a warning of the
-   * process then names it.
+   * Behavior at a restart when the brokers cannot confirm that a transaction in the checkpoint was
+   * committed. `"fail"` fails with `transaction-lost`. `"go-on"` continues, possibly without the
+   * transaction's records, and emits a process warning that names it.
    *
    * @default "fail"
    */
   readonly afterLoss?: "fail" | "go-on";
-  /** @default "none" */
+  /** `"none"`, `"gzip"`, `"snappy"`, `"lz4"` or `"zstd"`. @default "none" */
   readonly compression?: CompressionAlgorithmValue;
   /**
-   * Bytes of records in one request; below the broker's `message.max.bytes`. A record that a topic
-   * does not take by itself fails with `unavailable`, which names it. @default 900000
+   * Maximum bytes of records in one request. Keep it below the broker's `message.max.bytes`. A
+   * single record that is too large for its topic fails with `unavailable`, which names its key.
+   *
+   * @default 900000
    */
   readonly maxRequestBytes?: number;
 }
 
+const RULES: OptionRules<KafkaSinkOptions<unknown>> = {
+  ...CONNECTION_RULES,
+  topic: required(is.nonEmptyString),
+  encode: required(is.function),
+  guarantee: critical(is.oneOf("exactly-once", "at-least-once"), ["deliveryGuarantee"]),
+  transactionalIdPrefix: critical(is.string, ["transactionalId", "transactionId"]),
+  transactionTimeoutMs: critical(is.positiveNumber),
+  afterLoss: is.oneOf("fail", "go-on"),
+  compression: is.oneOf("none", "gzip", "snappy", "lz4", "zstd"),
+  maxRequestBytes: is.positiveNumber,
+};
+
+/** A sink's options with defaults, and without the connection's credentials. */
 export type SinkOptions<T> = Required<
   Pick<
     KafkaSinkOptions<T>,
@@ -61,14 +77,17 @@ export type SinkOptions<T> = Required<
 > & { readonly transactionalIdPrefix: string | undefined };
 
 /**
- * A sink of topics. Exactly once: a transaction for each checkpoint, which a restart can still commit by
- * the name that is in the checkpoint, or tell that it is lost.
+ * Writes to Kafka topics. With exactly-once, each checkpoint has one transaction and stores its
+ * name. A restart commits that transaction, or reports that it was lost.
+ *
+ * @throws {StreamError} `invalid-option`
  */
 export function kafkaSink<T>(
   options: KafkaSinkOptions<T>,
-  { clock }: { readonly clock?: Clock } = {},
+  dependencies?: { readonly clock?: Clock },
 ): Sink<T> {
-  return new KafkaSink(options, clock);
+  const checked = validate.options("kafkaSink", options, RULES);
+  return new KafkaSink(checked, clockOf("kafkaSink", dependencies));
 }
 
 export class KafkaSink<T> implements Sink<T> {
@@ -77,7 +96,7 @@ export class KafkaSink<T> implements Sink<T> {
   readonly #clock: Clock | undefined;
 
   constructor(options: KafkaSinkOptions<T>, clock: Clock | undefined) {
-    this.options = validated(options);
+    this.options = withDefaults(options);
     this.#connection = options;
     this.#clock = clock;
   }
@@ -104,13 +123,15 @@ export class KafkaSink<T> implements Sink<T> {
   }
 }
 
-function validated<T>(options: KafkaSinkOptions<T>): SinkOptions<T> {
+function withDefaults<T>(options: KafkaSinkOptions<T>): SinkOptions<T> {
   const { transactionalIdPrefix: prefix, topic, encode, compression = "none" } = options;
   const { transactionTimeoutMs = 900_000, maxRequestBytes = 900_000, afterLoss = "fail" } = options;
   const { guarantee = prefix === undefined ? "at-least-once" : "exactly-once" } = options;
-  checkNumbers({ transactionTimeoutMs, maxRequestBytes }, { above: 0, isFinite: true });
   if (guarantee === "exactly-once" && !prefix) {
-    throw new StreamError("invalid-option", "exactly-once needs a transactionalIdPrefix");
+    throw new StreamError(
+      "invalid-option",
+      'guarantee: "exactly-once" requires transactionalIdPrefix',
+    );
   }
   const transactionalIdPrefix = guarantee === "exactly-once" ? prefix : undefined;
   const limits = { transactionTimeoutMs, afterLoss, maxRequestBytes, compression };

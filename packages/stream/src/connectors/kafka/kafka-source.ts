@@ -1,111 +1,142 @@
 import type { Clock } from "@quorate/runtime";
+import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Source, SourceContext, SourceReader } from "../../connector.ts";
-import { StreamError } from "../../stream-error.ts";
+import { StreamError, validate } from "../../stream-error.ts";
 import type { OnInvalid } from "../decoding.ts";
 import { KafkaClient } from "./kafka-client.ts";
-import type { KafkaOptions } from "./kafka-options.ts";
+import { clockOf, CONNECTION_RULES, type KafkaOptions, nonEmptyArrayOf } from "./kafka-options.ts";
 import { KafkaReader } from "./kafka-reader.ts";
 import type { KafkaRecord } from "./kafka-record.ts";
 import { OwnPartitions } from "./own-partitions.ts";
-import { checkNumbers } from "../../check-numbers.ts";
 
+/** Options for `kafkaSource`. */
 export interface KafkaSourceOptions<T> extends KafkaOptions {
-  /** Their names; each must be there. */
+  /** Names of the topics to read. Each must exist. */
   readonly topics: readonly string[];
-  /** Makes a value of a record, whose key and value are bytes. It may throw: see `onInvalid`. */
+  /** Converts a Kafka record to a value. If it throws, see `onInvalid`. */
   readonly decode: (record: KafkaRecord) => T;
-  /** @default the source fails with `invalid-record`, which says where */
+  /**
+   * Called for each record on which `decode` throws. The record is skipped and counted.
+   *
+   * @default the source fails with `invalid-record`, naming the partition and offset
+   */
   readonly onInvalid?: OnInvalid<KafkaRecord>;
   /**
-   * Where partitions begin that the checkpoint does not know. `committed`: where `group` is, or at the
-   * earliest; a time: at the first record that is not before it.
+   * Where to start a partition that is not in the checkpoint. `"committed"` starts at the offset of
+   * `group`, or at the earliest record if the group has none. `{ timeMs }` starts at the first
+   * record at or after that time.
    *
    * @default "earliest"
    */
   readonly from?: "earliest" | "latest" | "committed" | { readonly timeMs: number };
   /**
-   * Where a partition is read on that has nothing any more where the checkpoint or the group were, as
-   * `auto.offset.reset` says it: retention has deleted it, or the topic was made anew. A warning of the
-   * process names what is passed over. `fail`: with `position-lost`.
+   * Where to resume when the next offset no longer exists, because retention deleted it or the
+   * topic was recreated. Like Kafka's `auto.offset.reset`. `"fail"` fails with `position-lost`. The
+   * other values emit a process warning that names the skipped offsets.
    *
    * @default "fail"
    */
   readonly afterLoss?: "fail" | "earliest" | "latest";
-  /** `end`: the source ends where the partitions end when it is opened. @default "never" */
+  /** `"end"` stops at the end offsets as of the time the source is opened. @default "never" */
   readonly until?: "never" | "end";
   /**
-   * Offsets are committed to this group after each checkpoint, for tools that show its lag. What is
-   * read goes by the checkpoint, never by them.
+   * Consumer group to which offsets are committed after each checkpoint, for tools that monitor
+   * lag. A restart resumes from the checkpoint, not from these offsets.
    */
   readonly group?: string;
-  /** `uncommitted` also reads open and aborted transactions. @default "committed" */
+  /** `"uncommitted"` also reads open and aborted transactions. @default "committed" */
   readonly isolation?: "committed" | "uncommitted";
-  /** Which partitions, of each topic. @default all, also those that it gets later */
+  /** Partitions to read from each topic. @default all, including those added later */
   readonly partitions?: readonly number[];
   /**
-   * Milliseconds between two looks for partitions that topics have got since: these are read from their
-   * beginning, by whichever `from`, but for a time. Infinity: none are found before the next start.
+   * Interval between checks for added partitions, in ms. An added partition is read from its start,
+   * unless `from` is a time. With Infinity, added partitions are found only at the next start.
    *
    * @default 60000
    */
   readonly discoverEveryMs?: number;
-  /** Milliseconds that a broker holds a request that finds nothing. @default 500 */
+  /** How long a broker holds a fetch request while it has no records, in ms. @default 500 */
   readonly maxWaitMs?: number;
-  /** Bytes of one partition in one answer, from 1. @default 1 MiB */
+  /** Maximum bytes of one partition in a fetch response. @default 1 MiB */
   readonly maxPartitionBytes?: number;
-  /** Bytes of an answer; two a broker are held at most. @default 8 MiB */
+  /** Maximum bytes of a fetch response. At most two per broker are in memory. @default 8 MiB */
   readonly maxAnswerBytes?: number;
 }
 
+const RULES: OptionRules<KafkaSourceOptions<unknown>> = {
+  ...CONNECTION_RULES,
+  topics: required(nonEmptyArrayOf(is.nonEmptyString, '["orders"]')),
+  decode: required(is.function),
+  onInvalid: is.function,
+  from: critical(
+    is.either(is.oneOf("earliest", "latest", "committed"), {
+      expected: "{ timeMs } with an integer of at least 0",
+      accepts: (from) => is.integer({ min: 0 }).accepts(Object(from).timeMs),
+    }),
+  ),
+  afterLoss: is.oneOf("fail", "earliest", "latest"),
+  until: is.oneOf("never", "end"),
+  group: is.string,
+  isolation: is.oneOf("committed", "uncommitted"),
+  partitions: critical(is.arrayOf(is.integer({ min: 0 }))),
+  discoverEveryMs: is.either(is.positiveNumber, is.oneOf(Infinity)),
+  maxWaitMs: is.number({ min: 0 }),
+  maxPartitionBytes: is.positiveNumber,
+  maxAnswerBytes: is.positiveNumber,
+};
+
 /**
- * Topics, each partition a split (`orders/3`) with its offset as position and a watermark of its own.
- * Partitions are dealt out to the subtasks by their number. Those that a topic gets later are found
- * while it runs (`discoverEveryMs`). A partition without records holds the watermark back until it is
- * idle (`idleAfterMs` of the watermarks); a subtask without partitions does not.
+ * Reads Kafka topics. Each partition is a split (`orders/3`) with its own watermark, and its offset
+ * is its position. Partitions are assigned to subtasks by number, including those added while the
+ * source runs (see `discoverEveryMs`).
+ *
+ * A partition without records holds back the watermark until it becomes idle (see `idleAfterMs` of
+ * the watermark strategy). A subtask without partitions does not hold it back.
+ *
+ * @throws {StreamError} `invalid-option`
  */
 export function kafkaSource<T>(
   options: KafkaSourceOptions<T>,
-  { clock }: { readonly clock?: Clock } = {},
+  dependencies?: { readonly clock?: Clock },
 ): Source<T> {
-  return new KafkaSource(options, clock);
+  const checked = validate.options("kafkaSource", options, RULES);
+  const { from, group, topics } = checked;
+  if (from === "committed" && !group) {
+    throw new StreamError("invalid-option", 'from: "committed" requires the option group');
+  }
+  const repeated = topics.find((topic, index) => topics.indexOf(topic) !== index);
+  if (repeated !== undefined) {
+    throw new StreamError("invalid-option", `topics lists ${repeated} twice; list each topic once`);
+  }
+  return new KafkaSource(checked, clockOf("kafkaSource", dependencies));
 }
 
 export class KafkaSource<T> implements Source<T> {
   readonly topics: readonly string[];
+  /** Undefined if the source reads all partitions. */
+  readonly partitions: readonly number[] | undefined;
+  /** Private, so that inspecting a pipeline does not print credentials. */
   readonly #options: KafkaSourceOptions<T>;
   readonly #clock: Clock | undefined;
 
   constructor(options: KafkaSourceOptions<T>, clock: Clock | undefined) {
-    const { topics, from = "earliest", group, discoverEveryMs = Infinity } = options;
-    const { maxPartitionBytes = 1, maxAnswerBytes = 1 } = options;
-    if (!Array.isArray(topics) || topics.length === 0) {
-      throw new StreamError(
-        "invalid-option",
-        'topics must be a list with a name, as in ["orders"]',
-      );
-    }
-    if (from === "committed" && !group) {
-      throw new StreamError("invalid-option", 'from: "committed" needs a group');
-    }
-    checkNumbers({ maxPartitionBytes, maxAnswerBytes }, { above: 0, isFinite: true });
-    checkNumbers({ discoverEveryMs }, { above: 0 });
-    this.topics = topics;
+    this.topics = options.topics;
+    this.partitions = options.partitions;
     this.#options = options;
     this.#clock = clock;
   }
 
-  /** Of one partition alone, and of none that come later. */
-  ofPartition(partition: number): KafkaSource<T> {
-    const { partitions = [partition] } = this.#options;
-    const own = partitions.filter((one) => one === partition);
-    return new KafkaSource({ ...this.#options, partitions: own }, this.#clock);
+  /** Returns a copy that reads only this partition of each topic, and discovers no others. */
+  restrictedTo(partition: number): KafkaSource<T> {
+    const partitions = (this.partitions ?? [partition]).includes(partition) ? [partition] : [];
+    return new KafkaSource({ ...this.#options, partitions }, this.#clock);
   }
 
   async open(context: SourceContext): Promise<SourceReader<T>> {
     const client = new KafkaClient(this.#options, this.#clock);
     try {
       const partitions = new OwnPartitions(client, this.#options, context);
-      const cursors = await partitions.find();
+      const cursors = await partitions.discover();
       return new KafkaReader(this.#options, context, client, partitions, cursors, this.#clock);
     } catch (error) {
       await client.close();

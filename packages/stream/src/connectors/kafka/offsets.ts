@@ -13,13 +13,13 @@ export interface TopicPartition {
   readonly partition: number;
 }
 
-/** ListOffsets takes these for times. */
+/** Special timestamps of the ListOffsets request. */
 export const EARLIEST = -2;
 export const LATEST = -1;
 
 /**
- * The first offset at or after a time, or the end: for readers of committed records, that is where the
- * first open transaction begins.
+ * Returns the first offset at or after `timeMs`, or the end offset if there is none. With
+ * `isReadCommitted`, the end is the start of the first open transaction.
  */
 export async function offsetAt(
   client: KafkaClient,
@@ -27,15 +27,14 @@ export async function offsetAt(
   timeMs: number,
   isReadCommitted = true,
 ): Promise<number> {
-  const offset = await client.retrying(`offset of ${topic}/${partition}`, async () => {
+  const offset = await client.retrying(`list the offsets of ${topic}/${partition}`, async () => {
     const connection = await client.connectionTo(await client.leaderOf(topic, partition));
     const wanted = { partitionIndex: partition, currentLeaderEpoch: -1, timestamp: BigInt(timeMs) };
     const topics = [{ name: topic, partitions: [wanted] }];
     const isolation = isReadCommitted ? 1 : 0;
-    const answer = await listOffsetsV7.api.async(connection, -1, isolation, topics);
-    return Number(answer.topics[0]?.partitions[0]?.offset);
+    const response = await listOffsetsV7.api.async(connection, -1, isolation, topics);
+    return Number(response.topics[0]?.partitions[0]?.offset);
   });
-  // No record is as late as that.
   if (offset >= 0) return offset;
   return offsetAt(client, { topic, partition }, LATEST, isReadCommitted);
 }
@@ -45,24 +44,24 @@ export interface CommittedOffset {
   readonly metadata: string;
 }
 
-/** What a group has committed; undefined: nothing. Offsets of open transactions do not count. */
+/** Returns a group's committed offset, if any. Offsets in open transactions are ignored. */
 export async function committedOffset(
   client: KafkaClient,
   group: string,
   { topic, partition }: TopicPartition,
 ): Promise<CommittedOffset | undefined> {
-  return client.retrying(`committed offset of ${group}`, async () => {
+  return client.retrying(`fetch the offset of group ${group}`, async () => {
     const connection = await client.coordinatorOf("GROUP", group);
     const topics = [{ name: topic, partitionIndexes: [partition] }];
     const wanted = [{ groupId: group, memberId: null, memberEpoch: -1, topics }];
-    const answer = await offsetFetchV8.api.async(connection, wanted, false);
-    const found = answer.groups[0]?.topics[0]?.partitions[0];
+    const response = await offsetFetchV8.api.async(connection, wanted, false);
+    const found = response.groups[0]?.topics[0]?.partitions[0];
     if (!found || found.committedOffset < 0n) return undefined;
     return { offset: Number(found.committedOffset), metadata: found.metadata ?? "" };
   });
 }
 
-/** Offsets to read on at, by topic and partition, as the protocol wants them. */
+/** Groups offsets by topic, in the format of the commit requests. */
 export function offsetsByTopic(
   offsets: ReadonlyMap<TopicPartition, number>,
   metadata: string | null = null,
@@ -91,22 +90,22 @@ interface OffsetsOfTopic {
   }[];
 }
 
-/** Of a group without members: for its lag to be seen. */
+/** Commits offsets for a group that has no members, so that tools can show its lag. */
 export async function commitOffsets(
   client: KafkaClient,
   group: string,
   offsets: ReadonlyMap<TopicPartition, number>,
 ): Promise<void> {
-  await client.retrying(`committing offsets of ${group}`, async () => {
+  await client.retrying(`commit the offsets of group ${group}`, async () => {
     const connection = await client.coordinatorOf("GROUP", group);
     await offsetCommitV8.api.async(connection, group, -1, "", null, offsetsByTopic(offsets));
   });
 }
 
 /**
- * Commits an offset that stays for so long, whatever the brokers' `offsets.retention.minutes`: up to
- * version 4, the request says how long, and KIP-211 has left that as it was. No effect on brokers that
- * do not know the version any more.
+ * Commits an offset that is retained for `retentionMs`, regardless of the brokers'
+ * `offsets.retention.minutes`. OffsetCommit has a retention field up to version 4, which brokers
+ * still honor after KIP-211. Does nothing if the brokers no longer support that version.
  */
 export async function commitLastingOffset(
   client: KafkaClient,
@@ -115,16 +114,19 @@ export async function commitLastingOffset(
   offset: CommittedOffset,
   retentionMs: number,
 ): Promise<void> {
-  await client.retrying(`committing the offset of ${group}`, async () => {
-    if (!(await client.knows(lastingCommit.key, lastingCommit.version))) return;
+  await client.retrying(`commit the offset of group ${group}`, async () => {
+    if (!(await client.supports(lastingCommit.key, lastingCommit.version))) return;
     const connection = await client.coordinatorOf("GROUP", group);
     await lastingCommit.async(connection, group, place, offset, retentionMs);
   });
 }
 
-/** OffsetCommit of one partition; the client has it from version 8 on. */
+const OFFSET_COMMIT_API_KEY = 8;
+
+/** OffsetCommit version 4 for one partition. The client library starts at version 8. */
 const lastingCommit = createAPI<[string, TopicPartition, CommittedOffset, number], void>(
-  ...([8, 4] as const),
+  OFFSET_COMMIT_API_KEY,
+  4,
   (
     group: string,
     { topic, partition }: TopicPartition,
@@ -138,7 +140,7 @@ const lastingCommit = createAPI<[string, TopicPartition, CommittedOffset, number
     return writer.appendString(metadata, false);
   },
   (_, apiKey, apiVersion, reader) => {
-    // How long it was throttled, the topic and the partition.
+    // Skip the throttle time, the topic and the partition.
     reader.readInt32();
     reader.readInt32();
     reader.readString(false);

@@ -1,29 +1,34 @@
 import { compatibilityPartitioner } from "@platformatic/kafka";
+import { describeValue } from "@quorate/runtime/options";
 import { encodeRecord } from "../failures.ts";
 import type { KafkaClient } from "./kafka-client.ts";
 import type { OutgoingRecord } from "./producer.ts";
 
-/** What a record becomes in a topic. Text is written as UTF-8. */
+/** A message to write to Kafka. Strings are encoded as UTF-8. */
 export interface KafkaMessage {
-  /** Records of one key come into one partition, as Java's producers put them. @default none */
+  /** Determines the partition, by the same hash as in Java producers. @default none */
   readonly key?: string | Uint8Array | null;
-  /** `null`: a tombstone, by which compaction forgets the key. */
+  /** `null` writes a tombstone, which deletes the key from a compacted topic. */
   readonly value: string | Uint8Array | null;
   /** @default the sink's topic */
   readonly topic?: string;
-  /** @default by the key; without a key, the partitions in turn */
+  /**
+   * The partition, modulo the topic's number of partitions.
+   *
+   * @default chosen by the key, or round-robin without a key
+   */
   readonly partition?: number;
   /** @default the time of the write */
   readonly timestampMs?: number;
   readonly headers?: Readonly<Record<string, string | Uint8Array>>;
 }
 
-/** Makes messages of records, with their bytes and partitions. */
+/** Encodes a sink's values as Kafka records, and assigns their partitions. */
 export class Outgoing<T> {
   readonly #client: KafkaClient;
   readonly #topic: string;
   readonly #encode: (record: T) => KafkaMessage;
-  #turn = 0;
+  #roundRobin = 0;
 
   constructor(client: KafkaClient, topic: string, encode: (record: T) => KafkaMessage) {
     this.#client = client;
@@ -31,17 +36,13 @@ export class Outgoing<T> {
     this.#encode = encode;
   }
 
-  /** @throws {StreamError} `invalid-record`: one cannot be encoded; `unavailable` */
+  /** @throws {StreamError} `invalid-record` if a value cannot be encoded; `unavailable` */
   async records(records: readonly T[]): Promise<readonly OutgoingRecord[]> {
     const messages = records.map((record) => encodeRecord(record, this.#encode, problemOf));
-    // Asked anew each time: the client knows, and looks each 5 s whether a topic has got more.
+    // Topics can grow, so query the client's metadata cache for each batch.
     const counts = new Map<string, number>();
     for (const { topic = this.#topic } of messages) {
-      if (counts.has(topic)) continue;
-      const { partitionsCount } = await this.#client.retrying(`partitions of ${topic}`, () =>
-        this.#client.topic(topic),
-      );
-      counts.set(topic, partitionsCount);
+      if (!counts.has(topic)) counts.set(topic, await this.#client.partitionCount(topic));
     }
     return messages.map((message) => {
       return this.#record(message, counts.get(message.topic ?? this.#topic) as number);
@@ -55,8 +56,8 @@ export class Outgoing<T> {
     const key = message.key === undefined || message.key === null ? null : bytesOf(message.key);
     const record = {
       topic,
-      partition: (message.partition ?? this.#spread(topic, key)) % partitions,
-      // The type knows no tombstone; the wire format does.
+      partition: (message.partition ?? this.#choosePartition(topic, key)) % partitions,
+      // The wire format allows a null value, although the library's type does not.
       value: (message.value === null ? null : bytesOf(message.value)) as Buffer,
       ...(key && { key }),
       ...(message.timestampMs !== undefined && { timestamp: BigInt(message.timestampMs) }),
@@ -69,33 +70,36 @@ export class Outgoing<T> {
     };
   }
 
-  #spread(topic: string, key: Buffer | null): number {
-    if (!key) return this.#turn++;
+  #choosePartition(topic: string, key: Buffer | null): number {
+    if (!key) return this.#roundRobin++;
     return compatibilityPartitioner({ topic, value: key }, key);
   }
 }
 
-/** What types do not let pass, and JavaScript does. */
+/** Describes what is wrong with a message from untyped code. Returns undefined if it is valid. */
 function problemOf(message: KafkaMessage): string | undefined {
   if (typeof message !== "object" || message === null) {
-    return `it must return { key, value }, not ${typeof message}`;
+    return `the result must be { key, value }, not ${describeValue(message)}`;
   }
-  const { key, value, headers, partition, timestampMs } = message;
+  const { key, value, topic, headers, partition, timestampMs } = message;
+  if (topic !== undefined && typeof topic !== "string") {
+    return `topic must be a string, not ${describeValue(topic)}`;
+  }
   if (key !== undefined && key !== null && !isContent(key)) return wrongContent("key", key);
   if (value !== null && !isContent(value)) return wrongContent("value", value);
   for (const name in headers) {
     if (!isContent(headers[name])) return wrongContent(`header ${name}`, headers[name]);
   }
-  if (timestampMs !== undefined && !isWhole(timestampMs)) {
-    return `timestampMs must be a whole number, not ${timestampMs}`;
+  if (timestampMs !== undefined && !convertsToBigInt(timestampMs)) {
+    return `timestampMs must be an integer, not ${describeValue(timestampMs)}`;
   }
-  // JavaScript may give a number as text.
+  // A string of digits is accepted too.
   if (partition === undefined || /^\d+$/.test(String(partition ?? 0))) return undefined;
-  return `partition must be a whole number from 0, not ${partition}`;
+  return `partition must be an integer of at least 0, not ${describeValue(partition)}`;
 }
 
-/** Whether the client can write it: dates, too. */
-function isWhole(value: number): boolean {
+/** True for integers, and also for dates. */
+function convertsToBigInt(value: number): boolean {
   try {
     return typeof BigInt(value) === "bigint";
   } catch {
@@ -108,7 +112,7 @@ function isContent(content: unknown): boolean {
 }
 
 function wrongContent(name: string, content: unknown): string {
-  return `${name} must be text or bytes, not ${content === null ? "null" : typeof content}`;
+  return `${name} must be a string or bytes, not ${describeValue(content)}`;
 }
 
 function bytesOf(content: string | Uint8Array): Buffer {

@@ -10,16 +10,16 @@ type Options = Pick<
 >;
 
 /**
- * The partitions that one subtask reads: found at the start, and again for those that topics get later.
- * Whose one is depends on its number and its topic alone, so subtasks that look at different times agree.
+ * Discovers the partitions that one subtask reads. The assignment depends only on the topic and the
+ * partition number, so subtasks that check at different times agree.
  */
 export class OwnPartitions {
   readonly #client: KafkaClient;
   readonly #options: Options;
   readonly #context: Pick<SourceContext, "positions" | "subtask" | "subtasks">;
   readonly #found = new Set<string>();
-  /** How many a topic had when the run first began. */
-  readonly #atFirst = new Map<string, number>();
+  /** Each topic's number of partitions when the pipeline first started. */
+  readonly #initialCounts = new Map<string, number>();
 
   constructor(
     client: KafkaClient,
@@ -31,13 +31,13 @@ export class OwnPartitions {
     this.#context = context;
   }
 
-  /** Topics' counts of partitions, to be kept in the checkpoint: what tells new ones from others. */
-  get countsAtFirst(): ReadonlyMap<string, number> {
-    return this.#atFirst;
+  /** Stored in the checkpoint, to distinguish added partitions from the original ones. */
+  get initialCounts(): ReadonlyMap<string, number> {
+    return this.#initialCounts;
   }
 
-  /** Those that were not found before, where the checkpoint or `from` say. */
-  async find(): Promise<readonly PartitionCursor[]> {
+  /** Returns a cursor for each partition not returned before, at its checkpoint or at `from`. */
+  async discover(): Promise<readonly PartitionCursor[]> {
     const own: TopicPartition[] = [];
     for (const [at, topic] of this.#options.topics.entries()) {
       for (const [number, partition] of (await this.#partitionsOf(topic)).entries()) {
@@ -53,14 +53,12 @@ export class OwnPartitions {
 
   async #partitionsOf(topic: string): Promise<readonly number[]> {
     const { partitions } = this.#options;
-    const found = await this.#client.retrying(`partitions of ${topic}`, () =>
-      this.#client.freshTopic(topic),
-    );
-    if (!this.#atFirst.has(topic)) {
-      const kept = this.#context.positions.get(topic) as number | undefined;
-      this.#atFirst.set(topic, kept ?? found.partitionsCount);
+    const count = await this.#client.partitionCount(topic, "fresh");
+    if (!this.#initialCounts.has(topic)) {
+      const stored = this.#context.positions.get(topic) as number | undefined;
+      this.#initialCounts.set(topic, stored ?? count);
     }
-    return partitions ?? [...found.partitions.keys()];
+    return partitions ?? Array.from({ length: count }, (_, partition) => partition);
   }
 
   async #cursor(split: TopicPartition): Promise<PartitionCursor> {
@@ -78,11 +76,11 @@ export class OwnPartitions {
         ? await committedOffset(this.#client, group as string, split)
         : undefined;
     if (committed) return committed.offset;
-    const isNew = split.partition >= (this.#atFirst.get(split.topic) ?? 0);
+    const isNew = split.partition >= (this.#initialCounts.get(split.topic) ?? 0);
     return this.#offsetAt(split, from === "latest" && !isNew ? LATEST : EARLIEST);
   }
 
-  /** As those see the partition who read what this source reads. */
+  /** Looks up an offset at this source's isolation level. */
   #offsetAt(split: TopicPartition, timeMs: number): Promise<number> {
     return offsetAt(this.#client, split, timeMs, this.#options.isolation !== "uncommitted");
   }

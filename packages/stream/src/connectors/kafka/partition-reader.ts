@@ -1,22 +1,24 @@
 import { fetchV13, type RecordsBatch, ResponseError } from "@platformatic/kafka";
+import { emitWarning } from "@quorate/runtime";
+import type { DroppedInput } from "../../connector.ts";
 import { StreamError } from "../../stream-error.ts";
 import type { KafkaClient } from "./kafka-client.ts";
 import { EARLIEST, LATEST, offsetAt, type TopicPartition } from "./offsets.ts";
 import { committedBatches } from "./read-committed.ts";
 
 export interface ReadOptions {
-  /** Milliseconds that a broker holds a request that finds nothing. */
+  /** How long a broker holds a fetch request while it has no records, in ms. */
   readonly maxWaitMs: number;
-  /** Bytes of one partition in one answer; a larger batch of records comes alone. */
+  /** Maximum bytes of one partition in a response. A larger batch is returned alone. */
   readonly maxPartitionBytes: number;
   readonly maxAnswerBytes: number;
-  /** Whether records of open and aborted transactions are left out. */
+  /** Whether to skip the records of open and aborted transactions. */
   readonly isReadCommitted: boolean;
-  /** Where a partition is read on that has nothing any more at its offset. @default "fail" */
+  /** Where to resume when a cursor's offset no longer exists. @default "fail" */
   readonly afterLoss?: "fail" | "earliest" | "latest";
 }
 
-/** Where a partition is read; the reader moves it on, up to its end. */
+/** The next offset to read in a partition. The reader advances it up to `endOffset`. */
 export interface PartitionCursor extends TopicPartition {
   offset: bigint;
   /** @default Infinity */
@@ -26,33 +28,38 @@ export interface PartitionCursor extends TopicPartition {
 type FetchResponse = Awaited<ReturnType<typeof fetchV13.api.async>>;
 
 const OFFSET_OUT_OF_RANGE = 1;
+const MIN_BYTES = 1;
+const NO_SESSION_ID = 0;
+const NO_SESSION_EPOCH = -1;
 
 export interface Fetched {
   readonly cursor: PartitionCursor;
-  /** Where these begin: the first batch may hold records before it. */
+  /** The requested offset. The first batch may contain earlier records. */
   readonly fromOffset: bigint;
-  /** Where to read on: also after those that were left out. */
+  /** The next offset to read, past any skipped batches. */
   readonly nextOffset: bigint;
   readonly batches: readonly RecordsBatch[];
+  /** Set if `afterLoss` moved the cursor. Each skipped offset counts as one record. */
+  readonly dropped?: DroppedInput;
 }
 
-interface Answer {
+interface BrokerResult {
   readonly node: number;
   readonly cursors: readonly PartitionCursor[];
   readonly fetched: readonly Fetched[];
 }
 
 /**
- * Reads partitions on: a request to each leader, and the next one under way while an answer is
- * worked on, so at most two answers a broker are held.
+ * Fetches partitions from their leaders. The next request is in flight while the caller processes a
+ * response, so at most two responses per broker are in memory.
  */
 export class PartitionReader {
   readonly #client: KafkaClient;
   readonly #options: ReadOptions;
-  /** Those that nobody waits for. */
+  /** Cursors that are not part of a request in flight. */
   readonly #free: Set<PartitionCursor>;
-  /** By broker: another request would be answered only after the one that waits for records. */
-  readonly #underWay = new Map<number, Promise<Answer>>();
+  /** One request per broker, because a second one would queue behind the long poll. */
+  readonly #inFlight = new Map<number, Promise<BrokerResult>>();
 
   constructor(client: KafkaClient, cursors: readonly PartitionCursor[], options: ReadOptions) {
     this.#client = client;
@@ -60,25 +67,25 @@ export class PartitionReader {
     this.#options = options;
   }
 
-  /** From the next call of `next` on. */
+  /** Adds partitions, which the next call of `next` starts to fetch. */
   add(cursors: readonly PartitionCursor[]): void {
     for (const cursor of cursors) this.#free.add(cursor);
   }
 
-  /** What one broker had: nothing, if it had nothing in time; undefined: all are at their ends. */
+  /** Returns one broker's response, which may be empty, or undefined once all cursors end. */
   async next(): Promise<readonly Fetched[] | undefined> {
-    await this.#ask();
-    if (this.#underWay.size === 0) return undefined;
-    const { node, cursors, fetched } = await Promise.race(this.#underWay.values());
-    this.#underWay.delete(node);
+    await this.#sendRequests();
+    if (this.#inFlight.size === 0) return undefined;
+    const { node, cursors, fetched } = await Promise.race(this.#inFlight.values());
+    this.#inFlight.delete(node);
     for (const { cursor, nextOffset } of fetched) cursor.offset = nextOffset;
     for (const cursor of cursors) this.#free.add(cursor);
-    await this.#ask();
+    await this.#sendRequests();
     return fetched;
   }
 
-  /** A request to each leader of partitions that are free, if none is under way. */
-  async #ask(): Promise<void> {
+  /** Sends a request to each leader that has free cursors and no request in flight. */
+  async #sendRequests(): Promise<void> {
     const byLeader = new Map<number, PartitionCursor[]>();
     for (const cursor of this.#free) {
       const { topic, partition } = cursor;
@@ -86,7 +93,7 @@ export class PartitionReader {
         this.#free.delete(cursor);
         continue;
       }
-      const leader = await this.#client.retrying(`leader of ${topic}/${partition}`, () =>
+      const leader = await this.#client.retrying(`find the leader of ${topic}/${partition}`, () =>
         this.#client.leaderOf(topic, partition),
       );
       const cursors = byLeader.get(leader);
@@ -94,22 +101,22 @@ export class PartitionReader {
       else byLeader.set(leader, [cursor]);
     }
     for (const [node, cursors] of byLeader) {
-      if (this.#underWay.has(node)) continue;
+      if (this.#inFlight.has(node)) continue;
       for (const cursor of cursors) this.#free.delete(cursor);
-      const answer = this.#fetch(node, cursors);
-      answer.catch(() => {}); // It is thrown where it is waited for, if it still is.
-      this.#underWay.set(node, answer);
+      const result = this.#fetch(node, cursors);
+      result.catch(() => {}); // `next` rethrows the error, unless the reader was abandoned.
+      this.#inFlight.set(node, result);
     }
   }
 
-  async #fetch(node: number, cursors: readonly PartitionCursor[]): Promise<Answer> {
+  async #fetch(node: number, cursors: readonly PartitionCursor[]): Promise<BrokerResult> {
     const { maxWaitMs, maxPartitionBytes, maxAnswerBytes, isReadCommitted } = this.#options;
-    return this.#client.retrying(`reading ${places(cursors)}`, async () => {
+    return this.#client.retrying(`read ${describeCursors(cursors)}`, async () => {
       const byTopic = await this.#ledBy(node, cursors);
       if (byTopic.size === 0) return { node, cursors, fetched: [] };
-      const wanted = [...byTopic].map(([topicId, of]) => ({
+      const wanted = [...byTopic].map(([topicId, topicCursors]) => ({
         topicId,
-        partitions: of.map(({ partition, offset }) => ({
+        partitions: topicCursors.map(({ partition, offset }) => ({
           partition,
           currentLeaderEpoch: -1,
           fetchOffset: offset,
@@ -121,14 +128,20 @@ export class PartitionReader {
       const isolation = isReadCommitted ? 1 : 0;
       try {
         const response = await fetchV13.api.async(
-          ...([connection, maxWaitMs, 1, maxAnswerBytes, isolation, 0, -1] as const),
+          connection,
+          maxWaitMs,
+          MIN_BYTES,
+          maxAnswerBytes,
+          isolation,
+          NO_SESSION_ID,
+          NO_SESSION_EPOCH,
           wanted,
           [],
           "",
         );
         return { node, cursors, fetched: this.#fetched(byTopic, response) };
       } catch (error) {
-        const lost = lostOf(byTopic, error);
+        const lost = outOfRange(byTopic, error);
         if (lost.length === 0) throw error;
         const fetched = await Promise.all(lost.map((cursor) => this.#afterLoss(cursor, error)));
         return { node, cursors, fetched };
@@ -137,30 +150,32 @@ export class PartitionReader {
   }
 
   /**
-   * Where to read on, without records: retention has deleted what was next, or the topic is another one.
+   * Applies `afterLoss` to a cursor whose offset was deleted, or whose topic was recreated.
    *
    * @throws {StreamError} `position-lost`
    */
   async #afterLoss(cursor: PartitionCursor, cause: unknown): Promise<Fetched> {
     const { afterLoss = "fail", isReadCommitted } = this.#options;
+    const place = describeCursors([cursor]);
     const first = await offsetAt(this.#client, cursor, EARLIEST);
     const end = await offsetAt(this.#client, cursor, LATEST, false);
     if (cursor.offset >= first && cursor.offset <= end) {
-      // A new leader learns late how far the partition goes.
-      throw Object.assign(new Error(`${places([cursor])} is not there yet`), { canRetry: true });
+      // A new leader learns the partition's high watermark with a delay.
+      throw Object.assign(new Error(`${place} is not available yet`), { canRetry: true });
     }
-    const text = `${places([cursor])} is not there (any more), the partition has ${first} to ${end}`;
+    const problem = `${place} does not exist; the partition has the offsets ${first} to ${end}`;
     if (afterLoss === "fail") {
-      const remedy = 'afterLoss: "earliest" or "latest" reads on there';
-      throw new StreamError("position-lost", `${text}; ${remedy}`, { cause });
+      const remedy = 'To resume at either end, set afterLoss: "earliest" or "latest"';
+      throw new StreamError("position-lost", `${problem}. ${remedy}`, { cause });
     }
     const isLatest = afterLoss === "latest";
     const next = isLatest ? await offsetAt(this.#client, cursor, LATEST, isReadCommitted) : first;
-    process.emitWarning(`${text}; it is read on at ${next}`, "StreamWarning");
-    return { cursor, fromOffset: BigInt(next), nextOffset: BigInt(next), batches: [] };
+    emitWarning("QUORATE_KAFKA_LOSS", `${problem}. Resuming at offset ${next}`);
+    const dropped = { skipped: Math.max(0, next - Number(cursor.offset)), reason: problem };
+    return { cursor, fromOffset: BigInt(next), nextOffset: BigInt(next), batches: [], dropped };
   }
 
-  /** By topic id, those that this broker leads still: others are asked for anew. */
+  /** Groups the cursors that `node` still leads by topic ID. The others are requested later. */
   async #ledBy(
     node: number,
     cursors: readonly PartitionCursor[],
@@ -169,8 +184,8 @@ export class PartitionReader {
     for (const cursor of cursors) {
       if ((await this.#client.leaderOf(cursor.topic, cursor.partition)) !== node) continue;
       const { id } = await this.#client.topic(cursor.topic);
-      const of = byTopic.get(id);
-      if (of) of.push(cursor);
+      const topicCursors = byTopic.get(id);
+      if (topicCursors) topicCursors.push(cursor);
       else byTopic.set(id, [cursor]);
     }
     return byTopic;
@@ -194,8 +209,8 @@ export class PartitionReader {
   }
 }
 
-/** Those whose offset is out of the range of their partition. */
-function lostOf(
+/** Returns the cursors for which the broker reported OFFSET_OUT_OF_RANGE. */
+function outOfRange(
   byTopic: ReadonlyMap<string, readonly PartitionCursor[]>,
   error: unknown,
 ): readonly PartitionCursor[] {
@@ -208,9 +223,9 @@ function lostOf(
   });
 }
 
-function places(cursors: readonly PartitionCursor[]): string {
+function describeCursors(cursors: readonly PartitionCursor[]): string {
   return cursors
-    .map(({ topic, partition, offset }) => `${topic}/${partition} at ${offset}`)
+    .map(({ topic, partition, offset }) => `${topic}/${partition} at offset ${offset}`)
     .join(", ");
 }
 

@@ -14,26 +14,19 @@ import { offsetsByTopic, type TopicPartition } from "./offsets.ts";
 import { endTransaction, startProducer, type TransactionName } from "./transactions.ts";
 
 export interface ProducerOptions {
-  /** Without one, records are visible at once. */
+  /** Without a transactional ID, records are visible immediately. */
   readonly transactionalId?: string;
-  /** Milliseconds after which a broker aborts a transaction that is open still. */
+  /** Time after which the broker aborts an open transaction, in ms. */
   readonly transactionTimeoutMs: number;
   readonly compression: CompressionAlgorithmValue;
-  /** Bytes of records in one request. */
+  /** Maximum bytes of records in one request. */
   readonly maxRequestBytes: number;
 }
 
 /** A record with its partition. */
 export type OutgoingRecord = MessageRecord & { readonly partition: number };
 
-export interface GroupMember {
-  readonly group: string;
-  /** Empty and -1: of a group without members. */
-  readonly memberId: string;
-  readonly generation: number;
-}
-
-/** What goes to one partition in one request. */
+/** The records for one partition in one request. */
 interface PartitionBatch {
   readonly topic: string;
   readonly partition: number;
@@ -42,26 +35,29 @@ interface PartitionBatch {
 
 type ProduceResponse = Exclude<Awaited<ReturnType<typeof produceV9.api.async>>, boolean>;
 
-/** Sequence numbers are 31 bits and begin again at 0. */
+/** Sequence numbers have 31 bits and wrap around to 0. */
 const SEQUENCE_MASK = 0x7fff_ffff;
 const ALL_REPLICAS = -1;
-const NONE = 0;
+const NO_ERROR = 0;
+/** Offsets are committed without group membership. The transactional ID does the fencing. */
+const NO_GENERATION = -1;
+const NO_MEMBER_ID = "";
 /** MESSAGE_TOO_LARGE and RECORD_LIST_TOO_LARGE. */
 const TOO_LARGE: readonly unknown[] = [10, 18];
-/** Bytes of a record and of a header besides their contents, at most. */
+/** Upper bounds for the framing of a record and of a header. */
 const RECORD_OVERHEAD_BYTES = 32;
 const HEADER_OVERHEAD_BYTES = 10;
 const MAX_SHOWN_KEY = 100;
 
 /**
- * Writes records to all replicas, each once however often a request is repeated (KIP-98): one request
- * a broker at a time, numbered by partition.
+ * An idempotent and optionally transactional producer (KIP-98). Sequence numbers per partition let
+ * brokers discard retried records. Calls must not overlap: one request per broker is in flight.
  */
 export class Producer {
   readonly #client: KafkaClient;
   readonly #options: ProducerOptions;
   readonly #sequences = new NumericMap();
-  /** In the open transaction. */
+  /** Partitions that were added to the open transaction. */
   readonly #partitions = new Set<string>();
   #id: Omit<TransactionName, "transactionalId"> | undefined;
   #isOpen = false;
@@ -71,24 +67,24 @@ export class Producer {
     this.#options = options;
   }
 
-  /** Whether something was sent in a transaction that has not ended. */
+  /** Whether a transaction is open. */
   get isOpen(): boolean {
     return this.#isOpen;
   }
 
-  /** Of the open transaction. */
+  /** The name of the open transaction. */
   get name(): TransactionName {
     const { transactionalId = "" } = this.#options;
     return { transactionalId, ...this.#started };
   }
 
-  /** Must be called once, first: fences whoever has the transactional id. */
+  /** Fences the previous owner of the transactional ID. Call it once, before any other method. */
   async start(): Promise<void> {
     const { transactionalId = null, transactionTimeoutMs } = this.#options;
     this.#id = await startProducer(this.#client, transactionalId, transactionTimeoutMs);
   }
 
-  /** When it resolves, all of them are with all replicas. */
+  /** Resolves when all in-sync replicas have the records. */
   async send(records: readonly OutgoingRecord[]): Promise<void> {
     for (const chunk of chunks(records, this.#options.maxRequestBytes)) {
       const batches = byPartition(chunk);
@@ -97,23 +93,33 @@ export class Producer {
     }
   }
 
-  /** In the transaction: these offsets become the group's when it is committed. */
+  /** Adds offsets to the transaction. They become the group's offsets when it commits. */
   async sendOffsets(
-    { group, memberId, generation }: GroupMember,
+    group: string,
     offsets: ReadonlyMap<TopicPartition, number>,
     metadata: string | null = null,
   ): Promise<void> {
     const { transactionalId, producerId, epoch } = this.name;
     const id = BigInt(producerId);
     this.#isOpen = true;
-    await this.#client.retrying(`adding ${group} to ${transactionalId}`, async () => {
-      const connection = await this.#client.coordinatorOf("TRANSACTION", transactionalId);
-      await addOffsetsToTxnV3.api.async(connection, transactionalId, id, epoch, group);
-    });
-    await this.#client.retrying(`offsets of ${group} in ${transactionalId}`, async () => {
+    await this.#client.retrying(
+      `add group ${group} to transaction ${transactionalId}`,
+      async () => {
+        const connection = await this.#client.coordinatorOf("TRANSACTION", transactionalId);
+        await addOffsetsToTxnV3.api.async(connection, transactionalId, id, epoch, group);
+      },
+    );
+    await this.#client.retrying(`send the offsets of group ${group}`, async () => {
       const connection = await this.#client.coordinatorOf("GROUP", group);
       await txnOffsetCommitV3.api.async(
-        ...([connection, transactionalId, group, id, epoch, generation, memberId, null] as const),
+        connection,
+        transactionalId,
+        group,
+        id,
+        epoch,
+        NO_GENERATION,
+        NO_MEMBER_ID,
+        null,
         offsetsByTopic(offsets, metadata),
       );
     });
@@ -121,11 +127,6 @@ export class Producer {
 
   async end(how: "commit" | "abort"): Promise<void> {
     await endTransaction(this.#client, this.name, how);
-    this.ended();
-  }
-
-  /** The transaction was ended by its name. */
-  ended(): void {
     this.#partitions.clear();
     this.#isOpen = false;
   }
@@ -141,7 +142,7 @@ export class Producer {
     const { transactionalId, producerId, epoch } = this.name;
     const id = { transactionalId, producerId: BigInt(producerId), producerEpoch: epoch };
     this.#isOpen = true;
-    await this.#client.retrying(`adding partitions to ${transactionalId}`, async () => {
+    await this.#client.retrying(`add partitions to transaction ${transactionalId}`, async () => {
       const connection = await this.#client.coordinatorOf("TRANSACTION", transactionalId);
       const transactions = [{ ...id, topics, verifyOnly: false }];
       await addPartitionsToTxnV3.api.async(connection, transactions);
@@ -150,33 +151,33 @@ export class Producer {
   }
 
   /**
-   * A request to each leader of what is left, until nothing is. What a broker finds too large goes
-   * in halves: the bound of a topic may be below that of requests.
+   * Sends the batches to their leaders, and retries those that failed. A batch that is rejected as
+   * too large is sent in halves, because a topic's limit may be below `maxRequestBytes`.
    *
-   * @throws {StreamError} `unavailable`, also for a record that is too large by itself
+   * @throws {StreamError} `unavailable`, also if a single record is too large
    */
   async #produce(batches: readonly PartitionBatch[]): Promise<void> {
-    const left = new Set(batches);
+    const unsent = new Set(batches);
     const tooLarge: PartitionBatch[] = [];
     const topics = new Set(batches.map(({ topic }) => topic));
-    await this.#client.retrying(`producing to ${[...topics].join(", ")}`, async () => {
+    await this.#client.retrying(`write to ${[...topics].join(", ")}`, async () => {
       const byLeader = new Map<number, PartitionBatch[]>();
-      for (const batch of left) {
+      for (const batch of unsent) {
         const leader = await this.#client.leaderOf(batch.topic, batch.partition);
         byLeader.set(leader, [...(byLeader.get(leader) ?? []), batch]);
       }
-      // All are waited for: what is under way must not be sent again.
+      // Wait for all requests, so that a retry never repeats a batch that is still in flight.
       const requests = await Promise.allSettled(
-        Array.from(byLeader, async ([node, some]) => {
-          const { response, error } = await this.#request(node, some);
-          for (const batch of some) {
+        Array.from(byLeader, async ([node, leaderBatches]) => {
+          const { response, error } = await this.#request(node, leaderBatches);
+          for (const batch of leaderBatches) {
             const code = codeOf(response, batch);
-            if (code === NONE) this.#moveOn(batch);
+            if (code === NO_ERROR) this.#advanceSequence(batch);
             else if (TOO_LARGE.includes(code)) tooLarge.push(batch);
             else continue;
-            left.delete(batch);
+            unsent.delete(batch);
           }
-          if (some.some((batch) => left.has(batch))) throw error;
+          if (leaderBatches.some((batch) => unsent.has(batch))) throw error;
         }),
       );
       for (const request of requests) if (request.status === "rejected") throw request.reason;
@@ -186,15 +187,15 @@ export class Producer {
     }
   }
 
-  /** Its records are written: the next ones of the partition have the numbers after theirs. */
-  #moveOn({ topic, partition, records }: PartitionBatch): void {
-    // What the client looks a number up by.
+  /** Advances the partition's sequence number past a batch that was written. */
+  #advanceSequence({ topic, partition, records }: PartitionBatch): void {
+    // The client library looks up sequence numbers by this key.
     const split = `${topic}:${partition}`;
     const sequence = this.#sequences.getWithDefault(split, 0);
     this.#sequences.set(split, (sequence + records.length) & SEQUENCE_MASK);
   }
 
-  /** What each partition answers; with the error, if there is one among them. */
+  /** Returns the response even if some partitions failed, together with their error. */
   async #request(
     node: number,
     batches: readonly PartitionBatch[],
@@ -204,12 +205,19 @@ export class Producer {
     const connection = await this.#client.connectionTo(node);
     const records = batches.flatMap((batch) => batch.records);
     const options = {
-      ...{ compression, producerId: BigInt(producerId), producerEpoch: epoch },
-      ...{ sequences: this.#sequences, ...(transactionalId !== undefined && { transactionalId }) },
+      compression,
+      producerId: BigInt(producerId),
+      producerEpoch: epoch,
+      sequences: this.#sequences,
+      ...(transactionalId !== undefined && { transactionalId }),
     };
     try {
       const response = await produceV9.api.async(
-        ...([connection, ALL_REPLICAS, transactionTimeoutMs, records, options] as const),
+        connection,
+        ALL_REPLICAS,
+        transactionTimeoutMs,
+        records,
+        options,
       );
       return { response: response as ProduceResponse };
     } catch (error) {
@@ -244,15 +252,15 @@ function byPartition(records: readonly OutgoingRecord[]): readonly PartitionBatc
   return [...batches.values()];
 }
 
-/** @throws {StreamError} `unavailable`: there is one record */
+/** @throws {StreamError} `unavailable` if the batch has only one record */
 function halvesOf({ topic, partition, records }: PartitionBatch): readonly PartitionBatch[] {
   const [first] = records as readonly [OutgoingRecord];
   if (records.length === 1) {
     const key = first.key ? `key ${JSON.stringify(String(first.key).slice(0, MAX_SHOWN_KEY))}` : "";
-    const text =
-      `${topic}/${partition} takes no record of ${bytesOf(first)} bytes (${key || "without a key"}): ` +
-      "raise max.message.bytes of the topic, or write less";
-    throw new StreamError("unavailable", text);
+    const message =
+      `${topic}/${partition} rejected a record of ${bytesOf(first)} bytes (${key || "no key"}) ` +
+      "as too large. Raise the topic's max.message.bytes, or write smaller records";
+    throw new StreamError("unavailable", message);
   }
   const middle = records.length >> 1;
   return [records.slice(0, middle), records.slice(middle)].map((half) => {
@@ -260,7 +268,7 @@ function halvesOf({ topic, partition, records }: PartitionBatch): readonly Parti
   });
 }
 
-/** A record that is larger than the bound goes alone: the broker decides. */
+/** Splits records into requests. A record above `maxBytes` is sent alone. */
 function* chunks(
   records: readonly OutgoingRecord[],
   maxBytes: number,
@@ -279,7 +287,7 @@ function* chunks(
   if (from < records.length) yield records.slice(from);
 }
 
-/** At most. */
+/** Returns an upper bound for the encoded size of a record. */
 function bytesOf({ key, value, headers }: OutgoingRecord): number {
   let bytes = (key?.length ?? 0) + (value?.length ?? 0) + RECORD_OVERHEAD_BYTES;
   if (headers instanceof Map) {

@@ -1,4 +1,4 @@
-/** What is needed of a batch of a partition's log to tell whether its records count. */
+/** The fields of a record batch that determine whether it was committed. */
 export interface LogBatch {
   readonly attributes: number;
   readonly firstOffset: bigint;
@@ -14,14 +14,13 @@ export interface AbortedTransaction {
 
 const TRANSACTIONAL = 0b01_0000;
 const CONTROL = 0b10_0000;
-/** The second 16 bits of a control record's key: 0 is an abort, 1 a commit. */
+/** A control record's type is the second 16 bits of its key: 0 for abort, 1 for commit. */
 const ABORT = 0;
 
 /**
- * The batches of one answer whose records were committed, in their order. As the consumer of Apache
- * Kafka does it (KIP-98): a transaction of the list begins to be skipped at its first offset and ends
- * at its producer's next abort marker, so several of one producer and those that end beyond the
- * answer are told apart.
+ * Yields the committed batches of one fetch response, in order. Like Apache Kafka's consumer
+ * (KIP-98), it skips an aborted transaction from its first offset to its producer's next abort
+ * marker. This handles several transactions of one producer, and those that end after the response.
  */
 export function* committedBatches<B extends LogBatch>(
   batches: readonly B[],

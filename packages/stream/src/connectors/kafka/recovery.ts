@@ -1,3 +1,4 @@
+import { emitWarning } from "@quorate/runtime";
 import { StreamError } from "../../stream-error.ts";
 import type { KafkaClient } from "./kafka-client.ts";
 import {
@@ -14,31 +15,31 @@ import {
 } from "./transactions.ts";
 
 /**
- * A transaction that is all with the brokers and still open there. It holds its own evidence: an
- * offset, of a group that is named as its transactional id, whose metadata names it.
+ * A transaction that is fully written but still open. It contains the evidence of its own commit:
+ * an offset whose metadata names the transaction, in a group named after the transactional ID.
  */
 export interface PreparedTransaction extends TransactionName {
   readonly checkpointId: number;
-  /** Of the offset that is the evidence. */
+  /** The topic of the evidence offset. */
   readonly topic: string;
 }
 
-/** For how long a program may be off before nothing tells what it had committed: a year. */
-const EVIDENCE_MS = 365 * 24 * 60 * 60 * 1_000;
+/** Retention of the evidence, and so the longest time that a program can stay stopped: a year. */
+const EVIDENCE_RETENTION_MS = 365 * 24 * 60 * 60 * 1_000;
 
 export interface RecoveryOptions {
-  /** Begins the transactional ids. */
+  /** Prefix of the transactional IDs. */
   readonly prefix: string;
   readonly transactionTimeoutMs: number;
   readonly afterLoss: "fail" | "go-on";
 }
 
 /**
- * Commits what the checkpoint promised and aborts all else of the prefix. What is open elsewhere of
- * it (a run that is thought dead) can write nothing more.
+ * Commits the checkpoint's prepared transactions, and aborts all others with the prefix. This also
+ * fences an earlier run that is presumed dead but still writes.
  *
- * @throws {StreamError} `transaction-lost`: the broker aborted one because its time was over, unless
- * `afterLoss` says to go on
+ * @throws {StreamError} `transaction-lost` if the broker aborted a prepared transaction after its
+ * timeout, unless `afterLoss` is `"go-on"`
  */
 export async function recoverTransactions(
   client: KafkaClient,
@@ -51,7 +52,7 @@ export async function recoverTransactions(
     } catch (error) {
       const isLost = error instanceof StreamError && error.code === "transaction-lost";
       if (!isLost || afterLoss === "fail") throw error;
-      process.emitWarning(`goes on although ${error.message}`, "StreamWarning");
+      emitWarning("QUORATE_KAFKA_LOSS", `continuing although ${error.message}`);
     }
   }
   const ids = new Set(await transactionalIds(client, prefix));
@@ -59,7 +60,7 @@ export async function recoverTransactions(
   await Promise.all([...ids].map((id) => startProducer(client, id, transactionTimeoutMs)));
 }
 
-/** No effect if it is committed: also when its transactional id was used again since. */
+/** Commits a prepared transaction. Idempotent, even after its transactional ID was reused. */
 export async function commitPrepared(
   client: KafkaClient,
   transaction: PreparedTransaction,
@@ -71,14 +72,14 @@ export async function commitPrepared(
     if (!(error instanceof StreamError) || error.code !== "fenced") throw error;
     if (await isKnownCommitted(client, transaction)) return;
     const { transactionalId, checkpointId } = transaction;
-    const text =
-      `brokers no longer have transaction ${transactionalId} of checkpoint ${checkpointId}, nor ` +
-      "anything that tells that it was committed: it was open for longer than transactionTimeoutMs, " +
-      "another program uses its prefix, or the program was off for very long. If its last run was " +
-      'stopped or came to its end, all was committed: start once with afterLoss: "go-on"';
-    throw new StreamError("transaction-lost", text, { cause: error });
+    const message =
+      `transaction ${transactionalId} of checkpoint ${checkpointId} cannot be committed, and the ` +
+      "brokers have no evidence that it was. It exceeded transactionTimeoutMs, another program " +
+      "uses the same transactionalIdPrefix, or the evidence expired. If the last run finished or " +
+      'was stopped cleanly, nothing is missing: start once with afterLoss: "go-on"';
+    throw new StreamError("transaction-lost", message, { cause: error });
   }
-  await keepEvidence(client, transaction);
+  await retainEvidence(client, transaction);
 }
 
 export function evidenceOf({ topic }: PreparedTransaction): ReadonlyMap<TopicPartition, number> {
@@ -90,28 +91,28 @@ export function evidenceText({ producerId, epoch, checkpointId }: PreparedTransa
 }
 
 /**
- * To be called when it is committed: what a transaction commits of offsets lasts no longer than
- * brokers keep those of groups without members, 7 days as a rule, and its transactional id as long.
+ * Extends the retention of a committed transaction's evidence. By default, brokers delete both the
+ * offsets of a group without members and an unused transactional ID after 7 days.
  */
-export async function keepEvidence(
+export async function retainEvidence(
   client: KafkaClient,
   transaction: PreparedTransaction,
 ): Promise<void> {
-  await keep(client, transaction, { offset: 0, metadata: evidenceText(transaction) });
+  await storeEvidence(client, transaction, { offset: 0, metadata: evidenceText(transaction) });
 }
 
-async function keep(
+async function storeEvidence(
   client: KafkaClient,
   { transactionalId, topic }: PreparedTransaction,
   evidence: CommittedOffset,
 ): Promise<void> {
   const place = { topic, partition: 0 };
-  await commitLastingOffset(client, transactionalId, place, evidence, EVIDENCE_MS);
+  await commitLastingOffset(client, transactionalId, place, evidence, EVIDENCE_RETENTION_MS);
 }
 
 /**
- * Whether the last evidence is of this transaction or of a later one: a transactional id is used
- * again by a run only after its transaction was committed, and by a later run only after `recover`.
+ * Whether the stored evidence names this transaction or a later one. A later one suffices: a run
+ * reuses a transactional ID only after committing, and the next run only after `recover`.
  */
 async function isKnownCommitted(
   client: KafkaClient,
@@ -119,11 +120,15 @@ async function isKnownCommitted(
 ): Promise<boolean> {
   const { topic, transactionalId, producerId, epoch, checkpointId } = transaction;
   const found = await committedOffset(client, transactionalId, { topic, partition: 0 });
-  const [ofProducer, ofEpoch = -1, ofCheckpoint = -1] = (found?.metadata ?? "").split("/");
-  if (!found || ofProducer !== producerId) return false;
-  const isSameEpoch = Number(ofEpoch) === epoch;
-  const isKnown = isSameEpoch ? Number(ofCheckpoint) >= checkpointId : Number(ofEpoch) > epoch;
-  // The run may have died before it could.
-  if (isKnown) await keep(client, transaction, found);
+  const [storedProducer, storedEpoch = -1, storedCheckpoint = -1] = (found?.metadata ?? "").split(
+    "/",
+  );
+  if (!found || storedProducer !== producerId) return false;
+  const isSameEpoch = Number(storedEpoch) === epoch;
+  const isKnown = isSameEpoch
+    ? Number(storedCheckpoint) >= checkpointId
+    : Number(storedEpoch) > epoch;
+  // The run may have crashed before it extended the retention.
+  if (isKnown) await storeEvidence(client, transaction, found);
   return isKnown;
 }

@@ -2,43 +2,46 @@ import { endTxnV3, initProducerIdV3, listTransactionsV0 } from "@platformatic/ka
 import { StreamError } from "../../stream-error.ts";
 import type { KafkaClient } from "./kafka-client.ts";
 
-/** Which transaction, as any program can end it while it is open: plain data, for checkpoints. */
+/** Identifies an open transaction, so that any process can end it. Stored in checkpoints. */
 export interface TransactionName {
   readonly transactionalId: string;
-  /** In decimal. */
+  /** A 64-bit integer in decimal. */
   readonly producerId: string;
   readonly epoch: number;
 }
 
 /**
- * Takes a transactional id over: aborts what it has open, and fences whoever had it. Without an id:
- * a producer whose requests can be repeated without their records being written twice.
+ * Takes over a transactional ID, which aborts its open transaction and fences its previous owner.
+ * With `null`, starts an idempotent producer without transactions.
  */
 export async function startProducer(
   client: KafkaClient,
   transactionalId: string | null,
   timeoutMs: number,
 ): Promise<Omit<TransactionName, "transactionalId">> {
-  const what = transactionalId === null ? "a producer" : `producer ${transactionalId}`;
-  return client.retrying(`starting ${what}`, async () => {
+  const producer = transactionalId === null ? "a producer" : `producer ${transactionalId}`;
+  return client.retrying(`start ${producer}`, async () => {
     const [any] = await client.allBrokers();
     const connection =
       transactionalId === null
         ? await client.connectionTo(any as number)
         : await client.coordinatorOf("TRANSACTION", transactionalId);
     const { producerId, producerEpoch: epoch } = await initProducerIdV3.api.async(
-      ...([connection, transactionalId, timeoutMs, -1n, -1] as const),
+      connection,
+      transactionalId,
+      timeoutMs,
+      -1n,
+      -1,
     );
     return { producerId: String(producerId), epoch };
   });
 }
 
 /**
- * Commits or aborts a transaction, also one of a program that is no more; when it resolves, readers
- * see that. No effect on one that ended the same way, as long as its transactional id was not taken
- * over.
+ * Commits or aborts a transaction, even one of a process that has exited. Resolves when consumers
+ * can see the outcome. Idempotent until another producer takes over the transactional ID.
  *
- * @throws {StreamError} `fenced`: it was taken over, or its time was over; `unavailable`
+ * @throws {StreamError} `fenced`: the ID was taken over or the transaction timed out; `unavailable`
  */
 export async function endTransaction(
   client: KafkaClient,
@@ -46,30 +49,31 @@ export async function endTransaction(
   end: "commit" | "abort",
 ): Promise<void> {
   const id = BigInt(producerId);
-  const ask = (): Promise<void> =>
-    client.retrying(`${end} of ${transactionalId}`, async () => {
+  const request = (): Promise<void> =>
+    client.retrying(`${end} transaction ${transactionalId}`, async () => {
       const connection = await client.coordinatorOf("TRANSACTION", transactionalId);
       const isCommit = end === "commit";
       await endTxnV3.api.async(connection, transactionalId, id, epoch, isCommit);
     });
-  await ask();
+  await request();
   try {
-    // The answer came when it was decided. To be asked again is refused until partitions tell it.
-    await ask();
+    // The coordinator responds as soon as it has decided. It rejects a repeated request until all
+    // partitions have the marker, so retrying one waits for that.
+    await request();
   } catch (error) {
-    // Decided it is, and whoever took the id over has waited for it.
+    // The outcome is decided, and the new owner of the ID has waited for the markers.
     if (!(error instanceof StreamError && error.code === "fenced")) throw error;
   }
 }
 
-/** All transactional ids of a prefix (`prefix/subtask/number`) that brokers know of. */
+/** Lists the brokers' transactional IDs of the form `prefix/subtask/number`. */
 export async function transactionalIds(
   client: KafkaClient,
   prefix: string,
 ): Promise<readonly string[]> {
   const isOurs = (id: string): boolean =>
     id.startsWith(`${prefix}/`) && /^\d+\/\d+$/.test(id.slice(prefix.length + 1));
-  return client.retrying(`transactions of ${prefix}`, async () => {
+  return client.retrying(`list the transactions of ${prefix}`, async () => {
     const ids: string[] = [];
     for (const broker of await client.allBrokers()) {
       const connection = await client.connectionTo(broker);

@@ -7,11 +7,11 @@ import {
   commitPrepared,
   evidenceOf,
   evidenceText,
-  keepEvidence,
+  retainEvidence,
   type PreparedTransaction,
 } from "./recovery.ts";
 
-/** Writes at once, each record once as long as the program lives. */
+/** Writes without transactions. Retries cause no duplicates, but a restart does. */
 export class PlainWriter<T> implements SinkWriter<T> {
   readonly #client: KafkaClient;
   readonly #outgoing: Outgoing<T>;
@@ -43,8 +43,8 @@ export class PlainWriter<T> implements SinkWriter<T> {
 }
 
 /**
- * A transaction a checkpoint. Transactional ids are used in turn: while one is prepared, the next is
- * written. There are as many as transactions are open at once, two as a rule.
+ * Writes one transaction per checkpoint. While one transaction is prepared, the next is written
+ * under another transactional ID. IDs are reused, so there are usually two.
  */
 export class TransactionalWriter<T> implements SinkWriter<T> {
   readonly #client: KafkaClient;
@@ -77,7 +77,7 @@ export class TransactionalWriter<T> implements SinkWriter<T> {
     const producer = this.#current;
     if (!producer) return undefined;
     const transaction = { ...producer.name, checkpointId, topic: this.#options.topic };
-    const group = { group: transaction.transactionalId, memberId: "", generation: -1 };
+    const group = transaction.transactionalId;
     await producer.sendOffsets(group, evidenceOf(transaction), evidenceText(transaction));
     this.#prepared.set(transaction.transactionalId, producer);
     this.#current = undefined;
@@ -92,12 +92,12 @@ export class TransactionalWriter<T> implements SinkWriter<T> {
       return;
     }
     await producer.end("commit");
-    await keepEvidence(this.#client, transaction);
+    await retainEvidence(this.#client, transaction);
     this.#prepared.delete(transaction.transactionalId);
     this.#free.push(producer);
   }
 
-  /** What is prepared belongs to a checkpoint: `recover` decides. */
+  /** Aborts the current transaction. Prepared ones are left for `recover` to commit or abort. */
   async close(): Promise<void> {
     try {
       if (this.#current?.isOpen) await this.#current.end("abort");

@@ -146,7 +146,7 @@ function operatorLayers(
   return [...layers, { groups: new Map(), own: [own] }];
 }
 
-function parseChangeKey(key: string): {
+export function parseChangeKey(key: string): {
   readonly id: string;
   readonly kind: string;
   readonly name: string;
@@ -165,7 +165,7 @@ function formatKey(key: Key): string {
 }
 
 /** The inverse of `formatKey`. */
-function parseKey(type: string, text: string): Key {
+export function parseKey(type: string, text: string): Key {
   if (type === "json") return JSON.parse(text) as string;
   if (type === "number") return Number(text);
   if (type === "bigint") return BigInt(text);

@@ -5,13 +5,13 @@ import { noKafka, startKafka } from "@quorate/servers";
 
 const SETTINGS = [
   "auto.create.topics.enable=false",
-  // A transaction that is over its time is aborted soon, a member that is dead is missed soon.
+  // Abort expired transactions and detect dead members quickly.
   "transaction.abort.timed.out.transaction.cleanup.interval.ms=200",
   "group.min.session.timeout.ms=500",
   "offsets.retention.check.interval.ms=1000",
 ];
 
-/** A broker of its own, on this machine. */
+/** A broker on loopback, for one test file. */
 export class Broker {
   readonly address: string;
   readonly admin: Admin;
@@ -23,7 +23,7 @@ export class Broker {
     this.#end = end;
   }
 
-  /** Our own queue, which needs no Java; Apache Kafka with `QUORATE_BROKER=kafka`. */
+  /** Starts Quorate's message queue, or Apache Kafka with `QUORATE_BROKER=kafka`. */
   static start(): Promise<Broker> {
     return process.env["QUORATE_BROKER"] === "kafka" ? Broker.kafka() : Broker.queue();
   }
@@ -34,9 +34,9 @@ export class Broker {
     return new Broker(port, () => queue.close());
   }
 
-  /** `settings`: lines of `server.properties` besides those of all. */
+  /** Starts Apache Kafka. `settings` are additional lines of `server.properties`. */
   static async kafka(settings: readonly string[] = []): Promise<Broker> {
-    const answers = async (port: number): Promise<boolean> => {
+    const responds = async (port: number): Promise<boolean> => {
       const { admin } = new Broker(port, async () => {});
       try {
         await admin.listTopics();
@@ -45,7 +45,7 @@ export class Broker {
       }
       return true;
     };
-    const ready = (port: number) => ({ answers: () => answers(port) });
+    const ready = (port: number) => ({ answers: () => responds(port) });
     const [server] = await startKafka({
       settings: [...SETTINGS, ...settings],
       isShort: true,
@@ -64,5 +64,5 @@ export class Broker {
   }
 }
 
-/** For what is to hold on both. */
+/** The available brokers, for tests that must pass on both. */
 export const BROKERS: readonly ("queue" | "kafka")[] = noKafka ? ["queue"] : ["queue", "kafka"];

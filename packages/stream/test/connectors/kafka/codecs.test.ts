@@ -7,8 +7,8 @@ import { noKafka } from "@quorate/servers";
 import { Broker } from "./broker.ts";
 import { contentOf, fill } from "./topics.ts";
 
-/** Batches that `MemoryRecords.withRecords` of kafka-clients 4.1.2 made of two records. */
-const OF_JAVA = {
+/** Batches that `MemoryRecords.withRecords` of kafka-clients 4.1.2 built from two records. */
+const JAVA_BATCHES = {
   gzip: "AAAAAAAAAAAAAABh/////wJDNhdhAAEAAAABAAAAAAAAAAEAAAAAAAAAAv//////////////////AAAAAh+LCAAAAAAAAP+TYGBgYMrmSsssKi5hMGFgYmLUKE5Nzs9LUUChGADkoNbjKAAAAA==",
   snappy:
     "AAAAAAAAAAAAAABv/////wJH4jvWAAIAAAABAAAAAAAAAAEAAAAAAAAAAv//////////////////AAAAAoJTTkFQUFkAAAAAAQAAAAEAAAAqKJwYAAAAAmsKZmlyc3QANAACAgEoc2Vjb25kIHNlY29uZCBzZWNvbmQA",
@@ -16,19 +16,19 @@ const OF_JAVA = {
   zstd: "AAAAAAAAAAAAAABe/////wJ4Xyp/AAQAAAABAAAAAAAAAAEAAAAAAAAAAv//////////////////AAAAAii1L/0AWAwBANgYAAAAAmsKZmlyc3QANAACAgEoc2Vjb25kIAABAOooYwEAAA==",
 } as const;
 
-type Codec = keyof typeof OF_JAVA;
+type Codec = keyof typeof JAVA_BATCHES;
 
-/** Why a codec is left out. */
-function missingOf(codec: Codec): string {
+/** Returns the reason for skipping a codec's tests, or an empty string. */
+function skipReason(codec: Codec): string {
   const isMissing = codec === "zstd" && typeof zlib.zstdDecompressSync !== "function";
-  return isMissing ? " (left out: this Node has no zstd, 22.15 has)" : "";
+  return isMissing ? " (skipped: zstd needs Node.js 22.15)" : "";
 }
 
-describe.each(Object.keys(OF_JAVA) as Codec[])("%s as Java's clients write it", (codec) => {
-  const why = missingOf(codec);
+describe.each(Object.keys(JAVA_BATCHES) as Codec[])("%s as Java's clients write it", (codec) => {
+  const why = skipReason(codec);
 
   it.skipIf(why !== "")(`is read${why}`, () => {
-    const bytes = Buffer.from(OF_JAVA[codec], "base64");
+    const bytes = Buffer.from(JAVA_BATCHES[codec], "base64");
     const [batch] = readRecordsBatches(Reader.from(bytes));
     const records = [...recordsOf({ topic: "t", partition: 0 }, batch!, 0n)];
     expect(records.map(({ key, value }) => [key && String(key), String(value)])).toEqual([
@@ -38,7 +38,7 @@ describe.each(Object.keys(OF_JAVA) as Codec[])("%s as Java's clients write it", 
   });
 });
 
-/** More than a block of any codec. */
+/** Enough data for several blocks of every codec. */
 const texts = Array.from({ length: 3_000 }, (_, at) => `${at} ${Math.sin(at)}`.repeat(at % 9));
 
 describe.skipIf(noKafka !== "")(`with a real broker${noKafka}`, { tags: "long" }, () => {
@@ -48,25 +48,25 @@ describe.skipIf(noKafka !== "")(`with a real broker${noKafka}`, { tags: "long" }
   });
   afterAll(() => broker.stop());
 
-  /** One whose broker compresses all that comes, as Java's clients do. */
+  /** Creates a topic that the broker recompresses with Java's codecs. */
   async function topicOf(topic: string, compression: string): Promise<void> {
     const configs = [{ name: "compression.type", value: compression }];
     await broker.admin.createTopics({ topics: [topic], partitions: 1, replicas: 1, configs });
   }
 
-  it.each(Object.keys(OF_JAVA) as Codec[])(
-    "%s of Java is read, also in many blocks",
+  it.each(Object.keys(JAVA_BATCHES) as Codec[])(
+    "%s written by Java is read, even in several blocks",
     async (codec) => {
       await topicOf(codec, codec);
       await fill(broker.address, codec, texts);
       const read = contentOf(broker.address, codec);
-      if (missingOf(codec) === "") expect(await read).toEqual(texts);
+      if (skipReason(codec) === "") expect(await read).toEqual(texts);
       else await expect(read).rejects.toThrow(/zstd is not supported/);
     },
   );
 
   it.each(["gzip", "snappy", "lz4"] as const)(
-    "%s of a sink is read by Java",
+    "%s written by a sink is read by Java",
     async (compression) => {
       const topic = `from-${compression}`;
       await topicOf(topic, "uncompressed");

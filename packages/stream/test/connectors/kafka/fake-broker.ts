@@ -10,26 +10,26 @@ const UNKNOWN_TOPIC = 3;
 const MESSAGE_TOO_LARGE = 10;
 const READ_COMMITTED = 1;
 
-type Answer = (request: Reader) => Writer;
+type Handler = (request: Reader) => Writer;
 
-/** A batch of records as it came, with the offset that it got. */
+/** A record batch as it was received, with its assigned offset. */
 interface Stored {
   readonly offset: number;
   readonly count: number;
   readonly bytes: Buffer;
 }
 
-/** One broker with one topic `t` of one partition, for what a real one cannot be made to do at once. */
+/** A broker with one single-partition topic `t`, for faults that are hard to provoke. */
 export class FakeBroker implements AsyncDisposable {
-  /** Whether it answers anything, by the key of the request; those that it does not are counted. */
+  /** Selects the requests that get no response, by API key. `silences` counts them. */
   isSilentTo: (apiKey: number) => boolean = () => false;
   silences = 0;
-  /** Where the first open transaction begins, if there is one. */
+  /** The start of the first open transaction, if any. */
   lastStableOffset: number | undefined;
-  /** Where retention has come to. */
+  /** The first offset that retention has not deleted. */
   firstOffset = 0;
   maxMessageBytes = Infinity;
-  /** The sizes of the batches that it was sent, also of those that it refused. */
+  /** The sizes of all received batches, including rejected ones. */
   readonly sizes: number[] = [];
   /** Offsets that groups have committed. */
   readonly committed = new Map<string, number>();
@@ -37,8 +37,8 @@ export class FakeBroker implements AsyncDisposable {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
   readonly #dead = new WeakSet<Socket>();
-  /** By the key of the request, in the version that the client asks for. */
-  readonly #answers: ReadonlyMap<number, Answer> = new Map<number, Answer>([
+  /** Handlers by API key. Each supports only the version that the client uses. */
+  readonly #handlers: ReadonlyMap<number, Handler> = new Map<number, Handler>([
     [0, (request) => this.#produce(request)],
     [1, (request) => this.#fetch(request)],
     [2, (request) => this.#listOffsets(request)],
@@ -69,8 +69,8 @@ export class FakeBroker implements AsyncDisposable {
     return last ? last.offset + last.count : 0;
   }
 
-  /** From here on, no connection that there is gets an answer, as when a network forgets it. */
-  forgetConnections(): void {
+  /** Stops responding on the existing connections, as if they were half-open. */
+  silenceConnections(): void {
     for (const socket of this.#sockets) this.#dead.add(socket);
   }
 
@@ -93,13 +93,13 @@ export class FakeBroker implements AsyncDisposable {
       rest = Buffer.concat([rest, chunk]);
       while (rest.length >= 4 && rest.length >= 4 + rest.readInt32BE(0)) {
         const end = 4 + rest.readInt32BE(0);
-        this.#answer(socket, Reader.from(rest.subarray(4, end)));
+        this.#handle(socket, Reader.from(rest.subarray(4, end)));
         rest = rest.subarray(end);
       }
     });
   }
 
-  #answer(socket: Socket, request: Reader): void {
+  #handle(socket: Socket, request: Reader): void {
     const apiKey = request.readInt16();
     request.readInt16();
     const correlationId = request.readInt32();
@@ -109,17 +109,17 @@ export class FakeBroker implements AsyncDisposable {
       this.silences++;
       return;
     }
-    const answer = this.#answers.get(apiKey);
-    if (!answer) throw new Error(`the fake broker does not know requests ${apiKey}`);
+    const handler = this.#handlers.get(apiKey);
+    if (!handler) throw new Error(`the fake broker does not support API key ${apiKey}`);
     const response = Writer.create().appendInt32(correlationId);
-    // The header of this one alone has no tagged fields.
+    // Only the ApiVersions response has a header without tagged fields.
     if (apiKey !== 18) response.appendTaggedFields();
-    const { buffer } = response.appendFrom(answer(request)).appendTaggedFields().prependLength();
+    const { buffer } = response.appendFrom(handler(request)).appendTaggedFields().prependLength();
     socket.write(buffer);
   }
 
   #metadata(request: Reader): Writer {
-    const asked = request.readArray((r) => {
+    const requested = request.readArray((r) => {
       r.readUUID();
       return r.readNullableString();
     }) as string[];
@@ -132,7 +132,7 @@ export class FakeBroker implements AsyncDisposable {
       })
       .appendString("fake")
       .appendInt32(1)
-      .appendArray(asked.length === 0 ? ["t"] : asked, (w, name) => {
+      .appendArray(requested.length === 0 ? ["t"] : requested, (w, name) => {
         const isKnown = name === "t";
         w.appendInt16(isKnown ? NONE : UNKNOWN_TOPIC)
           .appendString(name)

@@ -43,7 +43,7 @@ describe.each(BROKERS)("on a real broker: %s", (kind) => {
       ]);
     });
 
-    it("from a position, the same records follow, also from the middle of a batch", async () => {
+    it("replays the same records from a position, even in the middle of a batch", async () => {
       const topic = await newTopic();
       const texts = Array.from({ length: 100 }, (_, at) => `record ${at}`);
       await fill(broker.address, topic, texts);
@@ -54,7 +54,7 @@ describe.each(BROKERS)("on a real broker: %s", (kind) => {
       }
     });
 
-    it("deals the partitions out to subtasks, each to one", async () => {
+    it("assigns each partition to one subtask", async () => {
       const topic = await newTopic(5);
       for (let partition = 0; partition < 5; partition++) {
         await fill(broker.address, topic, [`of ${partition}`], partition);
@@ -64,8 +64,11 @@ describe.each(BROKERS)("on a real broker: %s", (kind) => {
       for (const subtask of [0, 1]) {
         const source = textsOf(broker.address, topic);
         const reader = await source.open({
-          ...{ id: "source", subtask, subtasks: 2 },
-          ...{ positions: new Map(), signal },
+          id: "source",
+          subtask,
+          subtasks: 2,
+          positions: new Map(),
+          signal,
         });
         const records: string[] = [];
         for await (const batch of reader) records.push(...batch.records);
@@ -77,12 +80,15 @@ describe.each(BROKERS)("on a real broker: %s", (kind) => {
       ]);
     });
 
-    it("commits the offsets of a kept checkpoint to its group, and can begin there", async () => {
+    it("commits the offsets of a stored checkpoint to its group, and can start from them", async () => {
       const topic = await newTopic(2);
       await fill(broker.address, topic, ["a", "b", "c"], 0);
       const options = {
-        ...{ brokers: [broker.address], topics: [topic], group: `group of ${topic}` },
-        ...{ decode: ({ value }: KafkaRecord) => String(value), until: "end" as const },
+        brokers: [broker.address],
+        topics: [topic],
+        group: `group of ${topic}`,
+        decode: ({ value }: KafkaRecord) => String(value),
+        until: "end" as const,
       };
       const { signal } = new AbortController();
       const positions = new Map<string, unknown>();
@@ -98,7 +104,7 @@ describe.each(BROKERS)("on a real broker: %s", (kind) => {
       expect(batches.flatMap(({ records }) => records)).toEqual(["c"]);
     });
 
-    it("begins at a time, and at the end", async () => {
+    it("starts at a time, or at the end", async () => {
       const topic = await newTopic();
       const encode = (timestampMs: number): { value: string; timestampMs: number } => ({
         value: `at ${timestampMs}`,
@@ -122,7 +128,7 @@ describe.each(BROKERS)("on a real broker: %s", (kind) => {
       expect(others).toEqual([]);
     });
 
-    it("a position that retention has deleted is an error that names it, not a jump", async () => {
+    it("fails at a position that retention has deleted, unless afterLoss allows skipping", async () => {
       const topic = await newTopic();
       await fill(broker.address, topic, ["a", "b", "c"]);
       const partitions = [{ partition: 0, offset: 2n }];
@@ -130,7 +136,7 @@ describe.each(BROKERS)("on a real broker: %s", (kind) => {
       const positions = new Map([[`${topic}/0`, 0]]);
       await expect(batchesOf(textsOf(broker.address, topic), positions)).rejects.toMatchObject({
         code: "position-lost",
-        message: expect.stringContaining(`${topic}/0 at 0`),
+        message: expect.stringContaining(`${topic}/0 at offset 0`),
       });
       const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
       const options = { brokers: [broker.address], topics: [topic], until: "end" as const };
@@ -142,16 +148,18 @@ describe.each(BROKERS)("on a real broker: %s", (kind) => {
       warn.mockRestore();
     });
 
-    it("a poisoned record fails with its place, or is left out and told", async () => {
+    it("fails at an invalid record and names its offset, or skips it and calls onInvalid", async () => {
       const topic = await newTopic();
       await fill(broker.address, topic, ["1", "{", "3"]);
       const options = {
-        ...{ brokers: [broker.address], topics: [topic], until: "end" as const },
+        brokers: [broker.address],
+        topics: [topic],
+        until: "end" as const,
         decode: ({ value }: KafkaRecord): number => JSON.parse(String(value)) as number,
       };
       await expect(batchesOf(kafkaSource(options))).rejects.toMatchObject({
         code: "invalid-record",
-        message: expect.stringContaining(`${topic}/0 at 1`),
+        message: expect.stringContaining(`${topic}/0 at offset 1`),
       });
       const dead: string[] = [];
       const tolerant = kafkaSource({
@@ -163,7 +171,7 @@ describe.each(BROKERS)("on a real broker: %s", (kind) => {
       expect(dead).toEqual(["{"]);
     });
 
-    it("leaves out aborted transactions, also several of one producer, and reads on", async () => {
+    it("skips aborted transactions, even several of one producer", async () => {
       const topic = await newTopic();
       const sink = transactional(topic);
       for (const round of [1, 2, 3]) {
@@ -180,7 +188,7 @@ describe.each(BROKERS)("on a real broker: %s", (kind) => {
       expect(all.flatMap(({ records }) => records)).toHaveLength(6);
     });
 
-    it("reads to the end that it saw at the start, also when that is in an open transaction", async () => {
+    it("stops before an open transaction, unless it reads uncommitted records", async () => {
       const topic = await newTopic();
       await fill(broker.address, topic, ["before"]);
       const writer = await transactional(topic).open(context);
@@ -192,11 +200,14 @@ describe.each(BROKERS)("on a real broker: %s", (kind) => {
       await writer.close?.();
     });
 
-    it("ends a read that waits when nothing more is wanted", async () => {
+    it("ends a pending read when its signal aborts", async () => {
       const topic = await newTopic();
       const stop = new AbortController();
       const source = kafkaSource({
-        ...{ brokers: [broker.address], topics: [topic], decode: String, maxWaitMs: 30_000 },
+        brokers: [broker.address],
+        topics: [topic],
+        decode: String,
+        maxWaitMs: 30_000,
       });
       const { signal } = stop;
       const reader = await source.open({ ...context, positions: new Map(), signal });
@@ -214,13 +225,16 @@ describe.each(BROKERS)("on a real broker: %s", (kind) => {
     timeoutMs = 60_000,
   ): Sink<string> {
     return kafkaSink<string>({
-      ...{ brokers: [broker.address], topic, encode: (value) => ({ value }) },
-      ...{ transactionalIdPrefix: prefix, transactionTimeoutMs: timeoutMs },
+      brokers: [broker.address],
+      topic,
+      encode: (value) => ({ value }),
+      transactionalIdPrefix: prefix,
+      transactionTimeoutMs: timeoutMs,
     });
   }
 
   describe("kafkaSink, exactly once", () => {
-    it("what is prepared is not seen before it is committed", async () => {
+    it("a prepared transaction is invisible until it is committed", async () => {
       const topic = await newTopic();
       const sink = transactional(topic);
       await sink.recover(context, []);
@@ -234,53 +248,53 @@ describe.each(BROKERS)("on a real broker: %s", (kind) => {
       await writer.close?.();
     });
 
-    it("crash between the phases: the prepared transaction is committed, what came after is not", async () => {
+    it("recovery commits the prepared transaction and aborts the next one", async () => {
       const topic = await newTopic();
-      const { prepared } = await crashed(transactional(topic), topic);
+      const { prepared } = await crashed(transactional(topic));
       expect(await contentOf(broker.address, topic)).toEqual([]);
-      // From the checkpoint's bytes, in another process as far as the broker can tell.
-      const kept = JSON.parse(JSON.stringify(prepared)) as PreparedTransaction;
-      await transactional(topic).recover(context, [kept]);
-      expect(await contentOf(broker.address, topic)).toEqual(["promised"]);
+      // Recover from the serialized name, as another process would.
+      const stored = JSON.parse(JSON.stringify(prepared)) as PreparedTransaction;
+      await transactional(topic).recover(context, [stored]);
+      expect(await contentOf(broker.address, topic)).toEqual(["prepared"]);
     });
 
-    it("recovering again and again changes nothing, also after the id was used again", async () => {
+    it("repeated recovery changes nothing, even after the transactional ID was reused", async () => {
       const topic = await newTopic();
-      const { prepared } = await crashed(transactional(topic), topic);
+      const { prepared } = await crashed(transactional(topic));
       const sink = transactional(topic);
       await sink.recover(context, [prepared]);
       await sink.recover(context, [prepared]);
       const writer = await sink.open(context);
       await writer.write(["of a run that crashed, too"]);
       await sink.recover(context, [prepared]);
-      expect(await contentOf(broker.address, topic)).toEqual(["promised"]);
+      expect(await contentOf(broker.address, topic)).toEqual(["prepared"]);
       await expect(writer.close?.()).rejects.toMatchObject({ code: "fenced" });
     });
 
-    it("a checkpoint that is not kept: its transaction is dropped", async () => {
+    it("recovery aborts the transaction of a checkpoint that was not stored", async () => {
       const topic = await newTopic();
-      await crashed(transactional(topic), topic);
+      await crashed(transactional(topic));
       await transactional(topic).recover(context, []);
       expect(await contentOf(broker.address, topic)).toEqual([]);
       await fill(broker.address, topic, ["readers do not wait for it"]);
       expect(await contentOf(broker.address, topic)).toEqual(["readers do not wait for it"]);
     });
 
-    it("committing the last promise again does not commit what the same id has open now", async () => {
+    it("repeating the last commit does not commit a newer transaction with the same ID", async () => {
       const topic = await newTopic();
       const writer = await transactional(topic).open(context);
       await writer.write(["first"]);
       const first = await writer.prepare(1);
       await writer.commit(first);
-      await writer.write(["not promised"]);
+      await writer.write(["not stored"]);
       await writer.prepare(2);
-      await writer.write(["not promised either"]);
-      // Checkpoint 2 was not kept when the program died.
+      await writer.write(["not stored either"]);
+      // Checkpoint 2 was not stored when the program died.
       await transactional(topic).recover(context, [first]);
       expect(await contentOf(broker.address, topic)).toEqual(["first"]);
     });
 
-    it("a zombie that writes on after another run recovered is fenced", async () => {
+    it("an old run is fenced once another run has recovered", async () => {
       const topic = await newTopic();
       const zombie = await transactional(topic).open(context);
       await zombie.write(["before"]);
@@ -290,10 +304,10 @@ describe.each(BROKERS)("on a real broker: %s", (kind) => {
       expect(await contentOf(broker.address, topic)).toEqual([]);
     });
 
-    it("a transaction that the broker aborted after its time is lost by name", async () => {
+    it("a transaction that timed out is reported as lost", async () => {
       const topic = await newTopic();
       const sink = transactional(topic, `short ${topic}`, 2_000);
-      const { prepared } = await crashed(sink, topic);
+      const { prepared } = await crashed(sink);
       await aborted(prepared.transactionalId);
       await expect(sink.recover(context, [prepared])).rejects.toMatchObject({
         code: "transaction-lost",
@@ -301,7 +315,7 @@ describe.each(BROKERS)("on a real broker: %s", (kind) => {
       });
     });
 
-    it("two subtasks write transactions of their own", async () => {
+    it("two subtasks write separate transactions", async () => {
       const topic = await newTopic(2);
       const sink = transactional(topic);
       await sink.recover(context, []);
@@ -320,15 +334,18 @@ describe.each(BROKERS)("on a real broker: %s", (kind) => {
       expect(content.toSorted()).toEqual(["of 0", "of 1"]);
     });
 
-    it("a pipeline that crashes in batches and between the phases: each record has its effect once", async () => {
+    it("each record takes effect once, despite crashes in batches and before commits", async () => {
       const [input, output] = [await newTopic(2), await newTopic()];
       const texts = Array.from({ length: 300 }, (_, at) => `key ${at % 7}`);
       for (let at = 0; at < texts.length; at += 30) {
         await fill(broker.address, input, texts.slice(at, at + 30), (at / 30) % 2);
       }
       const source = kafkaSource({
-        ...{ brokers: [broker.address], topics: [input], until: "end" as const },
-        ...{ decode: ({ value }: KafkaRecord) => String(value), maxPartitionBytes: 200 },
+        brokers: [broker.address],
+        topics: [input],
+        until: "end" as const,
+        decode: ({ value }: KafkaRecord) => String(value),
+        maxPartitionBytes: 200,
       });
       const pipeline = createPipeline();
       const count = {
@@ -356,16 +373,14 @@ describe.each(BROKERS)("on a real broker: %s", (kind) => {
       expect((await contentOf(broker.address, output)).toSorted()).toEqual(expected.toSorted());
     });
 
-    /** A run that dies with checkpoint 1 prepared and the next one begun. */
+    /** Simulates a crash with checkpoint 1 prepared and the next transaction open. */
     async function crashed(
       sink: Sink<string>,
-      topic: string,
     ): Promise<{ readonly prepared: PreparedTransaction }> {
-      expect(topic).not.toBe("");
       const writer = await sink.open(context);
-      await writer.write(["promised"]);
+      await writer.write(["prepared"]);
       const prepared = (await writer.prepare(1)) as PreparedTransaction;
-      await writer.write(["never promised"]);
+      await writer.write(["never prepared"]);
       return { prepared };
     }
 
@@ -389,9 +404,9 @@ describe.each(BROKERS)("on a real broker: %s", (kind) => {
   });
 
   describe("kafkaSink", () => {
-    it("puts a key into the partition in which Java's producers put it", async () => {
+    it("assigns keys to the same partitions as Java producers", async () => {
       const topic = await newTopic(16);
-      // kafka.producer's BuiltInPartitioner.partitionForKey of these, by its tests' murmur2 values.
+      // The keys and their murmur2 hashes come from Apache Kafka's own tests.
       const keys = [
         "21",
         "foobar",
@@ -401,14 +416,17 @@ describe.each(BROKERS)("on a real broker: %s", (kind) => {
       ];
       const hashes = [-973932308, -790332482, -985981536, 479470107, -58897971];
       const sink = kafkaSink<string>({
-        ...{ brokers: [broker.address], topic },
+        brokers: [broker.address],
+        topic,
         encode: (key) => ({ key, value: key, headers: { of: key } }),
       });
       const writer = await sink.open(context);
       await writer.write(keys);
       await writer.close?.();
       const source = kafkaSource({
-        ...{ brokers: [broker.address], topics: [topic], until: "end" as const },
+        brokers: [broker.address],
+        topics: [topic],
+        until: "end" as const,
         decode: ({ partition, key, headers }) =>
           `${String(key)} in ${partition}, of ${String(headers[0]?.[1])}`,
       });
@@ -426,7 +444,7 @@ describe.each(BROKERS)("on a real broker: %s", (kind) => {
       expect(await contentOf(broker.address, topic)).toEqual(texts);
     });
 
-    it("writes to a topic that takes less at once than others, and names what it never takes", async () => {
+    it("splits batches for a topic with a low size limit, and reports a record that exceeds it", async () => {
       const topic = `topic-${topics++}`;
       const configs = [{ name: "max.message.bytes", value: "10000" }];
       await broker.admin.createTopics({ topics: [topic], partitions: 1, replicas: 1, configs });
@@ -435,26 +453,32 @@ describe.each(BROKERS)("on a real broker: %s", (kind) => {
       await writer.write(texts);
       await writer.commit(await writer.prepare(1));
       expect(await contentOf(broker.address, topic)).toEqual(texts);
-      await expect(writer.write(["x".repeat(10_000)])).rejects.toThrow(/takes no record of 10032/);
+      await expect(writer.write(["x".repeat(10_000)])).rejects.toThrow(
+        /rejected a record of 10032/,
+      );
       await writer.close?.();
     });
 
     it("a tombstone is a record without a value", async () => {
       const topic = await newTopic();
       const sink = kafkaSink<string>({
-        ...{ brokers: [broker.address], topic, encode: (key) => ({ key, value: null }) },
+        brokers: [broker.address],
+        topic,
+        encode: (key) => ({ key, value: null }),
       });
       const writer = await sink.open(context);
       await writer.write(["gone"]);
       await writer.close?.();
       const source = kafkaSource({
-        ...{ brokers: [broker.address], topics: [topic], until: "end" as const },
+        brokers: [broker.address],
+        topics: [topic],
+        until: "end" as const,
         decode: ({ key, value }) => [String(key), value],
       });
       expect((await batchesOf(source)).flatMap(({ records }) => records)).toEqual([["gone", null]]);
     });
 
-    it("a broker that is not there is unavailable, by name", async () => {
+    it("an unreachable broker fails with unavailable and its address", async () => {
       const address = `127.0.0.1:${await freePort()}`;
       const options = { brokers: [address], topics: ["any"], retryForMs: 100 };
       await expect(batchesOf(kafkaSource({ ...options, decode: String }))).rejects.toMatchObject({

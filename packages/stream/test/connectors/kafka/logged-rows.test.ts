@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { KafkaClient } from "../../../src/connectors/kafka/kafka-client.ts";
 import { Producer } from "../../../src/connectors/kafka/producer.ts";
-import { changelogPart, changelogRecord } from "../../../src/connectors/kafka/tasks/changelog.ts";
+import { changelogRange, changelogRecord } from "../../../src/connectors/kafka/tasks/changelog.ts";
 import { LoggedRows, positionText } from "../../../src/connectors/kafka/tasks/logged-rows.ts";
 import { changesIn, changesOf } from "../../../src/core/state/changelog.ts";
 import { joinChunks } from "../../../src/core/state/group-chunks.ts";
@@ -12,7 +12,7 @@ import { v8Codec } from "../../../src/v8-codec.ts";
 import { Broker } from "./broker.ts";
 
 const HOUR_MS = 3_600_000;
-/** Of a value: a few of them are an answer of the broker's. */
+/** A few values of this size fill a fetch response. */
 const LARGE = "x".repeat(700_000);
 
 function layerOf(watermarkMs: number, rows: Readonly<Record<string, unknown>>): OperatorLayer {
@@ -38,11 +38,11 @@ describe("rows of a changelog", () => {
   });
 
   const open = async (nowMs = 0): Promise<LoggedRows> => {
-    const part = await changelogPart(client, "log", 0);
-    return new LoggedRows({ client, part, topicId, codec: v8Codec, nowMs });
+    const range = await changelogRange(client, "log", 0);
+    return new LoggedRows({ client, range, topicId, codec: v8Codec, nowMs });
   };
 
-  it("are read by all operators together, from where the last one of them is", async () => {
+  it("are read by all operators together, from the position of the one furthest behind", async () => {
     expect(await (await open()).layers()).toEqual([]);
     const limits = { transactionTimeoutMs: 10_000, maxRequestBytes: 900_000 };
     const producer = new Producer(client, { ...limits, compression: "none" });
@@ -54,13 +54,13 @@ describe("rows of a changelog", () => {
       ]);
       const changes = changesOf({ id: 1, operators }, v8Codec);
       await producer.send(changes.map((change) => changelogRecord("log", 0, change)));
-      return (await changelogPart(client, "log", 0)).endOffset;
+      return (await changelogRange(client, "log", 0)).endOffset;
     };
     const large = Object.fromEntries(Array.from({ length: 12 }, (_, at) => [`row ${at}`, LARGE]));
     const offset = await commit(layerOf(1, large), layerOf(1, { a: 1, b: 1 }));
     await commit(layerOf(2, { new: 2 }), layerOf(2, { b: 2 }));
 
-    /** How many rows come of each, if they are at these positions. */
+    /** Returns whether each operator can catch up from its position, and the keys that it reads. */
     const rowsFrom = async (
       positions: readonly (string | undefined)[],
       nowMs = 0,
@@ -76,7 +76,7 @@ describe("rows of a changelog", () => {
           keys[at]?.push(...changed.map(({ row }) => row.key));
         }
       }
-      return keys.map((of, at) => [follow[at] as boolean, of]);
+      return keys.map((read, at) => [follow[at] as boolean, read]);
     };
     const position = positionText({ topicId, offset, atMs: 0 });
     const all = [
@@ -84,14 +84,14 @@ describe("rows of a changelog", () => {
       ["a", "b", "b"],
     ];
     const since = [["new"], ["b"]];
-    expect(await rowsFrom([position, position])).toEqual(since.map((of) => [true, of]));
+    expect(await rowsFrom([position, position])).toEqual(since.map((keys) => [true, keys]));
     expect(await rowsFrom([position, undefined])).toEqual([
       [true, all[0]],
       [false, all[1]],
     ]);
-    // Keys that were dropped since may be forgotten by now; another topic of that name says nothing.
+    // An old position may have missed tombstones, and a position in a recreated topic is invalid.
     expect(await rowsFrom([position, position], 13 * HOUR_MS)).toEqual(
-      all.map((of) => [false, of]),
+      all.map((keys) => [false, keys]),
     );
     const elsewhere = positionText({ topicId: "another", offset, atMs: 0 });
     expect(await rowsFrom([elsewhere, position])).toEqual([

@@ -2,10 +2,8 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import {
   type KafkaRecord,
-  kafkaSink,
   kafkaSource,
   type KafkaSourceOptions,
-  runOnKafka,
 } from "../../../src/connectors/kafka/index.ts";
 import {
   type Batch,
@@ -20,7 +18,7 @@ import { Outgoing } from "../../../src/connectors/kafka/outgoing.ts";
 import { Broker } from "./broker.ts";
 import { fill } from "./topics.ts";
 
-describe("partitions that a topic gets later", () => {
+describe("partitions added to a topic", () => {
   let broker: Broker;
   let topics = 0;
   beforeAll(async () => {
@@ -39,13 +37,17 @@ describe("partitions that a topic gets later", () => {
 
   function texts(topic: string, from: "earliest" | "latest" = "earliest") {
     const options: KafkaSourceOptions<string> = {
-      ...{ brokers: [broker.address], topics: [topic], from },
-      ...{ discoverEveryMs: 20, maxWaitMs: 20, decode: ({ value }: KafkaRecord) => String(value) },
+      brokers: [broker.address],
+      topics: [topic],
+      from,
+      discoverEveryMs: 20,
+      maxWaitMs: 20,
+      decode: ({ value }: KafkaRecord) => String(value),
     };
     return kafkaSource(options);
   }
 
-  /** Of one subtask, batch after batch. */
+  /** Reads the batches of one subtask. */
   class Reading {
     readonly #stop = new AbortController();
     readonly #batches: Promise<AsyncIterator<Batch<string>>>;
@@ -59,7 +61,7 @@ describe("partitions that a topic gets later", () => {
       );
     }
 
-    /** So many, by split, with what was read and where to read on. */
+    /** Returns the next `count` batches as split, records and position, sorted by split. */
     async take(count: number): Promise<readonly (readonly [string, readonly string[], unknown])[]> {
       const taken: [string, readonly string[], unknown][] = [];
       const batches = await this.#batches;
@@ -77,13 +79,13 @@ describe("partitions that a topic gets later", () => {
     }
   }
 
-  it("are found while it runs, and read from their beginning, also by one that began at the latest", async () => {
+  it("are discovered by a running source and read from their start, even with from: latest", async () => {
     const topic = await newTopic(1);
     await fill(broker.address, topic, ["before"]);
     const reading = new Reading(texts(topic, "latest"));
-    const begun = await reading.take(2);
-    expect(begun).toEqual([
-      [topic, [], 1], // how many partitions there were
+    const initial = await reading.take(2);
+    expect(initial).toEqual([
+      [topic, [], 1], // the initial number of partitions
       [`${topic}/0`, [], 1],
     ]);
     await grow(topic, 3);
@@ -95,8 +97,8 @@ describe("partitions that a topic gets later", () => {
     ]);
     await reading[Symbol.asyncDispose]();
 
-    // A crash: the checkpoint knows of none of them.
-    const positions = new Map(begun.map(([split, , position]) => [split, position]));
+    // After a crash, the checkpoint has none of the added partitions.
+    const positions = new Map(initial.map(([split, , position]) => [split, position]));
     const again = new Reading(texts(topic, "latest"), { positions });
     expect(await again.take(5)).toEqual([
       [topic, [], 1],
@@ -108,7 +110,7 @@ describe("partitions that a topic gets later", () => {
     await again[Symbol.asyncDispose]();
   });
 
-  it("are written to by a sink as soon as its client knows of them", async () => {
+  it("are written to by a sink once its metadata is refreshed", async () => {
     const topic = await newTopic(1);
     const client = new KafkaClient({ brokers: [broker.address] });
     const outgoing = new Outgoing(client, topic, () => ({ value: "" }));
@@ -118,19 +120,19 @@ describe("partitions that a topic gets later", () => {
     };
     expect(await partitions()).toEqual([0, 0, 0, 0]);
     await grow(topic, 2);
-    // It would by itself, 5 seconds after it looked last.
+    // The cache would expire on its own after 5 seconds.
     await client.freshTopic(topic);
     expect(await partitions()).toEqual([0, 1, 0, 1]);
     await client.close();
   });
 
-  it("are each of one subtask, also of one that had none until then", async () => {
+  it("are each assigned to one subtask, even one that had no partition", async () => {
     const topic = await newTopic(1);
     const readings = [0, 1, 2].map(
       (subtask) => new Reading(texts(topic), { subtask, subtasks: 3 }),
     );
-    const begun = await Promise.all(readings.map((reading) => reading.take(1)));
-    expect(begun.map(([first]) => first?.[0])).toEqual([`${topic}/0`, topic, topic]);
+    const initial = await Promise.all(readings.map((reading) => reading.take(1)));
+    expect(initial.map(([first]) => first?.[0])).toEqual([`${topic}/0`, topic, topic]);
     await grow(topic, 4);
     for (let at = 0; at < 4; at++) await fill(broker.address, topic, [`of ${at}`], at);
     const [first, ...others] = readings as [Reading, Reading, Reading];
@@ -143,7 +145,7 @@ describe("partitions that a topic gets later", () => {
     for (const reading of readings) await reading[Symbol.asyncDispose]();
   });
 
-  it("do not make the watermark go back, and their records have their effect", async () => {
+  it("do not make the watermark go back, and their records are processed", async () => {
     const topic = await newTopic(1);
     await fill(broker.address, topic, ["100", "200"]);
     const late = new MemorySink<string>();
@@ -155,7 +157,7 @@ describe("partitions that a topic gets later", () => {
       .named("times")
       .map((text) => {
         times.push(Number(text));
-        for (const tell of seen.splice(0)) tell();
+        for (const notify of seen.splice(0)) notify();
         return text;
       })
       .to(late, "texts");
@@ -175,25 +177,5 @@ describe("partitions that a topic gets later", () => {
     await run.stop();
     expect(times).toEqual([100, 200, 150, 300, 250]);
     expect(late.committed).toEqual(times.map(String));
-  });
-
-  it("of a program on many machines are refused by name at its next start: keys would move away from their state", async () => {
-    const [input, output] = [await newTopic(2), await newTopic(1)];
-    const pipeline = createPipeline();
-    pipeline.from(texts(input)).to(
-      kafkaSink<string>({
-        brokers: [broker.address],
-        topic: output,
-        encode: (value) => ({ value }),
-      }),
-      "out",
-    );
-    const options = { brokers: [broker.address], application: `on ${input}`.replace(" ", "-") };
-    await (await runOnKafka(pipeline, options)).stop();
-    await grow(input, 3);
-    await expect(runOnKafka(pipeline, options)).rejects.toMatchObject({
-      code: "incompatible-state",
-      message: expect.stringContaining("3 partitions, but state was kept in 2"),
-    });
   });
 });

@@ -9,7 +9,7 @@ import { FakeBroker } from "./fake-broker.ts";
 import { batchesOf, contentOf, fill, textsOf } from "./topics.ts";
 
 describe("kafkaSource", () => {
-  it("until the end, reads as far as its isolation level sees the partition when it is opened", async () => {
+  it("with until: end, stops at the end offset for its isolation level", async () => {
     await using broker = await FakeBroker.start();
     await fill(broker.address, "t", ["a", "b"]);
     await fill(broker.address, "t", ["of an open transaction"]);
@@ -21,7 +21,7 @@ describe("kafkaSource", () => {
   });
 });
 
-describe("a group's offset that retention has passed", () => {
+describe("a group's offset that retention has deleted", () => {
   async function shortened(): Promise<FakeBroker> {
     const broker = await FakeBroker.start();
     for (const text of ["deleted", "deleted, too", "first", "second"]) {
@@ -42,26 +42,31 @@ describe("a group's offset that retention has passed", () => {
     return batchesOf(kafkaSource({ ...source, ...(afterLoss && { afterLoss }) }));
   }
 
-  it("is position-lost, which says what is there and what to do", async () => {
+  it("fails with position-lost, naming the available offsets and the remedy", async () => {
     await using broker = await shortened();
     await expect(read(broker)).rejects.toMatchObject({
       code: "position-lost",
-      message: expect.stringMatching(/^t\/0 at 1 is not there .*has 2 to 4; afterLoss: "earliest"/),
+      message: expect.stringMatching(
+        /^t\/0 at offset 1 does not exist.* 2 to 4.*afterLoss: "earliest"/,
+      ),
     });
   });
 
   it.each([
     ["earliest", ["first", "second"], 2],
     ["latest", [], 4],
-  ] as const)("auto.offset.reset=%s is afterLoss, and not silent", async (afterLoss, texts, at) => {
+  ] as const)("is skipped with a warning under afterLoss: %s", async (afterLoss, texts, at) => {
     const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
     await using broker = await shortened();
     const batches = await read(broker, afterLoss);
     expect(batches.flatMap(({ records }) => records)).toEqual(texts);
-    // In the next checkpoint, whatever comes until then.
-    expect(batches[1]).toMatchObject({ records: [], position: at });
-    const text = expect.stringContaining(`t/0 at 1 is not there`);
-    expect(warn).toHaveBeenCalledExactlyOnceWith(text, "StreamWarning");
+    // The new position reaches the next checkpoint even if no record follows.
+    expect(batches[1]).toMatchObject({ records: [], position: at, dropped: { skipped: at - 1 } });
+    const text = expect.stringContaining(`t/0 at offset 1 does not exist`);
+    expect(warn).toHaveBeenCalledExactlyOnceWith(
+      text,
+      expect.objectContaining({ code: "QUORATE_KAFKA_LOSS" }),
+    );
     warn.mockRestore();
   });
 });
@@ -74,7 +79,9 @@ describe("kafkaSink", () => {
     maxRequestBytes = 1_000,
   ): Promise<void> {
     const sink = kafkaSink<string>({
-      ...{ brokers: [broker.address], topic: "t", maxRequestBytes },
+      brokers: [broker.address],
+      topic: "t",
+      maxRequestBytes,
       encode: (value) => ({ key: value.slice(0, 3), value, headers: { trace: header } }),
     });
     const writer = await sink.open({ id: "out", subtask: 0, subtasks: 1 });
@@ -94,83 +101,80 @@ describe("kafkaSink", () => {
     expect(await contentOf(broker.address, "t")).toEqual(ten);
   });
 
-  it("MESSAGE_TOO_LARGE: halves what a topic does not take at once, in order", async () => {
+  it("MESSAGE_TOO_LARGE: halves a rejected batch and keeps its order", async () => {
     await using broker = await FakeBroker.start();
     broker.maxMessageBytes = 500;
     await write(broker, ten, "x".repeat(100), 100_000);
     expect(await contentOf(broker.address, "t")).toEqual(ten);
   });
 
-  it("MESSAGE_TOO_LARGE: refuses a record that never fits by its name", async () => {
+  it("MESSAGE_TOO_LARGE: names the key of a single record that is too large", async () => {
     await using broker = await FakeBroker.start();
     broker.maxMessageBytes = 500;
     await expect(write(broker, [...ten, `big${"x".repeat(500)}`, "after"])).rejects.toMatchObject({
-      ...{ code: "unavailable", message: expect.stringMatching(/^t\/0 takes no .*key "big".*/) },
+      code: "unavailable",
+      message: expect.stringMatching(/^t\/0 rejected a record .*key "big".*/),
     });
     expect(await contentOf(broker.address, "t")).toEqual(ten);
   });
 });
 
-describe("a broker that does not answer", () => {
+describe("a broker that does not respond", () => {
   const PRODUCE = 0;
   const FETCH = 1;
   const LIST_OFFSETS = 2;
   const METADATA = 3;
 
-  it.each([PRODUCE, METADATA])(
-    "is asked again for retryForMs (writing, request %i)",
-    async (api) => {
-      await using broker = await FakeBroker.start();
-      broker.isSilentTo = (asked) => asked === api && broker.silences < 2;
-      const options = { brokers: [broker.address], topic: "t", requestTimeoutMs: 50 };
-      const sink = kafkaSink<string>({ ...options, encode: (value) => ({ value }) });
-      const writer = await sink.open({ id: "out", subtask: 0, subtasks: 1 });
-      await writer.write(["a"]);
-      await writer.close?.();
-      expect(broker.silences).toBe(2);
-      expect(await contentOf(broker.address, "t")).toEqual(["a"]);
-    },
-  );
+  it.each([PRODUCE, METADATA])("is retried for retryForMs (writing, request %i)", async (api) => {
+    await using broker = await FakeBroker.start();
+    broker.isSilentTo = (apiKey) => apiKey === api && broker.silences < 2;
+    const options = { brokers: [broker.address], topic: "t", requestTimeoutMs: 50 };
+    const sink = kafkaSink<string>({ ...options, encode: (value) => ({ value }) });
+    const writer = await sink.open({ id: "out", subtask: 0, subtasks: 1 });
+    await writer.write(["a"]);
+    await writer.close?.();
+    expect(broker.silences).toBe(2);
+    expect(await contentOf(broker.address, "t")).toEqual(["a"]);
+  });
 
-  it.each([FETCH, LIST_OFFSETS])(
-    "is asked again for retryForMs (reading, request %i)",
-    async (api) => {
-      await using broker = await FakeBroker.start();
-      await fill(broker.address, "t", ["a"]);
-      broker.isSilentTo = (asked) => asked === api && broker.silences < 2;
-      const options = { brokers: [broker.address], topics: ["t"], requestTimeoutMs: 50 };
-      const decode = ({ value }: KafkaRecord): string => String(value);
-      const batches = await batchesOf(kafkaSource({ ...options, decode, until: "end" }));
-      expect(batches.flatMap(({ records }) => records)).toEqual(["a"]);
-      expect(broker.silences).toBe(2);
-    },
-  );
+  it.each([FETCH, LIST_OFFSETS])("is retried for retryForMs (reading, request %i)", async (api) => {
+    await using broker = await FakeBroker.start();
+    await fill(broker.address, "t", ["a"]);
+    broker.isSilentTo = (apiKey) => apiKey === api && broker.silences < 2;
+    const options = { brokers: [broker.address], topics: ["t"], requestTimeoutMs: 50 };
+    const decode = ({ value }: KafkaRecord): string => String(value);
+    const batches = await batchesOf(kafkaSource({ ...options, decode, until: "end" }));
+    expect(batches.flatMap(({ records }) => records)).toEqual(["a"]);
+    expect(broker.silences).toBe(2);
+  });
 
-  it("on a connection that the network has forgotten is asked on a new one", async () => {
+  it("on a half-open connection is retried on a new one", async () => {
     await using broker = await FakeBroker.start();
     const client = new KafkaClient({ brokers: [broker.address], requestTimeoutMs: 50 });
     const place = { topic: "t", partition: 0 };
     expect(await offsetAt(client, place, LATEST)).toBe(0);
-    broker.forgetConnections();
+    broker.silenceConnections();
     await fill(broker.address, "t", ["a"]);
     expect(await offsetAt(client, place, LATEST)).toBe(1);
     expect(broker.silences).toBe(1);
     await client.close();
   });
 
-  it("to a connection is tried again for retryForMs, then it is unavailable", async () => {
+  it("to a connection attempt is retried for retryForMs, and is then unavailable", async () => {
     const clock = new VirtualClock();
     const options = { brokers: ["127.0.0.1:1"], retryForMs: 1_000 };
     const client = new KafkaClient(options, clock);
     let attempts = 0;
-    const attempt = client.retrying("asking", async () => {
+    const attempt = client.retrying("connect", async () => {
       attempts++;
-      // As the client says it when nobody takes the connection.
+      // The client library's error for a connection that is never accepted.
       throw new TimeoutError("Connection to broker:9092 timed out.");
     });
     const failed = expect(attempt).rejects.toMatchObject({
       code: "unavailable",
-      message: expect.stringMatching(/^asking: Connection to broker:9092 timed out. Start Kafka/),
+      message: expect.stringMatching(
+        /^cannot connect: Connection to broker:9092 timed out. Check that/,
+      ),
     });
     await clock.advance(999);
     expect(attempts).toBeGreaterThan(1);

@@ -7,7 +7,7 @@ import {
 } from "../../../src/connectors/kafka/read-committed.ts";
 
 interface NamedBatch extends LogBatch {
-  /** How its transaction ends; undefined: it has none. */
+  /** The outcome of the batch's transaction, or undefined if it is not transactional. */
   readonly end: "commit" | "abort" | undefined;
   readonly isMarker: boolean;
 }
@@ -18,14 +18,14 @@ const step = fc.record({
   does: fc.constantFrom("write", "write", "write plainly", "commit", "abort"),
 });
 
-/** A log as a broker has it, with the transactions that it would list as aborted. */
+/** Builds a partition's log, and the broker's list of aborted transactions. */
 function logOf(steps: readonly { readonly producer: bigint; readonly does: string }[]): {
   readonly batches: NamedBatch[];
   readonly aborted: AbortedTransaction[];
 } {
   const batches: { -readonly [name in keyof NamedBatch]: NamedBatch[name] }[] = [];
   const aborted: AbortedTransaction[] = [];
-  // At the end all transactions are aborted: none is open below the last stable offset.
+  // Abort all transactions at the end, because none is open below the last stable offset.
   const closing = PRODUCERS.map((producer) => ({ producer, does: "abort" }));
   for (const { producer: producerId, does } of [...steps, ...closing]) {
     const batch = { firstOffset: BigInt(batches.length), lastOffsetDelta: 0, producerId };
@@ -52,15 +52,18 @@ function isOpen(batch: NamedBatch, producerId: bigint): boolean {
 }
 
 describe("committedBatches", () => {
-  it("yields what was committed and what had no transaction, whatever part of the log is read", () => {
+  it("yields exactly the committed and non-transactional batches of any part of the log", () => {
     fc.assert(
       fc.property(
-        ...[fc.array(step, { maxLength: 40 }), fc.nat(40), fc.nat(40)],
+        fc.array(step, { maxLength: 40 }),
+        fc.nat(40),
+        fc.nat(40),
         (steps, start, length) => {
           const { batches, aborted } = logOf(steps);
           const read = batches.slice(start, start + length);
-          const [from = 0n, to = -1n] = [read[0]?.firstOffset, read.at(-1)?.firstOffset];
-          // A broker lists those that overlap with what it sends, in the order of their ends.
+          const from = read[0]?.firstOffset ?? 0n;
+          const to = read.at(-1)?.firstOffset ?? -1n;
+          // A broker lists the transactions that overlap its response, in order of their ends.
           const listed = aborted.filter(
             ({ producerId, firstOffset }) =>
               firstOffset <= to && endOf(producerId, firstOffset) >= from,

@@ -12,7 +12,7 @@ import { contentOf } from "./topics.ts";
 const PARTITIONS = 6;
 const KEYS = 60;
 const EVENTS = 6_000;
-/** Far beyond all others: the last window of each partition closes. */
+/** An event time far after all others, which closes the last window of each partition. */
 const END_MS = 1_000_000;
 const context = { id: "out", subtask: 0, subtasks: 1 };
 
@@ -38,7 +38,7 @@ describe("a program on three machines", () => {
     await rm(folder, { recursive: true });
   });
 
-  it("one is killed in the middle, one hangs: the output is that of one pass over the input", async () => {
+  it("processes each record exactly once although one process is killed and one hangs", async () => {
     const events = Array.from({ length: EVENTS }, (_, at) => eventOf(at));
     await write(events.slice(0, EVENTS / 3));
     // The first has its state in memory, the others on disk.
@@ -46,25 +46,25 @@ describe("a program on three machines", () => {
     started.push(new Machine(broker.address, 3_000, join(folder, "1")));
     started.push(new Machine(broker.address, 100, join(folder, "2")));
     await Promise.all(started.map((machine) => machine.has(PARTITIONS / 3)));
-    await outputs("counts", EVENTS / 3);
+    await waitForRecords("counts", EVENTS / 3);
     await write(events.slice(EVENTS / 3, (2 * EVENTS) / 3));
-    // All were worked on and are in the topic, those of the second machine in an open transaction.
-    await outputs("counts", (2 * EVENTS) / 3, "uncommitted");
+    // Wait until all results are written. The second process has its own in an open transaction.
+    await waitForRecords("counts", (2 * EVENTS) / 3, "uncommitted");
     started[1]?.kill();
     await Promise.all([0, 2].map(async (machine) => started[machine]?.has(PARTITIONS / 2)));
-    // Another one hangs for so long that it is thought dead, and then goes on where it was.
+    // Another process hangs until its session expires, and then resumes.
     started[2]?.pause();
     await write(events.slice((2 * EVENTS) / 3));
     await started[0]?.has(PARTITIONS);
-    await outputs("counts", EVENTS);
+    await waitForRecords("counts", EVENTS);
     started[2]?.resume();
     await write(Array.from({ length: PARTITIONS }, (_, partition) => endOf(partition)));
     await Promise.all([0, 2].map(async (machine) => started[machine]?.has(PARTITIONS / 2)));
-    await outputs("counts", EVENTS + PARTITIONS);
+    await waitForRecords("counts", EVENTS + PARTITIONS);
 
     const windows = windowsOf(events);
-    await outputs("windows", windows.length);
-    // A graceful stop, too: what it has is committed, nothing twice.
+    await waitForRecords("windows", windows.length);
+    // A graceful stop commits all work, without duplicates.
     expect(await started[0]?.stop()).toBe(0);
     await started[2]?.has(PARTITIONS);
     expect(await started[2]?.stop()).toBe(0);
@@ -74,7 +74,8 @@ describe("a program on three machines", () => {
 
   async function write(events: readonly Event[]): Promise<void> {
     const sink = kafkaSink<Event>({
-      ...{ brokers: [broker.address], topic: "events" },
+      brokers: [broker.address],
+      topic: "events",
       encode: ({ partition, ...event }) => ({ partition, value: JSON.stringify(event) }),
     });
     const writer = await sink.open(context);
@@ -82,8 +83,8 @@ describe("a program on three machines", () => {
     await writer.close?.();
   }
 
-  /** When a topic has at least as many records. */
-  async function outputs(
+  /** Resolves when a topic has at least this many records. */
+  async function waitForRecords(
     topic: string,
     atLeast: number,
     isolation: "committed" | "uncommitted" = "committed",
@@ -100,7 +101,7 @@ describe("a program on three machines", () => {
   }
 });
 
-/** A key is in one partition, its times go up. */
+/** Each key stays in one partition, and event times increase. */
 function eventOf(at: number): Event {
   const key = at % KEYS;
   return { key: `key ${key}`, atMs: at * 7, partition: key % PARTITIONS };
@@ -133,7 +134,7 @@ function sorted(texts: readonly string[]): readonly string[] {
   return texts.toSorted();
 }
 
-/** A process of its own that runs the program. */
+/** A child process that runs the program. */
 class Machine {
   readonly #process: ChildProcess;
   #output = "";
@@ -150,20 +151,20 @@ class Machine {
     this.#process.once("exit", () => this.#check());
   }
 
-  /** When it works on so many partitions. */
+  /** Resolves when the process has this many partitions. */
   async has(partitions: number): Promise<void> {
     while (this.#partitions !== partitions) {
-      if (this.#process.exitCode !== null) throw new Error(`it ended: ${this.#output}`);
+      if (this.#process.exitCode !== null) throw new Error(`the process exited: ${this.#output}`);
       await new Promise<void>((resolve) => (this.#check = resolve));
     }
   }
 
-  /** Its exit code. */
+  /** Stops the process gracefully, and returns its exit code. */
   async stop(): Promise<number | null> {
     const exit = once(this.#process, "exit");
     this.#process.kill("SIGTERM");
     const [code] = (await exit) as [number | null];
-    if (code !== 0) throw new Error(`it failed: ${this.#output}`);
+    if (code !== 0) throw new Error(`the process failed: ${this.#output}`);
     return code;
   }
 
@@ -175,7 +176,7 @@ class Machine {
     this.#process.kill("SIGCONT");
   }
 
-  /** As a machine whose power fails. */
+  /** Simulates a power failure. */
   kill(): void {
     this.#process.kill("SIGKILL");
   }

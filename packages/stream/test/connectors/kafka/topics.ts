@@ -3,7 +3,7 @@ import { type KafkaRecord, kafkaSink, kafkaSource } from "../../../src/connector
 
 const context = { id: "source", subtask: 0, subtasks: 1 };
 
-/** Sources of text that end where the topic does. */
+/** A source of strings that stops at the end of the topic. */
 export function textsOf(
   broker: string,
   topic: string,
@@ -13,7 +13,7 @@ export function textsOf(
   return kafkaSource({ brokers: [broker], topics: [topic], decode, until: "end", isolation });
 }
 
-/** All batches from some positions on, until the source ends. */
+/** Reads all batches from `positions` to the end of the source. */
 export async function batchesOf<T>(
   source: Source<T>,
   positions: ReadonlyMap<string, unknown> = new Map(),
@@ -25,13 +25,13 @@ export async function batchesOf<T>(
   return batches;
 }
 
-/** The records of a topic that readers of committed ones see. */
+/** Returns the committed records of a topic. */
 export async function contentOf(broker: string, topic: string): Promise<readonly string[]> {
   const batches = await batchesOf(textsOf(broker, topic));
   return batches.flatMap(({ records }) => records);
 }
 
-/** Writes texts at once, to one partition. */
+/** Writes strings to one partition, without a transaction. */
 export async function fill(
   broker: string,
   topic: string,

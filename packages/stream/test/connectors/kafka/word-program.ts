@@ -1,6 +1,8 @@
 /**
- * A program that a test starts several times: counts by key, and by key and second of event time.
- * Arguments: broker, name, milliseconds between commits, folder of state if it is on disk. Says `partitions 0,2` whenever it has others; ends by SIGTERM.
+ * Counts events by key, and by key and second of event time. A test runs several instances.
+ * Prints `partitions 0,2` when its assignment changes, and stops on SIGTERM.
+ *
+ * Arguments: broker, application name, commit interval in ms, and optionally a state directory.
  */
 import { boundedDisorder, createPipeline, tumbling } from "../../../src/index.ts";
 import { kafkaSink, kafkaSource, runOnKafka } from "../../../src/connectors/kafka/index.ts";
@@ -18,7 +20,8 @@ const pipeline = createPipeline();
 const keyed = pipeline
   .from(
     kafkaSource<Event>({
-      ...{ brokers, topics: ["events"] },
+      brokers,
+      topics: ["events"],
       decode: ({ value }) => JSON.parse(String(value)) as Event,
     }),
     { watermarks: boundedDisorder(({ atMs }) => atMs, 0) },
@@ -40,15 +43,18 @@ keyed
   .to(kafkaSink({ brokers, topic: "windows", encode: (message) => message }), "to windows");
 
 const program = await runOnKafka(pipeline, {
-  ...{ brokers, application, commitEveryMs: Number(commitEveryMs), sessionTimeoutMs: 1_500 },
+  brokers,
+  application,
+  commitEveryMs: Number(commitEveryMs),
+  sessionTimeoutMs: 1_500,
   ...(folder && { state: lmdbState({ folder, maxRowsInMemory: 3 }) }),
 });
-let told = "";
-const telling = setInterval(() => {
+let printed = "";
+const printing = setInterval(() => {
   const text = program.partitions.toSorted((a, b) => a - b).join(",");
-  if (text !== told) console.log(`partitions ${text}`);
-  told = text;
+  if (text !== printed) console.log(`partitions ${text}`);
+  printed = text;
 }, 20);
 process.once("SIGTERM", () => void program.stop());
 await program.done;
-clearInterval(telling);
+clearInterval(printing);

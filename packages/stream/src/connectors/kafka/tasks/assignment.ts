@@ -1,35 +1,35 @@
-/** Which partitions each member works on. */
+/** The partitions of each group member, by member ID. */
 export type Assignment = ReadonlyMap<string, readonly number[]>;
 
 /**
- * Deals partitions out evenly, so that few move when members come and go: each goes to the member
- * with the highest hash of both that has room (rendezvous hashing, Thaler and Ravishankar 1998, with
- * bounded loads). A function of its input, so it needs no memory of what was before.
+ * Assigns partitions evenly, so that few move when the membership changes. Each partition goes to
+ * the member with the highest hash that still has capacity: rendezvous hashing (Thaler and
+ * Ravishankar 1998) with bounded loads. The result does not depend on earlier assignments.
  */
-export function assigned(members: readonly string[], partitions: number): Assignment {
+export function assignPartitions(members: readonly string[], partitions: number): Assignment {
   const least = Math.floor(partitions / members.length);
-  /** Members that may have one more. */
-  let more = partitions % members.length;
+  /** Number of members that may still get one partition more than `least`. */
+  let extras = partitions % members.length;
   const assignment = new Map(members.map((member): [string, number[]] => [member, []]));
   for (let partition = 0; partition < partitions; partition++) {
     let best: string | undefined;
     let highest = -1;
-    for (const [member, of] of assignment) {
+    for (const [member, owned] of assignment) {
       const score = hashOf(`${member}/${partition}`);
-      if (of.length > least || (of.length === least && more === 0)) continue;
+      if (owned.length > least || (owned.length === least && extras === 0)) continue;
       if (score < highest) continue;
       if (score === highest && member > (best ?? "")) continue;
       best = member;
       highest = score;
     }
     const share = assignment.get(best as string) as number[];
-    if (share.push(partition) > least) more--;
+    if (share.push(partition) > least) extras--;
   }
   return assignment;
 }
 
-/** FNV-1a, its bits mixed as MurmurHash3 does at its end: texts that end alike differ everywhere. */
-function hashOf(text: string): number {
+/** 32-bit FNV-1a with MurmurHash3's finalizer, so that similar strings differ in all bits. */
+export function hashOf(text: string): number {
   let hash = 0x811c9dc5;
   for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);

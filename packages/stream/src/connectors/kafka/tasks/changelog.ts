@@ -5,38 +5,41 @@ import { EARLIEST, LATEST, offsetAt, type TopicPartition } from "../offsets.ts";
 import { PartitionReader } from "../partition-reader.ts";
 import type { OutgoingRecord } from "../producer.ts";
 
-const LIMITS = {
+/** Settings of the producers in `runOnKafka`. */
+export const PRODUCER_LIMITS = { maxRequestBytes: 900_000, compression: "none" } as const;
+
+const FETCH_LIMITS = {
   maxWaitMs: 100,
   maxPartitionBytes: 2 ** 22,
   maxAnswerBytes: 2 ** 23,
   isReadCommitted: true,
 };
 
-/** A partition of a changelog as it is when nobody else writes to it. */
-export interface ChangelogPart extends TopicPartition {
+/** The offset range of a changelog partition at one moment. */
+export interface ChangelogRange extends TopicPartition {
   readonly beginOffset: number;
   readonly endOffset: number;
 }
 
-/** Where it begins and ends. */
-export async function changelogPart(
+/** Looks up the current range of committed records. */
+export async function changelogRange(
   client: KafkaClient,
   topic: string,
   partition: number,
-): Promise<ChangelogPart> {
+): Promise<ChangelogRange> {
   const split = { topic, partition };
   const beginOffset = await offsetAt(client, split, EARLIEST);
   return { ...split, beginOffset, endOffset: await offsetAt(client, split, LATEST) };
 }
 
-/** What it holds from an offset on, in order, an answer of the broker's at a time. */
+/** Yields the changes from `fromOffset` to the end of the range, one fetch response at a time. */
 export async function* changesFrom(
   client: KafkaClient,
-  { endOffset, ...split }: ChangelogPart,
+  { endOffset, ...split }: ChangelogRange,
   fromOffset: number,
 ): AsyncGenerator<readonly Change[]> {
   const cursor = { ...split, endOffset, offset: BigInt(fromOffset) };
-  const reader = new PartitionReader(client, [cursor], LIMITS);
+  const reader = new PartitionReader(client, [cursor], FETCH_LIMITS);
   for (let fetched = await reader.next(); fetched; fetched = await reader.next()) {
     yield fetched.flatMap((one) =>
       one.batches.flatMap((batch) =>
@@ -53,7 +56,7 @@ export function changelogRecord(
   partition: number,
   { key, value }: Change,
 ): OutgoingRecord {
-  // The type knows no tombstone; the wire format does.
+  // The wire format allows a null value, although the library's type does not.
   const bytes = value === null ? (null as unknown as Buffer) : Buffer.from(value);
   return { topic, partition, key: Buffer.from(key), value: bytes };
 }

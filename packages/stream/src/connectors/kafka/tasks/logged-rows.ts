@@ -1,30 +1,30 @@
 import { type Change, isOfNoKey, lastOwn, rowsByOperator } from "../../../core/state/changelog.ts";
 import type { RowLog, StateCodec, StoredLayer } from "../../../core/state/layer.ts";
 import type { KafkaClient } from "../kafka-client.ts";
-import { type ChangelogPart, changesFrom } from "./changelog.ts";
+import { type ChangelogRange, changesFrom } from "./changelog.ts";
 
-/** How far before its end the last commit of a changelog is looked for; then four times as far. */
+/** Offsets at the end of a changelog to search for the last commit. Each retry quadruples it. */
 const TAIL_OFFSETS = 64;
 /**
- * Age of a position from which on it may be that keys were dropped and the broker has forgotten it: it
- * does after 24 hours (`delete.retention.ms`), by its clock.
+ * Maximum age of a position from which a file can catch up. An older file could miss deletions,
+ * because brokers remove tombstones after 24 hours by their own clock (`delete.retention.ms`).
  */
 const MAX_AGE_MS = 12 * 3_600_000;
 const NOTHING = new Uint8Array(0);
 
-/** Where a file is in a changelog: another topic of that name is another one. */
+/** How far a state file has applied the changelog. The topic ID detects a recreated topic. */
 interface Position {
   readonly topicId: string;
   readonly offset: number;
   readonly atMs: number;
 }
 
-/** By operator. */
-type Part = ReadonlyMap<string, Uint8Array>;
+/** The changed rows in one fetch response, by operator. */
+type Chunk = ReadonlyMap<string, Uint8Array>;
 
 export interface LoggedRowsOptions {
   readonly client: KafkaClient;
-  readonly part: ChangelogPart;
+  readonly range: ChangelogRange;
   readonly topicId: string;
   readonly codec: StateCodec;
   readonly nowMs: number;
@@ -35,51 +35,52 @@ export function positionText(position: Position): string {
 }
 
 /**
- * The rows of a changelog for operators that have them on disk: read once, from where the operator is
- * that is farthest behind. All take one part before any takes the next, so one is in memory.
+ * Replays a changelog to operators that store their rows on disk. The changelog is read once, from
+ * the position of the operator that is furthest behind. All operators consume a chunk before any
+ * requests the next, so only one chunk is in memory.
  */
 export class LoggedRows {
   readonly #options: LoggedRowsOptions;
   #fromOffset: number;
-  #parts: AsyncGenerator<Part, undefined> | undefined;
-  /** How many of them were asked for. */
-  #begun = 0;
-  #part: Promise<IteratorResult<Part>> | undefined;
+  #chunks: AsyncGenerator<Chunk, undefined> | undefined;
+  /** Number of chunks requested so far. */
+  #requested = 0;
+  #chunk: Promise<IteratorResult<Chunk>> | undefined;
 
   constructor(options: LoggedRowsOptions) {
     this.#options = options;
-    this.#fromOffset = options.part.endOffset;
+    this.#fromOffset = options.range.endOffset;
   }
 
-  /** What the last commit has, whose rows are to be read; none if there was no commit. */
+  /** Returns the last commit as a layer whose rows are read lazily. Empty if there is none. */
   async layers(): Promise<readonly StoredLayer[]> {
-    const { client, part, codec } = this.#options;
-    const { beginOffset, endOffset } = part;
+    const { client, range, codec } = this.#options;
+    const { beginOffset, endOffset } = range;
     for (let back = TAIL_OFFSETS; ; back *= 4) {
       const fromOffset = Math.max(beginOffset, endOffset - back);
       const changes: Change[] = [];
-      for await (const some of changesFrom(client, part, fromOffset)) {
+      for await (const some of changesFrom(client, range, fromOffset)) {
         for (const change of some) if (isOfNoKey(change)) changes.push(change);
       }
       const own = lastOwn(changes, codec);
       if (!own && fromOffset > beginOffset) continue;
       if (!own) return [];
       const operators = [...own].map(([id, bytes]) => {
-        return [id, { groups: new Map(), own: [bytes], log: this.#of(id) }] as const;
+        return [id, { groups: new Map(), own: [bytes], log: this.#rowLog(id) }] as const;
       });
       return [{ id: 1, operators: new Map(operators) }];
     }
   }
 
-  #of(operator: string): RowLog {
-    const { part, topicId, nowMs } = this.#options;
+  #rowLog(operator: string): RowLog {
+    const { range, topicId, nowMs } = this.#options;
     let taken = 0;
     let isAtEnd = false;
     return {
-      position: positionText({ topicId, offset: part.endOffset, atMs: nowMs }),
+      position: positionText({ topicId, offset: range.endOffset, atMs: nowMs }),
       follows: (position) => {
         const offset = this.#offsetOf(position);
-        this.#fromOffset = Math.min(this.#fromOffset, offset ?? part.beginOffset);
+        this.#fromOffset = Math.min(this.#fromOffset, offset ?? range.beginOffset);
         return offset !== undefined;
       },
       get isAtEnd() {
@@ -93,28 +94,29 @@ export class LoggedRows {
     };
   }
 
-  /** Undefined: whoever is there needs all rows. */
+  /** Returns undefined if a file at this position must be rebuilt from the start. */
   #offsetOf(position: string | undefined): number | undefined {
     if (position === undefined) return undefined;
-    const { part, topicId, nowMs } = this.#options;
-    const { topicId: itsTopic, offset, atMs } = JSON.parse(position) as Position;
-    const isOld = nowMs - atMs > MAX_AGE_MS || offset < part.beginOffset || offset > part.endOffset;
-    return itsTopic === topicId && !isOld ? offset : undefined;
+    const { range, topicId, nowMs } = this.#options;
+    const { topicId: fileTopicId, offset, atMs } = JSON.parse(position) as Position;
+    const isOld =
+      nowMs - atMs > MAX_AGE_MS || offset < range.beginOffset || offset > range.endOffset;
+    return fileTopicId === topicId && !isOld ? offset : undefined;
   }
 
-  /** The part of that number, which is the last one or the next. */
-  #read(number: number): Promise<IteratorResult<Part>> {
-    this.#parts ??= this.#readParts();
-    if (number === this.#begun) {
-      this.#begun++;
-      this.#part = this.#parts.next();
+  /** Returns the chunk with this number, which must be the current or the next one. */
+  #read(number: number): Promise<IteratorResult<Chunk>> {
+    this.#chunks ??= this.#readChunks();
+    if (number === this.#requested) {
+      this.#requested++;
+      this.#chunk = this.#chunks.next();
     }
-    return this.#part as Promise<IteratorResult<Part>>;
+    return this.#chunk as Promise<IteratorResult<Chunk>>;
   }
 
-  async *#readParts(): AsyncGenerator<Part, undefined> {
-    const { client, part, codec } = this.#options;
-    for await (const changes of changesFrom(client, part, this.#fromOffset)) {
+  async *#readChunks(): AsyncGenerator<Chunk, undefined> {
+    const { client, range, codec } = this.#options;
+    for await (const changes of changesFrom(client, range, this.#fromOffset)) {
       yield rowsByOperator(changes, codec);
     }
   }

@@ -1,34 +1,29 @@
 import { Consumer, type GroupPartitionsAssigner } from "@platformatic/kafka";
 import { kafkaError } from "../kafka-errors.ts";
-import { type KafkaOptions, validatedConnection } from "../kafka-options.ts";
-import { assigned } from "./assignment.ts";
+import { clientOptions, type KafkaOptions } from "../kafka-options.ts";
+import { assignPartitions } from "./assignment.ts";
 
 export interface MembershipOptions {
   readonly group: string;
   readonly topics: readonly string[];
   readonly partitions: number;
-  /** Milliseconds without a sign of life after which the others share out what a member had. */
+  /** Time without a heartbeat after which a member's partitions are reassigned, in ms. */
   readonly sessionTimeoutMs: number;
 }
 
 /**
- * A member of a consumer group that shares partitions by their number: all topics' partitions of one
- * number go to one member, so that records of one key in several topics meet.
+ * A member of a consumer group that assigns partitions by number. Partition n of every topic goes
+ * to the same member, so that co-partitioned topics can be joined.
  */
 export class Membership {
   readonly #consumer: Consumer;
   readonly #options: MembershipOptions;
 
   constructor(connection: KafkaOptions, options: MembershipOptions) {
-    const { brokers, clientId, requestTimeoutMs, tls, sasl } = validatedConnection(connection);
     const { group, sessionTimeoutMs } = options;
     this.#options = options;
     this.#consumer = new Consumer({
-      clientId,
-      bootstrapBrokers: [...brokers],
-      requestTimeout: requestTimeoutMs,
-      ...(tls && { tls }),
-      ...(sasl && { sasl }),
+      ...clientOptions(connection),
       groupId: group,
       autocommit: false,
       sessionTimeout: sessionTimeoutMs,
@@ -40,8 +35,8 @@ export class Membership {
   }
 
   /**
-   * Joins, and calls `onAssigned` with this member's partitions now and whenever they change;
-   * `onFailed` when the group cannot be joined again.
+   * Joins the group. Calls `onAssigned` with this member's partitions after every rebalance, and
+   * `onFailed` if rejoining fails.
    */
   async join(
     onAssigned: (partitions: readonly number[]) => void,
@@ -53,16 +48,16 @@ export class Membership {
     });
     const { group } = this.#options;
     this.#consumer.on("error" as never, (error: unknown) => {
-      onFailed(kafkaError(`joining ${group} again`, error));
+      onFailed(kafkaError(`rejoin group ${group}`, error));
     });
     try {
       await this.#consumer.joinGroup({});
     } catch (error) {
-      throw kafkaError(`joining ${group}`, error);
+      throw kafkaError(`join group ${group}`, error);
     }
   }
 
-  /** The others share out what this member had, at once. */
+  /** Leaves the group, which reassigns this member's partitions immediately. */
   async leave(): Promise<void> {
     const consumer = this.#consumer;
     await new Promise<void>((resolve, reject) => {
@@ -73,7 +68,7 @@ export class Membership {
 
 function assigner(partitions: number): GroupPartitionsAssigner {
   return (_, members, topics) => {
-    const shares = assigned([...members.keys()].toSorted(), partitions);
+    const shares = assignPartitions([...members.keys()].toSorted(), partitions);
     return [...shares].map(([memberId, share]) => ({
       memberId,
       assignments: new Map([...topics].map((topic) => [topic, { topic, partitions: [...share] }])),

@@ -1,257 +1,228 @@
-import { Admin } from "@platformatic/kafka";
-import { type Clock, pause, systemClock } from "@quorate/runtime";
+import { CleanupStack, type Clock, emitWarning, systemClock } from "@quorate/runtime";
+import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import type { StateBackend } from "../../../core/state/state-backend.ts";
 import type { Graph } from "../../../graph.ts";
 import type { Pipeline } from "../../../pipeline.ts";
-import { StreamError } from "../../../stream-error.ts";
+import { type DropReport, warnOfDropped } from "../../../run/dropped-records.ts";
+import { StreamError, validate } from "../../../stream-error.ts";
+import { v8Codec } from "../../../v8-codec.ts";
 import { KafkaClient } from "../kafka-client.ts";
-import { kafkaError, saysAny } from "../kafka-errors.ts";
-import { type KafkaOptions, validatedConnection } from "../kafka-options.ts";
-import { KafkaSink } from "../kafka-sink.ts";
-import { KafkaSource } from "../kafka-source.ts";
+import { clockOf, CONNECTION_RULES, type KafkaOptions } from "../kafka-options.ts";
+import { changelogRange } from "./changelog.ts";
+import { checkPartitionCounts, createCompactedTopic } from "./internal-topics.ts";
+import { KeyCheck } from "./key-check.ts";
+import { LoggedRows } from "./logged-rows.ts";
 import { Membership } from "./membership.ts";
-import { isFencedOff, Task } from "./task.ts";
-import { checkNumbers } from "../../../check-numbers.ts";
+import { type KafkaProgram, RunningProgram } from "./running-program.ts";
+import { inputTopics, planTasks, type TaskPlan } from "./task-plan.ts";
 
+/** Options for `runOnKafka`. */
 export interface KafkaProgramOptions extends KafkaOptions {
   /**
-   * The same on all machines, another for each program of the cluster: names the consumer group, the
-   * changelog topic (`application-changelog`) and the transactional ids (`application/3`).
+   * The application's name. It must be the same on all machines and unique in the Kafka cluster. It
+   * names the consumer group, the transactional IDs (`NAME/3`) and the topics `NAME-changelog` and
+   * `NAME-key-claims`.
    */
   readonly application: string;
-  /** Milliseconds between two commits: what output is delayed by. @default 1000 */
+  /** Interval between commits, in ms. Output is delayed by up to this long. @default 1000 */
   readonly commitEveryMs?: number;
-  /** Milliseconds after which a machine that is silent has lost its partitions. @default 10000 */
+  /** Time without a heartbeat after which a process loses its partitions, in ms. @default 10000 */
   readonly sessionTimeoutMs?: number;
-  /** Milliseconds for which a transaction may be open; above `commitEveryMs`. @default 60000 */
+  /** Maximum duration of a transaction, in ms. Must exceed `commitEveryMs`. @default 60000 */
   readonly transactionTimeoutMs?: number;
-  /** Copies of the changelog, which is made if it is not there. @default the brokers' own default */
+  /** Replication factor of the topics that `runOnKafka` creates. @default the brokers' default */
   readonly changelogReplicas?: number;
   /**
-   * Where keyed state is: what `lmdbState` of `@quorate/stream/lmdb` returns, with a folder of this
-   * process alone. Its files are a cache of the changelog: a partition that comes back within 12 hours
-   * reads only what came since. @default in memory
+   * Stores keyed state on disk. Pass `lmdbState` from `@quorate/stream/lmdb`, with a directory that
+   * only this process uses. The files are a cache of the changelog: a partition that returns to
+   * this process within 12 hours replays only the newer changes.
+   *
+   * @default in memory
    */
   readonly state?: StateBackend;
+  /**
+   * IDs of keyed operators that are meant to work on each partition separately, such as a partial
+   * sum that a later pipeline combines. Their keys and broadcast inputs are not checked.
+   *
+   * @default none
+   */
+  readonly perPartition?: readonly string[];
+  /**
+   * Maximum number of keys, summed over all operators, that are checked for being split across
+   * partitions. Every process holds them in memory. Beyond this limit, a sample of at most this
+   * size is checked, and a process warning is emitted. At most 16,000,000.
+   *
+   * @default 1000000
+   */
+  readonly maxCheckedKeys?: number;
+  /**
+   * Called with this process's totals if more records were dropped since the last call: after a
+   * commit, at most every 10 minutes, and when the program stops. If it throws, the program fails.
+   *
+   * @default emits the process warning `QUORATE_RECORDS_DROPPED`
+   */
+  readonly onDropped?: (dropped: DropReport) => void;
 }
 
-export interface KafkaProgram {
-  /** What this process works on now. */
-  readonly partitions: readonly number[];
-  /** Resolves after `stop`; rejects when a task fails, and all have stopped. */
-  readonly done: Promise<void>;
-  /** Commits, and hands the partitions to the others. May be called twice. */
-  stop(): Promise<void>;
-  [Symbol.asyncDispose](): Promise<void>;
-}
+const RULES: OptionRules<KafkaProgramOptions> = {
+  ...CONNECTION_RULES,
+  application: required(critical(is.nonEmptyString, ["applicationId", "group", "groupId"])),
+  commitEveryMs: is.positiveNumber,
+  sessionTimeoutMs: is.positiveNumber,
+  transactionTimeoutMs: is.positiveNumber,
+  changelogReplicas: critical(is.either(is.integer({ min: 1 }), is.oneOf(-1)), [
+    "replicas",
+    "replicationFactor",
+  ]),
+  state: is.object("a state backend, such as the result of lmdbState", ["open"]),
+  perPartition: is.arrayOf(is.nonEmptyString),
+  // A Map holds at most 2 ** 24 entries.
+  maxCheckedKeys: is.integer({ min: 1, max: 16_000_000 }),
+  onDropped: is.function,
+};
+
+const DEFAULTS = {
+  commitEveryMs: 1_000,
+  sessionTimeoutMs: 10_000,
+  transactionTimeoutMs: 60_000,
+  changelogReplicas: -1,
+  perPartition: [],
+  maxCheckedKeys: 1_000_000,
+  onDropped: warnOfDropped,
+};
+
+type Settings = KafkaProgramOptions & Required<Pick<KafkaProgramOptions, keyof typeof DEFAULTS>>;
 
 /**
- * Runs a pipeline on as many machines as call this with the same options: they share the partitions
- * of its topics, as programs of Kafka Streams do. Each partition is a task, an instance of the
- * pipeline with state of its own; when it moves, its state is read back from the changelog. Output,
- * changes of state and positions are written in one transaction, so each record has had its effect
- * exactly once, for those who read committed records, whoever crashes.
+ * Runs a pipeline on every machine that calls this with the same options. As in Kafka Streams, the
+ * processes share the partitions of the input topics. Each partition is a task: an instance of the
+ * pipeline with its own state, which is restored from a changelog topic when the task moves. One
+ * transaction commits output, state changes and positions, so consumers with `read_committed` see
+ * the effect of each record exactly once, even after a crash.
  *
- * All sources and sinks must be of Kafka, and all topics that are read have equally many partitions:
- * as many as when the program first began, for a key's state stays where it was.
- * Records that meet in an operator must be of one partition number: to group by another key, write
- * to a topic by that key, and read it in a second pipeline.
+ * All sources and sinks must be Kafka's. All input topics must have the same number of partitions,
+ * and keep it. A topic that feeds only a broadcast needs one partition, which every task reads.
+ *
+ * Records do not move between tasks, so all records of a `keyBy` key must have the same partition
+ * number. If they do not, `done` rejects with `invalid-graph`. To group by another key, write the
+ * records to a topic with that key and read it in a second pipeline.
+ *
+ * @throws {StreamError} `invalid-option`, `invalid-graph`, `incompatible-state`, `unavailable`
  */
 export async function runOnKafka(
   pipeline: Pipeline,
   options: KafkaProgramOptions,
-  { clock = systemClock }: { readonly clock?: Clock } = {},
+  dependencies?: { readonly clock?: Clock },
 ): Promise<KafkaProgram> {
-  const { application, commitEveryMs = 1_000, sessionTimeoutMs = 10_000 } = options;
-  const { transactionTimeoutMs = 60_000, changelogReplicas = -1, state } = options;
-  checkNumbers({ commitEveryMs, sessionTimeoutMs }, { above: 0, isFinite: true });
-  checkNumbers({ transactionTimeoutMs }, { above: commitEveryMs, isFinite: true });
-  if (!application) throw new StreamError("invalid-option", "application is empty");
-  const topics = topicsOf(pipeline.graph);
-  const partitions = await commonPartitions(options, topics);
+  validate.argument("pipeline", pipeline, is.object("a pipeline from createPipeline()", ["from"]));
+  const settings = settingsOf(options);
+  const clock = clockOf("runOnKafka", dependencies) ?? systemClock;
+  const { application, commitEveryMs, transactionTimeoutMs, sessionTimeoutMs, state } = settings;
+  const graph = pipeline.checkedGraph();
   const changelog = `${application}-changelog`;
-  await createChangelog(options, changelog, partitions, changelogReplicas);
-  await checkChangelog(options, changelog, partitions);
-  const group = { group: application, topics, partitions, sessionTimeoutMs };
-  const newTask = (partition: number): Task => {
-    const place = { connection: options, application, changelog, partition, partitions, state };
-    const { graph } = pipeline;
-    return new Task({ ...place, graph, commitEveryMs, transactionTimeoutMs, clock });
-  };
-  const membership = new Membership(options, group);
-  const program = new RunningProgram(membership, newTask, clock, sessionTimeoutMs);
-  await program.start();
-  return program;
-}
-
-interface Running {
-  readonly stop: AbortController;
-  readonly ended: Promise<void>;
-}
-
-class RunningProgram implements KafkaProgram {
-  readonly done: Promise<void>;
-  readonly #membership: Membership;
-  readonly #newTask: (partition: number) => Task;
-  readonly #clock: Clock;
-  readonly #fencedForMs: number;
-  readonly #tasks = new Map<number, Running>();
-  #resolve!: () => void;
-  #reject!: (error: unknown) => void;
-  #stopping: Promise<void> | undefined;
-
-  constructor(
-    membership: Membership,
-    newTask: (partition: number) => Task,
-    clock: Clock,
-    fencedForMs: number,
-  ) {
-    this.#clock = clock;
-    this.#fencedForMs = fencedForMs;
-    this.#membership = membership;
-    this.#newTask = newTask;
-    this.done = new Promise((resolve, reject) => {
-      this.#resolve = resolve;
-      this.#reject = reject;
+  const plan = await prepareApplication(graph, settings, changelog);
+  const cleanup = new CleanupStack();
+  try {
+    const keyCheck = await startKeyCheck(plan, settings, clock, cleanup);
+    const { topics, partitions } = plan;
+    const group = { group: application, topics, partitions, sessionTimeoutMs };
+    const membership = new Membership(settings, group);
+    cleanup.add(() => membership.leave());
+    const taskOptions = {
+      connection: settings,
+      graph,
+      plan,
+      application,
+      changelog,
+      state,
+      keyCheck,
+      commitEveryMs,
+      transactionTimeoutMs,
+      startTimeoutMs: Math.min(sessionTimeoutMs, transactionTimeoutMs / 2),
+      clock,
+    };
+    const program = new RunningProgram({
+      membership,
+      taskOptions,
+      fencedDelayMs: sessionTimeoutMs,
+      onDropped: settings.onDropped,
+      cleanup,
     });
-    this.done.catch(() => {}); // Who waits for it has it.
-  }
-
-  get partitions(): readonly number[] {
-    return [...this.#tasks.keys()];
-  }
-
-  start(): Promise<void> {
-    return this.#membership.join(
-      (partitions) => this.#assign(partitions),
-      (error) => void this.#end(error),
-    );
-  }
-
-  stop(): Promise<void> {
-    return this.#end();
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.stop();
-  }
-
-  #assign(partitions: readonly number[]): void {
-    if (this.#stopping) return;
-    for (const [partition, { stop }] of this.#tasks) {
-      if (!partitions.includes(partition)) stop.abort();
-    }
-    for (const partition of partitions) {
-      const before = this.#tasks.get(partition);
-      if (before && !before.stop.signal.aborted) continue;
-      this.#start(partition, before?.ended);
-    }
-  }
-
-  #start(partition: number, before: Promise<void> = Promise.resolve()): void {
-    const stop = new AbortController();
-    const ended = before.then(() => this.#run(partition, stop.signal));
-    const running = { stop, ended };
-    this.#tasks.set(partition, running);
-    void ended.then(() => {
-      if (this.#tasks.get(partition) === running) this.#tasks.delete(partition);
-    });
-  }
-
-  async #run(partition: number, signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
-      try {
-        await this.#newTask(partition).run(signal);
-        return;
-      } catch (error) {
-        if (!isFencedOff(error)) {
-          void this.#end(error);
-          return;
-        }
-        // Another one has the partition, as the group is about to tell; or had it for a while only.
-        await pause(this.#clock, this.#fencedForMs, [signal]);
-      }
-    }
-  }
-
-  #end(error?: unknown): Promise<void> {
-    this.#stopping ??= this.#stopAll(error);
-    return this.#stopping;
-  }
-
-  async #stopAll(error: unknown): Promise<void> {
-    for (const { stop } of this.#tasks.values()) stop.abort();
-    await Promise.all([...this.#tasks.values()].map(({ ended }) => ended));
-    await this.#membership.leave().catch(() => {}); // The group finds out by its timeout.
-    if (error === undefined) this.#resolve();
-    else this.#reject(error);
+    await program.start();
+    return program;
+  } catch (error) {
+    await cleanup.run().catch(() => {}); // The first error is the one to report.
+    throw error;
   }
 }
 
-/** All topics that the sources read; refuses what cannot be part of Kafka's transactions. */
-function topicsOf(graph: Graph): readonly string[] {
-  const topics = new Set<string>();
-  for (const node of graph) {
-    const { role, id } = node;
-    if (role === "source") {
-      if (!(node.source instanceof KafkaSource)) throw notOfKafka(id);
-      for (const topic of node.source.topics) topics.add(topic);
-    } else if (role === "sink" && !(node.sink instanceof KafkaSink)) {
-      throw notOfKafka(id);
-    }
-  }
-  return [...topics];
+function settingsOf(options: KafkaProgramOptions): Settings {
+  const settings = { ...DEFAULTS, ...validate.options("runOnKafka", options, RULES) };
+  const { transactionTimeoutMs, commitEveryMs } = settings;
+  if (transactionTimeoutMs > commitEveryMs) return settings;
+  const message = `transactionTimeoutMs (${transactionTimeoutMs}) must exceed commitEveryMs (${commitEveryMs})`;
+  throw new StreamError("invalid-option", message);
 }
 
-function notOfKafka(id: string): StreamError {
-  return new StreamError("invalid-graph", `${id} is not of Kafka: runOnKafka commits only there`);
-}
-
-async function commonPartitions(options: KafkaOptions, topics: readonly string[]): Promise<number> {
-  const client = new KafkaClient(options);
+/** Plans the tasks, creates the changelog if it is missing, and checks that the two match. */
+async function prepareApplication(
+  graph: Graph,
+  settings: Settings,
+  changelog: string,
+): Promise<TaskPlan> {
+  const topics = inputTopics(graph);
+  const client = new KafkaClient(settings);
   try {
     const counts = new Map<string, number>();
-    for (const topic of topics) {
-      const found = await client.retrying(`partitions of ${topic}`, () => client.topic(topic));
-      counts.set(topic, found.partitionsCount);
-    }
-    if (new Set(counts.values()).size === 1) return [...counts.values()][0] as number;
-    const text = [...counts].map(([topic, count]) => `${topic} ${count}`).join(", ");
-    throw new StreamError("invalid-graph", `topics must have equally many partitions: ${text}`);
+    for (const topic of topics) counts.set(topic, await client.partitionCount(topic));
+    const plan = planTasks(graph, counts, settings.perPartition);
+    await createCompactedTopic(settings, changelog, plan.partitions, settings.changelogReplicas);
+    const storedCount = await client.partitionCount(changelog);
+    const expected = new Map(plan.topics.map((topic) => [topic, storedCount]));
+    await checkPartitionCounts(client, expected, "cached");
+    await checkBroadcasts(client, changelog, plan);
+    return plan;
   } finally {
     await client.close();
   }
 }
 
-/** @throws {StreamError} `incompatible-state`: a key's records may come in another partition than its state. */
-async function checkChangelog(
-  options: KafkaOptions,
+/**
+ * Rejects a broadcast of which each task would see only one partition. An operator that already has
+ * state gets a warning instead, because its producers may write every record to all partitions.
+ */
+async function checkBroadcasts(
+  client: KafkaClient,
   changelog: string,
-  partitions: number,
+  { partialBroadcasts }: TaskPlan,
 ): Promise<void> {
-  const found = await commonPartitions(options, [changelog]);
-  if (found === partitions) return;
-  const text =
-    `the topics have ${partitions} partitions, but state was kept in ${found} (${changelog}): ` +
-    "begin with another application name, or with new topics";
-  throw new StreamError("incompatible-state", text);
+  if (partialBroadcasts.length === 0) return;
+  const range = await changelogRange(client, changelog, 0);
+  const rows = new LoggedRows({ client, range, topicId: "", codec: v8Codec, nowMs: 0 });
+  const [lastCommit] = await rows.layers();
+  for (const id of partialBroadcasts) {
+    const message =
+      `each task of operator ${id} would receive only one partition of its broadcast stream. ` +
+      "Read that stream from a topic with one partition, in a source that feeds nothing else. If " +
+      `each partition has all the records that its task needs, set perPartition: [${JSON.stringify(id)}]`;
+    if (!lastCommit?.operators.has(id)) throw new StreamError("invalid-graph", message);
+    emitWarning("QUORATE_KAFKA_BROADCAST", message);
+  }
 }
 
-async function createChangelog(
-  options: KafkaOptions,
-  topic: string,
-  partitions: number,
-  replicas: number,
-): Promise<void> {
-  const { brokers, clientId, tls, sasl } = validatedConnection(options);
-  const connection = { clientId, bootstrapBrokers: [...brokers] };
-  const admin = new Admin({ ...connection, ...(tls && { tls }), ...(sasl && { sasl }) });
-  try {
-    const configs = [{ name: "cleanup.policy", value: "compact" }];
-    await admin.createTopics({ topics: [topic], partitions, replicas, configs });
-  } catch (error) {
-    if (!saysAny(error, ["TOPIC_ALREADY_EXISTS"])) throw kafkaError(`creating ${topic}`, error);
-  } finally {
-    await admin.close();
-  }
+/** Returns undefined if no key can be split. */
+async function startKeyCheck(
+  { checkedOperators: operators, partitions }: TaskPlan,
+  connection: Settings,
+  clock: Clock,
+  cleanup: CleanupStack,
+): Promise<KeyCheck | undefined> {
+  if (operators.length === 0) return undefined;
+  const { application, changelogReplicas, maxCheckedKeys: maxKeys } = connection;
+  const topic = `${application}-key-claims`;
+  await createCompactedTopic(connection, topic, 1, changelogReplicas);
+  const keyCheck = new KeyCheck({ connection, topic, operators, partitions, maxKeys, clock });
+  cleanup.add(() => keyCheck.close());
+  await keyCheck.start();
+  return keyCheck;
 }

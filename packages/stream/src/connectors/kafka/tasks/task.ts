@@ -1,9 +1,10 @@
 import { type Clock, pause } from "@quorate/runtime";
-import type { Sink, Source } from "../../../connector.ts";
+import type { Sink } from "../../../connector.ts";
 import { type Change, changesOf, layersOf } from "../../../core/state/changelog.ts";
 import type { StoredLayer } from "../../../core/state/layer.ts";
 import type { StateBackend } from "../../../core/state/state-backend.ts";
 import type { Graph } from "../../../graph.ts";
+import type { DroppedByOperator } from "../../../run/dropped-records.ts";
 import { type CheckpointPart, Subtask } from "../../../run/subtask.ts";
 import { StreamError } from "../../../stream-error.ts";
 import { v8Codec } from "../../../v8-codec.ts";
@@ -14,42 +15,57 @@ import type { KafkaSource } from "../kafka-source.ts";
 import { LATEST, offsetAt, type TopicPartition } from "../offsets.ts";
 import { Outgoing } from "../outgoing.ts";
 import { Producer } from "../producer.ts";
-import { changelogPart, changelogRecord, changesFrom } from "./changelog.ts";
+import { changelogRange, changelogRecord, changesFrom, PRODUCER_LIMITS } from "./changelog.ts";
+import { checkPartitionCounts } from "./internal-topics.ts";
+import type { KeyCheck } from "./key-check.ts";
 import { LoggedRows, positionText } from "./logged-rows.ts";
+import type { TaskPlan } from "./task-plan.ts";
 
 export interface TaskOptions {
   readonly connection: KafkaOptions;
   readonly graph: Graph;
+  readonly plan: TaskPlan;
   readonly application: string;
+  /** Name of the changelog topic. */
   readonly changelog: string;
   readonly partition: number;
-  /** How many there are. */
-  readonly partitions: number;
-  /** Undefined: in memory. */
+  /** Undefined if state is in memory. */
   readonly state: StateBackend | undefined;
+  /** Shared by the tasks of this process. Undefined if no key can be split. */
+  readonly keyCheck: KeyCheck | undefined;
   readonly commitEveryMs: number;
   readonly transactionTimeoutMs: number;
+  /** Maximum time that an application's first commit waits for the other tasks to start, in ms. */
+  readonly startTimeoutMs: number;
+  /** Called after each commit, with the records that the task has dropped since it started. */
+  readonly onCommitted: (dropped: DroppedByOperator) => void;
   readonly clock: Clock;
 }
 
-/** The changelog knows no groups: any number would do. */
+/** The changelog does not store key groups, so any number works. */
 const KEY_GROUPS = 128;
+/** A source that has returned no record for this long after the task's start counts as empty. */
+const FIRST_FETCH_MS = 1_000;
+/** Interval for conditions that send no notification: other tasks' start, and call timeouts. */
+const POLL_INTERVAL_MS = 50;
 
 /**
- * One partition of a program: an instance of the pipeline, whose output, state and positions are
- * written in one transaction, again and again. Its transactional id is its partition's, so a later
- * owner of the partition ends what this one has open and fences it.
+ * An instance of the pipeline for one partition. It commits its output, state changes and input
+ * positions together, in one Kafka transaction per interval. The transactional ID names the
+ * partition, so the partition's next owner aborts this task's open transaction and fences it.
  */
 export class Task {
   readonly #options: TaskOptions;
   readonly #client: KafkaClient;
   readonly #producer: Producer;
-  /** Of the changelog: what waits for records there must not hold others up. */
-  readonly #reading: KafkaClient;
+  /** A separate client, so that fetching the changelog does not block other requests. */
+  readonly #restoreClient: KafkaClient;
   #subtask: Subtask | undefined;
+  #startedAtMs = 0;
   #checkpoints = 0;
   /** Whether anything was read or written since the last commit. */
   #isChanged = false;
+  /** Whether a source or an asynchronous call has delivered something since the last step. */
   #isReady = false;
   #wake: () => void = () => {};
 
@@ -57,47 +73,59 @@ export class Task {
     const { connection, application, partition, transactionTimeoutMs, clock } = options;
     this.#options = options;
     this.#client = new KafkaClient(connection, clock);
-    this.#reading = new KafkaClient(connection, clock);
-    const limits = { transactionTimeoutMs, maxRequestBytes: 900_000, compression: "none" } as const;
-    const transactionalId = `${application}/${partition}`;
-    this.#producer = new Producer(this.#client, { ...limits, transactionalId });
+    this.#restoreClient = new KafkaClient(connection, clock);
+    this.#producer = new Producer(this.#client, {
+      ...PRODUCER_LIMITS,
+      transactionTimeoutMs,
+      transactionalId: `${application}/${partition}`,
+    });
   }
 
   /**
-   * Runs until `signal` aborts, then commits what it has.
+   * Runs until `signal` aborts, and then commits.
    *
-   * @throws {StreamError} what operators, sources and brokers throw; `isFencedOff` tells that the
-   * partition is another one's now. Nothing since the last commit has had an effect.
+   * @throws {StreamError} The error of an operator, a source or a broker. Uncommitted work has
+   * no effect. `isFenced` identifies the error of a task whose partition has a new owner.
    */
   async run(signal: AbortSignal): Promise<void> {
     try {
       const subtask = await this.#restore();
       this.#subtask = subtask;
       await subtask.open();
-      await this.#reading.close();
+      await this.#restoreClient.close();
       await this.#work(subtask, signal);
       await this.#commit(subtask, true);
+    } catch (error) {
+      await this.#abortAfter(error);
+      throw error;
     } finally {
       await this.#subtask?.close();
-      await this.#reading.close();
+      await this.#restoreClient.close();
       await this.#client.close();
     }
   }
 
-  /** Its last owner can write no more from here on, so what the changelog ends with is its state. */
+  /** An open transaction would block consumers of the output until it times out. */
+  async #abortAfter(error: unknown): Promise<void> {
+    if (!this.#producer.isOpen || isFenced(error) || hasCode(error, "unavailable")) return;
+    // If this fails, the timeout or the partition's next owner aborts the transaction.
+    await this.#producer.end("abort").catch(() => {});
+  }
+
   async #restore(): Promise<Subtask> {
-    const { partition, partitions, clock, state } = this.#options;
+    const { partition, plan, clock, state } = this.#options;
+    // Fence the previous owner first, so that the end of the changelog is its final state.
     await this.#producer.start();
-    const restored = await this.#restored();
+    const restored = await this.#readChangelog();
     return new Subtask(this.#graph(), {
       codec: v8Codec,
       keyGroups: KEY_GROUPS,
       nowMs: clock.wallTime(),
       restored,
-      // To the files, partitions are subtasks.
+      // State files are named by subtask, so each partition acts as one.
       state: state && {
         ...state,
-        open: (place) => state.open({ ...place, subtask: partition, subtasks: partitions }),
+        open: (place) => state.open({ ...place, subtask: partition, subtasks: plan.partitions }),
       },
       onReady: () => {
         this.#isReady = true;
@@ -106,34 +134,37 @@ export class Task {
     });
   }
 
-  async #restored(): Promise<readonly StoredLayer[]> {
-    const { changelog, partition, clock, state } = this.#options;
-    const client = this.#reading;
-    const part = await changelogPart(client, changelog, partition);
+  async #readChangelog(): Promise<readonly StoredLayer[]> {
+    const { changelog, partition, clock, state, keyCheck } = this.#options;
+    const client = this.#restoreClient;
+    const range = await changelogRange(client, changelog, partition);
+    if (keyCheck && !keyCheck.hasStarted(partition)) {
+      await keyCheck.claimStoredKeys(changesFrom(client, range, range.beginOffset), partition);
+    }
     if (state) {
       const { id: topicId } = await client.topic(changelog);
       const nowMs = clock.wallTime();
-      return new LoggedRows({ client, part, topicId, codec: v8Codec, nowMs }).layers();
+      return new LoggedRows({ client, range, topicId, codec: v8Codec, nowMs }).layers();
     }
     const changes: Change[] = [];
-    for await (const some of changesFrom(client, part, part.beginOffset)) {
-      for (const change of some) changes.push(change);
+    for await (const fetched of changesFrom(client, range, range.beginOffset)) {
+      for (const change of fetched) changes.push(change);
     }
     return layersOf(changes, v8Codec);
   }
 
-  /** The pipeline's, that reads this partition and writes into its transaction. */
+  /** Adapts the pipeline to read this task's partition and to write in its transaction. */
   #graph(): Graph {
-    return this.#options.graph.map((node) => {
-      if (node.role === "source") return { ...node, source: this.#ownPartition(node.source) };
+    const { graph, plan, partition, keyCheck } = this.#options;
+    return graph.map((node) => {
       if (node.role === "sink") return { ...node, sink: this.#inTransaction(node.sink) };
-      return node;
+      if (node.role === "operator") return keyCheck?.observe(node, partition) ?? node;
+      const source = node.source as KafkaSource<never>;
+      return {
+        ...node,
+        source: source.restrictedTo(plan.sharedSources.has(node.id) ? 0 : partition),
+      };
     });
-  }
-
-  /** This one's of each topic: one that a topic gets later would move keys away from their state. */
-  #ownPartition(source: Source<never>): Source<never> {
-    return (source as unknown as KafkaSource<never>).ofPartition(this.#options.partition);
   }
 
   #inTransaction(sink: Sink<never>): Sink<never> {
@@ -154,24 +185,46 @@ export class Task {
 
   async #work(subtask: Subtask, signal: AbortSignal): Promise<void> {
     const { clock, commitEveryMs } = this.#options;
+    this.#startedAtMs = clock.now();
     for (let commitAtMs = clock.now() + commitEveryMs; !signal.aborted;) {
-      this.#isReady = false;
       subtask.job.tick(clock.wallTime());
-      const isBusy = await this.#waitForBrokers(subtask, workOn(subtask));
+      const isBusy = await this.#excludeFromIdleTime(subtask, this.#step(subtask));
       this.#isChanged ||= isBusy;
       const waitMs = commitAtMs - clock.now();
       if (waitMs <= 0) {
-        await this.#waitForBrokers(subtask, this.#commit(subtask, false));
-        commitAtMs = clock.now() + commitEveryMs;
-      } else if (!isBusy && !this.#isReady) {
-        const ready = new Promise<void>((resolve) => (this.#wake = resolve));
-        await pause(clock, waitMs, [signal], ready);
+        const isDone = await this.#excludeFromIdleTime(subtask, this.#commitIfAllStarted(subtask));
+        commitAtMs = clock.now() + (isDone ? commitEveryMs : POLL_INTERVAL_MS);
+      } else if (!isBusy) {
+        await this.#waitUntilReady(waitMs, signal);
       }
     }
   }
 
-  /** Nothing is read meanwhile: no source is idle by that. */
-  async #waitForBrokers<R>(subtask: Subtask, work: Promise<R>): Promise<R> {
+  /** Processes one batch, publishes its new keys and writes its output. Returns false if idle. */
+  async #step(subtask: Subtask): Promise<boolean> {
+    const { keyCheck, partition } = this.#options;
+    this.#isReady = false;
+    const isBusy = subtask.workOn();
+    if (keyCheck && !keyCheck.hasStarted(partition) && this.#hasSeenInput(subtask)) {
+      keyCheck.markStarted(partition);
+    }
+    if (keyCheck?.hasUnpublished) await keyCheck.synchronize();
+    return subtask.isWriteDue ? subtask.drain() : isBusy;
+  }
+
+  #hasSeenInput({ job }: Subtask): boolean {
+    if (this.#options.clock.now() - this.#startedAtMs >= FIRST_FETCH_MS) return true;
+    return [...job.sources.values()].every(({ records }) => records > 0);
+  }
+
+  async #waitUntilReady(maxMs: number, signal?: AbortSignal): Promise<void> {
+    if (this.#isReady) return;
+    const ready = new Promise<void>((resolve) => (this.#wake = resolve));
+    await pause(this.#options.clock, maxMs, [signal], ready);
+  }
+
+  /** No source is read while the task waits for brokers, so that time must not make one idle. */
+  async #excludeFromIdleTime<R>(subtask: Subtask, work: Promise<R>): Promise<R> {
     const { clock } = this.#options;
     const beforeMs = clock.now();
     const result = await work;
@@ -179,35 +232,69 @@ export class Task {
     return result;
   }
 
-  /** Output, state and positions, all or nothing. */
-  async #commit(subtask: Subtask, isFinal: boolean): Promise<void> {
-    if (!this.#isChanged) return;
-    this.#isChanged = false;
-    const { changelog, partition, application: group } = this.#options;
-    const id = ++this.#checkpoints;
-    subtask.barrier(id, isFinal);
-    let part: CheckpointPart | undefined;
-    while (!part) {
-      await workOn(subtask);
-      // All at once: what would be read meanwhile would be in this transaction, and not in its state.
-      while (subtask.encode());
-      part = subtask.takePart();
+  /**
+   * Returns false if the commit is postponed. Without this, the first task to start could commit
+   * partial results before a slower task reveals that their keys are split.
+   */
+  async #commitIfAllStarted(subtask: Subtask): Promise<boolean> {
+    const { keyCheck, clock, startTimeoutMs } = this.#options;
+    if (keyCheck && !keyCheck.haveAllStarted && clock.now() - this.#startedAtMs < startTimeoutMs) {
+      await keyCheck.synchronize();
+      if (!keyCheck.haveAllStarted) return false;
     }
-    const changes = changesOf(part.layer, v8Codec);
+    await this.#commit(subtask, false);
+    return true;
+  }
+
+  /** Commits output, state and positions atomically. */
+  async #commit(subtask: Subtask, isFinal: boolean): Promise<void> {
+    const { changelog, partition, application, keyCheck, onCommitted } = this.#options;
+    if (!this.#isChanged) {
+      // An idle task must notice added partitions too, because all new records may go to them.
+      if (!isFinal) await this.#checkPartitionCounts("cached");
+      return;
+    }
+    const id = ++this.#checkpoints;
+    const { layer } = await this.#checkpoint(subtask, id, isFinal);
+    this.#isChanged = false;
+    const changes = changesOf(layer, v8Codec);
     await this.#producer.send(changes.map((one) => changelogRecord(changelog, partition, one)));
-    // What is read goes by the changelog; these are for tools that show the group's lag.
-    const member = { group, memberId: "", generation: -1 };
-    await this.#producer.sendOffsets(member, offsetsOf(subtask));
-    // Of a time when the partition is ours for sure, or the commit fails: after it, others may write.
-    const position = await this.#position();
+    // A restart takes its positions from the changelog. These are for tools that monitor lag.
+    await this.#producer.sendOffsets(application, offsetsOf(subtask, partition));
+    // Look it up while the transaction is open. After the commit, a new owner may already append.
+    const position = await this.#changelogPosition();
+    await this.#checkPartitionCounts("fresh");
+    await keyCheck?.synchronize();
     await this.#producer.end("commit");
+    onCommitted(subtask.job.dropped());
     await subtask.commit(id, position);
-    // Files of state have it at once, for whoever has the partition next here.
+    // Update the state files now, in case this partition's next task runs in this process.
     while (subtask.encode());
   }
 
-  /** The end of what is committed in the changelog, for files of state. */
-  async #position(): Promise<string | undefined> {
+  /** Sends a barrier through the pipeline, and returns the state at that barrier. */
+  async #checkpoint(subtask: Subtask, id: number, isFinal: boolean): Promise<CheckpointPart> {
+    subtask.barrier(id, isFinal);
+    for (;;) {
+      const isBusy = await this.#step(subtask);
+      // Encode without pausing. Output of records read meanwhile would be in this transaction,
+      // although their state would not.
+      while (subtask.encode());
+      const part = subtask.takePart();
+      if (part) return part;
+      if (isBusy) continue;
+      // The barrier waits for the current batch, which waits for asynchronous calls.
+      await this.#waitUntilReady(POLL_INTERVAL_MS);
+      subtask.job.tick(this.#options.clock.wallTime());
+    }
+  }
+
+  #checkPartitionCounts(metadata: "cached" | "fresh"): Promise<void> {
+    return checkPartitionCounts(this.#client, this.#options.plan.watchedTopics, metadata);
+  }
+
+  /** Returns the end of the committed changelog, which state files store. */
+  async #changelogPosition(): Promise<string | undefined> {
     const { changelog, partition, clock, state } = this.#options;
     if (!state) return undefined;
     const { id: topicId } = await this.#client.topic(changelog);
@@ -216,25 +303,23 @@ export class Task {
   }
 }
 
-/** A piece of what there is to do, and what it made for sinks; false if there is nothing. */
-async function workOn(subtask: Subtask): Promise<boolean> {
-  const isBusy = subtask.workOn();
-  return subtask.isWriteDue ? subtask.drain() : isBusy;
+/** Whether a task failed because its partition has a new owner. */
+export function isFenced(error: unknown): boolean {
+  return hasCode(error, "fenced");
 }
 
-/** Whether a task ended because another one has its partition. */
-export function isFencedOff(error: unknown): boolean {
-  if (!(error instanceof StreamError)) return false;
-  return error.code === "fenced" || isFencedOff(error.cause);
+function hasCode(error: unknown, code: StreamError["code"]): boolean {
+  return error instanceof StreamError && (error.code === code || hasCode(error.cause, code));
 }
 
-function offsetsOf({ job }: Subtask): ReadonlyMap<TopicPartition, number> {
+/** Returns the task's positions. Those of shared sources are reported by task 0 only. */
+function offsetsOf({ job }: Subtask, partition: number): ReadonlyMap<TopicPartition, number> {
   const offsets = new Map<TopicPartition, number>();
+  const suffix = `/${partition}`;
   for (const source of job.sources.values()) {
     for (const [split, position] of source.ownPositions) {
-      const at = split.lastIndexOf("/");
-      const partition = Number(split.slice(at + 1));
-      offsets.set({ topic: split.slice(0, at), partition }, position as number);
+      if (!split.endsWith(suffix)) continue;
+      offsets.set({ topic: split.slice(0, -suffix.length), partition }, position as number);
     }
   }
   return offsets;

@@ -11,21 +11,22 @@ import { contentOf } from "./topics.ts";
 
 const context = { id: "out", subtask: 0, subtasks: 1 };
 
-/** As brokers are after a week, in a minute. */
-const FORGETFUL = [
-  ...["offsets.retention.minutes=1", "transactional.id.expiration.ms=2000"],
+/** Brokers with these settings expire in a minute what normally takes a week. */
+const SHORT_RETENTION = [
+  "offsets.retention.minutes=1",
+  "transactional.id.expiration.ms=2000",
   "transaction.remove.expired.transaction.cleanup.interval.ms=500",
 ];
 
-const FORGOTTEN = { timeout: 300_000, interval: 200 };
+const EXPIRY_WAIT = { timeout: 300_000, interval: 200 };
 
 describe.skipIf(noKafka !== "")(
-  `a program that was off for longer than brokers remember${noKafka}`,
+  `a program that was stopped for longer than the brokers' retention${noKafka}`,
   () => {
     let broker: Broker;
     let client: KafkaClient;
     beforeAll(async () => {
-      broker = await Broker.kafka(FORGETFUL);
+      broker = await Broker.kafka(SHORT_RETENTION);
       client = new KafkaClient({ brokers: [broker.address] });
       await broker.createTopic("out", 1);
     });
@@ -36,12 +37,15 @@ describe.skipIf(noKafka !== "")(
 
     function sink(prefix: string, options: Partial<KafkaSinkOptions<string>> = {}) {
       return kafkaSink<string>({
-        ...{ brokers: [broker.address], topic: "out", transactionalIdPrefix: prefix },
-        ...{ encode: (value) => ({ value }), ...options },
+        brokers: [broker.address],
+        topic: "out",
+        transactionalIdPrefix: prefix,
+        encode: (value) => ({ value }),
+        ...options,
       });
     }
 
-    /** A run whose last checkpoint is committed. */
+    /** Runs a sink until its last checkpoint is committed. */
     async function run(prefix: string, text: string): Promise<PreparedTransaction> {
       const writer = await sink(prefix).open(context);
       await writer.write([text]);
@@ -51,14 +55,14 @@ describe.skipIf(noKafka !== "")(
       return transaction;
     }
 
-    async function knowsNoTransactions(): Promise<boolean> {
+    async function haveTransactionsExpired(): Promise<boolean> {
       const [connection] = (await broker.admin.connectToBrokers()).values();
       const found = await listTransactionsV0.api.async(connection!, [], [], -1n, null);
       return found.transactionStates.length === 0;
     }
 
     it(
-      "starts again if all was committed: what tells so outlives the retention of offsets",
+      "restarts after a clean stop, because the commit's evidence outlives the offset retention",
       { timeout: 300_000 },
       async () => {
         const transaction = await run("sure", "committed");
@@ -66,26 +70,27 @@ describe.skipIf(noKafka !== "")(
         await commitOffsets(client, "another", new Map([[partition, 7]]));
         await vi.waitUntil(
           async () => !(await committedOffset(client, "another", partition)),
-          FORGOTTEN,
+          EXPIRY_WAIT,
         );
-        await vi.waitUntil(knowsNoTransactions, FORGOTTEN);
+        await vi.waitUntil(haveTransactionsExpired, EXPIRY_WAIT);
         await sink("sure").recover(context, [transaction]);
         expect(await contentOf(broker.address, "out")).toEqual(["committed"]);
       },
     );
 
-    it("is told what to do if nothing tells so, and goes on if it is asked to, which is not silent", async () => {
-      const transaction = await run("unsure", "nobody knows");
+    it("fails with a remedy if the evidence is gone, and continues with a warning under afterLoss", async () => {
+      const transaction = await run("unsure", "unconfirmed");
       await broker.admin.deleteGroups({ groups: [transaction.transactionalId] });
-      await vi.waitUntil(knowsNoTransactions, FORGOTTEN);
+      await vi.waitUntil(haveTransactionsExpired, EXPIRY_WAIT);
       await expect(sink("unsure").recover(context, [transaction])).rejects.toMatchObject({
-        ...{ code: "transaction-lost", message: expect.stringContaining('afterLoss: "go-on"') },
+        code: "transaction-lost",
+        message: expect.stringContaining('afterLoss: "go-on"'),
       });
       const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
       await sink("unsure", { afterLoss: "go-on" }).recover(context, [transaction]);
       expect(warn).toHaveBeenCalledExactlyOnceWith(
         expect.stringContaining("transaction unsure/0/0 of checkpoint 1"),
-        "StreamWarning",
+        expect.objectContaining({ code: "QUORATE_KAFKA_LOSS" }),
       );
       warn.mockRestore();
     });

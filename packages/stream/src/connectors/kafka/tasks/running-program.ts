@@ -1,0 +1,178 @@
+import { type CleanupStack, pause } from "@quorate/runtime";
+import {
+  type DroppedByOperator,
+  type DropReport,
+  dropReport,
+} from "../../../run/dropped-records.ts";
+import type { Membership } from "./membership.ts";
+import { isFenced, Task, type TaskOptions } from "./task.ts";
+
+/** One process of an application started by `runOnKafka`. */
+export interface KafkaProgram {
+  /** The partitions that this process currently works on. */
+  readonly partitions: readonly number[];
+  /** The records that this process has dropped since it started, up to each task's last commit. */
+  readonly dropped: DropReport;
+  /**
+   * Resolves after `stop` has committed all work. Rejects if a task fails, including in its last
+   * commit, once all tasks have stopped.
+   */
+  readonly done: Promise<void>;
+  /**
+   * Commits, and hands the partitions to the other processes. Idempotent. It never rejects; `done`
+   * reports a failure.
+   */
+  stop(): Promise<void>;
+  /** Same as `stop`. */
+  [Symbol.asyncDispose](): Promise<void>;
+}
+
+export interface ProgramParts {
+  readonly membership: Membership;
+  readonly taskOptions: Omit<TaskOptions, "partition" | "onCommitted">;
+  /** Delay before a fenced task restarts, in ms. */
+  readonly fencedDelayMs: number;
+  readonly onDropped: (dropped: DropReport) => void;
+  /** Runs after all tasks have stopped. */
+  readonly cleanup: CleanupStack;
+}
+
+const DROP_REPORT_INTERVAL_MS = 600_000;
+
+interface RunningTask {
+  readonly abort: AbortController;
+  readonly stopped: Promise<void>;
+}
+
+/** Starts and stops tasks as the consumer group assigns partitions to this process. */
+export class RunningProgram implements KafkaProgram {
+  readonly done: Promise<void>;
+  readonly #parts: ProgramParts;
+  readonly #tasks = new Map<number, RunningTask>();
+  readonly #droppedByTask = new Map<Task, DroppedByOperator>();
+  /** The counts of the tasks that have ended. */
+  #droppedEarlier: DroppedByOperator = new Map();
+  #reportedTotal = 0;
+  #nextReportAtMs = -Infinity;
+  /** The first failure. Wrapped, because a user's function can throw `undefined`. */
+  #failure: { readonly error: unknown } | undefined;
+  #resolve!: () => void;
+  #reject!: (error: unknown) => void;
+  #stopping: Promise<void> | undefined;
+
+  constructor(parts: ProgramParts) {
+    this.#parts = parts;
+    this.done = new Promise((resolve, reject) => {
+      this.#resolve = resolve;
+      this.#reject = reject;
+    });
+    this.done.catch(() => {}); // The caller may await `done` only later.
+  }
+
+  get partitions(): readonly number[] {
+    return [...this.#tasks.keys()];
+  }
+
+  get dropped(): DropReport {
+    return dropReport([this.#droppedEarlier, ...this.#droppedByTask.values()]);
+  }
+
+  start(): Promise<void> {
+    return this.#parts.membership.join(
+      (partitions) => this.#assign(partitions),
+      (error) => this.#fail(error),
+    );
+  }
+
+  stop(): Promise<void> {
+    this.#stopping ??= this.#stopAll();
+    return this.#stopping;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  #assign(partitions: readonly number[]): void {
+    if (this.#stopping) return;
+    for (const [partition, { abort }] of this.#tasks) {
+      if (!partitions.includes(partition)) abort.abort();
+    }
+    for (const partition of partitions) {
+      const previous = this.#tasks.get(partition);
+      if (previous && !previous.abort.signal.aborted) continue;
+      this.#startTask(partition, previous?.stopped);
+    }
+  }
+
+  #startTask(partition: number, previous: Promise<void> = Promise.resolve()): void {
+    const abort = new AbortController();
+    const stopped = previous.then(() => this.#runTask(partition, abort.signal));
+    const running = { abort, stopped };
+    this.#tasks.set(partition, running);
+    void stopped.then(() => {
+      if (this.#tasks.get(partition) === running) this.#tasks.delete(partition);
+    });
+  }
+
+  async #runTask(partition: number, signal: AbortSignal): Promise<void> {
+    const { taskOptions, fencedDelayMs } = this.#parts;
+    while (!signal.aborted) {
+      try {
+        return await this.#runCounted(partition, signal);
+      } catch (error) {
+        if (!isFenced(error)) return this.#fail(error);
+        // The group is about to revoke the partition, or the other owner had it only briefly.
+        await pause(taskOptions.clock, fencedDelayMs, [signal]);
+      }
+    }
+  }
+
+  /** Runs one task, and keeps its dropped records in the totals after it has ended. */
+  async #runCounted(partition: number, signal: AbortSignal): Promise<void> {
+    const { taskOptions } = this.#parts;
+    const task: Task = new Task({
+      ...taskOptions,
+      partition,
+      onCommitted: (dropped) => {
+        this.#droppedByTask.set(task, dropped);
+        if (taskOptions.clock.now() >= this.#nextReportAtMs) this.#reportDropped();
+      },
+    });
+    try {
+      await task.run(signal);
+    } finally {
+      const dropped = this.#droppedByTask.get(task);
+      this.#droppedByTask.delete(task);
+      if (dropped) this.#droppedEarlier = dropReport([this.#droppedEarlier, dropped]).operators;
+    }
+  }
+
+  #reportDropped(): void {
+    const { dropped } = this;
+    if (dropped.total === this.#reportedTotal) return;
+    const { taskOptions, onDropped } = this.#parts;
+    this.#reportedTotal = dropped.total;
+    this.#nextReportAtMs = taskOptions.clock.now() + DROP_REPORT_INTERVAL_MS;
+    try {
+      onDropped(dropped);
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  #fail(error: unknown): void {
+    this.#failure ??= { error };
+    void this.stop();
+  }
+
+  async #stopAll(): Promise<void> {
+    for (const { abort } of this.#tasks.values()) abort.abort();
+    await Promise.all([...this.#tasks.values()].map(({ stopped }) => stopped));
+    this.#reportDropped();
+    // If leaving the group fails, the session timeout reassigns the partitions.
+    await this.#parts.cleanup.run().catch(() => {});
+    if (this.#failure) this.#reject(this.#failure.error);
+    else this.#resolve();
+  }
+}
