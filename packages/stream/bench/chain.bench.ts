@@ -28,8 +28,8 @@ const bids: readonly Bid[] = Array.from({ length: BATCH * 8 }, (_, at) => ({
 const batches = Array.from({ length: 8 }, (_, at) => bids.slice(at * BATCH, (at + 1) * BATCH));
 
 /**
- * Records in memory, one subtask, by the processor time that the process used: other work on the
- * machine slows the clock on the wall, not this. Map, filter (half pass), sum by key, and a window.
+ * Measures map, filter (half of the records pass), sum by key and a window on one subtask, with
+ * records in memory. It uses CPU time, which excludes other load on the machine.
  */
 export default defineBench(async (options) => [
   await measured(options, {
@@ -91,7 +91,7 @@ function ours(timestampOf: (bid: Bid) => number = () => 0): (batch: readonly Bid
   return (batch) => input?.push({ records: batch, position: undefined });
 }
 
-/** A record each millisecond: 1,000 a window, each of another key. */
+/** One record per millisecond, so each window has 1,000 records with distinct keys. */
 function windowed(): (batch: readonly Bid[]) => void {
   let nowMs = 1_760_000_000_000;
   const pipeline = createPipeline();
@@ -124,7 +124,7 @@ function rxjs(): (batch: readonly Bid[]) => void {
   };
 }
 
-/** The same work as one loop by hand. */
+/** The same work as a plain loop. */
 function plainLoop(): (batch: readonly Bid[]) => void {
   const sums = new Map<number, number>();
   return (batch) => {

@@ -16,9 +16,9 @@ const READ = "a Kafka topic read";
 const WRITTEN = "a Kafka topic written, exactly once";
 
 /**
- * Connectors beside what they are made from, by the processor time of this process: other work on the
- * machine, the broker's too, slows the clock on the wall, not this. Ours has checkpoints in files each
- * second, and what it writes is there exactly once; the others lose or repeat records in a crash.
+ * Compares the connectors with the clients that they are built on. It measures this process's CPU
+ * time, which excludes the broker and other load. Only the connectors take file checkpoints (every
+ * second) and write exactly once; the plain clients lose or repeat records in a crash.
  */
 const bench: Bench = defineBench(async (options) => [
   ...(isWanted(options, LINES) ? [await lines(options)] : []),

@@ -17,8 +17,8 @@ const KEYS = 10_000;
 const WARM_UP_MS = 1_000;
 
 /**
- * From the moment at which an event is due, 100,000 of them a second, to the moment at which the sink
- * has it, through keyed state, with a checkpoint in files each 5 s (goal: p99 of 10 ms).
+ * Measures the latency from an event's scheduled time to its arrival at the sink, at 100,000 events
+ * per second, with keyed state and a file checkpoint every 5 s. The goal is a p99 of 10 ms.
  */
 export default defineBench(async (options) => {
   const fullMs = options.runs === 1 ? 6_000 : 12_000;
@@ -59,7 +59,7 @@ async function latency(runMs: number, warmUpMs: number): Promise<Sample> {
   return { value: at(0.99), p50Ms: at(0.5), p99Ms: at(0.99) };
 }
 
-/** Each event is due at its own time; what is due is given out about each millisecond. */
+/** Schedules events evenly, and emits those that are due about once per millisecond. */
 function paced(runMs: number): Source<Event> {
   return {
     async *open() {

@@ -23,7 +23,7 @@ import {
 import { Job } from "../src/job.ts";
 import { v8Codec } from "../src/v8-codec.ts";
 
-/** A job that is pushed batches, and then ended. */
+/** A running job that accepts batches until it is ended. */
 interface Running {
   push(events: readonly NexmarkEvent[]): void;
   checkpoint(): void;
@@ -33,9 +33,9 @@ interface Running {
 interface Query {
   readonly name: string;
   readonly goal: number;
-  /** M events/s a core that nexmark-flink publishes. */
+  /** Millions of events per second and core, as published by nexmark-flink. */
   readonly flink?: number;
-  /** What it asks for of each event, beside its kind and time: as its text in SQL does. */
+  /** The fields that the query's SQL reads, in addition to each event's kind and time. */
   readonly fields: string;
   readonly start: () => Running;
 }
@@ -43,7 +43,7 @@ interface Query {
 const BATCH = 1_024;
 const BATCHES = 480;
 const JSON_BATCHES = 240;
-/** As a job takes one every 10 s; a run that is shorter has one, when it has most state. */
+/** The default checkpoint interval. A shorter run takes one checkpoint, at its largest state. */
 const CHECKPOINT_EVERY_MS = 10_000;
 const WATERMARK_EVERY_MS = 100;
 const FLINK = "Flink per core, published, serialisation included";
@@ -112,9 +112,10 @@ const queries: readonly Query[] = [
 ];
 
 /**
- * Nexmark on one thread, 10,000 events a second of event time, in memory, checkpoints on: M events per
- * second of processor time, since others use the machine. All queries run in one process, as a service
- * with many pipelines does. Flink's figures are read, not measured here.
+ * Runs Nexmark in memory on one thread with checkpoints, at 10,000 events per second of event time.
+ * Results are in millions of events per second of CPU time, which excludes other load. All queries
+ * share one process, as in a service with many pipelines. Flink's figures are published ones and
+ * are not measured here.
  */
 export default defineBench(async (options) => {
   const inMemory = batchesOf(new NexmarkGenerator(), options.quick ? 2 : BATCHES);
@@ -152,7 +153,7 @@ function batchesOf(
   ]);
 }
 
-/** Events as a file has them: a line of JSON each. */
+/** Encodes the events as JSON lines. */
 function linesOf(events: readonly NexmarkEvent[]): RecordBatch {
   const texts = events.map((event) => JSON.stringify(event));
   const starts = new Uint32Array(texts.length);

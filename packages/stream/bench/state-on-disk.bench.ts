@@ -14,22 +14,22 @@ import { v8Codec } from "../src/v8-codec.ts";
 const VALUE_BYTES = 1_000;
 const SHARE_IN_MEMORY = 0.1;
 const BATCH = 1_024;
-/** Updates between two checkpoints. */
+/** Number of updates between two checkpoints. */
 const INTERVAL_UPDATES = 100_000;
 
 type Part = "disk" | "memory" | "cold";
 interface Measured {
-  /** M updates a second of processor time. */
+  /** Millions of updates per second of CPU time. */
   readonly updates: number;
-  /** Memory of the process's own at its peak: what is mapped of files is the system's. */
+  /** Peak private memory, which excludes memory-mapped files. */
   readonly peakMb: number;
   readonly recoveryS: number;
 }
 
 /**
- * A keyed state of 1 GB (with --runs 1, 100 MB) of which a tenth of the rows is in memory, against all of it:
- * updates of keys in any order, checkpoints in files between them, and until a new process has its state:
- * from the file that LMDB has, or from the checkpoint. Each in a process of its own.
+ * Compares 1 GB of keyed state (100 MB with --runs 1) on LMDB, with 10% of the rows in memory,
+ * against the same state entirely in memory. Measures random updates with file checkpoints, and
+ * recovery from the LMDB file and from the checkpoint. Each case runs in its own process.
  */
 export default defineBench(async (options) => {
   const fullKeys = options.runs === 1 ? 100_000 : 1_000_000;
@@ -88,7 +88,7 @@ function inProcess(part: Part, keys: number): Measured {
     [...loader, fileURLToPath(import.meta.url), part, String(keys)],
     { encoding: "utf8", stdio: ["ignore", "pipe", "inherit"] },
   );
-  if (status !== 0) throw new Error(`the process ended with ${status}`);
+  if (status !== 0) throw new Error(`the process exited with status ${status}`);
   return JSON.parse(stdout) as Measured;
 }
 

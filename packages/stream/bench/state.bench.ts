@@ -10,15 +10,15 @@ import { v8Codec } from "../src/v8-codec.ts";
 
 const VALUE_BYTES = 1_000;
 const INTERVAL_MS = 10_000;
-/** Of all keys: those that change from one checkpoint to the next. */
+/** The fraction of keys that change between two checkpoints. */
 const CHANGED_SHARE = 0.01;
 const BATCH = 1_024;
 
 /**
- * A keyed state of 1 GB (with --runs 1, 100 MB) in memory, a hundredth of which changes between two
- * checkpoints in files: what share of the processor time of 10 s the second one takes, and how long a
- * new process takes until it has the state again. And for how long a chain stands still at a time: at
- * the barrier, or for a piece of the rows that changed (all of them, at the first checkpoint).
+ * Uses 1 GB of keyed state in memory (100 MB with --runs 1), of which 1% changes between two
+ * file checkpoints. Measures the second checkpoint's CPU time as a share of a 10 s interval, the
+ * recovery time of a new process, and the pauses in processing during the first checkpoint,
+ * which encodes all rows.
  */
 export default defineBench(async (options) => {
   const fullKeys = options.runs === 1 ? 100_000 : 1_000_000;
@@ -86,7 +86,7 @@ async function checkpointed(
   return { stop, checkpoint: { value: (100 * processorMs(before)) / INTERVAL_MS } };
 }
 
-/** The first checkpoint, and how long its pieces took. */
+/** Takes the first checkpoint and times each piece. */
 function inPieces(job: Job): { layer: CheckpointLayer; stop: Sample } {
   const stopsMs: number[] = [];
   let before = process.cpuUsage();
@@ -96,7 +96,7 @@ function inPieces(job: Job): { layer: CheckpointLayer; stop: Sample } {
     before = process.cpuUsage();
   }
   const layer = job.takeLayer(1);
-  if (!layer) throw new Error("the barrier did not come through");
+  if (!layer) throw new Error("the barrier did not reach the end of the pipeline");
   for (const sink of job.sinks.values()) sink.prepared();
   const sorted = stopsMs.sort((a, b) => a - b);
   const at = (share: number): number => sorted[Math.floor(sorted.length * share)] as number;

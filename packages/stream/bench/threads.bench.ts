@@ -4,7 +4,7 @@ import { runProgram } from "../src/index.ts";
 
 const BATCH = 1_024;
 
-/** Lines of JSON, parsed, filtered (a tenth passes) and counted by key, on one thread and on two. */
+/** Parses JSON lines, filters them to 10% and counts them by key, on one thread and on two. */
 export default defineBench(async (options) => {
   const fullBatches = options.runs === 1 ? 1_000 : 4_000;
   const batches = options.quick ? 50 : fullBatches;
@@ -31,7 +31,7 @@ async function onThreads(parallelism: number, batches: number): Promise<Sample> 
     ).done;
     return systemClock.now() - beforeMs;
   };
-  // What threads take to start, and to load the program, is not what is asked for.
+  // Exclude the time to start the threads and load the program.
   const startMs = await time(parallelism);
   const tookMs = (await time(batches)) - startMs;
   return { value: (batches * BATCH) / tookMs / 1_000 };

@@ -32,6 +32,7 @@ const BaseDeserializer = DefaultDeserializer as unknown as new (
  */
 class CopyingDeserializer extends BaseDeserializer {
   override _readHostObject(): ArrayBufferView {
+    // oxlint-disable-next-line no-underscore-dangle -- Node.js defines this name.
     const view = super._readHostObject();
     if (Buffer.isBuffer(view)) return Buffer.from(view);
     if (!isDataView(view)) return (view as Uint8Array).slice();
@@ -89,23 +90,23 @@ function ownLoss(value: object): string | undefined {
   return `an instance of ${name} would lose its methods in a checkpoint; store plain data`;
 }
 
-/** By prototype: state is of few kinds. */
+/** Caches `hasMethods`. State uses few distinct prototypes. */
 const known = new WeakMap<object, boolean>();
 
-/** Whether objects of this prototype have something from a class of the program. */
+/** Whether the prototype chain has methods or accessors that decoding would not restore. */
 function hasMethods(prototype: object): boolean {
   let has = known.get(prototype);
   if (has === undefined) {
     const parent: object | null = Object.getPrototypeOf(prototype);
     const own = Reflect.ownKeys(prototype).some((name) => name !== "constructor");
-    // What has no parent is the `Object.prototype` of some context.
+    // A prototype without a parent is the `Object.prototype` of some realm.
     has = parent !== null && !isBuiltIn(prototype) && (own || hasMethods(parent));
     known.set(prototype, has);
   }
   return has;
 }
 
-/** Those of the language are what they were; `Buffer` is one of Node. */
+/** Whether decoding restores this type: JavaScript's built-in types and `Buffer`. */
 function isBuiltIn({ constructor }: object): boolean {
   return constructor === Buffer || BUILT_IN.test(Function.prototype.toString.call(constructor));
 }

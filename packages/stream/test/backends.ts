@@ -12,15 +12,15 @@ import type { Pipeline } from "../src/index.ts";
 import { lmdbState } from "../src/lmdb/index.ts";
 import { v8Codec } from "../src/v8-codec.ts";
 
-/** What a suite needs to be run with state in memory, and again with most of it on disk. */
+/** Lets a suite run with state in memory, and again with most of it on disk. */
 export interface Backend {
   readonly name: string;
   readonly runForTest: (pipeline: Pipeline, options?: TestRunOptions) => Promise<unknown>;
-  /** Of an operator of its own, alone in its subtask. */
+  /** Creates the rows of a standalone operator. */
   readonly keyedRows: <K extends Key>(keyGroups?: number) => KeyedRows<K>;
-  /** Of a property: a run that opens files takes longer. */
+  /** The number of property runs. It is lower on disk, where each run is slower. */
   readonly runs: (inMemory?: number) => { readonly numRuns: number };
-  /** Calls back with what a run is told of its state, and removes what that left. */
+  /** Calls `use` with the run's `state` option, and deletes the files afterwards. */
   readonly withState: <R>(use: (state: { state?: StateBackend }) => Promise<R>) => Promise<R>;
 }
 
@@ -32,7 +32,7 @@ const memory: Backend = {
   withState: (use) => use({}),
 };
 
-/** So few that rows leave and come back all the time. */
+/** Small enough that rows are constantly evicted and reloaded. */
 const MAX_ROWS = 3;
 
 const lmdb: Backend = {
@@ -63,7 +63,7 @@ const lmdb: Backend = {
 
 export const backends: readonly Backend[] = [memory, lmdb];
 
-/** Files that are open at a time: a property makes many. */
+/** Maximum number of open files. A property test creates many. */
 const MAX_OPENED = 20;
 const opened: { readonly open: OpenState; readonly folder: string }[] = [];
 
@@ -77,7 +77,7 @@ async function closeOldest(): Promise<void> {
   rmSync(folder, { recursive: true, force: true });
 }
 
-/** The same, that checks the bound at each call. */
+/** Wraps a backend to assert the limit on rows in memory after each call. */
 export function bounded(backend: StateBackend, maxRows: number): StateBackend {
   return {
     ...backend,

@@ -21,7 +21,7 @@ import { type Backend, backends } from "./backends.ts";
 import { type Event, events, inBound, sorted } from "./events.ts";
 import { naiveSessions, naiveWindows, type Sum } from "./naive.ts";
 
-/** A version of the program: what it does with a keyed stream. */
+/** One version of the program, as a function of the keyed stream. */
 type Version = (events: KeyedStream<string, Event>) => Pick<DataStream<unknown>, "to">;
 
 const counting = {
@@ -53,8 +53,8 @@ const summedIn =
 const at = (...times: readonly number[]): readonly Event[] =>
   times.map((atMs, n) => ({ key: "a", atMs, value: 1, n }));
 
-/** Each version is given its events and goes on from the last one's checkpoint; all that came out. */
-async function lives(
+/** Runs each version from the previous one's checkpoint, and returns the combined output. */
+async function runVersions(
   { withState }: Backend,
   versions: readonly (readonly [Version, readonly Event[]])[],
   keysLeft: (keys: number) => void = () => {},
@@ -93,12 +93,12 @@ describe.each(backends)("a program that changed since its checkpoint, state $nam
   const sizes = fc.constantFrom(10, 20, 30, 60);
   const windows = fc.record({ sizeMs: sizes, slideMs: sizes });
 
-  it("windows: old ones end as they began, new records are in new ones, as Flink has it", async () => {
+  it("open windows keep their bounds and new records use the new ones, as in Flink", async () => {
     await fc.assert(
       fc.asyncProperty(events(), fc.nat(60), windows, windows, async (all, cut, one, other) => {
         const parts = [all.slice(0, cut), all.slice(cut)] as const;
         const made = [one, other].map(({ sizeMs, slideMs }) => sliding(sizeMs, slideMs));
-        const found = await lives(
+        const found = await runVersions(
           backend,
           parts.map((part, number) => [summedIn(made[number] as WindowAssigner), part]),
           (keys) => expect(keys).toBeLessThanOrEqual(3),
@@ -116,8 +116,8 @@ describe.each(backends)("a program that changed since its checkpoint, state $nam
     );
   });
 
-  it("sessions: an open one goes on with the gap that is new", async () => {
-    const found = await lives(backend, [
+  it("an open session continues with the new gap", async () => {
+    const found = await runVersions(backend, [
       [summedIn(session(10)), at(0, 5)],
       [summedIn(session(30)), at(8, 30, 90)],
     ]);
@@ -128,10 +128,10 @@ describe.each(backends)("a program that changed since its checkpoint, state $nam
     ["more", 0, 100, [1, 2]],
     ["less", 100, 0, [1]],
   ])(
-    "%s lateness: counts for windows that were open, and none stays",
+    "%s allowed lateness applies to open windows, and their state is deleted",
     async (_, one, other, sums) => {
       const left: number[] = [];
-      const found = await lives(
+      const found = await runVersions(
         backend,
         [
           [summedIn(tumbling(30), one), at(5)],
@@ -151,7 +151,7 @@ describe.each(backends)("a program that changed since its checkpoint, state $nam
       (stream) =>
         stream.countWindow(size).aggregate(counting).named("sums");
     expect(
-      await lives(backend, [
+      await runVersions(backend, [
         [counted(2), at(1, 2, 3)],
         [counted(3), at(4, 5, 6)],
       ]),
@@ -189,25 +189,25 @@ describe.each(backends)("a program that changed since its checkpoint, state $nam
 
   it.each<[string, Version, Version, readonly string[]]>([
     [
-      "periods became sessions",
+      "tumbling windows became sessions",
       summedIn(tumbling(30)),
       summedIn(session(9)),
       ["tumbling(30)", "session(9)"],
     ],
     [
-      "sessions became periods",
+      "sessions became sliding windows",
       summedIn(session(9)),
       summedIn(sliding(30, 10)),
       ["session(9)", "sliding(30, 10)"],
     ],
     [
-      "windows have no end any more",
+      "tumbling windows became global",
       summedIn(tumbling(30)),
       summedIn(global()),
       ["tumbling(30)", "global()"],
     ],
     [
-      "the clock counts",
+      "event time became processing time",
       summedIn(tumbling(30)),
       summedIn(tumbling(30, { domain: "processing" })),
       ["by event time", "by processing time"],
@@ -219,19 +219,19 @@ describe.each(backends)("a program that changed since its checkpoint, state $nam
       ["9 records at a time", "2 records at a time"],
     ],
     [
-      "more of the last records are wanted",
+      "sliding count windows grew",
       (s) => s.countWindow(2, 1).aggregate(counting).named("sums"),
       (s) => s.countWindow(9, 1).aggregate(counting).named("sums"),
       ["the last 2 records", "the last 9 records"],
     ],
     [
-      "a window keeps something else",
+      "a window's accumulator changed type",
       summedIn(tumbling(30)),
       (s) => s.window(tumbling(30)).aggregate(gathering).named("sums"),
       ["keeps a number", "keeps a list"],
     ],
     [
-      "a window keeps its elements",
+      "a window now stores its elements",
       summedIn(tumbling(30)),
       (s) =>
         s
@@ -241,7 +241,7 @@ describe.each(backends)("a program that changed since its checkpoint, state $nam
       ["keeps a number", "keeps elements"],
     ],
     [
-      "a total became something else",
+      "a rolling aggregate changed type",
       (s) => s.aggregate(counting).named("sums"),
       (s) => s.aggregate(gathering).named("sums"),
       ["a rolling result that keeps a number", "keeps a list"],
@@ -249,15 +249,15 @@ describe.each(backends)("a program that changed since its checkpoint, state $nam
     ["a list was a value", value("clicks"), list, ["state clicks is a list", "contains 1;"]],
     ["a map was a list", list, map, ["state clicks is a map", "contains [ 1, 1, 1, 1 ];"]],
     [
-      "an operator without a name may be another one",
+      "an operator without a name changed its settings",
       unnamed(30),
       unnamed(60),
       ["tumbling(30)", "tumbling(60)", "has no name"],
     ],
   ])(
-    "%s: incompatible-state, with the operator and what both are",
+    "%s: incompatible-state names the operator and both definitions",
     async (name, one, other, words) => {
-      const changed = lives(backend, [
+      const changed = runVersions(backend, [
         [one, at(1, 2, 3, 4)],
         [other, at(5)],
       ]);
@@ -268,16 +268,16 @@ describe.each(backends)("a program that changed since its checkpoint, state $nam
     },
   );
 
-  it("without open windows, of another state, and with a migration, anything may follow", async () => {
+  it("accepts any change if no window is open, the state name differs, or it is migrated", async () => {
     expect(
-      await lives(backend, [
+      await runVersions(backend, [
         [summedIn(tumbling(30)), []],
         [summedIn(session(9)), at(1)],
       ]),
     ).toHaveLength(1);
     const total: Version = (stream) => stream.aggregate(counting).named("sums");
     expect(
-      await lives(backend, [
+      await runVersions(backend, [
         [total, at(1)],
         [summedIn(tumbling(30)), at(2)],
       ]),
@@ -285,14 +285,14 @@ describe.each(backends)("a program that changed since its checkpoint, state $nam
     const migration: StateMigration = { version: 2, migrate: (sum: number) => [sum] };
     const migrated: Version = (stream) =>
       stream.aggregate(gathering).named("sums").migrateState("accumulator", migration);
-    const found = await lives(backend, [
+    const found = await runVersions(backend, [
       [total, at(1, 2)],
       [migrated, at(3)],
     ]);
     expect(found).toEqual([1, 2, "2,1"]);
   });
 
-  it("a trigger may change: windows that were open end by the new one", async () => {
+  it("a changed trigger applies to open windows", async () => {
     const never: Version = (stream) =>
       stream
         .window(tumbling(30))
@@ -302,7 +302,7 @@ describe.each(backends)("a program that changed since its checkpoint, state $nam
     const atEnd: Version = (stream) =>
       stream.window(tumbling(30)).trigger(eventTimeTrigger).aggregate(counting).named("sums");
     expect(
-      await lives(backend, [
+      await runVersions(backend, [
         [never, at(1, 2)],
         [atEnd, at(90)],
       ]),

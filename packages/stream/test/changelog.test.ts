@@ -46,7 +46,7 @@ function layerOf(id: number, step: Step): CheckpointLayer {
   return { id, operators };
 }
 
-/** What an operator finds: the last version of each row, its states by name, and the watermark. */
+/** The restored state: each row's last version with its states by name, and the watermark. */
 function stateOf(layers: readonly CheckpointLayer[], id: string): unknown {
   const rows = new Map<unknown, unknown>();
   let watermarkMs: number | undefined;
@@ -69,7 +69,7 @@ function stateOf(layers: readonly CheckpointLayer[], id: string): unknown {
 }
 
 describe("a changelog", () => {
-  it("ends with the state of all layers, however much of it was compacted", () => {
+  it("restores the same state as the layers, however much of it was compacted", () => {
     fc.assert(
       fc.property(checkpoints, fc.nat(), (steps, compactedTo) => {
         const layers = steps.map((step, at) => layerOf(at + 1, step));
@@ -82,7 +82,7 @@ describe("a changelog", () => {
     );
   });
 
-  it("tells of each row the version of its states: none is migrated twice", () => {
+  it("stores state versions with each row, so no row is migrated twice", () => {
     const own: OwnState = { names: ["sum"], versions: { sum: 2 }, watermarkMs: 5 };
     const rows = joinChunks([v8Codec.encode([{ key: "a", slots: [1], timers: [] }])]);
     const layer = { groups: new Map([[7, rows]]), own: [v8Codec.encode(own)] };
@@ -93,7 +93,7 @@ describe("a changelog", () => {
     expect(changed).toMatchObject({ names: ["sum"], versions: { sum: 2 } });
   });
 
-  it("read from its end tells what belongs to no key, or that more is to be read", () => {
+  it("gives the unkeyed state from its tail, or reports that the tail is too short", () => {
     fc.assert(
       fc.property(checkpoints, fc.nat(), (steps, from) => {
         const layers = steps.map((step, at) => layerOf(at + 1, step));
@@ -107,7 +107,7 @@ describe("a changelog", () => {
     );
   });
 
-  it("tells keys that were dropped by their type", () => {
+  it("preserves the type of deleted keys", () => {
     const keys = ["a/b", "", 1.5, -7, true, false, 2n ** 70n];
     const drops = joinChunks([v8Codec.encode(keys.map((of): EncodedRow => ({ key: of })))]);
     const own: OwnState = { names: ["sum"], watermarkMs: 0 };
@@ -117,7 +117,7 @@ describe("a changelog", () => {
     expect(changed.map(({ row: { key: of } }) => of)).toEqual(keys);
   });
 
-  it("holds no row of a key that was dropped once it is compacted", () => {
+  it("has no row for a deleted key after compaction", () => {
     const put = layerOf(1, [
       { id: "sum", names: ["sum"], rows: [{ key: "a", value: 1 }], watermarkMs: 0 },
     ]);
@@ -129,7 +129,7 @@ describe("a changelog", () => {
   });
 });
 
-/** As a broker does: of the part before `end`, the last change of each key, tombstones left out. */
+/** Compacts like a broker: before `end`, retains each key's last change and drops tombstones. */
 function compacted(log: readonly Change[], end: number): readonly Change[] {
   const head = log.slice(0, end);
   const last = new Map(head.map((change, at) => [change.key, at]));

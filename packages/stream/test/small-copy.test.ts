@@ -11,7 +11,7 @@ const value = fc.anything({
   withBigInt: true,
 });
 
-/** All objects that a value is made of. */
+/** Collects all objects that are reachable from a value. */
 function objectsOf(of: unknown, found: Set<unknown> = new Set()): Set<unknown> {
   if (typeof of !== "object" || of === null || found.has(of)) return found;
   found.add(of);
@@ -22,7 +22,7 @@ function objectsOf(of: unknown, found: Set<unknown> = new Set()): Set<unknown> {
 }
 
 describe("a copy of a row that is used before it is encoded", () => {
-  it("is restored as the row would be, and has no object in common; or there is none", () => {
+  it("decodes to the same value as the row and shares no objects with it", () => {
     const copies = new SmallCopies();
     let copied = 0;
     fc.assert(
@@ -41,7 +41,7 @@ describe("a copy of a row that is used before it is encoded", () => {
     expect(copied).toBeGreaterThan(100);
   });
 
-  it("is not made of what has an object twice, a class, or much in it", () => {
+  it("is not made for shared references, class instances or large values", () => {
     const copies = new SmallCopies();
     const twice = { at: 1 };
     const list = Array.from({ length: 1_000 }, () => 1);

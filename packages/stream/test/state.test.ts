@@ -23,14 +23,14 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
   const KEY_GROUPS = 16;
 
   describe("key groups", () => {
-    it("are Flink's: murmurHash(key.hashCode()) % maxParallelism", () => {
-      // MathUtils.murmurHash of Flink, by hand for the hash codes 0, 1 and "a" (97).
+    it("match Flink's murmurHash(key.hashCode()) % maxParallelism", () => {
+      // Compare with Flink's MathUtils.murmurHash for the hash codes 0, 1 and 97 ("a").
       expect([0, 1, "a"].map((key) => keyGroup(key, 2 ** 31))).toEqual(
         [0, 1, 97].map((code) => flinkMurmur(code)),
       );
     });
 
-    it("are owned in ranges by subtasks, each by one, and a number as -0 is where 0 is", () => {
+    it("are assigned to subtasks in contiguous ranges, and -0 has the group of 0", () => {
       fc.assert(
         fc.property(fc.integer({ min: 1, max: 128 }), (subtasks) => {
           const owners = Array.from({ length: 128 }, (_, group) =>
@@ -80,7 +80,7 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
     return { rows, timers: new KeyTimers(rows) };
   }
 
-  /** As an operator would: a list is changed in place, and only then said to be. */
+  /** Like an operator, modifies a list in place and marks the row as changed afterwards. */
   function perform(rows: KeyedRows<string>, timers: KeyTimers<string>, call: Call): void {
     if ("key" in call) rows.select(call.key);
     if (call.kind === "put") rows.put(call.slot, call.value);
@@ -112,7 +112,7 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
   }
 
   describe("layers of keyed state", () => {
-    it("together are the state at the last of them, whatever changed between", () => {
+    it("restore the state at the last checkpoint after any sequence of changes", () => {
       fc.assert(
         fc.property(calls, (made) => {
           const { rows, timers } = make(["one", "two"]);
@@ -132,7 +132,7 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
     });
 
     it(
-      "are the state at the barrier, whatever is written while they are encoded piece by piece",
+      "capture the state at the barrier despite writes during incremental encoding",
       { tags: "long" },
       () => {
         fc.assert(
@@ -168,7 +168,7 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
       },
     );
 
-    it("of rows in memory are made at the barrier if they are small, and piece by piece beyond", () => {
+    it("are encoded at the barrier if small, and incrementally otherwise", () => {
       const made = (keys: number, bytes: number): boolean => {
         const rows = new KeyedRows<string>();
         rows.declare("value");
@@ -220,7 +220,7 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
       },
     );
 
-    it("find states by name: a version may add, drop and reorder them", () => {
+    it("match states by name, so a new version may add, remove and reorder them", () => {
       const { rows } = make(["kept", "dropped"]);
       rows.select("a");
       rows.put(0, 1);
@@ -233,7 +233,7 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
       expect(contents(next.rows)).toEqual(['["a",[null,1],[]]']);
     });
 
-    it("cost what changed: of 1,000 keys one record changes one row", () => {
+    it("contain only the changed row when one of 1,000 keys changes", () => {
       const { rows } = make(["value"]);
       for (let at = 0; at < 1_000; at++) {
         rows.select(`key ${at}`);
@@ -248,8 +248,8 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
     });
   });
 
-  describe("state that is not used any more", () => {
-    it("is gone: after all windows have emitted, a checkpoint restores no row", async () => {
+  describe("unused state", () => {
+    it("is deleted: after all windows have fired, a checkpoint restores no rows", async () => {
       await fc.assert(
         fc.asyncProperty(events(), async (input) => {
           const pipeline = createPipeline();
@@ -279,8 +279,8 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
     });
   });
 
-  describe("keys that come and go between two checkpoints", () => {
-    it("are not in the next layer: what is remembered is bounded by what there is", () => {
+  describe("keys that are created and deleted between two checkpoints", () => {
+    it("do not appear in the next layer", () => {
       const { rows, timers } = make(["value"]);
       for (let at = 0; at < 1_000; at++) {
         rows.select(`key ${at}`);
@@ -294,7 +294,7 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
   });
 
   describe("a checkpoint of a job", () => {
-    it("has the state at its barrier, though the job read on before all was encoded", () => {
+    it("has the state at its barrier, although the job continued during encoding", () => {
       const build = (restored: CheckpointLayer[]): Job => {
         const pipeline = createPipeline();
         pipeline
@@ -333,8 +333,8 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
     return count;
   }
 
-  describe("a session that goes on", () => {
-    it("has one timer, whatever its length and its triggers set", () => {
+  describe("a session that is repeatedly extended", () => {
+    it("has only one timer", () => {
       const pipeline = createPipeline();
       pipeline
         .from(fromArray<number>([]), { watermarks: boundedDisorder((atMs) => atMs, 1_000) })
@@ -354,8 +354,8 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
     });
   });
 
-  describe("a checkpoint that does not fit", () => {
-    it("is refused, and the operator named", () => {
+  describe("a mismatch of operator names", () => {
+    it("is rejected with the name of the checkpoint's unknown operator", () => {
       const build = (name: string): Job => {
         const pipeline = createPipeline();
         pipeline
@@ -378,7 +378,7 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
       expect(() => build("totals")).not.toThrow();
     });
 
-    it("two operators of one name are refused", async () => {
+    it("is rejected if two operators have the same name", async () => {
       const pipeline = createPipeline();
       const stream = pipeline.from(fromArray([1])).named("one");
       expect(() => stream.map(String).named("one")).toThrow("two operators are named one");
@@ -386,7 +386,7 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
     });
   });
 
-  /** Written from Flink's Java: `MathUtils.murmurHash`. */
+  /** A reimplementation of Flink's `MathUtils.murmurHash`. */
   function flinkMurmur(hashCode: number): number {
     const rotate = (value: bigint, by: bigint): bigint =>
       BigInt.asUintN(32, (value << by) | (BigInt.asUintN(32, value) >> (32n - by)));

@@ -37,11 +37,11 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
     refreshOn: fc.constantFrom("write" as const, "read-and-write" as const),
   });
 
-  /** Puts out, for each step, what was there before it. */
-  function stateful(drawn: readonly Step[], ttl: TimeToLive, sink = new MemorySink<string>()) {
+  /** Builds a pipeline that emits the length of the key's list at each read. */
+  function stateful(input: readonly Step[], ttl: TimeToLive, sink = new MemorySink<string>()) {
     const pipeline = createPipeline();
     pipeline
-      .from(fromArray(drawn, { batchSize: 1 }), {
+      .from(fromArray(input, { batchSize: 1 }), {
         watermarks: punctuated(
           ({ atMs }) => atMs,
           (_, atMs) => atMs - 20,
@@ -55,7 +55,7 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
         return {
           onRecord({ kind }) {
             n++;
-            // Only a read says what it found: finding out refreshes.
+            // Only a read step emits, because reading may refresh the lifetime.
             if (kind === "read") context.emit(`${context.key} ${list.get().length}`);
             else if (kind === "write") list.set([n]);
             else if (kind === "add") list.add(n);
@@ -68,13 +68,13 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
     return { pipeline, sink };
   }
 
-  /** Lengths by key with the time of the last touch, looked at only when asked. */
-  function naive(drawn: readonly Step[], { domain, refreshOn }: TimeToLive): readonly string[] {
+  /** A reference model that stores each list's length and checks its expiry on access. */
+  function naive(input: readonly Step[], { domain, refreshOn }: TimeToLive): readonly string[] {
     const kept = new Map<string, { length: number; expiresAtMs: number }>();
     let watermarkMs = -Infinity;
     const found: string[] = [];
-    drawn.forEach(({ kind, key, atMs }, at) => {
-      // The clock is moved after each batch.
+    input.forEach(({ kind, key, atMs }, at) => {
+      // The clock advances after each batch.
       const nowMs = domain === "event" ? watermarkMs : at * BATCH_MS;
       const touchedAtMs = domain === "event" ? atMs : nowMs;
       const one = kept.get(key);
@@ -96,42 +96,42 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
   }
 
   describe("state with a time to live", () => {
-    it("is there until its time is over and never after, wherever a crash is", async () => {
+    it("is readable until it expires and never afterwards, wherever a crash occurs", async () => {
       await fc.assert(
         fc.asyncProperty(
           steps,
           ttls,
           fc.integer({ min: 1, max: 30 }),
-          async (drawn, ttl, after) => {
-            const { pipeline, sink } = stateful(drawn, ttl);
-            // Processing time goes on after a crash, so a replay finds what is over by then.
+          async (input, ttl, after) => {
+            const { pipeline, sink } = stateful(input, ttl);
+            // Processing time advances during a crash, so a replay would see more expired state.
             const crashes =
               ttl.domain === "event" ? [{ afterBatches: after, at: "batch" } as const] : [];
             await runForTest(pipeline, { batchMs: BATCH_MS, checkpointEvery: 4, crashes });
-            expect(sink.committed).toEqual(naive(drawn, ttl));
+            expect(sink.committed).toEqual(naive(input, ttl));
           },
         ),
         runs(300),
       );
     });
 
-    it("leaves nothing behind: when all time is over, no row and no timer", async () => {
+    it("leaves no rows or timers after it has expired", async () => {
       fc.assert(
-        fc.property(steps, ttls, (drawn, ttl) => {
-          const { pipeline } = stateful(drawn, ttl);
+        fc.property(steps, ttls, (input, ttl) => {
+          const { pipeline } = stateful(input, ttl);
           const job = new Job(pipeline.graph, { codec: v8Codec, keyGroups: 4, nowMs: 0 });
           const layers: OperatorLayer[] = [];
           const keep = (id: number): void => {
             layers.push(job.checkpoint(id).operators.get("state") as OperatorLayer);
           };
-          drawn.forEach((step, at) => {
+          input.forEach((step, at) => {
             job.sources.get("steps")?.push({ records: [step], position: at });
             job.tick(at * BATCH_MS);
             keep(at);
           });
           job.tick(1e9);
           job.sources.get("steps")?.end();
-          keep(drawn.length);
+          keep(input.length);
           const rows = keyedRows<string>();
           for (const name of ["list", "list: expires at"]) rows.declare(name);
           const timers = new KeyTimers(rows);
@@ -142,7 +142,7 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
       );
     });
 
-    it("may get or lose it in a later version", () => {
+    it("survives when a later version adds or removes the time to live", () => {
       const restored: ReturnType<Job["checkpoint"]>[] = [];
       const start = (ttl?: TimeToLive): { job: Job; read: () => unknown } => {
         const pipeline = createPipeline();

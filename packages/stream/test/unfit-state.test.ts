@@ -11,7 +11,7 @@ import {
 import { v8Codec } from "../src/v8-codec.ts";
 import { backends } from "./backends.ts";
 
-/** As decimal.js has them. */
+/** A value class with methods, like those of decimal.js. */
 class Money {
   readonly cents: number;
 
@@ -45,7 +45,7 @@ class Tally extends Map<string, number> {
 
 class Euro extends Money {}
 
-describe("what would come back from a checkpoint without its methods", () => {
+describe("the check for objects that would lose their methods", () => {
   it.each<[string, unknown]>([
     ["Money", new Money(1)],
     ["Euro", new Euro(1)],
@@ -56,13 +56,13 @@ describe("what would come back from a checkpoint without its methods", () => {
     ["Money", new Map([[new Money(1), 1]])],
     ["Money", [...Array.from({ length: 20_000 }, () => ({})), new Money(1)]],
     ["Money", Object.assign(new Point(), { price: new Money(1) })],
-  ])("is told: %s", (name, value) => {
+  ])("detects %s", (name, value) => {
     expect(v8Codec.unfit?.(value)).toBe(
       `an instance of ${name} would lose its methods in a checkpoint; store plain data`,
     );
   });
 
-  it("is nothing of plain data, of what the language has, and of classes that only have fields", () => {
+  it("accepts plain data, built-in types, cycles and classes that have only fields", () => {
     const cycle: Record<string, unknown> = { all: Array.from({ length: 100 }, () => ({})) };
     for (const one of cycle["all"] as Record<string, unknown>[]) one["parent"] = cycle;
     const fit = [
@@ -95,7 +95,7 @@ describe("what would come back from a checkpoint without its methods", () => {
 const all = (): string => "all";
 
 describe.each(backends)(
-  "state with methods is refused at the first checkpoint, state $name",
+  "state with methods is rejected at the first checkpoint, state $name",
   (backend) => {
     interface Built {
       named(id: string): Pick<DataStream<unknown>, "to">;
@@ -130,7 +130,7 @@ describe.each(backends)(
             .process((_, __, emit: (one: number) => void) => emit(1)),
       ],
       [
-        "a state by name",
+        "a named state",
         "state price of key all",
         (values) =>
           values.keyBy(all).process<never>(({ state }) => {
@@ -156,14 +156,14 @@ describe.each(backends)(
               onBroadcast: (price, _, state) => void state.set("price", price),
             })),
       ],
-    ])("%s: with the operator, the state and the key", async (_, what, build) => {
+    ])("%s: the error names the operator, state and key", async (_, what, build) => {
       await expect(run(build)).rejects.toMatchObject({
         code: "state-failed",
         message: `sum: ${what} cannot be encoded: an instance of Money would lose its methods in a checkpoint; store plain data`,
       });
     });
 
-    it("a codec of the run's own is asked itself", async () => {
+    it("a custom codec without unfit accepts it", async () => {
       expect(await run(summed, { encode: serialize, decode: deserialize })).toBe("finished");
     });
   },

@@ -4,7 +4,7 @@ import type { KeyedRows } from "../src/core/state/keyed-rows.ts";
 import type { LayerPieces, OperatorLayer } from "../src/core/state/layer.ts";
 import { v8Codec } from "../src/v8-codec.ts";
 
-/** A layer whose pieces are all made at once. */
+/** Encodes a complete layer synchronously. */
 export function wholeLayer<K extends Key>(
   rows: KeyedRows<K>,
   watermarkMs: number,
@@ -13,7 +13,7 @@ export function wholeLayer<K extends Key>(
   return all(keyedLayer(rows, watermarkMs, { keyGroups, codec: v8Codec }));
 }
 
-/** What is left to be made. */
+/** Encodes the remaining pieces of a layer. */
 export function all(pieces: LayerPieces): OperatorLayer {
   for (;;) {
     const { done, value } = pieces.next();

@@ -16,11 +16,11 @@ import type { Broker } from "../../test/connectors/kafka/broker.ts";
 
 const PARTITIONS = 4;
 const VALUE_BYTES = 100;
-/** Records in a request, or a batch of the source. */
+/** Number of records per request or source batch. */
 const REQUEST = 1_000;
 const CHECKPOINT_MS = 1_000;
 
-/** Values of 100 bytes, in and out of topics of four partitions. */
+/** Writes and reads 100-byte values, using topics with four partitions. */
 export class KafkaWork {
   readonly #broker: Broker;
   readonly #values: readonly string[];
@@ -31,7 +31,7 @@ export class KafkaWork {
     this.#values = values;
   }
 
-  /** With a topic that has them all. */
+  /** Creates the workload and a topic that contains all its values. */
   static async of(broker: Broker, messages: number): Promise<KafkaWork> {
     const values = Array.from({ length: messages }, (_, at) => `${at} `.padEnd(VALUE_BYTES, "abc"));
     const work = new KafkaWork(broker, values);
@@ -40,7 +40,7 @@ export class KafkaWork {
     return work;
   }
 
-  /** Into a sink that counts. */
+  /** Reads the topic into a counting sink. */
   async read(): Promise<Sample> {
     let count = 0;
     const counting: Sink<string> = {
@@ -53,7 +53,9 @@ export class KafkaWork {
     };
     const pipeline = createPipeline();
     const source = kafkaSource({
-      ...{ brokers: [this.#broker.address], topics: ["in"], until: "end" as const },
+      brokers: [this.#broker.address],
+      topics: ["in"],
+      until: "end" as const,
       decode: ({ value }) => String(value),
     });
     pipeline.from(source).to(counting, "counting");
@@ -65,8 +67,11 @@ export class KafkaWork {
   readBare(): Promise<Sample> {
     return this.#timed(async () => {
       const consumer = new Consumer({
-        ...{ clientId: "bench", bootstrapBrokers: [this.#broker.address] },
-        ...{ groupId: `bench-${this.#runs++}`, autocommit: false, maxWaitTime: 500 },
+        clientId: "bench",
+        bootstrapBrokers: [this.#broker.address],
+        groupId: `bench-${this.#runs++}`,
+        autocommit: false,
+        maxWaitTime: 500,
         deserializers: { value: (value) => String(value) },
       });
       const stream = await consumer.consume({ topics: ["in"], mode: MessagesStreamModes.EARLIEST });
@@ -83,14 +88,16 @@ export class KafkaWork {
     const topic = await this.#newTopic();
     const pipeline = createPipeline();
     const sink = kafkaSink<string>({
-      ...{ brokers: [this.#broker.address], topic, transactionalIdPrefix: topic },
+      brokers: [this.#broker.address],
+      topic,
+      transactionalIdPrefix: topic,
       encode: (value) => ({ value }),
     });
     pipeline.from(fromArray(this.#values, { batchSize: REQUEST })).to(sink, "out");
     return this.#timed(() => withCheckpoints(pipeline));
   }
 
-  /** In transactions of a second, too. */
+  /** Commits one transaction per second, like the sink. */
   async writeBare(): Promise<Sample> {
     const topic = await this.#newTopic();
     return this.#timed(() => this.#send(topic));
@@ -98,8 +105,10 @@ export class KafkaWork {
 
   async #send(topic: string): Promise<void> {
     const producer = new Producer({
-      ...{ clientId: "bench", bootstrapBrokers: [this.#broker.address] },
-      ...{ idempotent: true, transactionalId: `bench-${this.#runs++}` },
+      clientId: "bench",
+      bootstrapBrokers: [this.#broker.address],
+      idempotent: true,
+      transactionalId: `bench-${this.#runs++}`,
       serializers: { value: (value?: string) => Buffer.from(value ?? "") },
     });
     for (let at = 0; at < this.#values.length;) {
@@ -122,7 +131,7 @@ export class KafkaWork {
     return topic;
   }
 
-  /** Thousands a second of processor time. */
+  /** Returns thousands of records per second of CPU time. */
   async #timed(work: () => Promise<void>): Promise<Sample> {
     const before = process.cpuUsage();
     await work();

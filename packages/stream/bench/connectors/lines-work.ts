@@ -9,12 +9,12 @@ import type { Sample } from "@quorate/bench";
 import { filesSink, filesSource, textLines } from "../../src/connectors/files/index.ts";
 import { createPipeline, fileCheckpoints, runPipeline } from "../../src/index.ts";
 
-/** Of 100 bytes, with the line feed. */
+/** A line has 100 bytes, including the line feed. */
 const LINE_PADDING = 99;
 const FILES = 4;
 const CHECKPOINT_MS = 1_000;
 
-/** Lines go from the files of one folder to those of another. */
+/** Copies lines from the files of one directory to files in another. */
 export class LinesWork {
   readonly #folder: string;
   readonly #bytes: number;
@@ -56,7 +56,7 @@ export class LinesWork {
     });
   }
 
-  /** As the documentation of Node does it; it stops reading when the writer is full. */
+  /** Follows the Node.js documentation, and pauses reading on backpressure. */
   readlineAwaited(): Promise<Sample> {
     return this.#timed((out) =>
       this.#each(out, async (lines, writer) => {
@@ -79,7 +79,7 @@ export class LinesWork {
     );
   }
 
-  /** No lines at all: what the files cost. */
+  /** Copies bytes without splitting lines, to measure the cost of the I/O alone. */
   async copied(): Promise<number> {
     const { value } = await this.#timed(async (out) => {
       for (const [from, to] of this.#files(out)) {
@@ -107,7 +107,7 @@ export class LinesWork {
     });
   }
 
-  /** Megabytes a second of processor time; all of them must have arrived. */
+  /** Returns megabytes per second of CPU time, after checking that all bytes were written. */
   async #timed(work: (out: string) => Promise<void>): Promise<Sample> {
     const out = join(this.#folder, `out-${this.#runs++}`);
     await mkdir(out);

@@ -8,7 +8,7 @@ export interface ParseAndCountArgument {
   readonly batches: number;
 }
 
-/** Lines of JSON, parsed, filtered and counted by key; split into as many parts as there are threads. */
+/** Parses and filters JSON lines, and counts them by key. The input has one split per thread. */
 export default function parseAndCount({ batches }: ParseAndCountArgument): Pipeline {
   const pipeline = createPipeline();
   pipeline

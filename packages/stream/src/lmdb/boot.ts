@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 
 /**
- * What tells this boot of the machine from the one before; undefined where nothing does. What was
- * written without waiting for the disk is whole as long as the system has not stopped since.
+ * Returns an ID that changes when the machine reboots, or `undefined` if the system has none.
+ * Writes that were not synced are intact as long as the ID is unchanged.
  */
 export function bootId(): string | undefined {
   try {

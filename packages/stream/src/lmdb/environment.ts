@@ -23,13 +23,13 @@ const MAX_DATABASES = 8;
 const requireModule = createRequire(moduleUrl(import.meta.url));
 const LOCK = "-lock";
 const BOOT = "-boot";
-/** In the header of the first page, after that of all pages. */
+/** LMDB's magic number. It follows the generic page header on the first page. */
 const MAGIC = Buffer.from("dec0efbe", "hex");
 const HEADER_BYTES = 64;
 
 /**
- * Opens the LMDB file at `path`, or a new one if that cannot be trusted: it is not waited for the disk,
- * so after the system has stopped there may be anything in it, which LMDB must not even look at.
+ * Opens the LMDB file at `path`, or replaces it if it cannot be trusted. Writes are never synced,
+ * so after a reboot the file may be corrupt, and LMDB could crash on opening it.
  *
  * @throws {StreamError} `state-failed`
  */
@@ -50,14 +50,14 @@ export function removeEnvironment(path: string): void {
   for (const kind of [BOOT, "", LOCK]) rmSync(path + kind, { force: true });
 }
 
-/** @returns an error whose message says what to do */
+/** Creates a `state-failed` error that explains how to recover. */
 export function stateFailed(path: string, what: string, cause?: unknown): StreamError {
   const why = cause === undefined ? "" : `: ${messageOf(cause)}`;
   const message = `${path} ${what}${why}. State files are a cache of the checkpoints, so you can delete them while the pipeline is stopped`;
   return new StreamError("state-failed", message, { cause });
 }
 
-/** What is there; undefined if that is no whole file of LMDB's. */
+/** Opens the file, or returns `undefined` if it is not a complete LMDB file. */
 function openExisting(path: string): Environment | undefined {
   if (!isLmdb(path)) return undefined;
   let environment: Environment;
@@ -68,14 +68,14 @@ function openExisting(path: string): Environment | undefined {
     return undefined;
   }
   const { lastPageNumber, pageSize } = environment.getStats() as Record<string, number>;
-  // To touch what was cut off would end the process.
+  // Accessing a mapped page beyond the end of a truncated file would crash the process.
   const bytes = ((lastPageNumber as number) + 1) * (pageSize as number);
   if (statSync(path).size >= bytes) return environment;
   void environment.close();
   return undefined;
 }
 
-/** At anything else, LMDB may end the process. */
+/** Checks the header, because LMDB may crash the process on any other kind of file. */
 function isLmdb(path: string): boolean {
   if (!existsSync(path)) return false;
   const file = openSync(path, "r");
@@ -100,20 +100,20 @@ function open(path: string): Environment {
     maxDbs: MAX_DATABASES,
     encoding: "binary",
     keyEncoding: "binary",
-    // A cache: see above.
+    // The file is only a cache; see `openEnvironment`.
     noSync: true,
-    // Of the library, but not in its types: keys come in any order.
+    // Access is random. The library supports this option, but its types omit it.
     noReadAhead: true,
   } as const;
   return lmdb().open<Buffer, Buffer>(options);
 }
 
-/** All that `write` does, or nothing of it, whenever the process is killed. What it throws undoes nothing. */
+/** Runs `write` atomically, even if the process is killed. An exception does not roll it back. */
 export function transact(environment: Environment, write: () => void): void {
   environment.transactionSync(write, lmdb().TransactionFlags.SYNCHRONOUS_COMMIT);
 }
 
-/** Loaded when a file is opened, so that a missing one is an error that says so. */
+/** Loads the optional dependency on first use, so that its absence gives a clear error. */
 function lmdb(): typeof import("lmdb") {
   try {
     return requireModule("lmdb") as typeof import("lmdb");

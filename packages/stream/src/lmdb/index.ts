@@ -1,5 +1,5 @@
 /**
- * Keyed state on disk, for more than fits into memory: LMDB, by the npm package `lmdb`.
+ * On-disk storage for keyed state that is larger than memory. Requires the npm package `lmdb`.
  *
  * @example
  * ```ts
@@ -22,9 +22,9 @@ export type { StateBackend } from "../core/state/state-backend.ts";
 export type { LmdbStateOptions } from "./lmdb-state.ts";
 
 /**
- * Keeps keyed state in LMDB files below `folder`, one for each operator and subtask. They are a cache of
- * the checkpoints, which stay what a run is restored from: a file that is of the newest one is used as it
- * is; any other is emptied, and filled from the checkpoint.
+ * Stores keyed state in LMDB files under `folder`, one per operator and subtask. The files are a
+ * cache of the checkpoints: a file that matches the newest checkpoint is reused, and any other is
+ * rebuilt from the checkpoint.
  *
  * @throws {StreamError} `invalid-option`
  */
@@ -32,7 +32,7 @@ export function lmdbState(options: LmdbStateOptions): StateBackend {
   return lmdbBackend(options, moduleUrl(import.meta.url));
 }
 
-/** What a thread makes its backend by, from `StateBackend.options`. @internal */
+/** Recreates the backend in a worker thread from `StateBackend.options`. @internal */
 export function stateBackend(options: unknown): StateBackend {
   return lmdbState(options as LmdbStateOptions);
 }

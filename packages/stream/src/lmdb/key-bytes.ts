@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { type Key, keyGroup } from "../core/state/key-groups.ts";
 
-/** LMDB takes 1,978; a longer key is known by its hash. */
+/** Longer keys are hashed, because LMDB allows at most 1,978 bytes. */
 const MAX_KEY_BYTES = 1_900;
 const GROUP_BYTES = 2;
 export const MAX_KEY_GROUPS: number = 2 ** (8 * GROUP_BYTES);
@@ -13,8 +13,8 @@ const BOOLEAN = 4;
 const HASH = 5;
 
 /**
- * A key in a file: its key group, its type, and itself. Two keys have the same bytes if, and only if, a
- * `Map` finds one by the other.
+ * Encodes a key as its key group, type and value. Two keys have the same bytes if and only if a
+ * `Map` treats them as equal.
  */
 export function keyBytes(key: Key, keyGroups: number): Buffer {
   const bytes = typed(key);
@@ -35,7 +35,7 @@ function typed(key: Key): Buffer {
     return bytes;
   }
   const bytes = withType(NUMBER, 8);
-  // To a Map 0 and -0 are one, and NaN is.
+  // A Map treats 0 and -0 as equal, and all NaNs too.
   bytes.writeDoubleBE(key === 0 ? 0 : Number.isNaN(key) ? Number.NaN : key, GROUP_BYTES + 1);
   return bytes;
 }
@@ -44,7 +44,7 @@ function text(type: number, value: string): Buffer {
   const length = 2 * value.length;
   if (length > MAX_KEY_BYTES) return hash(type, value);
   const bytes = withType(type, length);
-  // As UTF-8, all halves of characters would be one key.
+  // UTF-8 would map all lone surrogates to the same character.
   bytes.write(value, GROUP_BYTES + 1, "utf16le");
   return bytes;
 }

@@ -13,12 +13,15 @@ import { PagedRowsInFile } from "./paged-rows.ts";
 import { RowFile } from "./row-file.ts";
 
 export interface LmdbStateOptions {
-  /** Of this pipeline alone; made if it is not there. On a disk of this machine. */
+  /**
+   * Directory for the state files, on a local disk. Each pipeline needs its own. It is
+   * created if missing.
+   */
   readonly folder: string;
   /**
-   * Rows (keys with all their states) of each operator and subtask that are in memory at most, a whole
-   * number from 1. When there is no room for one more, those that were not used for long leave, written
-   * to the file if they have changed.
+   * Maximum number of rows in memory per operator and subtask; an integer of at least 1. A row is
+   * one key with all its states. At the limit, the least recently used rows are evicted, and
+   * written to the file if they have changed.
    *
    * @default 100000
    */
@@ -71,7 +74,7 @@ class LmdbState implements OpenState {
     return new PagedRowsInFile({ file, codec, keyGroups, subtask, subtasks, maxRows });
   }
 
-  /** Removes files of operators that the pipeline has no more, and of subtasks that it has no more. */
+  /** Deletes the files of operators and subtasks that the pipeline no longer has. */
   opened(): void {
     const { folder } = this.#options;
     const { subtask, subtasks } = this.#place;
@@ -102,7 +105,7 @@ function removeStateFiles(directory: string, inUse: ReadonlySet<string> = new Se
   }
 }
 
-/** A name for people, and what tells it from any other, on file systems that know no capitals, too. */
+/** A readable name plus a hash, which makes it unique even on case-insensitive file systems. */
 function fileNameOf(operator: string): string {
   const hash = createHash("sha256").update(Buffer.from(operator, "utf16le")).digest("hex");
   const name = operator.replaceAll(/[^\w-]/g, "_").slice(0, NAME_CHARACTERS);

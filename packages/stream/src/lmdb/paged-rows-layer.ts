@@ -13,21 +13,22 @@ export interface PagedRowsLayerOptions<K extends Key> {
   readonly rows: KeyedRows<K>;
   readonly file: RowFile<K>;
   readonly codec: StateCodec;
-  /** Most rows of a piece. */
+  /** Maximum number of rows in a piece. */
   readonly pieceRows: number;
 }
 
 /**
- * What changed up to now: in the file already, or in memory. That goes into the file first, a piece at a
- * time, each row before it is used on; then the layer is what the file has, just as it has it.
+ * Builds a layer from changed rows that are partly in the file and partly in memory. The rows in
+ * memory are written to the file in pieces, and each is encoded before it is used again. The layer
+ * is then read from the file without decoding.
  */
 export class PagedRowsLayer<K extends Key> implements PagedLayer, RowUser<K> {
   readonly stamp: string;
   readonly #options: PagedRowsLayerOptions<K>;
   readonly #frozen: FrozenRows<K>;
-  /** Encoded, and not in the file. */
-  readonly #taken: [K, Uint8Array][] = [];
-  #takenBytes = 0;
+  /** Rows that are encoded but not yet written. */
+  readonly #pending: [K, Uint8Array][] = [];
+  #pendingBytes = 0;
 
   constructor(options: PagedRowsLayerOptions<K>) {
     this.#options = options;
@@ -36,23 +37,23 @@ export class PagedRowsLayer<K extends Key> implements PagedLayer, RowUser<K> {
   }
 
   use(row: Row<K>): void {
-    this.#take(row);
-    if (this.#isPiece) this.flush();
+    this.#encode(row);
+    if (this.#isPieceFull) this.flush();
   }
 
-  /** What is about to leave memory must be in the file. */
+  /** Writes the encoded rows. Call it before rows are evicted, so that they can be read back. */
   flush(): void {
-    if (this.#taken.length === 0) return;
-    this.#options.file.write("frozen", this.#taken);
-    this.#taken.length = 0;
-    this.#takenBytes = 0;
+    if (this.#pending.length === 0) return;
+    this.#options.file.write("frozen", this.#pending);
+    this.#pending.length = 0;
+    this.#pendingBytes = 0;
   }
 
   *groups(): Generator<undefined, ReadonlyMap<number, Uint8Array>> {
     const { file, rows } = this.#options;
     for (const row of this.#frozen) {
-      this.#take(row);
-      if (!this.#isPiece) continue;
+      this.#encode(row);
+      if (!this.#isPieceFull) continue;
       this.flush();
       yield;
     }
@@ -78,7 +79,7 @@ export class PagedRowsLayer<K extends Key> implements PagedLayer, RowUser<K> {
         }
         group = of;
         const chunk = chunkOf(bytes);
-        if (!chunk) throw file.damaged("has a corrupt row");
+        if (!chunk) throw file.corrupt("has a corrupt row");
         chunks.push(chunk);
       }
       yield;
@@ -87,15 +88,15 @@ export class PagedRowsLayer<K extends Key> implements PagedLayer, RowUser<K> {
     return groups;
   }
 
-  get #isPiece(): boolean {
-    return this.#taken.length >= this.#options.pieceRows || this.#takenBytes >= PIECE_BYTES;
+  get #isPieceFull(): boolean {
+    return this.#pending.length >= this.#options.pieceRows || this.#pendingBytes >= PIECE_BYTES;
   }
 
-  #take(row: Row<K>): void {
+  #encode(row: Row<K>): void {
     const { rows, codec } = this.#options;
     const bytes = encodeRow(encodedRow(row, row.slots), codec, rows);
-    this.#taken.push([row.key, bytes]);
-    this.#takenBytes += bytes.length;
+    this.#pending.push([row.key, bytes]);
+    this.#pendingBytes += bytes.length;
     this.#frozen.release(row);
   }
 }

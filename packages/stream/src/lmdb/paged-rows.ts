@@ -21,21 +21,22 @@ export interface PagedRowsOptions<K extends Key> {
   readonly keyGroups: number;
   readonly subtask: number;
   readonly subtasks: number;
-  /** Most rows in memory, at least 1. */
+  /** Maximum number of rows in memory; at least 1. */
   readonly maxRows: number;
 }
 
-/** Most rows that leave memory at a time, in one transaction. */
+/** Maximum number of rows that are evicted in one transaction. */
 const EVICTED_ROWS = 256;
-/** Keys that were dropped, and are not in the file's changes yet. */
+/** Maximum number of deleted keys that are buffered before they are written. */
 const MAX_DROPPED = 1_024;
-/** Rows that a restore puts into the file in one transaction. */
+/** Number of rows that a restore writes in one transaction. */
 const FILLED_ROWS = 1_024;
 
 /**
- * Rows of which at most `maxRows` are in memory. When there is no room, those leave that were not used for
- * the longest, roughly: rows that are used pass from the old ones to the young, and when there are no old
- * ones any more, the young are old. One that has changed is written to the file before.
+ * A row store with at most `maxRows` rows in memory. Eviction approximates LRU with two
+ * generations: a row moves to the young one when it is used, rows are evicted from the old
+ * one, and the young one becomes old when the old one is empty. Changed rows are written to
+ * the file on eviction.
  */
 export class PagedRowsInFile<K extends Key> implements PagedRows<K> {
   readonly #options: PagedRowsOptions<K>;
@@ -45,13 +46,13 @@ export class PagedRowsInFile<K extends Key> implements PagedRows<K> {
   #rows!: KeyedRows<K>;
   #young = new Map<K, Row<K>>();
   #old = new Map<K, Row<K>>();
-  /** Of rows that are not in memory: the timers are, as the index of what is due. */
+  /** The timers of evicted rows. They stay in memory, where the timer heap refers to them. */
   readonly #timers = new Map<K, KeyTimer<K>[]>();
-  /** Keys that the file still has. */
+  /** Deleted keys whose deletion has not been written to the file yet. */
   readonly #dropped = new Set<K>();
   #layer: PagedRowsLayer<K> | undefined;
   #size = 0;
-  /** Rows that are moved within the file between two batches. */
+  /** Number of rows that are merged within the file between two batches. */
   #pieceRows = PIECES.rows;
 
   constructor(options: PagedRowsOptions<K>) {
@@ -74,11 +75,11 @@ export class PagedRowsInFile<K extends Key> implements PagedRows<K> {
   }
 
   get(key: K): Row<K> | undefined {
-    return this.#young.get(key) ?? this.#rejuvenated(key) ?? this.#loaded(key);
+    return this.#young.get(key) ?? this.#promote(key) ?? this.#load(key);
   }
 
   set(key: K, row: Row<K>): void {
-    // What the file has of it is to be told of when it is dropped again.
+    // The file still has the old row, so a second deletion must be written too.
     if (this.#dropped.delete(key)) row.isKept = true;
     this.#size++;
     this.#add(key, row);
@@ -89,7 +90,7 @@ export class PagedRowsInFile<K extends Key> implements PagedRows<K> {
     if (!this.#young.delete(key)) this.#old.delete(key);
     this.#size--;
     if (!row?.isKept) return;
-    // It is the file that tells the next layer.
+    // The deletion reaches the next layer through the file, not through `KeyedRows`.
     row.isKept = false;
     this.#dropped.add(key);
     if (this.#dropped.size >= MAX_DROPPED) this.#writeDropped();
@@ -100,8 +101,8 @@ export class PagedRowsInFile<K extends Key> implements PagedRows<K> {
     for (const bytes of this.#file.all()) {
       if (isDrop(bytes)) continue;
       const { key } = this.#decoded(bytes);
-      const isHere = this.#young.has(key as K) || this.#old.has(key as K);
-      if (!isHere && !this.#dropped.has(key as K)) yield this.#rowOf(bytes);
+      const isInMemory = this.#young.has(key as K) || this.#old.has(key as K);
+      if (!isInMemory && !this.#dropped.has(key as K)) yield this.#rowOf(bytes);
     }
   }
 
@@ -128,18 +129,18 @@ export class PagedRowsInFile<K extends Key> implements PagedRows<K> {
     const log = layers.at(-1)?.log;
     if (log) {
       if (!log.follows(this.#file.positionOf(form))) this.#file.empty(form);
-      return this.#follow(log, timers);
+      return this.#replay(log, timers);
     }
-    const isThere = this.#file.resume(form, stamp);
-    const filling = this.#fill(isThere ? [] : layers, isThere ? undefined : stamp, timers);
-    const isToRead = ({ groups }: StoredOperatorLayer): boolean =>
+    const isCurrent = this.#file.resume(form, stamp);
+    const filling = this.#fill(isCurrent ? [] : layers, isCurrent ? undefined : stamp, timers);
+    const needsReading = ({ groups }: StoredOperatorLayer): boolean =>
       [...groups.values()].some((bytes) => !(bytes instanceof Uint8Array));
-    if (!isThere && layers.some(isToRead)) return filling;
+    if (!isCurrent && layers.some(needsReading)) return filling;
     filling.next();
     return undefined;
   }
 
-  /** Newest layers first: so each row is written, and migrated, once. */
+  /** Reads the newest layer first, so that each row is migrated and written only once. */
   *#fill(
     layers: readonly StoredOperatorLayer[],
     stamp: string | undefined,
@@ -148,7 +149,7 @@ export class PagedRowsInFile<K extends Key> implements PagedRows<K> {
     let isChanged = false;
     for (const { groups, own } of layers.toReversed()) {
       const form = formOf(this.#codec.decode(own[0] as Uint8Array) as OwnState, this.#rows);
-      // All that is migrated is in the next layer, which alone has a stamp then.
+      // Migrated rows go into the next layer. Until then, the file matches no stamp.
       isChanged ||= form.isOld;
       const bytesOf = (row: EncodedRow): Uint8Array => this.#restored(row, form);
       for (const stored of groups.values()) {
@@ -158,11 +159,11 @@ export class PagedRowsInFile<K extends Key> implements PagedRows<K> {
       }
     }
     this.#file.filled(isChanged ? undefined : stamp);
-    this.#filled(index);
+    this.#finishRestore(index);
   }
 
-  /** Rows of a log know their own form: one that is migrated need not be in the next layer. */
-  *#follow(log: RowLog, index: KeyTimers<K>): Filling {
+  /** Replays a changelog. Each entry has its own schema, so migrated rows need no rewrite. */
+  *#replay(log: RowLog, index: KeyTimers<K>): Filling {
     while (!log.isAtEnd) {
       const changes = changesIn(yield log, this.#codec);
       this.#file.replace(
@@ -173,10 +174,10 @@ export class PagedRowsInFile<K extends Key> implements PagedRows<K> {
       );
     }
     this.#file.reached(log.position);
-    this.#filled(index);
+    this.#finishRestore(index);
   }
 
-  /** As the file has it; a drop if nothing is left of it. */
+  /** Encodes a restored row for the file, or a deletion if the row is now empty. */
   #restored(row: EncodedRow, form: Form): Uint8Array {
     const { key, timers = [] } = row;
     const { slots, used } = restoredRow<K>(row, form, this.#rows.names.length);
@@ -184,7 +185,7 @@ export class PagedRowsInFile<K extends Key> implements PagedRows<K> {
     return this.#encode(isGone ? { key } : { key, slots, timers });
   }
 
-  #filled(index: KeyTimers<K>): void {
+  #finishRestore(index: KeyTimers<K>): void {
     this.#size = this.#file.size;
     this.#restoreTimers(index);
   }
@@ -195,7 +196,7 @@ export class PagedRowsInFile<K extends Key> implements PagedRows<K> {
       const of = this.#codec.decode(bytes) as TimersOfRow;
       for (const timer of of.timers) all.push([of.key as K, timer]);
     }
-    // Timers of one time fire in the order of their setting.
+    // Timers with the same time fire in the order in which they were set.
     all.sort(([, one], [, other]) => one.sequence - other.sequence);
     for (const [key, encoded] of all) {
       const timer = timers.adopt(key, encoded);
@@ -205,7 +206,7 @@ export class PagedRowsInFile<K extends Key> implements PagedRows<K> {
     }
   }
 
-  #rejuvenated(key: K): Row<K> | undefined {
+  #promote(key: K): Row<K> | undefined {
     const row = this.#old.get(key);
     if (!row) return undefined;
     this.#old.delete(key);
@@ -213,13 +214,13 @@ export class PagedRowsInFile<K extends Key> implements PagedRows<K> {
     return row;
   }
 
-  #loaded(key: K): Row<K> | undefined {
+  #load(key: K): Row<K> | undefined {
     if (!isKey(key) || this.#dropped.has(key)) return undefined;
     const bytes = this.#file.read(key);
     if (!bytes || isDrop(bytes)) return undefined;
     const row = this.#rowOf(bytes);
     if (row.key !== key && !Number.isNaN(key)) {
-      throw this.#file.damaged(`has the wrong row for key ${String(key)}`);
+      throw this.#file.corrupt(`has the wrong row for key ${String(key)}`);
     }
     if (this.#timers.delete(key)) for (const timer of row.timers) timer.row = row;
     this.#add(key, row);
@@ -231,14 +232,14 @@ export class PagedRowsInFile<K extends Key> implements PagedRows<K> {
     this.#young.set(key, row);
   }
 
-  /** None of them is being worked on: that one is new, or was just used. */
+  /** Never evicts the current row, which is either new or was just used. */
   #evict(): void {
     if (this.#old.size === 0) [this.#old, this.#young] = [this.#young, this.#old];
     const changed: [K, Uint8Array][] = [];
     let left = this.#batchRows;
     for (const [key, row] of this.#old) {
       if (this.#rows.takeOut(row)) changed.push([key, this.#encode(encodedRow(row, row.slots))]);
-      if (row.timers.length > 0) this.#putAway(row);
+      if (row.timers.length > 0) this.#detachTimers(row);
       this.#old.delete(key);
       if (--left === 0) break;
     }
@@ -246,7 +247,7 @@ export class PagedRowsInFile<K extends Key> implements PagedRows<K> {
     if (changed.length > 0) this.#file.write("since", changed);
   }
 
-  #putAway({ key, timers }: Row<K>): void {
+  #detachTimers({ key, timers }: Row<K>): void {
     for (const timer of timers) timer.row = undefined;
     this.#timers.set(key, timers);
   }
@@ -274,7 +275,7 @@ export class PagedRowsInFile<K extends Key> implements PagedRows<K> {
 
   #decoded(bytes: Uint8Array): EncodedRow {
     const row = decodeRow(bytes, this.#codec);
-    if (!row) throw this.#file.damaged("has a corrupt row");
+    if (!row) throw this.#file.corrupt("has a corrupt row");
     return row;
   }
 
@@ -287,7 +288,7 @@ export class PagedRowsInFile<K extends Key> implements PagedRows<K> {
   }
 }
 
-/** Rows of a key group, of each key the last one, in parts. */
+/** Yields the last row of each key in a key group, in batches. */
 function* latestOf<K extends Key>(
   bytes: Uint8Array,
   codec: StateCodec,

@@ -5,21 +5,22 @@ import { type EncodedRow, encodeRows } from "../core/state/layer-encoding.ts";
 import type { StateCodec } from "../core/state/layer.ts";
 
 /**
- * A row alone, as a file keeps it: whether it is a drop of its key, the length of its timers, the
- * checksum of all that follows; its timers, for an index of their own; and the row, just as a layer has it.
+ * A stored row starts with a header: a deletion flag (1 byte), the length of the timers (4) and a
+ * CRC-32 of the rest (4). The timers follow, for the timer index, and then the row in the same
+ * encoding as in a layer.
  */
 const HEADER_BYTES = 9;
 const DROP = 0;
 const ROW = 1;
 const NOTHING = new Uint8Array(0);
 
-/** The timers of a row in the index of all. */
+/** One row's entry in the timer index. */
 export interface TimersOfRow {
   readonly key: Key;
   readonly timers: readonly EncodedTimer[];
 }
 
-/** @throws {StreamError} `state-failed` if it is nothing that can be encoded */
+/** @throws {StreamError} `state-failed` if the row cannot be encoded */
 export function encodeRow(
   row: EncodedRow,
   codec: StateCodec,
@@ -43,13 +44,13 @@ export function isDrop(bytes: Uint8Array): boolean {
   return bytes[0] === DROP;
 }
 
-/** What `encodeRow` was given; undefined if it is damaged. */
+/** The inverse of `encodeRow`. Returns `undefined` if the bytes are corrupt. */
 export function decodeRow(bytes: Uint8Array, codec: StateCodec): EncodedRow | undefined {
   const chunk = chunkOf(bytes);
   return chunk && (codec.decode(chunk) as readonly EncodedRow[])[0];
 }
 
-/** The row as a piece of a layer; undefined if it is damaged. */
+/** Returns the row as a chunk of a layer, or `undefined` if the bytes are corrupt. */
 export function chunkOf(bytes: Uint8Array): Uint8Array | undefined {
   if (bytes.length < HEADER_BYTES) return undefined;
   const header = headerOf(bytes);
@@ -57,7 +58,7 @@ export function chunkOf(bytes: Uint8Array): Uint8Array | undefined {
   return bytes.subarray(HEADER_BYTES + header.getUint32(1));
 }
 
-/** A `TimersOfRow`, encoded; empty if there are none. */
+/** Returns the encoded `TimersOfRow`, or no bytes if the row has no timers. */
 export function timersOf(bytes: Uint8Array): Uint8Array {
   return bytes.subarray(HEADER_BYTES, HEADER_BYTES + headerOf(bytes).getUint32(1));
 }

@@ -8,27 +8,29 @@ import { isDrop, timersOf } from "./row-bytes.ts";
 
 type Table = Database<Buffer, Buffer>;
 
-/** Names in the table of records. */
+/** Keys of the metadata table, `records`. */
 const OWNER = Buffer.from("owner");
 const FORM = Buffer.from("form");
 const MARK = Buffer.from("mark");
 const SEALED = Buffer.from("sealed");
 const POSITION = Buffer.from("position");
 
-/** Rows of a layer that is made, in the order of their key groups. */
+/** A page of the frozen layer's rows, ordered by key group. */
 export interface FrozenPage {
   readonly rows: readonly (readonly [group: number, bytes: Uint8Array])[];
-  /** Where it ended. */
+  /** The last key of the page. */
   readonly last: Buffer | undefined;
 }
 
 /**
- * The rows of one operator in one subtask that are not in memory, in three tables of which the later
- * hides the earlier: `main`, what the last layer changed (`frozen`), what changed `since`. A layer has a
- * stamp, which the checkpoint keeps: `mark` is the one that `main` is at, `sealed` the one that it is at
- * together with `frozen`. So whichever of the two a crash makes the newest, the file has it.
+ * The on-disk rows of one operator in one subtask. There are three tables, and each overrides the
+ * previous one: `main`, `frozen` (the changes of the last layer) and `since` (later changes).
  *
- * A transaction is whole or not there when the process is killed. All calls throw `state-failed`.
+ * Each layer has a stamp, which its checkpoint stores. `mark` is the stamp that `main` matches, and
+ * `sealed` is the stamp that `main` and `frozen` match together. After a crash, the file can
+ * therefore resume from either checkpoint, whichever turns out to be the newest.
+ *
+ * Transactions are atomic if the process is killed. Every method can throw `state-failed`.
  */
 export class RowFile<K extends Key> {
   readonly path: string;
@@ -36,24 +38,24 @@ export class RowFile<K extends Key> {
   readonly #environment: Environment;
   readonly #records: Table;
   readonly #main: Table;
-  /** What rows of `main` have of timers: found without reading all rows. */
+  /** The timers of the rows in `main`, so that a restore need not read all rows. */
   readonly #timers: Table;
-  /** `since` and `frozen` in turn. */
+  /** Two tables that swap the roles of `since` and `frozen` at each barrier. */
   readonly #changes: readonly Table[];
   #sinceAt = 0;
   readonly #owner: Buffer = Buffer.from(randomUUID());
   #hasTimers = false;
   #isSinceEmpty = true;
   #isFrozenEmpty = true;
-  /** Of the layer in `frozen`. */
+  /** The stamp of the layer in `frozen`. */
   #stamp = "";
   #isSealed = false;
   #merging: { last: Buffer | undefined } | undefined;
   #isClosed = false;
-  /** Nothing more is read or written: rows in memory need not be those of the file. */
+  /** Once set, every access fails, because memory and file may be inconsistent. */
   #failure: StreamError | undefined;
 
-  /** @throws {StreamError} `state-failed`; `invalid-option` if the package `lmdb` is not there */
+  /** @throws {StreamError} `state-failed`; `invalid-option` if `lmdb` is not installed */
   constructor(path: string, keyGroups: number) {
     this.path = path;
     this.#keyGroups = keyGroups;
@@ -67,14 +69,14 @@ export class RowFile<K extends Key> {
     this.#guarded(() => this.#records.putSync(OWNER, this.#owner));
   }
 
-  /** How many rows `main` has. */
+  /** Number of rows in `main`. */
   get size(): number {
     return this.#guarded(() => countOf(this.#main));
   }
 
   /**
-   * Whether it has the rows of the layer of that stamp, kept in that form: then all are in `main`. If not,
-   * or if it cannot tell, it is empty afterwards.
+   * Returns true if the file matches the layer `stamp` and the schema `form`; all rows are then in
+   * `main`. Otherwise empties the file and returns false.
    */
   resume(form: string, stamp: string | undefined): boolean {
     const isSame = stamp !== undefined && this.#record(FORM) === form;
@@ -98,8 +100,9 @@ export class RowFile<K extends Key> {
   }
 
   /**
-   * Where the log is of which `main` has all that came before, if it is kept in that form. It may have some
-   * of what follows, too. What is not in `main` was in no log, or follows.
+   * Returns the changelog position up to which `main` is complete, if the file has the schema
+   * `form`. `main` may also contain later changes. The other tables are cleared: their changes were
+   * either never committed or follow that position.
    */
   positionOf(form: string): string | undefined {
     if (this.#record(FORM) !== form) return undefined;
@@ -108,21 +111,22 @@ export class RowFile<K extends Key> {
     return this.#record(POSITION);
   }
 
-  /** Puts rows of a log in the place of those of their keys. */
+  /** Applies changelog entries to `main`. */
   replace(rows: Iterable<readonly [K, Uint8Array]>): void {
     this.#transaction(() => {
       for (const [key, bytes] of rows) this.#mergeRow(this.#key(key), bytes as Buffer);
     });
   }
 
-  /** `main` has all that came before that position. */
+  /** Records that `main` contains all changes before `position`. */
   reached(position: string): void {
     this.#transaction(() => this.#records.putSync(POSITION, Buffer.from(position)));
   }
 
   /**
-   * Adds rows to an empty file, of the newest layer first: each does nothing if its key is known by then.
-   * `bytesOf` is called for those that do. `isChanged`: they are part of the next layer, too.
+   * Adds restored rows to an emptied file. Pass the newest layer first: a key that was
+   * already seen is skipped, without a call of `bytesOf`. With `isChanged`, the rows also go
+   * into the next layer.
    */
   fill<R>(
     rows: Iterable<readonly [K, R]>,
@@ -132,7 +136,7 @@ export class RowFile<K extends Key> {
     this.#transaction(() => {
       for (const [of, row] of rows) {
         const key = this.#key(of);
-        // Keys that were dropped wait there until all is filled.
+        // `frozen` holds the deleted keys until the restore is complete.
         if (this.#main.doesExist(key) || this.#frozen.doesExist(key)) continue;
         const bytes = bytesOf(row) as Buffer;
         if (isDrop(bytes)) {
@@ -146,14 +150,14 @@ export class RowFile<K extends Key> {
     if (isChanged) this.#isSinceEmpty = false;
   }
 
-  /** It is full; with a stamp, as the layer of that stamp. */
+  /** Completes a restore. With a stamp, records that the file matches that layer. */
   filled(stamp: string | undefined): void {
     this.#clear([this.#frozen]);
     if (stamp === undefined) return;
     this.#transaction(() => this.#records.putSync(MARK, Buffer.from(stamp)));
   }
 
-  /** The newest bytes of a key: a copy, as values that are decoded may be parts of it. */
+  /** Returns a copy of the key's newest bytes, because decoded values may be views of them. */
   read(of: K): Uint8Array | undefined {
     const key = this.#key(of);
     return this.#guarded(
@@ -173,7 +177,7 @@ export class RowFile<K extends Key> {
     else this.#isFrozenEmpty = false;
   }
 
-  /** `since` becomes `frozen`: the next layer, of the stamp that it returns. */
+  /** Turns `since` into `frozen`, and returns the stamp of this new layer. */
   freeze(): string {
     if (this.#isSealed) while (this.merge(MERGED_ROWS));
     this.#sinceAt = 1 - this.#sinceAt;
@@ -183,26 +187,29 @@ export class RowFile<K extends Key> {
     return this.#stamp;
   }
 
-  /** `frozen` is all of the layer, which was read to its end: from here on it may be merged. */
+  /** Records that `frozen` is complete and has been read, so that it may be merged. */
   seal(): void {
     const sealed = `${this.#stamp} ${1 - this.#sinceAt}`;
     this.#transaction(() => this.#records.putSync(SEALED, Buffer.from(sealed)));
     this.#isSealed = true;
   }
 
-  /** Up to `max` rows of `frozen`; `after`: what it returned last. */
+  /** Reads up to `max` rows of `frozen`. `after` is the previous page. */
   frozenPage(after: FrozenPage | undefined, max: number): FrozenPage {
     const entries = this.#page(this.#frozen, after?.last, max);
     const rows = entries.map(([key, bytes]) => [groupOf(key), bytes] as const);
     return { rows, last: entries.at(-1)?.[0] };
   }
 
-  /** Moves up to `max` rows of a sealed layer into `main`, whose mark it is once false says: that was all. */
+  /**
+   * Moves up to `max` rows of a sealed layer into `main`. Returns false when the merge is complete
+   * and `main` has the layer's stamp.
+   */
   merge(max: number): boolean {
     if (!this.#isSealed) return false;
     if (!this.#merging) {
       this.#merging = { last: undefined };
-      // From here on `main` alone is of no layer.
+      // During the merge, `main` alone matches no layer.
       this.#transaction(() => this.#records.removeSync(MARK));
     }
     const entries = this.#page(this.#frozen, this.#merging.last, max);
@@ -221,12 +228,12 @@ export class RowFile<K extends Key> {
     return false;
   }
 
-  /** A `TimersOfRow`, encoded, for each row of `main` that has any. */
+  /** Yields an encoded `TimersOfRow` for each row of `main` that has timers. */
   *timers(): Generator<Uint8Array> {
     for (const [, bytes] of this.#entries(this.#timers)) yield bytes;
   }
 
-  /** All that is known of each key, dropped ones included. It must not change meanwhile. */
+  /** Yields each key's newest bytes, including deletions. Do not write during the iteration. */
   *all(): Generator<Uint8Array> {
     for (const [key, bytes] of this.#entries(this.#main)) {
       yield this.#since.getBinary(key) ?? this.#frozen.getBinary(key) ?? bytes;
@@ -239,15 +246,15 @@ export class RowFile<K extends Key> {
     }
   }
 
-  /** Rows in memory need not be those of the file any more. */
+  /** Fails all further access, because memory and file may be inconsistent. */
   fail(failure: StreamError): StreamError {
     this.#failure ??= failure;
     return failure;
   }
 
-  /** What was read makes no sense: the next to open the file fills it again. */
-  damaged(what: string): StreamError {
-    this.#transaction(() => this.#forget());
+  /** Reports corruption, and invalidates the file so that the next start rebuilds it. */
+  corrupt(what: string): StreamError {
+    this.#transaction(() => this.#invalidate());
     return this.fail(stateFailed(this.path, what));
   }
 
@@ -265,14 +272,14 @@ export class RowFile<K extends Key> {
     return this.#changes[1 - this.#sinceAt] as Table;
   }
 
-  /** What it is at. */
-  #forget(): void {
+  /** Removes the records that link the file to a checkpoint or changelog position. */
+  #invalidate(): void {
     for (const name of [MARK, SEALED, POSITION]) this.#records.removeSync(name);
   }
 
   empty(form: string): void {
     this.#transaction(() => {
-      this.#forget();
+      this.#invalidate();
       this.#records.putSync(FORM, Buffer.from(form));
     });
     this.#clear([this.#main, this.#timers, ...this.#changes]);
@@ -324,7 +331,7 @@ export class RowFile<K extends Key> {
     });
   }
 
-  /** Only while no other run has opened the file: what that one reads would be wrong. */
+  /** Fails if another run has opened the file, because a write would corrupt that run's state. */
   #transaction(write: () => void): void {
     this.#guarded(() =>
       transact(this.#environment, () => {
@@ -355,7 +362,7 @@ export class RowFile<K extends Key> {
   }
 }
 
-/** Rows that are moved at a time when nothing else is to be done meanwhile. */
+/** Batch size for merges and scans that do not yield to other work. */
 const MERGED_ROWS = 4_096;
 
 function countOf(table: Table): number {

@@ -22,7 +22,7 @@ import { fileOf, KEY_GROUPS, State, type StateOptions } from "./state-life.ts";
 
 const KEYS = Array.from({ length: 40 }, (_, at) => `key ${at}`);
 
-describe("a file of state", () => {
+describe("a state file", () => {
   let folder = "";
   let layers: OperatorLayer[] = [];
   const opened: State[] = [];
@@ -45,7 +45,7 @@ describe("a file of state", () => {
     const settling = state.rows.paged?.kept();
     while (settling?.next().done === false);
   };
-  /** Two layers, of which the file is at the second. */
+  /** Writes two layers, and leaves the file at the second. */
   const filled = async (): Promise<readonly string[]> => {
     const state = open();
     for (const key of KEYS) state.put(key, "one", { key });
@@ -65,7 +65,7 @@ describe("a file of state", () => {
     return join(dir, readdirSync(dir).find((name) => name.endsWith(".mdb")) as string);
   };
 
-  it("that is at the newest checkpoint is used as it is: no rows of layers are read", async () => {
+  it("that matches the newest checkpoint is reused without reading the layers' rows", async () => {
     const contents = await filled();
     const again = open();
     expect(again.groupsRead).toBe(0);
@@ -74,7 +74,7 @@ describe("a file of state", () => {
     expect(wholeLayer(again.rows, 1, KEY_GROUPS).groups.size).toBe(0);
   });
 
-  it("whose layer was handed in, and then all ended, is at either checkpoint, whichever was kept", async () => {
+  it("is reused after a crash, whether or not its last layer was stored", async () => {
     for (const isKept of [false, true]) {
       const state = open({}, layers);
       for (const key of KEYS) state.put(key, "one", { key, isKept });
@@ -94,7 +94,7 @@ describe("a file of state", () => {
     }
   });
 
-  it("that has a part of the next layer is filled again when that one is damaged", async () => {
+  it("is rebuilt if it has partly merged a layer that was lost", async () => {
     const state = open({ names: ["one"] });
     for (const key of KEYS) state.put(key, "one", 1);
     takeLayer(state);
@@ -103,7 +103,7 @@ describe("a file of state", () => {
     for (const key of KEYS) state.put(key, "one", 2);
     state.rows.paged?.freeze(2);
     await state.close();
-    // As if all were handed in and kept, and it ended between two pieces.
+    // Simulate a crash partway through merging a stored layer.
     const merging = open({ names: ["one"] });
     for (const key of KEYS) merging.put(key, "one", 2);
     const pieces = merging.rows.paged?.freeze(2).groups();
@@ -115,7 +115,7 @@ describe("a file of state", () => {
     expect(again.contents).toEqual(before);
   });
 
-  it("that still merges a layer at the next barrier hands in all that changed since", async () => {
+  it("that is still merging at the next barrier includes all later changes in that layer", async () => {
     const state = open();
     for (const key of KEYS) state.put(key, "one", 1);
     takeLayer(state);
@@ -132,20 +132,20 @@ describe("a file of state", () => {
   });
 
   it.each<[string, StateOptions]>([
-    ["other names", { names: ["two", "one", "three"] }],
+    ["other state names", { names: ["two", "one", "three"] }],
     ["more subtasks", { subtask: 0, subtasks: 2 }],
     [
       "another version of a state",
       { migrations: { two: { version: 2, migrate: (n: number) => n } } },
     ],
-  ])("of %s is filled from the layers", async (_, options) => {
+  ])("is rebuilt from the layers for %s", async (_, options) => {
     const contents = await filled();
     const again = open(options);
     expect(again.groupsRead).toBeGreaterThan(0);
     expect(again.contents).toEqual(contents);
   });
 
-  it("that was filled is at its checkpoint from then on", async () => {
+  it("that was rebuilt is reused at the next start", async () => {
     const contents = await filled();
     const other = open({}, layers.slice(0, 1));
     expect(other.groupsRead).toBeGreaterThan(0);
@@ -163,22 +163,25 @@ describe("a file of state", () => {
     expect(open({}, []).contents).toEqual([]);
   });
 
-  it("with rows that were migrated: all of them are in the next layer, in their new form", async () => {
+  it("writes all migrated rows to the next layer", async () => {
     await filled();
     const migrations = { two: { version: 2, migrate: (n: number) => `${n}` } };
     const migrated = open({ migrations });
     takeLayer(migrated);
-    const [inMemory, onDisk] = [new State(layers, { migrations }), migrated];
-    expect(onDisk.contents).toEqual(inMemory.contents);
+    const inMemory = new State(layers, { migrations });
+    expect(migrated.contents).toEqual(inMemory.contents);
     const last = new State(layers.slice(-1), { migrations });
     expect(last.contents).toEqual(inMemory.contents);
   });
 
   it.each<[string, (path: string) => void]>([
     ["garbage", (path) => writeFileSync(path, Buffer.alloc(20_000, 0xa5))],
-    ["nothing", (path) => writeFileSync(path, "")],
-    ["half of it", (path) => truncateSync(path, Math.floor(statSync(path).size / 2 / 4096) * 4096)],
-  ])("in which there is %s is made anew", async (_, damage) => {
+    ["no data", (path) => writeFileSync(path, "")],
+    [
+      "only half of its data",
+      (path) => truncateSync(path, Math.floor(statSync(path).size / 2 / 4096) * 4096),
+    ],
+  ])("that contains %s is recreated", async (_, damage) => {
     const contents = await filled();
     damage(file());
     const again = open();
@@ -186,11 +189,11 @@ describe("a file of state", () => {
     expect(again.contents).toEqual(contents);
   });
 
-  it("written before the machine was started last is not even looked at", async () => {
+  it("from before the last reboot is never opened", async () => {
     const contents = await filled();
     expect(readFileSync(`${file()}-boot`, "utf8")).toBe(bootId() ?? "");
     writeFileSync(`${file()}-boot`, "another");
-    // LMDB would end the process at what looks like its own.
+    // LMDB would crash the process on a corrupt file with a valid header.
     const bytes = readFileSync(file());
     writeFileSync(file(), bytes.fill(0xff, 8192));
     const again = open();
@@ -198,7 +201,7 @@ describe("a file of state", () => {
     expect(again.contents).toEqual(contents);
   });
 
-  it("with a damaged row says so, and what to do; the next start fills it again", async () => {
+  it("reports a corrupt row, and is rebuilt at the next start", async () => {
     const contents = await filled();
     const bytes = readFileSync(file());
     const needle = Buffer.from("key 30");
@@ -214,7 +217,7 @@ describe("a file of state", () => {
       ),
     });
     expect(() => damaged.put("key 30", "one", 1)).toThrow(failure);
-    // Whoever goes on all the same gets no checkpoint.
+    // A caller that ignores the error cannot take a checkpoint.
     expect(() => wholeLayer(damaged.rows, 1, KEY_GROUPS)).toThrow(StreamError);
     await damaged.close();
     const again = open();
@@ -222,7 +225,7 @@ describe("a file of state", () => {
     expect(again.contents).toEqual(contents);
   });
 
-  it("that another run has opened since is left to that one", async () => {
+  it("rejects writes after another run has opened it", async () => {
     const contents = await filled();
     const one = open();
     const other = open();
@@ -235,7 +238,7 @@ describe("a file of state", () => {
     expect(other.contents).toEqual(contents);
   });
 
-  it("with a state that cannot be encoded fails by the name of its key", () => {
+  it("with a state that cannot be encoded fails and names the key", () => {
     const state = open({ maxRowsInMemory: 1 });
     state.put("a", "one", () => {});
     const failure = {
@@ -246,7 +249,7 @@ describe("a file of state", () => {
     expect(() => state.put("c", "one", 1)).toThrow(expect.objectContaining(failure));
   });
 
-  it("of an operator or subtask that is no more is removed", async () => {
+  it("of a removed operator or subtask is deleted", async () => {
     const place = { keyGroups: KEY_GROUPS, codec: v8Codec };
     const backend = lmdbState({ folder });
     for (const [subtasks, operators] of [
@@ -285,7 +288,7 @@ describe("a file of state", () => {
     expect(() => lmdbState({ folder }).open(place).rowsOf("sum")).toThrow("at most 65536");
   });
 
-  it.each([0, 1.5, Number.NaN, -1])("holding %d rows in memory is refused", (maxRowsInMemory) => {
+  it.each([0, 1.5, Number.NaN, -1])("rejects a maxRowsInMemory of %d", (maxRowsInMemory) => {
     expect(() => lmdbState({ folder, maxRowsInMemory })).toThrow(
       expect.objectContaining({ code: "invalid-option" }),
     );

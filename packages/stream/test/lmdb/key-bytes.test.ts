@@ -20,7 +20,7 @@ const keys: fc.Arbitrary<Key> = fc.oneof(
 );
 
 describe("keys as bytes", () => {
-  it("are the same if, and only if, a Map finds one by the other", () => {
+  it("are equal if and only if a Map treats the keys as equal", () => {
     fc.assert(
       fc.property(keys, keys, (one, other) => {
         const isSame = new Map([[one, true]]).has(other);
@@ -32,7 +32,7 @@ describe("keys as bytes", () => {
     );
   });
 
-  it("are no longer than LMDB takes, and begin with their group", () => {
+  it("fit LMDB's limit and start with their key group", () => {
     fc.assert(
       fc.property(keys, (key) => {
         const bytes = keyBytes(key, KEY_GROUPS);

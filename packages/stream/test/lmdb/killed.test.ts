@@ -34,7 +34,7 @@ describe("a process with state on disk", () => {
     started.push(child);
     return child;
   };
-  /** Its lines; ends it after so many. */
+  /** Runs the program and returns its output lines, killing it after the given number. */
   const linesOf = async (child: ChildProcess, killAfter = Infinity): Promise<readonly string[]> => {
     const lines: string[] = [];
     const exit = once(child, "exit");
@@ -46,7 +46,7 @@ describe("a process with state on disk", () => {
     return lines;
   };
 
-  it("killed (SIGKILL) again and again, on one thread and on two: each effect once", async () => {
+  it("applies each record once across repeated SIGKILLs, on one thread and on two", async () => {
     for (const [parallelism, killAfter] of [
       [2, 1],
       [2, 2],

@@ -31,16 +31,16 @@ const call: fc.Arbitrary<Call> = fc.oneof(
   { weight: 3, arbitrary: fc.constant({ kind: "piece" as const }) },
   { weight: 2, arbitrary: fc.constant({ kind: "kept" as const }) },
 );
-/** From a start to a crash. */
+/** One run, from its start to a crash. */
 const life = fc.record({
   calls: fc.array(call, { maxLength: 60, size: "max" }),
-  /** Layers handed in last that the store has not, or that are damaged. */
+  /** Number of most recent layers that are missing or corrupt in the store. */
   lost: fc.nat(2),
   names: fc.constantFrom(["one", "two"], ["one", "two"], ["two", "three", "one"]),
 });
 
-describe("state on disk, whatever is done and wherever a crash is", () => {
-  it("has what state in memory has, in as many lives as you like, and what the layers tell", async () => {
+describe("state on disk under random operations and crashes", () => {
+  it("matches state in memory and its own layers across restarts", async () => {
     let warm = 0;
     let cold = 0;
     await fc.assert(

@@ -17,10 +17,10 @@ import { v8Codec } from "../../src/v8-codec.ts";
 import { all } from "../whole-layer.ts";
 import { KEY_GROUPS, State } from "./state-life.ts";
 
-/** A log as the next owner of its partition finds it, read in parts of three changes. */
+/** A changelog as the partition's next owner sees it, read three changes at a time. */
 class TestLog implements RowLog {
   readonly position: string;
-  /** Whether the file had to be told only what came since. */
+  /** Whether the file needed only the changes after its position. */
   isFollowed = false;
   readonly #changes: readonly Change[];
   #at = 0;
@@ -63,18 +63,18 @@ const puts: fc.Arbitrary<readonly Put[]> = fc.array(
   }),
   { maxLength: 12 },
 );
-/** Whoever has the partition for a while. */
+/** One period in which a machine owns the partition. */
 const owner = fc.record({
   machine: fc.nat(1),
   names: fc.constantFrom(["one", "two"], ["one", "two"], ["two", "one"]),
-  /** What changes before each commit, and pieces of work that follow it. */
+  /** The changes before each commit, and the number of merge steps after it. */
   commits: fc.array(fc.tuple(puts, fc.nat(3)), { maxLength: 4 }),
-  /** What changes before a crash, and whether in a layer that is not committed. */
+  /** Uncommitted changes before the crash. `isLayerLost` puts them in a layer first. */
   lost: puts,
   isLayerLost: fc.boolean(),
 });
 
-/** In small pieces, as it is then merged. */
+/** Uses small pieces, so that the merge takes several steps too. */
 function takeLayer({ rows }: State): OperatorLayer {
   const pieces = { rows: 2, atOnceRows: 0 };
   return all(keyedLayer(rows, 1, { keyGroups: KEY_GROUPS, codec: v8Codec, pieces }));
@@ -87,7 +87,7 @@ function change(state: State, made: readonly Put[]): void {
   }
 }
 
-/** What the log says, in memory. */
+/** Restores the log into memory, as the reference. */
 function expected(log: readonly Change[], names: readonly string[]): State {
   const layers = layersOf(log, v8Codec).flatMap(({ operators }) => operators.get("op") ?? []);
   return new State(layers, { names });
@@ -98,8 +98,8 @@ function layerOf(log: readonly Change[]): (OperatorLayer & { readonly log: TestL
   return own ? [{ groups: new Map(), own: [own], log: new TestLog(log) }] : [];
 }
 
-describe("state on disk whose rows are in a log", () => {
-  it("is what the log says, wherever it was before, whoever wrote since, whenever it crashed", async () => {
+describe("state on disk that is restored from a changelog", () => {
+  it("matches the log after any sequence of owners, commits and crashes", async () => {
     let followed = 0;
     await fc.assert(
       fc.asyncProperty(fc.array(owner, { minLength: 1, maxLength: 6 }), async (owners) => {

@@ -51,12 +51,12 @@ describe("a run with state on disk", () => {
     ),
     restart: noRestart,
   });
-  const forgetState = (): Promise<void> => rm(join(folder, "state"), { recursive: true });
+  const deleteState = (): Promise<void> => rm(join(folder, "state"), { recursive: true });
   const damageNewestLayer = (): void => {
     const dir = join(folder, "checkpoints");
     const layer = readdirSync(dir).findLast((name) => name.startsWith("layer-")) as string;
     const bytes = readFileSync(join(dir, layer));
-    // A row, and nothing that is read without rows.
+    // Corrupt a row, leaving the metadata intact.
     const at = bytes.lastIndexOf("slots");
     bytes[at] = "S".charCodeAt(0);
     writeFileSync(join(dir, layer), bytes);
@@ -64,8 +64,8 @@ describe("a run with state on disk", () => {
 
   it.each([
     ["with its file", async () => {}],
-    ["whose files were deleted", () => forgetState()],
-  ])("goes on %s from its checkpoint, merged ones too", async (_, between) => {
+    ["after its files were deleted", () => deleteState()],
+  ])("resumes from plain and merged checkpoints %s", async (_, between) => {
     const sink = new MemorySink<string>();
     for (const records of [100, 150, 270, 400]) {
       expect(await runPipeline(counting(records, sink), options()).done).toBe("finished");
@@ -74,12 +74,10 @@ describe("a run with state on disk", () => {
     expect(sink.committed).toEqual(expected(400));
   });
 
-  it("begins from a savepoint of a run in memory, and that from one of it", async () => {
-    const [one, other, last] = [
-      new MemorySink<string>(),
-      new MemorySink<string>(),
-      new MemorySink<string>(),
-    ];
+  it("exchanges savepoints with a run in memory, in both directions", async () => {
+    const one = new MemorySink<string>();
+    const other = new MemorySink<string>();
+    const last = new MemorySink<string>();
     const kept = memoryCheckpoints();
     await runPipeline(counting(120, one), { checkpoints: kept }).done;
     const saved = savepointFolder(join(folder, "saved"));
@@ -92,24 +90,24 @@ describe("a run with state on disk", () => {
     expect([...one.committed, ...other.committed, ...last.committed]).toEqual(expected(350));
   });
 
-  it("does not look at rows of a checkpoint that it has; a damaged one is passed over else", async () => {
+  it("reads a checkpoint's rows, and detects corruption, only when it rebuilds its file", async () => {
     const sink = new MemorySink<string>();
     await runPipeline(counting(100, sink), options()).done;
     damageNewestLayer();
-    // Warm: nothing is read of what is damaged.
+    // The state file is current, so the corrupt rows are not read.
     const warm = runPipeline(counting(150, sink), {
       ...options(),
       checkpoints: fileCheckpoints({ dir: join(folder, "checkpoints"), maxLayers: 100 }),
     });
     expect(await warm.done).toBe("finished");
     expect(sink.committed).toEqual(expected(150));
-    await forgetState();
+    await deleteState();
     const restarts: unknown[] = [];
     const cold = runPipeline(counting(200, sink), {
       ...options(),
       onRestart: (error) => restarts.push(error),
     });
-    // Sinks have committed against it: there is no way back, which is said at the second look.
+    // The sinks have committed this checkpoint, so the restart cannot use an older one.
     await expect(cold.done).rejects.toMatchObject({ code: "damaged-checkpoint" });
     expect(restarts).toMatchObject([{ code: "state-failed" }]);
   });

@@ -12,7 +12,7 @@ import { v8Codec } from "../../src/v8-codec.ts";
 export const KEY_GROUPS = 16;
 
 export interface StateOptions {
-  /** Undefined: in memory. */
+  /** The state directory, or `undefined` for state in memory. */
   readonly folder?: string | undefined;
   readonly names?: readonly string[];
   readonly migrations?: StateMigrations;
@@ -25,11 +25,11 @@ interface LoggedLayer extends OperatorLayer {
   readonly log?: RowLog;
 }
 
-/** The state of one operator in one subtask, from its start to its end. */
+/** The state of one operator in one subtask, for one run. */
 export class State {
   readonly rows: KeyedRows<string>;
   readonly timers: KeyTimers<string>;
-  /** How many key groups of layers it was filled from. */
+  /** Number of key groups that the restore read from layers. */
   readonly groupsRead: number;
   readonly watermarkMs: number;
   readonly #open: OpenState | undefined;
@@ -42,7 +42,10 @@ export class State {
       folder === undefined
         ? undefined
         : lmdbState({ folder, maxRowsInMemory }).open({
-            ...{ subtask, subtasks, keyGroups: KEY_GROUPS, codec: v8Codec },
+            subtask,
+            subtasks,
+            keyGroups: KEY_GROUPS,
+            codec: v8Codec,
           });
     this.rows = new KeyedRows(this.#open?.rowsOf<string>("op"));
     this.rows.migrations = migrations;
@@ -58,7 +61,7 @@ export class State {
     this.groupsRead = groupsRead;
   }
 
-  /** From a log. */
+  /** Completes a restore from a changelog. */
   async fill(): Promise<void> {
     for (const filling of this.#fillings) {
       let wanted = filling.next();
@@ -66,7 +69,7 @@ export class State {
     }
   }
 
-  /** Of each key, by the states' names: whatever their order. */
+  /** Each key's states by name, independent of their declaration order. */
   get contents(): readonly string[] {
     const { names } = this.rows;
     return [...this.rows]
@@ -92,7 +95,7 @@ export class State {
     if (slot >= 0) this.rows.put(slot, value);
   }
 
-  /** As its process would be killed, as far as one can in the same one. */
+  /** Closes without a checkpoint, which approximates a killed process. */
   async close(): Promise<void> {
     await this.#open?.close();
   }

@@ -9,11 +9,11 @@ export type Call =
   | { readonly kind: "put"; readonly key: string; readonly name: string; readonly value: unknown }
   | { readonly kind: "timer"; readonly key: string; readonly atMs: number }
   | { readonly kind: "fire"; readonly atMs: number }
-  /** `pieceRows`: more than are in memory, so that what left it is a piece of its own, or fewer. */
+  /** `pieceRows` may be above or below the number of rows in memory, to vary the pieces. */
   | { readonly kind: "barrier"; readonly pieceRows: number }
   | { readonly kind: "piece" | "kept" };
 
-/** The same life with state in memory and on disk; what the store has at its end. */
+/** Applies the same calls to state in memory and on disk, and collects the stored layers. */
 export class TwoStates {
   readonly #memory: State;
   readonly #disk: State;
@@ -71,7 +71,7 @@ export class TwoStates {
     const options = { keyGroups: KEY_GROUPS, codec: v8Codec, pieces: { rows, atOnceRows: 0 } };
     const memory = keyedLayer(this.#memory.rows, 1, options);
     this.#making = { memory, disk: keyedLayer(this.#disk.rows, 1, options) };
-    // As a job does: the first piece at the barrier itself, the others after all that is to be settled.
+    // Like a job, encode the first piece at the barrier, and the rest after pending merges.
     this.#encode();
   }
 
@@ -89,7 +89,7 @@ export class TwoStates {
     if (this.#making) this.#handIn(all(this.#making.disk));
   }
 
-  /** The layer of the disk is the one that is kept: both are restored from it. */
+  /** Stores the layer from the disk backend. Both states are restored from it. */
   #handIn(layer: OperatorLayer): void {
     const { groups } = all(this.#making?.memory as LayerPieces);
     assert.ok([...groups.keys()].every((group) => layer.groups.has(group)));

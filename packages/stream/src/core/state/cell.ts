@@ -1,11 +1,11 @@
 import type { KeyedRows } from "./keyed-rows.ts";
 
-/** Where a state of the current key keeps its value. */
+/** Storage for the value of one state of the current key. */
 export interface Cell {
   get(): unknown;
-  /** `undefined` empties it. */
+  /** Stores a value. `undefined` clears the cell. */
   put(value: unknown): void;
-  /** What `get` returned was changed in place. */
+  /** Records that the value returned by `get` was modified in place. */
   touch(): void;
 }
 

@@ -4,29 +4,29 @@ import type { OwnState, RowForm } from "./keyed-layers.ts";
 import type { EncodedRow } from "./layer-encoding.ts";
 import type { CheckpointLayer, OperatorLayer, StateCodec } from "./layer.ts";
 
-/** A change of state: the last one of a key counts; without a value, the key is forgotten. */
+/** A changelog entry. The last entry for a key wins, and a null value deletes the key. */
 export interface Change {
   readonly key: string;
   readonly value: Uint8Array | null;
 }
 
-/** A row, and what its slots were when it was written. */
+/** A row, with the state names and versions that it was written with. */
 export interface ChangedRow extends RowForm {
   readonly row: EncodedRow;
 }
 
-/** What belongs to no key; rows have keys that begin with the letter of their key's type. */
+/** Key suffix of an operator's unkeyed state. Rows have the type of their key in this position. */
 const OWN = "own";
 
 interface ChangedOwn {
   readonly own: Uint8Array;
-  /** How many operators there were: so many of these end what a checkpoint added. */
+  /** Number of operators. A checkpoint's entries end with this many unkeyed entries. */
   readonly operators: number;
 }
 
 /**
- * A checkpoint's layer row by row, for logs that are compacted by key. Keys are
- * `operator/type/key of the row`, so each row is replaced by its next version alone.
+ * Converts a checkpoint's layer to one entry per row, for a log that is compacted by key. Keys have
+ * the form `operator/type/key`, so only a newer version of a row replaces it.
  */
 export function changesOf({ operators }: CheckpointLayer, codec: StateCodec): readonly Change[] {
   const changes: Change[] = [];
@@ -47,7 +47,7 @@ export function changesOf({ operators }: CheckpointLayer, codec: StateCodec): re
   return [...changes, ...owns];
 }
 
-/** The state that a log of changes ends with, as layers to restore from; none if it is empty. */
+/** Replays a changelog into layers to restore from. An empty log gives no layers. */
 export function layersOf(changes: Iterable<Change>, codec: StateCodec): readonly CheckpointLayer[] {
   const latest = new Map<string, Uint8Array>();
   for (const { key, value } of changes) {
@@ -76,13 +76,13 @@ export function layersOf(changes: Iterable<Change>, codec: StateCodec): readonly
   return layers.map((operators, at) => ({ id: at + 1, operators }));
 }
 
-export function isOfNoKey({ key }: Change): boolean {
+export function isUnkeyed({ key }: Change): boolean {
   return parseChangeKey(key).kind === OWN;
 }
 
 /**
- * What the last checkpoint of a log has besides rows, by operator; undefined if these changes, the last
- * ones, do not reach back to all of it.
+ * Returns each operator's unkeyed state at the last checkpoint, given the tail of a changelog.
+ * Returns `undefined` if the tail is too short to contain all of it.
  */
 export function lastOwn(
   changes: Iterable<Change>,
@@ -94,7 +94,7 @@ export function lastOwn(
     const { id, kind } = parseChangeKey(key);
     if (kind !== OWN || !value) continue;
     last = codec.decode(value) as ChangedOwn;
-    // In the order of their last ones.
+    // Reinsert, so that the map is ordered by each operator's last entry.
     owns.delete(id);
     owns.set(id, last);
   }
@@ -102,7 +102,7 @@ export function lastOwn(
   return new Map([...owns].slice(-last.operators).map(([id, { own }]) => [id, own]));
 }
 
-/** Changes of rows by operator, in their order: bytes for `changesIn`. */
+/** Groups row changes by operator, preserving their order. `changesIn` decodes the bytes. */
 export function rowsByOperator(
   changes: Iterable<Change>,
   codec: StateCodec,
@@ -124,7 +124,7 @@ export function changesIn(bytes: Uint8Array, codec: StateCodec): readonly Change
   return Array.from(chunksOf(bytes), (chunk) => codec.decode(chunk) as ChangedRow);
 }
 
-/** Rows of the same states together, and at last what belongs to no key. */
+/** Builds one layer per set of state names and versions, and a last one for unkeyed state. */
 function operatorLayers(
   rows: readonly ChangedRow[],
   own: Uint8Array,

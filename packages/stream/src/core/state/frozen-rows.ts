@@ -1,17 +1,17 @@
 import type { Row } from "./row.ts";
 
-/** Who is told of a row that waits before anything can change it, and has to encode it then. */
+/** Called before a frozen row can be modified. It must encode or copy the row. */
 export interface RowUser<K> {
   use(row: Row<K>): void;
 }
 
 /**
- * What changed up to a barrier: keys to forget first, rows to put in their place then. A row waits in it
- * until it is encoded, which it must be before it changes.
+ * The changes up to a barrier. A restore applies the deleted keys first, then the rows. Each row
+ * waits here until it is encoded, which must happen before it changes again.
  */
 export class FrozenRows<K> {
   readonly dropped: ReadonlySet<K>;
-  /** By `Row.changedAt`. */
+  /** Indexed by `Row.changedAt`. */
   readonly #waiting: (Row<K> | undefined)[];
   readonly #user: RowUser<K>;
 
@@ -21,27 +21,27 @@ export class FrozenRows<K> {
     this.#user = user;
   }
 
-  /** Those that wait, and come to wait no more while they are gone through. */
+  /** Iterates over the waiting rows, skipping those that are released during the iteration. */
   *[Symbol.iterator](): IterableIterator<Row<K>> {
     for (const row of this.#waiting) if (row) yield row;
   }
 
-  /** How many keys changed. */
+  /** Number of changed keys. */
   get size(): number {
     return this.dropped.size + this.#waiting.length;
   }
 
   isWaiting(row: Row<K>): boolean {
-    // A row that changed since has a place among those of the next layer: another row has it here.
+    // If the row changed after the barrier, `changedAt` is its index in the next layer's list.
     return row.changedAt >= 0 && this.#waiting[row.changedAt] === row;
   }
 
-  /** The row is about to be worked on. */
+  /** Call before the row is read or modified. */
   use(row: Row<K>): void {
     if (this.isWaiting(row)) this.#user.use(row);
   }
 
-  /** The row is encoded. */
+  /** Marks the row as encoded. */
   release(row: Row<K>): void {
     this.#waiting[row.changedAt] = undefined;
     row.changedAt = -1;

@@ -3,7 +3,7 @@ import type { StateCodec } from "./layer.ts";
 
 const LENGTH_BYTES = 4;
 
-/** Encoded lists of rows one after the other, each behind its length: the rows of a key group. */
+/** Concatenates the encoded row lists of a key group, each prefixed with its length. */
 export function joinChunks(chunks: readonly Uint8Array[]): Uint8Array {
   const length = chunks.reduce((sum, chunk) => sum + LENGTH_BYTES + chunk.length, 0);
   const all = new Uint8Array(length);
@@ -17,7 +17,7 @@ export function joinChunks(chunks: readonly Uint8Array[]): Uint8Array {
   return all;
 }
 
-/** What `joinChunks` was given. */
+/** The inverse of `joinChunks`. */
 export function* chunksOf(bytes: Uint8Array): Generator<Uint8Array> {
   const lengths = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   for (let at = 0; at < bytes.length;) {
@@ -27,7 +27,7 @@ export function* chunksOf(bytes: Uint8Array): Generator<Uint8Array> {
   }
 }
 
-/** All rows of a key group in a layer, in their order. */
+/** Decodes the rows of one key group of a layer, in order. */
 export function* rowsOfGroup(bytes: Uint8Array, codec: StateCodec): Generator<EncodedRow> {
   for (const chunk of chunksOf(bytes)) yield* codec.decode(chunk) as readonly EncodedRow[];
 }

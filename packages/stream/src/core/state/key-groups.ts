@@ -1,24 +1,31 @@
 /**
- * What records are grouped by. Two keys are one if a `Map` finds one by the other: 0 and -0 are,
- * 1 and "1" are not. A key of several fields is a text of them.
+ * The value that records are grouped by. Keys are compared as in a `Map`: 0 equals -0, but 1
+ * differs from "1". To group by several fields, combine them into a string.
  */
 export type Key = string | number | bigint | boolean;
 
-/** Not null or undefined, which all records without a key would share; of objects, each would be its own. */
+/**
+ * Excludes null and undefined, which would merge all records without a key, and objects, which are
+ * compared by identity.
+ */
 export function isKey(key: unknown): key is Key {
   const type = typeof key;
   return type === "string" || type === "number" || type === "bigint" || type === "boolean";
 }
 
 /**
- * The group of a key, 0 to `keyGroups` - 1; the same for ever, on every machine. For strings and
- * 32-bit whole numbers the same as Flink's (`KeyGroupRangeAssignment.assignToKeyGroup`).
+ * Returns the group of a key, from 0 to `keyGroups` - 1. The result is the same on every machine
+ * and must never change. For strings and 32-bit integers, it matches Flink's
+ * `KeyGroupRangeAssignment.assignToKeyGroup`.
  */
 export function keyGroup(key: Key, keyGroups: number): number {
-  return scrambled(hashOf(key)) % keyGroups;
+  return murmurHash(hashOf(key)) % keyGroups;
 }
 
-/** Which of `subtasks` (0 up) owns a group; each owns a range, so rescaling moves few. */
+/**
+ * Returns the index of the subtask that owns a group. Each owns a contiguous range, so
+ * rescaling moves few groups.
+ */
 export function subtaskOfGroup(group: number, keyGroups: number, subtasks: number): number {
   return Math.floor((group * subtasks) / keyGroups);
 }
@@ -26,24 +33,24 @@ export function subtaskOfGroup(group: number, keyGroups: number, subtasks: numbe
 const float = new Float64Array(1);
 const halves = new Int32Array(float.buffer);
 
-/** As Java hashes its strings, integers, doubles and booleans. */
+/** Matches Java's `hashCode` for strings, integers, doubles and booleans. */
 function hashOf(key: Key): number {
-  if (typeof key === "string") return hashOfText(key);
-  if (typeof key === "bigint") return hashOfText(key.toString());
+  if (typeof key === "string") return hashOfString(key);
+  if (typeof key === "bigint") return hashOfString(key.toString());
   if (typeof key === "boolean") return key ? 1231 : 1237;
   if ((key | 0) === key) return key | 0;
   float[0] = key;
   return (halves[0] as number) ^ (halves[1] as number);
 }
 
-function hashOfText(text: string): number {
+function hashOfString(text: string): number {
   let hash = 0;
   for (let at = 0; at < text.length; at++) hash = (Math.imul(hash, 31) + text.charCodeAt(at)) | 0;
   return hash;
 }
 
-/** MurmurHash3_x86_32 of the four bytes; its absolute value, as Flink takes it. */
-function scrambled(code: number): number {
+/** The absolute value of MurmurHash3_x86_32 over the four bytes, as in Flink. */
+function murmurHash(code: number): number {
   let hash = Math.imul(code, 0xcc9e2d51);
   hash = Math.imul((hash << 15) | (hash >>> 17), 0x1b873593);
   hash = (hash << 13) | (hash >>> 19);

@@ -14,28 +14,30 @@ import { migrationOf, type StateDefinition, versionsOf } from "./migrations.ts";
 import { Row } from "./row.ts";
 import type { Filling, PagedLayer } from "./row-store.ts";
 
-/** What the slots of rows are. */
+/** The schema of a layer's rows. */
 export interface RowForm {
-  /** By name, so that a later version may add, drop and reorder states. */
+  /**
+   * State names by slot. A restore matches by name, so states may be added, removed or reordered.
+   */
   readonly names: readonly string[];
-  /** Of states that are not of the first version, by name. */
+  /** Versions by state name. States with version 1 are omitted. */
   readonly versions?: Readonly<Record<string, number>>;
 }
 
-/** What a layer of keyed state has besides its rows. */
+/** The unkeyed part of a keyed operator's layer. */
 export interface OwnState extends RowForm {
   readonly watermarkMs: number;
-  /** Of rows that are not all in memory: which layer it is. */
+  /** Identifies the layer to a state backend. Absent for state in memory. */
   readonly stamp?: string;
-  /** What else the operator keeps. */
+  /** Additional state of the operator. */
   readonly more?: unknown;
-  /** Of whose state it is; releases before it was told do not say. */
+  /** Describes the operator that wrote the state. Absent in checkpoints of older releases. */
   readonly definition?: StateDefinition;
 }
 
 /**
- * What changed since the last layer, as it is now, encoded piece by piece while the rows are used on;
- * `more` is the operator's, whole. Before the next one it must be through.
+ * Snapshots the changes since the last layer. The result encodes them incrementally while the rows
+ * stay in use, and must finish before the next call. `more` is stored in full.
  */
 export function keyedLayer<K extends Key>(
   rows: KeyedRows<K>,
@@ -63,9 +65,11 @@ function* pieces(encoding: Pick<PagedLayer, "groups">, own: Uint8Array): LayerPi
 }
 
 /**
- * Fills empty `rows` and `timers` with what the layers hold; the watermark at the last of them, the
- * least of all subtasks. For a subtask of several, give only its groups. Rows that are not all in memory
- * may have to read them: then they are not there before what `restoring` is told of is through.
+ * Restores the layers into the empty `rows` and `timers`, and returns the last layer's watermark.
+ * With several subtasks, pass only this subtask's key groups.
+ *
+ * If a state backend has to read the layers first, `restoring` is called with a generator, and the
+ * state is complete only when that generator has finished.
  */
 export function restoreKeyed<K extends Key>(
   rows: KeyedRows<K>,
@@ -94,7 +98,7 @@ export function restoreKeyed<K extends Key>(
   }
   const kept: [Row<K>, EncodedTimer][] = [];
   for (const { row, form } of latest.values()) adopt(rows, kept, row, form);
-  // Timers of one time fire in the order of their setting.
+  // Timers with the same time fire in the order in which they were set.
   kept.sort(([, one], [, other]) => one.sequence - other.sequence);
   for (const [row, timer] of kept) addTimer(row, timers.adopt(row.key, timer));
   return watermarkAt(layers.at(-1), codec);
@@ -111,15 +115,15 @@ function warnOfUnusedMigrations<K>({ id, names, migrations }: KeyedRows<K>): voi
   }
 }
 
-/** The least of all subtasks; -Infinity if there is no layer. */
+/** The minimum watermark of all subtasks, or `-Infinity` without a layer. */
 function watermarkAt(layer: StoredOperatorLayer | undefined, codec: StateCodec): number {
   if (!layer) return -Infinity;
   return Math.min(...layer.own.map((bytes) => (codec.decode(bytes) as OwnState).watermarkMs));
 }
 
-/** How the slots of a layer's rows become those of this program. */
+/** Maps the slots of a stored layer to those of the running program. */
 export interface Form {
-  /** By slot of the layer: which one it is now; -1 if there is none. */
+  /** The new index of each stored slot, or -1 if its state was removed. */
   readonly places: readonly number[];
   readonly migrations: readonly (((value: unknown) => unknown) | undefined)[];
   readonly isOld: boolean;
@@ -136,7 +140,7 @@ export function formOf<K>({ names, versions = {} }: RowForm, rows: KeyedRows<K>)
   };
 }
 
-/** What the last layer has besides rows, of each subtask that there was. */
+/** Returns the unkeyed part of the last layer, for each subtask that wrote it. */
 export function restoredOwn(
   layers: readonly StoredOperatorLayer[],
   codec: StateCodec,
@@ -155,7 +159,7 @@ function adopt<K extends Key>(
   row.used += timers.length;
   if (row.used === 0) return;
   rows.adopt(row);
-  // All that was migrated is in the next layer, so that no layer after it has two forms of a state.
+  // Write every migrated row to the next layer, so that later layers never mix two versions.
   if (form.isOld) {
     rows.enter(row);
     rows.touch();
@@ -163,7 +167,7 @@ function adopt<K extends Key>(
   for (const timer of timers) kept.push([row, timer]);
 }
 
-/** The row as this program has it, without its timers. */
+/** Converts a stored row to the running program's schema, without its timers. */
 export function restoredRow<K extends Key>(
   { key, slots = [] }: EncodedRow,
   { places, migrations }: Form,

@@ -6,17 +6,18 @@ import { Row } from "./row.ts";
 import type { PagedRows, RowStore } from "./row-store.ts";
 
 /**
- * The keyed state of one operator and subtask: a row for each key that has any. Rows that change are
- * remembered until `freeze`, so a checkpoint costs what changed, not what there is.
+ * The keyed state of one operator in one subtask, with a row for each key that has state.
+ * Changed rows are tracked until `freeze`, so a checkpoint's cost depends on the changes, not
+ * on the total size.
  */
 export class KeyedRows<K> {
-  /** Where rows are that are not all in memory. */
+  /** The state backend's store, or `undefined` if all rows are in memory. */
   readonly paged: PagedRows<K> | undefined;
   readonly #rows: RowStore<K>;
   readonly #names: string[] = [];
-  /** The operator's, for errors. */
+  /** The operator's ID, for error messages. */
   id = "an operator";
-  /** Of states whose values have changed their form since a version before. */
+  /** Migrations for states whose format has changed. */
   migrations: StateMigrations = {};
   definition: StateDefinition | undefined;
   #changed: Row<K>[] = [];
@@ -36,7 +37,7 @@ export class KeyedRows<K> {
     return this.#names;
   }
 
-  /** Of the key that is being worked on. */
+  /** The row of the current key. */
   get row(): Row<K> | undefined {
     return this.#row;
   }
@@ -49,30 +50,34 @@ export class KeyedRows<K> {
     return this.paged?.inMemory ?? this.size;
   }
 
-  /** Reserves a slot; only while no row was made yet. */
+  /** Reserves a slot and returns its index. Call it before the first row is created. */
   declare(name: string): number {
     return this.#names.push(name) - 1;
   }
 
-  /** @throws {StreamError} `record-failed` if it is no key */
+  /**
+   * Makes `key` the current key.
+   *
+   * @throws {StreamError} `record-failed` if the key is invalid
+   */
   select(key: K): Row<K> {
     const row = this.#rows.get(key) ?? this.#newRow(key);
     this.enter(row);
     return row;
   }
 
-  /** Makes a row that is at hand the current one. All that changes rows comes through here before. */
+  /** Makes `row` the current row. Every modification of a row must be preceded by this call. */
   enter(row: Row<K>): void {
     this.#row = row;
     if (this.#frozen) this.#frozen.use(row);
   }
 
-  /** There is no current row any more. */
+  /** Clears the current row. */
   leave(): void {
     this.#row = undefined;
   }
 
-  /** Fills or empties a slot of the current row. */
+  /** Sets a slot of the current row. `undefined` clears it. */
   put(slot: number, value: unknown): void {
     const row = this.#row;
     if (!row) throw noCurrentKey();
@@ -83,30 +88,30 @@ export class KeyedRows<K> {
     } else if (value === undefined) {
       this.release(row);
     }
-    if (row.changedAt < 0) this.#remember(row);
+    if (row.changedAt < 0) this.#markChanged(row);
   }
 
-  /** What is in a slot of the current row was changed in place. */
+  /** Records that a value in the current row was modified in place. */
   touch(): void {
     const row = this.#row as Row<K>;
-    if (row.changedAt < 0) this.#remember(row);
+    if (row.changedAt < 0) this.#markChanged(row);
   }
 
-  /** One more slot or timer of the row is in use. */
+  /** Counts a new value or timer of the row. */
   use(row: Row<K>): void {
     if (row.used === 0) this.#rows.set(row.key, row);
     row.used++;
-    if (row.changedAt < 0) this.#remember(row);
+    if (row.changedAt < 0) this.#markChanged(row);
   }
 
-  /** One fewer. */
+  /** Counts the removal of a value or timer, and deletes the row if it is now empty. */
   release(row: Row<K>): void {
     row.used--;
     if (row.used === 0) this.#drop(row);
-    else if (row.changedAt < 0) this.#remember(row);
+    else if (row.changedAt < 0) this.#markChanged(row);
   }
 
-  /** Puts a row back as a checkpoint has it: it is not part of the next layer. */
+  /** Adds a restored row without marking it as changed. */
   adopt(row: Row<K>): void {
     row.isKept = true;
     this.#rows.set(row.key, row);
@@ -117,9 +122,11 @@ export class KeyedRows<K> {
   }
 
   /**
-   * What changed since the last call, as it is now: `user` is told of a row before anything can change
-   * it. A key that came and went meanwhile is not in it, so what is remembered never exceeds what is,
-   * or was, in layers; one that went and came back is both dropped and there. Until `thaw`.
+   * Returns the changes since the last call. Until `thaw`, `user` is called before any of these
+   * rows can be modified.
+   *
+   * A key that was both created and deleted in this period is omitted, so short-lived keys use no
+   * memory. A key that was deleted and created again appears both as a deletion and as a row.
    */
   freeze(user: RowUser<K>): FrozenRows<K> {
     if (this.#frozen) throw new Error("cannot freeze rows before the previous layer is complete");
@@ -136,34 +143,34 @@ export class KeyedRows<K> {
   }
 
   /**
-   * The row is about to leave memory: as a part of a layer that is made, it is encoded. Whether it has
-   * changed since that one: then whoever takes it out sees to it that it is part of the next.
+   * Prepares a row for eviction, encoding it first if it is frozen. Returns true if it changed
+   * after the last barrier; the caller must then include it in the next layer.
    */
   takeOut(row: Row<K>): boolean {
     if (this.#frozen) this.#frozen.use(row);
     if (row.changedAt < 0) return false;
-    this.#forgetChange(row);
+    this.#unmarkChanged(row);
     return true;
   }
 
-  /** A row of nothing is not in the map: it is found by the next `use`, or forgotten. */
+  /** An empty row is not stored until `use` is called for it. */
   #newRow(key: K): Row<K> {
     checkKey(key);
     return new Row(key, this.#names.length);
   }
 
-  #remember(row: Row<K>): void {
-    // A slot that was emptied again may leave a row that is of no use.
+  #markChanged(row: Row<K>): void {
+    // An empty row has been deleted and must not be written.
     if (row.used > 0) row.changedAt = this.#changed.push(row) - 1;
   }
 
   #drop(row: Row<K>): void {
     this.#rows.delete(row.key);
     if (row.isKept) this.#dropped.add(row.key);
-    if (row.changedAt >= 0) this.#forgetChange(row);
+    if (row.changedAt >= 0) this.#unmarkChanged(row);
   }
 
-  #forgetChange(row: Row<K>): void {
+  #unmarkChanged(row: Row<K>): void {
     const last = this.#changed.pop() as Row<K>;
     if (last !== row) {
       this.#changed[row.changedAt] = last;

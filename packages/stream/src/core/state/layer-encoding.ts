@@ -8,7 +8,7 @@ import { encodeState, type PieceLimits, type StateCodec } from "./layer.ts";
 import type { Row } from "./row.ts";
 import { SmallCopies } from "./small-copy.ts";
 
-/** A row in a layer; without slots, the key was dropped. */
+/** A row as a layer stores it. A row without `slots` marks a deleted key. */
 export interface EncodedRow {
   readonly key: Key;
   readonly slots?: readonly unknown[];
@@ -22,19 +22,24 @@ export interface EncodingOptions {
 }
 
 export const PIECES: PieceLimits = { rows: 512, atOnceRows: 16_384 };
-/** How many rows are put with their group in one piece. */
+/** Number of rows that one piece assigns to key groups. */
 const GROUPED_ROWS = 4_096;
-/** Bytes that a piece should have, going by the one before: rows are large or small. */
+/**
+ * Target size of a piece. Row sizes vary, so its row count is estimated from the previous piece.
+ */
 export const PIECE_BYTES = 65_536;
-/** Bytes of the first piece of a small layer: some 10 ms. */
+/** Maximum size of the first piece of a small layer. Encoding it takes about 10 ms. */
 const AT_ONCE_BYTES = 2 ** 20;
 const FIRST_ROW_BYTES = 4_096;
 
 /**
- * Encodes what changed up to now, piece by piece, while its rows are used on: a row that is about to be
- * is copied, and encoded later with others: alone, most of the time would go into calls of the codec,
- * and as each record may use another row, all would be. What is no small plain data is encoded at once.
- * A single row is never cut. A small layer is one piece: it costs less than the copies would.
+ * Encodes the changed rows in pieces while the operator continues to use them. A row is never
+ * split across pieces.
+ *
+ * A row that is about to be used is copied and later encoded in a batch. Encoding it alone would be
+ * dominated by the overhead of calling the codec, and every record may use a different row. Only
+ * rows that are not small plain data are encoded immediately. A small layer is encoded in one
+ * piece, which is cheaper than copying.
  */
 export class LayerEncoding<K extends Key> implements RowUser<K> {
   readonly #rows: KeyedRows<K>;
@@ -42,17 +47,17 @@ export class LayerEncoding<K extends Key> implements RowUser<K> {
   readonly #codec: StateCodec;
   readonly #maxRows: number;
   readonly #frozen: FrozenRows<K>;
-  /** By key group; drops of keys go before all rows. */
+  /** Encoded deletions by key group. They precede the group's rows in the layer. */
   readonly #drops = new Map<number, Uint8Array[]>();
   readonly #chunks = new Map<number, Uint8Array[]>();
   readonly #smallCopies = new SmallCopies();
-  /** Of rows that were used before their turn. */
+  /** Copies of rows that were used before they were encoded. */
   readonly #copies = new Map<number, EncodedRow[]>();
   #rowBytes = FIRST_ROW_BYTES;
-  /** What may still be encoded before the first piece ends. */
+  /** Bytes that may still be encoded before the first piece ends. */
   #atOnceBytes: number;
 
-  /** Freezes what changed. */
+  /** Freezes the changed rows. */
   constructor(rows: KeyedRows<K>, { keyGroups, codec, pieces = PIECES }: EncodingOptions) {
     this.#rows = rows;
     this.#keyGroups = keyGroups;
@@ -71,7 +76,7 @@ export class LayerEncoding<K extends Key> implements RowUser<K> {
     this.#frozen.release(row);
   }
 
-  /** Yields between two pieces; returns the encoded rows by key group. */
+  /** Yields between pieces, and returns the encoded rows by key group. */
   *groups(): Generator<undefined, ReadonlyMap<number, Uint8Array>> {
     yield* this.#encodeDrops();
     yield* this.#encodeRows();
@@ -156,7 +161,7 @@ export class LayerEncoding<K extends Key> implements RowUser<K> {
   }
 }
 
-/** @throws {StreamError} `state-failed`, of the state and key that are to blame */
+/** @throws {StreamError} `state-failed`, naming the state and key that cannot be encoded */
 export function encodeRows(
   rows: readonly EncodedRow[],
   codec: StateCodec,
@@ -164,7 +169,9 @@ export function encodeRows(
 ): Uint8Array {
   try {
     if (!codec.unfit || areFit(rows, codec)) return codec.encode(rows);
-  } catch {}
+  } catch {
+    // The loop below finds the value that failed.
+  }
   for (const { key, slots = [] } of rows) {
     for (const [slot, value] of slots.entries()) {
       encodeState(codec, value, () => `${id}: state ${names[slot]} of key ${String(key)}`);

@@ -1,21 +1,24 @@
 import { messageOf } from "@quorate/runtime/options";
 import { StreamError } from "../../stream-error.ts";
 
-/** Turns state into bytes at a barrier, so that what runs on cannot change what was kept. */
+/**
+ * Serializes state for checkpoints. Neither method's result may share memory with its argument,
+ * because processing continues to modify the state.
+ */
 export interface StateCodec {
   encode(value: unknown): Uint8Array;
   decode(bytes: Uint8Array): unknown;
   /**
-   * What of a value could be encoded, and would not come back: state that has it is refused. @default
-   * nothing
+   * Returns a reason if `value` can be encoded but would not be restored correctly. The checkpoint
+   * then fails with that reason. Without this method, all values are accepted.
    */
   unfit?(value: unknown): string | undefined;
 }
 
 /**
- * Encodes what the next run is to go on with.
+ * Encodes a value for a checkpoint. `what` describes the value for the error message.
  *
- * @throws {StreamError} `state-failed`: `what` names the value
+ * @throws {StreamError} `state-failed`
  */
 export function encodeState(codec: StateCodec, value: unknown, what: () => string): Uint8Array {
   let reason: string | undefined;
@@ -31,59 +34,66 @@ export function encodeState(codec: StateCodec, value: unknown, what: () => strin
 }
 
 /**
- * What one checkpoint adds to an operator's state: rows that changed since the checkpoint before, by
- * key group. A state is its layers, oldest first; a later row replaces an earlier one of its key.
+ * One checkpoint's increment to an operator's state: the rows that changed since the previous
+ * checkpoint. The full state is the sequence of layers, oldest first, in which a later row replaces
+ * an earlier one with the same key.
  */
 export interface OperatorLayer {
-  /** Encoded rows (`rowsOfGroup`) by key group: the unit in which state moves to another subtask. */
+  /** Encoded rows by key group, which is the unit in which state moves between subtasks. */
   readonly groups: ReadonlyMap<number, Uint8Array>;
-  /** What belongs to no key, whole in each layer: of each subtask that there was, in their order. */
+  /** The unkeyed state of each subtask, in subtask order. Every layer contains it in full. */
   readonly own: readonly Uint8Array[];
 }
 
-/** How much is encoded at a time. */
+/** Limits on the work of one encoding step, called a piece. */
 export interface PieceLimits {
-  /** Most rows of a piece. */
+  /** Maximum number of rows in a piece. */
   readonly rows: number;
-  /** Most changed rows of a layer of which up to 1 MB is one piece, made at the barrier. */
+  /** If at most this many rows changed, up to 1 MB of them is encoded at the barrier. */
   readonly atOnceRows: number;
 }
 
-/** Makes a layer piece by piece, for others to have their turn between two; the first at the barrier. */
+/**
+ * Encodes a layer, yielding between pieces so that other work can run. The first piece is
+ * encoded at the barrier.
+ */
 export type LayerPieces = Generator<undefined, OperatorLayer>;
 
-/** One checkpoint of a pipeline: a layer for each operator that has state, by operator id. */
+/** One checkpoint of a pipeline: a layer for each stateful operator, by operator ID. */
 export interface CheckpointLayer {
   readonly id: number;
   readonly operators: ReadonlyMap<string, OperatorLayer>;
 }
 
-/** Bytes that are read when they are needed: elsewhere, or made of others. */
+/** Bytes that are loaded or computed on demand. */
 export interface StoredBytes {
-  /** If it is known before. */
+  /** The length in bytes, if it is known before reading. */
   readonly length?: number;
-  /** @throws {StreamError} `state-failed` if they are damaged */
+  /** @throws {StreamError} `state-failed` if the bytes are corrupt */
   read(): Promise<Uint8Array>;
 }
 
-/** An operator's layer as a store has it. */
+/** An operator's layer as a checkpoint store returns it. */
 export interface StoredOperatorLayer {
-  /** None means no rows, as empty bytes do. */
+  /** Rows by key group. A missing or empty entry means that the group has no rows. */
   readonly groups: ReadonlyMap<number, Uint8Array | StoredBytes>;
   readonly own: readonly Uint8Array[];
-  /** Where all rows are instead, if they are not to be in memory. */
+  /** A changelog that replaces `groups` when the rows should not all be loaded into memory. */
   readonly log?: RowLog;
 }
 
-/** The changes of an operator's rows, read in parts (`changesIn`): the last one of a key counts. */
+/**
+ * The changelog of an operator's rows. Each `read` returns the next part, which `changesIn`
+ * decodes. The last change of a key wins.
+ */
 export interface RowLog extends StoredBytes {
   /**
-   * Called once, before anything is read: whether rows that are at a position need only what follows it.
-   * Changes from before may come all the same, with all that followed them.
+   * Called once, before the first read. Returns true if state that is current up to `position`
+   * needs only the later changes. The log may still start earlier, but never skips a change.
    */
   follows(position: string | undefined): boolean;
   readonly isAtEnd: boolean;
-  /** Of its end. */
+  /** The position of the end of the log. */
   readonly position: string;
 }
 

@@ -1,37 +1,38 @@
 import { isMap, isSet } from "node:util/types";
 import { StreamError } from "../../stream-error.ts";
 
-/** How what older versions of a program kept in a state becomes what this one does. */
+/** Converts the values that an older version of the program stored in a state. */
 export interface StateMigration {
-  /** From 2: a state that no version was declared of has 1. */
+  /** The state's current version, at least 2. A state without a migration has version 1. */
   readonly version: number;
-  /** What a slot of an older version holds in this one; `undefined` empties it. Plain data. */
+  /** Converts an old value to plain data in the current format. `undefined` clears the state. */
   readonly migrate: (value: never, fromVersion: number) => unknown;
 }
 
-/** Migrations by the name of their state. */
+/** Migrations by state name. */
 export type StateMigrations = Readonly<Record<string, StateMigration>>;
 
 /**
- * What an operator's state is, in words: a later version of the program whose words differ cannot go on with
- * it. What is not said fits all, as does a checkpoint of a release that did not say.
+ * A human-readable description of an operator's state, used to detect incompatible changes to the
+ * program. A missing field or definition is compatible with everything. Checkpoints store these
+ * strings and a restore compares them, so never reword them.
  */
 export interface StateDefinition {
-  /** What has the state: a window, a process function. */
+  /** The kind of operator, such as a window or a process function. */
   readonly of: string;
-  /** What is kept of a key, or of a window. */
+  /** The kind of value that is stored per key or window. */
   readonly keeps?: string;
-  /** Records that wait are never more: a version whose records are fewer cannot part them. */
+  /** Maximum number of pending records. It cannot shrink, because they cannot be split later. */
   readonly most?: number;
-  /** Records before the last of these are gone: a version that wants more does not find them. */
+  /** Number of recent records that are retained. It cannot grow, because older ones are gone. */
   readonly last?: number;
-  /** What may change, but tells two operators apart that have no names of their own. */
+  /** Settings that may change in a named operator. They distinguish unnamed operators. */
   readonly as?: string;
 }
 
 /**
- * How the state of a checkpoint differs from that of this program, so that it would be taken for what it is
- * not; undefined: it fits. `isNamed`: the operator's id is not just its number.
+ * Explains why a checkpoint's state would be misread by this program, or returns `undefined` if it
+ * is compatible. `isNamed` is false if the operator has a generated ID.
  */
 export function misfit(
   before: StateDefinition | undefined,
@@ -55,7 +56,7 @@ function formatDefinition({ of, keeps, as }: StateDefinition): string {
   return `${as ?? of}${as ? ` (${of})` : ""}${keeps ? ` that keeps ${keeps}` : ""}`;
 }
 
-/** What kind of value a fold begins with; undefined: it does not say. */
+/** Describes the type of an aggregate's initial value. Checkpoints store the result. */
 export function kindOf(value: unknown): string | undefined {
   if (value === undefined || value === null) return undefined;
   if (typeof value !== "object") return `a ${typeof value}`;
@@ -63,15 +64,16 @@ export function kindOf(value: unknown): string | undefined {
   return isMap(value) ? "a Map" : isSet(value) ? "a Set" : "an object";
 }
 
-/** The version of each state that is not of the first. */
+/** Returns the version of each state that has a migration. */
 export function versionsOf(migrations: StateMigrations): Readonly<Record<string, number>> {
   return Object.fromEntries(Object.entries(migrations).map(([name, one]) => [name, one.version]));
 }
 
 /**
- * What turns a layer's values of the state `name` into this version's; undefined: they are of it.
+ * Returns the function that migrates stored values of the state `name`, or `undefined` if they have
+ * the current version.
  *
- * @throws {StreamError} `incompatible-state` if they are of a later one
+ * @throws {StreamError} `incompatible-state` if they have a newer version
  */
 export function migrationOf(
   name: string,

@@ -3,17 +3,17 @@ import { StreamError } from "../../stream-error.ts";
 import { subtaskOfGroup } from "./key-groups.ts";
 import type { StoredLayer, StoredOperatorLayer } from "./layer.ts";
 
-/** Between an operator's id and the number of the input whose gate it is. */
+/** Separates the operator's ID from the input number in a gate's ID. */
 const GATE_MARK = " ← ";
 
-/** What checkpoints know the gate before an input by. Without it, only the watermark starts anew. */
+/** The ID of an input's gate in checkpoints. If its state is missing, only the watermark resets. */
 export function gateId(operator: string, input: number): string {
   return `${operator}${GATE_MARK}${input}`;
 }
 
 /**
- * @throws {StreamError} `incompatible-state` if a layer has an operator that the graph has not, and
- * that may not be dropped; `invalid-graph` if two operators have one id.
+ * @throws {StreamError} `incompatible-state` if a layer has an operator that is neither in the
+ * graph nor in `allowDropped`; `invalid-graph` if two operators have the same ID
  */
 export function checkFits(
   graph: Graph,
@@ -37,7 +37,7 @@ export function checkFits(
   }
 }
 
-/** The layers of one operator, with the key groups of one subtask. */
+/** Returns one operator's layers, restricted to the key groups of one subtask. */
 export function layersOf(
   id: string,
   restored: readonly StoredLayer[],
@@ -50,7 +50,7 @@ export function layersOf(
     .map((layer) => layerOfSubtask(layer, keyGroups, subtask, subtasks));
 }
 
-/** With the key groups of one subtask alone. */
+/** Restricts a layer to the key groups of one subtask. */
 export function layerOfSubtask<Layer extends StoredOperatorLayer>(
   layer: Layer,
   keyGroups: number,

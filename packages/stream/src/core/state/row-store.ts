@@ -3,46 +3,47 @@ import type { KeyedRows } from "./keyed-rows.ts";
 import type { StoredBytes, StoredOperatorLayer } from "./layer.ts";
 import type { Row } from "./row.ts";
 
-/** Where rows are found by their key: a `Map`, if all are in memory. */
+/** Rows by key. For state in memory, this is a `Map`. */
 export interface RowStore<K> {
   readonly size: number;
   get(key: K): Row<K> | undefined;
-  /** The row of a key that has none there. */
+  /** Adds a row. The key must not exist yet. */
   set(key: K, row: Row<K>): unknown;
-  /** Of a key that has one there. */
+  /** Removes a row. The key must exist. */
   delete(key: K): unknown;
   values(): IterableIterator<Row<K>>;
 }
 
 /**
- * Rows of which most are not in memory. What left it since the last layer is part of the next one just
- * as rows that stayed are, so it makes the layers itself.
+ * A row store that holds only some rows in memory. It builds layers itself, because they must
+ * include changed rows that were evicted.
  */
 export interface PagedRows<K> extends RowStore<K> {
-  /** How many are in memory. */
+  /** Number of rows in memory. */
   readonly inMemory: number;
-  /** Called once, before all else: who knows what changed, and how rows with timers find them. */
+  /** Called once, before any other method, with the object that tracks changed rows. */
   attach(rows: KeyedRows<K>): void;
-  /** Freezes what changed. Before the next one, this one must be through. */
+  /** Freezes the changes for a layer. The layer must be complete before the next call. */
   freeze(pieceRows: number): PagedLayer;
   /**
-   * What `freeze` froze last is kept in a checkpoint. Yields between pieces of work, which are also done
-   * if nobody goes on with them. `position`: of a log that has all its changes, see `RowLog`.
+   * Called when the last frozen layer is stored in a checkpoint. Yields between pieces of work; if
+   * the caller abandons the generator, the work is completed later. `position` is the position of
+   * the `RowLog` that contains the layer's changes.
    */
   kept(position?: string): Generator<undefined, void>;
   /**
-   * Fills itself and `timers` with what the layers hold, at once if none of that is to be read; else what
-   * it returns does.
+   * Restores the rows and `timers` from the layers. If it has to read stored bytes, it returns a
+   * generator that the caller must run to completion.
    */
   restore(layers: readonly StoredOperatorLayer[], timers: KeyTimers<K>): Filling | undefined;
 }
 
-/** Yields what is to be read, and is given it, until all is there. */
+/** A restore in progress. It yields each `StoredBytes` that it needs and receives the contents. */
 export type Filling = Generator<StoredBytes, void, Uint8Array>;
 
 export interface PagedLayer {
-  /** Is kept with the layer: by it the rows outside of memory are known to be those of the layer. */
+  /** A unique ID, stored with the layer. It shows whether the rows on disk match a checkpoint. */
   readonly stamp: string;
-  /** Yields between two pieces; returns the encoded rows by key group. */
+  /** Yields between pieces, and returns the encoded rows by key group. */
   groups(): Generator<undefined, ReadonlyMap<number, Uint8Array>>;
 }

@@ -1,24 +1,24 @@
 import type { KeyTimer } from "../time/key-timer.ts";
 
-/** Of rows that have none: most rows of most operators. */
+/** Shared by all rows without timers, which are the majority. */
 export const NO_TIMERS: never[] = [];
 
-/** All that an operator keeps of one key: found once a record, whatever the number of its states. */
+/** All state and timers of one key in one operator, so that a record needs only one lookup. */
 export class Row<K> {
   readonly key: K;
-  /** A place for each declared state; undefined where it is empty. */
+  /** One value per declared state; `undefined` if the state is empty. */
   readonly slots: unknown[];
   timers: KeyTimer<K>[] = NO_TIMERS;
-  /** Slots and timers that are in use; a row without any is dropped. */
+  /** Number of values and timers. The row is deleted when this reaches 0. */
   used = 0;
-  /** Its place among the rows of the next layer, or of a frozen one; -1 when it is in none. */
+  /** Index in the list of changed rows or of frozen rows, or -1 if it is in neither. */
   changedAt = -1;
-  /** A layer has it. */
+  /** Whether a layer contains the row, so that its deletion must be recorded. */
   isKept = false;
 
   constructor(key: K, slots: number) {
     this.key = key;
-    // Of its very length: an array that grows has room for 17.
+    // Allocate the exact length: V8 reserves 17 elements for an array that grows.
     this.slots = slots === 1 ? [undefined] : Array.from({ length: slots });
   }
 }

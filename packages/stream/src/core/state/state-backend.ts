@@ -2,13 +2,13 @@ import type { Key } from "./key-groups.ts";
 import type { StateCodec } from "./layer.ts";
 import type { PagedRows } from "./row-store.ts";
 
-/** Where keyed state is that is not all in memory: what `lmdbState` returns. */
+/** Storage for keyed state that does not fit in memory, such as the result of `lmdbState`. */
 export interface StateBackend {
-  /** URL of a module whose `stateBackend`, given `options`, makes this again: for threads. */
+  /** URL of a module whose export `stateBackend(options)` recreates this backend in a thread. */
   readonly module: string;
-  /** Plain data. */
+  /** The argument for `stateBackend`. It must be plain data. */
   readonly options: unknown;
-  /** Called once for each subtask at its start. */
+  /** Called once per subtask, when it starts. */
   open(place: StatePlace): OpenState;
 }
 
@@ -21,9 +21,13 @@ export interface StatePlace {
 
 /** The state of one subtask. */
 export interface OpenState {
-  /** Once for each operator. @throws {StreamError} `state-failed` */
+  /**
+   * Called once per keyed operator.
+   *
+   * @throws {StreamError} `state-failed`
+   */
   rowsOf<K extends Key>(operator: string): PagedRows<K>;
-  /** All operators have theirs: what is left of others may go. */
+  /** Called after the last `rowsOf`. The backend may now delete its data for other operators. */
   opened(): void;
   close(): Promise<void>;
 }

@@ -7,40 +7,43 @@ import { type Cell, SlotCell } from "./cell.ts";
 import type { KeyedRows } from "./keyed-rows.ts";
 import { ExpiringCell, type ExpiryHost, type TimeToLive, validTimeToLive } from "./time-to-live.ts";
 
-/** One value of the current key. `undefined` is the absence of a value. */
+/** A single value for the current key. `undefined` means that no value is set. */
 export interface ValueState<T> {
   get(): T | undefined;
   set(value: T): void;
   clear(): void;
 }
 
-/** Values of the current key, in the order in which they were added. */
+/** A list for the current key, in insertion order. */
 export interface ListState<T> {
-  /** Not to be changed, and not to be kept beyond this call of the operator. */
+  /** Do not modify the returned array, or use it after the current handler returns. */
   get(): readonly T[];
   add(value: T): void;
   set(values: readonly T[]): void;
   clear(): void;
 }
 
-/** A map of the current key, in the order in which its entries were first set. */
+/** A map for the current key, in insertion order. */
 export interface MapState<K, V> {
   get(key: K): V | undefined;
   set(key: K, value: V): void;
   delete(key: K): void;
-  /** Not to be changed, and not to be kept beyond this call of the operator. */
+  /** Do not modify the returned map, or use it after the current handler returns. */
   entries(): ReadonlyMap<K, V>;
   clear(): void;
 }
 
-/** What `add` made of all values of the current key. */
+/** The aggregate of all values that were added for the current key. */
 export interface AggregatingState<In, Out> {
   get(): Out | undefined;
   add(value: In): void;
   clear(): void;
 }
 
-/** Declares states by name: once each, before the first record. Without a time to live, for ever. */
+/**
+ * Declares states by name. Declare each one once, before the first record. A state never expires
+ * unless it has a time to live.
+ */
 export interface KeyedStates {
   value<T>(name: string, ttl?: TimeToLive): ValueState<T>;
   list<T>(name: string, ttl?: TimeToLive): ListState<T>;
@@ -57,7 +60,7 @@ export interface KeyedStates {
   ): AggregatingState<In, Out>;
 }
 
-/** States as slots of rows in memory. Adds cells that expire to `expiring`. */
+/** Implements states as slots of rows. Cells with a time to live are appended to `expiring`. */
 export function statesOf(host: ExpiryHost, expiring: ExpiringCell[]): KeyedStates {
   const { rows } = host;
   const slotOf = (name: string): number => {
@@ -117,7 +120,7 @@ function valueState<T>(rows: KeyedRows<unknown>, cell: Cell): ValueState<T> {
   };
 }
 
-/** A version of the program before may have declared another kind of state by that name. */
+/** An earlier version of the program may have used the name for another kind of state. */
 function wrongKind(name: string, kind: string, value: unknown): StreamError {
   const message = `state ${name} is a ${kind}, but the checkpoint contains ${formatValue(value)}`;
   return new StreamError("incompatible-state", `${message}; convert it with migrateState`);

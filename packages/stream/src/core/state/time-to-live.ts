@@ -6,18 +6,18 @@ import type { KeyTimers } from "../time/key-timers.ts";
 import type { Cell } from "./cell.ts";
 import type { KeyedRows } from "./keyed-rows.ts";
 
-/** When a state of a key is forgotten. A list or map expires as a whole. */
+/** Controls when a key's state expires. A list or map expires as a whole. */
 export interface TimeToLive {
-  /** Milliseconds after its last write (or read, see `refreshOn`). Above 0. */
+  /** Lifetime after the last write (or read, see `refreshOn`), in ms. Must be greater than 0. */
   readonly ttlMs: number;
   /**
-   * Which clock counts: that of the machine, or event time: from the timestamp of the record or timer
-   * that wrote, until the watermark has come `ttlMs` further.
+   * The clock to use: the machine's clock or event time. In event time, state expires when the
+   * watermark is `ttlMs` past the timestamp of the record or timer that wrote it.
    *
    * @default "processing"
    */
   readonly domain?: TimeDomain;
-  /** What begins the time anew. @default "write" */
+  /** The kinds of access that restart the lifetime. @default "write" */
   readonly refreshOn?: "write" | "read-and-write";
 }
 
@@ -34,20 +34,22 @@ export function validTimeToLive(name: string, options: TimeToLive): Required<Tim
   return { ttlMs, domain, refreshOn };
 }
 
-/** What cells that expire know of their operator. */
+/** The parts of an operator that expiring cells use. */
 export interface ExpiryHost {
   readonly rows: KeyedRows<unknown>;
   readonly timers: KeyTimers<unknown>;
-  /** How far a clock has come: what expires at this time or before is gone. */
+  /** The current time. State that expires at or before this time is gone. */
   nowMs(domain: TimeDomain): number;
-  /** Where what is worked on stands on a clock. */
+  /** The time of the current record or timer, from which a lifetime is measured. */
   touchedAtMs(domain: TimeDomain): number;
 }
 
 /**
- * A cell whose value expires. When is in a slot beside it, so a state may get or lose its time to live
- * in a later version. There is at most one timer a cell, not moved when the time begins anew: once it
- * fires it is set again if it came too early. So an expired value is never returned, and none stays.
+ * A cell whose value expires. The expiry time has its own slot, so a later version of the program
+ * can add or remove the time to live.
+ *
+ * Each cell has at most one timer. A refresh does not move it; instead, a timer that fires too
+ * early is set again. Reads check the expiry time too, so an expired value is never returned.
  */
 export class ExpiringCell implements Cell {
   readonly #host: ExpiryHost;
@@ -67,7 +69,7 @@ export class ExpiringCell implements Cell {
     const value = rows.row?.slots[this.#slot];
     if (value === undefined) return undefined;
     if (this.#expiresAtMs <= this.#host.nowMs(this.#options.domain)) {
-      this.#empty();
+      this.#clear();
       return undefined;
     }
     if (this.#options.refreshOn === "read-and-write") this.touch();
@@ -75,7 +77,7 @@ export class ExpiringCell implements Cell {
   }
 
   put(value: unknown): void {
-    if (value === undefined) return this.#empty();
+    if (value === undefined) return this.#clear();
     this.#host.rows.put(this.#slot, value);
     this.touch();
   }
@@ -84,7 +86,7 @@ export class ExpiringCell implements Cell {
     const { rows, timers } = this.#host;
     const { domain, ttlMs } = this.#options;
     const atMs = this.#host.touchedAtMs(domain) + ttlMs;
-    // A record that comes late does not shorten what an earlier one gave.
+    // An out-of-order record must not shorten the lifetime.
     const before = rows.row?.slots[this.#expirySlot] as number | undefined;
     const expiresAtMs = before === undefined ? atMs : Math.max(before, atMs);
     if (expiresAtMs === before) return rows.touch();
@@ -102,21 +104,21 @@ export class ExpiringCell implements Cell {
     const { domain } = this.#options;
     if (rows.row?.slots[this.#expirySlot] === undefined) return;
     const expiresAtMs = this.#expiresAtMs;
-    if (expiresAtMs <= this.#host.nowMs(domain)) this.#empty();
+    if (expiresAtMs <= this.#host.nowMs(domain)) this.#clear();
     else if (!timers.has(this.#namespace)) timers.set(domain, expiresAtMs, this.#namespace);
   }
 
-  /** Without one, the value was written by a version whose state did not expire. */
+  /** A value that was written without a time to live has no expiry time. */
   get #expiresAtMs(): number {
     return (this.#host.rows.row?.slots[this.#expirySlot] as number | undefined) ?? Infinity;
   }
 
-  /** Below those of users and windows, which have timers in operators of their own. */
+  /** Negative, so that it differs from namespace 0 of the user's timers. */
   get #namespace(): number {
     return -1 - this.#slot;
   }
 
-  #empty(): void {
+  #clear(): void {
     this.#host.rows.put(this.#slot, undefined);
     this.#host.rows.put(this.#expirySlot, undefined);
   }

@@ -3,7 +3,7 @@ import { fileCheckpoints, runProgram } from "../../../src/index.ts";
 import { lmdbState } from "../../../src/lmdb/index.ts";
 import type { TotalsArgument } from "./totals.ts";
 
-// A process of its own, that says what it has read of rows in the end.
+// Runs the pipeline in a separate process, so that a test can kill it.
 const argument = JSON.parse(process.argv[2] ?? "") as TotalsArgument & { parallelism: number };
 const run = await runProgram(new URL("./totals.ts", import.meta.url), {
   argument,

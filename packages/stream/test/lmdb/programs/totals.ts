@@ -8,7 +8,7 @@ export interface TotalsArgument {
   readonly keys: number;
 }
 
-/** A key's records, counted; a timer, so that rows with one leave memory, too. */
+/** Counts records by key. It sets timers so that rows with timers are evicted too. */
 export default function totals({ folder, records, keys }: TotalsArgument): Pipeline {
   const pipeline = createPipeline();
   const values = Array.from({ length: records }, (_, at) => at);

@@ -1,7 +1,7 @@
 import { type Clock, emitWarning } from "@quorate/runtime";
 import { describeValue } from "@quorate/runtime/options";
 import type { Channel } from "../../../core/channel.ts";
-import { type Change, isOfNoKey, parseChangeKey, parseKey } from "../../../core/state/changelog.ts";
+import { type Change, isUnkeyed, parseChangeKey, parseKey } from "../../../core/state/changelog.ts";
 import { isKey, type Key } from "../../../core/state/key-groups.ts";
 import type { OperatorNode } from "../../../graph.ts";
 import { StreamError } from "../../../stream-error.ts";
@@ -110,7 +110,7 @@ export class KeyCheck {
     for await (const changes of changelog) {
       for (const change of changes) {
         if (change.value === null) live.delete(change.key);
-        else if (live.size <= this.#options.maxKeys && !isOfNoKey(change)) live.add(change.key);
+        else if (live.size <= this.#options.maxKeys && !isUnkeyed(change)) live.add(change.key);
       }
     }
     for (const changeKey of live) {

@@ -1,4 +1,4 @@
-import { type Change, isOfNoKey, lastOwn, rowsByOperator } from "../../../core/state/changelog.ts";
+import { type Change, isUnkeyed, lastOwn, rowsByOperator } from "../../../core/state/changelog.ts";
 import type { RowLog, StateCodec, StoredLayer } from "../../../core/state/layer.ts";
 import type { KafkaClient } from "../kafka-client.ts";
 import { type ChangelogRange, changesFrom } from "./changelog.ts";
@@ -60,7 +60,7 @@ export class LoggedRows {
       const fromOffset = Math.max(beginOffset, endOffset - back);
       const changes: Change[] = [];
       for await (const some of changesFrom(client, range, fromOffset)) {
-        for (const change of some) if (isOfNoKey(change)) changes.push(change);
+        for (const change of some) if (isUnkeyed(change)) changes.push(change);
       }
       const own = lastOwn(changes, codec);
       if (!own && fromOffset > beginOffset) continue;
