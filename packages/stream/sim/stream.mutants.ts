@@ -167,7 +167,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "expired state is never deleted",
       file: `${SRC}/core/state/time-to-live.ts`,
-      original: "    if (expiresAtMs <= this.#host.nowMs(domain)) this.#empty();\n",
+      original: "    if (expiresAtMs <= this.#host.nowMs(domain)) this.#clear();\n",
       planted: "    if (expiresAtMs <= this.#host.nowMs(domain)) return;\n",
     },
     {
