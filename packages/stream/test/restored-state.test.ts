@@ -114,8 +114,14 @@ describe("restored state", () => {
 });
 
 describe("incorrect use of state", () => {
-  it("rejects a state that is declared while records are processed", () => {
-    const { push } = start(({ state }) => ({ onRecord: () => state.value("lazy").set(1) }));
+  it("warns about a state that is declared in onRecord, and rejects it after a restore", () => {
+    const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+    const factory: Factory = ({ state }) => ({ onRecord: () => state.value("lazy").set(1) });
+    const first = start(factory);
+    first.push("a");
+    expect(String(warn.mock.lastCall?.[0])).toContain("state lazy is declared too late");
+    warn.mockRestore();
+    const { push } = start(factory, [first.job.checkpoint(1)]);
     expect(() => push("a")).toThrow("state lazy is declared too late");
   });
 

@@ -78,6 +78,7 @@ export abstract class KeyedCore<K extends Key, Out> {
     };
     this.rows.migrations = migrations;
     this.rows.definition = definition;
+    this.rows.isRestored = restored.length > 0;
     try {
       const own = restoredOwn(restored, codec);
       let isFilling = false;

@@ -20,6 +20,8 @@ export class KeyedRows<K> {
   /** Migrations for states whose format has changed. */
   migrations: StateMigrations = {};
   definition: StateDefinition | undefined;
+  /** Whether the operator started from a checkpoint. */
+  isRestored = false;
   #changed: Row<K>[] = [];
   #dropped = new Set<K>();
   #frozen: FrozenRows<K> | undefined;

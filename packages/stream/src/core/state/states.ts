@@ -1,3 +1,4 @@
+import { emitWarning } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options";
 import { isMap } from "node:util/types";
 import { formatValue } from "../../check-values.ts";
@@ -72,12 +73,7 @@ export function statesOf(host: ExpiryHost, expiring: ExpiringCell[]): KeyedState
   const declare = (name: string, ttl: TimeToLive | undefined): Cell => {
     validate.argument("the name of a state", name, is.string);
     // `definition` is set by the restore, which discards the values of undeclared states.
-    if (rows.definition) {
-      throw new StreamError(
-        "invalid-option",
-        `state ${name} is declared too late to be restored from a checkpoint; declare it in the function passed to process, before that returns`,
-      );
-    }
+    if (rows.definition) reportLateState(name, rows.isRestored);
     const slot = slotOf(name);
     if (!ttl) return new SlotCell(rows, slot);
     const expirySlot = slotOf(`${name}: expires at`);
@@ -185,4 +181,13 @@ function aggregatingState<In, Acc, Out>(
     add: (value) => cell.put(add(accumulator(), value)),
     clear: () => cell.put(undefined),
   };
+}
+
+/** Such a state works until the first restart. Continuing after one would give wrong results. */
+function reportLateState(name: string, isRestored: boolean): void {
+  const message =
+    `state ${name} is declared too late to be restored from a checkpoint; ` +
+    "declare it in the function passed to process, before that returns";
+  if (isRestored) throw new StreamError("invalid-option", message);
+  emitWarning("QUORATE_STREAM_LATE_STATE", message);
 }
