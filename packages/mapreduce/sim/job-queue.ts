@@ -1,12 +1,12 @@
 import type { JobReport } from "../src/cluster/index.ts";
 import { MapReduceError } from "../src/mapreduce-error.ts";
 import type { MapReduceCoverage } from "./mapreduce-coverage.ts";
-import { countersOf, drawJob, resultOf, type SimulatedJob } from "./simulated-job.ts";
+import { countersOf, generateJob, resultOf, type SimulatedJob } from "./simulated-job.ts";
 
-/** More attempts of a task than these are too many, whatever goes wrong. */
-const MOST_ATTEMPTS = 80;
+/** No combination of faults should cause more attempts of one task than this. */
+const MAX_ATTEMPTS = 80;
 
-/** One job after the other, what they must give, and how they ended. */
+/** Generates jobs one after another, and checks the result of each. */
 export class JobQueue {
   readonly #seed: string;
   readonly #cover: (what: MapReduceCoverage) => void;
@@ -26,15 +26,15 @@ export class JobQueue {
     this.#seed = seed;
     this.#cover = cover;
     this.#fail = fail;
-    this.#current = drawJob(0, seed);
+    this.#current = generateJob(0, seed);
   }
 
-  /** What is to be done now. */
+  /** The job that should be running now. */
   get current(): SimulatedJob {
     return this.#current;
   }
 
-  /** Two jobs have been finished since nothing goes wrong any more. */
+  /** Whether two jobs have finished since the faults stopped. */
   get isSettled(): boolean {
     return this.#finishedSinceCalm >= 2;
   }
@@ -43,17 +43,17 @@ export class JobQueue {
     return this.#isCalm;
   }
 
-  /** From now on nothing goes wrong: the next job, at least, must not fail. */
+  /** Stops the faults. The current job may still fail, but later ones must not. */
   calm(): void {
     this.#isCalm = true;
     this.#calmAt = this.#current.number;
   }
 
   job(number: number): SimulatedJob {
-    return drawJob(number, this.#seed);
+    return generateJob(number, this.#seed);
   }
 
-  /** An attempt begins on some worker. */
+  /** Called when a worker starts an attempt. */
   started(job: number, step: number, name: string): void {
     const run = `${job}/${step}/${name}`;
     if (this.#runs.has(run)) this.#fail(new Error(`job ${run} runs a second time`));
@@ -61,30 +61,30 @@ export class JobQueue {
     const task = run.slice(0, run.lastIndexOf("-"));
     const count = (this.#attempts.get(task) ?? 0) + 1;
     this.#attempts.set(task, count);
-    if (count > 1 && name.startsWith("map")) this.#cover("maps redone");
-    if (count > MOST_ATTEMPTS) this.#fail(new Error(`job ${run} is one too many`));
+    if (count > 1 && name.startsWith("map")) this.#cover("maps rerun");
+    if (count > MAX_ATTEMPTS) this.#fail(new Error(`job ${run} exceeds the limit of attempts`));
   }
 
-  /** The output of a step of a job is complete. */
+  /** Called when the output of a step is complete. */
   published(job: number, step: number, parts: readonly string[]): void {
     const expected = resultOf(this.job(job), step);
     if (JSON.stringify(parts) === JSON.stringify(expected)) return;
-    const both = `${JSON.stringify(parts)}, and should be ${JSON.stringify(expected)}`;
+    const both = `${JSON.stringify(parts)}, expected ${JSON.stringify(expected)}`;
     this.#fail(new Error(`job ${job}, step ${step}: the result is ${both}`));
   }
 
-  /** Some master says that it has finished; its successor may say so, too. */
+  /** Called when a master reports success. Its successor may report the same job again. */
   finished(job: number, { counters, previous }: JobReport): void {
-    const drawn = this.job(job);
+    const generated = this.job(job);
     const found = [...previous.map((each) => each.counters), counters];
-    const expected = drawn.partitions.map((_, step) => countersOf(drawn, step));
+    const expected = generated.partitions.map((_, step) => countersOf(generated, step));
     if (JSON.stringify(found) !== JSON.stringify(expected)) {
-      const both = `${JSON.stringify(found)}, and should be ${JSON.stringify(expected)}`;
+      const both = `${JSON.stringify(found)}, expected ${JSON.stringify(expected)}`;
       this.#fail(new Error(`job ${job}: counters are ${both}`));
     }
     if (job !== this.#current.number) return;
     this.#cover("jobs finished");
-    if (this.#current.partitions.includes(0)) this.#cover("jobs of maps alone");
+    if (this.#current.partitions.includes(0)) this.#cover("map-only jobs");
     if (this.#current.partitions.length > 1) this.#cover("chains finished");
     if (this.#isCalm) this.#finishedSinceCalm++;
     this.#next();
@@ -93,8 +93,8 @@ export class JobQueue {
   failed(job: number, error: unknown): void {
     if (job !== this.#current.number) return;
     const code = error instanceof MapReduceError ? error.code : undefined;
-    const mayBe = code === "task-failed" || code === "worker-lost";
-    if (!mayBe || job > this.#calmAt) {
+    const isExpected = code === "task-failed" || code === "worker-lost";
+    if (!isExpected || job > this.#calmAt) {
       this.#fail(new Error(`job ${job} failed: ${String(error)}`, { cause: error }));
     }
     this.#cover("jobs failed");
@@ -102,6 +102,6 @@ export class JobQueue {
   }
 
   #next(): void {
-    this.#current = drawJob(this.#current.number + 1, this.#seed);
+    this.#current = generateJob(this.#current.number + 1, this.#seed);
   }
 }

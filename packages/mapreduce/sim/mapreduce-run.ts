@@ -16,17 +16,17 @@ import { MasterHost } from "./master-host.ts";
 import { ModelledLog } from "./modelled-log.ts";
 import { SharedOutput } from "./shared-output.ts";
 import { simulatedTasks } from "./simulated-job.ts";
-import { watched } from "./watched-journal.ts";
+import { withCoverage } from "./watched-journal.ts";
 
-/** The first machines: with a replicated journal both may have the master. */
+/** The number of master machines. Only a replicated journal lets the second one run a master. */
 const MASTERS = 2;
 
-/** One run: jobs one after the other, masters on the first machines, workers on the others. */
+/** One run: a sequence of jobs, with masters on the first machines and workers on the rest. */
 export class MapReduceRun implements SwarmRun<object> {
   readonly #context: SwarmContext<object>;
   readonly #queue: JobQueue;
   readonly #output: SharedOutput;
-  /** Undefined: the journal is on the first machine's disk, and the master always there. */
+  /** If undefined, the master and its file journal are always on the first machine. */
   readonly #log: ModelledLog | undefined;
   readonly #disks = new Map<string, MemoryDisk>();
   #leader = 0;
@@ -60,21 +60,21 @@ export class MapReduceRun implements SwarmRun<object> {
   }
 
   startUsers(): void {
-    // There is a job from the beginning.
+    // The first job exists from the start.
   }
 
   check(): void {
     const hosts = this.#context.nodes.slice(0, MASTERS).map(({ instance }) => instance);
     for (const host of hosts) if (host instanceof MasterHost) host.check();
-    if (hosts.every((host) => host instanceof MasterHost && host.isAtWork)) {
-      this.#cover("two masters at once");
+    if (hosts.every((host) => host instanceof MasterHost && host.hasMaster)) {
+      this.#cover("two concurrent masters");
     }
   }
 
   isSettled(core: readonly SimulatedNode<object>[]): boolean {
     const { nodes, nemesis } = this.#context;
     if (!this.#queue.isCalm) {
-      // Without a master there is no progress, whoever else is well; and with no worker neither.
+      // Progress requires a master and at least one worker.
       nemesis.heal([...nodes.slice(0, MASTERS + 1), ...core]);
       this.#queue.calm();
       this.#context.operations++;
@@ -96,7 +96,7 @@ export class MapReduceRun implements SwarmRun<object> {
       output: this.#output,
       hosts: this.#context.swarm.names.slice(MASTERS),
       journal: (job) => this.#journal(environment, job),
-      leads: () => this.#leader === at,
+      isLeader: () => this.#leader === at,
       cover: (what) => this.#cover(what),
     });
     host.run().catch((error: unknown) => this.#context.world.fail(error));
@@ -111,17 +111,17 @@ export class MapReduceRun implements SwarmRun<object> {
           clock,
         )
       : fileJournal(`/journal-${job}`, { fileSystem, random });
-    return watched(journal, (what) => this.#cover(what));
+    return withCoverage(journal, (what) => this.#cover(what));
   }
 
   async #startWorker({ name, transport, clock, random }: NodeEnvironment): Promise<Worker> {
     const disk = this.#disks.get(name) ?? new MemoryDisk();
     this.#disks.set(name, disk);
-    const draws = this.#context.world.random.fork(`tasks of ${name}`);
+    const taskRandom = this.#context.world.random.fork(`tasks of ${name}`);
     const mayFail = (): boolean => !this.#queue.isCalm;
-    // Some operations of this life fail.
+    // Up to five disk operations fail in this incarnation.
     disk.fail(
-      ({ kind }) => mayFail() && /read|append|open|create/.test(kind) && draws.next() < 0.01,
+      ({ kind }) => mayFail() && /read|append|open|create/.test(kind) && taskRandom.next() < 0.01,
       "io-error",
       5,
     );
@@ -129,7 +129,7 @@ export class MapReduceRun implements SwarmRun<object> {
       {
         masters: this.#context.swarm.names.slice(0, MASTERS),
         folder: "/worker",
-        slots: pick(draws, [1, 2, 3]),
+        slots: pick(taskRandom, [1, 2, 3]),
         heartbeatMs: 200,
         fetchAttempts: 3,
         fetchPauseMs: 50,
@@ -146,10 +146,10 @@ export class MapReduceRun implements SwarmRun<object> {
           clock,
           random: random.fork("tasks"),
           output: this.#output,
-          slowness: pick(draws, [1, 1, 1, 10]),
+          slowness: pick(taskRandom, [1, 1, 1, 10]),
           mayFail,
           started: (job, step, attempt) => this.#started(job, step, attempt),
-          damaged: () => this.#cover("segments damaged"),
+          onCorruption: () => this.#cover("segments corrupted"),
         }),
       },
     );

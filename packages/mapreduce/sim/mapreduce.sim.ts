@@ -3,9 +3,10 @@ import { MAPREDUCE_COVERAGE } from "./mapreduce-coverage.ts";
 import { MapReduceRun } from "./mapreduce-run.ts";
 
 /**
- * Jobs on a cluster whose workers and masters crash, pause and are cut off, whose disks and programs
- * fail: each result is byte for byte what a naive program gives, each task is committed once, each
- * counter counted once, no attempt runs twice, and all that is left is done once nothing goes wrong.
+ * Runs jobs on a cluster with crashes, pauses, partitions, disk errors and failing tasks.
+ *
+ * Checks that each result equals a naive program's byte for byte, that each task is committed and
+ * counted once, that no attempt runs twice, and that jobs finish after the faults stop.
  */
 const target: SimulationTarget = swarmTarget<object>({
   name: "mapreduce",

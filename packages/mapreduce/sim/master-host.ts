@@ -14,37 +14,37 @@ import type { MapReduceCoverage } from "./mapreduce-coverage.ts";
 import type { SharedOutput } from "./shared-output.ts";
 import { planOf, wordsIn } from "./simulated-job.ts";
 
-const LOOK_EVERY_MS = 100;
+const POLL_INTERVAL_MS = 100;
 
-export interface MasterHostParts {
+export interface MasterHostDependencies {
   readonly queue: JobQueue;
   readonly output: SharedOutput;
   readonly hosts: readonly string[];
   readonly journal: (job: number) => JobJournal;
-  /** Whether this machine is told to have the master; it may be told late. */
-  readonly leads: () => boolean;
+  /** Whether this machine should run the master. The machine may act on a change late. */
+  readonly isLeader: () => boolean;
   readonly cover: (what: MapReduceCoverage) => void;
 }
 
-/** A machine on which a master runs whenever there is a job and it is this machine's turn. */
+/** A machine that runs the current job's master while it is the leader. */
 export class MasterHost {
   readonly #environment: NodeEnvironment;
-  readonly #parts: MasterHostParts;
+  readonly #dependencies: MasterHostDependencies;
   readonly #random: Random;
   #master: Master | undefined;
   #job = -1;
 
-  constructor(environment: NodeEnvironment, parts: MasterHostParts) {
+  constructor(environment: NodeEnvironment, dependencies: MasterHostDependencies) {
     this.#environment = environment;
-    this.#parts = parts;
+    this.#dependencies = dependencies;
     this.#random = environment.random.fork("master");
   }
 
-  get isAtWork(): boolean {
+  get hasMaster(): boolean {
     return this.#master !== undefined;
   }
 
-  /** What must be true of a master at any time. */
+  /** Checks the master's invariants. */
   check(): void {
     const { maps, reduces, workers, outcome } = this.#master?.state ?? {};
     if (!maps || !reduces || outcome) return;
@@ -56,7 +56,7 @@ export class MasterHost {
     if (reduces.completed === reduces.tasks.length) return;
     for (const [task, { status, result }] of maps.tasks.entries()) {
       if (status !== "completed" || workers!.some(({ id }) => id === result!.worker)) continue;
-      throw new Error(`map ${task} counts as completed, on ${result!.worker}, which is dead`);
+      throw new Error(`map ${task} is marked completed on the dead worker ${result!.worker}`);
     }
   }
 
@@ -70,25 +70,25 @@ export class MasterHost {
   async run(): Promise<void> {
     const { clock } = this.#environment;
     for (;;) {
-      await pause(clock, LOOK_EVERY_MS * (1 + this.#random.next()), []);
-      const { queue, leads } = this.#parts;
+      await pause(clock, POLL_INTERVAL_MS * (1 + this.#random.next()), []);
+      const { queue, isLeader } = this.#dependencies;
       const isOld = this.#job !== queue.current.number;
-      if (this.#master && (isOld || !leads())) await this.#stop();
-      if (!this.#master && leads()) await this.#start(queue.current.number);
+      if (this.#master && (isOld || !isLeader())) await this.#stop();
+      if (!this.#master && isLeader()) await this.#start(queue.current.number);
     }
   }
 
   async #stop(): Promise<void> {
-    // A master that is not told yet goes on beside the next one.
-    const isTold = this.#parts.queue.isCalm || this.#random.next() < 0.3;
-    if (!isTold && this.#job === this.#parts.queue.current.number) return;
+    // A master that has not noticed the change keeps running alongside its successor.
+    const hasNoticed = this.#dependencies.queue.isCalm || this.#random.next() < 0.3;
+    if (!hasNoticed && this.#job === this.#dependencies.queue.current.number) return;
     await this.#master!.stop();
     this.#master = undefined;
   }
 
   async #start(number: number): Promise<void> {
     const { transport, clock } = this.#environment;
-    const { output, journal, cover } = this.#parts;
+    const { output, journal, cover } = this.#dependencies;
     const outputs = (step: number, steps: number): JobOutput =>
       output.of(number, step, steps, clock);
     this.#job = number;
@@ -108,7 +108,7 @@ export class MasterHost {
       return this.#failed(number, error);
     }
     const master = this.#master;
-    if (master.totals().step > 0) cover("masters started again in a later step");
+    if (master.totals().step > 0) cover("masters restarted in a later step");
     master.result.then(
       (report) => this.#finished(number, report),
       async (error: unknown) => {
@@ -120,35 +120,35 @@ export class MasterHost {
   }
 
   async #plan(number: number, step: number): Promise<JobPlan> {
-    const { queue, output, hosts, cover } = this.#parts;
+    const { queue, output, hosts, cover } = this.#dependencies;
     const { clock } = this.#environment;
     if (step > 0 && !queue.isCalm && this.#random.next() < 0.05) {
-      cover("steps that could not begin");
+      cover("steps that could not start");
       throw new Error("the step cannot be planned");
     }
     const job = queue.job(number);
     const before = output.of(number, step, job.partitions.length, clock);
-    const splits = step === 0 ? job.splits : (await before.partsBefore()).map(wordsIn);
+    const splits = step === 0 ? job.splits : (await before.previousParts()).map(wordsIn);
     return planOf(job, step, splits, hosts);
   }
 
   #finished(number: number, report: JobReport): void {
-    this.#checkLeft(number);
-    this.#parts.queue.finished(number, report);
+    this.#checkLeftovers(number);
+    this.#dependencies.queue.finished(number, report);
   }
 
-  #checkLeft(number: number): void {
-    const { queue, output } = this.#parts;
-    const left = output.between(number, queue.job(number).partitions.length);
+  #checkLeftovers(number: number): void {
+    const { queue, output } = this.#dependencies;
+    const left = output.intermediateSteps(number, queue.job(number).partitions.length);
     if (left.length > 0)
-      output.wrong(`job ${number} leaves the results of steps ${left.join(" and ")}`);
+      output.violation(`job ${number} leaves the results of steps ${left.join(" and ")}`);
   }
 
   #failed(number: number, error: unknown): void {
     const code = error instanceof MapReduceError ? error.code : undefined;
-    if (code === "journal-failed") return this.#parts.cover("masters that could not go on");
-    if (code === "aborted" || code === "output-failed") return; // stopped, or to be tried again
-    this.#checkLeft(number);
-    this.#parts.queue.failed(number, error);
+    if (code === "journal-failed") return this.#dependencies.cover("masters whose journal failed");
+    if (code === "aborted" || code === "output-failed") return; // Stopped, or retried later.
+    this.#checkLeftovers(number);
+    this.#dependencies.queue.failed(number, error);
   }
 }

@@ -3,8 +3,8 @@ import type { Outcome, ReadResult, ReplicatedLog } from "@quorate/replication";
 import { JournalMachine } from "../src/cluster/index.ts";
 
 /**
- * A replicated log as its users see it from their machines, without the replicas: what is proposed is
- * in the log some time later, or never; who proposed it may not be told.
+ * A model of a replicated log, without replicas. A proposal commits after a delay or never, and the
+ * proposer may not learn the outcome.
  */
 export class ModelledLog {
   readonly machine: JournalMachine = new JournalMachine();
@@ -19,7 +19,7 @@ export class ModelledLog {
     this.#mayFail = mayFail;
   }
 
-  /** As one machine sees it. */
+  /** Returns a client that uses one machine's clock. */
   on(clock: Clock): Pick<ReplicatedLog<JournalMachine>, "propose" | "read"> {
     return {
       propose: (command) => this.#propose(clock, command),
@@ -28,15 +28,15 @@ export class ModelledLog {
   }
 
   #propose(clock: Clock, command: Uint8Array): Promise<Outcome> {
-    const drawn = this.#mayFail() ? this.#random.next() : 1;
-    const afterMs = 2 + (drawn < 0.1 ? 1_000 : 20) * this.#random.next();
-    if (drawn < 0.03) return this.#tell(clock, 2, { kind: "rejected", reason: "overloaded" });
+    const roll = this.#mayFail() ? this.#random.next() : 1;
+    const afterMs = 2 + (roll < 0.1 ? 1_000 : 20) * this.#random.next();
+    if (roll < 0.03) return this.#respond(clock, 2, { kind: "rejected", reason: "overloaded" });
     let outcome: Outcome = { kind: "unknown", reason: "timeout" };
-    if (drawn < 0.05) return this.#tell(clock, 3 * afterMs, outcome);
+    if (roll < 0.05) return this.#respond(clock, 3 * afterMs, outcome);
     this.#world.setTimer(afterMs, () => {
       const index = ++this.#index;
       const [result] = this.machine.apply([{ index, command }]);
-      if (drawn >= 0.07) outcome = { kind: "committed", index, result: result! };
+      if (roll >= 0.07) outcome = { kind: "committed", index, result: result! };
     });
     return new Promise((resolve) => {
       clock.setTimer(2 * afterMs + 2, () => resolve(outcome));
@@ -49,7 +49,7 @@ export class ModelledLog {
     });
   }
 
-  #tell(clock: Clock, afterMs: number, outcome: Outcome): Promise<Outcome> {
+  #respond(clock: Clock, afterMs: number, outcome: Outcome): Promise<Outcome> {
     return new Promise((resolve) => {
       clock.setTimer(afterMs, () => resolve(outcome));
     });

@@ -3,51 +3,51 @@ import { type AttemptId, attemptName } from "../src/tracker/index.ts";
 import type { JobOutput } from "../src/cluster/index.ts";
 import type { MapReduceCoverage } from "./mapreduce-coverage.ts";
 
-/** What became of one job, or of one step of a chain. */
+/** The output files of one job, or one step of a chain. */
 interface JobFiles {
-  /** By attempt: written, and not committed. */
+  /** Uncommitted output, by attempt name. */
   readonly written: Map<string, string>;
-  /** By task. */
+  /** Committed output, by task. */
   readonly committed: Map<number, { readonly name: string; readonly text: string }>;
   isFinished: boolean;
-  /** Of a step of a chain: the next one has its result, or the chain has failed. */
+  /** Whether this intermediate result was deleted, after the next step or after a failure. */
   isRemoved: boolean;
 }
 
-/** As one machine sees the output of a step. */
+/** One machine's view of a step's output. */
 interface StepFiles extends JobOutput {
   write(name: string, text: string): Promise<void>;
-  /** A part of the step before. */
-  readBefore(part: number): Promise<string>;
-  /** How many parts that has. */
-  partsBefore(): Promise<readonly string[]>;
+  /** Reads one part of the previous step's output. */
+  readPrevious(part: number): Promise<string>;
+  /** Reads all parts of the previous step's output. */
+  previousParts(): Promise<readonly string[]>;
 }
 
-/** What the output of a job is watched by. */
-interface Watch {
+/** Dependencies of `SharedOutput`, and the callbacks that check it. */
+interface OutputDependencies {
   readonly world: Clock;
   readonly random: Random;
   readonly mayFail: () => boolean;
   readonly cover: (what: MapReduceCoverage) => void;
   readonly fail: (error: Error) => void;
-  /** The parts are all there, and nobody changes them any more. */
+  /** Called when a step's output is complete and final. */
   readonly finished: (job: number, step: number, parts: readonly string[]) => void;
 }
 
 /**
- * A file system that all machines share, which does what it is told though some time later, whatever
- * has become of who told it; and the place where two commits of one task would be seen.
+ * A file system shared by all machines. An operation takes effect after a delay, even if its caller
+ * has crashed by then. Detects a task that is committed twice.
  */
 export class SharedOutput {
-  readonly #watch: Watch;
+  readonly #dependencies: OutputDependencies;
   readonly #jobs = new Map<string, JobFiles>();
 
-  constructor(watch: Watch) {
-    this.#watch = watch;
+  constructor(dependencies: OutputDependencies) {
+    this.#dependencies = dependencies;
   }
 
-  wrong(message: string): void {
-    this.#watch.fail(new Error(message));
+  violation(message: string): void {
+    this.#dependencies.fail(new Error(message));
   }
 
   of(job: number, step: number, steps: number, clock: Clock): StepFiles {
@@ -57,8 +57,8 @@ export class SharedOutput {
     return {
       begin: () => act(() => this.#begin(name, job, step)),
       write: (attempt, text) => act(() => void files.written.set(attempt, text)),
-      readBefore: (part) => act(() => this.#partsOf(job, step - 1)[part]!),
-      partsBefore: () => act(() => this.#partsOf(job, step - 1)),
+      readPrevious: (part) => act(() => this.#partsOf(job, step - 1)[part]!),
+      previousParts: () => act(() => this.#partsOf(job, step - 1)),
       commit: (attempt) => act(() => this.#commit(name, files, attempt)),
       discard: (attempt) => act(() => this.#discard(files, attempt)),
       finish: () => act(() => this.#finish(job, step)),
@@ -70,8 +70,8 @@ export class SharedOutput {
     };
   }
 
-  /** What no chain leaves when it is over. */
-  between(job: number, steps: number): readonly number[] {
+  /** Returns the steps whose intermediate results still exist. */
+  intermediateSteps(job: number, steps: number): readonly number[] {
     return Array.from({ length: steps - 1 }, (_, step) => step).filter((step) => {
       const { committed, isRemoved } = this.#files(job, step);
       return committed.size > 0 && !isRemoved;
@@ -80,22 +80,25 @@ export class SharedOutput {
 
   #begin(name: string, job: number, step: number): void {
     if (step === 0 || this.#files(job, step - 1).isFinished) return;
-    this.wrong(`${name} begins before the step before it has its result`);
+    this.violation(`${name} starts before the previous step has finished`);
   }
 
   #commit(name: string, files: JobFiles, attempt: AttemptId): void {
     const { written, committed, isFinished } = files;
     const own = attemptName(attempt);
     const there = committed.get(attempt.task);
-    if (there?.name === own) return this.#watch.cover("commits asked for again");
+    if (there?.name === own) return this.#dependencies.cover("commits repeated");
     const text = written.get(own);
-    if (text === undefined || (this.#watch.mayFail() && this.#watch.random.next() < 0.05)) {
-      this.#watch.cover("commits failed");
+    if (
+      text === undefined ||
+      (this.#dependencies.mayFail() && this.#dependencies.random.next() < 0.05)
+    ) {
+      this.#dependencies.cover("commits failed");
       throw new Error(`${own} cannot be committed`);
     }
-    if (there) this.wrong(`${name}: ${own} is committed after ${there.name}`);
-    if (isFinished) this.wrong(`${name}: ${own} is committed after the job`);
-    this.#watch.cover("commits");
+    if (there) this.violation(`${name}: ${own} is committed after ${there.name}`);
+    if (isFinished) this.violation(`${name}: ${own} is committed after the job`);
+    this.#dependencies.cover("commits");
     written.delete(own);
     committed.set(attempt.task, { name: own, text });
   }
@@ -109,20 +112,20 @@ export class SharedOutput {
   #finish(job: number, step: number): void {
     const files = this.#files(job, step);
     files.isFinished = true;
-    this.#watch.finished(job, step, partsIn(files));
+    this.#dependencies.finished(job, step, partsIn(files));
     if (step > 0) this.#remove(job, step - 1);
   }
 
   #partsOf(job: number, step: number): readonly string[] {
     const files = this.#files(job, step);
-    if (files.isRemoved) throw new Error(`the result of step ${step} is not there any more`);
-    if (!files.isFinished) this.wrong(`job ${job}: step ${step} is read before it is finished`);
+    if (files.isRemoved) throw new Error(`the result of step ${step} has been removed`);
+    if (!files.isFinished) this.violation(`job ${job}: step ${step} is read before it is finished`);
     return partsIn(files);
   }
 
   #remove(job: number, step: number): void {
     const files = this.#files(job, step);
-    if (files.committed.size > 0) this.#watch.cover("results between steps removed");
+    if (files.committed.size > 0) this.#dependencies.cover("intermediate results removed");
     files.isRemoved = true;
   }
 
@@ -138,12 +141,12 @@ export class SharedOutput {
     return files;
   }
 
-  /** Done by the world's clock, and told by the machine's: it may be dead by then. */
+  /** Runs on the world's clock and responds on the machine's, which may have crashed by then. */
   #later<T>(clock: Clock, what: () => T): Promise<T> {
-    const { world, random } = this.#watch;
+    const { world, random } = this.#dependencies;
     const doneMs = random.next() < 0.1 ? 2_000 * random.next() : 5 * random.next();
     let result: () => T = () => {
-      throw new Error("not done");
+      throw new Error("the operation has not run yet");
     };
     world.setTimer(doneMs, () => {
       try {
@@ -156,7 +159,7 @@ export class SharedOutput {
       }
     });
     return new Promise((resolve, reject) => {
-      // Clocks differ: to be sure that it is done.
+      // Clock rates differ, so wait long enough for the operation to have run.
       clock.setTimer(2 * doneMs + 5, () => {
         try {
           resolve(result());

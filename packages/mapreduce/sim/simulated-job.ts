@@ -19,22 +19,22 @@ import type { Segment, TaskReport } from "../src/task/task.ts";
 import { attemptName } from "../src/tracker/index.ts";
 import type { SharedOutput } from "./shared-output.ts";
 
-/** A word count whose maps are small. Everything of it follows from its number. */
+/** A small word count, generated from its number and the seed. */
 export interface SimulatedJob {
   readonly number: number;
   readonly seed: string;
   readonly splits: readonly (readonly string[])[];
-  /** Of each step: more than one make a chain, in which each counts the words of the lines before. */
+  /** The partitions of each step. In a chain, each step counts the words in the previous output. */
   readonly partitions: readonly number[];
 }
 
-/** What one step of a job reads, and how it is dealt out. */
+/** The input and the number of partitions of one step. */
 export interface SimulatedStep {
   readonly splits: readonly (readonly string[])[];
   readonly partitions: number;
 }
 
-export function drawJob(number: number, seed: string): SimulatedJob {
+export function generateJob(number: number, seed: string): SimulatedJob {
   const random = seededRandom(`${seed}/${number}`);
   const splits = Array.from({ length: integerBetween(random, 1, 8) }, () =>
     Array.from({ length: integerBetween(random, 0, 20) }, () => `w${integerBetween(random, 0, 9)}`),
@@ -45,7 +45,7 @@ export function drawJob(number: number, seed: string): SimulatedJob {
   return { number, seed, splits, partitions };
 }
 
-/** In a second, naive way: what a step reads is what the naive one before it gives. */
+/** Computes a step's input with the reference implementation. */
 export function stepOf(job: SimulatedJob, step: number): SimulatedStep {
   const partitions = job.partitions[step]!;
   if (step === 0) return { splits: job.splits, partitions };
@@ -60,8 +60,8 @@ export function planOf(
 ): JobPlan {
   return {
     splits: splits.map((words, at) => {
-      const at1 = hosts[(at * 7) % hosts.length]!;
-      return { source: 0, split: { file: `f${at}`, start: 0, end: words.length, hosts: [at1] } };
+      const host = hosts[(at * 7) % hosts.length]!;
+      return { source: 0, split: { file: `f${at}`, start: 0, end: words.length, hosts: [host] } };
     }),
     partitions: job.partitions[step]!,
     ...(job.partitions.length > 1 && { steps: job.partitions.length }),
@@ -69,7 +69,7 @@ export function planOf(
   };
 }
 
-/** The words of a part for the step that reads it: the words that were counted, and the counts. */
+/** Converts an output part to the next step's input. Each count becomes a word too. */
 export function wordsIn(part: string): readonly string[] {
   return part.split("\n").flatMap((line) => {
     const [word, count] = line.split(" ");
@@ -77,7 +77,7 @@ export function wordsIn(part: string): readonly string[] {
   });
 }
 
-/** The parts of a step's result, in a second, naive way. */
+/** The reference implementation: returns the expected parts of a step's output. */
 export function resultOf(job: SimulatedJob, step: number): readonly string[] {
   const { splits, partitions } = stepOf(job, step);
   if (partitions === 0) return splits.map((words) => lines(countsOf(words)));
@@ -101,12 +101,12 @@ export interface SimulatedTasks {
   readonly clock: Clock;
   readonly random: Random;
   readonly output: SharedOutput;
-  /** How many times slower than others this worker is. */
+  /** The factor by which this worker is slower than normal. */
   readonly slowness: number;
-  /** Whether user code and disks may go wrong by now. */
+  /** Whether faults may still be injected into tasks and disks. */
   readonly mayFail: () => boolean;
   readonly started: (job: number, step: number, name: string) => void;
-  readonly damaged: () => void;
+  readonly onCorruption: () => void;
 }
 
 /** Runs the attempts of simulated jobs on one worker. */
@@ -118,7 +118,7 @@ export function simulatedTasks(tasks: SimulatedTasks): RunTask {
     const { clock, random } = tasks;
     tasks.started(number, step, attemptName(work));
     const tookMs = tasks.slowness * integerBetween(random, 20, 300);
-    // Some programs do not look at their signal.
+    // Some tasks ignore their abort signal.
     const signals = random.next() < 0.8 ? [environment.signal] : [];
     await pause(clock, tookMs / 2, signals);
     environment.onProgress?.({ records: 1, bytes: 1 });
@@ -140,11 +140,11 @@ async function map(
   task: number,
   name: string,
   { disk, folder }: WorkerEnvironment,
-  { output, clock, random, mayFail, damaged }: SimulatedTasks,
+  { output, clock, random, mayFail, onCorruption }: SimulatedTasks,
 ): Promise<TaskResult> {
   const partitions = job.partitions[step]!;
   const own = output.of(job.number, step, job.partitions.length, clock);
-  const words = step === 0 ? job.splits[task]! : wordsIn(await own.readBefore(task));
+  const words = step === 0 ? job.splits[task]! : wordsIn(await own.readPrevious(task));
   const counters = { words: words.length, "map tasks": 1 };
   const result = report(words.length > 0 ? counters : { "map tasks": 1 });
   if (partitions === 0) {
@@ -160,7 +160,7 @@ async function map(
     const sum = crc32(bytes);
     if (mayFail() && random.next() < 0.01) {
       bytes[Math.floor(random.next() * bytes.length)]! ^= 1;
-      damaged();
+      onCorruption();
     }
     writer.append(bytes);
     const at = position;
@@ -182,8 +182,8 @@ async function reduce(
   const parts = work.segments.map((segment) => read(disk, segment));
   const names = parts.map(({ name }) => name).join(" ");
   const expected = sources.map(({ attempt }) => attemptName(attempt)).join(" ");
-  // Not an error of the user's: it must not be tried again until it is gone.
-  if (names !== expected) output.wrong(`reduce got ${names}, and should have got ${expected}`);
+  // Fail the run instead of throwing, because a retry could hide the bug.
+  if (names !== expected) output.violation(`reduce got ${names}, expected ${expected}`);
   const text = lines(countsOf(parts.flatMap(({ words }) => words)));
   const own = output.of(job.number, step, job.partitions.length, clock);
   await own.write(attemptName(work), text);

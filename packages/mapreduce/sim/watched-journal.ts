@@ -8,13 +8,16 @@ const COVERED: Partial<Record<TrackerInput["kind"], MapReduceCoverage>> = {
   "attempt-failed": "attempts failed",
   "fetch-failed": "fetches failed",
   "back-up": "backups",
-  restarted: "masters started again",
+  restarted: "masters restarted",
 };
 
-/** Counts what goes into a journal. */
-export function watched(journal: JobJournal, cover: (what: MapReduceCoverage) => void): JobJournal {
+/** Wraps a journal, and records the coverage of the events appended to it. */
+export function withCoverage(
+  journal: JobJournal,
+  cover: (what: MapReduceCoverage) => void,
+): JobJournal {
   const lost = new Set<string>();
-  let cameBack: string | undefined;
+  let rejoined: string | undefined;
   return {
     open: () => journal.open(),
     append: (record) => {
@@ -23,10 +26,10 @@ export function watched(journal: JobJournal, cover: (what: MapReduceCoverage) =>
       const what = COVERED[kind];
       if (what) cover(what);
       if (kind === "worker-lost") lost.add(input.worker);
-      if (kind === "attempt-finished" && input.worker === cameBack) {
-        cover("attempts that ended after their worker was given up");
+      if (kind === "attempt-finished" && input.worker === rejoined) {
+        cover("attempts that ended after their worker was declared dead");
       }
-      cameBack = kind === "worker-joined" && lost.has(input.worker) ? input.worker : undefined;
+      rejoined = kind === "worker-joined" && lost.has(input.worker) ? input.worker : undefined;
       return journal.append(record);
     },
     close: () => journal.close(),

@@ -1,76 +1,104 @@
+import { existsSync } from "node:fs";
+import { pathToFileURL } from "node:url";
+import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import { inDfs } from "../disk/dfs-disk.ts";
 import { planned } from "../executors/job-plan.ts";
 import { jobOfStep, type JobReference, loadJobModule } from "../executors/job-reference.ts";
-import { type RunOptions, validated } from "../executors/run-options.ts";
+import { RUN_RULES, type RunOptions, validated } from "../executors/run-options.ts";
 import type { Split } from "../input/input.ts";
 import type { Job } from "../job/job.ts";
-import { MapReduceError } from "../mapreduce-error.ts";
+import { MapReduceError, validate } from "../mapreduce-error.ts";
 import { committedOutputs } from "./committed-output.ts";
 import type { JobPlan, StepOutputs } from "./job-plan.ts";
 import { stepOutput } from "./step-output.ts";
 import type { ClusterJobSpec } from "./thread-tasks.ts";
 
+/** Options for `clusterJob`. The inherited ones work as in `runJob`. */
 export interface ClusterJobOptions extends Omit<
   RunOptions,
   "workers" | "memoryBytes" | "scratchFolder" | "maxAttempts" | "signal" | "onProgress" | "onInput"
 > {
   /**
-   * Names this run, the same in each start of its master: letters, digits, `_`, `-`, up to 64.
+   * The ID of this run: 1 to 64 letters, digits, `_` or `-`. Use the same ID whenever
+   * its master restarts.
    */
   readonly job: string;
   /**
-   * Attempts that run at once on all workers together: for the size of splits and the number of
-   * parts, where they are not given.
+   * The total number of slots on all workers, from 1 to 1,024. It determines the default split size
+   * and number of partitions.
    */
   readonly slots: number;
   /**
-   * What a job with one input reads, where only its master knows that: all of these, as they are.
+   * The exact splits to read, for a job with one input whose splits only the master knows.
    *
-   * @default what the input says
+   * @default the splits of the job's input
    */
   readonly splits?: readonly Split[];
 }
 
-/** What a master needs: `startMaster({ job, plan }, { output, … })`. */
+/** A job that is ready for `startMaster(job, { output: job.output, ... })`. */
 export interface ClusterJob {
   readonly job: string;
-  /** @param step of a chain, from 0. @default 0 */
+  /**
+   * Plans one step of a chain. Steps are numbered from 0, which is the default.
+   */
   readonly plan: (step?: number) => Promise<JobPlan>;
   readonly output: StepOutputs;
 }
 
+const RULES: OptionRules<ClusterJobOptions> = {
+  job: required(is.nonEmptyString),
+  slots: required(is.integer({ min: 1, max: 1_024 })),
+  splits: critical(is.arrayOf(is.object("a Split"))),
+  output: RUN_RULES.output,
+  input: RUN_RULES.input,
+  partitions: RUN_RULES.partitions,
+  splitBytes: RUN_RULES.splitBytes,
+  overwrite: RUN_RULES.overwrite,
+  badRecords: RUN_RULES.badRecords,
+  maxRecordBytes: RUN_RULES.maxRecordBytes,
+  compressSpills: RUN_RULES.compressSpills,
+};
+const MODULE: Rule = {
+  expected: "the path or URL of the job's module, which every worker loads",
+  accepts: (value) => value instanceof URL || is.nonEmptyString.accepts(value),
+};
+
 /**
- * A job, or a chain of jobs, for `startMaster`, whose workers run it by `threadTasks`. All machines have
- * the module at the same path, and the input and the folder that the output's is in, too (NFS, for
- * instance): what goes from one job of a chain to the next is there as well.
+ * Prepares a job or chain for `startMaster`. Workers run its tasks with `threadTasks`.
  *
- * @param module path or URL of a module whose default export `defineJob`, `defineMapJob` or
- *   `defineChain` made.
+ * The module, the input and the output's parent directory must have the same paths on all machines,
+ * for example on NFS. A chain also stores its intermediate results in that directory.
+ *
+ * @param module The path or URL of a module whose default export is the result of `defineJob`,
+ * `defineMapJob` or `defineChain`.
  * @throws {MapReduceError} `invalid-job`.
  */
 export function clusterJob(module: URL | string, options: ClusterJobOptions): ClusterJob {
-  const { job, slots, splits, ...run } = options;
-  if (!Number.isInteger(slots) || slots < 1) {
-    throw new MapReduceError("invalid-job", `slots must be a whole number from 1, not ${slots}`);
-  }
-  // Each worker has its own; so much that none of what is derived from it is less than it can be.
+  validate.argument("module", module, MODULE);
+  const { job, slots, splits, ...run } = validate.options("clusterJob", options, RULES);
+  // Workers have their own memory limits. This value is large enough not to lower any default.
   const memoryBytes = slots * 2 ** 30;
   const settings = validated({ ...run, workers: slots, memoryBytes }, false);
   const { input, output: folder, overwrite } = settings;
   if (inDfs(folder) !== undefined) {
     throw new MapReduceError(
       "invalid-job",
-      `workers write to a folder that they share; copyToDfs then brings that to ${folder}`,
+      `a cluster job cannot write to ${folder}; write to a directory that the workers share, ` +
+        "and then call copyToDfs",
     );
   }
   const output = { output: folder, job, overwrite };
   return {
     job,
     plan: async (step = 0) => {
-      const loaded = await loadJobModule(String(module));
+      // Anything other than an existing file is a URL or a package name.
+      const isPath = typeof module === "string" && existsSync(module);
+      const url = String(isPath ? pathToFileURL(module) : module);
+      const loaded = await loadJobModule(url);
       const steps = loaded.kind === "chain" ? 1 + loaded.next.length : 1;
       const reference: JobReference = {
-        module: String(module),
+        module: url,
         step: {
           number: step,
           ...(step === 0 && input && { input }),
@@ -78,7 +106,7 @@ export function clusterJob(module: URL | string, options: ClusterJobOptions): Cl
         },
       };
       const own = jobOfStep(loaded, reference.step);
-      const read = step === 0 && splits ? reading(own, splits) : own;
+      const read = step === 0 && splits ? withSplits(own, splits) : own;
       const { maps, reduces } = await planned(read, settings);
       const { maxRecordBytes, compressSpills, maxBadRecords } = settings;
       const spec: ClusterJobSpec = {
@@ -93,6 +121,7 @@ export function clusterJob(module: URL | string, options: ClusterJobOptions): Cl
         ...(ranges && { ranges }),
         ...(steps > 1 && { steps }),
         maxBadRecords,
+        ...(!settings.warnsOfBadRecords && { warnsOfBadRecords: false }),
         spec,
       };
     },
@@ -100,10 +129,13 @@ export function clusterJob(module: URL | string, options: ClusterJobOptions): Cl
   };
 }
 
-function reading(job: Job, splits: readonly Split[]): Job {
+function withSplits(job: Job, splits: readonly Split[]): Job {
   const [source, ...others] = job.sources;
   if (!source || others.length > 0) {
-    throw new MapReduceError("invalid-job", `splits are for one input, and ${job.name} has others`);
+    throw new MapReduceError(
+      "invalid-job",
+      `splits requires a job with one input, but job "${job.name}" has ${job.sources.length}`,
+    );
   }
   const input = { ...source.input, splits: async () => splits };
   return { ...job, sources: [{ ...source, input }] } as Job;

@@ -1,16 +1,19 @@
 import { type Clock, systemClock } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
 import { MapReduceError } from "../mapreduce-error.ts";
+import { warnOfBadRecords } from "../task/bad-records.ts";
 import { plainError, taskError } from "../task/task-error.ts";
+import type { BadRecord } from "../task/task.ts";
 import type { JobOutcome, JobTotals, TaskError, TrackerState } from "../tracker/index.ts";
 import type { JobPlan } from "./job-plan.ts";
 import type { JobReport } from "./job-report.ts";
 import type { JournaledJob, JournaledStep } from "./journaled-job.ts";
 import { encode } from "./json-bytes.ts";
 import type { Master, MasterDependencies } from "./master.ts";
-import type { MasterSettings } from "./master-options.ts";
-import { StepMaster } from "./step-master.ts";
+import { type MasterSettings, planStep } from "./master-options.ts";
+import { replayBadRecords, StepMaster } from "./step-master.ts";
 
-/** Takes the steps of a chain to their results, one after the other; a job is a chain of one. */
+/** Runs the steps of a chain in order. A single job is a chain with one step. */
 export class ClusterMaster implements Master {
   readonly result: Promise<JobReport>;
   readonly #settings: MasterSettings;
@@ -18,6 +21,8 @@ export class ClusterMaster implements Master {
   readonly #clock: Clock;
   readonly #epoch: number;
   readonly #previous: JobTotals[];
+  /** The records that earlier steps skipped. They are published with the final output. */
+  #earlierBadRecords: readonly BadRecord[];
   #step: StepMaster;
   #resolve!: (report: JobReport) => void;
   #reject!: (error: MapReduceError) => void;
@@ -29,19 +34,20 @@ export class ClusterMaster implements Master {
     settings: MasterSettings,
     dependencies: MasterDependencies,
     epoch: number,
-    { plan, previous }: JournaledJob,
+    { plan, previous, finishedSteps }: JournaledJob,
   ) {
     this.#settings = settings;
     this.#dependencies = dependencies;
     this.#clock = dependencies.clock ?? systemClock;
     this.#epoch = epoch;
     this.#previous = [...previous];
-    this.#step = this.#stepOf(plan, previous.length);
+    this.#earlierBadRecords = finishedSteps.flatMap((step) => replayBadRecords(step, settings));
+    this.#step = this.#createStep(plan, previous.length);
     this.result = new Promise((resolve, reject) => {
       this.#resolve = resolve;
       this.#reject = reject;
     });
-    this.result.catch(() => {}); // whoever does not wait for it need not handle it
+    this.result.catch(() => {}); // Callers do not have to await the result.
   }
 
   get state(): TrackerState {
@@ -51,16 +57,20 @@ export class ClusterMaster implements Master {
   totals(): JobReport {
     const { step, plan } = this.#step;
     const { steps = 1 } = plan;
-    return { ...this.#step.totals(), step, steps, previous: [...this.#previous] };
+    const totals = this.#step.totals();
+    const previous = [...this.#previous];
+    const badRecords = previous.reduce((sum, { maps }) => sum + maps.skipped, totals.maps.skipped);
+    return { ...totals, step, steps, previous, badRecords };
   }
 
-  abort(reason: string): void {
-    this.#abortReason = reason; // of a step that has not begun yet, too
-    this.#step.fail({ code: "aborted", message: reason });
+  abort(reason: unknown = "the job was aborted"): void {
+    const message = messageOf(reason);
+    this.#abortReason = message; // Also applies to a step that has not started.
+    this.#step.fail({ code: "aborted", message });
   }
 
   async stop(): Promise<void> {
-    if (!this.#isStopped) this.#end(new MapReduceError("aborted", "the master was stopped"));
+    if (!this.#isStopped) this.#shutDown(new MapReduceError("aborted", "the master was stopped"));
     await this.#closed;
   }
 
@@ -68,16 +78,16 @@ export class ClusterMaster implements Master {
     return this.stop();
   }
 
-  /** Goes on from what the journal has. @throws what the output's `begin` does. */
+  /** Resumes from the journal. Throws if the output's `begin` does. */
   async begin({ inputs, error }: JournaledJob): Promise<void> {
     if (!error) await this.#step.output.begin();
     this.#step.begin(inputs, []);
     const { outcome } = this.state;
     if (error) void this.#fail(error);
-    else if (outcome) void this.#take(outcome);
+    else if (outcome) this.#onOutcome(outcome);
   }
 
-  #stepOf(plan: JobPlan, step: number): StepMaster {
+  #createStep(plan: JobPlan, step: number): StepMaster {
     const { transport, journal, output } = this.#dependencies;
     const { steps = 1 } = plan;
     return new StepMaster({
@@ -88,44 +98,61 @@ export class ClusterMaster implements Master {
       journal,
       output: typeof output === "function" ? output(step, steps) : output,
       clock: this.#clock,
-      onOutcome: (outcome) => void this.#take(outcome),
-      onBroken: (error) => this.#end(error),
+      onOutcome: (outcome) => this.#onOutcome(outcome),
+      onBroken: (error) => this.#shutDown(error),
     });
   }
 
-  async #take(outcome: JobOutcome): Promise<void> {
+  #onOutcome(outcome: JobOutcome): void {
+    // A user's output can throw synchronously, which must not become an unhandled rejection.
+    this.#finishStep(outcome).catch((error: unknown) => this.#shutDown(taskError(error)));
+  }
+
+  async #finishStep(outcome: JobOutcome): Promise<void> {
     if (outcome.kind === "failed") return this.#fail(outcome.error, outcome.cause);
     const { output, plan, step } = this.#step;
     const isLast = step + 1 >= (plan.steps ?? 1);
-    if (isLast) this.#step.over();
+    if (isLast) this.#step.markEnded();
+    const badRecords = [...this.#earlierBadRecords, ...this.#step.badRecords()];
     try {
-      await output.finish(plan.partitions || plan.splits.length, this.#step.badRecords());
+      await output.finish(plan.partitions || plan.splits.length, badRecords);
     } catch (error) {
       return this.#reject(
-        new MapReduceError("output-failed", "cannot commit the job", { cause: error }),
+        new MapReduceError("output-failed", `cannot commit the job: ${messageOf(error)}`, {
+          cause: error,
+        }),
       );
     }
     if (this.#isStopped) return;
-    if (isLast) this.#resolve(this.totals());
-    else await this.#next();
+    if (isLast) return this.#succeed();
+    this.#earlierBadRecords = badRecords;
+    await this.#startNextStep();
   }
 
-  /** The step has its result. What it takes to be so for the next master: a note in the journal. */
-  async #next(): Promise<void> {
+  #succeed(): void {
+    const report = this.totals();
+    if (report.badRecords > 0 && this.#step.plan.warnsOfBadRecords !== false) {
+      warnOfBadRecords(this.#settings.job, report.badRecords, "_bad-records.jsonl in its output");
+    }
+    this.#resolve(report);
+  }
+
+  /** Journals the completed step and the next step's plan, and then starts the next step. */
+  async #startNextStep(): Promise<void> {
     const before = this.#step.totals();
     let plan: JobPlan;
     try {
-      plan = await this.#settings.plan(this.#step.step + 1);
+      plan = await planStep(this.#settings, this.#step.step + 1);
     } catch (thrown) {
       const error = plainError(thrown);
-      if (await this.#note({ kind: "step", before, error })) await this.#fail(error);
+      if (await this.#journal({ kind: "step", before, error })) await this.#fail(error);
       return;
     }
-    if (!(await this.#note({ kind: "step", before, plan }))) return;
-    const next = this.#stepOf(plan, this.#step.step + 1);
+    if (!(await this.#journal({ kind: "step", before, plan }))) return;
+    const next = this.#createStep(plan, this.#step.step + 1);
     const failure = await next.output.begin().then(() => undefined, taskError);
     if (this.#isStopped) return;
-    if (failure && failure.code !== "output-exists") return this.#end(failure);
+    if (failure && failure.code !== "output-exists") return this.#shutDown(failure);
     const waiting = this.state.workers.map(({ id }) => id);
     this.#step.close();
     this.#previous.push(before);
@@ -135,30 +162,34 @@ export class ClusterMaster implements Master {
     if (this.#abortReason !== undefined) this.abort(this.#abortReason);
   }
 
-  /** False when this master must not go on. */
-  async #note(record: JournaledStep): Promise<boolean> {
+  /** Returns false if this master must not continue. */
+  async #journal(record: JournaledStep): Promise<boolean> {
     if (this.#isStopped) return false;
     try {
       await this.#dependencies.journal.append(encode(record));
     } catch (cause) {
-      this.#end(new MapReduceError("journal-failed", "the journal cannot be written", { cause }));
+      this.#shutDown(
+        new MapReduceError("journal-failed", `cannot write the journal: ${messageOf(cause)}`, {
+          cause,
+        }),
+      );
     }
     return !this.#isStopped;
   }
 
   async #fail({ code, message, place }: TaskError, cause?: TaskError): Promise<void> {
-    this.#step.over();
+    this.#step.markEnded();
     const error = new MapReduceError(code, message, { place, cause });
-    await this.#step.output.abort().catch(() => {}); // what is left over is seen by nobody
+    await this.#step.output.abort().catch(() => {}); // Leftover files are hidden from readers.
     this.#reject(error);
   }
 
-  /** This master cannot go on. What is in the journal is for the next. */
-  #end(error: MapReduceError): void {
+  /** Stops this master. The next one resumes from the journal. */
+  #shutDown(error: MapReduceError): void {
     this.#isStopped = true;
     this.#step.close();
     this.#reject(error);
-    // What it could not write, nobody was told.
+    // A failed close is harmless, because nothing acts on a record before it is durable.
     this.#closed = this.#dependencies.journal.close().catch(() => {});
   }
 }

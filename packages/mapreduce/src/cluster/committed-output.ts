@@ -1,5 +1,6 @@
 import { dirname } from "node:path";
 import { FileSystemError } from "@quorate/runtime";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import {
   type CommitterDependencies,
   type CommitterOptions,
@@ -7,23 +8,31 @@ import {
 } from "../output/committer.ts";
 import type { Disk } from "../disk/disk.ts";
 import { systemDisk } from "../disk/system-disk.ts";
+import { validate } from "../mapreduce-error.ts";
 import { writing } from "../output/output-error.ts";
 import { commitBadRecords } from "../task/bad-records.ts";
 import type { JobOutput, StepOutputs } from "./job-plan.ts";
 import { stepOutput, stepsFolder } from "./step-output.ts";
 
+const RULES: OptionRules<CommitterOptions> = {
+  output: required(is.nonEmptyString),
+  job: required(is.nonEmptyString),
+  overwrite: is.boolean,
+};
+
 /**
- * The output of a job in a folder that the master and all workers share (NFS, a mounted bucket with
- * atomic renames, one machine's disk). `job` of the options must be the same in each start of a master.
+ * Commits a job's output to a directory that the master and all workers share: NFS, a mounted
+ * bucket with atomic renames, or one machine's disk. `options.job` must stay the same when
+ * the master restarts.
  *
- * A task whose commit failed in its last step, so that its part is in place though nobody was told,
- * keeps that part: another attempt's commit finds it there and leaves it. Both have written the same,
- * as far as the job depends on nothing but its input.
+ * If a task's commit fails in its last step, its part is already in place, and the commit of a
+ * later attempt leaves it there. Both attempts wrote the same data if the job is deterministic.
  */
 export function committedOutput(
   options: CommitterOptions,
   dependencies: CommitterDependencies = {},
 ): JobOutput {
+  validate.options("committedOutput", options, RULES);
   const { disk = systemDisk } = dependencies;
   const committer = new OutputCommitter(options, { disk });
   return {
@@ -39,9 +48,11 @@ export function committedOutput(
 }
 
 /**
- * The outputs of a chain, and of a job, which is a chain of one: the last step's is the chain's, as
- * `committedOutput` has it. What the others write for the next one each is beside it, hidden, and is
- * removed when that one has its result; nothing of it stays when the chain is over or has failed.
+ * Commits the output of each step of a chain, or of a single job. The last step is committed
+ * as by `committedOutput`.
+ *
+ * Intermediate results are stored in a hidden directory next to the output. Each is removed when
+ * the following step finishes, and none remain after the chain finishes or fails.
  */
 export function committedOutputs(
   options: CommitterOptions,
@@ -55,7 +66,7 @@ export function committedOutputs(
     return {
       ...own,
       begin: async () => {
-        await last.begin(); // at the first step already: an output that exists is an error then
+        await last.begin(); // Reports an existing output before the first step runs.
         if (own === last) return;
         await own.begin();
         syncFolder(disk, dirname(stepsFolder(options)));
@@ -77,7 +88,7 @@ function syncFolder(disk: Disk, folder: string): void {
   writing(`cannot write ${folder}`, () => disk.syncFolder(folder));
 }
 
-/** What cannot be removed takes up room, and is no reason to do without the result. */
+/** Ignores disk errors: a leftover directory wastes space but must not fail the job. */
 function remove(disk: Disk, folder: string): void {
   try {
     disk.remove(folder);

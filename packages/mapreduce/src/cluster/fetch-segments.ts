@@ -1,5 +1,6 @@
 import { crc32 } from "node:zlib";
 import { type Clock, FileSystemError, pause } from "@quorate/runtime";
+import { isProgrammingError } from "@quorate/runtime/options";
 import type { Transport } from "@quorate/transport";
 import type { Disk } from "../disk/disk.ts";
 import type { Segment } from "../task/task.ts";
@@ -7,6 +8,7 @@ import type { AttemptId } from "../tracker/index.ts";
 import type { LiveWorkers } from "./live-workers.ts";
 import type { MapOutputs } from "./map-outputs.ts";
 import type { MapSource } from "./map-source.ts";
+import { SEGMENTS_HEADER } from "./message-rules.ts";
 import {
   type JobStep,
   nodeOf,
@@ -15,14 +17,14 @@ import {
   type SegmentsRequest,
 } from "./protocol.ts";
 import type { CheckedSegment } from "./run-task.ts";
-import { segmentSum } from "./segment-sum.ts";
-import { lengthAndValue, StreamCut, StreamReader } from "./stream-reader.ts";
+import { segmentChecksum } from "./segment-sum.ts";
+import { encodeWithLength, BrokenStreamError, StreamReader } from "./stream-reader.ts";
 import type { WorkerSettings } from "./worker-options.ts";
 
-/** Segments of one map task for one partition: some ten bytes for each spill. */
+/** Maximum size of a header, which lists one segment per spill of a map task. */
 const MAX_HEADER_BYTES = 2 ** 24;
 
-/** The output of these map attempts cannot be had. */
+/** The output of these map attempts could not be fetched. */
 export class FetchError extends Error {
   override readonly name = "FetchError";
   readonly maps: readonly AttemptId[];
@@ -33,63 +35,71 @@ export class FetchError extends Error {
   }
 }
 
-/** What fetching needs, beside what is to be fetched. */
-export interface Fetching {
+/** Dependencies of `fetchSegments`. */
+export interface FetchDependencies {
   readonly worker: string;
-  /** The reduce is of it; those that have its maps may be at work for another one by now. */
+  /** The step that the reduce belongs to. The source workers may have moved on to another. */
   readonly of: JobStep;
   readonly settings: WorkerSettings;
   readonly transport: Transport;
   readonly clock: Clock;
   readonly disk: Disk;
-  /** This worker's own, which is not fetched. */
+  /** This worker's own map output, which is read in place. */
   readonly outputs: MapOutputs;
-  /** From others than these nothing is fetched: the master has their maps redone (section 3.3). */
+  /** Dead workers are not contacted. The master reruns their maps (MapReduce paper, §3.3). */
   readonly alive: LiveWorkers;
 }
 
 /**
- * Brings the pairs of one partition to this worker's disk (section 3.1, step 5), each segment checked.
- * In the order of `sources`, whatever the order in which they came.
+ * Copies one partition's segments to this worker's disk and verifies their checksums (MapReduce
+ * paper, §3.1, step 5). Returns them in the order of `sources`.
  *
- * @throws {FetchError} when some cannot be had. @throws the signal's reason.
+ * @throws {FetchError} If any map output cannot be fetched.
+ * @throws The signal's reason, if it is aborted.
  */
 export async function fetchSegments(
   partition: number,
   sources: readonly MapSource[],
   folder: string,
   signal: AbortSignal,
-  fetching: Fetching,
+  dependencies: FetchDependencies,
 ): Promise<Segment[]> {
   const found = new Map<number, readonly Segment[]>();
-  const { worker, outputs, settings, disk } = fetching;
-  const elsewhere = new Map<string, AttemptId[]>();
+  const { worker, outputs, settings, disk } = dependencies;
+  const mapsByWorker = new Map<string, AttemptId[]>();
   const missing: AttemptId[] = [];
   for (const { attempt, worker: holder } of sources) {
     if (holder === worker) {
       const own = outputs.segments(attempt, partition);
-      if (own?.every((segment) => isWhole(disk, segment))) found.set(attempt.task, own);
+      if (own?.every((segment) => isIntact(disk, segment))) found.set(attempt.task, own);
       else missing.push(attempt);
       continue;
     }
-    const others = elsewhere.get(holder);
+    const others = mapsByWorker.get(holder);
     if (others) others.push(attempt);
-    else elsewhere.set(holder, [attempt]);
+    else mapsByWorker.set(holder, [attempt]);
   }
-  const waiting = [...elsewhere];
+  const waiting = [...mapsByWorker];
   const failures: unknown[] = [];
-  const ending = new AbortController();
-  const end = (): void => ending.abort();
+  const aborter = new AbortController();
+  const end = (): void => aborter.abort();
   signal.addEventListener("abort", end);
   const fetchAll = async (): Promise<void> => {
     for (let next = waiting.shift(); next; next = waiting.shift()) {
-      if (missing.length > 0 || ending.signal.aborted) return;
+      if (missing.length > 0 || aborter.signal.aborted) return;
       const file = `${folder}/from-${waiting.length}`;
-      const fetch = new WorkerFetch(next[0], partition, next[1], file, ending.signal, fetching);
-      const lacking = await fetch.run(found);
-      // After the first that cannot be had, the others are given up, and are nobody's fault.
-      if (lacking.length === 0 || ending.signal.aborted) continue;
-      missing.push(...lacking);
+      const fetch = new WorkerFetch(
+        next[0],
+        partition,
+        next[1],
+        file,
+        aborter.signal,
+        dependencies,
+      );
+      const failed = await fetch.run(found);
+      // The first failure aborts the other fetches, whose sources must not be blamed.
+      if (failed.length === 0 || aborter.signal.aborted) continue;
+      missing.push(...failed);
       end();
     }
   };
@@ -111,24 +121,24 @@ export async function fetchSegments(
   return sources.flatMap(({ attempt }) => found.get(attempt.task)!);
 }
 
-/** Whether a segment of this worker's own is as it was written. */
-function isWhole(disk: Disk, segment: CheckedSegment): boolean {
+/** Verifies the checksum of a local segment. */
+function isIntact(disk: Disk, segment: CheckedSegment): boolean {
   try {
-    return segmentSum(disk, segment) === segment.crc32;
+    return segmentChecksum(disk, segment) === segment.crc32;
   } catch (error) {
     if (error instanceof FileSystemError) return false;
     throw error;
   }
 }
 
-/** All that one worker has of a partition. */
+/** Fetches one partition's segments from one worker. */
 class WorkerFetch {
   readonly #from: string;
   readonly #partition: number;
-  #left: readonly AttemptId[];
+  #remaining: readonly AttemptId[];
   readonly #file: string;
   readonly #signal: AbortSignal;
-  readonly #fetching: Fetching;
+  readonly #dependencies: FetchDependencies;
 
   constructor(
     from: string,
@@ -136,37 +146,38 @@ class WorkerFetch {
     maps: readonly AttemptId[],
     file: string,
     signal: AbortSignal,
-    fetching: Fetching,
+    dependencies: FetchDependencies,
   ) {
     this.#from = from;
     this.#partition = partition;
-    this.#left = maps;
+    this.#remaining = maps;
     this.#file = file;
     this.#signal = signal;
-    this.#fetching = fetching;
+    this.#dependencies = dependencies;
   }
 
-  /** Those that could not be had. A try goes on with the map task at which the one before was cut. */
+  /** Returns the maps that could not be fetched. A retry resumes at the interrupted map task. */
   async run(found: Map<number, readonly Segment[]>): Promise<readonly AttemptId[]> {
-    const { clock, settings, alive } = this.#fetching;
-    let inVain = 0;
+    const { clock, settings, alive } = this.#dependencies;
+    let failedTries = 0;
     for (let tries = 0; ; tries++) {
-      if (!alive.has(this.#from)) return this.#left;
-      const before = this.#left.length;
-      const areThere = await this.#try(`${this.#file}-${tries}`, found);
-      if (this.#left.length === 0 || !areThere || this.#signal.aborted) return this.#left;
-      // What gets on is not given up, however often it is cut.
-      inVain = this.#left.length < before ? 0 : inVain + 1;
-      if (inVain >= settings.fetchAttempts) return this.#left;
-      await pause(clock, settings.fetchPauseMs * 2 ** inVain, [this.#signal]);
+      if (!alive.has(this.#from)) return this.#remaining;
+      const before = this.#remaining.length;
+      const isAvailable = await this.#try(`${this.#file}-${tries}`, found);
+      if (this.#remaining.length === 0 || !isAvailable || this.#signal.aborted)
+        return this.#remaining;
+      // Only tries without progress count toward the limit.
+      failedTries = this.#remaining.length < before ? 0 : failedTries + 1;
+      if (failedTries >= settings.fetchAttempts) return this.#remaining;
+      await pause(clock, settings.fetchPauseMs * 2 ** failedTries, [this.#signal]);
     }
   }
 
-  /** False when the other side says that it has not got the next one. */
+  /** Returns false if the source reports that it does not have the next map's output. */
   async #try(file: string, found: Map<number, readonly Segment[]>): Promise<boolean> {
-    const { transport, clock, disk, settings, alive, of } = this.#fetching;
+    const { transport, clock, disk, settings, alive, of } = this.#dependencies;
     const controller = new AbortController();
-    const late = clock.setTimer(settings.fetchTimeoutMs, () => controller.abort());
+    const timeout = clock.setTimer(settings.fetchTimeoutMs, () => controller.abort());
     const end = (): void => controller.abort();
     const unsubscribe = alive.onGone(this.#from, end);
     this.#signal.addEventListener("abort", end);
@@ -175,28 +186,28 @@ class WorkerFetch {
       const stream = await transport.openStream(nodeOf(this.#from), SEGMENTS, {
         signal: controller.signal,
       });
-      late.cancel();
       const request: SegmentsRequest = {
         ...of,
         worker: this.#from,
         partition: this.#partition,
-        maps: this.#left,
+        maps: this.#remaining,
       };
-      await stream.write(lengthAndValue(request));
+      await stream.write(encodeWithLength(request));
       await stream.end();
+      timeout.cancel();
       const reader = new StreamReader(stream, clock, settings.fetchTimeoutMs);
       const writer = disk.create(file);
       try {
         return await this.#receive(reader, file, writer, found);
       } finally {
         writer.close();
-        stream.reset("done"); // no effect on one that has ended well
+        stream.reset("done"); // No effect if the stream has finished.
       }
     } catch (error) {
-      if (isOfTheFetch(error)) return true;
+      if (isRetryable(error)) return true;
       throw error;
     } finally {
-      late.cancel();
+      timeout.cancel();
       unsubscribe();
       this.#signal.removeEventListener("abort", end);
     }
@@ -209,8 +220,8 @@ class WorkerFetch {
     found: Map<number, readonly Segment[]>,
   ): Promise<boolean> {
     let position = 0;
-    for (const attempt of this.#left) {
-      const header = (await reader.readValue(MAX_HEADER_BYTES)) as SegmentsHeader;
+    for (const attempt of this.#remaining) {
+      const header = (await reader.readValue(MAX_HEADER_BYTES, SEGMENTS_HEADER)) as SegmentsHeader;
       if (!header.segments) return false;
       const segments: Segment[] = [];
       for (const { crc32: expected, ...segment } of header.segments) {
@@ -219,18 +230,18 @@ class WorkerFetch {
           sum = crc32(piece, sum);
           writer.append(piece);
         }
-        if (sum !== expected) throw new StreamCut("a segment is damaged");
+        if (sum !== expected) throw new BrokenStreamError("a segment failed its checksum");
         segments.push({ ...segment, file, position });
         position += segment.bytes;
       }
       found.set(attempt.task, segments);
-      this.#left = this.#left.slice(1);
+      this.#remaining = this.#remaining.slice(1);
     }
     return true;
   }
 }
 
-/** Of the network or the other side; whatever is wrong with this side's disk fails the attempt. */
-function isOfTheFetch(error: unknown): boolean {
-  return !(error instanceof FileSystemError);
+/** Network and peer errors are retried. A local disk error or a bug fails the attempt. */
+function isRetryable(error: unknown): boolean {
+  return !(error instanceof FileSystemError || isProgrammingError(error));
 }

@@ -1,11 +1,14 @@
 import type { FileSystem, Random } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
 import { openWal, type Wal } from "@quorate/wal";
+import { validate } from "../mapreduce-error.ts";
 import type { JobJournal, OpenedJournal } from "./job-journal.ts";
 
+/** Replaceable dependencies of `fileJournal`, for tests. */
 export interface FileJournalDependencies {
-  /** @default the system's */
+  /** @default the operating system's file system */
   readonly fileSystem?: FileSystem;
-  /** @default the system's */
+  /** @default systemRandom */
   readonly random?: Random;
 }
 
@@ -13,14 +16,17 @@ const OPENED = Uint8Array.of(0);
 const RECORD = 1;
 
 /**
- * A journal in a folder of the machine: a write-ahead log, so that what a crash tears is cut off and
- * what a disk damages is noticed. For one master at a time: the directory is locked on one machine,
- * but **not** across machines or containers; use a `ReplicatedJournal` where that may happen.
+ * Creates a journal in a local directory. It is a write-ahead log, which truncates a write torn by
+ * a crash and detects corruption.
+ *
+ * Only one master may use it at a time. The directory is locked against processes on the same
+ * machine, but **not** across machines or containers. Use a `ReplicatedJournal` in that case.
  */
 export function fileJournal(
   directory: string,
   dependencies: FileJournalDependencies = {},
 ): JobJournal {
+  validate.argument("directory", directory, is.nonEmptyString);
   return new FileJournal(directory, dependencies);
 }
 
@@ -41,17 +47,19 @@ class FileJournal implements JobJournal {
     const records: Uint8Array[] = [];
     for await (const { record } of wal.read(wal.firstIndex)) {
       if (record[0] === RECORD) records.push(record.slice(1));
-      else epoch++;
+      else if (record[0] === OPENED[0]) epoch++;
+      else throw new Error(`${this.#directory} contains a log that is not a job journal`);
     }
     await wal.append([OPENED]);
     return { epoch, records };
   }
 
   async append(record: Uint8Array): Promise<void> {
+    if (!this.#wal) throw new Error("the journal is not open; call open() first");
     const bytes = new Uint8Array(record.length + 1);
     bytes[0] = RECORD;
     bytes.set(record, 1);
-    await this.#wal!.append([bytes]);
+    await this.#wal.append([bytes]);
   }
 
   async close(): Promise<void> {

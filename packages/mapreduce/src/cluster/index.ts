@@ -1,6 +1,6 @@
 /**
- * A job, or a chain of jobs, on many machines: a master that hands out attempts, and workers that run them and fetch each
- * other's map output, over any `Transport` of `@quorate/transport`.
+ * Runs a job or a chain of jobs on several machines, over any `Transport` of `@quorate/transport`.
+ * A master schedules the tasks. Workers run them and fetch map output from each other.
  *
  * @packageDocumentation
  */

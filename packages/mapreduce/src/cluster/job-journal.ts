@@ -1,23 +1,24 @@
 /**
- * What a master knows of its job, kept where its successor finds it: records, in order.
+ * A durable, ordered log of a job's events, from which a new master resumes the job.
  *
- * A journal that is opened again belongs to whoever opened it last. What the earlier one appends
- * afterwards must be refused where the journal is able to know (see the implementations).
+ * The master that opened the journal last owns it. An implementation that can detect appends from
+ * an earlier owner must reject them.
  */
 export interface JobJournal {
-  /** Takes the journal over. To be called once, before all else. */
+  /** Takes ownership of the journal. Call it once, before any other method. */
   open(): Promise<OpenedJournal>;
   /**
-   * Resolves, in the order of the calls, when the record is there for good. Once it has rejected it
-   * always does: its owner must stop, and must not act on what it could not write.
+   * Resolves when the record is durable, in the order of the calls. After one append rejects, all
+   * later ones do. The owner must then stop, and must not act on the records that failed.
    */
   append(record: Uint8Array): Promise<void>;
   close(): Promise<void>;
 }
 
+/** The result of `JobJournal.open`. */
 export interface OpenedJournal {
-  /** From 1, and higher with each time the journal is opened. */
+  /** Starts at 1 and increases each time the journal is opened. */
   readonly epoch: number;
-  /** What was appended before. */
+  /** The records appended so far, in order. */
   readonly records: readonly Uint8Array[];
 }

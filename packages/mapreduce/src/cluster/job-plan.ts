@@ -2,64 +2,74 @@ import type { Split } from "../input/input.ts";
 import type { BadRecord } from "../task/task.ts";
 import type { AttemptId } from "../tracker/index.ts";
 
-/** A job, or one of a chain, as the cluster sees it. JSON: it is kept in the journal and sent to workers. */
+/**
+ * The tasks of a job, or of one step of a chain. It must be serializable as JSON, because it is
+ * journaled and sent to workers.
+ */
 export interface JobPlan {
-  /** The pieces of the input, one map task each. */
+  /** The input splits, one per map task. */
   readonly splits: readonly PlannedSplit[];
-  /** Reduce tasks; 0 when nothing is reduced and the maps' own output is committed. */
+  /** The number of reduce tasks. With 0, the output of the map tasks is committed directly. */
   readonly partitions: number;
   /**
-   * Of a chain: how many jobs run one after the other, this one included.
+   * For a chain, its total number of steps.
    *
    * @default 1
    */
   readonly steps?: number;
-  /** Of a job that is partitioned `byRanges`, see `MapWork`. */
+  /** The partition boundaries of a `byRanges` job. See `MapWork`. */
   readonly ranges?: readonly string[];
   /**
-   * Records that may be set aside in all tasks together; one more fails the job with `bad-record`.
+   * The number of bad records that all tasks together may skip. One more fails the
+   * job with `bad-record`.
    *
    * @default no limit
    */
   readonly maxBadRecords?: number;
-  /** What the workers' `runTask` is given: the job's module, its arguments. */
+  /**
+   * Whether the master emits the process warning `QUORATE_BAD_RECORDS` if the job skipped any
+   * records. For a chain, the last step's plan decides.
+   *
+   * @default true
+   */
+  readonly warnsOfBadRecords?: boolean;
+  /** Passed to the workers' `runTask`, for example the job's module and arguments. */
   readonly spec: unknown;
 }
 
 export interface PlannedSplit {
-  /** Which of the job's sources it is of. */
+  /** The index of the job's source that the split belongs to. */
   readonly source: number;
   readonly split: Split;
 }
 
-/** Of a chain, where the results of each step go: step `step`, from 0, of `steps`. */
+/** Returns the output of one step of a chain. `step` counts from 0, and `steps` is the total. */
 export type StepOutputs = (step: number, steps: number) => JobOutput;
 
 /**
- * Where the results of a job go, as the master sees it: a folder that all workers share. Everything
- * may be asked for twice, by two masters one after the other, and must then succeed the second time.
+ * The master's interface to a job's output, which is in storage that all workers share. Every
+ * method must be idempotent, because a new master may repeat its predecessor's calls.
  */
 export interface JobOutput {
   /**
-   * Makes room for what attempts write, and keeps what is committed. Called each time that a master
-   * starts, before all else. @throws {MapReduceError} `output-exists`.
+   * Prepares the storage for attempts, and preserves what is already committed. Called first, each
+   * time a master starts.
+   *
+   * @throws {MapReduceError} `output-exists`.
    */
   begin(): Promise<void>;
-  /**
-   * Puts the attempt's output in its place, durably. Either that, or it rejects, and nothing of it is
-   * in its place.
-   */
+  /** Commits the attempt's output atomically and durably. If it rejects, nothing was committed. */
   commit(attempt: AttemptId): Promise<void>;
   /**
-   * Removes what the attempt wrote, so that it can be committed by nobody any more. Called after a
-   * commit has failed, before another attempt is allowed one.
+   * Removes the attempt's output, so that no master can commit it later. Called after a failed
+   * commit, before another attempt may commit.
    */
   discard(attempt: AttemptId): Promise<void>;
   /**
-   * All tasks, from 0 to before `tasks`, are committed: the result may be seen, with the records that
-   * were set aside beside it.
+   * Publishes the result, together with the skipped records. Called when tasks 0 to `tasks - 1`
+   * are all committed.
    */
   finish(tasks: number, badRecords: readonly BadRecord[]): Promise<void>;
-  /** The job has failed, and of a chain all of it: nothing of it is to be seen. */
+  /** Removes the output of a failed job. For a chain, this includes all its steps. */
   abort(): Promise<void>;
 }

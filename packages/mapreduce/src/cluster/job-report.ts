@@ -1,11 +1,13 @@
 import type { JobTotals } from "../tracker/index.ts";
 
-/** What a job did, or has done so far. Plain data, for `JSON.stringify`. */
+/** Statistics of a running or finished job. Plain data that `JSON.stringify` accepts. */
 export interface JobReport extends JobTotals {
-  /** Of a chain: which of its jobs `counters`, `maps` and `reduces` are of, from 0. */
+  /** The step of a chain that `counters`, `maps` and `reduces` describe, from 0. */
   readonly step: number;
-  /** How many jobs there are; 1 when it is no chain. */
+  /** The number of steps in the chain, or 1 for a single job. */
   readonly steps: number;
-  /** What the jobs before this one did, the first one first. */
+  /** The totals of the earlier steps, in order. */
   readonly previous: readonly JobTotals[];
+  /** The number of bad records skipped in all steps. `_bad-records.jsonl` lists them. */
+  readonly badRecords: number;
 }

@@ -1,49 +1,75 @@
+import { messageOf } from "@quorate/runtime/options";
+import { MapReduceError } from "../mapreduce-error.ts";
 import type { JobTotals, TaskError, TrackerInput } from "../tracker/index.ts";
 import { decode } from "./json-bytes.ts";
 import type { JobPlan } from "./job-plan.ts";
+import { JOURNAL_EVENT, JOURNAL_START } from "./message-rules.ts";
 
-/** The first record of a journal. Then come the inputs of the tracker. */
+/** The first record of a journal. The tracker's inputs follow it. */
 export interface JournaledStart {
   readonly job: string;
   readonly plan: JobPlan;
 }
 
 /**
- * Of a chain: a step has its result, which is not computed again, and did `before`. What comes then is
- * of the next step, which has this plan; or there is none, since it could not be planned.
+ * Records that a step of a chain has finished with the totals `before`, and must not run again. It
+ * holds the plan of the next step, to which later records belong, or the error from planning it.
  */
 export type JournaledStep = { readonly kind: "step"; readonly before: JobTotals } & (
   | { readonly plan: JobPlan }
   | { readonly error: TaskError }
 );
 
-/** What a journal has of a job: how far it came. */
-export interface JournaledJob {
-  readonly job: string;
-  /** Of the step that is under way. */
+/** The plan of one step and the tracker inputs journaled for it. */
+export interface StepHistory {
   readonly plan: JobPlan;
   readonly inputs: readonly TrackerInput[];
-  /** What the steps before it did. */
+}
+
+/** A job's progress according to its journal. */
+export interface JournaledJob {
+  readonly job: string;
+  /** The plan of the current step. */
+  readonly plan: JobPlan;
+  readonly inputs: readonly TrackerInput[];
+  /** The totals of the earlier steps. */
   readonly previous: readonly JobTotals[];
-  /** Why the next step could not begin, which is the end of the chain. */
+  readonly finishedSteps: readonly StepHistory[];
+  /** The error from planning the next step, which fails the chain. */
   readonly error?: TaskError;
 }
 
-/** Undefined when there is nothing yet. */
+/**
+ * Parses a journal. Returns `undefined` if it is empty.
+ *
+ * @throws {MapReduceError} `journal-failed` if a record is invalid.
+ */
 export function journaledJob(records: readonly Uint8Array[]): JournaledJob | undefined {
-  const [first, ...later] = records.map((record) => decode(record));
+  const [first, ...later] = records.map(parseRecord);
   if (!first) return undefined;
   const { job, plan } = first as JournaledStart;
-  let found: JournaledJob = { job, plan, inputs: [], previous: [] };
+  let found: Omit<JournaledJob, "inputs" | "finishedSteps"> = { job, plan, previous: [] };
+  const finishedSteps: StepHistory[] = [];
   const inputs: TrackerInput[] = [];
   for (const record of later as (TrackerInput | JournaledStep)[]) {
     if (record.kind !== "step") inputs.push(record);
     else if ("error" in record) found = { ...found, error: record.error };
     else {
+      finishedSteps.push({ plan: found.plan, inputs: [...inputs] });
       const previous = [...found.previous, record.before];
       found = { ...found, plan: record.plan, previous };
       inputs.length = 0;
     }
   }
-  return { ...found, inputs };
+  return { ...found, inputs, finishedSteps };
+}
+
+function parseRecord(record: Uint8Array, index: number): unknown {
+  try {
+    return decode(record, index === 0 ? JOURNAL_START : JOURNAL_EVENT);
+  } catch (cause) {
+    const problem = `record ${index} of the journal is invalid (${messageOf(cause)})`;
+    const advice = "use the version that wrote it, or rerun the job with a new ID and journal";
+    throw new MapReduceError("journal-failed", `${problem}; ${advice}`, { cause });
+  }
 }

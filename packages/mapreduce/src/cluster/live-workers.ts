@@ -1,4 +1,4 @@
-/** Which workers the master takes for alive, and who wants to know when one is not any more. */
+/** The workers that the master considers alive. Notifies listeners when one is declared dead. */
 export class LiveWorkers {
   #alive = new Set<string>();
   readonly #listeners = new Map<string, Set<() => void>>();

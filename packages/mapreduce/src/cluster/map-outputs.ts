@@ -1,12 +1,14 @@
 import type { Clock } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
 import type { TransportStream } from "@quorate/transport";
 import type { Disk } from "../disk/disk.ts";
 import { type AttemptId, attemptName } from "../tracker/index.ts";
+import { SEGMENTS_REQUEST } from "./message-rules.ts";
 import type { SegmentsHeader, SegmentsRequest, SentSegment } from "./protocol.ts";
 import type { CheckedSegment } from "./run-task.ts";
-import { lengthAndValue, StreamReader } from "./stream-reader.ts";
+import { encodeWithLength, StreamReader } from "./stream-reader.ts";
 
-/** A request names each map task: some ten bytes for each. */
+/** Maximum size of a request, which lists every map attempt to fetch. */
 const MAX_REQUEST_BYTES = 2 ** 26;
 const CHUNK_BYTES = 2 ** 18;
 
@@ -15,7 +17,7 @@ interface Held {
   readonly segments: readonly CheckedSegment[];
 }
 
-/** The output of finished map attempts on this worker's disk, and its way to whoever reduces it. */
+/** Tracks the output of finished map attempts on this worker's disk, and serves it to reducers. */
 export class MapOutputs {
   readonly #disk: Disk;
   readonly #clock: Clock;
@@ -49,17 +51,17 @@ export class MapOutputs {
     this.#held.clear();
   }
 
-  /** Undefined: it is not there. */
+  /** Returns `undefined` if this worker does not have the attempt's output. */
   segments(attempt: AttemptId, partition: number): readonly CheckedSegment[] | undefined {
     const held = this.#held.get(attemptName(attempt));
     return held?.segments.filter((segment) => segment.partition === partition);
   }
 
   /**
-   * Answers one stream.
+   * Handles one fetch request.
    *
-   * @param isHeld whether this is the worker that is asked, in this life, and still at work for that
-   *   step. If not, it is not there, even if another map of the same name is.
+   * @param isHeld Whether the request is for this worker's current ID, job and step. If not, the
+   * output is reported as missing, even if an attempt with the same name exists.
    */
   async serve(
     isHeld: (request: SegmentsRequest) => boolean,
@@ -69,15 +71,18 @@ export class MapOutputs {
     this.#served++;
     try {
       const reader = new StreamReader(stream, this.#clock, this.#limits.timeoutMs);
-      const request = (await reader.readValue(MAX_REQUEST_BYTES)) as SegmentsRequest;
+      const request = (await reader.readValue(
+        MAX_REQUEST_BYTES,
+        SEGMENTS_REQUEST,
+      )) as SegmentsRequest;
       for (const attempt of request.maps) {
         const segments = isHeld(request) ? this.segments(attempt, request.partition) : undefined;
         await this.#send(stream, attempt, segments);
       }
       await stream.end();
     } catch (error) {
-      // The other side asks again for what is missing.
-      stream.reset(error instanceof Error ? error.message : String(error));
+      // The reducer requests the remaining maps again.
+      stream.reset(messageOf(error));
     } finally {
       this.#served--;
     }
@@ -88,9 +93,9 @@ export class MapOutputs {
     attempt: AttemptId,
     segments: readonly CheckedSegment[] | undefined,
   ): Promise<void> {
-    const listed = segments?.map(sent);
+    const listed = segments?.map(withoutLocation);
     const header: SegmentsHeader = { attempt, ...(listed && { segments: listed }) };
-    await stream.write(lengthAndValue(header));
+    await this.#write(stream, encodeWithLength(header));
     for (const segment of segments ?? []) await this.#sendBytes(stream, segment);
   }
 
@@ -101,17 +106,37 @@ export class MapOutputs {
     const reader = this.#disk.open(file);
     try {
       for (let at = 0; at < bytes; at += CHUNK_BYTES) {
-        // A new buffer each time: what a transport was given is its own.
+        // The transport takes ownership of each chunk, so the buffer cannot be reused.
         const chunk = new Uint8Array(Math.min(CHUNK_BYTES, bytes - at));
-        if (reader.read(chunk, position + at) < chunk.length) throw new Error(`${file} is cut off`);
-        await stream.write(chunk);
+        if (reader.read(chunk, position + at) < chunk.length)
+          throw new Error(`${file} is truncated`);
+        await this.#write(stream, chunk);
       }
     } finally {
       reader.close();
     }
   }
+
+  /** Has a timeout, so that a reducer that stops reading cannot occupy a `maxServed` slot. */
+  async #write(stream: TransportStream, chunk: Uint8Array): Promise<void> {
+    const { timeoutMs } = this.#limits;
+    const timeout = this.#clock.setTimer(timeoutMs, () => {
+      stream.reset(`the reducer read nothing for ${timeoutMs} ms`);
+    });
+    try {
+      await stream.write(chunk);
+    } finally {
+      timeout.cancel();
+    }
+  }
 }
 
-function sent({ partition, bytes, records, blockBytes, crc32 }: CheckedSegment): SentSegment {
+function withoutLocation({
+  partition,
+  bytes,
+  records,
+  blockBytes,
+  crc32,
+}: CheckedSegment): SentSegment {
   return { partition, bytes, records, blockBytes, crc32 };
 }

@@ -1,6 +1,6 @@
 import type { AttemptId } from "../tracker/index.ts";
 
-/** Where the output of a map task is. */
+/** The location of a map task's output. */
 export interface MapSource {
   readonly attempt: AttemptId;
   readonly worker: string;

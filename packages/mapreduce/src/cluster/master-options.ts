@@ -1,34 +1,36 @@
-import { MapReduceError } from "../mapreduce-error.ts";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { MapReduceError, validate } from "../mapreduce-error.ts";
 import type { TrackerOptions } from "../tracker/index.ts";
-import { validated } from "../tracker/tracker-options.ts";
+import { POSITIVE_OR_INFINITY, validated } from "../tracker/tracker-options.ts";
 import type { JobPlan } from "./job-plan.ts";
+import { JOB_PLAN } from "./message-rules.ts";
 
+/** Options for `startMaster`. */
 export interface MasterOptions {
-  /** Names this run of the job, and no other: workers drop what they have of others. */
+  /** A unique ID for this run of the job. Workers discard the data of other runs. */
   readonly job: string;
   /**
-   * What is to be done in a step of a chain, from 0; the only one of a single job. Called when the step
-   * begins, so once the result of the one before is there, and not again when a master is started
-   * again: that one goes on with the plan in the journal.
+   * Plans one step of a chain, numbered from 0. A single job has only step 0. Called after the
+   * previous step has finished. A restarted master uses the journaled plan instead.
    */
   readonly plan: (step: number) => JobPlan | Promise<JobPlan>;
-  /** How tasks are tried. */
+  /** Options for retries and speculative execution. */
   readonly tracker?: TrackerOptions;
   /**
-   * Milliseconds between two looks at what is overdue; above 0.
+   * The interval between checks for dead workers and slow tasks, in ms.
    *
    * @default 1_000
    */
   readonly heartbeatMs?: number;
   /**
-   * Milliseconds without a word from a worker after which it is taken for dead; above `heartbeatMs`,
-   * by several of the workers' heartbeats.
+   * A worker is declared dead after this long without a message, in ms. Must exceed `heartbeatMs`,
+   * and should span several of the workers' heartbeats.
    *
    * @default 10_000
    */
   readonly deadAfterMs?: number;
   /**
-   * Milliseconds without any worker after which the job fails with `worker-lost`.
+   * The job fails with `worker-lost` after this long without any worker, in ms.
    *
    * @default 60_000
    */
@@ -37,16 +39,36 @@ export interface MasterOptions {
 
 export type MasterSettings = Required<MasterOptions>;
 
-/** @throws {MapReduceError} `invalid-job` for what is out of its range. */
+const RULES: OptionRules<MasterOptions & { readonly output?: unknown }> = {
+  job: required(is.nonEmptyString),
+  plan: required(is.function),
+  tracker: is.object(),
+  heartbeatMs: is.positiveNumber,
+  deadAfterMs: POSITIVE_OR_INFINITY,
+  withoutWorkersMs: POSITIVE_OR_INFINITY,
+  // The result of `clusterJob` can be passed as the options, and it includes the output.
+  output: is.anything,
+};
+
+/** Validates the options and applies the defaults. Throws `invalid-job`. */
 export function validatedMaster(options: MasterOptions): MasterSettings {
-  const { heartbeatMs = 1_000, deadAfterMs = 10_000, withoutWorkersMs = 60_000 } = options;
-  if (!(heartbeatMs > 0)) invalid(`heartbeatMs must be above 0, not ${heartbeatMs}`);
-  if (!(deadAfterMs > heartbeatMs)) invalid("deadAfterMs must be above heartbeatMs");
-  if (!(withoutWorkersMs > 0)) invalid("withoutWorkersMs must be above 0");
-  validated(options.tracker ?? {}); // before the journal is opened, and another master with it
-  return { tracker: {}, ...options, heartbeatMs, deadAfterMs, withoutWorkersMs };
+  const checked = validate.options("startMaster", options, RULES);
+  const { job, plan, heartbeatMs = 1_000, deadAfterMs = 10_000 } = checked;
+  const { withoutWorkersMs = 60_000 } = checked;
+  if (deadAfterMs <= heartbeatMs) {
+    throw new MapReduceError(
+      "invalid-job",
+      `deadAfterMs must be greater than heartbeatMs (${heartbeatMs}), not ${deadAfterMs}`,
+    );
+  }
+  // Checked now, because opening the journal would fence a master that is running.
+  const tracker = validated(checked.tracker ?? {});
+  return { job, plan: plan.bind(options), tracker, heartbeatMs, deadAfterMs, withoutWorkersMs };
 }
 
-function invalid(message: string): never {
-  throw new MapReduceError("invalid-job", message);
+/** Calls the user's `plan`, and validates the result before it can reach the journal. */
+export async function planStep({ plan }: MasterSettings, step: number): Promise<JobPlan> {
+  const planned = await plan(step);
+  validate.argument(`the result of plan(${step})`, planned, JOB_PLAN);
+  return planned;
 }

@@ -1,66 +1,83 @@
 import type { Clock } from "@quorate/runtime";
+import { is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
 import type { Transport } from "@quorate/transport";
-import { MapReduceError } from "../mapreduce-error.ts";
+import { MapReduceError, validate } from "../mapreduce-error.ts";
 import type { TrackerState } from "../tracker/index.ts";
 import { ClusterMaster } from "./cluster-master.ts";
 import type { JobJournal } from "./job-journal.ts";
 import type { JobOutput, StepOutputs } from "./job-plan.ts";
 import type { JobReport } from "./job-report.ts";
 import { journaledJob, type JournaledJob, type JournaledStart } from "./journaled-job.ts";
-import { type MasterOptions, type MasterSettings, validatedMaster } from "./master-options.ts";
+import {
+  type MasterOptions,
+  type MasterSettings,
+  planStep,
+  validatedMaster,
+} from "./master-options.ts";
 import { encode } from "./json-bytes.ts";
 
+/** Dependencies of `startMaster`. */
 export interface MasterDependencies {
-  /** Started. Its node is what workers have among their `masters`. */
+  /** A started transport. Workers must list its node ID in their `masters`. */
   readonly transport: Transport;
   readonly journal: JobJournal;
-  /** Of a chain: a function. */
+  /** The job's output. A chain requires a function that returns the output of each step. */
   readonly output: JobOutput | StepOutputs;
   /** @default systemClock */
   readonly clock?: Clock;
 }
 
-/** The master of one run of one job, or of one chain. */
+const DEPENDENCY_RULES: OptionRules<MasterDependencies> = {
+  transport: required(is.object("a Transport", ["send", "onRequest"])),
+  journal: required(is.object("a JobJournal", ["open", "append", "close"])),
+  output: required(is.either(is.object("a JobOutput", ["begin", "commit", "finish"]), is.function)),
+  clock: is.object("a Clock", ["now", "setTimer"]),
+};
+
+/** The master of one run of a job or chain. */
 export interface Master {
   /**
-   * What the job did, once its result is there.
+   * Resolves with the job's statistics when its output is committed.
    *
-   * @throws {MapReduceError} as a rejection: why the job failed; `journal-failed` when this master
-   * cannot go on, and another one may; `aborted` when it was stopped.
+   * Rejects with a `MapReduceError`: the job's own failure, `journal-failed` if this master cannot
+   * continue but another one can, or `aborted` after `abort` or `stop`.
    */
   readonly result: Promise<JobReport>;
-  /** What was done so far. */
+  /** Returns the statistics so far. */
   totals(): JobReport;
-  /** What is known at this moment, to be looked at; of a chain, of the step that is under way. */
+  /** The live state of the current step's tasks and workers. Do not modify it. */
   readonly state: TrackerState;
-  /** Ends the job, for good. `result` rejects with `aborted`. */
+  /** Fails the job permanently. `result` rejects with `aborted`. */
   abort(reason: string): void;
-  /** Ends this master and leaves the job as it is: another one goes on with it. */
+  /** Stops this master and closes its journal. Another master can resume an unfinished job. */
   stop(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
 
 /**
- * Runs a job on the workers that join, or goes on with it where the last master was lost.
+ * Runs a job on the workers that join, or resumes it from the journal.
  *
- * Each event is in the journal before anything comes of it, so a successor knows of all that workers
- * were told and of each commit that was allowed. Of a chain it knows which steps have their results:
- * these are not run again.
+ * Every event is journaled before it takes effect, so a new master knows every assignment and every
+ * commit that its predecessor authorized. Finished steps of a chain do not run again.
  *
- * @throws {MapReduceError} `invalid-job`, `journal-failed`, `output-exists`, and what `plan` throws.
- * @throws {TransportError} `already-handled` when a master runs on this transport already.
+ * @throws {MapReduceError} `invalid-job`, `journal-failed` or `output-exists`. An error from `plan`
+ * is passed through.
+ * @throws {TransportError} `already-handled` if a master is already running on this transport.
  */
 export async function startMaster(
   options: MasterOptions,
   dependencies: MasterDependencies,
 ): Promise<Master> {
   const settings = validatedMaster(options);
-  const { journal } = dependencies;
+  const { journal } = validate.options("startMaster", dependencies, DEPENDENCY_RULES);
   try {
-    const { epoch, records } = await written(journal.open());
-    const job = journaledJob(records) ?? (await begun(settings, journal));
+    const { epoch, records } = await withJournalError(journal.open());
+    const job = journaledJob(records) ?? (await planAndJournal(settings, journal));
     if (job.job !== settings.job) {
-      throw new MapReduceError("invalid-job", `the journal is of ${job.job}, not ${settings.job}`);
+      throw new MapReduceError(
+        "invalid-job",
+        `the journal belongs to job "${job.job}", not "${settings.job}"; use one journal per job`,
+      );
     }
     if (job.plan.steps !== undefined && typeof dependencies.output !== "function") {
       throw new MapReduceError(
@@ -72,26 +89,29 @@ export async function startMaster(
     await master.begin(job);
     return master;
   } catch (error) {
-    await journal.close().catch(() => {}); // it is not to be used, and says so itself
+    await journal.close().catch(() => {}); // The original error matters more.
     throw error;
   }
 }
 
-async function begun(
-  { job, plan: planned }: MasterSettings,
+async function planAndJournal(
+  settings: MasterSettings,
   journal: JobJournal,
 ): Promise<JournaledJob> {
-  const plan = await planned(0);
+  const { job } = settings;
+  const plan = await planStep(settings, 0);
   const start: JournaledStart = { job, plan };
-  await written(journal.append(encode(start)));
-  return { job, plan, inputs: [], previous: [] };
+  await withJournalError(journal.append(encode(start)));
+  return { job, plan, inputs: [], previous: [], finishedSteps: [] };
 }
 
-async function written<T>(journaled: Promise<T>): Promise<T> {
+async function withJournalError<T>(journaled: Promise<T>): Promise<T> {
   try {
     return await journaled;
   } catch (error) {
     if (error instanceof MapReduceError) throw error;
-    throw new MapReduceError("journal-failed", "the journal cannot be used", { cause: error });
+    throw new MapReduceError("journal-failed", `cannot use the journal: ${messageOf(error)}`, {
+      cause: error,
+    });
   }
 }

@@ -4,34 +4,34 @@ import type { AttemptId, TaskError } from "../tracker/index.ts";
 import type { MapSource } from "./map-source.ts";
 import type { CheckedSegment } from "./run-task.ts";
 
-/** Requests of workers to the master. */
+/** The request type that workers send to the master. */
 export const SYNC = "mapreduce/sync";
-/** Messages of the master to workers: there is news, ask. */
+/** The message type with which the master asks a worker to sync immediately. */
 export const NUDGE = "mapreduce/nudge";
-/** Streams of map output, from worker to worker. */
+/** The stream type for map output between workers. */
 export const SEGMENTS = "mapreduce/segments";
 
 /**
- * What a worker has, told every heartbeat and whenever something has changed. The answer says what it
- * is to have: no message of either may be lost, come late or twice and leave the two in disagreement.
+ * A worker's state, sent at every heartbeat and after every change. The response describes the
+ * desired state, so a lost, late or duplicated message cannot leave the two in disagreement.
  */
 export interface Sync {
-  /** One life of the process: its node, `#`, and something random. */
+  /** The ID of this incarnation of the worker: its node ID, `#` and a random suffix. */
   readonly worker: string;
   readonly host: string;
   readonly slots: number;
-  /** The job that it works on, of a chain with the step, and the newest master that it knows of. */
+  /** The worker's current job. `step` is its step, and `epoch` the newest master's known epoch. */
   readonly job?: string;
   readonly step: number;
   readonly epoch: number;
-  /** Finished map attempts; only when it joins. */
+  /** The finished map attempts whose output the worker has. Sent only when joining. */
   readonly holds?: readonly AttemptId[];
   readonly running: readonly AttemptId[];
-  /** Of those, the ones that got on since the last time. */
+  /** The running attempts that made progress since the previous sync. */
   readonly progressed: readonly AttemptId[];
-  /** It is about to end: it need not be waited for. */
+  /** The worker is stopping, so the master can reassign its tasks immediately. */
   readonly leaves?: true;
-  /** Told until an answer has come. */
+  /** Attempts that have ended. They are resent until the master responds. */
   readonly ended: readonly Ended[];
 }
 
@@ -54,20 +54,20 @@ export type Ended =
       readonly maps: readonly AttemptId[];
     };
 
-export type SyncAnswer =
-  /** The master does not know it: it is to say what it holds. */
+export type SyncResponse =
+  /** The master does not know the worker, which must sync again with `holds`. */
   | ({ readonly kind: "join" } & Run)
   | ({ readonly kind: "work" } & Run & Work)
   | { readonly kind: "over"; readonly job: string };
 
-/** Whose attempts are meant: each job, and each step of a chain, has its own from `map-0-0` on. */
+/** The scope of attempt IDs: every job, and every step of a chain, starts again at `map-0-0`. */
 export interface JobStep {
   readonly job: string;
-  /** Of a chain; 0 of a single job. What a worker has of another step is of no use. */
+  /** The step of a chain, or 0 for a single job. */
   readonly step: number;
 }
 
-/** What a master has workers for. */
+/** A step, and the epoch of the master that runs it. */
 export interface Run extends JobStep {
   readonly epoch: number;
 }
@@ -75,13 +75,13 @@ export interface Run extends JobStep {
 export interface Work {
   readonly start: readonly Assignment[];
   readonly cancel: readonly AttemptId[];
-  /** Of those that have ended: nobody needs their output. */
+  /** Ended attempts whose output can be deleted. */
   readonly forget: readonly AttemptId[];
-  /** All that are not taken for dead: the output of others is not waited for. */
+  /** All workers that are considered alive. Fetches from any other worker are abandoned. */
   readonly alive: readonly string[];
 }
 
-/** An attempt, and all that it needs. */
+/** An attempt, with everything needed to run it. */
 export type Assignment = MapAssignment | ReduceAssignment;
 
 export interface MapAssignment {
@@ -99,28 +99,28 @@ export interface ReduceAssignment {
   readonly kind: "reduce";
   readonly attempt: AttemptId;
   readonly spec: unknown;
-  /** The map tasks, in their order, with the workers that have their output. */
+  /** The location of each map task's output, in task order. */
   readonly sources: readonly MapSource[];
 }
 
-/** Asks for the pairs of one partition. */
+/** Requests one partition of the output of some map attempts. */
 export interface SegmentsRequest extends JobStep {
   readonly worker: string;
   readonly partition: number;
   readonly maps: readonly AttemptId[];
 }
 
-/** Stands before the bytes of each map attempt that was asked for. */
+/** Precedes the bytes of each requested map attempt. */
 export interface SegmentsHeader {
   readonly attempt: AttemptId;
-  /** Undefined: it is not there. */
+  /** Absent if the worker does not have the attempt's output. */
   readonly segments?: readonly SentSegment[];
 }
 
-/** A segment without where it was before. */
+/** A segment without its location on the sender's disk. */
 export type SentSegment = Omit<CheckedSegment, "file" | "position">;
 
-/** `worker` of `Sync` begins with it. */
+/** Returns the node ID in a worker ID. */
 export function nodeOf(worker: string): string {
   return worker.slice(0, worker.lastIndexOf("#"));
 }

@@ -1,20 +1,22 @@
 import type { ReplicatedLog } from "@quorate/replication";
-import { type Clock, pause } from "@quorate/runtime";
-import { MapReduceError } from "../mapreduce-error.ts";
+import { type Clock, pause, systemClock } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
+import { MapReduceError, validate } from "../mapreduce-error.ts";
 import type { JobJournal, OpenedJournal } from "./job-journal.ts";
 import { decode, encode } from "./json-bytes.ts";
-import type { JournalAnswer, JournalCommand, JournalMachine } from "./journal-machine.ts";
+import type { JournalResponse, JournalCommand, JournalMachine } from "./journal-machine.ts";
+import { JOURNAL_RESPONSE } from "./message-rules.ts";
 
-/** How often a command is proposed whose outcome is unknown, or for which there was no room. */
+/** Maximum number of times to propose a command after an unknown outcome or an overload. */
 const MAX_PROPOSALS = 10;
-const PROPOSE_AGAIN_MS = 100;
+const RETRY_DELAY_MS = 100;
 
 /**
- * A journal in a `ReplicatedLog`, for a master that may be started on another machine: run it where
- * the log's leader is (`log.onLeader`).
+ * A journal in a `ReplicatedLog`, so that a master can be restarted on another machine. Run the
+ * master on the log's leader (`log.onLeader`).
  *
- * Who opens it gets a new epoch, and what an earlier owner appends from then on is refused, wherever
- * that one is and whatever it believes: so of two masters at once only one can decide anything.
+ * Opening the journal starts a new epoch and fences earlier owners: the log rejects their appends.
+ * If two masters run concurrently, only the newer one can make decisions.
  */
 export class ReplicatedJournal implements JobJournal {
   readonly #log: ReplicatedLog<JournalMachine>;
@@ -23,10 +25,13 @@ export class ReplicatedJournal implements JobJournal {
   readonly #closed = new AbortController();
   #epoch = 0;
   #length = 0;
-  /** The last append: each waits for the one before, so that none overtakes it in a retry. */
+  /** The latest append. Each waits for the previous one, so that retries cannot reorder them. */
   #last: Promise<void> = Promise.resolve();
 
-  constructor(log: ReplicatedLog<JournalMachine>, journal: string, clock: Clock) {
+  constructor(log: ReplicatedLog<JournalMachine>, journal: string, clock: Clock = systemClock) {
+    validate.argument("log", log, is.object("a ReplicatedLog", ["propose", "read"]));
+    validate.argument("journal", journal, is.string);
+    validate.argument("clock", clock, is.object("a Clock", ["setTimer"]));
     this.#log = log;
     this.#journal = journal;
     this.#clock = clock;
@@ -45,13 +50,13 @@ export class ReplicatedJournal implements JobJournal {
     const text = new TextDecoder().decode(record);
     const command = { kind: "append", journal: this.#journal, at, record: text } as const;
     this.#last = this.#last.then(async () => {
-      const answer = await this.#propose({ ...command, epoch: this.#epoch });
-      if (answer.kind === "fenced") throw failed("another master has taken the job over");
+      const response = await this.#propose({ ...command, epoch: this.#epoch });
+      if (response.kind === "fenced") throw failed("another master has taken over the job");
     });
     return this.#last;
   }
 
-  /** The job is over, and nobody will ask for it again. */
+  /** Deletes the journal. Call it only when no master will be started for this job again. */
   async remove(): Promise<void> {
     await this.#propose({ kind: "remove", journal: this.#journal });
   }
@@ -60,18 +65,19 @@ export class ReplicatedJournal implements JobJournal {
     this.#closed.abort();
   }
 
-  async #propose(command: JournalCommand): Promise<JournalAnswer> {
+  async #propose(command: JournalCommand): Promise<JournalResponse> {
     const bytes = encode(command);
     const { signal } = this.#closed;
-    let why = "";
+    let reason = "";
     for (let tries = 0; tries < MAX_PROPOSALS && !signal.aborted; tries++) {
       const outcome = await this.#log.propose(bytes, { signal });
-      if (outcome.kind === "committed") return decode(outcome.result) as JournalAnswer;
-      why = outcome.reason;
-      if (why === "not-leader" || why === "stopped" || why === "too-large") break;
-      await pause(this.#clock, PROPOSE_AGAIN_MS, [signal]);
+      if (outcome.kind === "committed")
+        return decode(outcome.result, JOURNAL_RESPONSE) as JournalResponse;
+      reason = outcome.reason;
+      if (reason === "not-leader" || reason === "stopped" || reason === "too-large") break;
+      await pause(this.#clock, RETRY_DELAY_MS, [signal]);
     }
-    throw failed(`the log did not take it: ${signal.aborted ? "closed" : why}`);
+    throw failed(`cannot commit to the replicated log: ${signal.aborted ? "closed" : reason}`);
   }
 }
 

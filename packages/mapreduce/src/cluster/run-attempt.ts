@@ -1,29 +1,34 @@
-import { MapReduceError, type MapReduceErrorCode } from "../mapreduce-error.ts";
-import { plainError } from "../task/task-error.ts";
-import { FetchError, type Fetching, fetchSegments } from "./fetch-segments.ts";
+import { type MapReduceErrorCode, validate } from "../mapreduce-error.ts";
+import { isPermanentFailure, plainError, taskError } from "../task/task-error.ts";
+import { FetchError, type FetchDependencies, fetchSegments } from "./fetch-segments.ts";
+import { TASK_RESULT } from "./message-rules.ts";
 import type { Assignment, Ended } from "./protocol.ts";
 import type { RunTask, TaskResult, WorkerEnvironment } from "./run-task.ts";
 
-/** What a worker runs the attempts of a step with. */
-export interface AttemptDependencies extends Fetching {
+/** Dependencies shared by the attempts of one step. */
+export interface AttemptDependencies extends FetchDependencies {
   readonly runTask: RunTask;
 }
 
-/** What one attempt has to itself. */
-export interface AttemptPlace extends Pick<WorkerEnvironment, "folder" | "onProgress"> {
+/** The directory, signal and progress callback of one attempt. */
+export interface AttemptContext extends Pick<WorkerEnvironment, "folder" | "onProgress"> {
   readonly signal: AbortSignal;
 }
 
-/** Errors that another try, here or elsewhere, has again. */
-const FINAL: readonly MapReduceErrorCode[] = ["invalid-job", "bad-record", "record-too-large"];
+/** Errors that a retry would repeat on any worker. */
+const PERMANENT_CODES: readonly MapReduceErrorCode[] = [
+  "invalid-job",
+  "bad-record",
+  "record-too-large",
+];
 
 /**
- * Runs an attempt to its end, which is told as it is: it does not reject. What a map has put out is
- * served from then on. Undefined when the attempt was ended by the signal.
+ * Runs an attempt and returns its outcome, or `undefined` if it was aborted. Never rejects. The
+ * output of a finished map attempt becomes available to reducers.
  */
 export async function runAttempt(
   assignment: Assignment,
-  place: AttemptPlace,
+  place: AttemptContext,
   dependencies: AttemptDependencies,
 ): Promise<Ended | undefined> {
   const { attempt } = assignment;
@@ -31,21 +36,24 @@ export async function runAttempt(
   const { clock, outputs } = dependencies;
   const startedAtMs = clock.now();
   try {
-    const { report, segments = [] } = await resultOf(assignment, place, dependencies);
+    const result = await resultOf(assignment, place, dependencies);
     if (signal.aborted) return undefined;
+    validate.argument("the result of runTask", result, TASK_RESULT);
+    const { report, segments = [] } = result;
     if (attempt.kind === "map") outputs.add(attempt, segments);
     return { kind: "attempt-finished", attempt, report, tookMs: clock.now() - startedAtMs };
   } catch (error) {
     if (signal.aborted) return undefined;
     if (error instanceof FetchError) return { kind: "fetch-failed", attempt, maps: error.maps };
-    const retry = !(error instanceof MapReduceError && FINAL.includes(error.code));
-    return { kind: "attempt-failed", attempt, error: plainError(error), retry };
+    const failure = taskError(error);
+    const retry = !PERMANENT_CODES.includes(failure.code) && !isPermanentFailure(failure);
+    return { kind: "attempt-failed", attempt, error: plainError(failure), retry };
   }
 }
 
 async function resultOf(
   assignment: Assignment,
-  place: AttemptPlace,
+  place: AttemptContext,
   dependencies: AttemptDependencies,
 ): Promise<TaskResult> {
   const { attempt, spec } = assignment;

@@ -1,31 +1,33 @@
 import type { MapWork, ReduceWork, Segment, TaskEnvironment, TaskReport } from "../task/task.ts";
 import type { MapSource } from "./map-source.ts";
 
-/** What a worker runs an attempt with. It must not block: heartbeats go on meanwhile. */
+/** Runs one attempt on a worker. It must not block the event loop, which sends the heartbeats. */
 export type RunTask = (request: TaskRequest, environment: WorkerEnvironment) => Promise<TaskResult>;
 
-/** What a worker has for an attempt; the options of the job's tasks are in its `spec`. */
+/** The resources of one attempt. The job's task options are in the request's `spec`. */
 export type WorkerEnvironment = Pick<
   TaskEnvironment,
   "disk" | "folder" | "memoryBytes" | "signal" | "onProgress"
 >;
 
+/** The attempt that `RunTask` must run. */
 export interface TaskRequest {
   /** The `spec` of the job's plan. */
   readonly spec: unknown;
   readonly work: MapWork | ReduceWork;
-  /** Of a reduce attempt: whose output `work.segments` are, in the order of the map tasks. */
+  /** For a reduce attempt, the map attempts that produced `work.segments`, in task order. */
   readonly sources: readonly MapSource[];
 }
 
+/** The result of a successful attempt. */
 export interface TaskResult {
   readonly report: TaskReport;
-  /** Of a map attempt: its output, in files of the attempt's folder. */
+  /** For a map attempt, its output, stored in the attempt's directory. */
   readonly segments?: readonly CheckedSegment[];
 }
 
-/** A segment that can be told from a damaged one, on another machine, too. */
+/** A segment with a checksum, so that any worker can detect corruption. */
 export interface CheckedSegment extends Segment {
-  /** Of its bytes, as `crc32` of `node:zlib` gives it. */
+  /** The checksum of the segment's bytes, as computed by `crc32` of `node:zlib`. */
   readonly crc32: number;
 }

@@ -1,7 +1,9 @@
 import type { Clock, Timer } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
 import { type NodeId, type Transport, TransportError } from "@quorate/transport";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { tooManyBadRecords } from "../task/bad-records.ts";
+import type { BadRecord } from "../task/task.ts";
 import {
   type AttemptId,
   attemptName,
@@ -15,13 +17,15 @@ import {
 } from "../tracker/index.ts";
 import type { JobJournal } from "./job-journal.ts";
 import type { JobOutput, JobPlan } from "./job-plan.ts";
+import type { StepHistory } from "./journaled-job.ts";
 import type { MasterSettings } from "./master-options.ts";
 import { decode, encode } from "./json-bytes.ts";
-import { NUDGE, nodeOf, type Run, SYNC, type Sync, type SyncAnswer } from "./protocol.ts";
+import { SYNC_REQUEST } from "./message-rules.ts";
+import { NUDGE, nodeOf, type Run, SYNC, type Sync, type SyncResponse } from "./protocol.ts";
 import { workFor } from "./work-for.ts";
 import { WorkerRoster } from "./worker-roster.ts";
 
-export interface StepMasterParts {
+export interface StepMasterDependencies {
   readonly settings: MasterSettings;
   readonly run: Run;
   readonly plan: JobPlan;
@@ -29,33 +33,32 @@ export interface StepMasterParts {
   readonly journal: JobJournal;
   readonly output: JobOutput;
   readonly clock: Clock;
-  /** All tasks are committed, or the job has failed; that is in the journal. */
+  /** Called when the journal records that all tasks are committed or that the job has failed. */
   readonly onOutcome: (outcome: JobOutcome) => void;
-  /** What it was told cannot be kept, or another master has taken over: it has stopped. */
+  /** Called after this master has stopped because a journal write failed or it was replaced. */
   readonly onBroken: (error: MapReduceError) => void;
 }
 
 /**
- * The tasks of one job, or of one step of a chain: tells the tracker what workers say and what time
- * brings, and carries out what it decides.
+ * Drives the tracker for one job, or one step of a chain. It turns workers' messages and timeouts
+ * into tracker inputs, journals them, and executes the resulting effects.
  */
 export class StepMaster {
-  readonly #parts: StepMasterParts;
+  readonly #dependencies: StepMasterDependencies;
   readonly #tracker: Tracker;
   readonly #roster: WorkerRoster;
   #unsubscribe: () => void = () => {};
   #timer: Timer | undefined;
   #isStopped = false;
   #isOver = false;
-  /** Resolves when all that was told so far is in the journal. */
-  #written: Promise<void> = Promise.resolve();
+  /** Resolves when all inputs so far are journaled. */
+  #journaled: Promise<void> = Promise.resolve();
 
-  constructor(parts: StepMasterParts) {
-    const { plan, clock, settings } = parts;
-    this.#parts = parts;
+  constructor(dependencies: StepMasterDependencies) {
+    const { plan, clock, settings } = dependencies;
+    this.#dependencies = dependencies;
     this.#roster = new WorkerRoster(clock);
-    const maps = plan.splits.map(({ split: { hosts } }) => (hosts ? { hosts } : {}));
-    this.#tracker = new Tracker({ maps, reduces: plan.partitions }, settings.tracker);
+    this.#tracker = createTracker(plan, settings);
   }
 
   get state(): TrackerState {
@@ -63,74 +66,76 @@ export class StepMaster {
   }
 
   get plan(): JobPlan {
-    return this.#parts.plan;
+    return this.#dependencies.plan;
   }
 
   get output(): JobOutput {
-    return this.#parts.output;
+    return this.#dependencies.output;
   }
 
   get step(): number {
-    return this.#parts.run.step;
+    return this.#dependencies.run.step;
   }
 
   totals(): JobTotals {
     return this.#tracker.totals();
   }
 
-  badRecords(): ReturnType<Tracker["badRecords"]> {
+  badRecords(): readonly BadRecord[] {
     return this.#tracker.badRecords();
   }
 
   fail(error: TaskError): void {
-    this.#tell({ kind: "aborted", error });
+    this.#apply({ kind: "aborted", error });
   }
 
   /**
-   * Goes on from what the journal has. An outcome that is known by that is not told.
+   * Replays the journaled inputs and starts serving workers. If the replay already produces an
+   * outcome, `onOutcome` is not called.
    *
-   * @param waiting workers that are told to ask at once.
+   * @param waiting Workers that should sync immediately.
    */
   begin(inputs: readonly TrackerInput[], waiting: readonly string[]): void {
-    const { clock, transport } = this.#parts;
+    const { clock, transport } = this.#dependencies;
     const nowMs = clock.now();
     for (const input of inputs) this.#tracker.apply(input, nowMs);
     for (const { id } of this.state.workers) this.#roster.expect(id);
     this.#unsubscribe = transport.onRequest(SYNC, async (from, bytes) =>
-      encode(await this.#sync(from, decode(bytes) as Sync)),
+      encode(await this.#sync(from, decode(bytes, SYNC_REQUEST) as Sync)),
     );
     for (const worker of waiting) this.#nudge(worker);
     if (this.state.outcome) return;
-    if (inputs.length > 0) this.#tell({ kind: "restarted" });
-    this.#tickLater();
+    if (inputs.length > 0) this.#apply({ kind: "restarted" });
+    this.#checkBadRecords(); // The previous master may have crashed before it failed the job.
+    this.#scheduleTick();
   }
 
-  /** Workers have nothing to wait for: what comes of the outcome is the last there is. */
-  over(): void {
+  /** Marks the whole job as ended, so that workers discard its data. */
+  markEnded(): void {
     this.#isOver = true;
   }
 
-  /** Takes part in nothing any more: the transport may have another master. */
+  /** Stops all activity and frees the transport for another master. */
   close(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
     this.#unsubscribe();
   }
 
-  /** Takes in what happened; what is to come of it comes once that is in the journal. */
-  #tell(input: TrackerInput): void {
+  /** Applies an input immediately, and executes its effects after it is journaled. */
+  #apply(input: TrackerInput): void {
     if (this.#isStopped || this.state.outcome) return;
-    const effects = this.#tracker.apply(input, this.#parts.clock.now());
-    this.#written = this.#parts.journal.append(encode(input));
-    this.#written.then(
+    const effects = this.#tracker.apply(input, this.#dependencies.clock.now());
+    this.#journaled = this.#dependencies.journal.append(encode(input));
+    this.#journaled.then(
       () => {
-        for (const effect of effects) if (!this.#isStopped) this.#carryOut(effect);
+        for (const effect of effects) if (!this.#isStopped) this.#execute(effect);
       },
-      (error: unknown) => this.#break("the journal cannot be written", error),
+      (error: unknown) => this.#halt(`cannot write the journal: ${messageOf(error)}`, error),
     );
   }
 
-  #carryOut(effect: TrackerEffect): void {
+  #execute(effect: TrackerEffect): void {
     switch (effect.kind) {
       case "start":
       case "cancel":
@@ -140,114 +145,133 @@ export class StepMaster {
         return void this.#commit(effect.attempt);
       case "job-finished":
       case "job-failed":
-        return this.#parts.onOutcome(this.state.outcome!);
+        return this.#dependencies.onOutcome(this.state.outcome!);
     }
   }
 
-  /** What it is to do, it is told when it asks; here it is told to ask. */
+  /** Asks a worker to sync now. The response to that sync carries its instructions. */
   #nudge(worker: string): void {
     try {
-      this.#parts.transport.send(nodeOf(worker), NUDGE, new Uint8Array());
+      this.#dependencies.transport.send(nodeOf(worker), NUDGE, new Uint8Array());
     } catch (error) {
-      // It is out of reach, and its address unknown if it was never dialled: it asks by itself.
+      // The worker is unreachable or its address is unknown. It syncs at its next heartbeat.
       if (!(error instanceof TransportError)) throw error;
     }
   }
 
   async #commit(attempt: AttemptId): Promise<void> {
     try {
-      await this.#parts.output.commit(attempt);
+      await this.#dependencies.output.commit(attempt);
     } catch (error) {
       return this.#commitFailed(attempt, error);
     }
-    this.#tell({ kind: "committed", attempt });
+    this.#apply({ kind: "committed", attempt });
   }
 
   async #commitFailed(attempt: AttemptId, cause: unknown): Promise<void> {
     if (this.#isStopped) return;
     try {
-      await this.#parts.output.discard(attempt);
+      await this.#dependencies.output.discard(attempt);
     } catch (error) {
-      return this.#break(`whether ${attemptName(attempt)} is committed is unknown`, error);
+      return this.#halt(`cannot determine whether ${attemptName(attempt)} is committed`, error);
     }
-    const message = cause instanceof Error ? cause.message : String(cause);
-    this.#tell({ kind: "commit-failed", attempt, error: { code: "output-failed", message } });
+    const message = messageOf(cause);
+    this.#apply({ kind: "commit-failed", attempt, error: { code: "output-failed", message } });
   }
 
-  #break(message: string, cause?: unknown): void {
+  #halt(message: string, cause?: unknown): void {
     if (this.#isStopped) return;
     this.close();
-    this.#parts.onBroken(new MapReduceError("journal-failed", message, { cause }));
+    this.#dependencies.onBroken(new MapReduceError("journal-failed", message, { cause }));
   }
 
-  /** The answer is as of now, and is given when all that it builds on is in the journal. */
-  async #sync(from: NodeId, sync: Sync): Promise<SyncAnswer> {
-    const { job, step, epoch } = this.#parts.run;
+  /**
+   * Computes the response immediately, and returns it after the inputs it reflects are journaled.
+   */
+  async #sync(from: NodeId, sync: Sync): Promise<SyncResponse> {
+    const { job, step, epoch } = this.#dependencies.run;
     if (sync.job === job && sync.epoch > epoch) {
-      this.#break("another master has taken the job over");
-      throw new Error("this master is not the newest");
+      this.#halt("another master has taken over the job");
+      throw new Error("this master has been replaced by a newer one");
     }
     if (this.#isOver) {
-      await this.#written;
+      await this.#journaled;
       return { kind: "over", job };
     }
     if (sync.leaves) {
-      if (this.#roster.has(sync.worker)) this.#lose(sync.worker);
+      if (this.#roster.has(sync.worker)) this.#declareLost(sync.worker);
       return { kind: "over", job };
     }
-    const isOfStep = sync.job === job && sync.step === step;
-    const isKnown = this.#roster.hasJoined(sync.worker) && isOfStep;
-    if (!isKnown && !(isOfStep && sync.holds)) return { kind: "join", job, step, epoch };
+    const isCurrentStep = sync.job === job && sync.step === step;
+    const isKnown = this.#roster.hasJoined(sync.worker) && isCurrentStep;
+    if (!isKnown && !(isCurrentStep && sync.holds)) return { kind: "join", job, step, epoch };
     if (!isKnown) this.#join(from, sync);
-    this.#roster.heard(sync.worker);
-    this.#takeIn(sync);
+    this.#roster.recordContact(sync.worker);
+    this.#applyReports(sync);
     const work = workFor(sync, this.#tracker, this.plan);
-    await this.#written;
+    await this.#journaled;
     return { kind: "work", job, step, epoch, ...work };
   }
 
   #join(from: NodeId, { worker, host, slots, holds }: Sync): void {
-    for (const earlier of this.#roster.livesOf(from)) if (earlier !== worker) this.#lose(earlier);
+    for (const earlier of this.#roster.incarnationsOf(from))
+      if (earlier !== worker) this.#declareLost(earlier);
     this.#roster.join(worker);
-    this.#tell({ kind: "worker-joined", worker, host, slots, ...(holds && { holds }) });
+    this.#apply({ kind: "worker-joined", worker, host, slots, ...(holds && { holds }) });
   }
 
-  #lose(worker: string): void {
+  #declareLost(worker: string): void {
     this.#roster.remove(worker);
-    this.#tell({ kind: "worker-lost", worker });
+    this.#apply({ kind: "worker-lost", worker });
   }
 
-  #takeIn({ worker, ended, progressed }: Sync): void {
-    const nowMs = this.#parts.clock.now();
+  #applyReports({ worker, ended, progressed }: Sync): void {
+    const nowMs = this.#dependencies.clock.now();
     for (const attempt of progressed) this.#tracker.progressed(worker, attempt, nowMs);
     for (const each of ended) {
-      this.#tell({ worker, ...each });
+      this.#apply({ ...each, worker });
       if (each.kind === "attempt-finished" && each.report.skipped > 0) this.#checkBadRecords();
     }
   }
 
   #checkBadRecords(): void {
-    const { maxBadRecords = Infinity } = this.plan;
-    const tooMany = tooManyBadRecords(this.totals().maps.skipped, maxBadRecords);
+    // JSON turns Infinity into null in a journaled plan.
+    const maxBadRecords = this.plan.maxBadRecords ?? Infinity;
+    const tooMany = tooManyBadRecords(this.#tracker.skipped(), maxBadRecords);
     if (!tooMany) return;
     const { code, message } = tooMany;
     this.fail({ code, message });
   }
 
-  #tickLater(): void {
-    this.#timer = this.#parts.clock.setTimer(this.#parts.settings.heartbeatMs, () => {
+  #scheduleTick(): void {
+    this.#timer = this.#dependencies.clock.setTimer(this.#dependencies.settings.heartbeatMs, () => {
       this.#tick();
-      if (!this.#isStopped && !this.state.outcome) this.#tickLater();
+      if (!this.#isStopped && !this.state.outcome) this.#scheduleTick();
     });
   }
 
   #tick(): void {
-    const nowMs = this.#parts.clock.now();
-    const { deadAfterMs, withoutWorkersMs } = this.#parts.settings;
-    for (const worker of this.#roster.silentFor(deadAfterMs)) this.#lose(worker);
-    for (const input of this.#tracker.due(nowMs)) this.#tell(input);
+    const nowMs = this.#dependencies.clock.now();
+    const { deadAfterMs, withoutWorkersMs } = this.#dependencies.settings;
+    for (const worker of this.#roster.silentFor(deadAfterMs)) this.#declareLost(worker);
+    for (const input of this.#tracker.due(nowMs)) this.#apply(input);
     if (this.#roster.emptyForMs() < withoutWorkersMs) return;
-    const message = `no worker for ${withoutWorkersMs} ms`;
+    const message = `no worker has been connected for ${withoutWorkersMs} ms (withoutWorkersMs)`;
     this.fail({ code: "worker-lost", message });
   }
+}
+
+/** Recovers the records that a finished step skipped from its journaled inputs. */
+export function replayBadRecords(
+  { plan, inputs }: StepHistory,
+  settings: MasterSettings,
+): readonly BadRecord[] {
+  const tracker = createTracker(plan, settings);
+  for (const input of inputs) tracker.apply(input, 0);
+  return tracker.badRecords();
+}
+
+function createTracker(plan: JobPlan, settings: MasterSettings): Tracker {
+  const maps = plan.splits.map(({ split: { hosts } }) => (hosts ? { hosts } : {}));
+  return new Tracker({ maps, reduces: plan.partitions }, settings.tracker);
 }

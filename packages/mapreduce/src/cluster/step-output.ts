@@ -2,7 +2,7 @@ import { join } from "node:path";
 import type { CommitterOptions } from "../output/committer.ts";
 import { outputNames } from "../output/output-names.ts";
 
-/** Where step `step` of `steps`, from 0, of a chain with this output commits what it writes. */
+/** Returns the output options of one step of a chain. `step` counts from 0. */
 export function stepOutput(
   options: CommitterOptions,
   step: number,
@@ -12,7 +12,7 @@ export function stepOutput(
   return { job: options.job, output: join(stepsFolder(options), String(step)) };
 }
 
-/** Has the results of all steps but the last; beside the output, so on whatever disk that is. */
+/** Returns the directory for intermediate results. It is next to the output, on the same disk. */
 export function stepsFolder({ output, job }: CommitterOptions): string {
   return outputNames(output).steps(job);
 }

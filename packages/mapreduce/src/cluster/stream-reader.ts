@@ -1,13 +1,14 @@
 import { type Clock, type Timer } from "@quorate/runtime";
+import type { Rule } from "@quorate/runtime/options";
 import type { TransportStream } from "@quorate/transport";
 import { decode, encode } from "./json-bytes.ts";
 
-/** The end of a stream came before it was due. */
-export class StreamCut extends Error {
-  override readonly name = "StreamCut";
+/** A stream ended early or carried corrupt data. */
+export class BrokenStreamError extends Error {
+  override readonly name = "BrokenStreamError";
 }
 
-/** Reads a stream by counts of bytes. Gives it up when nothing comes for too long. */
+/** Reads exact byte counts from a stream, and resets the stream if it is idle for too long. */
 export class StreamReader {
   readonly #stream: TransportStream;
   readonly #chunks: AsyncIterator<Uint8Array>;
@@ -22,7 +23,7 @@ export class StreamReader {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** The next `count` bytes, in the pieces in which they come. @throws {StreamCut} */
+  /** Yields the next `count` bytes as they arrive. Throws if the stream ends first. */
   async *read(count: number): AsyncGenerator<Uint8Array> {
     for (let left = count; left > 0;) {
       if (this.#rest.length === 0) this.#rest = await this.#next();
@@ -33,12 +34,13 @@ export class StreamReader {
     }
   }
 
-  /** A value that stands behind its length. @throws {StreamCut} also when it is above `maxBytes`. */
-  async readValue(maxBytes: number): Promise<unknown> {
+  /** Reads a length-prefixed JSON value. Throws if it exceeds `maxBytes` or `rule` rejects it. */
+  async readValue(maxBytes: number, rule: Rule): Promise<unknown> {
     const head = await this.#take(4);
     const length = new DataView(head.buffer).getUint32(0);
-    if (length > maxBytes) throw new StreamCut(`a value of ${length} bytes`);
-    return decode(await this.#take(length));
+    if (length > maxBytes)
+      throw new BrokenStreamError(`a message of ${length} bytes exceeds the limit of ${maxBytes}`);
+    return decode(await this.#take(length), rule);
   }
 
   async #take(count: number): Promise<Uint8Array> {
@@ -52,21 +54,21 @@ export class StreamReader {
   }
 
   async #next(): Promise<Uint8Array> {
-    const late: Timer = this.#clock.setTimer(this.#timeoutMs, () => {
-      this.#stream.reset(`nothing came for ${this.#timeoutMs} ms`);
+    const timeout: Timer = this.#clock.setTimer(this.#timeoutMs, () => {
+      this.#stream.reset(`no data received for ${this.#timeoutMs} ms`);
     });
     try {
       const { done, value } = await this.#chunks.next();
-      if (done) throw new StreamCut("the stream has ended");
+      if (done) throw new BrokenStreamError("the stream ended early");
       return value;
     } finally {
-      late.cancel();
+      timeout.cancel();
     }
   }
 }
 
-/** For `readValue`. */
-export function lengthAndValue(value: object): Uint8Array {
+/** Encodes a value for `readValue`. */
+export function encodeWithLength(value: object): Uint8Array {
   const text = encode(value);
   const bytes = new Uint8Array(4 + text.length);
   new DataView(bytes.buffer).setUint32(0, text.length);

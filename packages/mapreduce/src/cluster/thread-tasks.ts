@@ -6,32 +6,32 @@ import type { Disk } from "../disk/disk.ts";
 import { type CommitterOptions, OutputCommitter } from "../output/committer.ts";
 import type { MapReport, MapWork, ReduceWork, TaskOptions } from "../task/task.ts";
 import type { RunTask, TaskRequest, WorkerEnvironment } from "./run-task.ts";
-import { segmentSum } from "./segment-sum.ts";
+import { segmentChecksum } from "./segment-sum.ts";
 
-/** The `spec` of a plan made by `clusterJob`. JSON. */
+/** The `spec` of a plan created by `clusterJob`. Serializable as JSON. */
 export interface ClusterJobSpec {
   readonly job: JobReference;
   readonly options: TaskOptions;
   readonly output: CommitterOptions;
 }
 
-/** Threads that run tasks, and keep a job's module loaded from one attempt to the next. */
+/** A pool of task threads. Each thread loads the job's module once and runs many attempts. */
 export interface ThreadTasks extends AsyncDisposable {
   readonly runTask: RunTask;
-  /** Ends the threads, and with them what they run. */
+  /** Terminates the threads, including any that are running an attempt. */
   stop(): Promise<void>;
 }
 
 /**
- * Runs the attempts of jobs made by `clusterJob`, each in a thread of its own, so that the worker goes
- * on talking to its master, whatever the job's code does. Tasks write to the machine's disk.
+ * Creates a thread pool that runs the attempts of a `clusterJob`. Each running attempt has its own
+ * thread, so the job's code cannot delay the worker's heartbeats. Tasks write to the local disk.
  */
 export function threadTasks(): ThreadTasks {
   return new TaskThreads();
 }
 
 class TaskThreads implements ThreadTasks {
-  /** Those that have nothing to do, by what they were started with. */
+  /** Idle threads, keyed by the JSON of their startup data. */
   readonly #idle = new Map<string, Runner[]>();
   readonly #busy = new Set<Runner>();
 
@@ -54,15 +54,17 @@ class TaskThreads implements ThreadTasks {
     const writesOutput = work.kind === "reduce" || work.partitions === 0;
     const data = { job, options, memoryBytes };
     const key = JSON.stringify(data);
-    const runner = await this.#take(key, data);
+    const runner = await this.#acquire(key, data);
     const abort = (): void => void runner.stop();
     signal?.addEventListener("abort", abort, { once: true });
     try {
-      if (signal?.aborted) throw new MapReduceError("aborted", "the attempt was given up");
+      if (signal?.aborted) throw new MapReduceError("aborted", "the attempt was aborted");
       const outputFolder = writesOutput ? committer.makeAttemptFolder(work) : folder;
       const report = await runner.run({ work, folder, outputFolder }, onProgress);
-      this.#giveBack(key, runner);
-      return checked(disk, work, report as MapReport);
+      const result = withChecksums(disk, work, report as MapReport);
+      // Only now, because an error above stops the thread, which must then not be reused.
+      this.#release(key, runner);
+      return result;
     } catch (error) {
       await runner.stop();
       if (writesOutput) dropAttempt(committer, work);
@@ -73,8 +75,11 @@ class TaskThreads implements ThreadTasks {
     }
   }
 
-  /** Threads of other jobs are ended: a worker has one job at a time. */
-  async #take(key: string, data: ConstructorParameters<typeof ThreadWorker>[0]): Promise<Runner> {
+  /** Also stops the idle threads of other jobs, because a worker runs one job at a time. */
+  async #acquire(
+    key: string,
+    data: ConstructorParameters<typeof ThreadWorker>[0],
+  ): Promise<Runner> {
     for (const [other, runners] of this.#idle) {
       if (other === key) continue;
       this.#idle.delete(other);
@@ -85,7 +90,7 @@ class TaskThreads implements ThreadTasks {
     return runner;
   }
 
-  #giveBack(key: string, runner: Runner): void {
+  #release(key: string, runner: Runner): void {
     const idle = this.#idle.get(key);
     if (idle) idle.push(runner);
     else this.#idle.set(key, [runner]);
@@ -96,15 +101,18 @@ function dropAttempt(committer: OutputCommitter, work: MapWork | ReduceWork): vo
   try {
     committer.dropAttempt(work);
   } catch {
-    // It stays in a folder that nobody reads, until the job is committed.
+    // The files remain in a hidden directory until the job is committed.
   }
 }
 
-function checked(
+function withChecksums(
   disk: Disk,
   { kind }: MapWork | ReduceWork,
   { segments, ...report }: MapReport,
 ): Awaited<ReturnType<RunTask>> {
   if (kind === "reduce") return { report };
-  return { report, segments: segments.map((each) => ({ ...each, crc32: segmentSum(disk, each) })) };
+  return {
+    report,
+    segments: segments.map((each) => ({ ...each, crc32: segmentChecksum(disk, each) })),
+  };
 }

@@ -2,7 +2,7 @@ import { type AttemptId, attemptName, type Tracker } from "../tracker/index.ts";
 import type { JobPlan } from "./job-plan.ts";
 import type { Assignment, Sync, Work } from "./protocol.ts";
 
-/** What makes of a worker that has told what it has one that has what the tracker wants of it. */
+/** Computes the instructions that bring a worker's reported state in line with the tracker. */
 export function workFor(
   { worker, running, ended, holds = [] }: Sync,
   tracker: Tracker,
@@ -20,7 +20,7 @@ export function workFor(
   };
 }
 
-/** Undefined as long as a reduce has to wait for a map that is being redone. */
+/** Returns `undefined` while a reduce must wait for a map that is being rerun. */
 function assignment(
   attempt: AttemptId,
   tracker: Tracker,

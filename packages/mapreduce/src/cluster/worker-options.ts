@@ -1,62 +1,69 @@
-import { MapReduceError } from "../mapreduce-error.ts";
+import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { validate } from "../mapreduce-error.ts";
+import { POSITIVE_OR_INFINITY } from "../tracker/tracker-options.ts";
 
+/** Options for `startWorker`. */
 export interface WorkerOptions {
-  /** Nodes on which a master may be: tried in turn as long as none answers. At least one. */
+  /** The nodes that may run a master, at least one. They are tried round-robin. */
   readonly masters: readonly string[];
-  /** For map output and what tasks write meanwhile. The worker's own: it removes what is in it. */
+  /**
+   * A directory for map output and temporary files. Each worker needs its own, because it deletes
+   * all attempt directories (such as `map-0-0`) in it when it starts and stops.
+   */
   readonly folder: string;
   /**
-   * Compared with the hosts of splits.
+   * The host name to match against the `hosts` of splits, so that tasks run near their data.
    *
-   * @default the transport's node
+   * @default the transport's node ID
    */
   readonly host?: string;
   /**
-   * Attempts at once; from 1.
+   * The number of attempts to run concurrently.
    *
    * @default 1
    */
   readonly slots?: number;
   /**
-   * Bytes that one attempt may take.
+   * The memory limit of one attempt, in bytes.
    *
    * @default 256 MiB
    */
   readonly memoryBytes?: number;
   /**
-   * Milliseconds between two words to the master when there is no news; above 0.
+   * The interval between heartbeats to the master, in ms.
    *
    * @default 1_000
    */
   readonly heartbeatMs?: number;
   /**
-   * Workers from which a reduce attempt fetches at once; from 1. Each takes up to a transport stream's
-   * window (1 MiB) of memory.
+   * The number of workers that a reduce attempt fetches from concurrently. Each fetch buffers up to
+   * one stream window (1 MiB).
    *
    * @default 4
    */
   readonly maxFetches?: number;
   /**
-   * Streams of map output that are served at once; from 1. One more is told to come again.
+   * The number of fetches to serve concurrently. Further ones are rejected, and
+   * their senders retry.
    *
    * @default 64
    */
   readonly maxServed?: number;
   /**
-   * How often in a row a worker is asked in vain for its map output, before the master is told that it
-   * cannot be had; from 1. What was cut goes on with the map task where it was.
+   * The number of consecutive tries without progress after which a fetch is reported to the master
+   * as failed. A retry resumes at the interrupted map task.
    *
    * @default 4
    */
   readonly fetchAttempts?: number;
   /**
-   * Milliseconds between two of these, twice as many each time; above 0.
+   * The initial delay between tries of a fetch, in ms. It doubles after each failure.
    *
    * @default 200
    */
   readonly fetchPauseMs?: number;
   /**
-   * Milliseconds without a byte after which a fetch is given up; above 0.
+   * A fetch is interrupted after this long without any data being transferred, in ms.
    *
    * @default 10_000
    */
@@ -65,24 +72,36 @@ export interface WorkerOptions {
 
 export type WorkerSettings = Required<WorkerOptions>;
 
-/** @throws {MapReduceError} `invalid-job` for what is out of its range. */
-export function validatedWorker(options: WorkerOptions, node: string): WorkerSettings {
-  const { masters, folder, host = node, slots = 1, memoryBytes = 256 * 2 ** 20 } = options;
-  const { maxFetches = 4, maxServed = 64, fetchAttempts = 4 } = options;
-  const { heartbeatMs = 1_000, fetchPauseMs = 200, fetchTimeoutMs = 10_000 } = options;
-  if (masters.length === 0) invalid("masters must name a node");
-  if (folder === "") invalid("folder must be a path");
-  const counts = { slots, memoryBytes, maxFetches, maxServed, fetchAttempts };
-  for (const [name, count] of Object.entries(counts)) {
-    if (!(Number.isInteger(count) && count >= 1)) invalid(`${name} must be a whole number from 1`);
-  }
-  const times = { heartbeatMs, fetchPauseMs, fetchTimeoutMs };
-  for (const [name, ms] of Object.entries(times)) {
-    if (!(ms > 0)) invalid(`${name} must be above 0, not ${ms}`);
-  }
-  return { masters, folder, host, ...counts, ...times };
-}
+const RULES: OptionRules<WorkerOptions> = {
+  masters: required({
+    expected: "a non-empty array of node IDs",
+    accepts: (value) => Array.isArray(value) && value.length > 0,
+    items: is.nonEmptyString,
+  }),
+  folder: required(critical(is.nonEmptyString, ["directory", "dir"])),
+  host: is.string,
+  slots: is.integer({ min: 1 }),
+  memoryBytes: is.integer({ min: 1 }),
+  heartbeatMs: is.positiveNumber,
+  maxFetches: is.integer({ min: 1 }),
+  maxServed: is.integer({ min: 1 }),
+  fetchAttempts: is.integer({ min: 1 }),
+  fetchPauseMs: is.positiveNumber,
+  fetchTimeoutMs: POSITIVE_OR_INFINITY,
+};
 
-function invalid(message: string): never {
-  throw new MapReduceError("invalid-job", message);
+/** Validates the options and applies the defaults. Throws `invalid-job`. */
+export function validatedWorker(options: WorkerOptions, node: string): WorkerSettings {
+  return {
+    host: node,
+    slots: 1,
+    memoryBytes: 256 * 2 ** 20,
+    heartbeatMs: 1_000,
+    maxFetches: 4,
+    maxServed: 64,
+    fetchAttempts: 4,
+    fetchPauseMs: 200,
+    fetchTimeoutMs: 10_000,
+    ...validate.options("startWorker", options, RULES),
+  };
 }

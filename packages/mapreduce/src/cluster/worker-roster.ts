@@ -7,11 +7,11 @@ interface Entry {
   readonly hasJoined: boolean;
 }
 
-/** The workers that a master does not take for dead, and when it heard of each. */
+/** The workers that a master considers alive, and the time of its last contact with each. */
 export class WorkerRoster {
   readonly #clock: Clock;
   readonly #entries = new Map<string, Entry>();
-  /** Meaningless while there is one. */
+  /** Only meaningful while the roster is empty. */
   #lastLeftAtMs: number;
 
   constructor(clock: Clock) {
@@ -19,7 +19,7 @@ export class WorkerRoster {
     this.#lastLeftAtMs = clock.now();
   }
 
-  /** One that joined an earlier master: it has as long as any other to be heard of. */
+  /** Adds a worker of an earlier master, which has the usual timeout to make contact. */
   expect(worker: string): void {
     this.#entries.set(worker, { heardAtMs: this.#clock.now(), hasJoined: false });
   }
@@ -28,7 +28,7 @@ export class WorkerRoster {
     this.#entries.set(worker, { heardAtMs: this.#clock.now(), hasJoined: true });
   }
 
-  heard(worker: string): void {
+  recordContact(worker: string): void {
     this.#entries.get(worker)!.heardAtMs = this.#clock.now();
   }
 
@@ -41,12 +41,12 @@ export class WorkerRoster {
     return this.#entries.has(worker);
   }
 
-  /** This master, and not an earlier one. */
+  /** Whether the worker has joined this master, as opposed to an earlier one. */
   hasJoined(worker: string): boolean {
     return this.#entries.get(worker)?.hasJoined ?? false;
   }
 
-  livesOf(node: NodeId): readonly string[] {
+  incarnationsOf(node: NodeId): readonly string[] {
     return [...this.#entries.keys()].filter((worker) => nodeOf(worker) === node);
   }
 
@@ -57,7 +57,7 @@ export class WorkerRoster {
     );
   }
 
-  /** Milliseconds since the last worker has gone, or since the beginning. 0 while there is one. */
+  /** Returns the time since the last worker left or the roster was created, or 0 if it has any. */
   emptyForMs(): number {
     return this.#entries.size > 0 ? 0 : this.#clock.now() - this.#lastLeftAtMs;
   }

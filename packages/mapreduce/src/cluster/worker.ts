@@ -1,11 +1,14 @@
 import { type Clock, pause, type Random, systemClock, systemRandom } from "@quorate/runtime";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Transport } from "@quorate/transport";
 import type { Disk } from "../disk/disk.ts";
 import { systemDisk } from "../disk/system-disk.ts";
+import { validate } from "../mapreduce-error.ts";
 import { type AttemptId, attemptName } from "../tracker/index.ts";
 import { decode, encode } from "./json-bytes.ts";
 import { LiveWorkers } from "./live-workers.ts";
 import { MapOutputs } from "./map-outputs.ts";
+import { SYNC_RESPONSE } from "./message-rules.ts";
 import {
   type Assignment,
   type Ended,
@@ -15,47 +18,65 @@ import {
   type SegmentsRequest,
   SYNC,
   type Sync,
-  type SyncAnswer,
+  type SyncResponse,
 } from "./protocol.ts";
 import { type AttemptDependencies, runAttempt } from "./run-attempt.ts";
 import type { RunTask } from "./run-task.ts";
 import { validatedWorker, type WorkerOptions, type WorkerSettings } from "./worker-options.ts";
 
+/** Dependencies of `startWorker`. */
 export interface WorkerDependencies {
-  /** Started. */
+  /** A started transport. */
   readonly transport: Transport;
   readonly runTask: RunTask;
   /** @default systemDisk */
   readonly disk?: Disk;
   /** @default systemClock */
   readonly clock?: Clock;
-  /** Tells this life of the worker from others. @default systemRandom */
+  /**
+   * Generates the worker's ID, which must differ after every restart.
+   *
+   * @default systemRandom
+   */
   readonly random?: Random;
 }
 
-/** A worker: it runs what masters give it, job after job. */
+const DEPENDENCY_RULES: OptionRules<WorkerDependencies> = {
+  transport: required(is.object("a Transport", ["request", "onMessage", "onStream"])),
+  runTask: required(is.function),
+  disk: is.object("a Disk", ["open", "create"]),
+  clock: is.object("a Clock", ["now", "setTimer"]),
+  random: is.object("a Random", ["next"]),
+};
+
+/** A worker, which runs the tasks that masters assign to it, one job at a time. */
 export interface Worker {
   /**
    * The worker's current ID. It changes if the worker rejoins a job whose state it has discarded,
    * which happens when it reached the master of another job in between.
    */
   readonly id: string;
-  /** Ends what runs, takes its leave of the master, and removes what it has. */
+  /**
+   * Aborts the running attempts and waits up to 10 seconds for them to end. Then notifies the
+   * master, which reassigns the worker's tasks, and deletes the worker's files.
+   */
   stop(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
 
 /**
- * Starts a worker, which looks for a master and joins it. Nobody is told that it is gone when its
- * process dies: the master notices.
+ * Starts a worker, which finds a master and joins it. If the worker's process dies, the master
+ * detects that by the missing heartbeats.
  *
- * @throws {MapReduceError} `invalid-job`. @throws {FileSystemError} when its folder cannot be made.
+ * @throws {MapReduceError} `invalid-job`.
+ * @throws {FileSystemError} If the worker's directory cannot be created.
  */
 export async function startWorker(
   options: WorkerOptions,
   dependencies: WorkerDependencies,
 ): Promise<Worker> {
-  const settings = validatedWorker(options, dependencies.transport.nodeId);
+  const { transport } = validate.options("startWorker", dependencies, DEPENDENCY_RULES);
+  const settings = validatedWorker(options, transport.nodeId);
   const worker = new ClusterWorker(settings, dependencies);
   worker.begin();
   return worker;
@@ -63,6 +84,10 @@ export async function startWorker(
 
 /** Number of discarded job steps that a worker remembers. The oldest is evicted first. */
 const MAX_DISCARDED_STEPS = 1_000;
+/** How long `stop` waits for attempts that ignore their abort signal. */
+const STOP_TIMEOUT_MS = 10_000;
+/** The names of attempt directories. Anything else in the worker's directory is left alone. */
+const ATTEMPT_NAME = /^(map|reduce)-\d+-\d+$/;
 
 interface Run {
   readonly attempt: AttemptId;
@@ -81,7 +106,7 @@ class ClusterWorker implements Worker {
   readonly #running = new Map<string, Run>();
   readonly #alive = new LiveWorkers();
   readonly #stopped = new AbortController();
-  readonly #forAttempts: Omit<AttemptDependencies, "of" | "worker">;
+  readonly #attemptDependencies: Omit<AttemptDependencies, "of" | "worker">;
   /** Job steps whose attempts and map outputs were discarded under the current ID. */
   readonly #discardedSteps = new Set<string>();
   #rejoins = 0;
@@ -91,10 +116,11 @@ class ClusterWorker implements Worker {
   #epoch = 0;
   #master = 0;
   #isJoining = false;
-  /** There is something to tell, or to ask. */
-  #isDue = true;
+  /** Whether to sync again without waiting for the next heartbeat. */
+  #isSyncDue = true;
   #wake: () => void = () => {};
-  #working: Promise<void> = Promise.resolve();
+  #syncLoopDone: Promise<void> = Promise.resolve();
+  #stopping: Promise<void> | undefined;
   #unsubscribes: readonly (() => void)[] = [];
 
   constructor(
@@ -114,7 +140,7 @@ class ClusterWorker implements Worker {
     this.#clock = clock;
     const { maxServed, fetchTimeoutMs: timeoutMs } = settings;
     this.#outputs = new MapOutputs(disk, clock, { maxServed, timeoutMs });
-    this.#forAttempts = {
+    this.#attemptDependencies = {
       settings,
       transport,
       clock,
@@ -131,21 +157,26 @@ class ClusterWorker implements Worker {
 
   begin(): void {
     this.#disk.makeFolder(this.#settings.folder);
-    this.#removeAll(); // of an earlier life
+    this.#removeAll(); // Left by an earlier run.
     this.#unsubscribes = [
-      this.#transport.onMessage(NUDGE, () => this.#news()),
+      this.#transport.onMessage(NUDGE, () => this.#requestSync()),
       this.#transport.onStream(SEGMENTS, (_from, stream) =>
         this.#outputs.serve((request) => this.#holds(request), stream),
       ),
     ];
-    this.#working = this.#work();
+    this.#syncLoopDone = this.#syncLoop();
   }
 
-  async stop(): Promise<void> {
+  stop(): Promise<void> {
+    return (this.#stopping ??= this.#shutDown());
+  }
+
+  async #shutDown(): Promise<void> {
     this.#stopped.abort();
     for (const unsubscribe of this.#unsubscribes) unsubscribe();
     for (const { controller } of this.#running.values()) controller.abort();
-    await Promise.all([this.#working, ...[...this.#running.values()].map(({ ended }) => ended)]);
+    const attempts = [...this.#running.values()].map(({ ended }) => ended);
+    await pause(this.#clock, STOP_TIMEOUT_MS, [], Promise.all([this.#syncLoopDone, ...attempts]));
     await this.#leave();
     this.#removeAll();
   }
@@ -154,7 +185,7 @@ class ClusterWorker implements Worker {
     return this.stop();
   }
 
-  /** Who does not hear it notices by the silence. */
+  /** Best effort: if the request is lost, the master detects the missing heartbeats. */
   async #leave(): Promise<void> {
     if (this.#job === undefined) return;
     const { masters, heartbeatMs } = this.#settings;
@@ -164,49 +195,50 @@ class ClusterWorker implements Worker {
       .catch(() => {});
   }
 
-  async #work(): Promise<void> {
+  async #syncLoop(): Promise<void> {
     const { signal } = this.#stopped;
     const { heartbeatMs, masters } = this.#settings;
     while (!signal.aborted) {
-      this.#isDue = false;
-      const hasAnswered = await this.#sync();
-      if (!hasAnswered) this.#master = (this.#master + 1) % masters.length;
-      if (this.#isDue && hasAnswered) continue;
+      this.#isSyncDue = false;
+      const hasResponded = await this.#sync();
+      if (!hasResponded) this.#master = (this.#master + 1) % masters.length;
+      if (this.#isSyncDue && hasResponded) continue;
       const woken = new Promise<void>((resolve) => (this.#wake = resolve));
-      await pause(this.#clock, heartbeatMs, [signal], hasAnswered ? woken : undefined);
+      await pause(this.#clock, heartbeatMs, [signal], hasResponded ? woken : undefined);
     }
   }
 
-  #news(): void {
-    this.#isDue = true;
+  #requestSync(): void {
+    this.#isSyncDue = true;
     this.#wake();
   }
 
-  /** One talk with the master. False when there was none. */
+  /** Syncs with the master once. Returns false if the worker should try the next master. */
   async #sync(): Promise<boolean> {
     const { masters, heartbeatMs } = this.#settings;
     const sync = this.#state();
-    let answer: SyncAnswer;
+    let response: SyncResponse;
     try {
       const bytes = await this.#transport.request(masters[this.#master]!, SYNC, encode(sync), {
         timeoutMs: 2 * heartbeatMs,
         signal: this.#stopped.signal,
       });
-      answer = decode(bytes) as SyncAnswer;
+      response = decode(bytes, SYNC_RESPONSE) as SyncResponse;
     } catch {
-      for (const run of this.#running.values()) run.hasProgressed = true; // it was not told
+      for (const run of this.#running.values()) run.hasProgressed = true; // Resend the progress.
       return false;
     }
-    if (answer.kind === "over") return this.#over(answer.job);
-    if (answer.job === this.#job && answer.epoch < this.#epoch) return false; // it is deposed
-    if (answer.job !== this.#job || answer.step !== this.#step) this.#drop();
-    if (this.#discardedSteps.has(stepKey(answer))) this.#changeId();
-    this.#job = answer.job;
-    this.#step = answer.step;
-    this.#epoch = answer.epoch;
-    this.#isJoining = answer.kind === "join";
-    if (answer.kind === "join") this.#news();
-    else this.#take(sync, answer);
+    if (this.#stopped.signal.aborted) return false;
+    if (response.kind === "over") return this.#onJobEnded(response.job);
+    if (response.job === this.#job && response.epoch < this.#epoch) return false; // A stale master.
+    if (response.job !== this.#job || response.step !== this.#step) this.#discardStep();
+    if (this.#discardedSteps.has(stepKey(response))) this.#changeId();
+    this.#job = response.job;
+    this.#step = response.step;
+    this.#epoch = response.epoch;
+    this.#isJoining = response.kind === "join";
+    if (response.kind === "join") this.#requestSync();
+    else this.#applyResponse(sync, response);
     return true;
   }
 
@@ -231,9 +263,9 @@ class ClusterWorker implements Worker {
     };
   }
 
-  #take(
+  #applyResponse(
     sync: Sync,
-    { job, step, start, cancel, forget, alive }: SyncAnswer & { readonly kind: "work" },
+    { job, step, start, cancel, forget, alive }: SyncResponse & { readonly kind: "work" },
   ): void {
     this.#alive.update(alive);
     this.#ended = this.#ended.filter((each) => !sync.ended.includes(each));
@@ -244,20 +276,20 @@ class ClusterWorker implements Worker {
     }
     for (const assignment of start) {
       const name = attemptName(assignment.attempt);
-      // What was cancelled takes its time to end; what does not fit in is offered again.
+      // A cancelled attempt holds its slot until it ends. The master offers skipped ones again.
       if (this.#running.has(name) || this.#running.size >= this.#settings.slots) continue;
       if (this.#ended.some(({ attempt }) => attemptName(attempt) === name)) continue;
       this.#start(assignment, { job, step });
     }
   }
 
-  #over(job: string): boolean {
-    if (job === this.#job) this.#drop();
+  #onJobEnded(job: string): boolean {
+    if (job === this.#job) this.#discardStep();
     return false;
   }
 
-  /** Nothing of this job, or of this step of it, is needed any more. */
-  #drop(): void {
+  /** Discards all state of the current job step. */
+  #discardStep(): void {
     if (this.#job !== undefined) this.#rememberDiscarded({ job: this.#job, step: this.#step });
     for (const { controller } of this.#running.values()) controller.abort();
     for (const attempt of this.#outputs.attempts) this.#remove(attempt);
@@ -295,7 +327,7 @@ class ClusterWorker implements Worker {
       if (run) run.hasProgressed = true;
     };
     const place = { folder: this.#folderOf(attempt), signal: controller.signal, onProgress };
-    const dependencies = { ...this.#forAttempts, worker: this.id, of };
+    const dependencies = { ...this.#attemptDependencies, worker: this.id, of };
     const ended = runAttempt(assignment, place, dependencies).then((end) => {
       this.#running.delete(name);
       const isWanted = end && !controller.signal.aborted;
@@ -304,7 +336,7 @@ class ClusterWorker implements Worker {
         this.#outputs.remove(attempt);
         this.#remove(attempt);
       }
-      this.#news();
+      this.#requestSync();
     });
     this.#running.set(name, { attempt, controller, ended, hasProgressed: false });
   }
@@ -317,13 +349,15 @@ class ClusterWorker implements Worker {
     try {
       this.#disk.remove(this.#folderOf(attempt));
     } catch {
-      // It takes up room until the worker is started again.
+      // The directory is removed when the worker stops or restarts.
     }
   }
 
   #removeAll(): void {
     const { folder } = this.#settings;
-    for (const name of this.#disk.list(folder)) this.#disk.remove(`${folder}/${name}`);
+    for (const name of this.#disk.list(folder)) {
+      if (ATTEMPT_NAME.test(name)) this.#disk.remove(`${folder}/${name}`);
+    }
   }
 }
 

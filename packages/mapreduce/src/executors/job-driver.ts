@@ -170,8 +170,7 @@ export class JobDriver {
     const { completed, tasks } = this.tracker.state.maps;
     if (completed === tasks.length) this.mappedAtMs ??= this.#options.clock.now();
     if (skipped === 0) return; // Avoids summing over all tasks in the common case.
-    const all = this.tracker.totals().maps.skipped;
-    const tooMany = tooManyBadRecords(all, this.#options.maxBadRecords);
+    const tooMany = tooManyBadRecords(this.tracker.skipped(), this.#options.maxBadRecords);
     if (tooMany) this.#abort(tooMany);
   }
 

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { type Clock, emitWarning, systemClock } from "@quorate/runtime";
+import { type Clock, systemClock } from "@quorate/runtime";
 import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import { inDfs } from "../disk/dfs-disk.ts";
 import { systemDisk } from "../disk/system-disk.ts";
@@ -8,6 +8,7 @@ import { type Chain, isChain } from "../job/chain.ts";
 import { isJob, type Job } from "../job/job.ts";
 import { validate } from "../mapreduce-error.ts";
 import { copyToDfs, requireDfsOutput } from "../output/dfs-output.ts";
+import { warnOfBadRecords } from "../task/bad-records.ts";
 import { taskError } from "../task/task-error.ts";
 import type { BadRecord } from "../task/task.ts";
 import { type JobStep, jobOfStep, loadJobModule } from "./job-reference.ts";
@@ -54,7 +55,7 @@ export async function runJob(
     const result = await runToOutput(settings, scratchFolder, (output) =>
       runSteps(loaded, module, { ...withScratch(settings, scratchFolder), output }, clock),
     );
-    if (settings.warnsOfBadRecords) warnOfBadRecords(result);
+    if (settings.warnsOfBadRecords) reportBadRecords(result);
     return result;
   } catch (error) {
     throw taskError(error);
@@ -78,12 +79,9 @@ async function runToOutput(
   return { ...result, output };
 }
 
-function warnOfBadRecords({ job, output, badRecords, previous = [] }: JobResult): void {
+function reportBadRecords({ job, output, badRecords, previous = [] }: JobResult): void {
   const count = previous.reduce((total, step) => total + step.badRecords, badRecords);
-  if (count === 0) return;
-  const records = count === 1 ? "1 bad record" : `${count} bad records`;
-  const message = `job "${job}" skipped ${records}; see ${output}/_bad-records.jsonl`;
-  emitWarning("QUORATE_BAD_RECORDS", message);
+  if (count > 0) warnOfBadRecords(job, count, `${output}/_bad-records.jsonl`);
 }
 
 function withScratch(settings: RunSettings, scratchFolder: string): RunSettings {

@@ -129,7 +129,7 @@ const PATHS: Rule = {
   },
 };
 
-const RULES: OptionRules<RunOptions> = {
+export const RUN_RULES: OptionRules<RunOptions> = {
   output: required(is.nonEmptyString),
   input: critical(PATHS, ["paths", "files"]),
   workers: is.integer({ min: 1, max: 1_024 }),
@@ -161,7 +161,7 @@ export function validated(
   inThisThread: boolean,
   cores: number = availableParallelism(),
 ): RunSettings {
-  const checked = validate.options("runJob", options, RULES);
+  const checked = validate.options("runJob", options, RUN_RULES);
   const { output, input, memoryBytes = 512 * MIB, badRecords } = checked;
   const workersThatFit = Math.max(1, Math.floor((memoryBytes - PROCESS_BYTES) / MIN_WORKER_BYTES));
   const { workers = inThisThread ? 1 : Math.min(cores, workersThatFit) } = checked;

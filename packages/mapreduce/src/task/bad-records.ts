@@ -1,4 +1,5 @@
 import { isUtf8 } from "node:buffer";
+import { emitWarning } from "@quorate/runtime";
 import type { RecordView } from "../job/record-view.ts";
 import { MapReduceError, type Place } from "../mapreduce-error.ts";
 import { mapFailure } from "./task-error.ts";
@@ -72,6 +73,12 @@ export function tooManyBadRecords(skipped: number, limit: number): MapReduceErro
     "bad-record",
     `${skipped} records are bad, and at most ${limit} may be`,
   );
+}
+
+/** Emits the process warning for a finished job that skipped records, which `file` lists. */
+export function warnOfBadRecords(job: string, count: number, file: string): void {
+  const records = count === 1 ? "1 bad record" : `${count} bad records`;
+  emitWarning("QUORATE_BAD_RECORDS", `job "${job}" skipped ${records}; see ${file}`);
 }
 
 /**

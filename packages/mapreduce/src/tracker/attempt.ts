@@ -1,16 +1,16 @@
-/** Map first, then reduce. */
+/** The phase that a task belongs to. */
 export type TaskKind = "map" | "reduce";
 
-/** One try of one task. No two of a job are alike, whatever was lost, forgotten or restarted. */
+/** Identifies one attempt of a task. IDs are never reused within a job, even after a restart. */
 export interface AttemptId {
   readonly kind: TaskKind;
-  /** The split's or the partition's number, from 0. */
+  /** The index of the split or partition, from 0. */
   readonly task: number;
-  /** From 0 for each task. */
+  /** The attempt's number within its task, from 0. */
   readonly attempt: number;
 }
 
-/** "map-3-0": names folders and keys of what belongs to one attempt. */
+/** Formats an attempt ID as `map-3-0`, for directory names and map keys. */
 export function attemptName({ kind, task, attempt }: AttemptId): string {
   return `${kind}-${task}-${attempt}`;
 }

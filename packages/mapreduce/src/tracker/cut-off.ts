@@ -1,10 +1,14 @@
 import type { WorkerState } from "./tracker-state.ts";
 
-/** So many maps are redone because of a worker before it is cut off: a network may hiccup once. */
-const CUT_OFF_AT = 2;
+/** A worker is excluded after causing this many map reruns. One may be a transient fault. */
+const EXCLUSION_THRESHOLD = 2;
 
-/** Neither could fetch from the other. */
-export function noteApart(workers: readonly WorkerState[], one: string, other: string): void {
+/** Records that a fetch between two workers failed. */
+export function recordUnreachable(
+  workers: readonly WorkerState[],
+  one: string,
+  other: string,
+): void {
   if (one === other) return;
   for (const { id, apartFrom } of workers) {
     const from = id === one ? other : id === other ? one : undefined;
@@ -13,9 +17,11 @@ export function noteApart(workers: readonly WorkerState[], one: string, other: s
 }
 
 /**
- * A map is redone since `fetcher` and others could not fetch it from `source`. Two workers that reach
- * the master and not each other would have each other's maps redone for ever: the one that is apart
- * from more others is cut off at last, unless no other one is left. It, if that is now.
+ * Assigns the blame for a map that is rerun because `fetcher` could not fetch it from `source`.
+ *
+ * Two workers that can reach the master but not each other would rerun each other's maps
+ * indefinitely. The one with more unreachable peers is therefore excluded, unless no other healthy
+ * worker remains. Returns the worker if this call excluded it.
  */
 export function cutOff(
   workers: readonly WorkerState[],
@@ -25,13 +31,13 @@ export function cutOff(
   const [suspect] = [source, fetcher]
     .flatMap((id) => workers.find((worker) => worker.id === id) ?? [])
     .toSorted((one, other) => other.apartFrom.length - one.apartFrom.length);
-  if (!suspect || ++suspect.suspected < CUT_OFF_AT || suspect.isCutOff) return undefined;
-  if (!workers.some((other) => other !== suspect && isUnhindered(other))) return undefined;
+  if (!suspect || ++suspect.suspected < EXCLUSION_THRESHOLD || suspect.isCutOff) return undefined;
+  if (!workers.some((other) => other !== suspect && isHealthy(other))) return undefined;
   suspect.isCutOff = true;
   return suspect;
 }
 
-/** Neither missing nor cut off. */
-export function isUnhindered({ isMissing, isCutOff }: WorkerState): boolean {
+/** Whether the worker is neither missing nor excluded. */
+export function isHealthy({ isMissing, isCutOff }: WorkerState): boolean {
   return !isMissing && !isCutOff;
 }

@@ -3,7 +3,7 @@ import type { BackUp, AttemptFailed } from "./tracker-input.ts";
 import type { TrackerSettings } from "./tracker-options.ts";
 import type { Phase, TaskState, TrackerState } from "./tracker-state.ts";
 
-/** Attempts that have made no progress for too long. */
+/** Returns a failure for each attempt that has made no progress for `stalledMs`. */
 export function stalled(
   state: TrackerState,
   { stalledMs }: TrackerSettings,
@@ -28,8 +28,8 @@ export function stalled(
 }
 
 /**
- * Tasks that hold up the end of their phase (section 3.6): none is idle, most are completed, and
- * these run much longer than those did.
+ * Returns the stragglers that need a backup attempt (MapReduce paper, §3.6). A task qualifies when
+ * no task is idle, most are completed, and it has run much longer than their median.
  */
 export function slow(state: TrackerState, settings: TrackerSettings, nowMs: number): BackUp[] {
   const { speculation } = settings;
@@ -38,13 +38,13 @@ export function slow(state: TrackerState, settings: TrackerSettings, nowMs: numb
   const { afterShare, slowerThan, minMs, maxShare } = speculation;
   const { length } = phase.tasks;
   if (phase.completed < Math.max(1, Math.floor(afterShare * length))) return [];
-  const longMs = Math.max(minMs, slowerThan * medianMs(phase));
+  const thresholdMs = Math.max(minMs, slowerThan * medianMs(phase));
   let left = Math.max(1, Math.floor(maxShare * length)) - phase.tasks.filter(isBackedUp).length;
   const inputs: BackUp[] = [];
   for (const [task, each] of phase.tasks.entries()) {
     if (left <= 0) break;
     const { running } = each;
-    if (running.length !== 1 || nowMs - running[0]!.startedAtMs < longMs) continue;
+    if (running.length !== 1 || nowMs - running[0]!.startedAtMs < thresholdMs) continue;
     if (!freestWorker(state, each)) continue;
     inputs.push({ kind: "back-up", task: { kind: phase.kind, task } });
     left--;

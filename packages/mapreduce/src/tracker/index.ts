@@ -1,24 +1,10 @@
 /**
- * How an executor uses the tracker; threads of one machine, for instance:
+ * The task scheduler shared by `runJob` and the cluster master. A driver passes
+ * events to `Tracker.apply` and executes the returned effects in order; see
+ * `TrackerInput` and `TrackerEffect`.
  *
- * ```ts
- * const tracker = new Tracker<MapReport>({ maps: splits, reduces: 4 }, { speculation: false });
- * const tell = (input: TrackerInput<MapReport>): void => {
- *   for (const effect of tracker.apply(input, clock.now())) carryOut(effect);
- * };
- * for (const thread of threads) tell({ kind: "worker-joined", worker: thread.id, host: "", slots: 1 });
- * ```
- *
- * - `start`: run it; then tell `attempt-finished`, or `attempt-failed` (`retry: false` for what another
- *   try cannot mend). A reduce attempt gets `tracker.mapOutputs().flatMap(({ report }) =>
- *   report.segments.filter(ofItsPartition))`: the reports as you gave them, in the order of the maps.
- * - `cancel`: stop it (terminate the thread, and tell `worker-lost` and `worker-joined` under another
- *   name if you must), remove its folder. `forget`: remove its folder.
- * - `commit`: let the committer commit it; then tell `committed` or `commit-failed`. Never from within
- *   `carryOut`, where the effects of the input before are still being carried out: queue it.
- * - `job-finished`: commit the job; `tracker.totals()` has its counters. `job-failed`: abort it.
- * - Progress: `tracker.progressed(worker, attempt, now)`. About once a second:
- *   `for (const input of tracker.due(now)) tell(input)`.
+ * `apply` is not reentrant: queue any input that arises while effects are being executed. Report
+ * progress with `progressed`, and apply the inputs from `due` about once a second.
  */
 export { type AttemptId, attemptName, type TaskKind } from "./attempt.ts";
 export type { JobTotals, PhaseTotals } from "./totals.ts";

@@ -1,25 +1,25 @@
-import { isUnhindered } from "./cut-off.ts";
+import { isHealthy } from "./cut-off.ts";
 import type { TaskId } from "./task-ledger.ts";
 import type { TrackerState, TaskState, WorkerState } from "./tracker-state.ts";
 
 /**
- * How many idle tasks are looked through for one whose data a worker has at hand, so that a worker
- * that has none of it does not make each step as long as the job.
+ * Maximum number of idle tasks to search for one with local data. Without a limit, a worker that
+ * has no local data would make every scheduling step linear in the size of the job.
  */
 const LOCALITY_WINDOW = 1_024;
 
-/** Whether anything may be started there. */
+/** Whether attempts may start on the worker. An excluded one is used only as a last resort. */
 function isUsable({ workers }: TrackerState, worker: WorkerState): boolean {
-  return isUnhindered(worker) || (!worker.isMissing && !workers.some(isUnhindered));
+  return isHealthy(worker) || (!worker.isMissing && !workers.some(isHealthy));
 }
 
-function hasRoom(state: TrackerState, worker: WorkerState): boolean {
+function hasFreeSlot(state: TrackerState, worker: WorkerState): boolean {
   return worker.busy < worker.slots && isUsable(state, worker);
 }
 
-/** Whether the task may run there: on another worker than those where it failed, if there is one. */
+/** Whether the task may start on the worker. Workers where it failed are used as a last resort. */
 function mayRun(state: TrackerState, task: TaskState, worker: WorkerState): boolean {
-  if (!hasRoom(state, worker)) return false;
+  if (!hasFreeSlot(state, worker)) return false;
   if (task.running.some((attempt) => attempt.worker === worker.id)) return false;
   if (!task.failedOn.includes(worker.id)) return true;
   return !state.workers.some(
@@ -27,7 +27,7 @@ function mayRun(state: TrackerState, task: TaskState, worker: WorkerState): bool
   );
 }
 
-/** The worker with most free slots that may run it; the earliest of those. */
+/** Returns the eligible worker with the most free slots. Ties go to the one that joined first. */
 export function freestWorker(state: TrackerState, task: TaskState): WorkerState | undefined {
   let freest: WorkerState | undefined;
   for (const worker of state.workers) {
@@ -37,10 +37,10 @@ export function freestWorker(state: TrackerState, task: TaskState): WorkerState 
   return freest;
 }
 
-/** The first idle map task whose split is at hand there (section 3.4). */
+/** Returns the first idle map task whose split is local to the worker (MapReduce paper, §3.4). */
 function localTask(state: TrackerState, worker: WorkerState): number | undefined {
   const { idle, tasks } = state.maps;
-  if (!hasRoom(state, worker)) return undefined;
+  if (!hasFreeSlot(state, worker)) return undefined;
   for (let at = 0; at < idle.length && at < LOCALITY_WINDOW; at++) {
     const task = tasks[idle[at]!]!;
     if (task.hosts.includes(worker.host) && mayRun(state, task, worker)) return idle[at];
@@ -48,20 +48,20 @@ function localTask(state: TrackerState, worker: WorkerState): number | undefined
   return undefined;
 }
 
-/** A task that is to begin, and where. */
+/** A task to start, and its worker. */
 export interface Placement {
   readonly task: TaskId;
   readonly worker: WorkerState;
 }
 
 /**
- * What is to begin now: maps first where their splits are, then what is left, reduces not before all
- * maps are completed. Each has to be in the state before the next is asked for.
+ * Yields the tasks to start now: maps with local data first, then other maps, and reduces only
+ * after all maps are completed. The caller must apply each placement before requesting the next.
  */
 export function* placements(state: TrackerState): Generator<Placement> {
   const { maps, reduces, workers } = state;
-  const isRoom = (): boolean => workers.some((worker) => hasRoom(state, worker));
-  if (!isRoom()) return;
+  const anyFreeSlot = (): boolean => workers.some((worker) => hasFreeSlot(state, worker));
+  if (!anyFreeSlot()) return;
   for (const worker of workers) {
     let task = localTask(state, worker);
     for (; task !== undefined; task = localTask(state, worker)) {
@@ -69,7 +69,7 @@ export function* placements(state: TrackerState): Generator<Placement> {
     }
   }
   const { kind, tasks, idle } = maps.completed === maps.tasks.length ? reduces : maps;
-  for (let at = 0; at < idle.length && isRoom();) {
+  for (let at = 0; at < idle.length && anyFreeSlot();) {
     const task = idle[at]!;
     const worker = freestWorker(state, tasks[task]!);
     if (worker) yield { task: { kind, task }, worker };

@@ -8,10 +8,10 @@ import type {
   WorkerState,
 } from "./tracker-state.ts";
 
-/** A task, whichever of its attempts is meant. */
+/** Identifies a task, independent of its attempts. */
 export type TaskId = Omit<AttemptId, "attempt">;
 
-/** The steps by which a task's state changes, each leaving the state in one piece. */
+/** The transitions of task state. Each one keeps the counts and idle lists consistent. */
 export class TaskLedger<M extends TaskReport> {
   readonly state: TrackerState<M>;
 
@@ -37,7 +37,7 @@ export class TaskLedger<M extends TaskReport> {
     );
   }
 
-  /** The task's next attempt runs there. Its number. */
+  /** Starts the task's next attempt on the worker, and returns the attempt's number. */
   begin({ kind, task: number }: TaskId, worker: WorkerState, nowMs: number): number {
     const { tasks, idle } = this.phase(kind);
     const task = tasks[number]!;
@@ -49,7 +49,7 @@ export class TaskLedger<M extends TaskReport> {
     return attempt;
   }
 
-  /** The attempt runs no more. False when it did not: then nobody wants to know of it. */
+  /** Ends an attempt. Returns false if it was not running, which means that the event is stale. */
   end(worker: string, attempt: AttemptId): boolean {
     const running = this.task(attempt)?.running ?? [];
     const at = running.findIndex(
@@ -75,11 +75,11 @@ export class TaskLedger<M extends TaskReport> {
     idle.splice(after < 0 ? idle.length : after, 0, task);
   }
 
-  idleIfNowhere(id: TaskId): void {
+  idleIfNotRunning(id: TaskId): void {
     if (this.task(id)!.running.length === 0) this.makeIdle(id);
   }
 
-  /** A finished map is to be done again. Its result stays, for what it counted, until the next. */
+  /** Schedules a completed map to run again. Its old result still counts until it is replaced. */
   redo(map: number): void {
     const { maps } = this.state;
     maps.completed--;
@@ -88,7 +88,7 @@ export class TaskLedger<M extends TaskReport> {
   }
 }
 
-/** The task is to run elsewhere next, if there is another worker. */
+/** Makes the task prefer other workers for its next attempts. */
 export function avoid({ failedOn }: TaskState, worker: string): void {
   if (!failedOn.includes(worker)) failedOn.push(worker);
 }

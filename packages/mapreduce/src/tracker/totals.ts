@@ -1,13 +1,14 @@
 import type { TaskReport } from "../task/task.ts";
 import type { Phase, TrackerState } from "./tracker-state.ts";
 
-/** What the tasks of a job did, each task counted once, by the attempt that counts. */
+/** Statistics of a job's tasks. Each task is counted once, by its accepted attempt. */
 export interface JobTotals {
   readonly counters: Readonly<Record<string, number>>;
   readonly maps: PhaseTotals;
   readonly reduces: PhaseTotals;
 }
 
+/** Statistics of the map tasks or the reduce tasks. */
 export interface PhaseTotals {
   readonly tasks: number;
   readonly completed: number;
@@ -21,7 +22,7 @@ export interface PhaseTotals {
 }
 
 export function totalsOf(state: TrackerState): JobTotals {
-  // A user's counter may have any name: one called __proto__, too.
+  // A Map, because a counter may be named `__proto__`.
   const counters = new Map<string, number>();
   for (const { report } of [...results(state.maps), ...results(state.reduces)]) {
     for (const [name, count] of Object.entries(report.counters)) {
@@ -44,7 +45,7 @@ function phaseTotals(phase: Phase): PhaseTotals {
   return { tasks: phase.tasks.length, completed: phase.completed, running, ...sums };
 }
 
-/** Also of maps that are being redone: they have been done before, and may not be needed again. */
+/** Includes maps that are being rerun, because the job may finish without the new attempt. */
 function results({ tasks }: Phase): { readonly report: TaskReport }[] {
   return tasks.flatMap(({ status, result }) => (status !== "committing" && result ? [result] : []));
 }

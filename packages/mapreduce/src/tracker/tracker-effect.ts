@@ -1,7 +1,7 @@
 import type { AttemptId } from "./attempt.ts";
 import type { TaskError } from "./tracker-input.ts";
 
-/** What the tracker wants to be done, in this order. */
+/** An action that the tracker's driver must execute. Effects are executed in order. */
 export type TrackerEffect =
   | StartAttempt
   | CancelAttempt
@@ -10,14 +10,17 @@ export type TrackerEffect =
   | JobFinished
   | JobFailed;
 
-/** Run it. A reduce attempt reads the map output that `Tracker.mapOutputs` names at this moment. */
+/**
+ * Run the attempt, and report `attempt-finished` or `attempt-failed`. A reduce attempt reads
+ * the current `Tracker.mapOutputs`.
+ */
 export interface StartAttempt {
   readonly kind: "start";
   readonly worker: string;
   readonly attempt: AttemptId;
 }
 
-/** Stop it and remove what it left. Its slot counts as free, and no answer is waited for. */
+/** Stop the attempt and delete its files. Its slot is free immediately; no reply is expected. */
 export interface CancelAttempt {
   readonly kind: "cancel";
   readonly worker: string;
@@ -25,9 +28,9 @@ export interface CancelAttempt {
 }
 
 /**
- * Put its output in its place, then say `committed` or `commit-failed`. The only attempt of its task
- * that this is asked for, unless its commit failed; asked for again after a restart, so doing it a
- * second time must succeed.
+ * Commit the attempt's output, and report `committed` or `commit-failed`. Only one attempt of a
+ * task gets this effect, unless its commit fails. The effect is repeated after a restart, so the
+ * commit must be idempotent.
  */
 export interface CommitAttempt {
   readonly kind: "commit";
@@ -35,22 +38,22 @@ export interface CommitAttempt {
   readonly attempt: AttemptId;
 }
 
-/** It finished and is not needed: remove what it left. */
+/** Delete the files of a finished attempt that is not needed. */
 export interface ForgetAttempt {
   readonly kind: "forget";
   readonly worker: string;
   readonly attempt: AttemptId;
 }
 
-/** Every task is committed. The last effect there is. */
+/** Every task is committed, so the job can be committed. This is the last effect. */
 export interface JobFinished {
   readonly kind: "job-finished";
 }
 
-/** The job is over without a result. The last effect there is, after the cancels. */
+/** The job has failed and must be aborted. This is the last effect, after the cancellations. */
 export interface JobFailed {
   readonly kind: "job-failed";
-  /** `task-failed` when a task was tried as often as is allowed; `cause` has its last error. */
+  /** `task-failed` if a task used all its attempts. `cause` then has its last error. */
   readonly error: TaskError;
   readonly cause?: TaskError;
 }

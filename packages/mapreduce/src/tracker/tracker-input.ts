@@ -3,11 +3,11 @@ import type { TaskReport } from "../task/task.ts";
 import type { AttemptId, TaskKind } from "./attempt.ts";
 
 /**
- * What a tracker is told. Plain data, and without times: the same inputs in the same order give the
- * same state and effects, so that a job can be kept as the list of its inputs.
+ * An event for the tracker. Inputs are plain data without timestamps. The same inputs in the same
+ * order produce the same state and effects, so a job can be persisted as its list of inputs.
  *
- * What is no longer of interest (an answer of an attempt that was given up, of a worker that was
- * declared dead, anything once the job is over) changes nothing.
+ * Stale inputs change nothing: results of cancelled attempts or dead workers, and any input after
+ * the job has ended.
  */
 export type TrackerInput<M extends TaskReport = TaskReport> =
   | WorkerJoined
@@ -21,27 +21,27 @@ export type TrackerInput<M extends TaskReport = TaskReport> =
   | Restarted
   | Aborted;
 
-/** A worker has come, or has come back after a restart of whoever runs the tracker. */
+/** A worker has joined, or has rejoined after the tracker's driver restarted. */
 export interface WorkerJoined {
   readonly kind: "worker-joined";
-  /** Names one life of one worker: a process that was started again is another worker. */
+  /** The ID of one incarnation of a worker. A restarted process has a new ID. */
   readonly worker: string;
-  /** Compared with the hosts of the splits. */
+  /** Matched against the hosts of the splits. */
   readonly host: string;
-  /** Attempts that it runs at once: a whole number from 1. */
+  /** The number of attempts that the worker runs concurrently, at least 1. */
   readonly slots: number;
   /**
-   * Finished map attempts whose output it still has; all of them when left out. Those that are
-   * missing are redone.
+   * The finished map attempts whose output the worker still has. Its other maps are rerun. If this
+   * is absent, the worker has all of them.
    */
   readonly holds?: readonly AttemptId[];
 }
 
-/** It is dead, or taken for dead: what it runs runs elsewhere, and its map output is gone. */
+/** A worker is dead or presumed dead. Its attempts and its finished maps are rerun elsewhere. */
 export interface WorkerLost {
   readonly kind: "worker-lost";
   readonly worker: string;
-  /** Its map output is where others can read it (a thread's, on the process's disk): kept. */
+  /** Whether its map output remains readable, as a thread's does. Its maps are then not rerun. */
   readonly keepsOutput?: boolean;
 }
 
@@ -50,7 +50,7 @@ export interface AttemptFinished<M extends TaskReport = TaskReport> {
   readonly worker: string;
   readonly attempt: AttemptId;
   readonly report: M | TaskReport;
-  /** Milliseconds that it ran: what a slow attempt is compared with. */
+  /** The attempt's duration in ms, used to detect stragglers. */
   readonly tookMs: number;
 }
 
@@ -59,11 +59,11 @@ export interface AttemptFailed {
   readonly worker: string;
   readonly attempt: AttemptId;
   readonly error: TaskError;
-  /** Whether another try may succeed. If not, the job fails at once with this error. */
+  /** Whether a retry could succeed. If not, the job fails immediately with this error. */
   readonly retry: boolean;
 }
 
-/** A reduce attempt gave up because it could not get the output of these map attempts. */
+/** A reduce attempt ended because it could not fetch the output of these map attempts. */
 export interface FetchFailed {
   readonly kind: "fetch-failed";
   readonly worker: string;
@@ -71,34 +71,34 @@ export interface FetchFailed {
   readonly maps: readonly AttemptId[];
 }
 
-/** The output of an attempt whose commit was asked for is in its place, for good. */
+/** The attempt's output has been committed durably. */
 export interface Committed {
   readonly kind: "committed";
   readonly attempt: AttemptId;
 }
 
-/** It surely is not, and will not be: another attempt's output may take the place. */
+/** The attempt's output is not committed and never will be, so another attempt may commit. */
 export interface CommitFailed {
   readonly kind: "commit-failed";
   readonly attempt: AttemptId;
   readonly error: TaskError;
 }
 
-/** A slow task is to get a backup attempt (section 3.6). Comes from `Tracker.due`. */
+/** Starts a backup attempt of a slow task (MapReduce paper, §3.6). Returned by `Tracker.due`. */
 export interface BackUp {
   readonly kind: "back-up";
   readonly task: { readonly kind: TaskKind; readonly task: number };
 }
 
 /**
- * Whoever runs the tracker was started again. Nothing is started on a worker before it has joined
- * again; commits that were asked for are asked for again.
+ * The tracker's driver has restarted. Pending commits are requested again, and workers get no new
+ * attempts until they rejoin.
  */
 export interface Restarted {
   readonly kind: "restarted";
 }
 
-/** The job is to end: its caller wants so, or there is no worker left. */
+/** Fails the job, for example at the caller's request or because no workers remain. */
 export interface Aborted {
   readonly kind: "aborted";
   readonly error: TaskError;

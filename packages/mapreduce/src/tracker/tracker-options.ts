@@ -1,70 +1,75 @@
-import { MapReduceError } from "../mapreduce-error.ts";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { validate } from "../mapreduce-error.ts";
 
-/** How hard a tracker tries. */
+/** Options for retries and speculative execution. */
 export interface TrackerOptions {
   /**
-   * Failures of one task after which the job fails; from 1. A worker's death is no failure of what
-   * ran on it.
+   * The job fails when one task has failed this many times. The loss of a worker does not count as
+   * a failure of its tasks.
    *
    * @default 4
    */
   readonly maxAttempts?: number;
   /**
-   * Workers that may die under one task before the job fails; from 1. For a task that kills them.
+   * The job fails when one task has lost this many workers. This stops a task that crashes every
+   * worker it runs on.
    *
    * @default 16
    */
   readonly maxLostWorkers?: number;
   /**
-   * Reduce attempts that could not get a map task's output before that map is redone, its worker being as
-   * good as lost to others (it counts to `maxLostWorkers`); from 1.
+   * A map task is rerun after this many reduce attempts failed to fetch its output. The rerun
+   * counts toward `maxLostWorkers`.
    *
    * @default 3
    */
   readonly maxFetchFailures?: number;
   /**
-   * Milliseconds without progress after which an attempt counts as failed.
+   * An attempt fails after this long without progress, in ms.
    *
    * @default 600_000
    */
   readonly stalledMs?: number;
   /**
-   * Backup attempts of slow tasks near the end of a phase; `false` for none.
+   * Options for backup attempts of slow tasks near the end of a phase. `false` disables them.
    *
    * @default {}
    */
   readonly speculation?: SpeculationOptions | false;
 }
 
-/** When a task gets a backup attempt (the paper, section 3.6). One a task at a time. */
+/**
+ * The conditions for a backup attempt (MapReduce paper, §3.6). A task has at most one at a time.
+ */
 export interface SpeculationOptions {
   /**
-   * The share of a phase's tasks that must be completed, 0 to 1; one of them in any case.
+   * The fraction of a phase's tasks that must be completed, from 0 to 1. At least one must be.
    *
    * @default 0.75
    */
   readonly afterShare?: number;
   /**
-   * How many times the median of the completed ones it must have run; above 1.
+   * The task must have run this many times longer than the median completed task. Must exceed 1.
    *
    * @default 2
    */
   readonly slowerThan?: number;
   /**
-   * Milliseconds that it must have run in any case.
+   * The minimum time that the task must have run, in ms.
    *
    * @default 1_000
    */
   readonly minMs?: number;
   /**
-   * The share of a phase's tasks that may have a backup at once, 0 to 1; one of them in any case.
+   * The fraction of a phase's tasks that may have a backup concurrently, from 0 to 1. One
+   * task always may.
    *
    * @default 0.1
    */
   readonly maxShare?: number;
 }
 
-/** As `TrackerOptions`, with all defaults. */
+/** `TrackerOptions` with all defaults applied. */
 export interface TrackerSettings {
   readonly maxAttempts: number;
   readonly maxLostWorkers: number;
@@ -73,28 +78,45 @@ export interface TrackerSettings {
   readonly speculation: Required<SpeculationOptions> | false;
 }
 
-/** @throws {MapReduceError} `invalid-job` for what is out of its range. */
+export const POSITIVE_OR_INFINITY: Rule = {
+  expected: "a number greater than 0",
+  accepts: (value) => typeof value === "number" && value > 0,
+};
+
+const SPECULATION = is.options<SpeculationOptions>({
+  afterShare: is.number({ min: 0, max: 1 }),
+  slowerThan: {
+    expected: "a number greater than 1",
+    accepts: (value) => typeof value === "number" && value > 1,
+  },
+  minMs: is.number({ min: 0, max: Infinity }),
+  maxShare: is.number({ min: 0, max: 1 }),
+});
+
+const RULES: OptionRules<TrackerOptions> = {
+  maxAttempts: is.integer({ min: 1 }),
+  maxLostWorkers: is.integer({ min: 1 }),
+  maxFetchFailures: is.integer({ min: 1 }),
+  stalledMs: POSITIVE_OR_INFINITY,
+  speculation: is.either(is.boolean, SPECULATION),
+};
+
+/** Validates the options and applies the defaults. Throws `invalid-job`. */
 export function validated(options: TrackerOptions): TrackerSettings {
-  const { maxAttempts = 4, maxLostWorkers = 16, maxFetchFailures = 3 } = options;
-  const { stalledMs = 600_000, speculation = {} } = options;
-  const counts = { maxAttempts, maxLostWorkers, maxFetchFailures };
-  for (const [name, count] of Object.entries(counts)) {
-    check(Number.isInteger(count) && count >= 1, name, "a whole number from 1", count);
-  }
-  check(stalledMs > 0, "stalledMs", "above 0", stalledMs);
-  return { ...counts, stalledMs, speculation: speculation && validatedSpeculation(speculation) };
+  const { speculation = {}, ...limits } = validate.options("tracker", options, RULES);
+  return {
+    maxAttempts: 4,
+    maxLostWorkers: 16,
+    maxFetchFailures: 3,
+    stalledMs: 600_000,
+    ...limits,
+    speculation: speculation && validatedSpeculation(speculation),
+  };
 }
 
 function validatedSpeculation(options: SpeculationOptions): Required<SpeculationOptions> {
+  // JavaScript callers may pass `true` for the defaults.
+  if (typeof options === "object") validate.argument("speculation", options, SPECULATION);
   const { afterShare = 0.75, slowerThan = 2, minMs = 1_000, maxShare = 0.1 } = options;
-  for (const [name, share] of Object.entries({ afterShare, maxShare })) {
-    check(share >= 0 && share <= 1, `speculation.${name}`, "0 to 1", share);
-  }
-  check(slowerThan > 1, "speculation.slowerThan", "above 1", slowerThan);
-  check(minMs >= 0, "speculation.minMs", "0 or more", minMs);
   return { afterShare, slowerThan, minMs, maxShare };
-}
-
-function check(isFine: boolean, name: string, range: string, value: number): void {
-  if (!isFine) throw new MapReduceError("invalid-job", `${name} must be ${range}, not ${value}`);
 }

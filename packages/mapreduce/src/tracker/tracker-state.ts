@@ -2,11 +2,11 @@ import type { TaskReport } from "../task/task.ts";
 import type { TaskKind } from "./attempt.ts";
 import type { TaskError } from "./tracker-input.ts";
 
-/** All that a tracker knows: plain data, so that it can be shown, copied and kept. */
+/** The tracker's complete state, as plain data that can be displayed, copied and stored. */
 export interface TrackerState<M extends TaskReport = TaskReport> {
   readonly maps: Phase<M>;
   readonly reduces: Phase;
-  /** In the order in which they joined. */
+  /** The workers, in the order in which they joined. */
   readonly workers: WorkerState[];
   /** Unset while the job runs. */
   outcome?: JobOutcome;
@@ -19,32 +19,32 @@ export type JobOutcome =
 export interface Phase<R extends TaskReport = TaskReport> {
   readonly kind: TaskKind;
   readonly tasks: TaskState<R>[];
-  /** Numbers of the idle tasks, rising. */
+  /** The indexes of the idle tasks, in ascending order. */
   readonly idle: number[];
   completed: number;
 }
 
-/** The paper's states (section 3.2), and one in which an attempt's output is being committed. */
+/** A task has the states of the MapReduce paper (§3.2), plus `committing`. */
 export interface TaskState<R extends TaskReport = TaskReport> {
   status: "idle" | "in-progress" | "committing" | "completed";
   readonly hosts: readonly string[];
-  /** Grows, and never goes back. */
+  /** The number of the next attempt. It never decreases. */
   nextAttempt: number;
   readonly running: RunningAttempt[];
   failures: number;
   lostWorkers: number;
-  /** Of the output that `result` is of. */
+  /** The number of failed fetches of the output of `result`. */
   fetchFailures: number;
-  /** Workers on which it failed, each once. */
+  /** The distinct workers on which the task has failed. */
   readonly failedOn: string[];
-  /** The one attempt that counts: being committed, or completed. */
+  /** The accepted attempt, which is being committed or is completed. */
   result?: TaskResult<R>;
 }
 
 export interface RunningAttempt {
   readonly attempt: number;
   readonly worker: string;
-  /** Clock times, for `due` alone: no input's outcome depends on them. */
+  /** The start time and the time of the last progress. Only `due` uses them, never `apply`. */
   startedAtMs: number;
   heardAtMs: number;
 }
@@ -60,15 +60,17 @@ export interface WorkerState {
   readonly id: string;
   host: string;
   slots: number;
-  /** Attempts that it runs. */
+  /** The number of running attempts. */
   busy: number;
-  /** Not since the restart: nothing is started on it before it has joined again. */
+  /**
+   * Whether the worker has yet to rejoin after a master restart. It gets no attempts until then.
+   */
   isMissing: boolean;
-  /** Workers that could not fetch from it, or it from them, each once. */
+  /** The distinct workers with which a fetch has failed, in either direction. */
   apartFrom: string[];
-  /** How often a map was redone because of that, and it was the one that was apart from more others. */
+  /** The number of map reruns after failed fetches that were blamed on this worker. */
   suspected: number;
-  /** Nothing is started on it while there is another one, until it joins again. */
+  /** Whether it is excluded: until it rejoins, it gets attempts only if no other worker can. */
   isCutOff: boolean;
 }
 

@@ -1,6 +1,6 @@
 import type { BadRecord, TaskReport } from "../task/task.ts";
 import type { AttemptId } from "./attempt.ts";
-import { cutOff, noteApart } from "./cut-off.ts";
+import { cutOff, recordUnreachable } from "./cut-off.ts";
 import { slow, stalled } from "./due.ts";
 import { freestWorker, placements } from "./placement.ts";
 import { avoid, type TaskId, TaskLedger } from "./task-ledger.ts";
@@ -10,15 +10,15 @@ import type * as Input from "./tracker-input.ts";
 import { type TrackerOptions, type TrackerSettings, validated } from "./tracker-options.ts";
 import * as State from "./tracker-state.ts";
 
-/** What there is to do. */
+/** The tasks of a job. */
 export interface TrackedJob {
-  /** For each map task the hosts that have its split at hand. */
+  /** For each map task, the hosts that store its split locally. */
   readonly maps: readonly { readonly hosts?: readonly string[] }[];
-  /** Partitions; 0 when nothing is reduced and the maps' own output is committed. */
+  /** The number of partitions. With 0, the output of the map tasks is committed directly. */
   readonly reduces: number;
 }
 
-/** Where the output of a completed map task is. */
+/** The location of a completed map task's output. */
 export interface MapOutput<M extends TaskReport = TaskReport> {
   readonly attempt: AttemptId;
   readonly worker: string;
@@ -26,12 +26,12 @@ export interface MapOutput<M extends TaskReport = TaskReport> {
 }
 
 /**
- * The paper's master as a state machine (section 3): which task runs where, what is tried again,
- * and which attempt counts. It does nothing itself: it is told what happened (`apply`) and answers
- * with what is to be done; the same inputs give the same answers, whenever they come.
+ * The master of the MapReduce paper (§3) as a deterministic state machine. It decides where each
+ * task runs, what is retried and which attempt is accepted. It does no I/O: `apply` takes an event
+ * and returns the effects to execute.
  *
- * It alone says whose output is committed, and says so for one attempt of a task, so no output is
- * there twice or mixed, whatever else runs (Spark's SPARK-9899 is what happens otherwise).
+ * Only the tracker authorizes commits, and it authorizes one attempt per task. Output is therefore
+ * never duplicated or mixed, however many attempts run (compare Spark's SPARK-9899).
  */
 export class Tracker<M extends TaskReport = TaskReport> {
   readonly #settings: TrackerSettings;
@@ -40,7 +40,7 @@ export class Tracker<M extends TaskReport = TaskReport> {
   #effects: TrackerEffect[] = [];
   #nowMs = 0;
 
-  /** @throws {MapReduceError} `invalid-job` for an option that is out of its range. */
+  /** @throws {MapReduceError} `invalid-job` if an option is invalid. */
   constructor(job: TrackedJob, options: TrackerOptions = {}, snapshot?: State.TrackerState<M>) {
     this.#settings = validated(options);
     this.#state = snapshot
@@ -56,27 +56,27 @@ export class Tracker<M extends TaskReport = TaskReport> {
     this.#ledger = new TaskLedger(this.#state);
   }
 
-  /** To be looked at. Its parts change with the next input. */
+  /** The live state, which the next input changes in place. Do not modify it. */
   get state(): State.TrackerState<M> {
     return this.#state;
   }
 
-  /** A copy, from which another tracker of the same job and options goes on. */
+  /** Returns a copy of the state, from which a tracker with the same job and options can resume. */
   snapshot(): State.TrackerState<M> {
     return structuredClone(this.#state);
   }
 
-  /** `nowMs` is kept for `due` alone: it changes no effect. */
+  /** Applies an input and returns its effects. `nowMs` is only recorded for `due`. */
   apply(input: Input.TrackerInput<M>, nowMs: number): readonly TrackerEffect[] {
     if (this.#state.outcome) return [];
     this.#nowMs = nowMs;
     this.#effects = [];
-    this.#take(input);
+    this.#dispatch(input);
     if (!this.#state.outcome) this.#schedule();
     return this.#effects;
   }
 
-  /** Inputs that the passing of time brings about: apply them. To be asked about once a second. */
+  /** Returns the inputs caused by elapsed time. Call it about once a second and apply them. */
   due(nowMs: number): readonly Input.TrackerInput<M>[] {
     if (this.#state.outcome) return [];
     return [
@@ -85,18 +85,18 @@ export class Tracker<M extends TaskReport = TaskReport> {
     ];
   }
 
-  /** The attempt is getting on. Changes what is due, and nothing else. */
+  /** Records an attempt's progress. This affects only `due`. */
   progressed(worker: string, attempt: AttemptId, nowMs: number): void {
     const running = this.#ledger.running(worker, attempt);
     if (running) running.heardAtMs = nowMs;
   }
 
-  /** Whether this attempt is to run on this worker. */
+  /** Whether the attempt should be running on this worker. */
   isRunning(worker: string, attempt: AttemptId): boolean {
     return this.#ledger.running(worker, attempt) !== undefined;
   }
 
-  /** The attempts that are to run on this worker. */
+  /** Returns the attempts that should be running on this worker. */
   attemptsOn(worker: string): readonly AttemptId[] {
     return this.#ledger.phases.flatMap(({ kind, tasks }) =>
       tasks.flatMap(({ running }, task) =>
@@ -107,7 +107,7 @@ export class Tracker<M extends TaskReport = TaskReport> {
     );
   }
 
-  /** Whether it is the attempt of its task that counts: what it left is to be kept. */
+  /** Whether this is its task's accepted attempt, whose output must be retained. */
   counts(worker: string, attempt: AttemptId): boolean {
     const { status, result } = this.#ledger.task(attempt) ?? {};
     if (status !== "completed" && status !== "committing") return false;
@@ -115,8 +115,8 @@ export class Tracker<M extends TaskReport = TaskReport> {
   }
 
   /**
-   * For a reduce attempt that starts: the output of all map tasks, in their order. Undefined while
-   * one of them is being redone: then wait, since what is missing would be missing in the result.
+   * Returns the output of all map tasks in order, for a reduce attempt that is starting. Returns
+   * `undefined` while a map is being rerun; the reduce must then wait, or it would miss records.
    */
   mapOutputs(): readonly MapOutput<M>[] | undefined {
     const { tasks, completed } = this.#state.maps;
@@ -131,12 +131,20 @@ export class Tracker<M extends TaskReport = TaskReport> {
     return totalsOf(this.#state);
   }
 
-  /** What the maps have set aside, in their order. */
+  /** Counts the skipped records. Unlike `totals`, it includes tasks that are being committed. */
+  skipped(): number {
+    return this.#state.maps.tasks.reduce(
+      (sum, { result }) => sum + (result?.report.skipped ?? 0),
+      0,
+    );
+  }
+
+  /** Returns the records that the map tasks skipped, in task order. */
   badRecords(): readonly BadRecord[] {
     return this.#state.maps.tasks.flatMap(({ result }) => result?.report.badRecords ?? []);
   }
 
-  #take(input: Input.TrackerInput<M>): void {
+  #dispatch(input: Input.TrackerInput<M>): void {
     switch (input.kind) {
       case "worker-joined":
         return this.#joined(input);
@@ -187,8 +195,8 @@ export class Tracker<M extends TaskReport = TaskReport> {
         const ran = task.running.findIndex(({ worker }) => worker === id);
         if (ran < 0) continue;
         task.running.splice(ran, 1);
-        this.#ledger.idleIfNowhere({ kind, task: number });
-        this.#countLoss({ kind, task: number }, "workers died under it");
+        this.#ledger.idleIfNotRunning({ kind, task: number });
+        this.#countLoss({ kind, task: number }, "workers died while running it");
         if (this.#state.outcome) return;
       }
     }
@@ -196,8 +204,8 @@ export class Tracker<M extends TaskReport = TaskReport> {
   }
 
   /**
-   * Section 3.3: finished maps whose output is gone are done again, since it was on the disk of
-   * whoever is lost, but only while a reduce may need it; finished reduces never are.
+   * Reruns completed maps whose output was lost with its worker, as long as a reduce may need it.
+   * Completed reduces are never rerun (MapReduce paper, §3.3).
    */
   #redoMaps(isGone: (result: State.TaskResult<M>, task: number) => boolean): void {
     const { maps, reduces } = this.#state;
@@ -226,37 +234,37 @@ export class Tracker<M extends TaskReport = TaskReport> {
   #failed({ worker, attempt, error, retry }: Input.AttemptFailed): void {
     if (!this.#ledger.end(worker, attempt)) return;
     if (!retry) return this.#fail(error);
-    this.#count(attempt, worker, error);
-    this.#ledger.idleIfNowhere(attempt);
+    this.#countFailure(attempt, worker, error);
+    this.#ledger.idleIfNotRunning(attempt);
   }
 
   #fetchFailed({ worker, attempt, maps }: Input.FetchFailed): void {
     if (!this.#ledger.end(worker, attempt)) return;
-    // Whose network is at fault is unknown: the next attempt is made elsewhere, and none is blamed.
+    // Either side's network may be at fault, so retry elsewhere without counting a failure.
     avoid(this.#ledger.task(attempt)!, worker);
-    this.#ledger.idleIfNowhere(attempt);
+    this.#ledger.idleIfNotRunning(attempt);
     for (const map of maps) {
       const task = this.#state.maps.tasks[map.task];
       if (task?.status !== "completed" || task.result?.attempt !== map.attempt) continue;
       const source = task.result.worker;
-      noteApart(this.#state.workers, worker, source);
+      recordUnreachable(this.#state.workers, worker, source);
       if (++task.fetchFailures < this.#settings.maxFetchFailures) continue;
-      // The task did nothing wrong: its worker is out of reach for others, as good as lost.
+      // The map's worker is unreachable, which counts as a lost worker and not as a task failure.
       avoid(task, source);
       this.#ledger.redo(map.task);
       this.#suspect(worker, source);
-      this.#countLoss(map, "workers died under it, or could not be reached for its output");
+      this.#countLoss(map, "workers died while running it or could not serve its output");
       if (this.#state.outcome) return;
     }
   }
 
-  /** One of two workers that are apart may do nothing more; what it has done is done again. */
+  /** Blames one of two workers for a failed fetch. If that excludes it, reruns its tasks. */
   #suspect(fetcher: string, source: string): void {
     const worker = cutOff(this.#state.workers, fetcher, source)?.id;
     if (worker === undefined) return;
     for (const attempt of this.attemptsOn(worker)) {
       this.#cancel(attempt, this.#ledger.running(worker, attempt)!);
-      this.#ledger.idleIfNowhere(attempt);
+      this.#ledger.idleIfNotRunning(attempt);
     }
     this.#redoMaps((result) => result.worker === worker);
   }
@@ -273,12 +281,12 @@ export class Tracker<M extends TaskReport = TaskReport> {
     const { worker } = task.result;
     delete task.result;
     this.#ledger.makeIdle(attempt);
-    this.#count(attempt, worker, error);
+    this.#countFailure(attempt, worker, error);
   }
 
   #backUp({ task: id }: Input.BackUp): void {
-    const task = this.#ledger.task(id)!;
-    if (task.status !== "in-progress" || task.running.length !== 1) return;
+    const task = this.#ledger.task(id);
+    if (task?.status !== "in-progress" || task.running.length !== 1) return;
     const worker = freestWorker(this.#state, task);
     if (worker) this.#start(id, worker);
   }
@@ -295,16 +303,16 @@ export class Tracker<M extends TaskReport = TaskReport> {
     }
   }
 
-  /** Counts a worker that was lost; the last that is allowed is the job's failure. */
-  #countLoss(id: TaskId, what: string): void {
+  /** Counts a lost worker, and fails the job at `maxLostWorkers`. */
+  #countLoss(id: TaskId, reason: string): void {
     const task = this.#ledger.task(id)!;
     if (++task.lostWorkers < this.#settings.maxLostWorkers) return;
-    const message = `${id.kind} task ${id.task}: ${task.lostWorkers} ${what}`;
+    const message = `${id.kind} task ${id.task}: ${task.lostWorkers} ${reason}`;
     this.#fail({ code: "task-failed", message });
   }
 
-  /** Counts a failure; the last that is allowed is the job's. */
-  #count(id: AttemptId, worker: string, error: Input.TaskError): void {
+  /** Counts a failed attempt, and fails the job at `maxAttempts`. */
+  #countFailure(id: AttemptId, worker: string, error: Input.TaskError): void {
     const task = this.#ledger.task(id)!;
     avoid(task, worker);
     if (++task.failures < this.#settings.maxAttempts || this.#state.outcome) return;

@@ -1,6 +1,6 @@
 import type { FromChild, ToChild } from "./child-node.ts";
 
-/** In a child's process: says what it has come to, and waits until the parent lets it go on. */
+/** Reports a step to the parent process, and waits for permission to continue. */
 export function announced(step: string): Promise<void> {
   const resumed = new Promise<void>((resolve) => {
     const listen = ({ resume }: ToChild): void => {

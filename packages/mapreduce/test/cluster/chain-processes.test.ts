@@ -22,7 +22,7 @@ import {
 
 const CHAIN = pathToFileURL(join(import.meta.dirname, "../executors/jobs/three-steps.ts"));
 
-describe("a chain whose processes are killed: the output is runJob's, byte for byte", () => {
+describe("a chain's output equals runJob's byte for byte after killing", () => {
   test("a worker in each step", () =>
     withFolder(async (folder) => {
       const expected = await runJob(CHAIN, aloneOptions(folder));
@@ -58,15 +58,15 @@ describe("a chain whose processes are killed: the output is runJob's, byte for b
       }
     }));
 
-  // Section 3.3, for each step: a new copy of the master goes on from what is in the journal.
+  // Section 3.3: in every step, a new master resumes from the journal.
   test("the master, in each step and between them: no task of any step runs twice", () =>
     withFolder(async (folder) => {
       const { counters: expected } = await runJob(CHAIN, aloneOptions(folder));
       const killAt = [
         /^0 map-/,
-        /^0 finished/, // the journal does not say so yet
+        /^0 finished/, // not journaled yet
         /^1 map-/,
-        /^1 committed /, // nor this
+        /^1 committed /, // not journaled yet
         /^2 reduce-/,
         /^2 finished/,
       ];
@@ -114,7 +114,7 @@ describe("a chain whose processes are killed: the output is runJob's, byte for b
     }));
 });
 
-/** What a chain leaves beside what it was given and its output. */
+/** Lists leftover files: everything except the test's own directories. */
 async function left(folder: string): Promise<string[]> {
   const names = await readdir(folder);
   return names.filter((name) => !/^(in|out|alone|journal|w\d)$/.test(name));

@@ -19,7 +19,7 @@ import { runJob } from "../../src/executors/run-job.ts";
 
 const CHAIN = pathToFileURL(join(import.meta.dirname, "../executors/jobs/three-steps.ts"));
 
-/** A chain on a cluster of one process, with its files. */
+/** A chain and its files, on a cluster that runs in one process. */
 class Chain implements AsyncDisposable {
   readonly folder: string;
   readonly #network = createMemoryNetwork();
@@ -38,7 +38,7 @@ class Chain implements AsyncDisposable {
     return runJob(CHAIN, { ...this.#common, output: join(this.folder, "alone"), workers: 1 });
   }
 
-  /** @param change of what `clusterJob` gives. */
+  /** @param change Returns overrides for the result of `clusterJob`. */
   async master(
     name: string,
     change: (
@@ -73,7 +73,7 @@ class Chain implements AsyncDisposable {
     });
   }
 
-  /** What is there beside input, journal and workers. */
+  /** Lists everything except the input, the journal and the workers' directories. */
   async left(): Promise<string[]> {
     return (await readdir(this.folder)).filter((name) => !/^(in|journal|w\d)$/.test(name)).sort();
   }
@@ -105,7 +105,7 @@ const TEXT = Array.from({ length: 100 }, (_, at) => `w${at % 7} w${at % 31} w${a
 
 describe("a chain on a cluster", () => {
   test(
-    "gives what runJob gives, byte for byte, and reports each step; nothing else stays",
+    "matches runJob byte for byte, reports each step and leaves no other files",
     { tags: "long" },
     () =>
       withChain(async (chain) => {
@@ -124,7 +124,7 @@ describe("a chain on a cluster", () => {
       }),
   );
 
-  test("totals tell which step is under way", { tags: "long" }, () =>
+  test("totals reports the current step", { tags: "long" }, () =>
     withChain(async (chain) => {
       const steps: object[] = [];
       const master: Master = await chain.master("m1", ({ plan }) => ({
@@ -142,7 +142,7 @@ describe("a chain on a cluster", () => {
     }),
   );
 
-  test("one that is over says to the next master what came of it", { tags: "long" }, () =>
+  test("a new master returns the result of a finished chain", { tags: "long" }, () =>
     withChain(async (chain) => {
       const first = await chain.master("m1");
       await chain.worker("w1");
@@ -154,14 +154,14 @@ describe("a chain on a cluster", () => {
     }),
   );
 
-  test("an output that is there already is an error before the first step", () =>
+  test("an existing output is an error before the first step", () =>
     withChain(async (chain) => {
       await mkdir(join(chain.folder, "out"));
       await expect(chain.master("m1")).rejects.toMatchObject({ code: "output-exists" });
       expect(await chain.left()).toEqual(["out"]);
     }));
 
-  test("a step that fails is the end of the chain, and nothing of it stays", { tags: "long" }, () =>
+  test("a failed step fails the chain and leaves no files", { tags: "long" }, () =>
     withChain(async (chain) => {
       const master = await chain.master("m1", ({ plan }) => ({
         plan: async (step) => {
@@ -181,7 +181,7 @@ describe("a chain on a cluster", () => {
   );
 
   test(
-    "a step that cannot be planned is, too, and for the next master as well",
+    "a step that cannot be planned fails the chain, also for the next master",
     { tags: "long" },
     () =>
       withChain(async (chain) => {
@@ -200,7 +200,7 @@ describe("a chain on a cluster", () => {
       }),
   );
 
-  test("abort between two steps ends it before the next one begins", { tags: "long" }, () =>
+  test("abort between two steps prevents the next one from starting", { tags: "long" }, () =>
     withChain(async (chain) => {
       const master: Master = await chain.master("m1", ({ plan }) => ({
         plan: (step) => {
@@ -218,7 +218,7 @@ describe("a chain on a cluster", () => {
     }),
   );
 
-  test("stop between two steps leaves the rest to the next master", { tags: "long" }, () =>
+  test("after a stop between two steps, the next master resumes the chain", { tags: "long" }, () =>
     withChain(async (chain) => {
       await chain.runAlone();
       let stopped: Promise<void> | undefined;
@@ -246,7 +246,7 @@ describe("a chain on a cluster", () => {
   );
 
   test(
-    "a disk that fails between two steps is for another master to try again",
+    "after a disk error between two steps, another master resumes the chain",
     { tags: "long" },
     () =>
       withChain(async (chain) => {
@@ -265,7 +265,7 @@ describe("a chain on a cluster", () => {
       }),
   );
 
-  test("its output is a function of the step: one that is not is an invalid job", () =>
+  test("a chain whose output is not a function throws invalid-job", () =>
     withChain(async (chain) => {
       const master = chain.master("m1", ({ output }) => ({ output: output(2, 3) }));
       await expect(master).rejects.toMatchObject({ code: "invalid-job" });

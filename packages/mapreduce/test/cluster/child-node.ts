@@ -6,16 +6,16 @@ import type { JobReport } from "../../src/cluster/index.ts";
 
 const RUN = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
 
-/** What `worker-process.ts` and `master-process.ts` say. */
+/** A message from `worker-process.ts` or `master-process.ts`. */
 export interface FromChild {
   readonly address?: TcpAddress;
-  /** What it has come to; it waits until it may go on. */
+  /** The step that the child has reached. It waits for permission to continue. */
   readonly step?: string;
-  /** The master's job is done. */
+  /** Sent when the master's job has finished. */
   readonly totals?: JobReport;
 }
 
-/** What they are told. */
+/** A message to a child process. */
 export interface ToChild {
   readonly peers?: Readonly<Record<string, TcpAddress>>;
   readonly resume?: string;
@@ -28,7 +28,7 @@ export class ChildNode {
   readonly totals: Promise<JobReport>;
   readonly #child: ChildProcess;
 
-  /** @param onStep the child goes on when it has resolved, if it lives then. */
+  /** @param onStep The child continues when this resolves, unless it was killed. */
   constructor(
     name: string,
     program: "master-process.ts" | "worker-process.ts",
@@ -45,7 +45,7 @@ export class ChildNode {
       });
     this.address = told("address");
     this.totals = told("totals");
-    this.totals.catch(() => {}); // of a worker, or of a master that is killed
+    this.totals.catch(() => {}); // Workers and killed masters have no totals.
     child.on("message", ({ step }: FromChild) => {
       if (step) void onStep(step, this).then(() => this.tell({ resume: step }));
     });
@@ -53,10 +53,10 @@ export class ChildNode {
 
   tell(message: ToChild): void {
     if (!this.#child.connected) return;
-    this.#child.send(message, () => {}); // it may be killed meanwhile
+    this.#child.send(message, () => {}); // The child may have been killed.
   }
 
-  /** By SIGKILL; resolves when the process is no more. */
+  /** Sends SIGKILL, and resolves when the process has exited. */
   async kill(): Promise<void> {
     if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
     const exit = once(this.#child, "exit");

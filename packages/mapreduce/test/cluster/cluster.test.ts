@@ -2,8 +2,9 @@ import { LocalLog } from "@quorate/replication";
 import { systemClock } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { createMemoryNetwork, type Transport, TransportError } from "@quorate/transport";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import {
+  clusterJob,
   type JobPlan,
   JournalMachine,
   type Master,
@@ -15,22 +16,25 @@ import {
   type Worker,
 } from "../../src/cluster/index.ts";
 import { encode } from "../../src/cluster/json-bytes.ts";
+import { SEGMENTS_HEADER } from "../../src/cluster/message-rules.ts";
 import {
   type JobStep,
   nodeOf,
   SEGMENTS,
   type SegmentsHeader,
   type SegmentsRequest,
-  type SyncAnswer,
+  SYNC,
+  type SyncResponse,
 } from "../../src/cluster/protocol.ts";
-import { lengthAndValue, StreamReader } from "../../src/cluster/stream-reader.ts";
+import { encodeWithLength, StreamReader } from "../../src/cluster/stream-reader.ts";
 import { MemoryDisk } from "../../src/testing/index.ts";
+import { report } from "../tracker/tracked.ts";
 import { ToyOutput, toyPlan, toyTasks } from "./toy-job.ts";
 
 const NUMBERS = [[12, 5, 7], [], [3, 8, 1, 12], [40, 6]];
 const SORTED = ["6 8 12 12 40", "1 3 5 7"];
 
-/** Machines of one network, and what is to be stopped in the end. */
+/** Masters and workers on one memory network, which are stopped on disposal. */
 class Machines {
   readonly log = new LocalLog(new JournalMachine());
   readonly output = new ToyOutput();
@@ -86,7 +90,7 @@ async function withMachines(use: (machines: Machines) => Promise<void>): Promise
 }
 
 describe("a job on a cluster", () => {
-  test("section 3.1: maps, shuffles, reduces, and counts what its tasks counted once", () =>
+  test("section 3.1: maps, shuffles, reduces, and counts each task once", () =>
     withMachines(async (machines) => {
       const master = await machines.master("m1", toyPlan(NUMBERS, 2));
       await Promise.all(["w1", "w2", "w3"].map((name) => machines.worker(name)));
@@ -97,7 +101,7 @@ describe("a job on a cluster", () => {
       expect(machines.output.log.toSorted()).toEqual(["reduce-0-0", "reduce-1-0"]);
     }));
 
-  test("one worker is enough, and it need not be there when the job begins", () =>
+  test("one worker is enough, and it may start before the master", () =>
     withMachines(async (machines) => {
       await machines.worker("w1");
       const master = await machines.master("m2", toyPlan(NUMBERS, 2));
@@ -108,7 +112,7 @@ describe("a job on a cluster", () => {
   test("an attempt does not run twice if a stale master of another job interrupts its worker", () =>
     withMachines(async (machines) => {
       const started: string[] = [];
-      let staleReply: SyncAnswer | undefined;
+      let staleReply: SyncResponse | undefined;
       const task = toyTasks(machines.output, (name) => {
         if (started.length === 0) {
           staleReply = { kind: "join", job: "earlier-job", step: 0, epoch: 1 };
@@ -130,7 +134,7 @@ describe("a job on a cluster", () => {
       expect(machines.output.parts).toEqual(SORTED);
     }));
 
-  test("what throws is tried again elsewhere; the job fails when it always throws", () =>
+  test("a task that throws is retried, and fails the job after maxAttempts", () =>
     withMachines(async (machines) => {
       const tries: string[] = [];
       const task = toyTasks(machines.output, (name) => {
@@ -149,7 +153,7 @@ describe("a job on a cluster", () => {
       expect(machines.output.log).toEqual(["abort"]);
     }));
 
-  test("section 3.3: a master that is started again goes on, and no task is committed twice", () =>
+  test("section 3.3: a restarted master resumes the job, and no task runs twice", () =>
     withMachines(async (machines) => {
       let reached = (): void => {};
       const isHalfWay = new Promise<void>((resolve) => (reached = resolve));
@@ -167,7 +171,7 @@ describe("a job on a cluster", () => {
       await isHalfWay;
       await first.stop();
       await expect(first.result).rejects.toMatchObject({ code: "aborted" });
-      const plan = toyPlan([[1]], 7); // another plan is not asked for
+      const plan = toyPlan([[1]], 7); // The journaled plan is used instead.
       const second = await machines.master("m2", plan);
       release();
       const { counters } = await second.result;
@@ -183,7 +187,7 @@ describe("a job on a cluster", () => {
       ]);
     }));
 
-  test("of two masters at once the earlier one can go on no more", () =>
+  test("the older of two concurrent masters stops", () =>
     withMachines(async (machines) => {
       const first = await machines.master("m1", toyPlan(NUMBERS, 2));
       const second = await machines.master("m2", toyPlan(NUMBERS, 2));
@@ -193,7 +197,7 @@ describe("a job on a cluster", () => {
       expect(machines.output.log.toSorted()).toEqual(["reduce-0-0", "reduce-1-0"]);
     }));
 
-  test("a master that is started on a job that is over says what came of it", () =>
+  test("a new master returns the result of a finished job", () =>
     withMachines(async (machines) => {
       const first = await machines.master("m1", toyPlan(NUMBERS, 2));
       await machines.worker("w1");
@@ -203,7 +207,7 @@ describe("a job on a cluster", () => {
       expect(await second.result).toEqual(totals);
     }));
 
-  test("a job that is aborted is over, also for the next master", () =>
+  test("an aborted job stays aborted for the next master", () =>
     withMachines(async (machines) => {
       const first = await machines.master("m1", toyPlan(NUMBERS, 2));
       first.abort("not wanted any more");
@@ -212,7 +216,7 @@ describe("a job on a cluster", () => {
       await expect(second.result).rejects.toThrow("not wanted any more");
     }));
 
-  test("workers of unknown address are not told that there is news, and ask by themselves", () =>
+  test("a job finishes through heartbeats if the master cannot send to its workers", () =>
     withMachines(async (machines) => {
       const transport = await machines.transport("m1");
       const journal = new ReplicatedJournal(machines.log, "job", systemClock);
@@ -227,7 +231,7 @@ describe("a job on a cluster", () => {
       await master.stop();
     }));
 
-  test("one master at a time on a transport", () =>
+  test("a transport allows only one master at a time", () =>
     withMachines(async (machines) => {
       const transport = await machines.transport("m1");
       const { output, log } = machines;
@@ -241,7 +245,7 @@ describe("a job on a cluster", () => {
       await master.stop();
     }));
 
-  test("section 3.1: a worker gives reduces the map output of their job and step, and of no other", () =>
+  test("section 3.1: a worker serves map output only for its current job and step", () =>
     withMachines(async (machines) => {
       let reached = (): void => {};
       const hasMapped = new Promise<void>((resolve) => (reached = resolve));
@@ -267,7 +271,7 @@ describe("a job on a cluster", () => {
       expect(gives).toEqual([true, false, false]);
     }));
 
-  test("a worker that is stopped is not waited for", () =>
+  test("a stopped worker's tasks are reassigned without waiting for deadAfterMs", () =>
     withMachines(async (machines) => {
       let reached = (): void => {};
       const isReached = new Promise<void>((resolve) => (reached = resolve));
@@ -291,7 +295,7 @@ describe("a job on a cluster", () => {
       expect(machines.output.parts).toEqual(SORTED);
     }));
 
-  test("a journal of another job is refused", () =>
+  test("another job's journal is rejected", () =>
     withMachines(async (machines) => {
       await machines.master("m1", toyPlan(NUMBERS, 2));
       const other = machines.master("m2", toyPlan(NUMBERS, 2), { job: "other" });
@@ -315,7 +319,7 @@ describe("a job on a cluster", () => {
       await master.stop();
     }));
 
-  test("an option that is out of its range is an invalid job", () =>
+  test("an out-of-range option throws invalid-job", () =>
     withMachines(async (machines) => {
       const invalid = { code: "invalid-job" };
       const plan = toyPlan(NUMBERS, 2);
@@ -329,19 +333,155 @@ describe("a job on a cluster", () => {
     }));
 });
 
-/** Whether a worker says that it has `map-0-0`. */
+describe("invalid input to a cluster", () => {
+  test.each([
+    [{ heartbeatMs: "100" }, 'heartbeatMs must be a finite number greater than 0, not "100"'],
+    [{ job: undefined }, "job must be a non-empty string"],
+    [{ tracker: { speculation: { minMs: "1" } } }, "speculation.minMs must be"],
+    [{ plan: () => ({ splits: [] }) }, "the result of plan(0) must be a JobPlan"],
+  ])("startMaster rejects %o", (options, message) =>
+    withMachines(async (machines) => {
+      const master = machines.master("m1", toyPlan(NUMBERS, 2), options as never);
+      await expect(master).rejects.toThrow(message);
+    }),
+  );
+
+  test("clusterJob rejects a job object and a missing job ID", () => {
+    const options = { job: "job", slots: 1, output: "out" };
+    expect(() => clusterJob({} as never, options)).toThrow("module must be the path or URL");
+    expect(() => clusterJob("job.js", { slots: 1, output: "out" } as never)).toThrow("job must be");
+  });
+
+  test("a malformed sync request gets an error and does not affect the job", () =>
+    withMachines(async (machines) => {
+      const master = await machines.master("m1", toyPlan(NUMBERS, 2));
+      const transport = await machines.transport("w2");
+      const sync = { worker: "w2#1", host: "", slots: 1, job: "job", step: 0, epoch: 1, holds: [] };
+      await expect(transport.request("m1", SYNC, encode(sync))).rejects.toThrow("sync request");
+      expect(master.state.workers).toEqual([]);
+    }));
+
+  test("an unknown journal record is reported instead of skipped", () =>
+    withMachines(async (machines) => {
+      const journal = new ReplicatedJournal(machines.log, "job");
+      await journal.open();
+      await journal.append(encode({ job: "job", plan: toyPlan(NUMBERS, 2) }));
+      await journal.append(encode({ kind: "unknown" }));
+      const master = machines.master("m1", toyPlan(NUMBERS, 2));
+      await expect(master).rejects.toThrow("record 1 of the journal is invalid");
+    }));
+
+  test("a malformed journal command does not stop the state machine", () => {
+    const [result] = new JournalMachine().apply([{ index: 1, command: Uint8Array.of(1) }]);
+    expect(result).toEqual(encode({ kind: "invalid" }));
+  });
+
+  test.each<[string, RunTask]>([
+    ["throws a TypeError", () => Promise.reject(new TypeError("x is not a function"))],
+    ["returns no report", async () => ({}) as never],
+  ])("a task that %s is not retried", (_, task) =>
+    withMachines(async (machines) => {
+      const runTask = vi.fn(task);
+      const master = await machines.master("m1", toyPlan([[1]], 1));
+      await machines.worker("w1", runTask);
+      await expect(master.result).rejects.toThrow(/x is not a function|the result of runTask/);
+      expect(runTask).toHaveBeenCalledOnce();
+    }),
+  );
+});
+
+describe("bad records on a cluster", () => {
+  /** Map-only tasks that each skip one record. */
+  function skipping(output: ToyOutput): RunTask {
+    return async ({ spec, work }) => {
+      output.written.set(`map-${work.task}-${work.attempt}`, "");
+      const badRecords = [{ file: String(spec), offset: 0, error: "bad" }];
+      return { report: { ...report({}), skipped: 1, badRecords } };
+    };
+  }
+
+  test("the limit applies to the sum of a map-only job's tasks", () =>
+    withMachines(async (machines) => {
+      const master = await machines.master("m1", { ...toyPlan([[], []], 0), maxBadRecords: 1 });
+      await machines.worker("w1", skipping(machines.output));
+      await expect(master.result).rejects.toMatchObject({ code: "bad-record" });
+    }));
+
+  test.each([true, false])("all steps are counted and listed, with warnings: %s", (warns) =>
+    withMachines(async (machines) => {
+      const { output, log } = machines;
+      const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+      onTestFinished(() => warn.mockRestore());
+      const finish = vi.spyOn(output, "finish");
+      const chain = { ...toyPlan([[]], 0), steps: 2, warnsOfBadRecords: warns };
+      await machines.worker("w1", skipping(output));
+      // The second master recovers the records from the journal.
+      for (const name of ["m1", "m2"]) {
+        const transport = await machines.transport(name);
+        const master = await startMaster(
+          { job: "job", plan: (step) => ({ ...chain, spec: step }) },
+          { transport, journal: new ReplicatedJournal(log, "job"), output: () => output },
+        );
+        expect(await master.result).toMatchObject({ badRecords: 2 });
+        expect(finish.mock.lastCall).toMatchObject([1, [{ file: "0" }, { file: "1" }]]);
+        await master.stop();
+      }
+      expect(warn).toHaveBeenCalledTimes(warns ? 2 : 0);
+    }),
+  );
+});
+
+describe("stopping a worker", () => {
+  test("deletes attempt directories and no other files", () =>
+    withMachines(async (machines) => {
+      const disk = new MemoryDisk();
+      for (const folder of ["/w", "/w/map-0-0", "/w/photos"]) disk.makeFolder(folder);
+      const transport = await machines.transport("w1");
+      const runTask = toyTasks(machines.output);
+      const worker = await startWorker(
+        { masters: ["m1"], folder: "/w" },
+        { transport, runTask, disk },
+      );
+      await worker[Symbol.asyncDispose]();
+      expect(disk.list("/w")).toEqual(["photos"]);
+    }));
+
+  test("does not wait indefinitely for a task that ignores its signal", () =>
+    withMachines(async (machines) => {
+      const master = await machines.master("m1", toyPlan([[1]], 1));
+      const clock = new VirtualClock();
+      const transport = await machines.transport("w1");
+      let onStarted = (): void => {};
+      const started = new Promise<void>((resolve) => (onStarted = resolve));
+      const runTask: RunTask = () => new Promise(() => onStarted());
+      const worker = await startWorker(
+        { masters: ["m1"], folder: "/w" },
+        { transport, runTask, clock, disk: new MemoryDisk() },
+      );
+      await started;
+      const stopping = worker.stop();
+      await clock.advance(10_000);
+      await stopping;
+      expect(master.state.workers).toEqual([]);
+    }));
+});
+
+/** Whether the worker serves the output of `map-0-0`. */
 async function givesFirstMap(transport: Transport, worker: string, of: JobStep): Promise<boolean> {
   const stream = await transport.openStream(nodeOf(worker), SEGMENTS);
   const maps = [{ kind: "map", task: 0, attempt: 0 }] as const;
   const request: SegmentsRequest = { ...of, worker, partition: 0, maps };
-  await stream.write(lengthAndValue(request));
+  await stream.write(encodeWithLength(request));
   await stream.end();
-  const header = await new StreamReader(stream, systemClock, 10_000).readValue(10_000);
+  const header = await new StreamReader(stream, systemClock, 10_000).readValue(
+    10_000,
+    SEGMENTS_HEADER,
+  );
   stream.reset("done");
   return (header as SegmentsHeader).segments !== undefined;
 }
 
-/** As TCP has it: nobody that was not dialled can be sent to once the connection is gone. */
+/** Like a TCP transport that has no address for a disconnected peer. */
 function withoutSend(transport: Transport): Transport {
   return {
     nodeId: transport.nodeId,

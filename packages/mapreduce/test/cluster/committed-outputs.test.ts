@@ -8,7 +8,7 @@ import { MemoryDisk, type Survival } from "../../src/testing/index.ts";
 const STEPS = 3;
 const OPTIONS = { output: "/data/out", job: "chain" };
 
-/** What a journal has of a chain of three steps: it survives whatever happens to the disk. */
+/** The journaled state of a three-step chain. It survives any fault of the disk. */
 interface Journal {
   step: number;
   isCommitted: boolean;
@@ -30,7 +30,7 @@ function read(disk: MemoryDisk, path: string): string {
   return Buffer.from(bytes).toString();
 }
 
-/** As a master and its workers go on from what is in the journal. Each step adds its number. */
+/** Resumes the chain from the journal, like a master and its workers. Each step appends its number. */
 async function resume(disk: MemoryDisk, journal: Journal): Promise<void> {
   const outputs = committedOutputs(OPTIONS, { disk });
   for (; ; journal.step++, journal.isCommitted = false) {
@@ -68,7 +68,7 @@ describe("the outputs of a chain's steps", () => {
   ];
 
   test.each(SURVIVALS)(
-    "a power cut at any operation (%s): the chain goes on, and nothing but its output stays",
+    "after a power cut at any operation (%s), the chain resumes and leaves only its output",
     async (_, survival) => {
       const whole = newDisk();
       await resume(whole, newJournal());

@@ -11,8 +11,8 @@ import { ChildNode } from "./child-node.ts";
 export const PARTITIONS = 4;
 
 /**
- * Steps are named `<step of the chain> <attempt>`, as it begins; `<step> committed <attempt>` and
- * `<step> finished`, when that is done and the journal does not have it yet.
+ * Steps are named `<chain step> <attempt>` when an attempt starts. `<step> committed <attempt>` and
+ * `<step> finished` are reported after the operation, but before it is journaled.
  */
 export type OnStep = ConstructorParameters<typeof ChildNode>[3];
 
@@ -26,7 +26,7 @@ export function masterProcess(job: URL, folder: string, port: number, onStep: On
   return new ChildNode("master", "master-process.ts", args, onStep);
 }
 
-/** Of a master in this process, started. */
+/** Starts a transport for a master in this process. */
 export async function masterTransport(): Promise<ReturnType<typeof createTcpTransport>> {
   const transport = createTcpTransport({
     nodeId: "master",
@@ -37,7 +37,7 @@ export async function masterTransport(): Promise<ReturnType<typeof createTcpTran
   return transport;
 }
 
-/** Kills each process at the first step of its phase, and tells which it has. */
+/** Kills each process at the first step of its phase, and records which were killed. */
 export function killer(): {
   readonly killed: readonly string[];
   readonly killAt: (phase: string) => OnStep;
@@ -53,7 +53,7 @@ export function killer(): {
   return { killed, killAt };
 }
 
-/** Tells all workers of each other and of the master. */
+/** Sends the addresses of the master and all workers to every worker. */
 export async function introduce(workers: readonly ChildNode[], address: TcpAddress): Promise<void> {
   const peers: Record<string, TcpAddress> = { master: address };
   for (const each of workers) peers[each.name] = await each.address;
@@ -64,7 +64,7 @@ function common(folder: string): { input: string; partitions: number; splitBytes
   return { input: join(folder, "in"), partitions: PARTITIONS, splitBytes: 40_000 };
 }
 
-/** For `runJob`, with which the cluster's output is compared. */
+/** Options for the `runJob` whose output is compared with the cluster's. */
 export function aloneOptions(folder: string): RunOptions {
   return { ...common(folder), output: join(folder, "alone"), workers: 1 };
 }
@@ -84,7 +84,7 @@ export async function expectSameParts(folder: string): Promise<void> {
   }
 }
 
-/** One with the job's input, removed in the end. */
+/** Provides a temporary directory with the job's input, and removes it afterward. */
 export async function withFolder(use: (folder: string) => Promise<void>): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), "quorate-cluster-"));
   try {

@@ -30,7 +30,7 @@ describe.each(["file", "replicated"])("a %s journal", (kind) => {
     }
   }
 
-  test("gives whoever opens it next what was appended, and a higher epoch", () =>
+  test("returns the appended records and a higher epoch when it is reopened", () =>
     withJournals(async (open) => {
       const first = open();
       expect(await first.open()).toEqual({ epoch: 1, records: [] });
@@ -47,7 +47,7 @@ describe.each(["file", "replicated"])("a %s journal", (kind) => {
       await third.close();
     }));
 
-  test("takes nothing after it was closed", () =>
+  test("rejects appends after it is closed", () =>
     withJournals(async (open) => {
       const journal = open();
       await journal.open();
@@ -57,7 +57,7 @@ describe.each(["file", "replicated"])("a %s journal", (kind) => {
 });
 
 describe("a replicated journal", () => {
-  test("of two masters at once, the earlier one can append nothing any more", async () => {
+  test("rejects the older of two masters' appends", async () => {
     const log = new LocalLog(new JournalMachine());
     const [earlier, later] = [1, 2].map(() => new ReplicatedJournal(log, "job", systemClock));
     await earlier!.open();
@@ -69,7 +69,7 @@ describe("a replicated journal", () => {
     expect(log.machine.records("job")).toEqual(["a", "d"]);
   });
 
-  test("a retry of what is in the log already adds nothing", () => {
+  test("retrying a committed append adds nothing", () => {
     const machine = new JournalMachine();
     const apply = (command: object): unknown =>
       JSON.parse(
@@ -88,7 +88,7 @@ describe("a replicated journal", () => {
     expect(machine.records(journal)).toEqual([]);
   });
 
-  test("a snapshot has all journals, with their epochs, also in small chunks", async () => {
+  test("a snapshot restores all journals and epochs, even from small chunks", async () => {
     const machine = new JournalMachine();
     const log = new LocalLog(machine);
     for (const name of ["one", "zwölf"]) {

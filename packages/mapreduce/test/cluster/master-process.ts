@@ -8,7 +8,7 @@ import {
 import { attemptName } from "../../src/tracker/index.ts";
 import { announced, tellParent } from "./announce.ts";
 
-/** A master in a process of its own, on a port and a journal that another one may have had before. */
+/** A master process. It may reuse the port and journal of an earlier master. */
 const [nodeId, port, journal, module, options] = process.argv.slice(2) as [
   string,
   string,

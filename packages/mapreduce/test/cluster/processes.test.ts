@@ -21,7 +21,7 @@ import {
 
 const JOB = pathToFileURL(join(import.meta.dirname, "../executors/jobs/word-count.ts"));
 
-describe("a job whose processes are killed: the output is runJob's, byte for byte", () => {
+describe("a job's output equals runJob's byte for byte after killing", () => {
   test("a worker in the map phase and one in the reduce phase", () =>
     withFolder(async (folder) => {
       const { counters: expected } = await runJob(JOB, aloneOptions(folder));
@@ -52,7 +52,7 @@ describe("a job whose processes are killed: the output is runJob's, byte for byt
       }
     }));
 
-  // Section 3.3: a new copy of the master goes on from the last state that is in the journal.
+  // Section 3.3: a new master resumes from the journal.
   test.each([
     ["in the map phase", /^0 map-/, 5],
     ["in the reduce phase", /^0 reduce-/, 2],
@@ -99,7 +99,7 @@ describe("a job whose processes are killed: the output is runJob's, byte for byt
   );
 });
 
-/** Of each commit in the journal the task, sorted. */
+/** Returns the task of each commit in the journal, sorted. */
 async function committedTasks(path: string): Promise<number[]> {
   const journal = fileJournal(path);
   const { records } = await journal.open();

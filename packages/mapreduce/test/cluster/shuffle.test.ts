@@ -2,10 +2,15 @@ import { crc32 } from "node:zlib";
 import { systemClock } from "@quorate/runtime";
 import { createMemoryNetwork, type Transport } from "@quorate/transport";
 import { describe, expect, test } from "vitest";
-import { FetchError, fetchSegments, type Fetching } from "../../src/cluster/fetch-segments.ts";
+import {
+  FetchError,
+  fetchSegments,
+  type FetchDependencies,
+} from "../../src/cluster/fetch-segments.ts";
 import { LiveWorkers } from "../../src/cluster/live-workers.ts";
 import { MapOutputs } from "../../src/cluster/map-outputs.ts";
 import { SEGMENTS, type SegmentsRequest } from "../../src/cluster/protocol.ts";
+import { encodeWithLength } from "../../src/cluster/stream-reader.ts";
 import { validatedWorker } from "../../src/cluster/worker-options.ts";
 import type { Segment } from "../../src/task/task.ts";
 import { MemoryDisk } from "../../src/testing/index.ts";
@@ -44,10 +49,10 @@ class TwoWorkers {
   }
 
   serve(): void {
-    this.from.onStream(SEGMENTS, (_from, stream) => this.outputs.serve(isOfFirstLife, stream));
+    this.from.onStream(SEGMENTS, (_from, stream) => this.outputs.serve(isFirstIncarnation, stream));
   }
 
-  /** Map output of two spills; what stands around them is of other partitions. */
+  /** Adds map output of two spills, surrounded by data of other partitions. */
   add(task: number, contents: readonly Uint8Array[]): AttemptId {
     const attempt = { kind: "map", task, attempt: 0 } as const;
     const file = `/w/${task}`;
@@ -71,7 +76,7 @@ class TwoWorkers {
       { masters: ["m"], folder: "/w", fetchPauseMs: 1, fetchAttempts: 3 },
       "to",
     );
-    const fetching: Fetching = {
+    const dependencies: FetchDependencies = {
       worker: "to#1",
       of: { job: "job", step: 0 },
       settings,
@@ -85,7 +90,7 @@ class TwoWorkers {
     const end = signal ?? new AbortController().signal;
     const folder = `/attempt-${this.#fetches++}`;
     this.disks.to.makeFolder(folder);
-    return fetchSegments(PARTITION, sources, folder, end, fetching);
+    return fetchSegments(PARTITION, sources, folder, end, dependencies);
   }
 
   contents(segments: readonly Segment[]): Uint8Array[] {
@@ -99,7 +104,7 @@ class TwoWorkers {
   }
 }
 
-function isOfFirstLife({ worker }: SegmentsRequest): boolean {
+function isFirstIncarnation({ worker }: SegmentsRequest): boolean {
   return worker === "from#1";
 }
 
@@ -117,7 +122,7 @@ function filled(length: number, seed: number): Uint8Array {
 }
 
 describe("section 3.1, step 5: a reduce worker reads the partition from the map workers' disks", () => {
-  test("in the order of the map tasks, also what is larger than a window, and what is empty", () =>
+  test("returns segments in map order, including empty ones and ones larger than a window", () =>
     withWorkers(async (workers) => {
       workers.serve();
       const contents = [[filled(3_000_000, 1), filled(10, 2)], [], [filled(0, 0), filled(5, 3)]];
@@ -130,13 +135,13 @@ describe("section 3.1, step 5: a reduce worker reads the partition from the map 
       expect(sums(fetched)).toEqual(sums(contents.flat()));
     }));
 
-  test("a stream that is cut is gone on with at the map task where it was", () =>
+  test("an interrupted stream resumes at the interrupted map task", () =>
     withWorkers(async (workers) => {
       const asked: number[] = [];
       const attempts = [0, 1, 2, 3].map((task) => workers.add(task, [filled(100, task)]));
       let tries = 0;
       const serving = workers.from.onStream(SEGMENTS, async (_from, stream) => {
-        // What was asked for can be told from how much is left to be written.
+        // The amount left to write shows which maps were requested.
         const counted = {
           ...bound(stream),
           reset: () => {},
@@ -150,7 +155,7 @@ describe("section 3.1, step 5: a reduce worker reads the partition from the map 
             await stream.write(chunk);
           },
         };
-        await workers.outputs.serve(isOfFirstLife, counted);
+        await workers.outputs.serve(isFirstIncarnation, counted);
       });
       const segments = await workers.fetch(attempts);
       serving();
@@ -158,7 +163,7 @@ describe("section 3.1, step 5: a reduce worker reads the partition from the map 
       expect(asked).toEqual([0, 1, 1, 2, 2, 3, 3]);
     }));
 
-  test("damaged segments are fetched again, and given up after fetchAttempts", () =>
+  test("corrupt segments are fetched again, up to fetchAttempts times", () =>
     withWorkers(async (workers) => {
       workers.serve();
       const fine = workers.add(0, [filled(10, 0)]);
@@ -170,7 +175,7 @@ describe("section 3.1, step 5: a reduce worker reads the partition from the map 
       expect((error as FetchError).maps).toEqual([damaged]);
     }));
 
-  test("what is not there is said at once: of another attempt, of another life of the worker", () =>
+  test("output of another attempt or worker incarnation is reported missing immediately", () =>
     withWorkers(async (workers) => {
       workers.serve();
       const attempt = workers.add(0, [filled(10, 0)]);
@@ -179,7 +184,7 @@ describe("section 3.1, step 5: a reduce worker reads the partition from the map 
       await expect(workers.fetch([attempt], "from#2")).rejects.toMatchObject({ maps: [attempt] });
     }));
 
-  test("a worker that is not there is a fetch failure, a full disk of one's own is none", () =>
+  test("an unreachable worker is a fetch failure, but a full local disk is not", () =>
     withWorkers(async (workers) => {
       const attempt = workers.add(0, [filled(10, 0)]);
       await expect(workers.fetch([attempt])).rejects.toBeInstanceOf(FetchError);
@@ -188,14 +193,35 @@ describe("section 3.1, step 5: a reduce worker reads the partition from the map 
       await expect(workers.fetch([attempt])).rejects.toMatchObject({ code: "no-space" });
     }));
 
-  test("section 3.3: a fetch from a worker that is taken for dead is given up at once", () =>
+  test("section 3.3: a fetch is abandoned as soon as its source is declared dead", () =>
     withWorkers(async (workers) => {
       const attempt = workers.add(0, [filled(10, 0)]);
-      workers.from.onStream(SEGMENTS, () => workers.alive.update([])); // and says nothing
+      workers.from.onStream(SEGMENTS, () => workers.alive.update([])); // Never responds.
       await expect(workers.fetch([attempt])).rejects.toMatchObject({ maps: [attempt] });
     }));
 
-  test("a signal ends it with its reason", () =>
+  test("the source resets a stream whose reducer has stopped reading", () =>
+    withWorkers(async (workers) => {
+      const maps = [workers.add(0, [new Uint8Array(3 * 2 ** 20)])];
+      const outputs = new MapOutputs(workers.disks.from, systemClock, {
+        maxServed: 1,
+        timeoutMs: 20,
+      });
+      outputs.add(maps[0]!, workers.outputs.segments(maps[0]!, PARTITION)!);
+      const served = new Promise((resolve) => {
+        workers.from.onStream(SEGMENTS, (_from, stream) =>
+          outputs.serve(() => true, stream).then(resolve),
+        );
+      });
+      const stream = await workers.to.openStream("from", SEGMENTS);
+      await stream.write(
+        encodeWithLength({ job: "job", step: 0, worker: "from#1", partition: PARTITION, maps }),
+      );
+      await served;
+      await expect(stream.write(Uint8Array.of(0))).rejects.toMatchObject({ code: "stream-reset" });
+    }));
+
+  test("an aborted fetch rejects with the signal's reason", () =>
     withWorkers(async (workers) => {
       const attempt = workers.add(0, [filled(10, 0)]);
       const ended = AbortSignal.abort(new Error("not wanted"));

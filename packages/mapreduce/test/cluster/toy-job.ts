@@ -3,7 +3,7 @@ import type { JobOutput, JobPlan, RunTask } from "../../src/cluster/index.ts";
 import { type AttemptId, attemptName } from "../../src/tracker/index.ts";
 import { report } from "../tracker/tracked.ts";
 
-/** Sorts numbers: map deals them out by their last digit, reduce writes them in order. */
+/** A job that sorts numbers: map partitions them by remainder, and reduce sorts each partition. */
 export function toyPlan(splits: readonly (readonly number[])[], partitions: number): JobPlan {
   return {
     splits: splits.map((_, at) => ({
@@ -45,7 +45,7 @@ export class ToyOutput implements JobOutput {
   }
 }
 
-/** `before` is called with each attempt before it does anything. */
+/** Runs the toy job's tasks. `before` is called at the start of each attempt. */
 export function toyTasks(
   output: ToyOutput,
   before: (name: string) => Promise<void> | void = () => {},

@@ -5,7 +5,7 @@ import { attemptName } from "../../src/tracker/index.ts";
 import { announced, tellParent } from "./announce.ts";
 import type { ToChild } from "./child-node.ts";
 
-/** A worker in a process of its own. It learns from its parent where the others are. */
+/** A worker process. Its parent sends it the addresses of the other nodes. */
 const [nodeId, folder] = process.argv.slice(2) as [string, string];
 const transport = createTcpTransport({ nodeId, clusterId: "test", listen: { port: 0 } });
 await transport.start();

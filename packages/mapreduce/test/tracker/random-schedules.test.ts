@@ -14,7 +14,7 @@ interface Running {
   readonly attempt: AttemptId;
 }
 
-/** What a driver of the tracker sees, kept in another way than the tracker does. */
+/** An independent model of what the tracker's driver observes. */
 class Cluster {
   readonly job: { maps: readonly object[]; reduces: number };
   tracker: Tracker;
@@ -22,7 +22,7 @@ class Cluster {
   readonly effects: TrackerEffect[] = [];
   readonly running = new Map<string, Running>();
   readonly started = new Set<string>();
-  /** By worker: finished map attempts that it has. */
+  /** The finished map attempts that each worker holds. */
   readonly workers = new Map<string, Set<string>>();
   readonly commits: AttemptId[] = [];
   readonly asked: string[] = [];
@@ -69,11 +69,11 @@ class Cluster {
     }
   }
 
-  /** A reduce that starts finds each map's output where it is said to be. */
+  /** Checks that a starting reduce finds every map's output at the reported worker. */
   checkSources(): void {
     const outputs = this.tracker.mapOutputs()!;
-    const isWhole = outputs.every(({ attempt }, at) => attempt.task === at);
-    must(isWhole && outputs.length === this.job.maps.length, "maps are missing");
+    const isIntact = outputs.every(({ attempt }, at) => attempt.task === at);
+    must(isIntact && outputs.length === this.job.maps.length, "maps are missing");
     for (const { worker, attempt } of outputs) {
       const name = attemptName(attempt);
       must(this.workers.get(worker)?.has(name) === true, `${worker} has no ${name}`);
@@ -111,7 +111,7 @@ class Cluster {
     this.tell({ kind: "committed", attempt });
   }
 
-  /** One of many things that may happen, chosen by three numbers. */
+  /** Applies one random event, selected by three numbers. */
   step(what: number, which: number, isRare: boolean): void {
     this.nowMs += 100;
     const running = [...this.running.values()];
@@ -138,14 +138,14 @@ class Cluster {
       ];
       this.tell({ kind: "fetch-failed", ...one, maps: lacks });
     } else if (what === 7) {
-      // A message of long ago.
+      // A stale message.
       const worker = workers[which % workers.length]!;
       const attempt = { kind: "map", task: 0, attempt: 99 } as const;
       this.tell({ kind: "attempt-finished", worker, attempt, report: report({ x: 1 }), tookMs: 1 });
     } else this.finish(one);
   }
 
-  /** The master is lost, its journal is not; workers come back, one of them without its disk. */
+  /** Restarts the master from its journal. The workers rejoin, one with an empty disk. */
   restart(which: number): void {
     const replayed = new Tracker(this.job, { maxLostWorkers: 1_000 });
     for (const input of this.inputs) replayed.apply(input, 0);
@@ -169,7 +169,7 @@ function must(isTrue: boolean, otherwise: string): void {
 
 const steps = fc.array(fc.tuple(fc.nat(12), fc.nat(30), fc.nat(3)), { maxLength: 150 });
 
-test("any schedule: a job ends or says why not, and no task is committed twice or lost", () => {
+test("under any schedule a job finishes or fails, and no task is lost or committed twice", () => {
   let finished = 0;
   fc.assert(
     fc.property(fc.nat(6), fc.nat(4), steps, (mapCount, reduces, schedule) => {
@@ -177,7 +177,7 @@ test("any schedule: a job ends or says why not, and no task is committed twice o
       for (const [what, which, rare] of schedule) {
         if (!cluster.ended) cluster.step(what, which, rare === 0);
       }
-      // Nothing goes wrong any more: what is left is done in boundedly many steps.
+      // Without further faults, the job must finish in a bounded number of steps.
       if (!cluster.ended) cluster.join();
       for (let left = 500; !cluster.ended && left > 0; left--) cluster.step(12, left, false);
       expect(cluster.ended).not.toBe("");
@@ -199,7 +199,7 @@ test("any schedule: a job ends or says why not, and no task is committed twice o
   expect(finished).toBeGreaterThan(100);
 });
 
-test("the same inputs have the same effects, whatever the time", () => {
+test("the same inputs produce the same effects at any time", () => {
   fc.assert(
     fc.property(fc.nat(6), fc.nat(4), steps, (mapCount, reduces, schedule) => {
       const cluster = new Cluster(mapCount, reduces);

@@ -8,7 +8,7 @@ import {
   type TrackerOptions,
 } from "../../src/tracker/index.ts";
 
-/** A tracker, what it wanted so far, and short ways to tell it things. */
+/** A tracker with a log of its effects and shorthands for its inputs. */
 export class Tracked {
   readonly tracker: Tracker;
   readonly effects: TrackerEffect[] = [];
@@ -18,7 +18,7 @@ export class Tracked {
     this.tracker = new Tracker(job, options);
   }
 
-  /** What one input brings about, a line each. */
+  /** Applies an input, and returns one line per effect. */
   tell(input: TrackerInput): string[] {
     const effects = this.tracker.apply(input, this.nowMs);
     this.effects.push(...effects);
@@ -62,7 +62,7 @@ export class Tracked {
     return this.tell({ kind: "commit-failed", attempt: parse(`${what} -`).attempt, error });
   }
 
-  /** What time brings about by now. */
+  /** Advances the time, and applies the inputs that are due. */
   wait(ms: number): string[] {
     this.nowMs += ms;
     return this.tracker.due(this.nowMs).flatMap((input) => this.tell(input));

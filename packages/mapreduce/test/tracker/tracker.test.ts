@@ -24,7 +24,7 @@ describe("section 3.1, execution", () => {
     expect(job.join("w2", 4)).toEqual(["start m2.0 w2", "start m3.0 w2", "start m4.0 w2"]);
   });
 
-  test("where nothing is reduced, the output of the maps is committed", () => {
+  test("a map-only job commits the output of its maps", () => {
     const job = new Tracked({ maps: maps(1), reduces: 0 });
     job.join("w1");
     expect(job.finish("m0.0 w1")).toEqual(["commit m0.0 w1"]);
@@ -32,7 +32,7 @@ describe("section 3.1, execution", () => {
     expect(job.commit("m0.0")).toEqual(["job-finished"]);
   });
 
-  test("without input, the reduces run on nothing", () => {
+  test("the reduces run even if there is no input", () => {
     const job = new Tracked({ maps: [], reduces: 1 });
     expect(job.join("w1")).toEqual(["start r0.0 w1"]);
     expect(job.tracker.mapOutputs()).toEqual([]);
@@ -40,14 +40,14 @@ describe("section 3.1, execution", () => {
 });
 
 describe("section 3.3, fault tolerance", () => {
-  test("what a dead worker runs runs elsewhere, under another number", () => {
+  test("a dead worker's running tasks restart elsewhere with new attempt numbers", () => {
     const job = new Tracked({ maps: maps(2), reduces: 1 });
     job.join("w1");
     job.join("w2", 2);
     expect(job.lose("w1")).toEqual(["start m0.1 w2"]);
   });
 
-  test("a dead worker's finished maps are redone, since their output was on its disk", () => {
+  test("a dead worker's finished maps are rerun, since their output was on its disk", () => {
     const job = new Tracked({ maps: maps(2), reduces: 1 });
     job.join("w1");
     job.finish("m0.0 w1");
@@ -57,7 +57,7 @@ describe("section 3.3, fault tolerance", () => {
     expect(job.finish("m1.1 w2")).toEqual(["start r0.0 w2"]);
   });
 
-  test("finished maps are redone in the reduce phase, too, before any other reduce starts", () => {
+  test("finished maps are rerun in the reduce phase, too, before any other reduce starts", () => {
     const job = new Tracked({ maps: maps(1), reduces: 2 });
     job.join("w1");
     job.join("w2");
@@ -68,7 +68,7 @@ describe("section 3.3, fault tolerance", () => {
     expect(job.finish("m0.1 w2")).toEqual(["start r0.1 w2"]);
   });
 
-  test("finished reduces are not redone, nor are maps that no reduce needs any more", () => {
+  test("finished reduces are not rerun, nor are maps that no reduce needs any more", () => {
     const job = new Tracked({ maps: maps(1), reduces: 1 });
     job.join("w1");
     job.finish("m0.0 w1");
@@ -78,7 +78,7 @@ describe("section 3.3, fault tolerance", () => {
     expect(job.lose("w1")).toEqual([]);
   });
 
-  test("maps on a disk that outlives their worker are not redone", () => {
+  test("maps on a disk that outlives their worker are not rerun", () => {
     const job = new Tracked({ maps: maps(1), reduces: 1 });
     job.join("w1");
     job.finish("m0.0 w1");
@@ -86,7 +86,7 @@ describe("section 3.3, fault tolerance", () => {
     expect(job.join("w2")).toEqual(["start r0.1 w2"]);
   });
 
-  test("a completion message for a task that is completed already is ignored", () => {
+  test("a completion message for an already completed task is ignored", () => {
     const job = new Tracked({ maps: maps(1), reduces: 1 });
     job.join("w1");
     job.finish("m0.0 w1", { n: 1 });
@@ -95,24 +95,24 @@ describe("section 3.3, fault tolerance", () => {
     expect(job.tracker.snapshot()).toEqual(before);
   });
 
-  test("answers of workers that were declared dead are ignored", () => {
+  test("results from workers that were declared dead are ignored", () => {
     const job = new Tracked({ maps: maps(1), reduces: 1 });
     job.join("w1");
     job.lose("w1");
     expect(job.finish("m0.0 w1")).toEqual(["forget m0.0 w1"]);
     expect(job.fail("m0.0 w1")).toEqual([]);
     expect(job.tracker.totals().maps.completed).toBe(0);
-    expect(job.join("w1")).toEqual(["start m0.1 w1"]); // it comes back as one that has nothing
+    expect(job.join("w1")).toEqual(["start m0.1 w1"]); // It rejoins without any output.
   });
 
-  test("a task that fails is tried again on another worker", () => {
+  test("a failed task is retried on another worker", () => {
     const job = new Tracked({ maps: maps(1), reduces: 1 });
     job.join("w1", 4);
     job.join("w2", 1);
     expect(job.fail("m0.0 w1")).toEqual(["start m0.1 w2"]);
   });
 
-  test("on the same one if there is no other", () => {
+  test("a failed task is retried on the same worker if there is no other", () => {
     const job = new Tracked({ maps: maps(1), reduces: 1 });
     job.join("w1");
     expect(job.fail("m0.0 w1")).toEqual(["start m0.1 w1"]);
@@ -135,13 +135,13 @@ describe("section 3.3, fault tolerance", () => {
     expect(job.join("w2")).toEqual([]);
   });
 
-  test("an error that another try cannot mend ends the job at once", () => {
+  test("a permanent error fails the job immediately", () => {
     const job = new Tracked({ maps: maps(1), reduces: 1 });
     job.join("w1");
     expect(job.fail("m0.0 w1", false)).toEqual(["job-failed bad-record"]);
   });
 
-  test("a worker's death is no failure of its task, but a task that kills them ends the job", () => {
+  test("a lost worker is not a task failure, but maxLostWorkers losses fail the job", () => {
     const job = new Tracked({ maps: maps(1), reduces: 1 }, { maxAttempts: 1, maxLostWorkers: 3 });
     for (const worker of ["w1", "w2"]) {
       job.join(worker);
@@ -151,7 +151,7 @@ describe("section 3.3, fault tolerance", () => {
     expect(job.lose("w3")).toEqual(["job-failed task-failed"]);
   });
 
-  test("output that cannot be fetched maxFetchFailures times is redone on another worker", () => {
+  test("output that cannot be fetched maxFetchFailures times is rerun on another worker", () => {
     const job = new Tracked({ maps: maps(1), reduces: 1 }, { maxFetchFailures: 2 });
     job.join("w1");
     job.finish("m0.0 w1");
@@ -159,10 +159,10 @@ describe("section 3.3, fault tolerance", () => {
     expect(job.fetchFails("r0.0 w1", "m0.0")).toEqual(["start r0.1 w2"]);
     expect(job.fetchFails("r0.1 w2", "m0.0")).toEqual(["start m0.1 w2"]);
     expect(job.finish("m0.1 w2")).toEqual(["start r0.2 w1"]);
-    expect(job.fetchFails("r0.2 w1", "m0.0")).toEqual(["start r0.3 w1"]); // of the output before
+    expect(job.fetchFails("r0.2 w1", "m0.0")).toEqual(["start r0.3 w1"]); // This refers to the old output.
   });
 
-  test("workers that reach the master and not each other: one side is given up, and the job ends", () => {
+  test("a job finishes when workers reach the master but not each other", () => {
     const job = new Tracked({ maps: maps(6), reduces: 4 });
     for (const worker of ["a1", "a2", "a3", "b1", "b2"]) job.join(worker);
     const areApart = (one: string, other: string): boolean => one[0] !== other[0];
@@ -179,7 +179,7 @@ describe("section 3.3, fault tolerance", () => {
         .map((output) => `m${output.attempt.task}.${output.attempt.attempt}`);
       if (lacks.length > 0) job.fetchFails(what, ...lacks);
       else if (kind === "map" || job.tracker.mapOutputs()) job.finish(what);
-      else job.effects.push(effect); // it waits for a map that is redone
+      else job.effects.push(effect); // It waits for a map to be rerun.
       expect(++steps).toBeLessThan(2_000);
     }
     expect(job.tracker.state.outcome).toEqual({ kind: "finished" });
@@ -187,7 +187,7 @@ describe("section 3.3, fault tolerance", () => {
     expect(cutOff.length).toBeGreaterThan(0);
   });
 
-  test("fetch failures do not go on for ever", () => {
+  test("repeated fetch failures eventually fail the job", () => {
     const options = { maxFetchFailures: 2, maxLostWorkers: 2 };
     const job = new Tracked({ maps: maps(1), reduces: 1 }, options);
     job.join("w1");
@@ -212,7 +212,7 @@ describe("section 3.3, fault tolerance", () => {
     expect(effects).toEqual([{ kind: "start", worker: "w1", attempt: again }]);
   });
 
-  test("a restarted master asks again for the commits that it asked for", () => {
+  test("a restarted master repeats its pending commits", () => {
     const job = new Tracked({ maps: maps(1), reduces: 1 });
     job.join("w1");
     job.finish("m0.0 w1");
@@ -220,7 +220,7 @@ describe("section 3.3, fault tolerance", () => {
     expect(job.tell({ kind: "restarted" })).toEqual(["commit r0.0 w1"]);
   });
 
-  test("a master that gives up cancels what runs", () => {
+  test("aborting a job cancels its running attempts", () => {
     const job = new Tracked({ maps: maps(1), reduces: 1 });
     job.join("w1");
     const error = { code: "aborted", message: "stopped by its caller" } as const;
@@ -267,7 +267,7 @@ describe("section 3.6, backup tasks", () => {
     expect(job.wait(9_000)).toEqual([]); // one backup at a time
   });
 
-  test("completed when either is: the first counts, and the other is cancelled", () => {
+  test("the first attempt to finish is accepted, and the other is cancelled", () => {
     const job = slowJob();
     job.wait(2_000);
     expect(job.finish("m3.1 w2")).toEqual(["cancel m3.0 w1", "start r0.0 w1"]);
@@ -276,7 +276,7 @@ describe("section 3.6, backup tasks", () => {
     expect(job.tracker.totals().counters).toEqual({});
   });
 
-  test("none while a task is idle, none if turned off", () => {
+  test("no backup starts while a task is idle or speculation is disabled", () => {
     expect(slowJob(false).wait(60_000)).toEqual([]);
     const job = new Tracked({ maps: maps(4), reduces: 1 });
     job.join("w1");
@@ -284,7 +284,7 @@ describe("section 3.6, backup tasks", () => {
     expect(job.wait(60_000)).toEqual([]);
   });
 
-  test("a backup whose first attempt failed goes on alone", () => {
+  test("a backup continues after the original attempt fails", () => {
     const job = slowJob();
     job.wait(2_000);
     expect(job.fail("m3.0 w1")).toEqual([]);
@@ -293,7 +293,7 @@ describe("section 3.6, backup tasks", () => {
 });
 
 describe("SPARK-9899: one arbiter of the commit", () => {
-  test("a commit is asked for once, for the attempt that finished first", () => {
+  test("only the attempt that finishes first is committed", () => {
     const job = new Tracked({ maps: [], reduces: 2 }, { speculation: { afterShare: 0.5 } });
     job.join("w1", 2);
     job.finish("r0.0 w1");
@@ -302,11 +302,11 @@ describe("SPARK-9899: one arbiter of the commit", () => {
     expect(job.wait(2_000)).toEqual(["start r1.1 w2"]);
     expect(job.finish("r1.1 w2")).toEqual(["commit r1.1 w2", "cancel r1.0 w1"].toReversed());
     expect(job.finish("r1.0 w1")).toEqual(["forget r1.0 w1"]);
-    expect(job.commit("r1.0")).toEqual([]); // of another attempt: not this one's commit
+    expect(job.commit("r1.0")).toEqual([]); // Another attempt's commit is ignored.
     expect(job.commit("r1.1")).toEqual(["job-finished"]);
   });
 
-  test("another attempt is committed only after the commit of the first has surely failed", () => {
+  test("another attempt is committed only after the first commit has definitely failed", () => {
     const job = new Tracked({ maps: [], reduces: 1 });
     job.join("w1");
     job.finish("r0.0 w1", { n: 1 });
@@ -318,7 +318,7 @@ describe("SPARK-9899: one arbiter of the commit", () => {
   });
 });
 
-test("section 4.9: counters are counted once for each task, also of maps that were redone", () => {
+test("section 4.9: each task's counters are counted once, even if a map is rerun", () => {
   const job = new Tracked({ maps: maps(1), reduces: 2 });
   job.join("w1");
   job.join("w2");
@@ -332,7 +332,7 @@ test("section 4.9: counters are counted once for each task, also of maps that we
   expect(job.tracker.totals().counters).toEqual({ words: 7 });
 });
 
-test("an option that is out of its range is an invalid job", () => {
+test("an out-of-range option throws invalid-job", () => {
   expect(() => new Tracked({ maps: [], reduces: 1 }, { maxAttempts: 0 })).toThrow(
     expect.objectContaining({ code: "invalid-job" }),
   );
