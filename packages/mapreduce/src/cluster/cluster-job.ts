@@ -39,9 +39,7 @@ export interface ClusterJobOptions extends Omit<
 /** A job that is ready for `startMaster(job, { output: job.output, ... })`. */
 export interface ClusterJob {
   readonly job: string;
-  /**
-   * Plans one step of a chain. Steps are numbered from 0, which is the default.
-   */
+  /** Plans one step of a chain. Steps are numbered from 0, which is the default. */
   readonly plan: (step?: number) => Promise<JobPlan>;
   readonly output: StepOutputs;
 }

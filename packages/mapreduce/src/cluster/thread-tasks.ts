@@ -4,6 +4,7 @@ import type { Worker as Runner } from "../executors/worker.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import type { Disk } from "../disk/disk.ts";
 import { type CommitterOptions, OutputCommitter } from "../output/committer.ts";
+import { isOutputOf } from "../output/recover-output.ts";
 import type { MapReport, MapWork, ReduceWork, TaskOptions } from "../task/task.ts";
 import type { RunTask, TaskRequest, WorkerEnvironment } from "./run-task.ts";
 import { segmentChecksum } from "./segment-sum.ts";
@@ -52,6 +53,12 @@ class TaskThreads implements ThreadTasks {
     const { disk, folder, memoryBytes, signal, onProgress = () => {} } = environment;
     const committer = new OutputCommitter(output, { disk });
     const writesOutput = work.kind === "reduce" || work.partitions === 0;
+    // A backup attempt can arrive after the job has finished. It would recreate the staging
+    // directory, which nothing removes afterward.
+    if (writesOutput && isOutputOf(disk, output.output, output.job)) {
+      const message = `job "${output.job}" has already committed ${output.output}`;
+      throw new MapReduceError("output-exists", message);
+    }
     const data = { job, options, memoryBytes };
     const key = JSON.stringify(data);
     const runner = await this.#acquire(key, data);

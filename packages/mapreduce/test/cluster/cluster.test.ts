@@ -381,7 +381,7 @@ describe("invalid input to a cluster", () => {
     ["returns no report", async () => ({}) as never],
   ])("a task that %s is not retried", (_, task) =>
     withMachines(async (machines) => {
-      const runTask = vi.fn(task);
+      const runTask = vi.fn<RunTask>(task);
       const master = await machines.master("m1", toyPlan([[1]], 1));
       await machines.worker("w1", runTask);
       await expect(master.result).rejects.toThrow(/x is not a function|the result of runTask/);

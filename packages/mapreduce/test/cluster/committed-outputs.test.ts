@@ -1,6 +1,6 @@
 import { seededRandom } from "@quorate/runtime";
 import { describe, expect, test } from "vitest";
-import { committedOutputs } from "../../src/cluster/index.ts";
+import { committedOutputs, threadTasks } from "../../src/cluster/index.ts";
 import { stepOutput } from "../../src/cluster/step-output.ts";
 import { OutputCommitter } from "../../src/output/committer.ts";
 import { MemoryDisk, type Survival } from "../../src/testing/index.ts";
@@ -30,7 +30,7 @@ function read(disk: MemoryDisk, path: string): string {
   return Buffer.from(bytes).toString();
 }
 
-/** Resumes the chain from the journal, like a master and its workers. Each step appends its number. */
+/** Resumes the chain from the journal, like a cluster. Each step appends its number. */
 async function resume(disk: MemoryDisk, journal: Journal): Promise<void> {
   const outputs = committedOutputs(OPTIONS, { disk });
   for (; ; journal.step++, journal.isCommitted = false) {
@@ -86,6 +86,16 @@ describe("the outputs of a chain's steps", () => {
       }
     },
   );
+
+  test("an attempt that starts after the job is committed creates no files", async () => {
+    const disk = newDisk();
+    await resume(disk, newJournal());
+    const work = { kind: "reduce", task: 0, attempt: 9, segments: [] } as const;
+    const request = { spec: { output: OPTIONS }, work, sources: [] };
+    const attempt = threadTasks().runTask(request, { disk, folder: "/w", memoryBytes: 2 ** 24 });
+    await expect(attempt).rejects.toMatchObject({ code: "output-exists" });
+    expect(disk.list("/data")).toEqual(["out"]);
+  });
 
   test("abort in any step leaves nothing", async () => {
     for (let failing = 0; failing < STEPS; failing++) {

@@ -4,6 +4,7 @@ import { pathToFileURL } from "node:url";
 import { describe, expect, test } from "vitest";
 import { clusterJob, fileJournal, startMaster } from "../../src/cluster/index.ts";
 import { decode } from "../../src/cluster/json-bytes.ts";
+import { JOURNAL_EVENT } from "../../src/cluster/message-rules.ts";
 import { runJob } from "../../src/executors/run-job.ts";
 import type { TrackerInput } from "../../src/tracker/index.ts";
 import {
@@ -56,7 +57,7 @@ describe("a job's output equals runJob's byte for byte after killing", () => {
   test.each([
     ["in the map phase", /^0 map-/, 5],
     ["in the reduce phase", /^0 reduce-/, 2],
-    ["between a commit and its note in the journal", /^0 committed /, 2],
+    ["between a commit and its journal record", /^0 committed /, 2],
   ])("the master %s: no map runs twice, each task is committed once", (_when, step, times) =>
     withFolder(async (folder) => {
       const { counters: expected } = await runJob(JOB, aloneOptions(folder));
@@ -106,7 +107,7 @@ async function committedTasks(path: string): Promise<number[]> {
   await journal.close();
   return records
     .slice(1) // the plan
-    .map((record) => decode(record) as TrackerInput)
+    .map((record) => decode(record, JOURNAL_EVENT) as TrackerInput)
     .flatMap((input) => (input.kind === "committed" ? [input.attempt.task] : []))
     .sort((left, right) => left - right);
 }

@@ -1,3 +1,4 @@
+import { buffer } from "node:stream/consumers";
 import { crc32 } from "node:zlib";
 import { systemClock } from "@quorate/runtime";
 import { createMemoryNetwork, type Transport } from "@quorate/transport";
@@ -218,7 +219,7 @@ describe("section 3.1, step 5: a reduce worker reads the partition from the map 
         encodeWithLength({ job: "job", step: 0, worker: "from#1", partition: PARTITION, maps }),
       );
       await served;
-      await expect(stream.write(Uint8Array.of(0))).rejects.toMatchObject({ code: "stream-reset" });
+      await expect(buffer(stream)).rejects.toThrow("read nothing for 20 ms");
     }));
 
   test("an aborted fetch rejects with the signal's reason", () =>

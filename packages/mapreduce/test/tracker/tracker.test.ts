@@ -159,7 +159,7 @@ describe("section 3.3, fault tolerance", () => {
     expect(job.fetchFails("r0.0 w1", "m0.0")).toEqual(["start r0.1 w2"]);
     expect(job.fetchFails("r0.1 w2", "m0.0")).toEqual(["start m0.1 w2"]);
     expect(job.finish("m0.1 w2")).toEqual(["start r0.2 w1"]);
-    expect(job.fetchFails("r0.2 w1", "m0.0")).toEqual(["start r0.3 w1"]); // This refers to the old output.
+    expect(job.fetchFails("r0.2 w1", "m0.0")).toEqual(["start r0.3 w1"]); // stale
   });
 
   test("a job finishes when workers reach the master but not each other", () => {
