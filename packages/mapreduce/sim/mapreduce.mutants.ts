@@ -34,7 +34,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "the output of a failed commit remains, so an earlier master can still commit it",
-      firstSeed: 401,
+      firstSeed: 416,
       file: `${SRC}/cluster/step-master.ts`,
       original: "      await this.#dependencies.output.discard(attempt);",
       planted: "",
@@ -83,7 +83,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "the output of another attempt of the map is served",
-      firstSeed: 95,
+      firstSeed: 145,
       file: `${SRC}/cluster/map-outputs.ts`,
       original: "    const held = this.#held.get(attemptName(attempt));",
       planted:
