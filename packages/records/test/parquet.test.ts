@@ -33,7 +33,7 @@ const MIXED = `
     CASE WHEN i % 5 > 0 THEN (i / 100)::DECIMAL(9, 2) END AS price,
     DATE '1969-12-01' + (i % 90)::INTEGER AS day,
     CASE WHEN i % 3 > 0 THEN list_transform(range(i % 4), x -> nullif(x, 1)) END AS tags,
-    CASE WHEN i % 4 > 0 THEN { 'a': i, 'b': [{ 'c': (-i / 10)::DECIMAL(20, 1) }] } END AS nested,
+    CASE WHEN i % 4 > 0 THEN { 'a': i, 'b': [{ 'c': (-i / 10)::DECIMAL(15, 1) }] } END AS nested,
     MAP { 'k' || i % 3: (i / 4)::DECIMAL(12, 2) } AS prices
   FROM range(1, 5001) AS t(i)`;
 
@@ -87,6 +87,23 @@ describe("readParquet", () => {
     await expect(all(readParquet(path))).rejects.toThrow(/largeIntegers.*line 2/s);
     const rows = await all(readParquet(path, { largeIntegers: "bigint" }));
     expect(rows).toEqual([{ id: 1 }, { id: 9_007_199_254_740_993n }]);
+  });
+
+  it("returns a decimal as a string if its type has more digits than a number", async () => {
+    const path = await written(
+      "SELECT 99999999999999.99::DECIMAL(18, 2) AS a, 0.5::DECIMAL(18, 2) AS b",
+    );
+    expect(await all(readParquet(path))).toEqual([{ a: "99999999999999.99", b: "0.50" }]);
+    expect(await all(readParquet(path, { fields: { b: "number" } }))).toEqual([{ b: 0.5 }]);
+  });
+
+  it("reads the same rows when a row group is decoded in parts", async () => {
+    const bytes = readFileSync(await written(MIXED));
+    const read = (into: Uint8Array, position: number): number => bytes.copy(into, 0, position);
+    const file = await ParquetFile.open({ size: bytes.length, read }, {});
+    const group = file.rowGroups[0]!;
+    const inParts = await all(file.lines({ ...group, values: 50_000_000 }));
+    expect(inParts.join("")).toBe((await all(file.lines(group))).join(""));
   });
 
   it("reports an invalid row with its number and continues", async () => {

@@ -10,6 +10,7 @@ export type JsonEncoder = (value: unknown) => string;
 
 const UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const MS_PER_DAY = 86_400_000;
+const MAX_EXACT_DIGITS = 15;
 
 /** Conversions that hyparquet applies to annotated values. */
 export const PARSERS: Partial<ParquetParsers> = {
@@ -86,7 +87,10 @@ const TEXTS = ["STRING", "UTF8", "UUID"];
 function leafEncoder(element: SchemaElement, binaryAsString: boolean): (value: never) => string {
   const annotation = annotationOf(element);
   if (annotation === "DECIMAL") {
-    return (value: number | bigint | Uint8Array) => formatDecimal(value, element.scale ?? 0);
+    const { scale = 0, precision = 0 } = element;
+    // Parsing a longer fraction as a JSON number would round it. Integers follow `largeIntegers`.
+    const quote = scale > 0 && precision > MAX_EXACT_DIGITS ? '"' : "";
+    return (value: number | bigint | Uint8Array) => quote + formatDecimal(value, scale) + quote;
   }
   if (annotation === "JSON") return formatEmbeddedJson;
   const isText = binaryAsString || annotation === "ENUM";

@@ -9,7 +9,6 @@ import {
   parquetMetadataAsync,
   parquetScan,
   parquetSchema,
-  type RowGroup,
 } from "hyparquet";
 import { columnIndex } from "../csv-head.ts";
 import type { RandomAccess } from "../record-start.ts";
@@ -32,8 +31,8 @@ export interface ParquetOptions {
    */
   readonly binaryAsString?: boolean | undefined;
   /**
-   * Maximum uncompressed size of the selected columns in one row group, which is decoded in memory
-   * as a whole. A file with a larger row group is rejected before any row is read.
+   * Maximum uncompressed size of the selected columns in one row group, which bounds memory use.
+   * A file with a larger row group is rejected before any row is read.
    *
    * @default 256 MiB
    */
@@ -58,6 +57,8 @@ export interface ParquetRowGroup {
   /** Number of rows in the groups before this one. */
   readonly firstRow: number;
   readonly rows: number;
+  /** Number of values in the selected columns. */
+  readonly values: number;
 }
 
 interface Column {
@@ -69,6 +70,8 @@ interface Column {
 }
 
 const MAX_ROW_GROUP_BYTES = 256 * 2 ** 20;
+/** A row group with more values is decoded in parts, because they can be tiny when encoded. */
+const MAX_DECODED_VALUES = 8_000_000;
 const CHUNK_CHARACTERS = 64 * 2 ** 10;
 const MAGIC = "PAR1";
 const FOOTER_OPTIONS = { initialFetchSize: 64 * 2 ** 10, geoparquet: false };
@@ -98,6 +101,9 @@ export class ParquetFile {
     const names = children.map(({ element }) => element.name);
     this.#columns = [...new Set(options.columns ?? names)].map((name, index) => {
       const column = children[columnIndex(names, name)]!;
+      if (names.filter((other) => other === column.element.name).length > 1) {
+        throw invalid(`the Parquet file has several columns named ${describeValue(name)}`);
+      }
       const prefix = `${index === 0 ? "{" : ","}${JSON.stringify(name)}:`;
       return { name: column.element.name, prefix, encode: jsonEncoder(column, binaryAsString) };
     });
@@ -107,11 +113,14 @@ export class ParquetFile {
     const groups = metadata.row_groups.filter((group) => group.num_rows > 0n);
     let firstRow = 0;
     this.rowGroups = groups.map((group) => {
-      checkRowGroup(group, selected, maxRowGroupBytes);
-      const offset = Number(chunksOf(group)[0]!.data_page_offset);
+      const all = group.columns.flatMap((chunk) => chunk.meta_data ?? []);
+      const chunks = all.filter((chunk) => selected.has(chunk.path_in_schema[0]!));
+      checkChunks(chunks, maxRowGroupBytes);
+      const offset = Number(all[0]!.data_page_offset);
+      const values = chunks.reduce((sum, chunk) => sum + Number(chunk.num_values), 0);
       const rows = Number(group.num_rows);
       firstRow += rows;
-      return { offset, firstRow: firstRow - rows, rows };
+      return { offset, firstRow: firstRow - rows, rows, values };
     });
   }
 
@@ -128,7 +137,14 @@ export class ParquetFile {
   }
 
   /** Yields a row group's JSON lines in chunks. @throws {RecordsError} `invalid-input` */
-  async *lines({ firstRow, rows }: ParquetRowGroup): AsyncGenerator<string> {
+  async *lines({ firstRow, rows, values }: ParquetRowGroup): AsyncGenerator<string> {
+    const partRows = Math.ceil(rows / Math.ceil(values / MAX_DECODED_VALUES));
+    for (let done = 0; done < rows; done += partRows) {
+      yield* this.#lines(firstRow + done, Math.min(partRows, rows - done));
+    }
+  }
+
+  async *#lines(firstRow: number, rows: number): AsyncGenerator<string> {
     const columns = this.#columns;
     try {
       const values = await this.#decode(firstRow, rows);
@@ -162,7 +178,9 @@ export class ParquetFile {
     });
     const decoded: ArrayLike<unknown>[] = [];
     for (const { name } of this.#columns) {
-      const values = await scan.readColumn({ ...range, column: name });
+      const values = await scan.readColumn({ ...range, column: name }).catch((error: unknown) => {
+        throw unreadable(`column ${describeValue(name)}`, error);
+      });
       if (values.length !== rows) {
         throw new Error(`column ${describeValue(name)} has ${values.length} values`);
       }
@@ -172,14 +190,9 @@ export class ParquetFile {
   }
 }
 
-function chunksOf(group: RowGroup): ColumnMetaData[] {
-  return group.columns.flatMap((chunk) => chunk.meta_data ?? []);
-}
-
-function checkRowGroup(group: RowGroup, selected: ReadonlySet<string>, maxBytes: number): void {
+function checkChunks(chunks: readonly ColumnMetaData[], maxBytes: number): void {
   let bytes = 0;
-  for (const { path_in_schema: path, codec, total_uncompressed_size: size } of chunksOf(group)) {
-    if (!selected.has(path[0]!)) continue;
+  for (const { codec, total_uncompressed_size: size } of chunks) {
     bytes += Number(size);
     if (codec === "UNCOMPRESSED" || codec === "SNAPPY" || codec in DECOMPRESSORS) continue;
     throw invalid(
