@@ -9,7 +9,6 @@ import { textLines } from "../../src/input/text-input.ts";
 import { grep, invertedIndex, sortRecords, topK } from "../../src/jobs/index.ts";
 import { bible } from "../peers/peers.ts";
 
-
 let folder: string;
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), "quorate-golden-"));
