@@ -10,11 +10,12 @@ export interface ReadOptions {
   readonly maxRecordBytes?: number | undefined;
   /**
    * Called for each record that is invalid or too large, which is then skipped. `raw` is the text
-   * of the record, or empty if it is too large.
+   * of the record, or empty if it is too large. If it returns a promise, reading waits for it before
+   * yielding more records, and throws if it rejects.
    *
    * @default the error is thrown
    */
-  readonly onInvalid?: ((error: RecordsError, raw: string) => void) | undefined;
+  readonly onInvalid?: ((error: RecordsError, raw: string) => unknown) | undefined;
 }
 
 export const READ_OPTION_RULES: OptionRules<ReadOptions> = {
@@ -61,7 +62,16 @@ async function* iterate<T>(
   bytes: AsyncIterable<Uint8Array | string>,
   options: TextReadingOptions<T>,
 ): AsyncGenerator<T, void> {
-  const reading = await TextReading.open(() => chunkSource(bytes), { at: 0 }, options);
+  const { onInvalid } = options;
+  const pending: Promise<unknown>[] = [];
+  const reading = await TextReading.open(
+    () => chunkSource(bytes),
+    { at: 0 },
+    {
+      ...options,
+      onInvalid: onInvalid && ((error, raw) => keepPromise(onInvalid(error, raw), pending)),
+    },
+  );
   try {
     for (;;) {
       const records: T[] = [];
@@ -69,13 +79,25 @@ async function* iterate<T>(
         if (!(await reading.read(records))) break;
       } catch (error) {
         // The records before an invalid one are delivered whether or not they share its chunk.
+        await Promise.all(pending);
         yield* records;
         throw error;
       }
+      await Promise.all(pending.splice(0));
       yield* records;
     }
-    yield* reading.last();
+    const last = reading.last();
+    await Promise.all(pending);
+    yield* last;
   } finally {
     reading.close();
   }
+}
+
+/** Adds a callback's result to `pending` if it may be a promise. */
+function keepPromise(result: unknown, pending: Promise<unknown>[]): void {
+  if (result === undefined) return;
+  const promise = Promise.resolve(result);
+  promise.catch(() => {}); // It may reject before it is awaited.
+  pending.push(promise);
 }

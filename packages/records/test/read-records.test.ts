@@ -14,6 +14,12 @@ async function all(text, format, options) {
 const FIELDS = { city: "text", total: "number", note: "text?" };
 
 describe("readRecords", () => {
+  it.each(["1\n{\n2\n", "1\n{"])("throws if an async onInvalid rejects, in %j", async (text) => {
+    const onInvalid = (): Promise<never> => Promise.reject(new Error("no queue"));
+    const records = readRecords(Readable.from([text]), jsonLines(), { onInvalid });
+    await expect(Readable.from(records).toArray()).rejects.toThrow("no queue");
+  });
+
   it("converts CSV columns to the requested types", async () => {
     const text =
       '\ufeffsep=;\r\nCity ; Total;note\r\nZ\u00fcrich;"1.234,50";\r\n;;\r\n"two\nlines";2;"x"\r\n';

@@ -32,7 +32,7 @@ export interface TestRunOptions {
   /** The policy for records on which an operator throws. @default "fail" */
   readonly onError?: ErrorPolicy;
   /** Same as `RunOptions.onDropped`, but called only at the end. @default a process warning */
-  readonly onDropped?: (dropped: DropReport) => void;
+  readonly onDropped?: (dropped: DropReport) => unknown;
   /** Number of buffered records at which reading waits for the sink. @default 8192 */
   readonly sinkRecords?: number;
   /** Stores keyed state. @default in memory */
@@ -104,7 +104,7 @@ export async function runForTest(
     }
   }
   const { dropped } = checkpoint as TestCheckpoint;
-  if (dropped.total > 0) onDropped(dropped);
+  if (dropped.total > 0) await onDropped(dropped);
   return { dropped };
 }
 

@@ -26,7 +26,8 @@ import type { RecordPlace } from "./core/record-place.ts";
  * - `incompatible-state`: a checkpoint does not match the pipeline. The message names the operator.
  * - `state-failed`: state could not be read, written or encoded. The message names the file or key.
  *   A restart rebuilds the state on disk from the checkpoint.
- * - `invalid-record`: a source could not decode a record. The message gives its location.
+ * - `invalid-record`: a source could not decode a record, or a sink could not encode one. A run
+ *   reports it as the `cause` of `source-failed` or `sink-failed`.
  * - `position-lost`: the data after a saved position was deleted, truncated or replaced.
  * - `transaction-lost`: a transaction that a checkpoint recorded can no longer be committed.
  * - `in-use`: another run uses the same checkpoint directory. The message names its process. Stop

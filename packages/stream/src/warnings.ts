@@ -1,6 +1,7 @@
 // Warnings about programs that probably give wrong results. They are not errors, because a correct
 // program can do each of these things.
 import { emitWarning } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
 import { isPromiseLike } from "./async/is-promise-like.ts";
 
 /** Unix times from 2001 to 2096 in seconds. As milliseconds, they are five weeks of early 1970. */
@@ -39,6 +40,13 @@ export function warnIfPromise(name: string, returned: unknown): void {
   emitWarning(
     "QUORATE_STREAM_RETURN_VALUE",
     `${name} returned a promise, which is not awaited; use asyncMap to await calls`,
+  );
+}
+
+export function warnLateRejection(callback: string, error: unknown): void {
+  emitWarning(
+    "QUORATE_STREAM_CALLBACK",
+    `${callback} rejected after the run had ended: ${messageOf(error)}`,
   );
 }
 

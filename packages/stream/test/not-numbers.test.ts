@@ -55,7 +55,7 @@ describe.each(WRONG)("%s is rejected", (shown, value) => {
       .process((_, { startMs }, emit: (startMs: number) => void) => emit(startMs));
     await expect(run(timed)).rejects.toMatchObject({
       code: "invalid-timestamp",
-      message: `rows failed at record 1 after the start of rows: its timestamp must be a number of milliseconds, not ${shown}`,
+      message: `rows failed at record 2 of rows: its timestamp must be a number of milliseconds, not ${shown}`,
       place: { source: "rows", split: "", index: 1 },
     });
   });

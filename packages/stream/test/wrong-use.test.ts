@@ -127,7 +127,7 @@ describe.each(backends)("an invalid key, with state $name", ({ runForTest }) => 
           );
         await expect(runBy(1, operator, keyOf)).rejects.toMatchObject({
           code: "record-failed",
-          message: message("record 1 after the start of numbers"),
+          message: message("record 2 of numbers"),
         });
         await expect(runBy(3, operator, keyOf)).rejects.toMatchObject({
           code: "record-failed",

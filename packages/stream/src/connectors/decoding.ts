@@ -1,4 +1,5 @@
 import { RecordsError, type TextReadingOptions } from "@quorate/records";
+import { isPromiseLike } from "../async/is-promise-like.ts";
 import type { DroppedInput } from "../connector.ts";
 import { StreamError } from "../stream-error.ts";
 import { reasonOf } from "./failures.ts";
@@ -7,26 +8,33 @@ import { reasonOf } from "./failures.ts";
  * Called with each record that cannot be decoded, for example to write it to a dead-letter queue.
  * The source then skips the record, and the run counts it. Without this callback, the source fails
  * with `invalid-record`. After a crash, it may be called again for the same record.
+ *
+ * If it returns a promise, the source waits for it before passing on the batch. If it throws or
+ * rejects, the source fails.
  */
-export type OnInvalid<Raw> = (error: StreamError, raw: Raw) => void;
+export type OnInvalid<Raw> = (error: StreamError, raw: Raw) => unknown;
 
 /** Counts the records that a source passes to `onInvalid`, for `Batch.dropped`. */
 export class InvalidRecords<Raw> {
   /** Counts a record and calls the user's callback. `undefined` if the user passed none. */
   readonly onInvalid: OnInvalid<Raw> | undefined;
   #dropped: { invalid?: number; skipped?: number; readonly reason: string } | undefined;
+  /** The promises that `onInvalid` has returned. Each resolves to its error, if it has one. */
+  readonly #pending: Promise<StreamError | undefined>[] = [];
 
   constructor(onInvalid: OnInvalid<Raw> | undefined) {
     this.onInvalid =
       onInvalid &&
       ((error, raw) => {
+        let result: unknown;
         try {
-          onInvalid(error, raw);
+          result = onInvalid(error, raw);
         } catch (cause) {
-          // As a `StreamError`, it is not mistaken for a connection error and retried.
-          if (cause instanceof StreamError) throw cause;
-          const message = `onInvalid threw: ${reasonOf(cause)}. It was called for ${error.message}`;
-          throw new StreamError("invalid-record", message, { cause });
+          throw callbackError(error, cause);
+        }
+        if (isPromiseLike(result)) {
+          const onRejected = (cause: unknown): StreamError => callbackError(error, cause);
+          this.#pending.push(Promise.resolve(result).then(() => undefined, onRejected));
         }
         this.#dropped ??= { reason: error.message };
         this.#dropped.invalid = (this.#dropped.invalid ?? 0) + 1;
@@ -40,12 +48,28 @@ export class InvalidRecords<Raw> {
     this.#dropped.skipped = rows;
   }
 
-  /** Returns the count since the previous call, or `undefined` if no record was dropped. */
-  take(): DroppedInput | undefined {
+  /**
+   * Returns the count since the previous call, or `undefined` if no record was dropped. It waits
+   * for `onInvalid`, so that no checkpoint passes a record that the callback has not handled.
+   *
+   * @throws {StreamError} `invalid-record` if `onInvalid` rejected.
+   */
+  async take(): Promise<DroppedInput | undefined> {
     const dropped = this.#dropped;
     this.#dropped = undefined;
+    for (const pending of this.#pending.splice(0)) {
+      const error = await pending;
+      if (error) throw error;
+    }
     return dropped;
   }
+}
+
+/** As a `StreamError`, a failure of `onInvalid` is not mistaken for a connection error. */
+function callbackError(invalid: StreamError, cause: unknown): StreamError {
+  if (cause instanceof StreamError) return cause;
+  const message = `onInvalid threw: ${reasonOf(cause)}. It was called for ${invalid.message}`;
+  return new StreamError("invalid-record", message, { cause });
 }
 
 /**

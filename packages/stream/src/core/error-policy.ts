@@ -2,6 +2,7 @@ import { messageOf } from "@quorate/runtime/options";
 import { formatValue } from "../check-values.ts";
 import { StreamError } from "../stream-error.ts";
 import type { Channel } from "./channel.ts";
+import { describePlace } from "./describe-place.ts";
 import type { OnRecordError } from "./operator-input.ts";
 import type { OutputTag } from "./output-tag.ts";
 import type { ErrorPolicy, RecordPlace } from "./record-place.ts";
@@ -52,10 +53,9 @@ export function recordFailed(
   record?: unknown,
 ): StreamError {
   if (isFailure(cause)) return cause;
-  const where =
-    place || record === undefined
-      ? describePlace(place)
-      : ` at the record ${truncate(formatValue(record))}`;
+  let where = "";
+  if (place) where = ` at ${describePlace(place)}`;
+  else if (record !== undefined) where = ` at the record ${truncate(formatValue(record))}`;
   const message = `${id} failed${where}: ${messageOf(cause)}`;
   const code = cause instanceof StreamError ? cause.code : "record-failed";
   const failure = new StreamError(code, message, { cause, place });
@@ -67,22 +67,6 @@ function isFailure(error: unknown): error is StreamError {
   return error instanceof StreamError && failures.has(error);
 }
 
-function describePlace(place: RecordPlace | undefined): string {
-  if (!place) return "";
-  const { source, split, position, index } = place;
-  const at = position === undefined ? "the start" : formatPosition(position);
-  return ` at record ${index} after ${at} of ${source}${split && `, split ${split}`}`;
-}
-
 function truncate(text: string): string {
   return text.length > MAX_RECORD_CHARACTERS ? `${text.slice(0, MAX_RECORD_CHARACTERS)}…` : text;
-}
-
-function formatPosition(position: unknown): string {
-  try {
-    return JSON.stringify(position);
-  } catch {
-    // JSON cannot represent a bigint, such as an offset.
-    return formatValue(position);
-  }
 }

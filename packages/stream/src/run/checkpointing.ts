@@ -26,6 +26,8 @@ export interface CheckpointLedger {
   stateBytes: StateBytes;
   /** The records dropped up to the last stored checkpoint. */
   dropped: DropReport;
+  /** Called before a checkpoint is stored, with the records dropped up to it. */
+  readonly onStoring: (dropped: DropReport) => void;
   /** Called after each completed checkpoint. */
   readonly onCompleted: () => void;
 }
@@ -169,6 +171,7 @@ export class Checkpointing {
       transactionsOf(parts),
     );
     const dropped = dropReport([this.#droppedBefore, ...parts.map((part) => part.dropped)]);
+    this.#ledger.onStoring(dropped);
     const storing = this.#store(id, request?.isFinal ?? false, dropped);
     this.#storing = storing.catch(() => {});
     const bytes = await storing;

@@ -18,6 +18,8 @@ export interface DropReport extends DroppedRecords {
   readonly operators: ReadonlyMap<string, OperatorDrops>;
 }
 
+export const DROP_KINDS: readonly (keyof DroppedRecords)[] = ["late", "invalid", "skipped"];
+
 /** Longest part of a reason that a warning quotes. */
 const MAX_REASON_CHARACTERS = 300;
 
@@ -38,7 +40,7 @@ export function dropReport(parts: readonly DroppedByOperator[]): DropReport {
 export function warnOfDropped({ total, operators }: DropReport): void {
   if (total === 0) return;
   const details = [...operators].map(([id, drops]) => {
-    const kinds = (["late", "invalid", "skipped"] as const).filter((kind) => drops[kind] > 0);
+    const kinds = DROP_KINDS.filter((kind) => drops[kind] > 0);
     const reason = drops.reason?.slice(0, MAX_REASON_CHARACTERS);
     const example = reason ? ` (first: ${JSON.stringify(reason)})` : "";
     return `${kinds.map((kind) => `${drops[kind]} ${kind}`).join(" and ")} in ${id}${example}`;

@@ -22,6 +22,8 @@ const PERMANENT_CODES: ReadonlySet<unknown> = new Set([
   "position-lost",
   "transaction-lost",
   "fenced",
+  "ENAMETOOLONG",
+  "EILSEQ",
 ]);
 
 /** Codes that only say where a failure happened. Their cause decides. */
@@ -39,12 +41,24 @@ const PATH_CODES: ReadonlySet<unknown> = new Set([
   "EISDIR",
   "EACCES",
   "EROFS",
+  "ELOOP",
 ]);
 
 const BUG_NAMES: ReadonlySet<unknown> = new Set(["TypeError", "ReferenceError", "RangeError"]);
 
+const brokenStreamErrors = new WeakSet<object>();
+
 /**
- * Whether a failure is a programming or configuration error, which a restart cannot fix.
+ * Marks the error of a stream that the pipeline was built with. A restart would use the same broken
+ * stream. The mark is not copied from a worker thread, whose restart builds the pipeline again.
+ */
+export function brokenStream<E>(error: E): E {
+  brokenStreamErrors.add(Object(error) as object);
+  return error;
+}
+
+/**
+ * Whether a restart cannot fix a failure, such as a programming or configuration error.
  *
  * @param hasCheckpointed Whether the run has completed a checkpoint. From then on its paths are
  * taken to be right, and a missing file may be a temporary problem.
@@ -55,7 +69,7 @@ export function isPermanentFailure(failure: unknown, hasCheckpointed: boolean): 
   for (let depth = 0; depth < MAX_CAUSES && WRAPPER_CODES.has(error.code); depth++) {
     error = error.cause ?? {};
   }
-  if (PERMANENT_CODES.has(error.code)) return true;
+  if (PERMANENT_CODES.has(error.code) || brokenStreamErrors.has(error)) return true;
   // A Unix socket is missing while its server restarts.
   if (PATH_CODES.has(error.code)) return !hasCheckpointed && error.syscall !== "connect";
   // Parsing the same record fails again, but parsing the response to a call may succeed.

@@ -6,8 +6,10 @@ import type { SavepointFolder } from "../checkpoint/savepoint-folder.ts";
 import type { StoredLayer } from "../core/state/layer.ts";
 import type { Graph } from "../graph.ts";
 import { StreamError, validate } from "../stream-error.ts";
+import { warnLateRejection } from "../warnings.ts";
 import { Attempt, type AttemptEnd, type SubtaskFactory } from "./attempt.ts";
 import type { CheckpointLedger } from "./checkpointing.ts";
+import { DropReporter } from "./drop-reporter.ts";
 import { type DropReport, dropReport } from "./dropped-records.ts";
 import { type PipelineMetrics, pipelineMetrics, type SubtaskMetrics } from "./metrics.ts";
 import { isPermanentFailure } from "./permanent-failure.ts";
@@ -20,10 +22,6 @@ export type RunEnd = AttemptEnd | "cancelled";
 export type SavepointTarget = Pick<SavepointFolder, "write">;
 
 const TARGET = is.object("a savepoint target such as savepointFolder(dir)", ["write"]);
-
-/** Dropped records are not reported before this, so that a short run reports only its totals. */
-const FIRST_DROP_REPORT_MS = 10_000;
-const DROP_REPORT_INTERVAL_MS = 600_000;
 
 /** A running pipeline. After a failure, it restarts from its last checkpoint. */
 export class PipelineRun implements AsyncDisposable {
@@ -46,7 +44,8 @@ export class PipelineRun implements AsyncDisposable {
     metrics: { completed: 0, failed: 0, lastId: -1, lastMs: 0, lastBytes: 0 },
     stateBytes: { restored: new Map(), lastLayer: new Map() },
     dropped: dropReport([]),
-    onCompleted: () => this.#reportDroppedIfDue(),
+    onStoring: (dropped) => this.#drops.update(dropped),
+    onCompleted: () => this.#dropFailure && this.#fail(this.#dropFailure.error),
   };
   /** Savepoints to write after the last checkpoint. */
   readonly #finalSavepoints: SavepointTarget[] = [];
@@ -60,15 +59,20 @@ export class PipelineRun implements AsyncDisposable {
   #failures = 0;
   /** Set after a `state-failed` error: the next restore verifies the whole checkpoint first. */
   #mustVerify = false;
-  #reportedDrops = 0;
-  #nextDropReportAtMs: number;
+  readonly #drops: DropReporter;
+  /** An error from `onDropped`. It fails the run once the checkpoint in progress has completed. */
+  #dropFailure: { readonly error: unknown } | undefined;
+  #isSettled = false;
 
   /** @internal */
   constructor(graph: Graph, options: CheckedRunOptions, createSubtasks: SubtaskFactory) {
     this.#graph = graph;
     this.#options = options;
     this.#createSubtasks = createSubtasks;
-    this.#nextDropReportAtMs = options.clock.now() + FIRST_DROP_REPORT_MS;
+    this.#drops = new DropReporter(options.clock, options.onDropped, (error) => {
+      if (this.#isSettled) warnLateRejection("onDropped", error);
+      else this.#dropFailure ??= { error };
+    });
     this.done = this.#run();
   }
 
@@ -151,20 +155,24 @@ export class PipelineRun implements AsyncDisposable {
     if (signal?.aborted) cancel();
     this.#scheduleMetrics();
     let lock: AsyncDisposable | undefined;
+    let end: RunEnd;
     try {
       lock = await checkpoints.acquire?.();
-      const end = await this.#runAttempts();
-      if (end === "cancelled") return end;
-      for (const target of this.#finalSavepoints) await this.#writeSavepoint(target);
-      return end;
+      end = await this.#runAttempts();
+      const savepoints = end === "cancelled" ? [] : this.#finalSavepoints;
+      for (const target of savepoints) await this.#writeSavepoint(target);
     } finally {
       this.#hasEnded = true;
       this.#stopTimer?.cancel();
       this.#metricsTimer?.cancel();
       signal?.removeEventListener("abort", cancel);
       await lock?.[Symbol.asyncDispose]();
-      this.#reportDropped();
+      await this.#drops.finish(this.dropped);
+      this.#isSettled = true;
     }
+    this.#failed.signal.throwIfAborted();
+    if (this.#dropFailure) throw this.#dropFailure.error;
+    return end;
   }
 
   async #runAttempts(): Promise<RunEnd> {
@@ -247,9 +255,10 @@ export class PipelineRun implements AsyncDisposable {
         // A lazily read part of the checkpoint is corrupt. Verifying all of it either falls back to
         // an older checkpoint or reports the corrupt file, so this restart needs no strategy.
         this.#restarts++;
-        return onRestart(error);
+        return this.#failOnRejection("onRestart", onRestart(error));
       }
     }
+    if (this.#dropFailure) throw this.#dropFailure.error;
     if (isPermanentFailure(error, this.#ledger.metrics.completed > 0)) throw error;
     this.#failures++;
     const delayMs = restart.delayMs(this.#failures);
@@ -259,7 +268,7 @@ export class PipelineRun implements AsyncDisposable {
       throw new StreamError("restarts-exhausted", message, { cause: error });
     }
     this.#restarts++;
-    onRestart(error);
+    this.#failOnRejection("onRestart", onRestart(error));
     // A call of `stop()` cuts this delay short, but not the later ones.
     const stopping = this.#stopping.signal.aborted ? undefined : this.#stopping.signal;
     await pause(clock, delayMs, [this.#cancelled.signal, stopping]);
@@ -289,21 +298,12 @@ export class PipelineRun implements AsyncDisposable {
     await target.write(latest?.layers ?? []);
   }
 
-  #reportDroppedIfDue(): void {
-    if (this.#options.clock.now() < this.#nextDropReportAtMs) return;
-    try {
-      this.#reportDropped();
-    } catch (error) {
-      this.#fail(error);
-    }
-  }
-
-  #reportDropped(): void {
-    const { clock, onDropped } = this.#options;
-    if (this.dropped.total === this.#reportedDrops) return;
-    this.#reportedDrops = this.dropped.total;
-    this.#nextDropReportAtMs = clock.now() + DROP_REPORT_INTERVAL_MS;
-    onDropped(this.dropped);
+  /** Does not await the callback's result, because the callback may itself wait for the run. */
+  #failOnRejection(name: string, result: unknown): void {
+    Promise.resolve(result).catch((error: unknown) => {
+      if (this.#hasEnded) warnLateRejection(name, error);
+      else this.#fail(error);
+    });
   }
 
   #scheduleMetrics(): void {
@@ -312,7 +312,7 @@ export class PipelineRun implements AsyncDisposable {
     const report = async (): Promise<void> => {
       const metrics = await this.metrics().catch(() => undefined);
       if (this.#hasEnded) return;
-      if (metrics) onMetrics(metrics);
+      if (metrics) this.#failOnRejection("onMetrics", onMetrics(metrics));
       this.#scheduleMetrics();
     };
     this.#metricsTimer = clock.setTimer(metricsIntervalMs, () => {

@@ -82,23 +82,24 @@ export interface RunOptions {
   readonly isObserved?: boolean;
   /** Cancels the run when aborted. */
   readonly signal?: AbortSignal;
-  /** Called every `metricsIntervalMs`. If it throws, the run fails. */
-  readonly onMetrics?: (metrics: PipelineMetrics) => void;
+  /** Called every `metricsIntervalMs`. If it throws or rejects, the run fails. */
+  readonly onMetrics?: (metrics: PipelineMetrics) => unknown;
   /** Time between two calls of `onMetrics`, in ms. @default 10000 */
   readonly metricsIntervalMs?: number;
   /**
-   * Called with each failure that leads to a restart. If it throws, the run fails.
+   * Called with each failure that leads to a restart. If it throws or rejects, the run fails.
    *
    * @default emits a process warning, at most once a minute
    */
-  readonly onRestart?: (failure: unknown) => void;
+  readonly onRestart?: (failure: unknown) => unknown;
   /**
-   * Called with the run's totals if more records were dropped since the last call: when the run
-   * ends, and at most every 10 minutes before that. If it throws, the run fails.
+   * Called with the run's totals before the checkpoint that includes an operator's first late,
+   * invalid or skipped record is stored. Further drops are reported at most every 10 minutes, and
+   * when the run ends. If it throws or rejects, the run fails after completing a checkpoint.
    *
    * @default emits the process warning `QUORATE_RECORDS_DROPPED`
    */
-  readonly onDropped?: (dropped: DropReport) => void;
+  readonly onDropped?: (dropped: DropReport) => unknown;
   /** Source of time and timers. @default the system clock */
   readonly clock?: Clock;
 }

@@ -1,4 +1,6 @@
 import { readdirSync } from "node:fs";
+import { PassThrough, Readable, Writable } from "node:stream";
+import { setImmediate } from "node:timers/promises";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import {
@@ -17,6 +19,9 @@ import {
   StreamError,
   tumbling,
 } from "../../src/index.ts";
+import { jsonLines, linesSink, linesSource } from "../../src/connectors/lines/index.ts";
+import { webSink } from "../../src/connectors/streams/index.ts";
+import { describePlace } from "../../src/core/describe-place.ts";
 import { isPermanentFailure } from "../../src/run/permanent-failure.ts";
 import { receivedError, sentError } from "../../src/run/threads/thread-messages.ts";
 import { Fed } from "./fed.ts";
@@ -125,9 +130,33 @@ describe("dropped records", () => {
       await pump(clock, run.done);
       expect((await run.metrics()).restarts).toBe(5);
       expect(run.dropped).toMatchObject({ late: 2, invalid: 3, skipped: 1 });
-      expect(onDropped).toHaveBeenCalledExactlyOnceWith(run.dropped);
+      expect(onDropped).toHaveBeenLastCalledWith(run.dropped);
     },
   );
+
+  it("are reported before a checkpoint passes the first of each kind", async () => {
+    const clock = new VirtualClock();
+    const reports: string[] = [];
+    const run = runPipeline(dropping(undefined, clock), {
+      clock,
+      checkpointIntervalMs: 1,
+      onDropped({ invalid, late, skipped }) {
+        reports.push(`${invalid} ${late} ${skipped}${run.dropped.late < late ? " early" : ""}`);
+      },
+    });
+    await pump(clock, run.done);
+    expect(reports).toEqual(["1 0 0", "2 1 0 early", "3 1 1", "3 2 1"]);
+  });
+
+  it.each<[string, () => unknown]>([
+    ["throws", throwing(new Error("no drops"))],
+    ["rejects", () => setImmediate().then(throwing(new Error("no drops")))],
+  ])("fail the run, but not its checkpoint, if onDropped %s", async (_, onDropped) => {
+    const checkpoints = memoryCheckpoints();
+    const run = runPipeline(dropping(), { checkpoints, onDropped });
+    await expect(run.done).rejects.toThrow("no drops");
+    expect(await checkpoints.latest()).toBeDefined();
+  });
 
   it("are reported while a run without end is running", async () => {
     const clock = new VirtualClock();
@@ -151,6 +180,7 @@ describe("a run with unlimited restarts", () => {
   it.each<[string, () => unknown]>([
     ["a wrong option", throwing(new StreamError("invalid-option", "wrong"))],
     ["a missing directory", () => readdirSync(new URL("./missing", import.meta.url))],
+    ["a name that is too long", () => readdirSync("x".repeat(300))],
     ["a TypeError", throwing(new TypeError("x is not a function"))],
   ])("fails immediately on %s, also in a thread", async (_, fail) => {
     const onRestart = vi.fn<(value: unknown) => void>();
@@ -160,6 +190,34 @@ describe("a run with unlimited restarts", () => {
     expect(onRestart).not.toHaveBeenCalled();
     expect(isPermanentFailure(receivedError(structuredClone(sentError(error))), false)).toBe(true);
   });
+
+  const broken = new Error("broken");
+  it.each<[string, () => ReturnType<typeof copy>]>([
+    [
+      "Writable",
+      () => copy(fromArray([1]), linesSink(new Writable({ write: (_, __, done) => done(broken) }))),
+    ],
+    [
+      "web stream",
+      () => copy(fromArray([1]), webSink(new WritableStream({ write: throwing(broken) }))),
+    ],
+    [
+      "Readable",
+      () =>
+        copy(
+          linesSource(new Readable({ read: throwing(broken) }), { format: jsonLines<number>() }),
+        ),
+    ],
+  ])(
+    "fails immediately on a broken %s, unless a thread would create it again",
+    async (_, create) => {
+      const onRestart = throwing(new Error("restarted"));
+      const run = runPipeline(create(), { checkpoints: memoryCheckpoints(), onRestart });
+      await expect(run.done).rejects.toThrow("broken");
+      const error = await run.done.catch((thrown: unknown) => thrown);
+      expect(isPermanentFailure(receivedError(sentError(error)), false)).toBe(false);
+    },
+  );
 
   it.each<[string, unknown]>([
     ["a failed fetch", new TypeError("fetch failed", { cause: new Error("ECONNRESET") })],
@@ -258,4 +316,49 @@ it("a run fails when onMetrics throws", async () => {
   const onMetrics = throwing(new Error("no dashboard"));
   const run = runPipeline(copy(new Fed()), { clock, onMetrics, metricsIntervalMs: 1 });
   await expect(pump(clock, run.done)).rejects.toThrow("no dashboard");
+});
+
+describe("an async callback", () => {
+  const rejecting = (): Promise<never> => Promise.reject(new Error("no queue"));
+  const down = failing(throwing(new Error("down")));
+
+  it.each<[string, Source<number>]>([
+    ["onMetrics", new Fed()],
+    ["onRestart", down],
+  ])("fails the run if it rejects: %s", async (name, source) => {
+    const clock = new VirtualClock();
+    const options = { clock, metricsIntervalMs: 1, restart: fixedDelay(), [name]: rejecting };
+    await expect(pump(clock, runPipeline(copy(source), options).done)).rejects.toThrow("no queue");
+  });
+
+  it("may wait for the end of its own run", async () => {
+    const onRestart = (): Promise<void> => run.cancel();
+    const run = runPipeline(copy(down), { restart: fixedDelay(), onRestart });
+    expect(await run.done).toBe("cancelled");
+  });
+
+  it("fails the run before anything is committed if it rejects: onInvalid", async () => {
+    const sink = new MemorySink<number>();
+    const onInvalid = (): Promise<never> => setImmediate().then(rejecting);
+    const bytes = new PassThrough().end("1\n{\n");
+    const run = runPipeline(
+      copy(linesSource(bytes, { format: jsonLines<number>(), onInvalid }), sink),
+    );
+    await expect(run.done).rejects.toMatchObject({
+      code: "source-failed",
+      message: expect.stringContaining("onInvalid threw: no queue"),
+      cause: { code: "invalid-record" },
+    });
+    expect(sink.committed).toEqual([]);
+  });
+});
+
+it.each<[string, unknown, string]>([
+  ["a.csv", { at: 0, head: "6b", sum: 1 }, "record 3 of a.csv (source in)"],
+  ["a.csv", { at: 90, head: "6b", line: 10 }, "record 3 after line 10 of a.csv (source in)"],
+  ["a.json", { at: 90, head: "5b" }, "record 3 after byte 90 of a.json (source in)"],
+  ["", { after: "e7", unmarked: 2 }, 'record 5 after "e7" of in'],
+  ["", { page: 4 }, 'record 3 after {"page":4} of in'],
+])("a record's place is shown without internal fields: %s %j", (split, position, text) => {
+  expect(describePlace({ source: "in", split, position, index: 2 })).toBe(text);
 });

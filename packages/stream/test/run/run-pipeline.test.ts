@@ -245,7 +245,7 @@ describe("restarts", () => {
     const run = runPipeline(broken(), { restart: noRestart });
     await expect(run.done).rejects.toMatchObject({
       code: "record-failed",
-      message: "bear failed at record 3 after 120 of numbers: cannot bear 123",
+      message: "bear failed at record 4 after 120 of numbers: cannot bear 123",
       place: { source: "numbers", split: "", position: 120, index: 3 },
     });
   });

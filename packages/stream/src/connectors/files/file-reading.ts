@@ -182,7 +182,8 @@ export class FileReading<T> {
       ...(!text.isPlain && { decodedBytes: this.#offset }),
       ...(this.#position.isRotated && { isRotated: true }),
     };
-    return { records, position: this.#position, dropped: this.#invalid.take(), hasMore: false };
+    const dropped = await this.#invalid.take();
+    return { records, position: this.#position, dropped, hasMore: false };
   }
 
   #nothing(retryAtQuietMs?: number): Read<T> {

@@ -115,7 +115,7 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
     let discoverAtMs = nextDiscoveryMs();
     while (!this.#client.isClosed) {
       const fetched = await reader.next();
-      for (const one of fetched ?? []) yield this.#batch(one);
+      for (const one of fetched ?? []) yield await this.#batch(one);
       if (!fetched) {
         if (!this.#discoversPartitions) return;
         await pause(this.#clock, discoverAtMs - this.#clock.now(), [this.#signal]);
@@ -135,7 +135,7 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
     await this.#commitClient?.close();
   }
 
-  #batch(fetched: Fetched): Batch<T> {
+  async #batch(fetched: Fetched): Promise<Batch<T>> {
     const { decode } = this.#options;
     const invalid = this.#invalid;
     const { cursor } = fetched;
@@ -149,7 +149,7 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
       placeOf,
       invalid.onInvalid,
     );
-    const dropped = fetched.dropped ?? invalid.take();
+    const dropped = fetched.dropped ?? (await invalid.take());
     return {
       records,
       split: splitName(cursor),

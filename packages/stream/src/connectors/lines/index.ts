@@ -82,10 +82,10 @@ export function linesSource(
 
 /**
  * Writes each record as a line to `process.stdout` or another stream, at least once. If the reader
- * closes the pipe, as `| head` does, the sink fails with `unavailable`, caused by the `EPIPE`.
+ * closes the pipe, as `| head` does, the run ends with `sink-failed`, caused by the `EPIPE`.
  *
  * @param encode Returns the line, without a line feed. A record that would be written as
- * `undefined` or `[object Object]` fails with `invalid-record`.
+ * `undefined` or `[object Object]` fails the run with `sink-failed`.
  * @throws {StreamError} `invalid-option`
  */
 export function linesSink<T>(
@@ -117,9 +117,9 @@ async function* decode<T>(
     text = await TextReading.open(() => chunkSource(bytes), { at: 0 }, options);
     invalid.skipTitles(NAME, text.skippedRows);
     for (let records = await text.read(); records; records = await text.read()) {
-      yield { records, dropped: invalid.take() };
+      yield { records, dropped: await invalid.take() };
     }
-    yield { records: text.last(), dropped: invalid.take() };
+    yield { records: text.last(), dropped: await invalid.take() };
   } catch (error) {
     throw sourceError(NAME, error);
   } finally {

@@ -129,7 +129,7 @@ export function sseSource<T>(
           hasRead ||= received.events.length > 0;
           const records = decodeAll(received.events, decode, placeOf, invalid.onInvalid);
           position = positionAfter(position, received);
-          yield { records, position, dropped: invalid.take() };
+          yield { records, position, dropped: await invalid.take() };
         }
       } catch (error) {
         if (signal.aborted) return;

@@ -1,3 +1,5 @@
+import { brokenStream } from "../../run/permanent-failure.ts";
+
 /**
  * A bounded queue that reads ahead from a stream. When it is full, it stops reading, so the
  * stream's own backpressure reaches the producer.
@@ -37,7 +39,7 @@ export class ChunkQueue<C> {
    */
   async take(signal: AbortSignal): Promise<readonly C[] | undefined> {
     while (this.#chunks.length === 0) {
-      if (this.#failure) throw this.#failure.error;
+      if (this.#failure) throw brokenStream(this.#failure.error);
       if (this.#isEnded || signal.aborted) return undefined;
       await new Promise<void>((resolve) => {
         const wake = (): void => {

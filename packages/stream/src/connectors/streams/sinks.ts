@@ -1,13 +1,14 @@
 import type { Writable } from "node:stream";
 import { describeValue, is, messageOf } from "@quorate/runtime/options";
 import type { Sink, SinkWriter } from "../../connector.ts";
+import { brokenStream } from "../../run/permanent-failure.ts";
 import { StreamError, validate } from "../../stream-error.ts";
 import { encodeRecord, strictString, unlessStringOrBytes } from "../failures.ts";
 
 /**
  * Writes each record to a Node.js stream, respecting backpressure. Delivery is at least once: a
  * restart repeats what was written after the last checkpoint. The sink does not end the stream. If
- * the stream fails, for example with `EPIPE`, the sink fails with `unavailable`.
+ * the stream fails, for example with `EPIPE`, the run ends with `sink-failed`.
  *
  * @param encode Returns a string or bytes, or any value if the stream is in object mode.
  * @throws {StreamError} `invalid-option`
@@ -82,5 +83,5 @@ function unlessMissing(chunk: unknown): string | undefined {
 
 function writeError(cause: unknown): StreamError {
   const message = `cannot write to the stream: ${messageOf(cause)}`;
-  return new StreamError("unavailable", message, { cause });
+  return brokenStream(new StreamError("unavailable", message, { cause }));
 }

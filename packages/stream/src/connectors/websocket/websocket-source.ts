@@ -132,7 +132,7 @@ export function webSocketSource<T, P = never>(
           hasRead = true;
           const records = decodeAll(messages, decode, name, invalid.onInvalid);
           position = positionAfter(position, records, positionOf);
-          yield { records, position, dropped: invalid.take() };
+          yield { records, position, dropped: await invalid.take() };
         }
         if ((await closed) === NORMAL_CLOSURE) return yield { records: [], position, isLast: true };
       } catch (error) {

@@ -56,12 +56,13 @@ export interface KafkaProgramOptions extends KafkaOptions {
    */
   readonly maxCheckedKeys?: number;
   /**
-   * Called with this process's totals if more records were dropped since the last call: after a
-   * commit, at most every 10 minutes, and when the program stops. If it throws, the program fails.
+   * Called with this process's totals before the commit that includes an operator's first late,
+   * invalid or skipped record. Further drops are reported at most every 10 minutes, and when the
+   * program stops. If it throws or rejects, the program fails.
    *
    * @default emits the process warning `QUORATE_RECORDS_DROPPED`
    */
-  readonly onDropped?: (dropped: DropReport) => void;
+  readonly onDropped?: (dropped: DropReport) => unknown;
 }
 
 const RULES: OptionRules<KafkaProgramOptions> = {

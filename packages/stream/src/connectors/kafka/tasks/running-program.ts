@@ -1,9 +1,11 @@
 import { type CleanupStack, pause } from "@quorate/runtime";
+import { DropReporter } from "../../../run/drop-reporter.ts";
 import {
   type DroppedByOperator,
   type DropReport,
   dropReport,
 } from "../../../run/dropped-records.ts";
+import { warnLateRejection } from "../../../warnings.ts";
 import type { Membership } from "./membership.ts";
 import { isFenced, Task, type TaskOptions } from "./task.ts";
 
@@ -29,15 +31,13 @@ export interface KafkaProgram {
 
 export interface ProgramParts {
   readonly membership: Membership;
-  readonly taskOptions: Omit<TaskOptions, "partition" | "onCommitted">;
+  readonly taskOptions: Omit<TaskOptions, "partition" | "onCommitting" | "onCommitted">;
   /** Delay before a fenced task restarts, in ms. */
   readonly fencedDelayMs: number;
-  readonly onDropped: (dropped: DropReport) => void;
+  readonly onDropped: (dropped: DropReport) => unknown;
   /** Runs after all tasks have stopped. */
   readonly cleanup: CleanupStack;
 }
-
-const DROP_REPORT_INTERVAL_MS = 600_000;
 
 interface RunningTask {
   readonly abort: AbortController;
@@ -52,8 +52,8 @@ export class RunningProgram implements KafkaProgram {
   readonly #droppedByTask = new Map<Task, DroppedByOperator>();
   /** The counts of the tasks that have ended. */
   #droppedEarlier: DroppedByOperator = new Map();
-  #reportedTotal = 0;
-  #nextReportAtMs = -Infinity;
+  readonly #drops: DropReporter;
+  #isSettled = false;
   /** The first failure. Wrapped, because a user's function can throw `undefined`. */
   #failure: { readonly error: unknown } | undefined;
   #resolve!: () => void;
@@ -62,6 +62,10 @@ export class RunningProgram implements KafkaProgram {
 
   constructor(parts: ProgramParts) {
     this.#parts = parts;
+    this.#drops = new DropReporter(parts.taskOptions.clock, parts.onDropped, (error) => {
+      if (this.#isSettled) warnLateRejection("onDropped", error);
+      else this.#fail(error);
+    });
     this.done = new Promise((resolve, reject) => {
       this.#resolve = resolve;
       this.#reject = reject;
@@ -134,10 +138,11 @@ export class RunningProgram implements KafkaProgram {
     const task: Task = new Task({
       ...taskOptions,
       partition,
-      onCommitted: (dropped) => {
-        this.#droppedByTask.set(task, dropped);
-        if (taskOptions.clock.now() >= this.#nextReportAtMs) this.#reportDropped();
+      onCommitting: (dropped) => {
+        const byTask = new Map(this.#droppedByTask).set(task, dropped);
+        this.#drops.update(dropReport([this.#droppedEarlier, ...byTask.values()]));
       },
+      onCommitted: (dropped) => void this.#droppedByTask.set(task, dropped),
     });
     try {
       await task.run(signal);
@@ -145,19 +150,6 @@ export class RunningProgram implements KafkaProgram {
       const dropped = this.#droppedByTask.get(task);
       this.#droppedByTask.delete(task);
       if (dropped) this.#droppedEarlier = dropReport([this.#droppedEarlier, dropped]).operators;
-    }
-  }
-
-  #reportDropped(): void {
-    const { dropped } = this;
-    if (dropped.total === this.#reportedTotal) return;
-    const { taskOptions, onDropped } = this.#parts;
-    this.#reportedTotal = dropped.total;
-    this.#nextReportAtMs = taskOptions.clock.now() + DROP_REPORT_INTERVAL_MS;
-    try {
-      onDropped(dropped);
-    } catch (error) {
-      this.#fail(error);
     }
   }
 
@@ -169,9 +161,10 @@ export class RunningProgram implements KafkaProgram {
   async #stopAll(): Promise<void> {
     for (const { abort } of this.#tasks.values()) abort.abort();
     await Promise.all([...this.#tasks.values()].map(({ stopped }) => stopped));
-    this.#reportDropped();
     // If leaving the group fails, the session timeout reassigns the partitions.
     await this.#parts.cleanup.run().catch(() => {});
+    await this.#drops.finish(this.dropped);
+    this.#isSettled = true;
     if (this.#failure) this.#reject(this.#failure.error);
     else this.#resolve();
   }

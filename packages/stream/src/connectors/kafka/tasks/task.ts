@@ -39,6 +39,8 @@ export interface TaskOptions {
   readonly startTimeoutMs: number;
   /** Called after each commit, with the records that the task has dropped since it started. */
   readonly onCommitted: (dropped: DroppedByOperator) => void;
+  /** Called with the same counts just before the commit. */
+  readonly onCommitting: (dropped: DroppedByOperator) => void;
   readonly clock: Clock;
 }
 
@@ -248,7 +250,8 @@ export class Task {
 
   /** Commits output, state and positions atomically. */
   async #commit(subtask: Subtask, isFinal: boolean): Promise<void> {
-    const { changelog, partition, application, keyCheck, onCommitted } = this.#options;
+    const { changelog, partition, application, keyCheck, onCommitting, onCommitted } =
+      this.#options;
     if (!this.#isChanged) {
       // An idle task must notice added partitions too, because all new records may go to them.
       if (!isFinal) await this.#checkPartitionCounts("cached");
@@ -265,6 +268,7 @@ export class Task {
     const position = await this.#changelogPosition();
     await this.#checkPartitionCounts("fresh");
     await keyCheck?.synchronize();
+    onCommitting(subtask.job.dropped());
     await this.#producer.end("commit");
     onCommitted(subtask.job.dropped());
     await subtask.commit(id, position);
