@@ -35,9 +35,9 @@ export default defineBench(async (options) => [
   await measured(options, {
     case: "map, filter, keyed sum",
     unit: "M/s",
-    ours: async () => timed(options, ours()),
-    peers: { rxjs: async () => timed(options, rxjs()) },
-    limit: async () => timed(options, plainLoop()).value,
+    ours: async () => measureThroughput(options, keyedSum()),
+    peers: { rxjs: async () => measureThroughput(options, rxjsKeyedSum()) },
+    limit: async () => measureThroughput(options, plainLoop()).value,
     goal: ({ ours: value, peers }) => {
       const goal = Math.max(20, 3 * peers["rxjs"]);
       return { goal, met: value >= goal };
@@ -47,21 +47,21 @@ export default defineBench(async (options) => [
     case: "map, filter, keyed sum, with timestamps",
     unit: "M/s",
     ours: async () =>
-      timed(
+      measureThroughput(
         options,
-        ours(({ atMs }) => atMs),
+        keyedSum(({ atMs }) => atMs),
       ),
-    peers: { rxjs: async () => timed(options, rxjs()) },
+    peers: { rxjs: async () => measureThroughput(options, rxjsKeyedSum()) },
   }),
   await measured(options, {
-    case: "sum by key and second, a watermark for each record",
+    case: "keyed sum in 1 s windows, one watermark per record",
     unit: "M/s",
-    ours: async () => timed(options, windowed()),
+    ours: async () => measureThroughput(options, windowedSum()),
     peers: {},
   }),
 ]);
 
-function timed({ quick }: BenchOptions, push: (batch: readonly Bid[]) => void): Sample {
+function measureThroughput({ quick }: BenchOptions, push: (batch: readonly Bid[]) => void): Sample {
   const warmUp = quick ? 0 : 1_000;
   const count = quick ? 20 : BATCHES;
   for (let at = 0; at < warmUp; at++) push(batches[at % 8] as readonly Bid[]);
@@ -71,7 +71,7 @@ function timed({ quick }: BenchOptions, push: (batch: readonly Bid[]) => void): 
   return { value: (count * BATCH) / (user + system) };
 }
 
-function ours(timestampOf: (bid: Bid) => number = () => 0): (batch: readonly Bid[]) => void {
+function keyedSum(timestampOf: (bid: Bid) => number = () => 0): (batch: readonly Bid[]) => void {
   const pipeline = createPipeline();
   pipeline
     .from(fromArray<Bid>([]), { watermarks: { ...noEventTime<Bid>(), timestampOf } })
@@ -92,7 +92,7 @@ function ours(timestampOf: (bid: Bid) => number = () => 0): (batch: readonly Bid
 }
 
 /** One record per millisecond, so each window has 1,000 records with distinct keys. */
-function windowed(): (batch: readonly Bid[]) => void {
+function windowedSum(): (batch: readonly Bid[]) => void {
   let nowMs = 1_760_000_000_000;
   const pipeline = createPipeline();
   pipeline
@@ -108,7 +108,7 @@ function windowed(): (batch: readonly Bid[]) => void {
   return (batch) => input?.push({ records: batch, position: undefined });
 }
 
-function rxjs(): (batch: readonly Bid[]) => void {
+function rxjsKeyedSum(): (batch: readonly Bid[]) => void {
   let push: (bid: Bid) => void = () => {};
   new Observable<Bid>((subscriber) => void (push = (bid) => subscriber.next(bid)))
     .pipe(

@@ -11,9 +11,9 @@ import { Broker } from "../test/connectors/kafka/broker.ts";
 import { KafkaWork } from "./connectors/kafka-work.ts";
 import { LinesWork } from "./connectors/lines-work.ts";
 
-const LINES = "lines of files to rolling files, exactly once";
-const READ = "a Kafka topic read";
-const WRITTEN = "a Kafka topic written, exactly once";
+const LINES = "copy lines between files, exactly once";
+const READ = "read a Kafka topic";
+const WRITE = "write a Kafka topic, exactly once";
 
 /**
  * Compares the connectors with the clients that they are built on. It measures this process's CPU
@@ -21,54 +21,54 @@ const WRITTEN = "a Kafka topic written, exactly once";
  * second) and write exactly once; the plain clients lose or repeat records in a crash.
  */
 const bench: Bench = defineBench(async (options) => [
-  ...(isWanted(options, LINES) ? [await lines(options)] : []),
-  ...(isWanted(options, READ) || isWanted(options, WRITTEN) ? await kafka(options) : []),
+  ...(isSelected(options, LINES) ? [await measureFiles(options)] : []),
+  ...(isSelected(options, READ) || isSelected(options, WRITE) ? await measureKafka(options) : []),
 ]);
 
 export default bench;
 
-function isWanted({ case: part = "" }: BenchOptions, name: string): boolean {
-  return name.toLowerCase().includes(part.toLowerCase());
+function isSelected({ case: filter = "" }: BenchOptions, name: string): boolean {
+  return name.toLowerCase().includes(filter.toLowerCase());
 }
 
-async function lines(options: BenchOptions): Promise<Row | undefined> {
-  const work = await LinesWork.of(options.quick ? 4_000 : 2_000_000);
+async function measureFiles(options: BenchOptions): Promise<Row | undefined> {
+  const work = await LinesWork.create(options.quick ? 4_000 : 2_000_000);
   try {
     return await measured(options, {
       case: LINES,
       unit: "MB/s",
-      ours: () => work.ours(),
+      ours: () => work.copyWithPipeline(),
       peers: {
-        "readline's lines, awaited": () => work.readlineAwaited(),
-        "readline's events": () => work.readlineEvents(),
+        "readline with for await": () => work.copyWithForAwait(),
+        "readline with events": () => work.copyWithEvents(),
       },
-      limit: () => work.copied(),
+      limit: () => work.copyBytes(),
     });
   } finally {
     await work.close();
   }
 }
 
-async function kafka(options: BenchOptions): Promise<readonly (Row | undefined)[]> {
+async function measureKafka(options: BenchOptions): Promise<readonly (Row | undefined)[]> {
   if (noKafka !== "") {
     reportMissingPeer("Kafka", noKafka);
     return [];
   }
-  const broker = await Broker.kafka();
+  const broker = await Broker.measureKafka();
   try {
-    const work = await KafkaWork.of(broker, options.quick ? 1_000 : 500_000);
+    const work = await KafkaWork.create(broker, options.quick ? 1_000 : 500_000);
     return [
       await measured(options, {
         case: READ,
         unit: "thousand messages/s",
         ours: () => work.read(),
-        peers: { "@platformatic/kafka's Consumer": () => work.readBare() },
+        peers: { "@platformatic/kafka Consumer": () => work.readWithClient() },
       }),
       await measured(options, {
-        case: WRITTEN,
+        case: WRITE,
         unit: "thousand messages/s",
         ours: () => work.write(),
-        peers: { "@platformatic/kafka's Producer": () => work.writeBare() },
+        peers: { "@platformatic/kafka Producer": () => work.writeWithClient() },
       }),
     ];
   } finally {

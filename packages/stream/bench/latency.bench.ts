@@ -26,9 +26,9 @@ export default defineBench(async (options) => {
   const warmUpMs = options.quick ? 0 : WARM_UP_MS;
   return [
     await measured(options, {
-      case: "source to sink at 100,000 events/s, p99",
+      case: "latency from source to sink at 100,000 events/s, p99",
       unit: "ms",
-      ours: () => latency(runMs, warmUpMs),
+      ours: () => measureLatency(runMs, warmUpMs),
       peers: {},
       goal: ({ ours }) => ({ goal: 10, met: ours <= 10 }),
     }),
@@ -40,45 +40,48 @@ interface Event {
   readonly dueAtMs: number;
 }
 
-async function latency(runMs: number, warmUpMs: number): Promise<Sample> {
+async function measureLatency(runMs: number, warmUpMs: number): Promise<Sample> {
   const dir = await mkdtemp(join(tmpdir(), "quorate-stream-latency-"));
   const latencies: number[] = [];
   const pipeline = createPipeline();
   pipeline
-    .from(paced(runMs))
+    .from(pacedSource(runMs))
     .keyBy(({ key }) => key)
     .reduce((_, event) => event)
-    .to(measuring(latencies, warmUpMs), "sink");
+    .to(latencySink(latencies, warmUpMs), "sink");
   await runPipeline(pipeline, {
     checkpoints: fileCheckpoints({ dir }),
     checkpointIntervalMs: CHECKPOINT_MS,
   }).done;
   await rm(dir, { recursive: true });
   const sorted = Float64Array.from(latencies).sort();
-  const at = (share: number): number => sorted[Math.floor(sorted.length * share)] as number;
-  return { value: at(0.99), p50Ms: at(0.5), p99Ms: at(0.99) };
+  const percentile = (share: number): number => sorted[Math.floor(sorted.length * share)] as number;
+  return { value: percentile(0.99), p50Ms: percentile(0.5), p99Ms: percentile(0.99) };
 }
 
 /** Schedules events evenly, and emits those that are due about once per millisecond. */
-function paced(runMs: number): Source<Event> {
+function pacedSource(runMs: number): Source<Event> {
   return {
     async *open() {
       const startMs = systemClock.now();
-      let made = 0;
-      while (made < runMs * EVENTS_PER_MS) {
+      let emitted = 0;
+      while (emitted < runMs * EVENTS_PER_MS) {
         const due = Math.floor((systemClock.now() - startMs) * EVENTS_PER_MS);
         const records: Event[] = [];
-        for (; made < due; made++) {
-          records.push({ key: (made * 7_919) % KEYS, dueAtMs: startMs + made / EVENTS_PER_MS });
+        for (; emitted < due; emitted++) {
+          records.push({
+            key: (emitted * 7_919) % KEYS,
+            dueAtMs: startMs + emitted / EVENTS_PER_MS,
+          });
         }
-        yield { records, position: made };
+        yield { records, position: emitted };
         await new Promise<void>((resolve) => systemClock.setTimer(1, resolve));
       }
     },
   };
 }
 
-function measuring(latencies: number[], warmUpMs: number): Sink<Event> {
+function latencySink(latencies: number[], warmUpMs: number): Sink<Event> {
   const startMs = systemClock.now();
   return {
     recover: () => {},

@@ -24,7 +24,7 @@ import { Job } from "../src/job.ts";
 import { v8Codec } from "../src/v8-codec.ts";
 
 /** A running job that accepts batches until it is ended. */
-interface Running {
+interface RunningJob {
   push(events: readonly NexmarkEvent[]): void;
   checkpoint(): void;
   end(): void;
@@ -37,7 +37,7 @@ interface Query {
   readonly flink?: number;
   /** The fields that the query's SQL reads, in addition to each event's kind and time. */
   readonly fields: string;
-  readonly start: () => Running;
+  readonly start: () => RunningJob;
 }
 
 const BATCH = 1_024;
@@ -46,46 +46,51 @@ const JSON_BATCHES = 240;
 /** The default checkpoint interval. A shorter run takes one checkpoint, at its largest state. */
 const CHECKPOINT_EVERY_MS = 10_000;
 const WATERMARK_EVERY_MS = 100;
-const FLINK = "Flink per core, published, serialisation included";
+const FLINK = "Flink (published, per core, with serialization)";
 
 const queries: readonly Query[] = [
   {
-    name: "q0, pass through",
+    name: "q0, pass-through",
     goal: 5,
     flink: 0.378,
     fields: "auction bidder price extra",
-    start: () => running(q0),
+    start: () => startJob(q0),
   },
-  { name: "q1, currency", goal: 4, fields: "auction bidder price extra", start: () => running(q1) },
-  { name: "q2, selection", goal: 5, fields: "auction price", start: () => running(q2) },
+  {
+    name: "q1, currency",
+    goal: 4,
+    fields: "auction bidder price extra",
+    start: () => startJob(q1),
+  },
+  { name: "q2, selection", goal: 5, fields: "auction price", start: () => startJob(q2) },
   {
     name: "q3, local items",
     goal: 0.8,
     flink: 0.15,
     fields: "id name city state seller category",
-    start: () => running(q3),
+    start: () => startJob(q3),
   },
   {
     name: "q4, category prices",
     goal: 0.3,
     flink: 0.03,
     fields: "id expiresMs category auction price",
-    start: () => running(q4),
+    start: () => startJob(q4),
   },
-  { name: "q5, hot items", goal: 0.3, flink: 0.075, fields: "auction", start: () => running(q5) },
+  { name: "q5, hot items", goal: 0.3, flink: 0.075, fields: "auction", start: () => startJob(q5) },
   {
     name: "q7, highest bid",
     goal: 0.5,
     flink: 0.023,
     fields: "auction bidder price extra",
-    start: () => running(q7),
+    start: () => startJob(q7),
   },
   {
     name: "q8, new sellers",
     goal: 0.8,
     flink: 0.16,
     fields: "id name seller",
-    start: () => running(q8),
+    start: () => startJob(q8),
   },
   {
     name: "q9, winning bids",
@@ -93,21 +98,21 @@ const queries: readonly Query[] = [
     flink: 0.014,
     fields:
       "id itemName description initialBid reserve expiresMs seller category extra auction bidder price",
-    start: () => running(q9),
+    start: () => startJob(q9),
   },
   {
     name: "q11, user sessions",
     goal: 0.4,
     flink: 0.04,
     fields: "bidder",
-    start: () => running(q11),
+    start: () => startJob(q11),
   },
   {
     name: "q18, last bid",
     goal: 0.5,
     flink: 0.05,
     fields: "auction bidder price channel url extra",
-    start: () => running(q18),
+    start: () => startJob(q18),
   },
 ];
 
@@ -118,8 +123,8 @@ const queries: readonly Query[] = [
  * are not measured here.
  */
 export default defineBench(async (options) => {
-  const inMemory = batchesOf(new NexmarkGenerator(), options.quick ? 2 : BATCHES);
-  const lines = inMemory.slice(0, JSON_BATCHES).map(linesOf);
+  const inMemory = generateBatches(new NexmarkGenerator(), options.quick ? 2 : BATCHES);
+  const lines = inMemory.slice(0, JSON_BATCHES).map(encodeLines);
   const rows: (Row | undefined)[] = [];
   for (const { name, goal, flink, fields, start } of queries) {
     const peers: Record<string, Run> = {};
@@ -128,15 +133,18 @@ export default defineBench(async (options) => {
       await measured(options, {
         case: `Nexmark ${name}`,
         unit: "M/s",
-        ours: async () => timed(start(), inMemory, (events) => events),
+        ours: async () => measureThroughput(start(), inMemory, (events) => events),
         peers,
         goal: ({ ours }) => ({ goal, met: ours >= goal }),
       }),
       await measured(options, {
         case: `Nexmark ${name}, from JSON bytes`,
         unit: "M/s",
-        ours: async () => timed(start(), lines, reading(fields)),
-        peers: { ...peers, "JSON.parse of each line": async () => timed(start(), lines, parsed) },
+        ours: async () => measureThroughput(start(), lines, fieldsDecoder(fields)),
+        peers: {
+          ...peers,
+          "JSON.parse of each line": async () => measureThroughput(start(), lines, parseLines),
+        },
         ...(flink && { goal: ({ ours }) => ({ goal: 2 * flink, met: ours >= 2 * flink }) }),
       }),
     );
@@ -144,7 +152,7 @@ export default defineBench(async (options) => {
   return rows;
 });
 
-function batchesOf(
+function generateBatches(
   generator: NexmarkGenerator,
   count: number,
 ): readonly (readonly NexmarkEvent[])[] {
@@ -154,7 +162,7 @@ function batchesOf(
 }
 
 /** Encodes the events as JSON lines. */
-function linesOf(events: readonly NexmarkEvent[]): RecordBatch {
+function encodeLines(events: readonly NexmarkEvent[]): RecordBatch {
   const texts = events.map((event) => JSON.stringify(event));
   const starts = new Uint32Array(texts.length);
   const ends = new Uint32Array(texts.length);
@@ -166,7 +174,7 @@ function linesOf(events: readonly NexmarkEvent[]): RecordBatch {
   return { bytes, starts, ends, count: texts.length, offset: 0, line: 0 };
 }
 
-const TEXTS: ReadonlySet<string> = new Set([
+const TEXT_FIELDS: ReadonlySet<string> = new Set([
   "name",
   "city",
   "state",
@@ -177,8 +185,10 @@ const TEXTS: ReadonlySet<string> = new Set([
   "extra",
 ]);
 
-function reading(names: string): (batch: RecordBatch) => readonly NexmarkEvent[] {
-  const wanted = names.split(" ").map((name) => [name, TEXTS.has(name) ? "text?" : "number?"]);
+function fieldsDecoder(names: string): (batch: RecordBatch) => readonly NexmarkEvent[] {
+  const wanted = names
+    .split(" ")
+    .map((name) => [name, TEXT_FIELDS.has(name) ? "text?" : "number?"]);
   const fields = { kind: "text", dateTimeMs: "number", ...Object.fromEntries(wanted) } as Fields;
   const reader = new JsonFields(fields);
   return (batch) => {
@@ -192,15 +202,15 @@ function reading(names: string): (batch: RecordBatch) => readonly NexmarkEvent[]
 
 const decoder = new TextDecoder();
 
-function parsed({ bytes, starts, ends, count }: RecordBatch): readonly NexmarkEvent[] {
+function parseLines({ bytes, starts, ends, count }: RecordBatch): readonly NexmarkEvent[] {
   return Array.from({ length: count }, (_, index) => {
     const text = decoder.decode(bytes.subarray(starts[index], ends[index]));
     return JSON.parse(text) as NexmarkEvent;
   });
 }
 
-function timed<Batch>(
-  job: Running,
+function measureThroughput<Batch>(
+  job: RunningJob,
   batches: readonly Batch[],
   eventsOf: (batch: Batch) => readonly NexmarkEvent[],
 ): Sample {
@@ -208,32 +218,32 @@ function timed<Batch>(
   let checkpointAtMs = CHECKPOINT_EVERY_MS;
   for (const batch of batches) {
     job.push(eventsOf(batch));
-    if (processorMs(before) < checkpointAtMs) continue;
+    if (cpuMs(before) < checkpointAtMs) continue;
     checkpointAtMs += CHECKPOINT_EVERY_MS;
     job.checkpoint();
   }
   job.checkpoint();
   job.end();
-  return { value: (batches.length * BATCH) / processorMs(before) / 1_000 };
+  return { value: (batches.length * BATCH) / cpuMs(before) / 1_000 };
 }
 
-function processorMs(since: NodeJS.CpuUsage): number {
+function cpuMs(since: NodeJS.CpuUsage): number {
   const { user, system } = process.cpuUsage(since);
   return (user + system) / 1_000;
 }
 
-function running<Out>(query: (events: DataStream<NexmarkEvent>) => DataStream<Out>): Running {
+function startJob<Out>(query: (events: DataStream<NexmarkEvent>) => DataStream<Out>): RunningJob {
   const pipeline = createPipeline();
   const watermarks = boundedDisorder<NexmarkEvent>(({ dateTimeMs }) => dateTimeMs, 0, {
     everyMs: WATERMARK_EVERY_MS,
   });
   query(pipeline.from(fromArray<NexmarkEvent>([]), { watermarks }).named("events")).to(
     new MemorySink<Out>(),
-    "answer",
+    "results",
   );
   const job = new Job(pipeline.graph, { codec: v8Codec, keyGroups: 128, nowMs: 0 });
   const source = job.sources.get("events");
-  const sink = job.sinks.get("answer");
+  const sink = job.sinks.get("results");
   if (!source || !sink) throw new Error("the pipeline has no such source or sink");
   const resume = (): void => {
     while (!sink.isEmpty || source.isBusy) {

@@ -17,8 +17,9 @@ const BATCH = 1_024;
 /** Number of updates between two checkpoints. */
 const INTERVAL_UPDATES = 100_000;
 
-type Part = "disk" | "memory" | "cold";
-interface Measured {
+/** `cold` is like `disk`, but deletes the LMDB file before the recovery. */
+type Mode = "disk" | "memory" | "cold";
+interface Measurements {
   /** Millions of updates per second of CPU time. */
   readonly updates: number;
   /** Peak private memory, which excludes memory-mapped files. */
@@ -36,47 +37,47 @@ export default defineBench(async (options) => {
   const keys = options.quick ? 2_000 : fullKeys;
   const size = `${(keys * VALUE_BYTES) / 1e9} GB`;
   const once = { ...options, runs: 1 };
-  const results = new Map<Part, Measured>();
-  const of = (part: Part): Measured => {
-    const result = results.get(part) ?? inProcess(part, keys);
-    results.set(part, result);
+  const results = new Map<Mode, Measurements>();
+  const resultOf = (mode: Mode): Measurements => {
+    const result = results.get(mode) ?? measureInChildProcess(mode, keys);
+    results.set(mode, result);
     return result;
   };
   return [
     await measured(once, {
-      case: `updates of ${size} of state on LMDB, a tenth of its rows in memory`,
+      case: `updates of ${size} of state on LMDB, 10% of rows in memory`,
       unit: "M updates/s",
-      ours: async () => ({ value: of("disk").updates }),
-      peers: { "all in memory": async () => ({ value: of("memory").updates }) },
+      ours: async () => ({ value: resultOf("disk").updates }),
+      peers: { "all in memory": async () => ({ value: resultOf("memory").updates }) },
       goal: ({ ours, peers }) => {
         const goal = (peers["all in memory"] ?? 0) / 6;
         return { goal, met: ours >= goal };
       },
     }),
     await measured(once, {
-      case: `memory at the peak, ${size} of state on LMDB`,
+      case: `peak memory, ${size} of state on LMDB`,
       unit: "MB",
-      ours: async () => ({ value: of("disk").peakMb }),
-      peers: { "all in memory": async () => ({ value: of("memory").peakMb }) },
+      ours: async () => ({ value: resultOf("disk").peakMb }),
+      peers: { "all in memory": async () => ({ value: resultOf("memory").peakMb }) },
       goal: ({ ours, peers }) => {
         const goal = (peers["all in memory"] ?? 0) / 2;
         return { goal, met: ours <= goal };
       },
     }),
     await measured(once, {
-      case: `recovery of ${size} from LMDB's own file, processor time`,
+      case: `recovery of ${size} from the LMDB file, CPU time`,
       unit: "s",
-      ours: async () => ({ value: of("disk").recoveryS }),
+      ours: async () => ({ value: resultOf("disk").recoveryS }),
       peers: {
-        "LMDB filled from the checkpoint": async () => ({ value: of("cold").recoveryS }),
-        "all in memory": async () => ({ value: of("memory").recoveryS }),
+        "LMDB rebuilt from the checkpoint": async () => ({ value: resultOf("cold").recoveryS }),
+        "all in memory": async () => ({ value: resultOf("memory").recoveryS }),
       },
       goal: ({ ours }) => ({ goal: 0.5, met: ours <= 0.5 }),
     }),
   ];
 });
 
-function inProcess(part: Part, keys: number): Measured {
+function measureInChildProcess(mode: Mode, keys: number): Measurements {
   const loader = [
     "--expose-gc",
     "--conditions=@quorate/source",
@@ -85,48 +86,52 @@ function inProcess(part: Part, keys: number): Measured {
   ];
   const { stdout, status } = spawnSync(
     process.execPath,
-    [...loader, fileURLToPath(import.meta.url), part, String(keys)],
+    [...loader, fileURLToPath(import.meta.url), mode, String(keys)],
     { encoding: "utf8", stdio: ["ignore", "pipe", "inherit"] },
   );
   if (status !== 0) throw new Error(`the process exited with status ${status}`);
-  return JSON.parse(stdout) as Measured;
+  return JSON.parse(stdout) as Measurements;
 }
 
-async function measure(part: Part, keys: number): Promise<Measured> {
+async function measure(mode: Mode, keys: number): Promise<Measurements> {
   const dir = await mkdtemp(join(tmpdir(), "quorate-stream-lmdb-"));
   try {
     const store = fileCheckpoints({ dir: join(dir, "checkpoints") });
     const folder = join(dir, "state");
-    let job = makeJob([], part, folder, keys);
+    let job = createJob([], mode, folder, keys);
     const transactions = new Map();
-    let [id, random, updates, usedMs] = [0, 1, 0, 0];
-    const runFor = async (count: number, next: (at: number) => number): Promise<void> => {
+    let id = 0;
+    let random = 1;
+    let updates = 0;
+    let usedMs = 0;
+    const runUpdates = async (count: number, next: (at: number) => number): Promise<void> => {
       for (let from = 0; from < count; from += INTERVAL_UPDATES) {
         const before = process.cpuUsage();
-        push(job, Math.min(INTERVAL_UPDATES, count - from), (at) => next(from + at));
+        updateKeys(job, Math.min(INTERVAL_UPDATES, count - from), (at) => next(from + at));
         const layer = job.checkpoint(++id);
         await store.save({ id, base: id > 1 ? id - 1 : undefined, layers: [layer], transactions });
         job.kept();
         while (job.encode());
-        usedMs += processorMs(before);
+        usedMs += cpuMs(before);
         updates += Math.min(INTERVAL_UPDATES, count - from);
       }
     };
-    await runFor(keys, (at) => at);
-    [updates, usedMs] = [0, 0];
-    await runFor(keys / 2, () => {
+    await runUpdates(keys, (at) => at);
+    updates = 0;
+    usedMs = 0;
+    await runUpdates(keys / 2, () => {
       random = (Math.imul(random, 1_103_515_245) + 12_345) >>> 0;
       return random % keys;
     });
     const updatesPerS = updates / usedMs / 1_000;
     await job.close();
-    if (part === "cold") await rm(folder, { recursive: true });
-    const peakMb = peakOwnMb();
+    if (mode === "cold") await rm(folder, { recursive: true });
+    const peakMb = peakPrivateMb();
     const before = process.cpuUsage();
-    const latest = part === "memory" ? await store.latest() : await store.open?.(false);
-    job = makeJob(latest?.layers ?? [], part, folder, keys);
+    const latest = mode === "memory" ? await store.latest() : await store.open?.(false);
+    job = createJob(latest?.layers ?? [], mode, folder, keys);
     await job.restored();
-    const recoveryS = processorMs(before) / 1_000;
+    const recoveryS = cpuMs(before) / 1_000;
     await job.close();
     return { updates: updatesPerS, peakMb, recoveryS };
   } finally {
@@ -135,22 +140,27 @@ async function measure(part: Part, keys: number): Promise<Measured> {
 }
 
 let peak = 0;
-function watch(): void {
+function sampleMemory(): void {
   const status = readFileSync("/proc/self/status", "utf8");
   peak = Math.max(peak, Number(/RssAnon:\s+(\d+)/.exec(status)?.[1] ?? 0) / 1_024);
 }
 
-function peakOwnMb(): number {
-  watch();
+function peakPrivateMb(): number {
+  sampleMemory();
   return Math.round(peak);
 }
 
-function processorMs(since: NodeJS.CpuUsage): number {
+function cpuMs(since: NodeJS.CpuUsage): number {
   const { user, system } = process.cpuUsage(since);
   return (user + system) / 1_000;
 }
 
-function makeJob(restored: readonly StoredLayer[], part: Part, folder: string, keys: number): Job {
+function createJob(
+  restored: readonly StoredLayer[],
+  mode: Mode,
+  folder: string,
+  keys: number,
+): Job {
   const pipeline = createPipeline();
   pipeline
     .from(fromArray<number>([]))
@@ -173,21 +183,21 @@ function makeJob(restored: readonly StoredLayer[], part: Part, folder: string, k
     keyGroups: 128,
     nowMs: 0,
     restored,
-    state: part === "memory" ? undefined : lmdbState({ folder, maxRowsInMemory }),
+    state: mode === "memory" ? undefined : lmdbState({ folder, maxRowsInMemory }),
   });
 }
 
-function push(job: Job, count: number, next: (at: number) => number): void {
+function updateKeys(job: Job, count: number, next: (at: number) => number): void {
   const source = job.sources.get("keys");
   for (let from = 0; from < count; from += BATCH) {
     const length = Math.min(BATCH, count - from);
     const records = Array.from({ length }, (_, at) => next(from + at));
     source?.push({ records, position: from + length });
   }
-  watch();
+  sampleMemory();
 }
 
-const [, program, part, keys] = process.argv;
-if (program === fileURLToPath(import.meta.url) && part && keys) {
-  process.stdout.write(JSON.stringify(await measure(part as Part, Number(keys))));
+const [, program, mode, keys] = process.argv;
+if (program === fileURLToPath(import.meta.url) && mode && keys) {
+  process.stdout.write(JSON.stringify(await measure(mode as Mode, Number(keys))));
 }

@@ -25,24 +25,24 @@ export default defineBench(async (options) => {
   const keys = options.quick ? 2_000 : fullKeys;
   const size = `${(keys * VALUE_BYTES) / 1e9} GB`;
   const once = { ...options, runs: 1 };
-  const results = await inFiles(keys);
+  const results = await measureState(keys);
   return [
     await measured(once, {
-      case: `incremental checkpoint of ${size}, share of a 10-s interval`,
+      case: `incremental checkpoint of ${size}, share of a 10 s interval`,
       unit: "%",
       ours: async () => results.checkpoint,
       peers: {},
       goal: ({ ours }) => ({ goal: 10, met: ours < 10 }),
     }),
     await measured(once, {
-      case: `stops of the chain at the first checkpoint of ${size}, p99, processor time`,
+      case: `pauses during the first checkpoint of ${size}, p99, CPU time`,
       unit: "ms",
-      ours: async () => results.stop,
+      ours: async () => results.pause,
       peers: {},
       goal: ({ ours }) => ({ goal: 10, met: ours <= 10 }),
     }),
     await measured(once, {
-      case: `recovery of ${size}, processor time`,
+      case: `recovery of ${size}, CPU time`,
       unit: "s",
       ours: async () => results.recovery,
       peers: {},
@@ -52,63 +52,66 @@ export default defineBench(async (options) => {
 });
 
 interface Results {
-  readonly stop: Sample;
+  readonly pause: Sample;
   readonly checkpoint: Sample;
   readonly recovery: Sample;
 }
 
-async function inFiles(keys: number): Promise<Results> {
+async function measureState(keys: number): Promise<Results> {
   const dir = await mkdtemp(join(tmpdir(), "quorate-stream-state-"));
   try {
-    const { stop, checkpoint } = await checkpointed(fileCheckpoints({ dir }), keys);
+    const { pause, checkpoint } = await measureCheckpoints(fileCheckpoints({ dir }), keys);
     const before = process.cpuUsage();
     const latest = await fileCheckpoints({ dir }).latest();
-    makeJob(latest?.layers ?? []);
-    return { stop, checkpoint, recovery: { value: processorMs(before) / 1_000 } };
+    createJob(latest?.layers ?? []);
+    return { pause, checkpoint, recovery: { value: cpuMs(before) / 1_000 } };
   } finally {
     await rm(dir, { recursive: true });
   }
 }
 
-async function checkpointed(
+async function measureCheckpoints(
   store: CheckpointStore,
   keys: number,
-): Promise<Pick<Results, "stop" | "checkpoint">> {
-  const job = makeJob([]);
+): Promise<Pick<Results, "pause" | "checkpoint">> {
+  const job = createJob([]);
   const transactions = new Map();
-  push(job, keys);
-  const { layer: first, stop } = inPieces(job);
+  updateKeys(job, keys);
+  const { layer: first, pause } = measureFirstCheckpoint(job);
   await store.save({ id: 1, base: undefined, layers: [first], transactions });
-  push(job, keys * CHANGED_SHARE);
+  updateKeys(job, keys * CHANGED_SHARE);
   const before = process.cpuUsage();
   const layer = job.checkpoint(2);
   await store.save({ id: 2, base: 1, layers: [layer], transactions });
-  return { stop, checkpoint: { value: (100 * processorMs(before)) / INTERVAL_MS } };
+  return { pause, checkpoint: { value: (100 * cpuMs(before)) / INTERVAL_MS } };
 }
 
-/** Takes the first checkpoint and times each piece. */
-function inPieces(job: Job): { layer: CheckpointLayer; stop: Sample } {
-  const stopsMs: number[] = [];
+/** Takes the first checkpoint and times each step of its encoding. */
+function measureFirstCheckpoint(job: Job): { layer: CheckpointLayer; pause: Sample } {
+  const pausesMs: number[] = [];
   let before = process.cpuUsage();
   job.barrier(1);
-  for (let isAny = true; isAny; isAny = job.encode()) {
-    stopsMs.push(processorMs(before));
+  for (let hasMore = true; hasMore; hasMore = job.encode()) {
+    pausesMs.push(cpuMs(before));
     before = process.cpuUsage();
   }
   const layer = job.takeLayer(1);
   if (!layer) throw new Error("the barrier did not reach the end of the pipeline");
   for (const sink of job.sinks.values()) sink.prepared();
-  const sorted = stopsMs.sort((a, b) => a - b);
-  const at = (share: number): number => sorted[Math.floor(sorted.length * share)] as number;
-  return { layer, stop: { value: at(0.99), p50Ms: at(0.5), p99Ms: at(0.99) } };
+  const sorted = pausesMs.sort((a, b) => a - b);
+  const percentile = (share: number): number => sorted[Math.floor(sorted.length * share)] as number;
+  return {
+    layer,
+    pause: { value: percentile(0.99), p50Ms: percentile(0.5), p99Ms: percentile(0.99) },
+  };
 }
 
-function processorMs(since: NodeJS.CpuUsage): number {
+function cpuMs(since: NodeJS.CpuUsage): number {
   const { user, system } = process.cpuUsage(since);
   return (user + system) / 1_000;
 }
 
-function makeJob(restored: ConstructorParameters<typeof Job>[1]["restored"]): Job {
+function createJob(restored: ConstructorParameters<typeof Job>[1]["restored"]): Job {
   const pipeline = createPipeline();
   pipeline
     .from(fromArray<number>([]))
@@ -128,7 +131,7 @@ function makeJob(restored: ConstructorParameters<typeof Job>[1]["restored"]): Jo
   });
 }
 
-function push(job: Job, keys: number): void {
+function updateKeys(job: Job, keys: number): void {
   const source = job.sources.get("keys");
   for (let from = 0; from < keys; from += BATCH) {
     const length = Math.min(BATCH, keys - from);

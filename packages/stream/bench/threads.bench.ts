@@ -12,8 +12,8 @@ export default defineBench(async (options) => {
     await measured(options, {
       case: "parse, filter, exchange, count on two threads",
       unit: "M/s",
-      ours: () => onThreads(2, batches),
-      peers: { "one thread": () => onThreads(1, batches) },
+      ours: () => measureThroughput(2, batches),
+      peers: { "one thread": () => measureThroughput(1, batches) },
       goal: ({ ours, peers }) => {
         const goal = 1.6 * peers["one thread"];
         return { goal, met: ours >= goal };
@@ -22,9 +22,9 @@ export default defineBench(async (options) => {
   ];
 });
 
-async function onThreads(parallelism: number, batches: number): Promise<Sample> {
+async function measureThroughput(parallelism: number, batches: number): Promise<Sample> {
   const program = new URL("./programs/parse-and-count.ts", import.meta.url);
-  const time = async (count: number): Promise<number> => {
+  const runMs = async (count: number): Promise<number> => {
     const beforeMs = systemClock.now();
     await (
       await runProgram(program, { parallelism, argument: { batches: count } })
@@ -32,7 +32,7 @@ async function onThreads(parallelism: number, batches: number): Promise<Sample> 
     return systemClock.now() - beforeMs;
   };
   // Exclude the time to start the threads and load the program.
-  const startMs = await time(parallelism);
-  const tookMs = (await time(batches)) - startMs;
+  const startupMs = await runMs(parallelism);
+  const tookMs = (await runMs(batches)) - startupMs;
   return { value: (batches * BATCH) / tookMs / 1_000 };
 }

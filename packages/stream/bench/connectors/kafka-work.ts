@@ -17,7 +17,7 @@ import type { Broker } from "../../test/connectors/kafka/broker.ts";
 const PARTITIONS = 4;
 const VALUE_BYTES = 100;
 /** Number of records per request or source batch. */
-const REQUEST = 1_000;
+const BATCH_RECORDS = 1_000;
 const CHECKPOINT_MS = 1_000;
 
 /** Writes and reads 100-byte values, using topics with four partitions. */
@@ -32,7 +32,7 @@ export class KafkaWork {
   }
 
   /** Creates the workload and a topic that contains all its values. */
-  static async of(broker: Broker, messages: number): Promise<KafkaWork> {
+  static async create(broker: Broker, messages: number): Promise<KafkaWork> {
     const values = Array.from({ length: messages }, (_, at) => `${at} `.padEnd(VALUE_BYTES, "abc"));
     const work = new KafkaWork(broker, values);
     await broker.createTopic("in", PARTITIONS);
@@ -59,13 +59,14 @@ export class KafkaWork {
       decode: ({ value }) => String(value),
     });
     pipeline.from(source).to(counting, "counting");
-    const sample = await this.#timed(() => withCheckpoints(pipeline));
-    if (count !== this.#values.length) throw new Error(`${count} messages were read`);
+    const sample = await this.#measure(() => runWithCheckpoints(pipeline));
+    if (count !== this.#values.length)
+      throw new Error(`read ${count} of ${this.#values.length} messages`);
     return sample;
   }
 
-  readBare(): Promise<Sample> {
-    return this.#timed(async () => {
+  readWithClient(): Promise<Sample> {
+    return this.#measure(async () => {
       const consumer = new Consumer({
         clientId: "bench",
         bootstrapBrokers: [this.#broker.address],
@@ -75,9 +76,9 @@ export class KafkaWork {
         deserializers: { value: (value) => String(value) },
       });
       const stream = await consumer.consume({ topics: ["in"], mode: MessagesStreamModes.EARLIEST });
-      let left = this.#values.length;
+      let remaining = this.#values.length;
       for await (const message of stream as AsyncIterable<Message<Buffer, string>>) {
-        if (message.value.length > 0 && --left === 0) break;
+        if (message.value.length > 0 && --remaining === 0) break;
       }
       await stream.close();
       await consumer.close();
@@ -93,14 +94,14 @@ export class KafkaWork {
       transactionalIdPrefix: topic,
       encode: (value) => ({ value }),
     });
-    pipeline.from(fromArray(this.#values, { batchSize: REQUEST })).to(sink, "out");
-    return this.#timed(() => withCheckpoints(pipeline));
+    pipeline.from(fromArray(this.#values, { batchSize: BATCH_RECORDS })).to(sink, "out");
+    return this.#measure(() => runWithCheckpoints(pipeline));
   }
 
   /** Commits one transaction per second, like the sink. */
-  async writeBare(): Promise<Sample> {
+  async writeWithClient(): Promise<Sample> {
     const topic = await this.#newTopic();
-    return this.#timed(() => this.#send(topic));
+    return this.#measure(() => this.#send(topic));
   }
 
   async #send(topic: string): Promise<void> {
@@ -114,9 +115,9 @@ export class KafkaWork {
     for (let at = 0; at < this.#values.length;) {
       const transaction = await producer.beginTransaction();
       const endsAtMs = performance.now() + CHECKPOINT_MS;
-      for (; at < this.#values.length && performance.now() < endsAtMs; at += REQUEST) {
+      for (; at < this.#values.length && performance.now() < endsAtMs; at += BATCH_RECORDS) {
         const messages = this.#values
-          .slice(at, at + REQUEST)
+          .slice(at, at + BATCH_RECORDS)
           .map((value, number) => ({ topic, value, partition: number % PARTITIONS }));
         await transaction.send({ messages });
       }
@@ -132,7 +133,7 @@ export class KafkaWork {
   }
 
   /** Returns thousands of records per second of CPU time. */
-  async #timed(work: () => Promise<void>): Promise<Sample> {
+  async #measure(work: () => Promise<void>): Promise<Sample> {
     const before = process.cpuUsage();
     await work();
     const { user, system } = process.cpuUsage(before);
@@ -140,7 +141,7 @@ export class KafkaWork {
   }
 }
 
-async function withCheckpoints(pipeline: Pipeline): Promise<void> {
+async function runWithCheckpoints(pipeline: Pipeline): Promise<void> {
   const dir = await mkdtemp(join(tmpdir(), "quorate-stream-kafka-"));
   await runPipeline(pipeline, {
     checkpoints: fileCheckpoints({ dir }),

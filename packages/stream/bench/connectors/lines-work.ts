@@ -10,7 +10,7 @@ import { filesSink, filesSource, textLines } from "../../src/connectors/files/in
 import { createPipeline, fileCheckpoints, runPipeline } from "../../src/index.ts";
 
 /** A line has 100 bytes, including the line feed. */
-const LINE_PADDING = 99;
+const LINE_CHARACTERS = 99;
 const FILES = 4;
 const CHECKPOINT_MS = 1_000;
 
@@ -25,26 +25,26 @@ export class LinesWork {
     this.#bytes = bytes;
   }
 
-  static async of(lines: number): Promise<LinesWork> {
+  static async create(lines: number): Promise<LinesWork> {
     const folder = await mkdtemp(join(tmpdir(), "quorate-stream-lines-"));
     await mkdir(join(folder, "in"));
     for (let file = 0; file < FILES; file++) {
       const texts = Array.from({ length: lines / FILES }, (_, at) => {
         return (
-          `{"file":${file},"line":${at},"text":"`.padEnd(LINE_PADDING - 2, "abcdefghij") + '"}'
+          `{"file":${file},"line":${at},"text":"`.padEnd(LINE_CHARACTERS - 2, "abcdefghij") + '"}'
         );
       });
       await writeFile(join(folder, "in", `${file}.jsonl`), `${texts.join("\n")}\n`);
     }
-    return new LinesWork(folder, lines * (LINE_PADDING + 1));
+    return new LinesWork(folder, lines * (LINE_CHARACTERS + 1));
   }
 
   close(): Promise<void> {
     return rm(this.#folder, { recursive: true });
   }
 
-  ours(): Promise<Sample> {
-    return this.#timed(async (out) => {
+  copyWithPipeline(): Promise<Sample> {
+    return this.#measure(async (out) => {
       const pipeline = createPipeline();
       pipeline
         .from(filesSource({ folder: join(this.#folder, "in"), format: textLines() }))
@@ -57,9 +57,9 @@ export class LinesWork {
   }
 
   /** Follows the Node.js documentation, and pauses reading on backpressure. */
-  readlineAwaited(): Promise<Sample> {
-    return this.#timed((out) =>
-      this.#each(out, async (lines, writer) => {
+  copyWithForAwait(): Promise<Sample> {
+    return this.#measure((out) =>
+      this.#copyEachFile(out, async (lines, writer) => {
         for await (const line of lines) {
           if (!writer.write(`${line}\n`)) await once(writer, "drain");
         }
@@ -67,9 +67,9 @@ export class LinesWork {
     );
   }
 
-  readlineEvents(): Promise<Sample> {
-    return this.#timed((out) =>
-      this.#each(out, async (lines, writer) => {
+  copyWithEvents(): Promise<Sample> {
+    return this.#measure((out) =>
+      this.#copyEachFile(out, async (lines, writer) => {
         lines.on("line", (line) => {
           if (!writer.write(`${line}\n`)) lines.pause();
         });
@@ -80,20 +80,20 @@ export class LinesWork {
   }
 
   /** Copies bytes without splitting lines, to measure the cost of the I/O alone. */
-  async copied(): Promise<number> {
-    const { value } = await this.#timed(async (out) => {
-      for (const [from, to] of this.#files(out)) {
+  async copyBytes(): Promise<number> {
+    const { value } = await this.#measure(async (out) => {
+      for (const [from, to] of this.#pathPairs(out)) {
         await pipeStreams(createReadStream(from), createWriteStream(to));
       }
     });
     return value;
   }
 
-  async #each(
+  async #copyEachFile(
     out: string,
     copy: (lines: Interface, writer: WriteStream) => Promise<void>,
   ): Promise<void> {
-    for (const [from, to] of this.#files(out)) {
+    for (const [from, to] of this.#pathPairs(out)) {
       const writer = createWriteStream(to);
       await copy(createInterface({ input: createReadStream(from) }), writer);
       writer.end();
@@ -101,14 +101,14 @@ export class LinesWork {
     }
   }
 
-  #files(out: string): readonly (readonly [string, string])[] {
+  #pathPairs(out: string): readonly (readonly [string, string])[] {
     return Array.from({ length: FILES }, (_, file) => {
       return [join(this.#folder, "in", `${file}.jsonl`), join(out, `${file}.jsonl`)] as const;
     });
   }
 
   /** Returns megabytes per second of CPU time, after checking that all bytes were written. */
-  async #timed(work: (out: string) => Promise<void>): Promise<Sample> {
+  async #measure(work: (out: string) => Promise<void>): Promise<Sample> {
     const out = join(this.#folder, `out-${this.#runs++}`);
     await mkdir(out);
     const before = process.cpuUsage();
@@ -116,7 +116,7 @@ export class LinesWork {
     const { user, system } = process.cpuUsage(before);
     let bytes = 0;
     for (const name of await readdir(out)) bytes += (await stat(join(out, name))).size;
-    if (bytes !== this.#bytes) throw new Error(`${bytes} bytes of ${this.#bytes} were written`);
+    if (bytes !== this.#bytes) throw new Error(`wrote ${bytes} of ${this.#bytes} bytes`);
     await rm(out, { recursive: true });
     return { value: this.#bytes / (user + system) };
   }

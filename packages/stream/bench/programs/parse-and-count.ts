@@ -12,7 +12,7 @@ export interface ParseAndCountArgument {
 export default function parseAndCount({ batches }: ParseAndCountArgument): Pipeline {
   const pipeline = createPipeline();
   pipeline
-    .from(lines(batches))
+    .from(jsonLinesSource(batches))
     .map((line) => JSON.parse(line) as { readonly auction: number; readonly price: number })
     .filter(({ price }) => price % 10 === 0)
     .keyBy(({ auction }) => auction)
@@ -22,7 +22,7 @@ export default function parseAndCount({ batches }: ParseAndCountArgument): Pipel
   return pipeline;
 }
 
-function lines(batches: number): Source<string> {
+function jsonLinesSource(batches: number): Source<string> {
   return {
     *open({ subtask, subtasks }) {
       const all = Array.from({ length: LINES }, (_, at) =>
