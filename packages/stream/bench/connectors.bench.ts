@@ -54,7 +54,7 @@ async function measureKafka(options: BenchOptions): Promise<readonly (Row | unde
     reportMissingPeer("Kafka", noKafka);
     return [];
   }
-  const broker = await Broker.measureKafka();
+  const broker = await Broker.kafka();
   try {
     const work = await KafkaWork.create(broker, options.quick ? 1_000 : 500_000);
     return [

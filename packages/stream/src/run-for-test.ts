@@ -104,7 +104,7 @@ export async function runForTest(
     }
   }
   const { dropped } = checkpoint as TestCheckpoint;
-  if (dropped.total > 0) await onDropped(dropped);
+  if (dropped.total > 0) await Promise.resolve(onDropped(dropped));
   return { dropped };
 }
 

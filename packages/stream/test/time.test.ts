@@ -154,7 +154,7 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
     it("block an input until the other inputs have the barrier", () => {
       const { job } = taped(disordered);
       job.sources.get("left")?.barrier(1);
-      expect(() => push(job, "left", { atMs: 1 })).toThrow("read while it is held");
+      expect(() => push(job, "left", { atMs: 1 })).toThrow("read while it is under backpressure");
     });
   });
 
