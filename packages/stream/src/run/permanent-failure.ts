@@ -22,8 +22,6 @@ const PERMANENT_CODES: ReadonlySet<unknown> = new Set([
   "position-lost",
   "transaction-lost",
   "fenced",
-  "ENAMETOOLONG",
-  "EILSEQ",
 ]);
 
 /** Codes that only say where a failure happened. Their cause decides. */
@@ -34,6 +32,9 @@ const WRAPPER_CODES: ReadonlySet<unknown> = new Set([
   "commit-failed",
   "worker-failed",
 ]);
+
+/** The file system cannot store a name. */
+const NAME_CODES: ReadonlySet<unknown> = new Set(["ENAMETOOLONG", "EILSEQ"]);
 
 const PATH_CODES: ReadonlySet<unknown> = new Set([
   "ENOENT",
@@ -70,6 +71,9 @@ export function isPermanentFailure(failure: unknown, hasCheckpointed: boolean): 
     error = error.cause ?? {};
   }
   if (PERMANENT_CODES.has(error.code) || brokenStreamErrors.has(error)) return true;
+  // The system's code, such as ENOENT, is in the cause.
+  if (error.name === "FileSystemError") error = error.cause ?? {};
+  if (NAME_CODES.has(error.code)) return true;
   // A Unix socket is missing while its server restarts.
   if (PATH_CODES.has(error.code)) return !hasCheckpointed && error.syscall !== "connect";
   // Parsing the same record fails again, but parsing the response to a call may succeed.

@@ -1,6 +1,7 @@
 import { readdirSync } from "node:fs";
 import { PassThrough, Readable, Writable } from "node:stream";
 import { setImmediate } from "node:timers/promises";
+import { systemFileSystem } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import {
@@ -190,6 +191,19 @@ describe("a run with unlimited restarts", () => {
     expect(onRestart).not.toHaveBeenCalled();
     expect(isPermanentFailure(receivedError(structuredClone(sentError(error))), false)).toBe(true);
   });
+
+  it.each(["x".repeat(300), "missing/file"])(
+    "fails immediately if a sink's FileSystem cannot open %.12s",
+    async (path) => {
+      const write = async (): Promise<void> => void (await systemFileSystem.open(path));
+      const sink = { recover() {}, open: () => ({ write, prepare() {}, commit() {} }) };
+      const options = { checkpoints: memoryCheckpoints(), onRestart: throwing("restarted") };
+      const { done } = runPipeline(copy(fromArray([1]), sink), options);
+      const error = await done.catch((thrown: unknown) => thrown);
+      expect(error).toMatchObject({ code: "sink-failed" });
+      expect(isPermanentFailure(receivedError(sentError(error)), false)).toBe(true);
+    },
+  );
 
   const broken = new Error("broken");
   it.each<[string, () => ReturnType<typeof copy>]>([
