@@ -21,6 +21,7 @@ export interface Hints {
   readonly hasHeader: boolean;
   readonly headerRows: number;
   readonly isDelimiterKnown: boolean;
+  readonly hasDecimalComma: boolean;
   /** The number of columns, if known. */
   readonly width: number | undefined;
   /** Names that the header must contain. May be empty. */
@@ -43,16 +44,27 @@ export function detectDelimiter(rowsBy: (delimiter: string) => HeadRows, hints: 
   const splitting = (index: number): string[] =>
     DELIMITERS.filter((delimiter) => rowsBy(delimiter).width(index) > 1);
   const byComma = rowsBy(",");
-  if (hints.width === 1) return ",";
+  // A single column gets the delimiter that a spreadsheet would have quoted in its values.
+  const ofOneColumn = hints.hasDecimalComma ? ";" : ",";
+  if (hints.width === 1) return ofOneColumn;
   const fitting = splitting(0).filter((one) => rowsBy(one).width(0) === hints.width);
   if (fitting.length === 1) return fitting[0]!;
   if (hints.hasNoTitles && splitting(0).length === 1) return splitting(0)[0]!;
 
+  const isDecimal = (index: number): boolean =>
+    index > 0 && DECIMAL_COMMA.test(byComma.at(index)?.bytes.toString() ?? "");
   let first = 0;
-  while (splitting(first).length === 0) {
-    if (hints.hasNoTitles && hints.hasHeader && hints.headerRows === 1) return ",";
-    if (first === 1 && hasNames(byComma.at(0), hints)) return ",";
-    if (!byComma.at(first) || ++first === MAX_ROWS) return ",";
+  while (splitting(first).length === 0 || (hints.hasDecimalComma && isDecimal(first))) {
+    if (hints.hasNoTitles && hints.hasHeader && hints.headerRows === 1) return ofOneColumn;
+    if (first === 1 && hasNames(byComma.at(0), hints)) return ofOneColumn;
+    if (!byComma.at(first) || ++first === MAX_ROWS) return ofOneColumn;
+  }
+  if (isDecimal(first)) {
+    throw new AmbiguousCsv(
+      byComma.at(first)!,
+      `whether ${describeRow(byComma.at(first)!)} is one number or two fields`,
+      'set delimiter: ";" for a single column, or delimiter: "," for two',
+    );
   }
   const delimiter = chooseDelimiter(rowsBy, splitting, first);
   if (first > 0 && hints.hasNoTitles && !hints.hasHeader && delimiter !== ",") {
@@ -117,7 +129,7 @@ export function detectHeader(rows: HeadRows, delimiter: string, hints: Hints): n
   const index = isTitleLike(first) ? countTitles(rows, delimiter, hints) : 0;
   const header = rows.at(index)!;
   if (hasNames(header, hints)) return index;
-  rejectSecondHeaderRow(rows, index);
+  rejectLaterHeader(rows, index);
   if (!hints.hasHeader) rejectDataAsHeader(rows, index);
   return index;
 }
@@ -137,53 +149,100 @@ function countTitles(rows: HeadRows, delimiter: string, hints: Hints): number {
 
   const width = first.cells.length;
   const names = header.cells.filter((cell) => cell !== "");
-  if (!names.some(isData) && new Set(names).size === names.length) {
+  const mayBeOneColumn = width === 1 && delimiter !== "," && !hints.isDelimiterKnown;
+  if (first.cells[0] !== "" && !names.some(isData) && new Set(names).size === names.length) {
     const next = rows.at(index + 1);
-    const isPadded = width > 2 && width === header.cells.length;
-    const followsBlankRow = header.rowsAbove > rows.at(index - 1)!.rowsAbove + 1;
     const isEven = !next || next.cells.length === header.cells.length;
-    if (isEven && (isPadded || followsBlankRow || hasDataBelow(header, next))) return index;
+    // In a single column, a blank row can be a missing value.
+    const isSetApart = followsBlankRow(rows, index) && (index === 1 || !mayBeOneColumn);
+    const isHeading = !mayBeOneColumn && PHRASE.test(first.cells[0]!) && hasDataBelow(header, next);
+    if (isEven && (isSetApart || isHeading)) return index;
   }
-  if (width === 1 && delimiter !== "," && !hints.isDelimiterKnown) {
-    throw singleColumnOr(first, delimiter, header);
-  }
+  if (mayBeOneColumn) throw singleColumnOr(first, delimiter, header);
   // Directly above a record, the first row is a header that lacks names.
   if (width <= 2 && names.some(isDataButNoYear)) return 0;
   throw titleOrHeader(first, header);
 }
 
-/** Rejects a header with gaps if the next row fills them with names and has data below it. */
-function rejectSecondHeaderRow(rows: HeadRows, index: number): void {
+/** Rejects a first row that could be a comment, a preamble or the top of a taller header. */
+function rejectLaterHeader(rows: HeadRows, index: number): void {
   const header = rows.at(index)!;
-  const next = rows.at(index + 1);
-  if (!next || next.cells.some(isDataButNoYear)) return;
-  const gaps = next.cells.filter((cell, at) => cell !== "" && !header.cells[at]);
-  // The index column of a data frame has no name.
-  if (gaps.length === 0 || (gaps.length === 1 && header.cells[0] === "" && isData(gaps[0]!)))
-    return;
-  if (!hasDataBelow(next, rows.at(index + 2), isDataButNoYear)) return;
+  const inGaps = findRowInGaps(rows, index);
+  const later = inGaps ?? index + 1;
+  const row = rows.at(later);
+  if (!row) return;
+  // The unnamed index column of a data frame may hold years.
+  const isRecord =
+    row.cells.some(isDataButNoYear) || (header.cells[0] === "" && isData(row.cells[0]!));
+  const isSetApart = followsBlankRow(rows, later);
+  const suppliesNames = inGaps !== undefined;
+  const isComment = header.cells[0]!.startsWith("# ");
+  let end = later + 1;
+  if (!(suppliesNames && isSetApart)) {
+    if (isRecord || !(suppliesNames || isSetApart || isComment)) return;
+    if (suppliesNames) while (end < MAX_ROWS && continuesHeader(rows.at(end))) end++;
+    if (!isComment && !hasDataBelow(row, rows.at(end), isDataButNoYear)) return;
+  }
   throw new AmbiguousCsv(
     header,
-    `whether the header is ${describeRow(header)}, ${describeRow(next)} or both`,
-    `set skipRows: ${header.rowsAbove} for the former, skipRows: ${next.rowsAbove} for the ` +
-      `latter, or skipRows: ${header.rowsAbove} and headerRows: 2 for both`,
+    `whether the header is ${describeRow(header)}, ${describeRow(row)} or several rows`,
+    `set skipRows: ${header.rowsAbove} for the former, skipRows: ${row.rowsAbove} for the ` +
+      `latter, or skipRows: ${header.rowsAbove} and headerRows: ${end - index} for several`,
   );
 }
 
-/** Rejects a header that has numbers above numbers, unless they are years or count the columns. */
+/** Returns the index of the first row with content in a column that lacks a name of its own. */
+function findRowInGaps(rows: HeadRows, index: number): number | undefined {
+  const { cells } = rows.at(index)!;
+  const names = new Set<string>();
+  const isNamed = cells.map((cell) => cell !== "" && !names.has(cell) && !!names.add(cell));
+  // A data frame leaves the index column empty in every level of its header.
+  if (cells[0] === "" && rows.at(index + 1)?.cells[0] === "") return index + 1;
+  const last = isNamed.includes(false) ? MAX_ROWS - 1 : index + 1;
+  for (let later = index + 1; later <= last && rows.at(later); later++) {
+    if (rows.at(later)!.cells.some((cell, at) => cell !== "" && !isNamed[at])) return later;
+  }
+  return undefined;
+}
+
+/** Whether a row looks like a further level of a data frame's header, or the name of its index. */
+function continuesHeader(row: HeadRow | undefined): boolean {
+  if (!row || row.cells.some(isDataButNoYear)) return false;
+  return row.cells[0] === "" || filledCount(row) === 1;
+}
+
+/** Rejects a header that contains data, except for the years, dates and counts of a pivot table. */
 function rejectDataAsHeader(rows: HeadRows, index: number): void {
   const header = rows.at(index)!;
+  const { cells } = header;
   const below = rows.at(index + 1)?.cells ?? [];
-  const isNumber = (cell = ""): boolean => NUMBER.test(cell) && !YEAR.test(cell);
-  const numbers = header.cells.filter((cell) => isNumber(cell)).map(Number);
-  const isCounting = numbers.length > 1 && numbers.every((one, at) => one === numbers[0]! + at);
-  if (isCounting || !header.cells.some((cell, at) => isNumber(cell) && isNumber(below[at]))) return;
+  const valuesBelow = (kind: RegExp): string[] =>
+    cells.flatMap((cell, at) => (isData(cell) && kind.test(cell) ? [below[at] ?? ""] : []));
+  const belowYears = valuesBelow(YEAR);
+  const belowDates = valuesBelow(DATE);
+  const hasYear = belowYears.length === 1 && YEAR.test(belowYears[0]!);
+  const hasDate =
+    belowDates.length > 0 &&
+    (belowDates.some((cell) => DATE.test(cell)) || belowDates.every((cell) => cell === ""));
+  const numbers = cells.filter((cell) => isDataButNoYear(cell) && !DATE.test(cell));
+  if (!hasYear && !hasDate && (numbers.length === 0 || countsColumns(numbers, cells))) return;
   throw new AmbiguousCsv(
     header,
-    `whether ${describeRow(header)} is a header or a record, because it contains numbers`,
-    "set header: true if it is the header; otherwise set header: false or name the columns " +
-      "with the columns option",
+    `whether ${describeRow(header)} is a header or a record, because it contains numbers or dates`,
+    'set header: true if it is the header, or name the columns with columns: ["first", ...]',
   );
+}
+
+/** Whether the numbers are adjacent and consecutive: three or more, or a data frame's `0,1`. */
+function countsColumns(numbers: readonly string[], cells: readonly string[]): boolean {
+  const start = cells.indexOf(numbers[0]!);
+  const first = Number(numbers[0]);
+  const isLongEnough = numbers.length >= (first === 0 ? 2 : 3);
+  return isLongEnough && numbers.every((_, at) => cells[start + at] === String(first + at));
+}
+
+function followsBlankRow(rows: HeadRows, index: number): boolean {
+  return rows.at(index)!.rowsAbove > rows.at(index - 1)!.rowsAbove + 1;
 }
 
 function titleOrHeader(first: HeadRow, header: HeadRow | undefined): AmbiguousCsv {
@@ -193,7 +252,8 @@ function titleOrHeader(first: HeadRow, header: HeadRow | undefined): AmbiguousCs
   return new AmbiguousCsv(
     first,
     `whether ${describeRow(first)} is a title or the header`,
-    `set skipRows: ${first.rowsAbove} if it is the header${other}`,
+    `set skipRows: ${first.rowsAbove} if it is the header${other}; if the file has no header, ` +
+      "set columns",
   );
 }
 
@@ -213,7 +273,11 @@ function describeRow({ rowsAbove, bytes }: HeadRow): string {
   return `row ${rowsAbove + 1} (${JSON.stringify(bytes.toString().slice(0, SHOWN_CHARACTERS))})`;
 }
 
-const NUMBER = /^[+-]?\d+([.,]\d+)*$/;
+const DECIMAL_COMMA = /^\s*[\p{Sc}+\u2212-]*\d[\d.' ]*,\d+\s*[%\p{Sc}]?\s*$/u;
+/** Several words. Chinese and Japanese have no spaces between them. */
+const PHRASE = /\s|[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}]{4}/u;
+/** Tells a date, time or range from other `DATA`. */
+const DATE = /\d[-/:]\d|^\d\d?\.\d\d?\.(\d\d|\d{4})(\s|$)/;
 const YEAR = /^(19|20)\d\d$/;
 /** A number, amount, percentage, date or time. */
 const DATA = /^[\p{Sc}+\u2212(-]*\s?\p{Nd}[\p{Nd}\s.,:/'TZ+-]*[%\p{Sc})]?$/u;

@@ -1,4 +1,4 @@
-import { csvFields } from "./csv.ts";
+import { csvSplitter } from "./csv.ts";
 import { type RecordBatch, RecordCutter } from "./record-cutter.ts";
 
 /**
@@ -35,6 +35,7 @@ interface HeadLayout {
   /** Offset of the line end of Excel's `sep=` line, or 0 without one. */
   readonly from: number;
   readonly skipRows: number;
+  readonly quoting: boolean;
 }
 
 const BLANK = /^[\s,;|]*$/;
@@ -42,7 +43,7 @@ const BLANK = /^[\s,;|]*$/;
 /** The first rows of a CSV file under one delimiter, parsed on demand. */
 export class HeadRows {
   readonly #layout: HeadLayout;
-  readonly #delimiter: string;
+  readonly #split: (record: string) => string[];
   readonly #records: Iterator<{ readonly start: number; readonly end: number }>;
   readonly #rows: HeadRow[] = [];
   /** The rest of the `sep=` line is cut as a record, and does not count. */
@@ -54,7 +55,7 @@ export class HeadRows {
 
   constructor(layout: HeadLayout, delimiter: string) {
     this.#layout = layout;
-    this.#delimiter = delimiter;
+    this.#split = csvSplitter(delimiter, layout.quoting);
     this.#records = cutRecords(layout, delimiter);
     this.#count = layout.from > 0 ? -1 : 0;
     this.skippedEnd = layout.from;
@@ -93,7 +94,7 @@ export class HeadRows {
     let fields = [text];
     let error: Error | undefined;
     try {
-      fields = csvFields(text, this.#delimiter);
+      fields = this.#split(text);
     } catch (thrown) {
       error = thrown as Error;
     }
@@ -105,11 +106,17 @@ export class HeadRows {
 }
 
 function* cutRecords(
-  { head, extent, lineEnd, from }: HeadLayout,
+  { head, extent, lineEnd, from, quoting }: HeadLayout,
   delimiter: string,
 ): Generator<{ readonly start: number; readonly end: number }> {
   const length = head.length - from;
-  const cutter = new RecordCutter({ maxRecordBytes: length, lineEnd, delimiter, offset: from });
+  const cutter = new RecordCutter({
+    maxRecordBytes: length,
+    lineEnd,
+    delimiter,
+    isMultiline: quoting,
+    offset: from,
+  });
   cutter.filled(head.copy(cutter.room(length), 0, from));
   for (let batch = cutter.cut(); batch.count > 0; batch = cutter.cut()) yield* rangesOf(batch);
   if (extent !== "whole") return;

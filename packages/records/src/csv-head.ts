@@ -4,6 +4,7 @@ import { checkDelimiter } from "./csv.ts";
 import { AmbiguousCsv, detectDelimiter, detectHeader, type Hints } from "./csv-detect.ts";
 import { type Extent, type HeadRow, HeadRows, NeedMoreBytes } from "./csv-head-rows.ts";
 import { describeInvalidText } from "./invalid-text.ts";
+import type { NumberFormat } from "./number.ts";
 import { RecordsError, validate } from "./records-error.ts";
 
 export interface CsvOptions {
@@ -37,6 +38,13 @@ export interface CsvOptions {
   readonly headerRows?: number | undefined;
   /** Column names for a file without a header. With `header: true`, they replace the header's. */
   readonly columns?: readonly string[] | undefined;
+  /**
+   * Whether a field that starts with a quote is a quoted field. With false, quotes are ordinary
+   * characters and each line is a row, as in the TSV that many databases export.
+   *
+   * @default true, but a TSV record whose lines could each be a row is invalid
+   */
+  readonly quoting?: boolean | undefined;
 }
 
 /** @internal */
@@ -46,6 +54,7 @@ export const CSV_OPTION_RULES: OptionRules<CsvOptions> = {
   skipRows: critical(is.integer({ min: 0 }), ["skipLines"]),
   headerRows: is.integer({ min: 1 }),
   columns: is.arrayOf(is.nonEmptyString),
+  quoting: critical(is.boolean, ["quote"]),
 };
 
 /** The layout of a CSV file, as determined from its first rows and the options. */
@@ -66,7 +75,7 @@ export interface CsvHead {
 }
 
 /** The options of `readCsvHead`. */
-export interface CsvHeadOptions extends CsvOptions {
+export interface CsvHeadOptions extends CsvOptions, NumberFormat {
   /** Columns that the caller will read. A row that has them all is the header. */
   readonly expectedNames?: readonly string[] | undefined;
   /** Takes the first row as the header if in doubt, for formats that have no options to set. */
@@ -80,10 +89,10 @@ export interface CsvHeadOptions extends CsvOptions {
  * @internal
  */
 export function checkCsvOptions(options: CsvOptions): void {
-  const { delimiter, header, skipRows, headerRows, columns } = options;
+  const { delimiter, header, skipRows, headerRows, columns, quoting } = options;
   validate.options(
     "openCsv",
-    { delimiter, header, skipRows, headerRows, columns },
+    { delimiter, header, skipRows, headerRows, columns, quoting },
     CSV_OPTION_RULES,
   );
   if (delimiter !== undefined) checkDelimiter(delimiter);
@@ -119,12 +128,12 @@ export function readCsvHead(
 const SEPARATOR_LINE = /^"?sep=([^"\r\n])"?(?=[\r\n])/u;
 
 function parseHead(head: Buffer, extent: Extent, options: CsvHeadOptions): CsvHead {
-  const { skipRows, headerRows = 1, columns } = options;
+  const { skipRows, headerRows = 1, columns, quoting = true } = options;
   const header = options.header ?? (!columns || options.headerRows !== undefined);
-  const lineEnd = detectLineEnd(head, extent);
+  const lineEnd = detectLineEnd(head, extent, quoting);
   const excel = SEPARATOR_LINE.exec(head.toString("utf8", 0, 16));
   const from = excel ? Buffer.byteLength(excel[0]) : 0;
-  const layout = { head, extent, lineEnd, from, skipRows: skipRows ?? 0 };
+  const layout = { head, extent, lineEnd, from, skipRows: skipRows ?? 0, quoting };
   const parsed = new Map<string, HeadRows>();
   const rowsBy = (delimiter: string): HeadRows => {
     const rows = parsed.get(delimiter) ?? new HeadRows(layout, delimiter);
@@ -137,6 +146,7 @@ function parseHead(head: Buffer, extent: Extent, options: CsvHeadOptions): CsvHe
     hasHeader: header && (options.header === true || skipRows !== undefined),
     headerRows,
     isDelimiterKnown: known !== undefined,
+    hasDecimalComma: options.decimal === ",",
     width: columns?.length,
     names: columns ? [] : (options.expectedNames ?? []),
   };
@@ -171,14 +181,14 @@ const LINE_FEED = 0x0a;
 const RETURN = 0x0d;
 
 /** Returns the kind of the first line end outside quotes. Any CRs before an LF belong to it. */
-function detectLineEnd(head: Buffer, extent: Extent): "\n" | "\r" {
+function detectLineEnd(head: Buffer, extent: Extent, quoting: boolean): "\n" | "\r" {
   let isQuoted = false;
   let isAfterReturn = false;
   for (const [at, byte] of head.entries()) {
     if (!isQuoted && byte === LINE_FEED) return "\n";
     if (isAfterReturn && byte !== RETURN) return "\r";
     isAfterReturn = !isQuoted && byte === RETURN;
-    if (byte !== QUOTE) continue;
+    if (byte !== QUOTE || !quoting) continue;
     // The delimiter is not known yet. After any other character, a quote is an inch mark.
     isQuoted = !isQuoted && (at === 0 || ',;\t| "'.includes(String.fromCharCode(head[at - 1]!)));
   }

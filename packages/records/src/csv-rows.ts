@@ -1,6 +1,6 @@
 import { messageOf } from "@quorate/runtime/options";
-import { csvFields } from "./csv.ts";
-import { columnIndex, type CsvHead } from "./csv-head.ts";
+import { csvSplitter } from "./csv.ts";
+import { columnIndex, type CsvHead, type CsvOptions } from "./csv-head.ts";
 import { type Fields, type FieldSpec, parseFields, type RowOf } from "./fields.ts";
 import { type JsonOptions, type LargeIntegers, parseJson } from "./json/parse-json.ts";
 import { type NumberFormat, numberReader } from "./number.ts";
@@ -12,7 +12,7 @@ interface Column extends FieldSpec {
 
 /** Converts CSV records to objects whose keys are the column names. */
 export class CsvRows<F extends Fields = Record<string, "text">> {
-  readonly #delimiter: string;
+  readonly #split: (record: string) => string[];
   readonly #width: number;
   readonly #selected: readonly Column[];
   readonly #toNumber: (text: string) => number;
@@ -24,9 +24,9 @@ export class CsvRows<F extends Fields = Record<string, "text">> {
   constructor(
     { delimiter, columns = [] }: CsvHead,
     fields: F | undefined,
-    options: NumberFormat & JsonOptions,
+    options: NumberFormat & JsonOptions & CsvOptions,
   ) {
-    this.#delimiter = delimiter;
+    this.#split = csvSplitter(delimiter, options.quoting);
     this.#width = columns.length;
     this.#toNumber = numberReader(options);
     this.#largeIntegers = options.largeIntegers;
@@ -43,7 +43,7 @@ export class CsvRows<F extends Fields = Record<string, "text">> {
 
   /** @throws {RecordsError} `invalid-record`, with the column and its value. */
   row(record: string): RowOf<F> {
-    const values = csvFields(record, this.#delimiter);
+    const values = this.#split(record);
     checkRowWidth(values, this.#width);
     const row: Record<string, unknown> = { ...this.#template };
     for (const column of this.#selected) {

@@ -13,10 +13,7 @@ export function csvFields(record: string, delimiter: string): string[] {
   if (typeof record !== "string") validate.argument("record", record, is.string);
   if (delimiter !== lastValidDelimiter) checkDelimiter(delimiter);
   const [separator, isSpaced] = separatorOf(delimiter);
-  if (!record.includes('"')) {
-    const fields = record.split(separator);
-    return isSpaced ? fields.map((field) => field.replace(/^ +/, "")) : fields;
-  }
+  if (!record.includes('"')) return splitAt(record, separator, isSpaced);
   const fields: string[] = [];
   for (let at = 0; ;) {
     if (isSpaced) while (record[at] === " ") at++;
@@ -34,6 +31,46 @@ export function csvFields(record: string, delimiter: string): string[] {
   }
 }
 
+function splitAt(record: string, separator: string, isSpaced: boolean): string[] {
+  const fields = record.split(separator);
+  return isSpaced ? fields.map((field) => field.replace(/^ +/, "")) : fields;
+}
+
+/**
+ * Returns the function that splits the records of a file, according to its `quoting` option.
+ *
+ * @internal
+ */
+export function csvSplitter(
+  delimiter: string,
+  quoting: boolean | undefined,
+): (record: string) => string[] {
+  if (quoting === false) {
+    const [separator, isSpaced] = separatorOf(delimiter);
+    return (record) => splitAt(record, separator, isSpaced);
+  }
+  if (quoting || delimiter !== "\t") return (record) => csvFields(record, delimiter);
+  return (record) => {
+    const fields = csvFields(record, delimiter);
+    if (record.includes('"')) rejectMergedRows(record, fields.length);
+    return fields;
+  };
+}
+
+/** Many programs write TSV without quoting, so two stray quotes can enclose entire rows. */
+function rejectMergedRows(record: string, width: number): void {
+  if (width === 1 || !(record.includes("\n") || record.includes("\r"))) return;
+  const lines = record.split(/[\r\n]+/);
+  if (lines.some((line) => line.split("\t").length !== width)) return;
+  const message =
+    `cannot determine whether ${lines.length} lines are separate rows or one row with a quoted ` +
+    "field; set quoting: false for separate rows, or quoting: true for one";
+  throw new RecordsError("invalid-record", message);
+}
+
+/** Ends each error about quotes. */
+export const QUOTING_ADVICE = "if quotes are ordinary characters in this file, set quoting: false";
+
 /** Splits a delimiter into its character and whether spaces after it are ignored. */
 export function separatorOf(delimiter: string): readonly [separator: string, isSpaced: boolean] {
   const isSpaced = delimiter.length > 1 && delimiter.endsWith(" ");
@@ -50,7 +87,8 @@ function closingQuote(record: string, start: number): number {
 
 function misquoted(record: string, at: number, problem: string): RecordsError {
   const field = record.slice(at, at + SHOWN_CHARACTERS);
-  return new RecordsError("invalid-record", `the field ${JSON.stringify(field)} ${problem}`);
+  const message = `the field ${JSON.stringify(field)} ${problem}; ${QUOTING_ADVICE}`;
+  return new RecordsError("invalid-record", message);
 }
 
 const SHOWN_CHARACTERS = 40;

@@ -46,6 +46,8 @@ export interface RecordReader<T> {
   readonly above: { readonly bytes: number; readonly lines: number };
   readonly skipsBlank?: boolean;
   readonly delimiter?: string | undefined;
+  /** See `CutOptions.isMultiline`. */
+  readonly isMultiline?: boolean | undefined;
   /** Overrides the line end of the text. */
   readonly lineEnd?: "\n" | "\r";
   /** The number of non-blank rows skipped above the header. */
@@ -84,7 +86,8 @@ class BatchFormat<T> implements RecordFormat<T> {
     options: FormatOptions,
     read: (text: OpenedText) => Promise<RecordReader<T>>,
   ) {
-    this.isQuoted = this.hasHeader = options.csv !== undefined;
+    this.hasHeader = options.csv !== undefined;
+    this.isQuoted = this.hasHeader && options.csv?.quoting !== false;
     this.decode = decode;
     this[OPTIONS] = options;
     this.#read = read;
@@ -124,7 +127,9 @@ export async function recordReader<T>(
     ? openRows(text, csvOptions)
     : new CsvOpening(text, { delimiter: ",", header: true, isLenient: true }).open());
   const { columns = [], delimiter, offset } = opened.csv;
-  const header = csvOptions ? csvRecord(columns, delimiter) : opened.above.toString();
+  const names =
+    csvOptions?.quoting === false ? columns.join(delimiter) : csvRecord(columns, delimiter);
+  const header = csvOptions ? names : opened.above.toString();
   // The source starts with the line end of the header, which is cut as an empty record.
   const headerEnd = offset > 0 ? (text.start ?? 0) + offset : -1;
   return {
@@ -273,7 +278,7 @@ export function csvRows(given?: CsvRowsOptions): RecordFormat<unknown> {
   const options = validate.options("csvRows", given, CSV_ROWS_RULES);
   checkValueOptions(options);
   checkCsvOptions(options);
-  const { delimiter, fields } = options;
+  const { delimiter, fields, quoting, decimal = "." } = options;
   if (options.header === false && !options.columns) {
     const message = 'csvRows needs names with header: false; set columns: ["first", "second"]';
     throw new RecordsError("invalid-option", message);
@@ -282,7 +287,8 @@ export function csvRows(given?: CsvRowsOptions): RecordFormat<unknown> {
   const decode = (record: string, header: string): unknown => {
     if (record === "") return undefined;
     if (cached?.header !== header) {
-      const head = readCsvHead(Buffer.from(header), "whole", { delimiter, isLenient: true })!;
+      const layout = { delimiter, quoting, decimal, isLenient: true };
+      const head = readCsvHead(Buffer.from(header), "whole", layout)!;
       cached = { header, rows: new CsvRows(head, fields, options) };
     }
     return cached.rows.row(record);
@@ -290,7 +296,12 @@ export function csvRows(given?: CsvRowsOptions): RecordFormat<unknown> {
   return new BatchFormat(decode, { text: options, csv: options }, async (text) => {
     const opened = await openRows(text, options);
     const rows = new CsvRows(opened.csv, fields, options);
-    return { ...csvLayout(opened), skipsBlank: true, ...decodeEach((record) => rows.row(record)) };
+    return {
+      ...csvLayout(opened),
+      skipsBlank: true,
+      isMultiline: quoting,
+      ...decodeEach((record) => rows.row(record)),
+    };
   });
 }
 

@@ -22,6 +22,7 @@ export {
   checkDelimiter,
   csvFields,
   csvRecord,
+  csvSplitter,
   type CsvRecordOptions,
   type CsvValue,
 } from "./csv.ts";

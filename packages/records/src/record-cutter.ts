@@ -1,5 +1,5 @@
 import { is, type Rule } from "@quorate/runtime/options";
-import { separatorOf } from "./csv.ts";
+import { QUOTING_ADVICE, separatorOf } from "./csv.ts";
 import { type RecordPlace, RecordsError, validate } from "./records-error.ts";
 
 /** Records as byte ranges of one buffer. */
@@ -174,7 +174,7 @@ export class RecordCutter {
     let end = this.#view.length;
     if (start === end && this.#dropped === 0) return this.#batch(0, 0);
     if (this.#isInQuotes) {
-      const message = "a quoted field is still open at the end of the input; add its closing quote";
+      const message = `a quoted field is still open at the end of the input; ${QUOTING_ADVICE}`;
       throw new RecordsError("invalid-input", message, { place: this.#place() });
     }
     // The input may have ended between the CR and the LF of a line end.
@@ -289,7 +289,7 @@ export class RecordCutter {
     const { onTooLarge, maxRecordBytes } = this.#options;
     const bytes = this.#dropped + end - start;
     if (!onTooLarge) {
-      const hint = this.#isInQuotes ? "; one of its fields has no closing quote" : "";
+      const hint = this.#isInQuotes ? `; a field has no closing quote; ${QUOTING_ADVICE}` : "";
       const message = `a record of ${bytes} bytes or more is longer than maxRecordBytes, ${maxRecordBytes}${hint}`;
       throw new RecordsError("record-too-large", message, { place: this.#place() });
     }

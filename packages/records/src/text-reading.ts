@@ -90,6 +90,7 @@ export class TextReading<T> {
     this.#cutter = new RecordCutter({
       lineEnd,
       delimiter: reader.delimiter,
+      isMultiline: reader.isMultiline,
       skipsBlank: reader.skipsBlank ?? false,
       offset: position.at,
       line: position.line ?? NaN,

@@ -42,7 +42,7 @@ describe("the layout of a CSV file", () => {
     ["commas", "city,n\nRome,1\n", ","],
     ["semicolons, with decimal commas", "city;n\nRome;1,5\nOslo;2,5\n", ";"],
     ["semicolons, with a comma in a name", "Name, Vorname;n\nMeier;1\n", ";"],
-    ["semicolons, with a comma in the title", "Sales, May\ncity;n\nRome;1,5\n", ";", 1],
+    ["semicolons, with a comma in the title", "Sales, May\n\ncity;n\nRome;1,5\n", ";", 1],
     ["tabs", "city\tn\nRome\t1\n", "\t"],
     ["bars", "city|n\nRome|1\n", "|"],
     ["one column", "city\nRome\nOslo\n", ","],
@@ -60,11 +60,18 @@ describe("the layout of a CSV file", () => {
     ["names with spaces", " city ,n \nRome,1\n", ROME],
     ["quoted names", '"city","n"\nRome,1\n', ROME],
     ["a title and a blank row", "Staff\n\nname;city\nAnn;Rome\n", ["name/city", "Ann/Rome"]],
-    ["a title above names above numbers", "Sales\ncity;n\nRome;1\n", ROME],
+    ["a title above names above numbers", "May sales\ncity,n\nRome,1\n", ROME],
     ["a title over two columns", "Sales of May,\r\ncity,n\r\nRome,1\r\n", ROME],
-    ["a title and a unit", "五月,,\n,,单位：元\na,b,c\nx,y,1\n", ["a/b/c", "x/y/1"]],
+    ["a title and a unit", "五月销售,,\n,,单位：元\na,b,c\nx,y,1\n", ["a/b/c", "x/y/1"]],
     ["the index of a data frame", ",name\n0,Ann\n", ["column_1/name", "0/Ann"]],
     ["years as names", "city,2024,2025\nRome,1,2\n", ["2024/2025/city", "1/2/Rome"]],
+    ["dates as names", "c,2025-01,2025-02\nx,,2\n", ["c/2025-01/2025-02", "x//2"]],
+    ["the numbered columns of a data frame", ",0,1\n0,5,7\n", ["0/1/column_1", "5/7/0"]],
+    ["an index of text", ",n\nx,1\ny,2\n", ["column_1/n", "x/1", "y/2"]],
+    ["a delimiter after each row", "a,b,\nx,y,\nz,1,\n", ["a/b/column_3", "x/y/", "z/1/"]],
+    ["a single column, without its blank lines", 'a\nx\n\n""\ny\n', ["a", "x", "", "y"]],
+    ["rows, without those that have only delimiters", 'a,b\n,\n"",""\n', ["a/b", "/"]],
+    ["TSV with a quoted line end", 'a\tb\nx\t"y\nz"\n', ["a/b", "x/y\nz"]],
     ["duplicate and missing names", "a,a,\nx,y,3\n", ["a/a_2/column_3", "x/y/3"]],
     ["a column named __proto__", "__proto__,n\nx,1\n", ["__proto__/n", "x/1"]],
     ["a line end in a name", '"first\nname",n\nAnn,1\n', ["first\nname/n", "Ann/1"]],
@@ -93,9 +100,71 @@ describe("the layout of a CSV file", () => {
     ],
     ["Rome,1\nOslo,2\n", "columns", { columns: ["city", "n"] }, [...ROME, "Oslo/2"]],
     ["size,1.5\nS,2\n", "header: true", { header: true }, ["size/1.5", "S/2"]],
+    ["t\nx\na|b\nc|4\n", 'delimiter: ","', { delimiter: "," }, ["t", "x", "a|b", "c|4"]],
+    ["t\nx\n\na|b\nc|4\n", 'delimiter: ","', { delimiter: "," }, ["t", "x", "a|b", "c|4"]],
+    ["my t\na;b\nc;4\n", 'delimiter: ","', { delimiter: "," }, ["my t", "a;b", "c;4"]],
+    ["n\n1,50\n2\n", 'delimiter: ";"', { delimiter: ";" }, ["n", "1,50", "2"]],
+    [
+      ",,n\na,b,\nc,d,3\n",
+      "skipRows: 0",
+      { skipRows: 0 },
+      ["column_1/column_2/n", "a/b/", "c/d/3"],
+    ],
+    [
+      "Ann,,\nBo,x,y\nCy,z,3\n",
+      "columns",
+      { columns: ["a", "b", "c"] },
+      ["a/b/c", "Ann//", "Bo/x/y", "Cy/z/3"],
+    ],
+    ["By;Ann;\nSum;1,5;\n;;\na;b;c\nx;y;1\n", "skipRows: 3", { skipRows: 3 }, ["a/b/c", "x/y/1"]],
+    ["By,Ann,\nTo,Bo,\n\na,b,c\nx,y,z\n", "skipRows: 3", { skipRows: 3 }, ["a/b/c", "x/y/z"]],
+    [
+      ",v,v\n,min,max\nr,,\nN,1,2\n",
+      "headerRows: 3",
+      { headerRows: 3 },
+      ["r/v min/v max", "N/1/2"],
+    ],
+    ["By,Ann\n\ncity,n\nRome,1\n", "skipRows: 2", { skipRows: 2 }, ROME],
+    ["# exported, by Ann\ncity,n\nRome,1\n", "skipRows: 1", { skipRows: 1 }, ROME],
+    [",v\n,min\nr,\nN,1\n", "headerRows: 3", { headerRows: 3 }, ["r/v min", "N/1"]],
+    ['a\tb\n"x\t1\ny"\t2\n', "quoting: false", { quoting: false }, ["a/b", '"x/1', 'y"/2']],
+    ['a\tb\n"x\t1\ny"\t2\n', "quoting: true", { quoting: true }, ["a/b", "x\t1\ny/2"]],
+    ['a\tb\n"x" y\t1\n', "quoting: false", { quoting: false }, ["a/b", '"x" y/1']],
+    ['"a,b\rx,1\r', "quoting: false", { quoting: false }, ['"a/b', "x/1"]],
+    ['a,b\nx,"1\ny,2\n', "quoting: false", { quoting: false }, ["a/b", 'x/"1', "y/2"]],
   ])("rejects %j and suggests %s, which settles it", async (text, advice, options, expected) => {
     expect(await table(text)).toContain(advice);
     expect(await table(text, options)).toEqual(expected);
+  });
+
+  it.each([
+    ["2025-01-01", "2025-01-02"],
+    ["01.02.2025", "02.02.2025"],
+    ["2025-01-01 10:00:00", ""],
+    ["$1.50", "$2.50"],
+    ["1.50 €", "2.50 €"],
+    ["15%", "25%"],
+    ["2024", "2025"],
+    ["1", "NA"],
+    ["1\t2", "3\t4"],
+  ])("does not take a first row with %j above %j for a header", async (first, second) => {
+    const text = `Rome\t${first}\nOslo\t${second}\n`;
+    expect(await table(text)).toMatch(/set header: true .* with columns: /);
+    expect(await table(text, { header: true })).toHaveLength(2);
+  });
+
+  it.each([{}, { fields: { n: "text" } }, { skipRows: 0 }, { header: true, columns: ["n"] }])(
+    "reads a single column with decimal commas, given %j",
+    async (options) => {
+      const rows = await table("n\n7\n1,50\n1.002,75\n", { ...options, decimal: "," });
+      expect(rows).toEqual(["n", "7", "1,50", "1.002,75"]);
+    },
+  );
+
+  it("a derived format keeps quoting: false", async () => {
+    const format = { ...csvRows({ quoting: false }) };
+    const rows = readRecords(chunks('"a\tb\n"x\t1\ny"\t2\n'), format);
+    expect((await rows.next()).value).toEqual({ '"a': '"x', b: "1" });
   });
 
   it("recognizes the header by the requested fields", async () => {
@@ -130,7 +199,14 @@ describe("the layout of a CSV file", () => {
   it("is the same for a file and for live input in any chunks", async () => {
     const piece = fc.constantFrom("\n", "\n", "\r", ",", ",", ";", '"', "a", "b", "1", " ", "\0");
     const text = fc.array(piece, { maxLength: 30, size: "max" }).map((pieces) => pieces.join(""));
-    const options = fc.constantFrom({}, { skipRows: 1 }, { header: false }, { headerRows: 2 });
+    const options = fc.constantFrom(
+      {},
+      { skipRows: 1 },
+      { header: false },
+      { headerRows: 2 },
+      { quoting: false },
+      { decimal: "," },
+    );
     await fc.assert(
       fc.asyncProperty(
         text,
@@ -181,9 +257,9 @@ describe("live CSV", () => {
   });
 
   it("fails if rows after a pause contradict the assumed layout", async () => {
-    const { rows, resume } = paused("Sales\nMay\n");
+    const { rows, resume } = paused("All sales\nMay\n");
     await nextAfterPause(rows);
-    resume("city;n\nRome;1\n");
+    resume("city,n\nRome,1\n");
     await expect(rows.next()).rejects.toThrow("set skipRows and delimiter");
   });
 });

@@ -51,6 +51,8 @@ export interface CsvLines {
   readonly header: boolean;
   /** Whether quoted fields may contain line breaks. @default true */
   readonly multiline?: boolean;
+  /** With false, quotes are ordinary characters. */
+  readonly quoting?: boolean | undefined;
   /** Column names that were given as an option. They take precedence over a header. */
   readonly columns?: readonly string[] | undefined;
 }

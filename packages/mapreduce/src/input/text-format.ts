@@ -1,8 +1,8 @@
 import { isUtf8 } from "node:buffer";
 import {
   type ByteSource,
-  csvFields,
   type CsvHead,
+  csvSplitter,
   isPlainText,
   jsonArrayText,
   lineOf,
@@ -42,11 +42,12 @@ export class TextFormat implements FileFormat {
   readonly #options: CsvOptions & JsonOptions;
 
   constructor(kind: Kind, options: CsvOptions & JsonOptions) {
-    const { delimiter = ",", multiline = true, columns, headerRows, encoding } = options;
+    const { delimiter = ",", columns, headerRows, encoding, quoting } = options;
+    const multiline = quoting !== false && options.multiline !== false;
     const header = options.header ?? (!columns || headerRows !== undefined);
     this.#kind = kind;
     this.#options = options;
-    this.csv = kind === "csv" ? { delimiter, header, multiline, columns } : undefined;
+    this.csv = kind === "csv" ? { delimiter, header, multiline, columns, quoting } : undefined;
     this.lines = kind === "json-array" ? undefined : { encoding };
     this.ofRecords = { isJson: kind === "json" || kind === "json-array", numbers: options };
   }
@@ -82,7 +83,7 @@ export class TextFormat implements FileFormat {
     const common = {
       ...this.ofRecords,
       ...(csv && {
-        csv: { columns: csv.columns, fields: (record: string) => csvFields(record, csv.delimiter) },
+        csv: { columns: csv.columns, fields: csvSplitter(csv.delimiter, this.csv?.quoting) },
       }),
     };
     const batches = readBatches(range.source, {
@@ -148,7 +149,9 @@ function recordRange(
   if (start === searched.size) return undefined;
   const end = recordStart(file, splitEnd, borders);
   if (end < start) {
-    throw new Error("the quoting does not show where records start; set multiline: false");
+    throw new Error(
+      "the quoting does not show where records start; set multiline: false or quoting: false",
+    );
   }
   const offset = Math.max(start, first);
   return end > offset ? { source: file.from(offset, end), offset } : undefined;

@@ -3,9 +3,9 @@
  * or a shell passes to the mapper. Such CSV has no header, so its columns come from a setting:
  * `quorate.columns`, or `quorate.columns.N` for source N.
  */
-import { chunkSource, csvColumnNames, csvFields, readBatches } from "@quorate/records";
+import { chunkSource, csvColumnNames, csvFields, csvSplitter, readBatches } from "@quorate/records";
 import { messageOf } from "@quorate/runtime/options";
-import type { CsvFormat, Input, RecordBatch } from "../input/input.ts";
+import type { CsvFormat, CsvLines, Input, RecordBatch } from "../input/input.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import type { TaskInput } from "./task-input.ts";
 
@@ -36,7 +36,7 @@ export async function* readPartialFile(task: TaskInput): AsyncIterable<RecordBat
     );
   }
   const columns = configuredColumns(task) ?? input.csv?.columns;
-  const csv = input.csv && csvFormat(columns, input.csv.delimiter);
+  const csv = input.csv && csvFormat(columns, input.csv);
   const batches = readBatches(chunkSource(stdin), {
     delimiter: input.csv?.multiline === false ? undefined : input.csv?.delimiter,
     skipsBlank: csv !== undefined || input.ofRecords?.isJson === true,
@@ -115,8 +115,8 @@ export function hasOtherEncoding({ lines }: Input): boolean {
   return lines?.encoding !== undefined && new TextDecoder(lines.encoding).encoding !== "utf-8";
 }
 
-function csvFormat(columns: readonly string[] | undefined, delimiter: string): CsvFormat {
-  return { columns, noColumns: NO_COLUMNS, fields: (record) => csvFields(record, delimiter) };
+function csvFormat(columns: readonly string[] | undefined, csv: CsvLines): CsvFormat {
+  return { columns, noColumns: NO_COLUMNS, fields: csvSplitter(csv.delimiter, csv.quoting) };
 }
 
 function startsWithHeader({ bytes, starts, ends }: RecordBatch, csv: CsvFormat): boolean {

@@ -85,6 +85,16 @@ describe("CSV fields", () => {
     expect(await read("Rome,1\nOslo,2\n", csvFiles, { columns }, total)).toEqual([1, 2]);
   });
 
+  it("quoting: false reads quotes as ordinary characters", async () => {
+    const text = 'title\ttotal\n"Giliap\t1\nAlien\t2\nThe 12"\t3\n';
+    expect(await read(text, csvFiles, { quoting: false }, total)).toEqual([1, 2, 3]);
+    expect(await read(text, csvFiles, {}, total)).toEqual([badRecord(2, "quoting: false")]);
+  });
+
+  it("a single column may have decimal commas", async () => {
+    expect(await read("total\n1,5\n2\n", csvFiles, { decimal: "," }, total)).toEqual([1.5, 2]);
+  });
+
   it("options are validated when the input is created", () => {
     expect(() => csvFiles("/a", { skipRows: -1 })).toThrow("skipRows must be");
     expect(() => csvFiles("/a", { header: "false" as never })).toThrow("header must be");
