@@ -1,3 +1,4 @@
+import { warnOfFileLoops } from "./file-loops.ts";
 import { type Graph, upstreamSources } from "./graph.ts";
 import { StreamError } from "./stream-error.ts";
 import { warnNoEventTime, warnNoSink } from "./warnings.ts";
@@ -12,6 +13,7 @@ const SETS_TIMESTAMPS: ReadonlySet<string> = new Set(["process", "coProcess", "b
  * @throws {StreamError} `invalid-graph` if the graph is empty
  */
 export function checkGraph(graph: Graph): void {
+  void warnOfFileLoops(graph);
   if (graph.length === 0) {
     throw new StreamError("invalid-graph", "the pipeline has no source; add one with from()");
   }

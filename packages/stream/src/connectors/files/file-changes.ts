@@ -1,7 +1,9 @@
+import { emitWarning } from "@quorate/runtime";
 import { StreamError } from "../../stream-error.ts";
 import { type FilePosition, Fingerprint } from "./file-identity.ts";
 import { type FileListing, logOf } from "./file-listing.ts";
-import { type Entry, type InputDisk, withFile } from "./input-disk.ts";
+import { type Entry, type InputDisk, type InputFile, withFile } from "./input-disk.ts";
+import { LogArchives } from "./log-archives.ts";
 
 /** A file that the source has a position for. */
 export interface KnownFile {
@@ -36,6 +38,8 @@ export class FileChanges {
   readonly #disk: InputDisk;
   readonly #listing: FileListing;
   readonly #isFollowing: boolean;
+  /** The logs whose copy has been reported. */
+  readonly #copiedLogs = new Set<string>();
 
   constructor(disk: InputDisk, listing: FileListing, isFollowing: boolean) {
     this.#disk = disk;
@@ -57,31 +61,53 @@ export class FileChanges {
   }
 
   /**
-   * Decides for each unknown name whether it is a moved file or a new one. A renamed file precedes
-   * the file that took its old name, so that every checkpoint between them has both positions.
+   * Returns the renamed, new and modified files. A renamed file precedes the file that took its old
+   * name, and a log follows its rotated files, so that a checkpoint between them misses none.
    */
-  async identify({ moved, unknown }: Comparison<KnownFile>): Promise<readonly FoundFile[]> {
-    // If several positions match, the one with the longest fingerprint is the most reliable.
-    const length = ({ position }: KnownFile): number => position.sum?.bytes ?? 0;
-    const unclaimed = moved
-      .filter(({ position }) => position.head !== "")
-      .toSorted((a, b) => length(b) - length(a));
+  async identify(
+    comparison: Comparison<KnownFile>,
+    known: ReadonlyMap<string, KnownFile>,
+  ): Promise<readonly FoundFile[]> {
+    // If several positions match, the one that has read the most is the most reliable.
+    const length = ({ position }: KnownFile): number =>
+      position.tail?.end ?? position.sum?.bytes ?? 0;
+    const unclaimed = new Set(
+      comparison.moved
+        .filter(({ position }) => position.head !== "")
+        .toSorted((a, b) => length(b) - length(a)),
+    );
     const found: FoundFile[] = [];
-    for (const [name, entry] of unknown) {
-      const isWanted = this.#listing.isWanted(name);
-      const fingerprint = (isWanted || unclaimed.length > 0) && (await this.#fingerprint(name));
-      if (!fingerprint) continue;
-      const at = unclaimed.findIndex(({ position }) => fingerprint.matches(position));
-      const [origin] = at < 0 ? [] : unclaimed.splice(at, 1);
-      if (origin) {
-        const rotation = origin.name === name ? {} : { isRotated: true };
-        const position = { ...afterChange(origin.position, fingerprint), ...rotation };
-        found.push({ name, entry, position, renamedFrom: origin.name });
-      } else if (isWanted && !(await this.#isCompressedCopy(name, fingerprint))) {
-        found.push({ name, entry, position: fingerprint.start });
-      }
+    const rest = new Map<string, Entry>();
+    for (const [name, entry] of comparison.unknown) {
+      const renamed = await this.#asRenamed(name, entry, unclaimed);
+      if (renamed) found.push(renamed);
+      else rest.set(name, entry);
     }
-    return inRenameOrder(found);
+    const archives = new LogArchives(known, comparison);
+    for (const [name, entry] of rest) {
+      const isWanted = await this.#listing.isWanted(name);
+      const mayBeRotated = archives.isAffected(name) && (await this.#listing.isWanted(logOf(name)));
+      if (!isWanted && !mayBeRotated) continue;
+      const fingerprint = await this.#fingerprint(name);
+      if (!fingerprint) continue;
+      if (await this.#isCompressedCopy(name, fingerprint, isWanted, known)) continue;
+      if (!isWanted && !archives.isMissedRotation(name, fingerprint.checksum)) continue;
+      const file = await this.#asNew(
+        { name, entry, position: fingerprint.start },
+        comparison,
+        known,
+        unclaimed,
+      );
+      if (file) found.push(isWanted ? file : rotated(file));
+    }
+    const isLog = ({ name }: FoundFile): boolean => name === logOf(name);
+    const ordered = inRenameOrder(
+      this.#listing.isSelective
+        ? found.toSorted((a, b) => Number(isLog(a)) - Number(isLog(b)))
+        : found,
+    );
+    const all = [...ordered, ...comparison.modified];
+    return this.#listing.isSelective ? all.map((file) => archives.addTo(file)) : all;
   }
 
   /**
@@ -90,11 +116,10 @@ export class FileChanges {
    * @throws {StreamError} `position-lost`
    */
   async checkRemoved({ name, position }: KnownFile, others: Iterable<KnownFile>): Promise<void> {
-    if (
-      !this.#listing.isWanted(name) &&
-      !(position.isRotated && this.#listing.isWanted(logOf(name)))
-    )
-      return;
+    const isWanted =
+      (await this.#listing.isWanted(name)) ||
+      (position.isRotated && (await this.#listing.isWanted(logOf(name))));
+    if (!isWanted || this.#listing.isSkippedLink(name)) return;
     const successor = await this.#fingerprint(name);
     // Nothing was read yet, so the file is read as it is now.
     if (successor && position.at === 0) return;
@@ -107,6 +132,13 @@ export class FileChanges {
       other.head === position.head &&
       other.at >= position.at;
     if ([...others].some(isCopy)) return;
+    if (position.isEnd && successor?.matchesStart(position)) {
+      const message =
+        `${this.#listing.path(name)} was replaced by a file with the same first 4 KiB, which is ` +
+        "read from its start. Records that are in both files are read twice";
+      emitWarning("QUORATE_FILES_REPLACED", message);
+      return;
+    }
     const cause = isTruncated
       ? "it was truncated or rewritten"
       : "it was replaced or removed before it was read to its end";
@@ -129,8 +161,8 @@ export class FileChanges {
       if (file?.entry?.version === entry.version) continue;
       // An empty fingerprint would also match a file that was renamed to this name.
       const mayBeSame = file && file.position.head !== "" && (file.entry ?? entry).id === entry.id;
-      const fingerprint = mayBeSame ? await this.#fingerprint(name) : undefined;
-      if (file && fingerprint?.matches(file.position)) {
+      const fingerprint = mayBeSame && (await this.#ifMatches(name, file.position));
+      if (file && fingerprint) {
         modified.push({ name, entry, position: afterChange(file.position, fingerprint) });
         continue;
       }
@@ -140,17 +172,113 @@ export class FileChanges {
     return { modified, moved, unknown };
   }
 
+  /** Continues the position in `unclaimed` that belongs to this file, and removes it there. */
+  async #asRenamed(
+    name: string,
+    entry: Entry,
+    unclaimed: Set<KnownFile>,
+  ): Promise<FoundFile | undefined> {
+    if (unclaimed.size === 0) return undefined;
+    return this.#inspect(name, async (fingerprint, file) => {
+      for (const origin of unclaimed) {
+        if (!fingerprint.matchesStart(origin.position)) continue;
+        if (!(await fingerprint.matches(file, origin.position))) continue;
+        unclaimed.delete(origin);
+        const position = afterChange(origin.position, fingerprint);
+        const found = { name, entry, position, renamedFrom: origin.name };
+        return origin.name === name ? found : rotated(found);
+      }
+      return undefined;
+    });
+  }
+
+  /**
+   * Returns a new file as it is, unless it is the copy that logrotate's `copytruncate` makes of a
+   * known log. A copy is left out until the log is truncated, and then continues its position.
+   */
+  async #asNew(
+    found: FoundFile,
+    { unknown }: Comparison<KnownFile>,
+    known: ReadonlyMap<string, KnownFile>,
+    unclaimed: Set<KnownFile>,
+  ): Promise<FoundFile | undefined> {
+    const { name, position } = found;
+    const log = known.get(logOf(name));
+    if (!log || log.name === name || log.position.head === "" || position.head === "") return found;
+    if (unknown.has(log.name)) {
+      if (!unclaimed.has(log)) return found;
+      // The log may have been read further between the copying and the truncation.
+      const end = await this.#inspect(name, (copy, file) =>
+        copy.endOfShorterCopy(file, log.position),
+      );
+      if (!end) return found;
+      unclaimed.delete(log);
+      return rotated({ ...found, position: end, renamedFrom: log.name });
+    }
+    const end = await this.#inspect(name, async (copy, file) =>
+      copy.isCompressed
+        ? undefined
+        : { ...position, at: copy.size, tail: await copy.tail(file, copy.size) },
+    );
+    if (end && (await this.#ifMatches(log.name, end))) {
+      this.#warnOfCopy(name, log.name);
+      return undefined;
+    }
+    // If the log was truncated during this scan, the next scan decides.
+    const isTruncated = await this.#inspect(
+      log.name,
+      async (fingerprint, file) => !(await fingerprint.matches(file, log.position)),
+    );
+    return isTruncated ? undefined : found;
+  }
+
+  #warnOfCopy(name: string, log: string): void {
+    if (this.#copiedLogs.has(log)) return;
+    this.#copiedLogs.add(log);
+    const message =
+      `${this.#listing.path(name)} is a copy of ${log}, so its records are not read again. ` +
+      "If it is not a rotated log, give it another name";
+    emitWarning("QUORATE_FILES_COPY", message);
+  }
+
   /** logrotate writes `app.log.1.gz` before it removes `app.log.1`. Until then, it is a copy. */
-  async #isCompressedCopy(name: string, fingerprint: Fingerprint): Promise<boolean> {
+  async #isCompressedCopy(
+    name: string,
+    fingerprint: Fingerprint,
+    isWanted: boolean,
+    known: ReadonlyMap<string, KnownFile>,
+  ): Promise<boolean> {
     const original = name.replace(/\.(gz|zst)$/, "");
-    if (!this.#isFollowing || original === name || !this.#listing.isWanted(original)) return false;
-    const plain = await this.#fingerprint(original);
-    return plain?.matches(fingerprint.start) ?? false;
+    if (original === name) return false;
+    if (isWanted) {
+      const isRead = known.has(original) || (await this.#listing.isWanted(original));
+      if (!this.#isFollowing || !isRead) return false;
+    }
+    return (await this.#ifMatches(original, fingerprint.start)) !== undefined;
+  }
+
+  /** Returns the file's fingerprint if `position` belongs to the file. */
+  #ifMatches(name: string, position: FilePosition): Promise<Fingerprint | undefined> {
+    return this.#inspect(name, async (fingerprint, file) =>
+      (await fingerprint.matches(file, position)) ? fingerprint : undefined,
+    );
   }
 
   #fingerprint(name: string): Promise<Fingerprint | undefined> {
     return withFile(this.#disk, this.#listing.path(name), (file) => Fingerprint.of(file));
   }
+
+  #inspect<R>(
+    name: string,
+    use: (fingerprint: Fingerprint, file: InputFile) => Promise<R>,
+  ): Promise<R | undefined> {
+    const path = this.#listing.path(name);
+    return withFile(this.#disk, path, async (file) => use(await Fingerprint.of(file), file));
+  }
+}
+
+function rotated(file: FoundFile): FoundFile {
+  return { ...file, position: { ...file.position, isRotated: true } };
 }
 
 /** Clears `isEnd` if the file has grown, so that its removal would be noticed as a loss. */

@@ -1,5 +1,11 @@
 import { crc32 } from "node:zlib";
-import { type ByteSource, compressionOf, type TextPosition, unpacked } from "@quorate/records";
+import {
+  type ByteSource,
+  compressionOf,
+  RecordsError,
+  type TextPosition,
+  unpacked,
+} from "@quorate/records";
 import type { InputFile } from "./input-disk.ts";
 
 /** Where to resume reading a file, and how to recognize that file. Stored in checkpoints. */
@@ -14,6 +20,8 @@ export interface FilePosition {
   readonly line?: number | undefined;
   /** Checksum of the first bytes, because the first 64 bytes of logs are often equal. */
   readonly sum?: { readonly bytes: number; readonly crc32: number };
+  /** Checksum of the last bytes that were read, because files can share their first 4 KiB. */
+  readonly tail?: Tail | undefined;
   /** Number of file bytes that were read. Set only if `at` is an offset in decoded text. */
   readonly decodedBytes?: number;
   /** Lets a non-UTF-8 file resume near `at`, without decoding it from its start. */
@@ -22,13 +30,27 @@ export interface FilePosition {
   readonly last?: TextPosition;
   /** Set once the file has been renamed, which means that its writer is about to finish. */
   readonly isRotated?: boolean;
+  /** Checksums of the log's old rotated files, which are not selected and must not be read. */
+  readonly archives?: readonly number[];
 }
+
+/** A checksum of the bytes that precede the file offset `end`. */
+interface Tail {
+  readonly end: number;
+  readonly crc32: number;
+  /** Set if the bytes are compressed. */
+  readonly compression?: string;
+}
+
+type Compression = ReturnType<typeof compressionOf>;
 
 /** The position of an empty file. It also replaces the position of a name that was vacated. */
 export const EMPTY: FilePosition = { at: 0, head: "", isEnd: true };
 
 const HEAD_BYTES = 64;
-const SUM_BYTES = 4_096;
+export const SUM_BYTES = 4_096;
+/** The last 8 bytes of a gzip file are the checksum and the length of all its text. */
+const COMPRESSED_TAIL_BYTES = 8;
 
 /**
  * The first bytes of a file, which identify it when it is renamed. They are decompressed, because a
@@ -40,25 +62,27 @@ export class Fingerprint {
   /** The file's size when the fingerprint was taken. */
   readonly size: number;
   readonly isCompressed: boolean;
+  readonly #compression: Compression;
 
-  private constructor(bytes: Buffer, size: number, isCompressed: boolean) {
+  private constructor(bytes: Buffer, size: number, compression: Compression) {
     this.#bytes = bytes;
     this.#head = bytes.toString("hex", 0, HEAD_BYTES);
     this.size = size;
-    this.isCompressed = isCompressed;
+    this.isCompressed = compression !== "none";
+    this.#compression = compression;
   }
 
   static async of(file: InputFile): Promise<Fingerprint> {
     const size = await file.size();
     const head = await readUpTo(fileSource(file, 0), Math.min(size, SUM_BYTES));
     const compression = compressionOf(head);
-    if (compression === "none") return new Fingerprint(head, size, false);
+    if (compression === "none") return new Fingerprint(head, size, compression);
     const text = unpacked(fileSource(file, 0), compression);
     try {
-      return new Fingerprint(await readUpTo(text, SUM_BYTES), size, true);
+      return new Fingerprint(await readUpTo(text, SUM_BYTES), size, compression);
     } catch {
       // The file is still being written, or it is corrupt. Reading it reports the corruption.
-      return new Fingerprint(Buffer.alloc(0), size, true);
+      return new Fingerprint(Buffer.alloc(0), size, compression);
     } finally {
       text.close();
     }
@@ -81,8 +105,35 @@ export class Fingerprint {
     return { head, sum: { bytes: bytes.length, crc32: crc32(bytes) } };
   }
 
-  /** Whether `position` belongs to this file. */
-  matches({ at, head, sum, decodedBytes = at }: FilePosition): boolean {
+  /** Checksum of the first bytes. It stays the same when the file is compressed. */
+  get checksum(): number {
+    return crc32(this.#bytes);
+  }
+
+  /** Returns the tail of `file` at offset `end`, or `undefined` if the file is shorter. */
+  async tail(file: InputFile, end: number): Promise<Tail | undefined> {
+    const length = Math.min(end, this.isCompressed ? COMPRESSED_TAIL_BYTES : SUM_BYTES);
+    const bytes = await readUpTo(fileSource(file, end - length), length);
+    if (bytes.length < length) return undefined;
+    const tail = { end, crc32: crc32(bytes) };
+    return this.isCompressed ? { ...tail, compression: this.#compression } : tail;
+  }
+
+  /** Whether `position` belongs to `file`, which is the file of this fingerprint. */
+  async matches(file: InputFile, position: FilePosition): Promise<boolean> {
+    const { tail } = position;
+    if (!this.matchesStart(position)) return false;
+    if (!tail) return true;
+    if ((tail.compression ?? "none") === this.#compression) {
+      return (await this.tail(file, tail.end))?.crc32 === tail.crc32;
+    }
+    // A checksum of compressed bytes cannot be compared with another form of the file.
+    if (tail.compression !== undefined) return true;
+    return (await this.#decompressedTail(file, tail.end)) === tail.crc32;
+  }
+
+  /** Whether the file has the first bytes of `position`, and is long enough. */
+  matchesStart({ at, head, sum, decodedBytes = at }: FilePosition): boolean {
     if (!this.#head.startsWith(head)) return false;
     if (!this.isCompressed && this.size < decodedBytes) return false;
     if (!sum) return true;
@@ -93,6 +144,44 @@ export class Fingerprint {
   /** Whether the file starts like the one that was read, so reading it would repeat records. */
   overlaps({ head }: FilePosition): boolean {
     return this.#head !== "" && (head.startsWith(this.#head) || this.#head.startsWith(head));
+  }
+
+  /** Returns the position at this file's end, if it is a shorter copy of the file of `position`. */
+  async endOfShorterCopy(
+    file: InputFile,
+    position: FilePosition,
+  ): Promise<FilePosition | undefined> {
+    const { at, sum, decodedBytes } = position;
+    const hasSum = this.#bytes.length >= (sum?.bytes ?? 0);
+    const startsAlike = hasSum
+      ? this.matchesStart({ ...position, decodedBytes: 0 })
+      : this.overlaps(position);
+    if (!startsAlike || (await isLongerThan(file, (decodedBytes ?? at) - 1))) return undefined;
+    const end = { ...this.identity(SUM_BYTES), isEnd: true };
+    // An offset in decoded text may lie beyond the end, where reading finds nothing.
+    const isPlain = !this.isCompressed && decodedBytes === undefined;
+    return isPlain ? { ...end, at: this.size } : { ...end, at, decodedBytes: this.size };
+  }
+
+  async #decompressedTail(file: InputFile, end: number): Promise<number | undefined> {
+    if (this.#compression === "none") return undefined;
+    const text = unpacked(fileSource(file, 0), this.#compression);
+    try {
+      const length = Math.min(end, SUM_BYTES);
+      const buffer = Buffer.alloc(16 * SUM_BYTES);
+      for (let left = end - length; left > 0;) {
+        const count = await text.read(buffer.subarray(0, left));
+        if (count === 0) return undefined;
+        left -= count;
+      }
+      return crc32(await readUpTo(text, length));
+    } catch (error) {
+      // The file is still being written, or it is corrupt.
+      if (error instanceof RecordsError) return undefined;
+      throw error;
+    } finally {
+      text.close();
+    }
   }
 }
 

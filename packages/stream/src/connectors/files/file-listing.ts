@@ -1,4 +1,4 @@
-import { basename, dirname, resolve } from "node:path";
+import { basename, dirname, isAbsolute, posix, relative, resolve, sep } from "node:path";
 import { isHiddenFileName } from "@quorate/records";
 import { emitWarning } from "@quorate/runtime";
 import type { SourceContext } from "../../connector.ts";
@@ -22,6 +22,7 @@ export class FileListing {
   /** The file's name if `folder` is a single file. */
   #only: string | undefined;
   #isFirst = true;
+  #skippedLinks = new Set<string>();
 
   constructor(disk: InputDisk, options: ListingOptions, context: SourceContext) {
     this.#disk = disk;
@@ -34,16 +35,19 @@ export class FileListing {
     return `${this.#directory}/${name}`;
   }
 
+  /** Whether the options can select a log without its rotated files. */
+  get isSelective(): boolean {
+    return this.#only !== undefined || this.#options.matches !== undefined;
+  }
+
+  /** Whether the last listing left this symbolic link out, because its target is read. */
+  isSkippedLink(name: string): boolean {
+    return this.#skippedLinks.has(name);
+  }
+
   /** Whether the options select this file. */
-  isWanted(name: string): boolean {
-    if (this.#only !== undefined) return name === this.#only;
-    const { matches } = this.#options;
-    const start = name.lastIndexOf("/") + 1;
-    const fileName = name.slice(start);
-    if (!matches) return !isHiddenFileName(fileName);
-    if (isUncommitted(fileName) || !matches(name)) return false;
-    // A test for ".jsonl" must not select `_bad-records.jsonl`, but a test for that name does.
-    return !JOB_FILES.has(fileName) || !matches(name.slice(0, start) + fileName.slice(1));
+  async isWanted(name: string): Promise<boolean> {
+    return this.#only === undefined ? isSelected(this.#options, name) : name === this.#only;
   }
 
   /** Whether this subtask reads the file. A log and its rotated files share a subtask. */
@@ -65,9 +69,17 @@ export class FileListing {
     if (!top) throw this.#notFound();
     const isRecursive = this.#options.recursive && this.#only === undefined;
     const all = isRecursive ? await this.#withDescendants("", top, new Set()) : top;
-    const logs = new Set([...known, ...all.filter((name) => this.isWanted(name))].map(logOf));
+    const wanted = new Set<string>();
+    for (const name of all) if (await this.isWanted(name)) wanted.add(name);
+    const logs = new Set([...known, ...wanted].map(logOf));
     const names = all.filter((name) => logs.has(logOf(name)) && this.isOurs(name));
     const files = await this.#entries(names, "file");
+    this.#skippedLinks = new Set();
+    for (const [name, { target }] of files) {
+      if (target === undefined || !wanted.has(posix.join(posix.dirname(name), target))) continue;
+      this.#skippedLinks.add(name);
+      files.delete(name);
+    }
     if (isFirst && files.size === 0) await this.#warnOfSubdirectories(top);
     return files;
   }
@@ -132,6 +144,23 @@ export class FileListing {
     }
     return found;
   }
+}
+
+/** Whether a source with these options would read a file at `path`. Ignores symbolic links. */
+export async function wouldRead(options: ListingOptions, path: string): Promise<boolean> {
+  const name = relative(options.folder, path);
+  const parts = name.split(sep);
+  const isBelow = parts.slice(0, -1).every((part) => options.recursive && !isHiddenFileName(part));
+  return isBelow && !isAbsolute(name) && isSelected(options, parts.join("/"));
+}
+
+async function isSelected({ matches }: ListingOptions, name: string): Promise<boolean> {
+  const start = name.lastIndexOf("/") + 1;
+  const fileName = name.slice(start);
+  if (!matches) return !isHiddenFileName(fileName);
+  if (isUncommitted(fileName) || !(await matches(name))) return false;
+  // A test for ".jsonl" must not select `_bad-records.jsonl`, but a test for that name does.
+  return !JOB_FILES.has(fileName) || !(await matches(name.slice(0, start) + fileName.slice(1)));
 }
 
 /** Returns `app.log` for `app.log`, `app.log.1` and `app.log-20240131.gz`. */

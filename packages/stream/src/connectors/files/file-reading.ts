@@ -1,7 +1,13 @@
 import { type ByteSource, RecordsError, type TextPosition, TextReading } from "@quorate/records";
 import type { DroppedInput } from "../../connector.ts";
 import { InvalidRecords, onInvalidOf, sourceError } from "../decoding.ts";
-import { type FilePosition, fileSource, Fingerprint, isLongerThan } from "./file-identity.ts";
+import {
+  type FilePosition,
+  fileSource,
+  Fingerprint,
+  isLongerThan,
+  SUM_BYTES,
+} from "./file-identity.ts";
 import type { FilesSourceSettings } from "./files-source.ts";
 import type { InputFile } from "./input-disk.ts";
 
@@ -60,7 +66,7 @@ export class FileReading<T> {
 
   /** Whether the open file still has the bytes that were read, whatever its name is now. */
   async isIntact(): Promise<boolean> {
-    return (await Fingerprint.of(this.#file)).matches(this.#position);
+    return (await Fingerprint.of(this.#file)).matches(this.#file, this.#position);
   }
 
   /**
@@ -172,11 +178,15 @@ export class FileReading<T> {
     const { at, line, anchor } = text.position;
     if (this.#position.at === 0) this.#invalid.skipTitles(this.#name, text.skippedRows);
     if (this.#fingerprint.isShorterThan(at)) await this.#refreshFingerprint();
+    const { archives } = this.#position;
+    const tail = await this.#tail(at, text.isPlain ? at : this.#offset);
     this.#position = {
       at,
       // Until the first record is read, all known bytes identify the file.
       ...this.#fingerprint.identity(at || Infinity),
       isEnd,
+      ...(tail && { tail }),
+      ...(archives && { archives }),
       ...(line !== undefined && { line }),
       ...(anchor && { anchor }),
       ...(!text.isPlain && { decodedBytes: this.#offset }),
@@ -184,6 +194,14 @@ export class FileReading<T> {
     };
     const dropped = await this.#invalid.take();
     return { records, position: this.#position, dropped, hasMore: false };
+  }
+
+  /** @param end The file offset that corresponds to the text offset `at`. */
+  async #tail(at: number, end: number): Promise<FilePosition["tail"]> {
+    const { tail } = this.#position;
+    if (Math.max(at, end) <= SUM_BYTES) return undefined;
+    if (tail?.end === end) return tail;
+    return (await this.#fingerprint.tail(this.#file, end)) ?? tail;
   }
 
   #nothing(retryAtQuietMs?: number): Read<T> {

@@ -136,7 +136,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     if (!handle) return undefined;
     try {
       const fingerprint = await Fingerprint.of(handle);
-      if (!fingerprint.matches(file.position)) return undefined;
+      if (!(await fingerprint.matches(handle, file.position))) return undefined;
       const reading = new FileReading(
         file.name,
         handle,
@@ -160,10 +160,10 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
   /** Queues and announces new, grown and renamed files. @throws {StreamError} `position-lost` */
   async *#scan(): Batches<T> {
     const comparison = await this.#changes.compare(this.#files);
-    const { modified, moved } = comparison;
+    const { moved } = comparison;
     // Read what a log had before its rotation first, which keeps its records in order.
     for (const file of moved) yield* this.#drain(file, false);
-    const found = await this.#changes.identify(comparison);
+    const found = await this.#changes.identify(comparison, this.#files);
     const renamed = new Set(found.map(({ renamedFrom }) => renamedFrom));
     for (const file of moved) {
       if (!renamed.has(file.name)) {
@@ -174,7 +174,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
       this.#queue.delete(file);
       this.#files.delete(file.name);
     }
-    for (const file of [...found, ...modified]) yield this.#announce(file);
+    for (const file of found) yield this.#announce(file);
     // Splits end only after the announcements, because ending one can advance the watermark.
     for (const { name, position } of moved) {
       if (this.#files.has(name)) continue;

@@ -8,6 +8,7 @@ import {
 } from "@quorate/runtime";
 import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Sink } from "../../connector.ts";
+import { EXAMPLE_FILE, type WritesFiles } from "../../file-loops.ts";
 import { validate } from "../../stream-error.ts";
 import { strictString } from "../failures.ts";
 import { checkLocalPath, FOLDER } from "./folder-option.ts";
@@ -94,7 +95,8 @@ export function filesSink<T>(
   const encode = checked.encode === String ? strictString : checked.encode;
   const settings = { ...checked, encode, rollBytes, rollAfterMs, maxOpenFiles };
   const files = new RolledFiles(fileSystem, folder);
-  return {
+  const sink: Sink<T> & WritesFiles = {
+    [EXAMPLE_FILE]: files.path(`part-0123456789ab-0-0${checked.suffix ?? ""}`),
     recover: async ({ id }, transactions) => {
       await fileSystem.makeDirectory(folder);
       for (const transaction of transactions) await files.commit(transaction as WrittenFile[]);
@@ -108,4 +110,5 @@ export function filesSink<T>(
       return new RollingWriter({ fileSystem, clock }, files, settings, { id, subtask, run });
     },
   };
+  return sink;
 }

@@ -2,8 +2,10 @@ import { RECORD_FORMAT, type RecordFormat } from "@quorate/records";
 import { type Clock, type FileSystem, systemClock, systemFileSystem } from "@quorate/runtime";
 import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Source } from "../../connector.ts";
+import { READS_FILE, type ReadsFiles } from "../../file-loops.ts";
 import { validate } from "../../stream-error.ts";
 import type { OnInvalid } from "../decoding.ts";
+import { wouldRead } from "./file-listing.ts";
 import { FilesReader } from "./files-reader.ts";
 import { checkLocalPath, FOLDER } from "./folder-option.ts";
 import { inputDisk } from "./input-disk.ts";
@@ -21,7 +23,7 @@ export interface FilesSourceOptions<T> {
    *
    * @default all files except those that start with `.`, or start with `_` and contain no `=`
    */
-  readonly matches?: (name: string) => boolean;
+  readonly matches?: (name: string) => boolean | PromiseLike<boolean>;
   /** Whether to read subdirectories, except those with hidden names. @default false */
   readonly recursive?: boolean;
   /**
@@ -103,9 +105,9 @@ export interface FilesSourceDependencies {
  * Reads the files of a directory. Each file is a split with the file's name, and its position is a
  * byte offset. Files are assigned to subtasks by name, and a log stays with its rotated files.
  *
- * A file is recognized by its first bytes, so reading resumes in a log that was renamed or
- * compressed. If a file is removed before it was read to its end, the source fails with
- * `position-lost`. If `folder` does not exist, the run fails with `invalid-option`.
+ * A file is recognized by its first bytes and by the last bytes that were read, so reading resumes
+ * in a log that was renamed or compressed. If a file is removed before it was read to its end, the
+ * source fails with `position-lost`. If `folder` does not exist, it fails with `invalid-option`.
  *
  * @throws {StreamError} `invalid-option`
  */
@@ -117,5 +119,9 @@ export function filesSource<T>(
   checkLocalPath(checked.folder);
   const settings = { settledAfterMs: 10 * checked.pollMs, ...checked };
   const disk = inputDisk(fileSystem);
-  return { open: (context) => new FilesReader(settings, context, disk, clock) };
+  const source: Source<T> & ReadsFiles = {
+    open: (context) => new FilesReader(settings, context, disk, clock),
+    [READS_FILE]: (path) => wouldRead(settings, path),
+  };
+  return source;
 }

@@ -1,4 +1,5 @@
-import { open, stat } from "node:fs/promises";
+import { lstat, open, readdir, realpath, stat } from "node:fs/promises";
+import { dirname, relative, sep } from "node:path";
 import { crc32 } from "node:zlib";
 import {
   type File,
@@ -7,6 +8,7 @@ import {
   fileSystemError,
   systemFileSystem,
 } from "@quorate/runtime";
+import { decodeName, encodePath } from "./file-names.ts";
 
 export type InputFile = Pick<File, "read" | "size" | "close">;
 
@@ -17,6 +19,8 @@ export interface Entry {
   readonly id: string;
   /** Changes when the file is modified or replaced. */
   readonly version: string;
+  /** The final target of a symbolic link, relative to the link's directory, with slashes. */
+  readonly target?: string;
 }
 
 /** The file operations of `filesSource`. A path that does not exist gives `undefined`. */
@@ -37,12 +41,15 @@ const VERSION_BYTES = 4_096;
  * permission, which a reader of logs rarely has, and because polling by `stat` is cheaper.
  */
 export function inputDisk(fileSystem: FileSystem): InputDisk {
-  const list: InputDisk["list"] = (directory) => ifExists(fileSystem.list(directory));
   if (fileSystem === systemFileSystem) {
-    return { list, stat: statAll, open: (path) => ifExists(openReadOnly(path)) };
+    return {
+      list: (directory) => ifExists(listNames(directory)),
+      stat: statAll,
+      open: (path) => ifExists(openReadOnly(path)),
+    };
   }
   const disk: InputDisk = {
-    list,
+    list: (directory) => ifExists(fileSystem.list(directory)),
     open: (path) => ifExists(fileSystem.open(path)),
     stat: async (paths) => {
       const entries: (Entry | undefined)[] = [];
@@ -67,6 +74,11 @@ export async function withFile<R>(
   }
 }
 
+async function listNames(directory: string): Promise<readonly string[]> {
+  const names = readdir(encodePath(directory), "buffer").catch(rethrow("list", directory));
+  return (await names).map(decodeName).toSorted();
+}
+
 async function statAll(paths: readonly string[]): Promise<readonly (Entry | undefined)[]> {
   const entries: (Entry | undefined)[] = [];
   for (let at = 0; at < paths.length; at += MAX_CONCURRENT_STATS) {
@@ -77,10 +89,20 @@ async function statAll(paths: readonly string[]): Promise<readonly (Entry | unde
 }
 
 async function statOne(path: string): Promise<Entry> {
-  const stats = await stat(path, { bigint: true }).catch(rethrow("stat", path));
+  const fail = rethrow("stat", path);
+  const own = await lstat(encodePath(path), { bigint: true }).catch(fail);
+  const isLink = own.isSymbolicLink();
+  const stats = isLink ? await stat(encodePath(path), { bigint: true }).catch(fail) : own;
   const kind = stats.isFile() ? "file" : stats.isDirectory() ? "directory" : "other";
   const id = `${stats.dev}:${stats.ino}`;
-  return { kind, id, version: `${id}:${stats.size}:${stats.mtimeNs}` };
+  const entry = { kind, id, version: `${id}:${stats.size}:${stats.mtimeNs}` } as const;
+  return isLink && kind === "file" ? { ...entry, target: await targetOf(path).catch(fail) } : entry;
+}
+
+async function targetOf(link: string): Promise<string> {
+  const real = (path: string): Promise<string> => realpath(encodePath(path), "latin1");
+  const names = relative(await real(dirname(link)), await real(link)).split(sep);
+  return names.map((name) => decodeName(Buffer.from(name, "latin1"))).join("/");
 }
 
 async function statByOpening(disk: InputDisk, path: string): Promise<Entry | undefined> {
@@ -94,7 +116,7 @@ async function statByOpening(disk: InputDisk, path: string): Promise<Entry | und
 }
 
 async function openReadOnly(path: string): Promise<InputFile> {
-  const handle = await open(path, "r").catch(rethrow("open", path));
+  const handle = await open(encodePath(path), "r").catch(rethrow("open", path));
   const fail = rethrow("read", path);
   return {
     read: async (into, position) =>

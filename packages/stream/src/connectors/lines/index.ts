@@ -84,8 +84,8 @@ export function linesSource(
  * Writes each record as a line to `process.stdout` or another stream, at least once. If the reader
  * closes the pipe, as `| head` does, the run ends with `sink-failed`, caused by the `EPIPE`.
  *
- * @param encode Returns the line, without a line feed. A record that would be written as
- * `undefined` or `[object Object]` fails the run with `sink-failed`.
+ * @param encode Returns the line, without a line feed. A result that is not a string, and would be
+ * written as `undefined` or `[object Object]`, fails the run with `sink-failed`.
  * @throws {StreamError} `invalid-option`
  */
 export function linesSink<T>(

@@ -1,0 +1,211 @@
+import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { gzipSync } from "node:zlib";
+import type { MemoryFileSystem } from "@quorate/runtime/testing";
+import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import {
+  filesSink,
+  filesSource,
+  type FilesSourceOptions,
+} from "../../../src/connectors/files/index.ts";
+import { createPipeline, runPipeline } from "../../../src/index.ts";
+import { append, batchesOf, diskWith, Follower, lines, positionsOf, recordsOf } from "./reading.ts";
+
+const rows = (prefix: string, count: number): string[] =>
+  Array.from({ length: count }, (_, at) => `${prefix} ${at} with some padding`);
+const text = (all: readonly string[]): string => all.map((row) => `${row}\n`).join("");
+const onlyLog = { ...lines, matches: (name: string) => name === "app.log" };
+
+let warnings: unknown[] = [];
+beforeEach(() => {
+  warnings = [];
+  const spy = vi.spyOn(process, "emitWarning").mockImplementation((_, options) => {
+    warnings.push(Object(options).code);
+  });
+  return () => spy.mockRestore();
+});
+
+/** Returns a function that runs the source from the positions of its previous run. */
+function runs(
+  fileSystem: MemoryFileSystem,
+  options: FilesSourceOptions<string> = lines,
+): () => Promise<string[]> {
+  let positions = positionsOf([]);
+  return async () => {
+    const batches = await batchesOf(filesSource(options, { fileSystem }), positions);
+    positions = positionsOf(batches, positions);
+    return batches.flatMap(({ records }) => records);
+  };
+}
+
+describe.each([
+  ["plain", (all: string) => Buffer.from(all)],
+  ["compressed", (all: string) => gzipSync(all)],
+  ["UTF-16", (all: string) => Buffer.from(`\ufeff${all}`, "utf16le")],
+])("%s files that share their first 4 KiB", (_, pack) => {
+  const monday = [...rows("same", 200), ...rows("monday", 20)];
+  const tuesday = [...rows("same", 200), ...rows("tuesday", 90)];
+
+  it.each([
+    ["b", []],
+    ["a", ["QUORATE_FILES_REPLACED"]],
+  ])("a new file %s does not continue the removed file a", async (name, expected) => {
+    const disk = await diskWith({ a: pack(text(monday)) });
+    const run = runs(disk);
+    await run();
+    await disk.remove("/in/a");
+    await append(disk, name, pack(text(tuesday)));
+    expect(await run()).toEqual(tuesday);
+    expect(warnings).toEqual(expected);
+  });
+
+  it("renamed files keep their own positions", async () => {
+    const disk = await diskWith({ a: pack(text(monday)), b: pack(text(tuesday)) });
+    const run = runs(disk);
+    await run();
+    await disk.rename("/in/a", "/in/d");
+    await disk.rename("/in/b", "/in/c");
+    expect(await run()).toEqual([]);
+  });
+});
+
+describe("rotated logs that matches does not select", () => {
+  it("a long log resumes after it was compressed", async () => {
+    const disk = await diskWith({ "app.log": text(rows("a", 400)) });
+    const run = runs(disk, onlyLog);
+    await run();
+    await disk.remove("/in/app.log");
+    await append(disk, "app.log.1.gz", gzipSync(`${text(rows("a", 400))}rest\n`));
+    expect(await run()).toEqual(["rest"]);
+  });
+
+  it.each(["", "a1\n"])("two rotations of %j lose nothing, from any checkpoint", async (start) => {
+    const disk = await diskWith({ "app.log": start, "app.log.1": "archive\n" });
+    const source = filesSource(onlyLog, { fileSystem: disk });
+    const before = await batchesOf(source);
+    await append(disk, "app.log", start ? "a2\n" : "a1\na2\n");
+    await disk.remove("/in/app.log.1");
+    await append(disk, "app.log.3.gz", gzipSync("archive\n"));
+    await disk.rename("/in/app.log", "/in/app.log.2");
+    await append(disk, "app.log.1", "b\n");
+    await append(disk, "app.log.1.gz", gzipSync("b\n"));
+    await append(disk, "app.log", "c\n");
+    const after = await batchesOf(source, positionsOf(before));
+    for (let count = 0; count <= after.length; count++) {
+      const done = [...before, ...after.slice(0, count)];
+      const rest = await recordsOf(disk, onlyLog, positionsOf(done));
+      const all = [...done.flatMap(({ records }) => records), ...rest];
+      expect(all.toSorted()).toEqual(["a1", "a2", "b", "c"]);
+    }
+  });
+
+  it("a log that is rotated while empty is read when it is written", async () => {
+    const disk = await diskWith({ "app.log": "" });
+    const follower = await Follower.start(disk, onlyLog);
+    await disk.rename("/in/app.log", "/in/app.log.1");
+    await append(disk, "app.log", "new\n");
+    await follower.poll();
+    await append(disk, "app.log.1", "late\n");
+    await follower.poll();
+    expect(follower.records).toEqual(["new", "late"]);
+  });
+
+  it("a position without archives does not make old rotated files new", async () => {
+    const disk = await diskWith({ "app.log": "b\n", "app.log.1": "a\n", "app.log.2": "old\n" });
+    const stored = new Map([["app.log", { at: 2, head: "610a", isEnd: true }]]);
+    expect(await recordsOf(disk, onlyLog, stored)).toEqual(["b"]);
+  });
+
+  it("a file that appears without a rotation is not read", async () => {
+    const disk = await diskWith({ "app.log": "a\n" });
+    const run = runs(disk, onlyLog);
+    await run();
+    await append(disk, "app.log.1", "other\n");
+    expect(await run()).toEqual([]);
+  });
+});
+
+describe("copytruncate", () => {
+  it.each([
+    [3, ""],
+    [400, ""],
+    [3, "between\n"],
+    [400, "between\n"],
+  ])("repeats none of %i records, with %j written after the copy", async (count, between) => {
+    const log = text(rows("a", count));
+    const disk = await diskWith({ "app.log": log });
+    const follower = await Follower.start(disk, lines);
+    await append(disk, "app.log.1", log.slice(0, 30));
+    await follower.poll();
+    await append(disk, "app.log.1", log.slice(30));
+    await append(disk, "app.log", between);
+    await follower.poll();
+    disk.file("/in/app.log").truncate(0);
+    await append(disk, "app.log", "new\n");
+    await follower.poll(12);
+    expect(text(follower.records)).toBe(`${log}${between}new\n`);
+    expect(warnings).toEqual(["QUORATE_FILES_COPY"]);
+  });
+
+  it("a file that only starts like the log is not a copy", async () => {
+    const disk = await diskWith({ data: text(rows("a", 400)) });
+    const run = runs(disk);
+    await run();
+    await append(disk, "data.1", `${text(rows("a", 300))}other\n`);
+    expect(await run()).toHaveLength(301);
+  });
+});
+
+describe("filesSource on a real directory", () => {
+  async function directory(): Promise<string> {
+    const folder = await mkdtemp(join(tmpdir(), "quorate-files-"));
+    onTestFinished(() => rm(folder, { recursive: true }));
+    return folder;
+  }
+
+  async function read(options: Partial<FilesSourceOptions<string>>): Promise<string[]> {
+    const batches = await batchesOf(filesSource({ ...lines, ...options }));
+    return batches.flatMap(({ records }) => records).toSorted();
+  }
+
+  it.runIf(process.platform === "linux")("reads names that are not UTF-8", async () => {
+    const folder = await directory();
+    const path = (name: string): Buffer =>
+      Buffer.concat([Buffer.from(`${folder}/`), Buffer.from(name, "latin1")]);
+    await mkdir(path("\xb1\xb1"));
+    await writeFile(path("\xb1\xb1/\xe8.csv"), "a\n");
+    await writeFile(path("\xb1\xb1/\xe9.csv"), "b\n");
+    expect(await read({ folder, recursive: true })).toEqual(["a", "b"]);
+  });
+
+  it("awaits matches, and skips a link only if its target is read", async () => {
+    const folder = await directory();
+    await writeFile(join(folder, "app-1.log"), "a\n");
+    await writeFile(join(folder, "other"), "b\n");
+    await symlink("app-1.log", join(folder, "current"));
+    expect(await read({ folder })).toEqual(["a", "b"]);
+    const matches = (name: string) => Promise.resolve(name === "current");
+    expect(await read({ folder, matches })).toEqual(["a"]);
+    const stored = { at: 2, head: "610a", isEnd: true };
+    const positions = new Map(["app-1.log", "current"].map((name) => [name, stored]));
+    const batches = await batchesOf(filesSource({ ...lines, folder }), positions);
+    expect(batches.flatMap(({ records }) => records)).toEqual(["b"]);
+  });
+
+  it.each([
+    ["", {}, 1],
+    ["out", { recursive: true }, 1],
+    ["out", {}, 0],
+    ["_out", { recursive: true }, 0],
+    ["", { matches: (name: string) => name.endsWith(".csv") }, 0],
+  ])("warns only if it selects the output in %j with %o", async (below, options, count) => {
+    const folder = await directory();
+    const pipeline = createPipeline();
+    pipeline
+      .from(filesSource({ ...lines, folder, ...options }))
+      .to(filesSink({ folder: join(folder, below), encode: String }), "out");
+    await runPipeline(pipeline).done;
+    expect(warnings.filter((code) => code === "QUORATE_FILES_LOOP")).toHaveLength(count);
+  });
+});
