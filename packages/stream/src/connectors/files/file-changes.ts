@@ -83,6 +83,11 @@ export class FileChanges {
       if (renamed) found.push(renamed);
       else rest.set(name, entry);
     }
+    const moved = new Set(comparison.moved);
+    const isTracked = (name: string): boolean => {
+      const file = known.get(name);
+      return (file !== undefined && !moved.has(file)) || found.some((one) => one.name === name);
+    };
     const archives = new LogArchives(known, comparison);
     for (const [name, entry] of rest) {
       const isWanted = await this.#listing.isWanted(name);
@@ -90,7 +95,7 @@ export class FileChanges {
       if (!isWanted && !mayBeRotated) continue;
       const fingerprint = await this.#fingerprint(name);
       if (!fingerprint) continue;
-      if (await this.#isCompressedCopy(name, fingerprint, isWanted, known)) continue;
+      if (await this.#isCompressedCopy(name, fingerprint, isWanted, isTracked)) continue;
       if (!isWanted && !archives.isMissedRotation(name, fingerprint.checksum)) continue;
       const file = await this.#asNew(
         { name, entry, position: fingerprint.start },
@@ -246,15 +251,17 @@ export class FileChanges {
     name: string,
     fingerprint: Fingerprint,
     isWanted: boolean,
-    known: ReadonlyMap<string, KnownFile>,
+    isTracked: (name: string) => boolean,
   ): Promise<boolean> {
     const original = name.replace(/\.(gz|zst)$/, "");
     if (original === name) return false;
     if (isWanted) {
-      const isRead = known.has(original) || (await this.#listing.isWanted(original));
+      const isRead = isTracked(original) || (await this.#listing.isWanted(original));
       if (!this.#isFollowing || !isRead) return false;
     }
-    return (await this.#ifMatches(original, fingerprint.start)) !== undefined;
+    const plain = await this.#fingerprint(original);
+    // If the original was removed during this scan, the next scan continues its position here.
+    return plain ? plain.matchesStart(fingerprint.start) : isTracked(original);
   }
 
   /** Returns the file's fingerprint if `position` belongs to the file. */

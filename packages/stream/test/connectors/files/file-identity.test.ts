@@ -126,6 +126,21 @@ describe("rotated logs that matches does not select", () => {
   });
 });
 
+it("a log that is removed during a scan is not repeated from its compressed copy", async () => {
+  const disk = await diskWith({ "app.log.1": "one\n" });
+  const follower = await Follower.start(disk, lines);
+  await append(disk, "app.log.1.gz", gzipSync("one\n"));
+  const open = disk.open.bind(disk);
+  let opens = 0;
+  disk.open = async (path, options) => {
+    // The first opening belongs to the listing.
+    if (path.endsWith(".gz") && ++opens === 2) await disk.remove("/in/app.log.1");
+    return open(path, options);
+  };
+  await follower.poll(4);
+  expect(follower.records).toEqual(["one"]);
+});
+
 describe("copytruncate", () => {
   it.each([
     [3, ""],
