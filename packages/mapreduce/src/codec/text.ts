@@ -1,6 +1,8 @@
 import { isUtf8 } from "node:buffer";
+import { warnOnce } from "../warn-once.ts";
 import type { ByteSink } from "./bytes.ts";
 import { type Codec, type OrderedCodec, refuse } from "./codec.ts";
+import { JsonWriter } from "./json-writer.ts";
 
 /** Buffer's internal decoders, which accept any Uint8Array and need no view per call. */
 interface Slices {
@@ -37,7 +39,7 @@ const SHORT_CHARACTERS = 64;
 /**
  * Strings, ordered by code point. JavaScript's `<` compares UTF-16 code units, which differs above
  * U+FFFF. As on the web platform, a lone surrogate is written as U+FFFD, so strings that differ
- * only in a lone surrogate are the same key.
+ * only in a lone surrogate are the same key. A string of up to 64 code units causes a warning.
  */
 export const utf8: OrderedCodec<string> = {
   name: "utf8",
@@ -51,6 +53,10 @@ export const utf8: OrderedCodec<string> = {
       into.reserve(Buffer.byteLength(value));
     }
     into.length += encoder.encodeInto(value, into.bytes.subarray(into.length)).written;
+    // For long text, this check would slow encoding by a quarter.
+    if (value.length <= SHORT_CHARACTERS && !(value as string & WellFormed).isWellFormed()) {
+      warnOnce(utf8, "QUORATE_LOSSY_VALUE", LONE_SURROGATE);
+    }
   },
   read(bytes, start, end) {
     const text = utf8Text(bytes, start, end);
@@ -60,6 +66,15 @@ export const utf8: OrderedCodec<string> = {
     return text;
   },
 };
+
+/** Node.js 20 has this method, which ES2023's types lack. */
+interface WellFormed {
+  isWellFormed(): boolean;
+}
+
+const LONE_SURROGATE =
+  "utf8 wrote half of a surrogate pair as U+FFFD, which can merge different keys; " +
+  "cut strings by code point, as in [...text][0]";
 
 const REPLACEMENT_CHARACTER = "\ufffd";
 
@@ -78,13 +93,15 @@ function wroteAscii(value: string, into: ByteSink): boolean {
 
 /**
  * Any value that `JSON.stringify` accepts. The decoded value is not checked against `T`. This codec
- * is not ordered, so keys need another one, such as `utf8`, `int`, `float64` or `tuple`.
+ * is not ordered, so keys need another one, such as `utf8`, `int`, `float64` or `tuple`. A
+ * value that loses data in JSON, such as a `Set` or `NaN`, causes a warning.
  */
 export function json<T>(): Codec<T> {
+  const writer = new JsonWriter("the json() codec");
   return {
     name: "json",
     write(value: T, into: ByteSink): void {
-      const text: string | undefined = JSON.stringify(value);
+      const text = writer.text(value);
       if (text === undefined)
         throw new TypeError(`JSON cannot represent a value of type ${typeof value}`);
       utf8.write(text, into);

@@ -1,16 +1,18 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { dirname, parse, resolve } from "node:path";
 import { messageOf } from "@quorate/runtime/options";
 import { planned } from "../executors/job-plan.ts";
 import { validated } from "../executors/run-options.ts";
+import { checkCsvLayouts } from "../input/csv-layouts.ts";
 import type { Job } from "../job/job.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { hadoopArguments, hadoopInputs } from "../streaming/hadoop-command.ts";
 import { parseHadoopPath } from "../streaming/job-conf.ts";
 import { BUNDLE_HEADER, packageJob } from "../streaming/package-job.ts";
+import { reserveStdout } from "../streaming/reserve-stdout.ts";
+import { MAX_LINE_BYTES } from "../streaming/streaming-task.ts";
+import { localPaths, runHadoop } from "./run-hadoop.ts";
 import { loadSingleJob } from "./run-streaming-command.ts";
 
 /** The flags of `quorate-mapreduce hadoop`. */
@@ -35,7 +37,7 @@ export interface HadoopArguments {
  * Packages a job, then prints the `hadoop` command or runs it.
  *
  * @throws {MapReduceError} `invalid-job` if the job cannot run on Hadoop; `task-failed` if the
- *   command fails.
+ *   command fails; `aborted` if a signal stops it.
  */
 export async function runHadoopCommand(path: string, given: HadoopArguments): Promise<void> {
   const job = await loadSingleJob(path);
@@ -43,14 +45,16 @@ export async function runHadoopCommand(path: string, given: HadoopArguments): Pr
   const bundle = resolve(given.bundle ?? `${parse(path).name}.hadoop.mjs`);
   const missing = given.file?.find((file) => !existsSync(file));
   if (missing !== undefined) throw new MapReduceError("invalid-job", `--file ${missing} not found`);
-  const flags = hadoopArguments(job, { ...given, bundle, inputs, files: given.file });
   const jar = given.jar ?? (await findStreamingJar(given.run ?? false));
+  await checkLocalLayouts(job, inputs);
   const ranges = await sampleRanges(job, inputs, given);
-  writeBundle(bundle, await packageJob(resolve(path), ranges));
+  const source = await packageJob(resolve(path), ranges);
+  const flags = hadoopArguments(job, { ...given, bundle, source, inputs, files: given.file });
+  writeBundle(bundle, source);
   process.stderr.write(`packaged job "${job.name}" as ${bundle}\n`);
   const command = [[given.hadoop, "jar", jar], ...flags];
-  if (given.run) await execute(command.flat());
-  else process.stdout.write(formatCommand(command));
+  if (given.run) await runHadoop(command.flat(), inputs.flat(), given.output);
+  else reserveStdout().write(formatCommand(command));
 }
 
 /** Formats a command for a POSIX shell, with one group of words on each line. */
@@ -119,15 +123,12 @@ function writeBundle(path: string, source: string): void {
   }
 }
 
-async function execute([program = "", ...args]: readonly string[]): Promise<void> {
-  const child = spawn(program, args, { stdio: "inherit" });
-  const [code, signal] = await once(child, "exit").catch((cause: unknown) => {
-    const message = `cannot start ${program}: ${messageOf(cause)}; pass its path with --hadoop`;
-    throw new MapReduceError("invalid-job", message);
-  });
-  if (code === 0) return;
-  throw new MapReduceError(
-    "task-failed",
-    `${program} exited with ${signal ?? `code ${code}`}; if a task failed, its stderr log has the cause`,
-  );
+/** Checks the CSV files that this machine can read. Hadoop reports those that are missing. */
+async function checkLocalLayouts(job: Job, inputs: readonly (readonly string[])[]): Promise<void> {
+  const input = job.sources[0]!.input;
+  const paths = localPaths(inputs[0]!);
+  if (!job.copiesRecords || !input.csv || paths.length === 0) return;
+  const local = input.at!(paths);
+  const splits = await local.splits({ splitBytes: Number.MAX_SAFE_INTEGER }).catch(() => []);
+  await checkCsvLayouts(local, splits, MAX_LINE_BYTES);
 }

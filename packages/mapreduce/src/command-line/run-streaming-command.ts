@@ -1,4 +1,3 @@
-import { Console } from "node:console";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { loadJobModule } from "../executors/job-reference.ts";
@@ -12,6 +11,7 @@ import {
   streamingReduce,
 } from "../streaming/index.ts";
 import type { Environment } from "../streaming/job-conf.ts";
+import { reserveStdout } from "../streaming/reserve-stdout.ts";
 import type { StreamingPart } from "../streaming/streaming-task.ts";
 
 const PARTS: ReadonlyMap<string, StreamingPart> = new Map([
@@ -50,17 +50,17 @@ export async function runRole(role: string, job: Job, settings: Environment): Pr
     const message = `the role must be one of ${[...PARTS.keys()].join(", ")}, not "${role}"`;
     throw new MapReduceError("invalid-job", message);
   }
-  const { stdin, stdout, stderr, env } = process;
-  process.exitCode = await part(job, stdin, stdout, stderr, { ...env, ...settings });
+  const { stdin, stderr, env } = process;
+  process.exitCode = await part(job, stdin, reserveStdout(), stderr, { ...env, ...settings });
 }
 
 /**
- * Loads a job, and redirects `console` to standard error, because programs parse standard output.
+ * Loads a job, and redirects what it prints to standard error.
  *
  * @throws {MapReduceError} `invalid-job` if the module cannot be loaded or exports a chain.
  */
 export async function loadSingleJob(path: string): Promise<Job> {
-  globalThis.console = new Console(process.stderr);
+  reserveStdout();
   let job: Job | Chain;
   try {
     job = await loadJobModule(pathToFileURL(resolve(path)).href);

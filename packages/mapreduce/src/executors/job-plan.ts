@@ -1,4 +1,5 @@
 import { messageOf } from "@quorate/runtime/options";
+import { checkCsvLayouts } from "../input/csv-layouts.ts";
 import { leavingOut } from "../input/input-files.ts";
 import type { Job } from "../job/job.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
@@ -33,6 +34,10 @@ const SINGLE_TASK_BYTES = 64 * 2 ** 20;
  */
 export async function planned(job: Job, settings: RunSettings): Promise<JobPlan> {
   const { splits, tasks } = await leavingOut(settings.ownFolders, () => splitInput(job, settings));
+  if (job.copiesRecords) {
+    const all = splits.map(({ split }) => split);
+    await checkCsvLayouts(job.sources[0]!.input, all, settings.maxRecordBytes);
+  }
   const reduces = job.kind === "reduce" ? settings.partitions : 0;
   const ranges =
     job.kind === "reduce" && typeof job.partition === "object" && reduces > 1

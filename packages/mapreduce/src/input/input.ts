@@ -132,6 +132,8 @@ export interface RecordBatch {
 export interface CsvFormat {
   /** The column names in order, or `undefined` if there is no header. */
   readonly columns: readonly string[] | undefined;
+  /** The delimiter, if the input reports it. */
+  readonly delimiter?: string;
   /** Explains why `columns` is undefined although the files have a header. */
   readonly noColumns?: string;
   /**

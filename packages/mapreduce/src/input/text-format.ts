@@ -83,7 +83,11 @@ export class TextFormat implements FileFormat {
     const common = {
       ...this.ofRecords,
       ...(csv && {
-        csv: { columns: csv.columns, fields: csvSplitter(csv.delimiter, this.csv?.quoting) },
+        csv: {
+          columns: csv.columns,
+          delimiter: csv.delimiter,
+          fields: csvSplitter(csv.delimiter, this.csv?.quoting),
+        },
       }),
     };
     const batches = readBatches(range.source, {

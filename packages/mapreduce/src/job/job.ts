@@ -12,12 +12,24 @@ export interface ReduceJob extends Omit<
   "input" | "map"
 > {
   readonly kind: "reduce";
+  /**
+   * Marks a job that writes its input records unchanged, so its CSV files must have one layout.
+   *
+   * @internal
+   */
+  readonly copiesRecords?: true;
   readonly sources: readonly JobSource<MapFunction<unknown, unknown, unknown>>[];
 }
 
 /** A map-only job. */
 export interface MapJob {
   readonly kind: "map";
+  /**
+   * Marks a job that writes its input records unchanged, so its CSV files must have one layout.
+   *
+   * @internal
+   */
+  readonly copiesRecords?: true;
   readonly name: string;
   readonly setup?: MapJobDefinition<unknown, unknown>["setup"];
   readonly sources: readonly JobSource<RecordMapFunction<unknown, unknown>>[];

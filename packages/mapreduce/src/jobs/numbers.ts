@@ -11,6 +11,7 @@ import type { Job } from "../job/job.ts";
 import type { Output } from "../output/output.ts";
 import { jsonLinesFiles } from "../output/text-files.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
+import { describeKey } from "../task/task-error.ts";
 
 export interface Average {
   readonly key: string;
@@ -36,7 +37,8 @@ const AVERAGE_RULES: OptionRules<AverageByKeyOptions> = {
 
 /**
  * Computes the average of a number for each key, by combining sums and counts. Floating-point sums
- * are rounded at each step, so their last digits depend on how the input was split.
+ * are rounded at each step, so their last digits depend on how the input was split. A sum that
+ * overflows fails the job.
  */
 export function averageByKey(options: AverageByKeyOptions): Job {
   validate.options("averageByKey", options, AVERAGE_RULES);
@@ -59,6 +61,10 @@ export function averageByKey(options: AverageByKeyOptions): Job {
       for (const [partSum, partCount] of parts) {
         sum += partSum;
         count += partCount;
+      }
+      if (!Number.isFinite(sum)) {
+        const message = `the sum for key ${describeKey(name)} is too large for a number; scale the values down`;
+        throw new MapReduceError("bad-record", message);
       }
       write({ key: name, average: sum / count, count });
     },

@@ -7,7 +7,7 @@ import { byRanges } from "../job/partitioner.ts";
 import { INPUT, OUTPUT, SYNC_FUNCTION } from "../job/check-job.ts";
 import { defineJob } from "../job/define-job.ts";
 import type { InputRecord } from "../job/input-record.ts";
-import type { Job } from "../job/job.ts";
+import { type Job, marked } from "../job/job.ts";
 import type { Output } from "../output/output.ts";
 import { textFiles } from "../output/text-files.ts";
 import { defineMapJob } from "../job/define-map-job.ts";
@@ -50,7 +50,7 @@ const EMPTY = new Uint8Array(0);
  */
 export function sortRecords(options: SortOptions): Job {
   const { input, output = textFiles() } = validate.options("sortRecords", options, RULES);
-  return defineJob<Uint8Array, Uint8Array, Uint8Array>({
+  const job = defineJob<Uint8Array, Uint8Array, Uint8Array>({
     name: "sort",
     input,
     key: bytesCodec,
@@ -60,15 +60,16 @@ export function sortRecords(options: SortOptions): Job {
     reduce: (record, times, write) => {
       for (const _ of times) write(record);
     },
-    output,
+    output: recordOutput(input, output),
   });
+  return marked({ ...job, copiesRecords: true });
 }
 
 /** Sorts all records by a derived key. The concatenated output parts are sorted. */
 export function sortRecordsBy<K>(options: SortByOptions<K>): Job {
   validate.options("sortRecordsBy", options, SORT_BY_RULES);
   const { input, by, codec, output = textFiles() } = options;
-  return defineJob<K, Uint8Array, Uint8Array>({
+  const job = defineJob<K, Uint8Array, Uint8Array>({
     name: "sort",
     input,
     key: codec,
@@ -80,8 +81,9 @@ export function sortRecordsBy<K>(options: SortByOptions<K>): Job {
     reduce: (_, records, write) => {
       for (const record of records) write(record);
     },
-    output,
+    output: recordOutput(input, output),
   });
+  return marked({ ...job, copiesRecords: true });
 }
 
 export interface DistinctOptions {
@@ -97,7 +99,7 @@ export interface DistinctOptions {
 /** Removes duplicate records, comparing their bytes. */
 export function distinct(options: DistinctOptions): Job {
   const { input, output = textFiles() } = validate.options("distinct", options, RULES);
-  return defineJob<Uint8Array, Uint8Array, Uint8Array>({
+  const job = defineJob<Uint8Array, Uint8Array, Uint8Array>({
     name: "distinct",
     input,
     key: bytesCodec,
@@ -105,8 +107,9 @@ export function distinct(options: DistinctOptions): Job {
     map: ({ bytes, start, end }, pairs) => pairs.emitBytes(bytes, start, end, EMPTY),
     combine: (first) => first,
     reduce: (record, _, write) => write(record),
-    output,
+    output: recordOutput(input, output),
   });
+  return marked({ ...job, copiesRecords: true });
 }
 
 export interface GrepOptions {
@@ -135,14 +138,19 @@ export function grep(options: GrepOptions): Job {
   validate.options("grep", options, GREP_RULES);
   const { input, pattern, invert = false, output = textFiles() } = options;
   const matches = typeof pattern === "string" ? containing(pattern) : matching(pattern);
-  return defineMapJob<Uint8Array>({
+  const job = defineMapJob<Uint8Array>({
     name: "grep",
     input,
     map: (record, write) => {
       if (matches(record) !== invert) write(record.bytes.subarray(record.start, record.end));
     },
-    output,
+    output: recordOutput(input, output),
   });
+  return marked({ ...job, copiesRecords: true });
+}
+
+function recordOutput(input: Input, output: Output<Uint8Array>): Output<Uint8Array> {
+  return output.forInputRecords?.(input.ofRecords?.isJson ?? false) ?? output;
 }
 
 function containing(text: string): (record: InputRecord) => boolean {

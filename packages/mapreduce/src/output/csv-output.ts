@@ -2,6 +2,7 @@ import { BYTE_ORDER_MARK, checkDelimiter, csvRecord, type CsvValue } from "@quor
 import { critical, is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
 import { checkJob } from "../input/input-error.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
+import { warnOnce } from "../warn-once.ts";
 import type { Output } from "./output.ts";
 import { PART_FILE_RULES, type PartFileOptions } from "./part-file.ts";
 import { lineOutput, unwritable } from "./text-files.ts";
@@ -92,5 +93,10 @@ function cellsOf(record: object, columns: readonly string[]): readonly CsvValue[
   if (typeof record !== "object" || record === null || Symbol.iterator in record) {
     throw unwritable("csvOutput takes plain objects or arrays", record);
   }
-  return columns.map((column) => (record as Readonly<Record<string, CsvValue>>)[column]);
+  const cells = columns.map((column) => (record as Readonly<Record<string, CsvValue>>)[column]);
+  if (cells[0] === undefined && !columns.some((column) => column in record)) {
+    const message = `csvOutput wrote an empty row, because a record has none of its columns (${columns.join(", ")})`;
+    warnOnce(columns, "QUORATE_JOB_MISTAKE", message);
+  }
+  return cells;
 }

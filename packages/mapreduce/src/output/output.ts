@@ -4,6 +4,12 @@ import type { Disk } from "../disk/disk.ts";
 export interface Output<R> {
   /** Opens one part in a task attempt's directory. Readers cannot see it until the job commits. */
   open(target: PartTarget): RecordWriter<R>;
+  /**
+   * Returns a variant for the bytes of input records, if this output would misrepresent them.
+   *
+   * @internal
+   */
+  forInputRecords?(areJson: boolean): Output<Uint8Array>;
 }
 
 export interface PartTarget {

@@ -1,5 +1,7 @@
 import { is } from "@quorate/runtime/options";
 import { shown } from "../codec/codec.ts";
+import { JsonWriter } from "../codec/json-writer.ts";
+import { utf8 } from "../codec/text.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
 import type { Output, RecordWriter } from "./output.ts";
 import { PART_FILE_RULES, PartFile, type PartFileOptions } from "./part-file.ts";
@@ -35,12 +37,23 @@ export function textFiles(options: PartFileOptions = {}): Output<string | Uint8A
   });
 }
 
-/** Writes each record as one line, formatted by `JSON.stringify`. `undefined` becomes `null`. */
+/**
+ * Writes each record as one line, formatted by `JSON.stringify`. `undefined` becomes `null`. A value
+ * that loses data in JSON, such as a `Set` or `NaN`, causes a warning.
+ */
 export function jsonLinesFiles<R>(options: PartFileOptions = {}): Output<R> {
-  return lineOutput<R>(validate.options("jsonLinesFiles", options, PART_FILE_RULES), {
-    extension: ".jsonl",
-    write: (record, file) => file.writeText(JSON.stringify(record) ?? "null"),
-  });
+  const checked = validate.options("jsonLinesFiles", options, PART_FILE_RULES);
+  const writer = new JsonWriter("jsonLinesFiles");
+  const output = <T>(write: LineFormat<T>["write"]): Output<T> =>
+    lineOutput(checked, { extension: ".jsonl", write });
+  return {
+    ...output<R>((record, file) => file.writeText(writer.text(record) ?? "null")),
+    forInputRecords: (areJson) =>
+      output<Uint8Array>((record, file) => {
+        if (areJson) file.write(record);
+        else file.writeText(JSON.stringify(utf8.read(record, 0, record.length)));
+      }),
+  };
 }
 
 /** Creates the error for a record that an output cannot write. */

@@ -1,4 +1,5 @@
 /** Builds the arguments of Hadoop Streaming for a packaged job. */
+import { createHash } from "node:crypto";
 import { basename } from "node:path";
 import { pathToFileURL } from "node:url";
 import { ByteSink } from "../codec/bytes.ts";
@@ -27,6 +28,8 @@ import { checkReadsFiles } from "./task-input.ts";
 export interface HadoopJobOptions {
   /** The path of the packaged job. */
   readonly bundle: string;
+  /** The contents of the packaged job. */
+  readonly source: string;
   /** The Hadoop paths of each source. */
   readonly inputs: readonly (readonly string[])[];
   readonly output: string;
@@ -46,8 +49,15 @@ export interface HadoopJobOptions {
   readonly skipBad?: number | undefined;
 }
 
-/** The name of the packaged job in a task's working directory. */
-const TASK_FILE = "quorate-job.mjs";
+/**
+ * Returns the name of the packaged job in a task's working directory. In local mode, all jobs that
+ * start in one directory create their links there, and each removes its link when it ends. The name
+ * therefore depends on the code, and on the output, which differs between concurrent runs.
+ */
+function taskFileName({ source, output }: HadoopJobOptions): string {
+  const digest = createHash("sha256").update(`${output}\0`).update(source).digest("hex");
+  return `quorate-job-${digest.slice(0, 16)}.mjs`;
+}
 
 /**
  * Returns the paths of each source: `given` if present, else those of the job's inputs.
@@ -105,10 +115,11 @@ export function hadoopArguments(job: Job, options: HadoopJobOptions): [string, s
   }
   // Hadoop splits a task's command at spaces, understands quotes, and has no escape character.
   if (node.includes('"')) invalid(`--node must not contain a double quote: ${node}`);
+  const taskFile = taskFileName(options);
   const task = (role: string): string =>
-    `${/[ ']/.test(node) ? `"${node}"` : node} ${TASK_FILE} ${role}`;
+    `${/[ ']/.test(node) ? `"${node}"` : node} ${taskFile} ${role}`;
   const shipped = [
-    fileUri("--bundle", bundle, TASK_FILE),
+    fileUri("--bundle", bundle, taskFile),
     ...files.map((file) => fileUri("--file", file)),
   ];
   const allSettings = [

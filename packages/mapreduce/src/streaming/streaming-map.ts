@@ -1,6 +1,7 @@
 import { ByteSink } from "../codec/bytes.ts";
 import type { Emitter } from "../job/define-job.ts";
 import type { MapJob, ReduceJob } from "../job/job.ts";
+import { MistakeWatch } from "../job/mistake-watch.ts";
 import { LineCombiner } from "./line-combiner.ts";
 import { mapRecords } from "./map-records.ts";
 import { outputToLines } from "./output-to-lines.ts";
@@ -35,11 +36,14 @@ async function mapToPairs(job: ReduceJob, source: number, task: StreamingTask): 
     emitBytes: (bytes, start, end, value) => writer.writeBytes(bytes, start, end, value),
   };
   const { map } = job.sources[source]!;
+  const watch = new MistakeWatch(job, "map");
+  let hasOutput = false;
   await mapRecords(job, source, task, {
     map(record) {
       const { length } = lines;
       try {
-        map(record, pairs, context);
+        watch.checkResult(map(record, pairs, context));
+        hasOutput ||= lines.length > length;
       } catch (error) {
         lines.length = length;
         throw error;
@@ -51,13 +55,18 @@ async function mapToPairs(job: ReduceJob, source: number, task: StreamingTask): 
     },
   });
   combiner?.flush();
+  watch.finish(hasOutput);
 }
 
 async function mapToOutput(job: MapJob, source: number, task: StreamingTask): Promise<void> {
   const { conf, context, output } = task;
   const writer = outputToLines(job.output, conf, output.lines);
   const staged: unknown[] = [];
-  const write = (record: unknown): void => {
+  const watch = new MistakeWatch(job, "map");
+  let hasOutput = false;
+  const write = (record: unknown, second?: unknown, third?: unknown): void => {
+    watch.checkWrite(second, third);
+    hasOutput = true;
     if (conf.maxBadRecords > 0) staged.push(record);
     else writer.write(record);
   };
@@ -65,7 +74,7 @@ async function mapToOutput(job: MapJob, source: number, task: StreamingTask): Pr
   await mapRecords(job, source, task, {
     map(record) {
       staged.length = 0;
-      map(record, write, context);
+      watch.checkResult(map(record, write, context));
     },
     commit() {
       for (const record of staged) writer.write(record);
@@ -73,4 +82,5 @@ async function mapToOutput(job: MapJob, source: number, task: StreamingTask): Pr
     },
   });
   writer.close();
+  watch.finish(hasOutput);
 }

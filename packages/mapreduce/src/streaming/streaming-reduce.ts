@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { ByteSink } from "../codec/bytes.ts";
 import { systemDisk } from "../disk/system-disk.ts";
 import type { ReduceJob } from "../job/job.ts";
+import { MistakeWatch } from "../job/mistake-watch.ts";
 import type { RecordWriter } from "../output/output.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { reduceFailure } from "../task/task-error.ts";
@@ -45,6 +46,8 @@ class LineReducer {
   readonly #spool = new GroupSpool(systemDisk, join(tmpdir(), `quorate-reduce-${randomUUID()}`));
   readonly #keyBytes = new ByteSink();
   readonly #partitionField: PartitionField | undefined;
+  readonly #watch: MistakeWatch;
+  #hasOutput = false;
 
   constructor(job: ReduceJob, task: StreamingTask) {
     const { conf, output } = task;
@@ -52,7 +55,12 @@ class LineReducer {
     this.#job = job;
     this.#task = task;
     this.#writer = outputToLines(job.output, conf, output.lines);
-    this.#write = (record) => this.#writer.write(record);
+    this.#watch = new MistakeWatch(job, "reduce");
+    this.#write = (record, second?: unknown, third?: unknown) => {
+      this.#watch.checkWrite(second, third);
+      this.#hasOutput = true;
+      this.#writer.write(record);
+    };
     if (hasPartitionField(job)) this.#partitionField = new PartitionField(conf.partitions);
   }
 
@@ -77,6 +85,7 @@ class LineReducer {
     }
     this.#reduceGroup();
     this.#writer.close();
+    this.#watch.finish(this.#hasOutput);
   }
 
   close(): void {
@@ -90,10 +99,14 @@ class LineReducer {
     this.#group.readKey(sink);
     const start = this.#keyStart(sink);
     const key = this.#job.key.read(sink.bytes, start, sink.length);
+    const values = new SpooledValues(this.#spool, this.#decode, this.#watch.onSecondIteration);
     try {
-      this.#job.reduce(key, this.#values(), this.#write, this.#task.context);
+      const result = this.#job.reduce(key, values, this.#write, this.#task.context);
+      this.#watch.checkResult(result);
     } catch (error) {
       throw reduceFailure(error, key);
+    } finally {
+      values.close();
     }
     this.#task.reporter.counters.keep();
     this.#spool.clear();
@@ -117,10 +130,40 @@ class LineReducer {
     );
   }
 
-  *#values(): Iterable<unknown> {
-    const { value: codec } = this.#job;
-    for (const bytes of this.#spool.values()) {
-      yield this.#fields.value(codec, bytes, 0, bytes.length);
-    }
+  readonly #decode = (bytes: Uint8Array): unknown =>
+    this.#fields.value(this.#job.value, bytes, 0, bytes.length);
+}
+
+/** The values of one group. As in a local run, a loop that stops early leaves the rest readable. */
+class SpooledValues implements IterableIterator<unknown> {
+  readonly #encoded: Iterator<Uint8Array>;
+  readonly #decode: (bytes: Uint8Array) => unknown;
+  readonly #onSecondIteration: () => void;
+  #isDone = false;
+
+  constructor(
+    spool: GroupSpool,
+    decode: (bytes: Uint8Array) => unknown,
+    onSecondIteration: () => void,
+  ) {
+    this.#encoded = spool.values()[Symbol.iterator]();
+    this.#decode = decode;
+    this.#onSecondIteration = onSecondIteration;
+  }
+
+  [Symbol.iterator](): this {
+    if (this.#isDone) this.#onSecondIteration();
+    return this;
+  }
+
+  next(): IteratorResult<unknown> {
+    const result = this.#encoded.next();
+    if (!result.done) return { done: false, value: this.#decode(result.value) };
+    this.#isDone = true;
+    return result;
+  }
+
+  close(): void {
+    if (!this.#isDone) this.#encoded.return?.();
   }
 }

@@ -1,6 +1,6 @@
 import { messageOf } from "@quorate/runtime/options";
 import type { ByteSink } from "../codec/bytes.ts";
-import type { Codec } from "../codec/codec.ts";
+import { type Codec, refuse } from "../codec/codec.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 
 /**
@@ -19,17 +19,31 @@ export function writeCombined<V>(codec: Codec<V>, value: V, into: ByteSink): voi
 
 /**
  * Adds two numbers. Use it as `combine`; it runs faster than an equivalent function of your own.
+ *
+ * @throws {MapReduceError} `bad-record` for a string or an object, which `+` would concatenate.
  */
 export function sum(left: number, right: number): number {
-  return left + right;
+  const total = left + right;
+  return typeof total === "string" ? refuseOperand("sum", left, right) : total;
 }
 
 /** Returns the larger number. Like `sum`, it has a fast path as `combine`. */
 export function max(left: number, right: number): number {
-  return Math.max(left, right);
+  return checked("max", Math.max(left, right), left, right);
 }
 
 /** Returns the smaller number. Like `sum`, it has a fast path as `combine`. */
 export function min(left: number, right: number): number {
-  return Math.min(left, right);
+  return checked("min", Math.min(left, right), left, right);
+}
+
+/** `Math.max` and `Math.min` return NaN for a value that is not a number, such as a date string. */
+function checked(name: string, result: number, left: number, right: number): number {
+  if (!Number.isNaN(result) || (typeof left === "number" && typeof right === "number"))
+    return result;
+  return refuseOperand(name, left, right);
+}
+
+function refuseOperand(name: string, left: unknown, right: unknown): never {
+  refuse(`${name} takes numbers`, typeof left === "number" ? right : left);
 }

@@ -14,6 +14,7 @@ import { checkAborted } from "../check-aborted.ts";
 import type { InputRecord } from "../job/input-record.ts";
 import type { MapJob, ReduceJob } from "../job/job.ts";
 import type { TaskContext } from "../job/define-job.ts";
+import { MistakeWatch } from "../job/mistake-watch.ts";
 import { partitionerOf } from "../job/partitioner.ts";
 import { SortBuffer } from "../sort/sort-buffer.ts";
 import { CombineTable } from "../table/combine-table.ts";
@@ -185,9 +186,14 @@ function recordMap(
     }
   };
   const isStaged = options.maxBadRecords > 0;
-  const take = isStaged ? (record: unknown): void => void staged.push(record) : write;
+  const watch = new MistakeWatch(job, "map");
+  const take = (record: unknown, second?: unknown, third?: unknown): void => {
+    watch.checkWrite(second, third);
+    if (isStaged) staged.push(record);
+    else write(record);
+  };
   return {
-    map: (record) => map(record, take, context),
+    map: (record) => watch.checkResult(map(record, take, context)),
     keep() {
       for (const record of staged) write(record);
       staged.length = 0;
@@ -198,6 +204,7 @@ function recordMap(
     },
     finish() {
       out.close();
+      watch.finish(recordsOut > 0);
       return { recordsOut, bytesOut: out.bytes, spills: 0, segments: [] };
     },
     abandon: () => out.abandon(),
@@ -219,8 +226,9 @@ function pairMap(
   const output = pairOutput(job, work, environment, spiller);
   const staged = options.maxBadRecords > 0 ? new StagedPairs(job, output, pair) : undefined;
   const emitter = staged ?? output;
+  const watch = new MistakeWatch(job, "map");
   return {
-    map: (record) => map(record, emitter, context),
+    map: (record) => watch.checkResult(map(record, emitter, context)),
     ...(!staged &&
       map.mapSeveral && {
         mapSeveral: (batch: RecordBatch, first: number) => map.mapSeveral!(batch, first, output),
@@ -232,6 +240,7 @@ function pairMap(
     },
     finish() {
       output.flush();
+      watch.finish(output.count > 0);
       const { segments, count: spills } = spiller;
       const bytesOut = segments.reduce((total, { bytes }) => total + bytes, 0);
       return { recordsOut: output.count, bytesOut, spills, segments };

@@ -4,6 +4,7 @@ import type { Codec } from "../codec/codec.ts";
 import { endOfEscaped, readEscaped } from "../codec/tuple.ts";
 import type { TaskContext } from "../job/define-job.ts";
 import type { ReduceJob } from "../job/job.ts";
+import { MistakeWatch } from "../job/mistake-watch.ts";
 import type { RecordWriter } from "../output/output.ts";
 import { GroupFold } from "../sort/group-fold.ts";
 import { GroupedMerge } from "../sort/grouped-merge.ts";
@@ -45,6 +46,7 @@ export async function runReduceTask(
     const reducer = new Reducer(job, merge, out, context, onLargeGroup);
     await reduceAll(reducer, environment);
     out.close();
+    reducer.watch.finish(reducer.recordsOut > 0);
     return {
       counters: counters.toJSON(),
       recordsIn: reducer.pairs,
@@ -92,6 +94,7 @@ async function reduceAll(reducer: Reducer, environment: TaskEnvironment): Promis
 
 /** Calls the job's `reduce` for one key after another. */
 class Reducer {
+  readonly watch: MistakeWatch;
   readonly #job: ReduceJob;
   readonly #groups: GroupedMerge;
   readonly #values: GroupValues<unknown>;
@@ -114,6 +117,7 @@ class Reducer {
     onLargeGroup: TaskEnvironment["onLargeGroup"],
   ) {
     this.#job = job;
+    this.watch = new MistakeWatch(job, "reduce");
     this.#onLargeGroup = onLargeGroup;
     this.#groups = new GroupedMerge(merge, {
       groupEnd: job.sort && endOfEscaped,
@@ -122,9 +126,10 @@ class Reducer {
         onLargeGroup?.(describeKey(this.#key));
       },
     });
-    this.#values = new GroupValues(this.#groups, job.value);
+    this.#values = new GroupValues(this.#groups, job.value, this.watch.onSecondIteration);
     this.#context = context;
-    this.#write = (record) => {
+    this.#write = (record, second?: unknown, third?: unknown) => {
+      this.watch.checkWrite(second, third);
       try {
         out.write(record);
       } catch (error) {
@@ -157,8 +162,9 @@ class Reducer {
         ? readEscaped(codec, bytes, 0, length, this.#scratch)
         : codec.read(bytes, 0, length);
       this.#key = key;
+      values.startGroup();
       try {
-        reduce(key, values, this.#write, this.#context);
+        this.watch.checkResult(reduce(key, values, this.#write, this.#context));
       } catch (error) {
         if (!values.failure && !this.#failure) throw reduceFailure(error, key);
       }
@@ -173,17 +179,24 @@ class Reducer {
 class GroupValues<V> implements Iterable<V>, Iterator<V> {
   readonly #groups: GroupedMerge;
   readonly #codec: Codec<V>;
+  readonly #onSecondIteration: () => void;
   /** Reused for all values: a consumer reads a result before it requests the next. */
   readonly #result: { done: boolean; value: V } = { done: false, value: undefined as V };
   /** An error from reading the runs. It fails the task even if `reduce` catches it. */
   failure: { readonly error: unknown } | undefined;
 
-  constructor(groups: GroupedMerge, codec: Codec<V>) {
+  constructor(groups: GroupedMerge, codec: Codec<V>, onSecondIteration: () => void) {
     this.#groups = groups;
     this.#codec = codec;
+    this.#onSecondIteration = onSecondIteration;
+  }
+
+  startGroup(): void {
+    this.#result.done = false;
   }
 
   [Symbol.iterator](): Iterator<V> {
+    if (this.#result.done) this.#onSecondIteration();
     return this;
   }
 

@@ -1,5 +1,5 @@
 /** @module-tag long */
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { get, type IncomingMessage } from "node:http";
@@ -19,6 +19,7 @@ const NODE = [
 ];
 const WORDS = join(import.meta.dirname, "words-job.ts");
 const SLOW = join(import.meta.dirname, "slow-job.ts");
+const NOISY = join(import.meta.dirname, "noisy-job.ts");
 const TEXT = "to be or not to be\nthat is the question\n";
 const COUNTS = "be\t2\nis\t1\nnot\t1\nor\t1\nquestion\t1\nthat\t1\nthe\t1\nto\t2\n";
 
@@ -263,5 +264,40 @@ describe("quorate-mapreduce streaming", () => {
     const ran = await run(["streaming", "shuffle", WORDS]);
     expect(ran).toMatchObject({ code: 2 });
     expect(ran.stderr).toContain("Allowed choices are map, combine, reduce");
+  });
+});
+
+describe("quorate-mapreduce hadoop", () => {
+  /** Returns arguments that run a shell script in place of Hadoop. */
+  function withHadoop(folder: string, script: string): string[] {
+    writeFileSync(join(folder, "hadoop"), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    const paths = ["--hadoop", join(folder, "hadoop"), "--bundle", join(folder, "job.mjs")];
+    return ["hadoop", NOISY, "--jar", "unused", "-o", "out", ...paths];
+  }
+
+  it("keeps what a job prints out of the command and the records", async () => {
+    const { folder } = setUp();
+    expect((await run(withHadoop(folder, ""))).stdout).toMatch(/^\S+hadoop jar/);
+    const task = [join(folder, "job.mjs"), "map"];
+    const packaged = spawnSync(process.execPath, task, { input: "a\n", encoding: "utf8" });
+    for (const { stdout, stderr } of [packaged, await run(["streaming", "map", NOISY], "a\n")]) {
+      expect(stdout).toBe("a\n");
+      expect(stderr).toContain("loading\nmapping\n");
+    }
+  });
+
+  it("forwards SIGTERM to Hadoop and waits for it", async () => {
+    const script = "trap 'kill $!; echo stopped; exit 143' TERM; sleep 60 & echo ready; wait";
+    const child = start([...withHadoop(setUp().folder, script), "--run"]);
+    const exited = waitForExit(child);
+    await once(child.stdout!, "data");
+    child.kill("SIGTERM");
+    expect(await exited).toMatchObject({ code: 130, stdout: "ready\nstopped\n" });
+  });
+
+  it("names a missing local input when Hadoop fails", async () => {
+    const { folder } = setUp();
+    const ran = await run([...withHadoop(folder, "exit 5"), "--run", "-i", `file://${folder}/no`]);
+    expect(ran).toMatchObject({ code: 1, stderr: expect.stringContaining(`${folder}/no`) });
   });
 });

@@ -13,8 +13,12 @@ public class HadoopJobs {
     for (String file : files) {
       System.out.println("exit " + ToolRunner.run(new StreamJob(), Files.readString(Path.of(file)).split("\0")));
       // The local runner removes a job's links only after it has reported the result.
-      for (int wait = 0; wait < 1000 && new File("quorate-job.mjs").exists(); wait++) Thread.sleep(10);
+      for (int wait = 0; wait < 1000 && hasLink(); wait++) Thread.sleep(10);
     }
     System.exit(0);
+  }
+
+  private static boolean hasLink() {
+    return new File(".").list((directory, name) -> name.startsWith("quorate-job-")).length > 0;
   }
 }

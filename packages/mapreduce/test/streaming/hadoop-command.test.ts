@@ -16,7 +16,7 @@ const join = catalog["join"]!;
 function command(job: Job, input?: string[], more = {}): string[] {
   const inputs = hadoopInputs(job, input);
   const options = { bundle: "job.mjs", inputs, output: "out", partitions: 2, node: "node" };
-  return hadoopArguments(job, { ...options, ...more }).map((pair) => pair.join(" "));
+  return hadoopArguments(job, { ...options, source: "", ...more }).map((pair) => pair.join(" "));
 }
 
 describe("the generated command", () => {
@@ -39,6 +39,14 @@ describe("the generated command", () => {
   });
 
   const text = echo(textLines("/in"));
+  it("gives the task file a name that depends on the code and the output", () => {
+    const mappers = [{}, {}, { source: "other" }, { output: "other" }].map((more) =>
+      command(text, undefined, more).find((flag) => flag.startsWith("-mapper")),
+    );
+    expect(mappers[0]).toBe(mappers[1]);
+    expect(new Set(mappers).size).toBe(3);
+  });
+
   const custom = customInput({ splits: () => [], async *read() {} });
   const gzip = grep({ input: textLines("/in"), pattern: "a", output: textFiles({ gzip: true }) });
   it.each<[string, ...Parameters<typeof command>]>([

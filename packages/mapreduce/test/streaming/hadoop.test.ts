@@ -95,6 +95,7 @@ describe.skipIf(hadoop.missing !== "")(`on real Hadoop${hadoop.missing}`, () => 
       const root = scheme === "file" ? `file:${data("")}` : "viewfs://test/data";
       const flags = hadoopArguments(job, {
         bundle,
+        source: name,
         inputs: job.sources.map(({ input }) => input.paths!.map((path) => `${root}/${path}`)),
         output: join(directory, `out-${index}`),
         partitions: 2,
@@ -103,7 +104,8 @@ describe.skipIf(hadoop.missing !== "")(`on real Hadoop${hadoop.missing}`, () => 
       });
       const file = join(directory, `arguments-${index}`);
       const kept = flags.filter(([, value]) => !without?.test(value));
-      if (hasCombiner) kept.push(["-combiner", `${process.execPath} quorate-job.mjs combine`]);
+      const [, mapper] = flags.find(([flag]) => flag === "-mapper")!;
+      if (hasCombiner) kept.push(["-combiner", mapper.replace(/map$/, "combine")]);
       writeFileSync(file, `${kept.flat().join("\0")}\0`);
       return file;
     });

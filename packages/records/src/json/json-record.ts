@@ -11,6 +11,8 @@ import {
 const SHOWN_CHARACTERS = 40;
 /** Matches every fraction that has more digits than a number is sure to hold. */
 const LONG_DECIMAL = /(?<![\d.])(?=[\d.]{17})\d+\./;
+/** A quick filter for those. Spelled out, it lets the engine skip most characters. */
+const LONG_NUMBER = new RegExp(`${"[\\d.]".repeat(17)}[\\d.]*(?:[eE][+-]?\\d+)?`, "g");
 
 /**
  * One JSON object whose fields are read by name, without losing digits. Every method throws a
@@ -46,7 +48,7 @@ export class JsonRecord {
     if (value === undefined || value === null) throw missingField(name, value);
     if (typeof value === "number") {
       const isSafe = Math.abs(value) <= Number.MAX_SAFE_INTEGER;
-      if (isSafe && !LONG_DECIMAL.test(this.#text)) return String(value);
+      if (isSafe && !mayHaveLongSource(value, this.#text)) return String(value);
       const source = this.source(name);
       return isSafe && !LONG_DECIMAL.test(source) ? String(value) : source;
     }
@@ -61,6 +63,16 @@ export class JsonRecord {
     if (value === undefined || value === null) throw missingField(name, value);
     return numberField(name, value, () => this.source(name), toNumber);
   }
+}
+
+/** Whether the text has a long number that parses to `value` but is not how `value` prints. */
+function mayHaveLongSource(value: number, text: string): boolean {
+  const magnitude = Math.abs(value);
+  LONG_NUMBER.lastIndex = 0;
+  for (let match = LONG_NUMBER.exec(text); match; match = LONG_NUMBER.exec(text)) {
+    if (Number(match[0]) === magnitude && match[0] !== String(magnitude)) return true;
+  }
+  return false;
 }
 
 /** Converts the value of a field to a number, and rejects one that would lose digits. */

@@ -1,0 +1,64 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { messageOf } from "@quorate/runtime/options";
+import { systemDisk } from "../disk/system-disk.ts";
+import { inputFiles } from "../input/input-files.ts";
+import { MapReduceError } from "../mapreduce-error.ts";
+import { parseHadoopPath } from "../streaming/job-conf.ts";
+
+const STOP_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+
+/**
+ * Runs the `hadoop` program, forwards the signals that ask it to stop, and waits until it exits.
+ *
+ * @throws {MapReduceError} `invalid-job` if it cannot start, `aborted` or `task-failed`.
+ */
+export async function runHadoop(
+  [program = "", ...args]: readonly string[],
+  inputs: readonly string[],
+  output: string,
+): Promise<void> {
+  const existingOutput = localPaths([output]).find((path) => existsSync(path));
+  let stoppedBy: NodeJS.Signals | undefined;
+  const forward = (signal: NodeJS.Signals): void => {
+    stoppedBy = signal;
+    child.kill(signal);
+  };
+  for (const name of STOP_SIGNALS) process.on(name, forward);
+  const child = spawn(program, args, { stdio: "inherit" });
+  const [code, signal] = await once(child, "exit")
+    .catch((cause: unknown) => {
+      const message = `cannot start ${program}: ${messageOf(cause)}; pass its path with --hadoop`;
+      throw new MapReduceError("invalid-job", message);
+    })
+    .finally(() => {
+      for (const name of STOP_SIGNALS) process.off(name, forward);
+    });
+  if (code === 0) return;
+  if (stoppedBy) {
+    const advice = 'a job that was submitted to a cluster runs until "mapred job -kill" stops it';
+    throw new MapReduceError("aborted", `${program} was stopped by ${stoppedBy}; ${advice}`);
+  }
+  // These only explain a failure: the program may be a wrapper that runs Hadoop on another machine.
+  const reason =
+    inputProblem(inputs) ??
+    (existingOutput && `the output ${existingOutput} already exists`) ??
+    "check that the inputs exist and the output does not; a failed task's stderr log has its cause";
+  const message = `${program} exited with ${signal ?? `code ${code}`}; ${reason}`;
+  throw new MapReduceError("task-failed", message);
+}
+
+/** Returns the local path of each `file:` URI. */
+export function localPaths(paths: readonly string[]): string[] {
+  return paths.filter((path) => path.startsWith("file:")).map((uri) => parseHadoopPath(uri).path);
+}
+
+function inputProblem(inputs: readonly string[]): string | undefined {
+  try {
+    for (const path of localPaths(inputs)) inputFiles(systemDisk, [path]);
+    return undefined;
+  } catch (error) {
+    return messageOf(error);
+  }
+}
