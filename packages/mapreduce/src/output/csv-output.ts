@@ -95,8 +95,8 @@ function cellsOf(record: object, columns: readonly string[]): readonly CsvValue[
   }
   const cells = columns.map((column) => (record as Readonly<Record<string, CsvValue>>)[column]);
   if (cells[0] === undefined && !columns.some((column) => column in record)) {
-    const message = `csvOutput wrote an empty row, because a record has none of its columns (${columns.join(", ")})`;
-    warnOnce(columns, "QUORATE_JOB_MISTAKE", message);
+    const reason = `a record has none of its columns (${columns.join(", ")})`;
+    warnOnce(columns, "QUORATE_JOB_MISTAKE", `csvOutput wrote an empty row, because ${reason}`);
   }
   return cells;
 }

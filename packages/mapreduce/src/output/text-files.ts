@@ -38,8 +38,8 @@ export function textFiles(options: PartFileOptions = {}): Output<string | Uint8A
 }
 
 /**
- * Writes each record as one line, formatted by `JSON.stringify`. `undefined` becomes `null`. A value
- * that loses data in JSON, such as a `Set` or `NaN`, causes a warning.
+ * Writes each record as one line, formatted by `JSON.stringify`. `undefined` becomes `null`. A
+ * value that loses data in JSON, such as a `Set` or `NaN`, causes a warning.
  */
 export function jsonLinesFiles<R>(options: PartFileOptions = {}): Output<R> {
   const checked = validate.options("jsonLinesFiles", options, PART_FILE_RULES);
