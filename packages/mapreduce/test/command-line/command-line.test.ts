@@ -172,7 +172,7 @@ describe("quorate-mapreduce run", () => {
       [[...args, "--workers", "0"], "It must be a positive integer"],
       [["run", WORDS], "--output"],
       [["run", join(folder, "none.ts"), "-o", join(folder, "x")], "none.ts: file not found"],
-      [[...args, "--memory", "12"], "at least 144 MiB (64 and 40 for each worker)"],
+      [[...args, "--memory", "12"], "at least 144 MiB (64 MiB plus 40 MiB per worker)"],
       [[...args, "--status-port", "99999"], "from 0 to 65535"],
       [[...args, "--scratch", join(folder, "text")], "text cannot be used"],
       [["run", join(PACKAGE, "package.json"), "-o", join(folder, "x")], "job"],
