@@ -162,6 +162,8 @@ describe("parquetOutput", () => {
     [{ v: 2n ** 63n }, "integer", /must be a safe integer/],
     [{ v: "1" }, "number", /must be a number, not "1"/],
     [{ v: new Date(NaN) }, "timestamp", /valid Date/],
+    [{ v: { a: new Map() } }, "json", /"v" must be a value that JSON can represent/],
+    [{ v: [1n] }, "json", /"v" must be a value that JSON can represent/],
     [{}, "text", /end its type with "\?"/],
   ] as const)("rejects %o as %s", async (row, type, message) => {
     await expect(written([row], { columns: { v: type } })).rejects.toThrow(message);

@@ -8,14 +8,11 @@ import { VirtualClock } from "@quorate/runtime/testing";
 import type { Batch, Source } from "@quorate/stream";
 import { filesSource } from "@quorate/stream/files";
 import { linesSource } from "@quorate/stream/lines";
-import { afterAll, describe, expect, it, vi } from "vitest";
+import { afterAll, describe, expect, it } from "vitest";
 import * as mapreduce from "../src/index.ts";
-import { standardInput } from "../src/input/standard-input.ts";
 import { RecordView } from "../src/job/record-view.ts";
 import { streamingMap } from "../src/streaming/index.ts";
 import { runPart, viaHadoop } from "./streaming/run-part.ts";
-
-vi.mock("../src/input/standard-input.ts");
 
 const root = mkdtempSync(join(tmpdir(), "quorate-reading-paths-"));
 afterAll(() => rmSync(root, { recursive: true }));
@@ -90,10 +87,7 @@ const PATHS: Readonly<Record<string, (sample: Sample) => Promise<unknown[]>>> = 
     Readable.from(records.readRecords(pipe(bytes), format)).toArray(),
   "MapReduce, whole file": (sample) => readSplits(sample, save(sample.bytes), 2 ** 30),
   "MapReduce, splits": (sample) => readSplits(sample, save(sample.bytes), 7),
-  "MapReduce, standard input": (sample) => {
-    vi.mocked(standardInput).mockReturnValueOnce(pipe(sample.bytes));
-    return readSplits(sample, "-", 7);
-  },
+  "MapReduce, standard input": (sample) => readSplits(sample, "-", 7),
   "Hadoop task, pipe": (sample) => runMapper(sample, sample.bytes, {}),
   "Hadoop task, splits of a local file": async (sample) => {
     const file = `file:${save(sample.bytes)}`;
@@ -183,9 +177,10 @@ function save(bytes: Buffer): string {
 async function readSplits(sample: Sample, path: string, splitBytes: number): Promise<unknown[]> {
   const input = sample.input(path);
   const record = new RecordView(path);
+  const options = { maxRecordBytes: 1_000, ...(path === "-" && { stream: pipe(sample.bytes) }) };
   const values: unknown[] = [];
   for (const split of await input.splits({ splitBytes })) {
-    for await (const batch of input.read(split, { maxRecordBytes: 1_000 })) {
+    for await (const batch of input.read(split, options)) {
       record.useBatch(batch);
       for (let index = 0; index < batch.count; index++) {
         record.moveTo(index);

@@ -75,8 +75,8 @@ export class TextReading<T> {
   /** The number of titles and other rows skipped above a CSV header, not counting blank rows. */
   readonly skippedRows: number;
 
-  private constructor(options: TextReadingOptions<T>, opened: Opened<T>) {
-    const { reader, position, lineEnd } = opened;
+  private constructor(options: TextReadingOptions<T>, reader: RecordReader<T>, opened: Opened<T>) {
+    const { position, lineEnd } = opened;
     const { maxRecordBytes, onInvalid } = options;
     this.#options = options;
     this.#reader = reader;
@@ -116,7 +116,8 @@ export class TextReading<T> {
     options: TextReadingOptions<T>,
   ): Promise<TextReading<T>> {
     const arrival = options.isLive ? "live" : "complete";
-    return new TextReading(options, await openAt(bytesFrom, position, options, arrival));
+    const opened = await openAt(bytesFrom, position, options, arrival);
+    return new TextReading(options, opened.reader, opened);
   }
 
   /**
@@ -140,7 +141,7 @@ export class TextReading<T> {
     }
     try {
       const opened = await openAt(bytesFrom, position, options, isQuiet ? "quiet" : "growing");
-      return new TextReading(options, opened);
+      return new TextReading(options, opened.reader, opened);
     } catch (error) {
       if (error instanceof IncompleteHead) return undefined;
       throw error;

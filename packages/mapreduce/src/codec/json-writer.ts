@@ -30,7 +30,7 @@ export class JsonWriter {
 }
 
 /** Describes the first loss in a value that `JSON.stringify` has accepted, and so has no cycle. */
-function findLoss(value: unknown): string | undefined {
+export function findLoss(value: unknown): string | undefined {
   if (typeof value === "number") return Number.isFinite(value) ? undefined : `${value} as null`;
   if (typeof value !== "object" || value === null) return undefined;
   if (typeof (value as { readonly toJSON?: unknown }).toJSON === "function") return undefined;

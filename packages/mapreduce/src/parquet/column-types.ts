@@ -1,4 +1,5 @@
 import type { ParquetWriter } from "hyparquet-writer";
+import { findLoss } from "../codec/json-writer.ts";
 
 /**
  * The type of an output column.
@@ -9,7 +10,7 @@ import type { ParquetWriter } from "hyparquet-writer";
  * - `boolean`: true or false.
  * - `timestamp`: a `Date`, or milliseconds since 1970.
  * - `bytes`: a `Uint8Array`.
- * - `json`: any value that `JSON.stringify` accepts.
+ * - `json`: any value that JSON can represent.
  */
 export type ParquetColumnType =
   | "text"
@@ -66,12 +67,22 @@ export const COLUMN_TYPES: Readonly<Record<ParquetColumnType, ColumnType>> = {
   },
   json: {
     schema: { type: "BYTE_ARRAY", converted_type: "JSON" },
-    expected: "a JSON value",
+    expected: "a value that JSON can represent, without bigints, maps, sets or NaN",
     // Serialized now, because the job may change the value after writing it.
-    convert: (value) => (value === null ? undefined : JSON.stringify(value)),
+    convert: toJson,
     prepare: (json) => JSON.parse(json as string) as unknown,
   },
 };
+
+function toJson(value: unknown): string | undefined {
+  try {
+    const json: string | undefined = JSON.stringify(value);
+    return value === null || findLoss(value) !== undefined ? undefined : json;
+  } catch {
+    // The value contains a bigint or a cycle.
+    return undefined;
+  }
+}
 
 function toInt64(value: unknown): bigint | undefined {
   if (Number.isSafeInteger(value)) return BigInt(value as number);
