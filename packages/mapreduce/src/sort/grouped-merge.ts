@@ -8,8 +8,8 @@ export interface GroupingOptions {
   readonly onLargeGroup?: () => void;
 }
 
-/** A batch ends after 512 pairs or with a block, so this is at most 8,192 pairs or 16 blocks. */
-const LARGE_GROUP_BATCHES = 16;
+/** A batch ends after 512 pairs or with a block, so this is at most 2,048 pairs or 4 blocks. */
+const LARGE_GROUP_BATCHES = 4;
 
 /** Iterates over the pairs of a merge in groups that share a key. */
 export class GroupedMerge {
