@@ -224,3 +224,27 @@ it("a joining node that never received data can vote in another cluster", async 
   expect(second.log.status().role).toBe("leader");
   await cluster.stop();
 });
+
+it("voters that joined later still detect lost data after a restart", async () => {
+  const cluster = await new VirtualRaftCluster(1, () => new Ledger(), { bootstrap: true }).start();
+  const first = await cluster.leader();
+  const joined = [];
+  for (const name of ["n2", "n3"]) {
+    joined.push(await cluster.boot(name, undefined, undefined, ["n1"]));
+    await cluster.settled(first.log.reconfigure({ add: name }));
+  }
+  await cluster.pass(1_000);
+  await first.stop();
+  for (const member of joined) {
+    await member.stop();
+    await cluster.boot(member.name, member.disk, undefined, ["n1"]);
+  }
+  await cluster.pass(1_000);
+
+  const failures: string[] = [];
+  const wiped = await cluster.boot("n1", undefined, undefined, ["n1", "n2", "n3"]);
+  wiped.log.onFailure(({ code }) => failures.push(code));
+  await cluster.pass(1_000);
+  expect(failures).toEqual(["data-lost"]);
+  await cluster.stop();
+});

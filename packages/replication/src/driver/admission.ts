@@ -133,6 +133,14 @@ export class Admission {
     this.ask();
   }
 
+  /**
+   * Call it as soon as `voters` reports the stored configuration instead of the initial voters.
+   * Otherwise a node that once joined would appear to become a voter again at every restart.
+   */
+  configurationLoaded(): void {
+    this.#wasVoter = this.#parts.voters().includes(this.#parts.transport.nodeId);
+  }
+
   /** Whether this node may participate. */
   get isOpen(): boolean {
     return this.#isOpen;
@@ -238,6 +246,8 @@ export class Admission {
 
   async #announce(other: string): Promise<void> {
     const { transport, protocol, timeoutMs, clusterId, births, withoutVote, failed } = this.#parts;
+    const isIdMissing = (): boolean => births.known.get(other) === NO_STORAGE_ID;
+    const needsStorageId = isIdMissing();
     const request = encodeAnnouncement({
       storageId: this.#own.storageId,
       term: this.#own.term,
@@ -246,7 +256,7 @@ export class Admission {
       isJoining: this.#isJoining,
       // `term()` is 0 during the first call, while the node is still starting.
       currentTerm: Math.max(this.#own.term, this.#parts.term()),
-      needsStorageId: births.known.get(other) === NO_STORAGE_ID,
+      needsStorageId,
     });
     let reply: ReturnType<typeof decodeResponse>;
     try {
@@ -270,6 +280,8 @@ export class Admission {
     if (this.#isStopped || response === undefined) return;
     if (response === "outlived") return failed(outlived(transport.nodeId, other));
     if (response === "knows-other" && births.disown && withoutVote) return this.#disown();
+    // The peer's ID was dropped while this request was in flight. `ask` must still request it.
+    if (isIdMissing() && !needsStorageId) return;
     this.#responses.set(other, response);
     if (this.#isJoining && response === "has-data") {
       const voters = configuration?.voters ?? [];

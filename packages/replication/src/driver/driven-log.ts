@@ -233,6 +233,7 @@ export class DrivenLog<
       const startAdmission = await this.#prepareAdmission(recovered);
       this.#requireWanted();
       this.#running = this.#assemble(recovered, startAdmission);
+      this.#running.admission?.configurationLoaded();
       this.#startTicking(this.#running);
       // The node votes and stores entries during the restore. After a full outage, a group then
       // waits only for its leader's restore.
