@@ -6,6 +6,7 @@ const WINDOW = 8;
 
 /** Multi-Paxos with wiped, foreign and recovered nodes. */
 const target: SimulationTarget = identityTarget("paxos-identity", {
+  pinsStorageIds: true,
   create({ name, clock, random, transport, fileSystem }, options, machine) {
     const { directory, voters, bootstrap = true } = options;
     const storage = new LogWalStorage(

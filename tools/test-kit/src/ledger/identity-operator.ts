@@ -25,6 +25,8 @@ export interface Directory {
   /** Only a `member` may participate in the cluster. */
   role: "member" | "wiped" | "foreign";
   needsRecovery?: boolean;
+  /** For a wiped directory, the highest index that a node had applied at that time. */
+  readonly wipedAtIndex?: number;
 }
 
 /** The program that runs on each simulated node. */
@@ -92,7 +94,9 @@ export class IdentityOperator {
 
   /** Restarts a voter with an empty directory, and then replaces it properly. */
   async #wipe(name: string): Promise<void> {
-    this.#switch(name, { ...this.#create({ voters: this.#names }), role: "wiped" });
+    const applied = this.#names.map((each) => this.#logOf(each)?.status().appliedIndex ?? 0);
+    const empty = this.#create({ voters: this.#names });
+    this.#switch(name, { ...empty, role: "wiped", wipedAtIndex: Math.max(...applied) });
     await this.#pause();
     await this.#change({ remove: name });
     await this.#join(name);

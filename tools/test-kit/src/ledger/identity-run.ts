@@ -24,6 +24,11 @@ const FAULTS = FAULT_KINDS.filter((kind) => !/disk|error|rot|wipe/.test(kind));
 
 /** Creates and recovers the nodes of one consensus algorithm. */
 export interface IdentityAlgorithm {
+  /**
+   * Whether configurations pin their voters' storage IDs. A wiped node may then report itself as a
+   * voter of an old configuration while it catches up, but the others do not count its votes.
+   */
+  readonly pinsStorageIds?: boolean;
   create(
     environment: NodeEnvironment,
     options: {
@@ -146,8 +151,10 @@ class IdentityRun implements SwarmRun<IdentityNode> {
   }
 
   #checkNode({ log, directory }: IdentityNode): void {
-    const { nodeId, clusterId, isVoter, lastIndex } = log.status();
-    if (directory.role === "wiped" && isVoter && lastIndex > 0) {
+    const { nodeId, clusterId, isVoter, lastIndex, appliedIndex } = log.status();
+    const isExcused =
+      this.#algorithm.pinsStorageIds && appliedIndex < (directory.wipedAtIndex ?? 0);
+    if (directory.role === "wiped" && isVoter && lastIndex > 0 && !isExcused) {
       throw new Error(`${nodeId} votes although it was wiped`);
     }
     if (clusterId === undefined) return;
