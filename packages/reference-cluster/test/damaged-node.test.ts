@@ -1,8 +1,8 @@
 /** @module-tag long */
-import { open } from "node:fs/promises";
 import { describe, expect, it, vi } from "vitest";
 import type { Child } from "@quorate/test-kit/built-command";
 import { commandInFolder } from "./command-in-folder.ts";
+import { flipBit } from "./flip-bit.ts";
 import { place, statusOf } from "./gateway-calls.ts";
 
 const TIMEOUT_MS = 120_000;
@@ -11,15 +11,6 @@ const SOON = { timeout: 60_000, interval: 100 };
 const SEGMENT = "0000000000000001.wal";
 /** By Raft they share a log. */
 const LOGS = ["shard-1", "shard-2", "shard-3", "coordination"];
-
-async function flipBit(path: string, at: number): Promise<void> {
-  const file = await open(path, "r+");
-  const byte = Buffer.alloc(1);
-  await file.read(byte, 0, 1, at);
-  byte[0]! ^= 1;
-  await file.write(byte, 0, 1, at);
-  await file.close();
-}
 
 describe("a bit of a log that is flipped", { timeout: TIMEOUT_MS }, () => {
   const quorate = commandInFolder(...SMALL);

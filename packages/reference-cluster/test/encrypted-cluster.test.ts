@@ -1,9 +1,10 @@
 /** @module-tag long */
-import { open, readdir, readFile, rename, rm } from "node:fs/promises";
+import { readdir, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it, vi } from "vitest";
 import type { Child } from "@quorate/test-kit/built-command";
 import { commandInFolder } from "./command-in-folder.ts";
+import { flipBit } from "./flip-bit.ts";
 import { statusOf } from "./gateway-calls.ts";
 
 const TIMEOUT_MS = 400_000;
@@ -136,9 +137,7 @@ describe("a cluster whose files are encrypted", { timeout: TIMEOUT_MS }, () => {
     await place(await first.url());
     await first.interrupt();
     const damaged = join(data(), "n1", "shard-1", "log", "0000000000000001.wal");
-    const file = await open(damaged, "r+");
-    await file.write("?", BEHIND_THE_KEY);
-    await file.close();
+    await flipBit(damaged, BEHIND_THE_KEY);
 
     const url = await up("--keys", keys(), ...SMALL).url();
     const [n1] = (await statusOf(url)).nodes;
