@@ -224,12 +224,15 @@ describe.each(releases("data"))(
       const run = async (upTo: number) => {
         const { pipeline, totals, windows } = countedOrders(upTo);
         await runPipeline(pipeline, { checkpoints: fileCheckpoints({ dir }) }).done;
-        return [totals.committed.length, totals.committed.slice(-3), windows.committed];
+        const windowCents = windows.committed.reduce((sum, one) => sum + one, 0);
+        return [totals.committed.length, totals.committed.slice(-3), windowCents];
       };
-      expect(await run(100)).toEqual([0, [], []]);
+      expect(await run(100)).toEqual([0, [], 0]);
       const totals = [8_675n, 8_725n, 8_775n].map((cents) => ({ orders: 50, cents }));
-      expect(await run(150)).toEqual([50, expect.arrayContaining(totals), []]);
-      expect(await run(150)).toEqual([0, [], []]);
+      // The new orders cost 200 to 249 cents.
+      const newCents = (50 * (200 + 249)) / 2;
+      expect(await run(150)).toEqual([50, expect.arrayContaining(totals), newCents]);
+      expect(await run(150)).toEqual([0, [], 0]);
     });
 
     it("serialized placements map every key to the same node as before", async () => {
