@@ -1,36 +1,50 @@
 import type { Branch } from "./participant.ts";
 
+/** A key in the decision store, and the time since it was written. */
 export interface DecisionAge {
   readonly key: string;
   readonly ageMs: number;
 }
 
-/** Where it is written how transactions end. Of all who write under a key, the first one wins. */
+/**
+ * The decision store: durable records of how transactions and saga steps ended. The first write
+ * to a key wins.
+ */
 export interface Decisions {
-  /** Prepares the place, if there is something to prepare. @throws {TransactionsError} `unsuitable`. */
+  /**
+   * Verifies the store and creates what is missing.
+   *
+   * @throws {TransactionsError} `unsuitable`.
+   */
   start(): Promise<void>;
   /**
-   * Writes a decision under all of these keys, durably, unless there is one under any of them. Resolves to the one
-   * that counts.
+   * Atomically and durably writes `decision` under all `keys`, unless one of them exists.
    *
-   * @throws when it is not known whether it was written
+   * @returns The stored decision: this one or the earlier one.
+   * @throws If it is unknown whether the decision was written.
    */
   decide(keys: readonly string[], decision: string): Promise<string>;
-  /** What is written under the first of these keys that has something. */
+  /** Returns the decision under the first of `keys` that exists. */
   find(keys: readonly string[]): Promise<string | undefined>;
   /**
-   * Commits a branch in the transaction in which the decision is written: there is both, or neither. Undefined for
-   * one whose database is another.
+   * Returns a `decide` that also commits `branch`, in the same local transaction. Returns
+   * `undefined` for a branch of another database.
    */
   commitWith(branch: Branch): Decisions["decide"] | undefined;
-  /** All keys that begin so, and when they were written, by the clock of the place. */
+  /** Lists the keys that start with `prefix`, with their age by the store's clock. */
   list(prefix: string): Promise<readonly DecisionAge[]>;
+  /** Deletes one key. Succeeds if the key does not exist. */
   remove(key: string): Promise<void>;
-  /** Removes what was written longer ago under keys that begin so. */
+  /** Deletes the keys that start with `prefix` and are older than `olderThanMs`. */
   forget(prefix: string, olderThanMs: number): Promise<void>;
+  /**
+   * Same as `forget`, but retains every key that starts with one of `except`. A store without this
+   * method is not pruned while an old saga or branch still needs its records.
+   */
+  prune?(prefix: string, olderThanMs: number, except: readonly string[]): Promise<void>;
 }
 
-/** The same place, for the transactions of one name: others may use the same ids. */
+/** Returns a view of the store for one `name`, so that other names can use the same IDs. */
 export function decisionsOf(name: string, decisions: Decisions): Decisions {
   const prefix = `${name}/`;
   const own = (keys: readonly string[]): string[] => keys.map((key) => prefix + key);
@@ -48,5 +62,9 @@ export function decisionsOf(name: string, decisions: Decisions): Decisions {
     },
     remove: (key) => decisions.remove(prefix + key),
     forget: (from, olderThanMs) => decisions.forget(prefix + from, olderThanMs),
+    prune: async (from, olderThanMs, except) => {
+      if (decisions.prune) await decisions.prune(prefix + from, olderThanMs, own(except));
+      else if (except.length === 0) await decisions.forget(prefix + from, olderThanMs);
+    },
   };
 }

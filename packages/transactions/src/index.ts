@@ -56,7 +56,7 @@ export { type PostgresUndo, postgresUndo } from "./postgres/postgres-undo.ts";
 export { guardTable, UNDO_SCHEMA } from "./postgres/undo-sql.ts";
 export { postgres, type PostgresWork } from "./postgres/postgres.ts";
 export type { InDoubt } from "./resolver.ts";
-export type { Saga, SagaContext, SagaOutcome, SagaStep, SagaSteps } from "./saga.ts";
+export type { Saga, SagaContext, SagaOutcome, SagaStep, SagaSteps } from "./saga/saga.ts";
 export {
   createTransactions,
   type Outcome,

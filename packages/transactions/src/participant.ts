@@ -1,61 +1,83 @@
 import type { Verdict } from "./core/coordinator.ts";
 
-/** A part of a transaction at one participant. It ends with `prepare`, `rollback` or `Decisions.commitWith`. */
+/**
+ * One participant's part of a transaction. Its work ends with `prepare`, `rollback` or
+ * `Decisions.commitWith`.
+ */
 export interface Branch {
   /**
-   * Promises that it can be committed, durably: from now on it outlives its connection and this process.
+   * Durably prepares the branch: from now on it survives its connection, this process and a crash
+   * of its server, and it can be committed.
    *
-   * @throws whatever is in the way; then it is, or will be, rolled back
+   * @throws If it cannot be prepared. The coordinator then rolls it back.
    */
   prepare(): Promise<void>;
   /**
-   * Undoes what was not prepared. Never rejects: a connection that is gone has done the same.
+   * Rolls back a branch that is not prepared. Never rejects, because a lost connection has the
+   * same effect.
    *
-   * @param isBusy something is under way in it, and is not waited for
+   * @param isBusy A call is still in flight in this branch. Do not wait for it.
    */
   rollback(isBusy?: boolean): Promise<void>;
 }
 
 /**
- * Lets the branch of a participant do something, and begins it if this is the first.
+ * Runs `work` in the participant's branch, which is begun on first use.
  *
- * @param isCall in a branch of its own
+ * @param isCall Run it in a new branch of its own, as each action does.
  * @throws {TransactionsError} `over`.
  */
 export type Use = <T>(work: (branch: Branch) => Promise<T>, isCall?: boolean) => Promise<T>;
 
-/** A promise that was not resolved yet. */
+/** A branch that is prepared, and neither committed nor rolled back yet. */
 export interface PreparedBranch {
   readonly name: string;
-  /** Since it was prepared, by the clock of its server. */
+  /** Time since it was prepared, by the clock of its server. */
   readonly ageMs: number;
 }
 
-/** A database, or anything else that can promise to commit. */
+/** A database, service or other resource that takes part in two-phase commit. */
 export interface Participant<Handle = unknown> {
-  /** @throws {TransactionsError} `unsuitable`. */
+  /**
+   * Verifies the server's settings and creates missing tables. Called by `start`.
+   *
+   * @throws {TransactionsError} `unsuitable`.
+   */
   check(): Promise<void>;
   /**
-   * @param name of up to 150 characters, which nobody has used; `isCall` tells what kind of branch it is
-   * @param isLast whether a branch will end with `Decisions.commitWith`, and so has no promise to get ready for. Not
-   *   asked, it does not. Its answer stays.
+   * Begins a branch.
+   *
+   * @param name Unique, with up to 150 characters. The name of an action's branch ends in a dot
+   * and a number.
+   * @param isLast Returns whether the branch will commit together with the decision, and so will
+   * never be prepared. The result for a branch does not change.
+   * @param signal Shared by all branches of the transaction. Aborts when the coordinator has
+   * finished or has stopped waiting. Release any connection that the branch still holds then.
    */
-  begin(name: string, isLast?: (branch: Branch) => boolean): Promise<Branch>;
-  /** What the work of a transaction is given. @param use with branches that `begin` made */
+  begin(name: string, isLast?: (branch: Branch) => boolean, signal?: AbortSignal): Promise<Branch>;
+  /** Creates the object that a transaction's callback uses, such as `t.orders`. */
   handle(use: Use): Handle;
   /**
-   * Ends a prepared branch; one that is not there has ended before.
+   * Commits or rolls back a prepared branch. Succeeds if the branch does not exist, because it
+   * has then been finished before.
    *
-   * @param isOnRecord the verdict can be read again, if a crash should bring the branch back: not so when it is forced
-   * @throws when it is to be tried again.
+   * @param isOnRecord The verdict can be read again if a crash brings the branch back. False when
+   * an operator forces a verdict.
+   * @throws If the call must be retried.
    */
   finish(name: string, as: Verdict, isOnRecord?: boolean): Promise<void>;
-  /** Those that are prepared, and whose names begin so. */
+  /** Lists the prepared branches whose names start with `prefix`. */
   inDoubt(prefix: string): Promise<readonly PreparedBranch[]>;
+  /**
+   * Returns whether `error` is this participant's report of a serialization failure, a deadlock or
+   * a locked row, so that the `retries` option applies. The coordinator also passes each `cause`
+   * of an error.
+   */
+  isConflict?(error: unknown): boolean;
 }
 
 /**
- * Whether a branch of this name was begun by a call: then a number ends it, behind a dot.
+ * Returns whether the branch belongs to an action.
  *
  * @internal
  */

@@ -2,8 +2,8 @@ import { type Clock, pause } from "@quorate/runtime";
 import type { Participants } from "./attempt.ts";
 import type { Verdict } from "./core/coordinator.ts";
 import type { Decisions } from "./decisions.ts";
-import { OPEN_SAGAS } from "./saga-journal.ts";
-import type { Saga } from "./saga.ts";
+import { OPEN_SAGAS } from "./saga/saga-journal.ts";
+import type { Saga } from "./saga/saga.ts";
 
 /** A branch that has promised to commit, and was not told how its transaction ended. */
 export interface InDoubt {

@@ -1,19 +1,24 @@
 import { brandError, QuorateError } from "@quorate/runtime/errors";
+import { Validator } from "@quorate/runtime/options";
 
 /**
- * - `invalid-option`: a name, an id or another option cannot be used.
- * - `unsuitable`: a server's settings or version do not allow what was asked of it; the message says what to change.
- * - `over`: a transaction was used after it had ended.
- * - `refused`: a service has refused an action, for the reason in the message.
- * - `unavailable`: the decisions or a participant cannot be reached.
+ * - `invalid-option`: an option or argument has the wrong type or value.
+ * - `unsuitable`: a server's settings, version or schema do not allow the operation. The message
+ *   says what to change.
+ * - `over`: a transaction's handle was used after the transaction had finished.
+ * - `refused`: a service rejected an action, for the reason in the message.
+ * - `unavailable`: the decision store or a participant failed or did not respond in time.
+ * - `conflict`: the transaction collided with another one and can be run again.
  */
 export type TransactionsErrorCode =
   | "invalid-option"
   | "unsuitable"
   | "over"
   | "refused"
-  | "unavailable";
+  | "unavailable"
+  | "conflict";
 
+/** The error class of this package. Check `code` to tell the cases apart. */
 export class TransactionsError extends QuorateError<TransactionsErrorCode> {
   static {
     brandError(this, "TransactionsError");
@@ -21,3 +26,7 @@ export class TransactionsError extends QuorateError<TransactionsErrorCode> {
 
   override readonly name = "TransactionsError";
 }
+
+export const validate: Validator = new Validator(
+  (message) => new TransactionsError("invalid-option", message),
+);

@@ -11,7 +11,7 @@ import type { Verdict } from "./core/coordinator.ts";
 import { type Decisions, decisionsOf } from "./decisions.ts";
 import type { Participant } from "./participant.ts";
 import { type InDoubt, Resolver } from "./resolver.ts";
-import { Saga, SagaSteps } from "./saga.ts";
+import { Saga, SagaSteps } from "./saga/saga.ts";
 import { TransactionsError } from "./transactions-error.ts";
 
 /** Which databases take part, and how what was left behind is ended. */

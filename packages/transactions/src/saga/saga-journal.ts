@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "@quorate/runtime";
-import type { Decisions } from "./decisions.ts";
+import type { Decisions } from "../decisions.ts";
 
 /** How a step ended. */
 export type StepEnd = { readonly result: unknown } | { readonly failure: string };

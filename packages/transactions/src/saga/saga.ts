@@ -1,5 +1,5 @@
 import { Backoff, type Clock, pause, type Random, systemRandom } from "@quorate/runtime";
-import type { Decisions } from "./decisions.ts";
+import type { Decisions } from "../decisions.ts";
 import { SagaJournal, type SagaEnd, type StepEnd } from "./saga-journal.ts";
 
 /** What a step is given. */

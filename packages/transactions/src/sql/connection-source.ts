@@ -1,0 +1,312 @@
+/**
+ * Connections for transactions, without pool deadlocks.
+ *
+ * A pool serves requests in order, and its connections may all be waiting for row locks. The
+ * transaction that holds those locks must then not wait for the same pool. So only a transaction's
+ * first connection depends on the pool, which provides the backpressure. Every other request is
+ * urgent: it takes the next connection that the pool grants to any request made here, and if the
+ * pool stalls, it gets an extra connection outside the pool.
+ */
+import type { Clock, Timer } from "@quorate/runtime";
+import { TransactionsError } from "../transactions-error.ts";
+
+/**
+ * - `control`: statements that never wait for the application's rows, such as finishing a prepared
+ *   branch, writing a decision or listing what is in doubt.
+ * - `completion`: a confirm, a cancel or an undo. These may wait for rows.
+ * - `work`: the application's queries and the `try` of actions.
+ */
+export type Purpose = "control" | "completion" | "work";
+
+/** `further` is work of a transaction that already holds a connection. */
+type Lane = "control" | "completion" | "further" | "first";
+
+/** A connection that is in use until `release` is called. Further calls are ignored. */
+export interface Lease<Connection> {
+  readonly connection: Connection;
+  /** @param isBroken Close the connection, because it may be in a transaction or a call. */
+  release(isBroken: boolean): void;
+}
+
+/** Access to the connections of one pool. */
+export interface ConnectionDriver<Connection> {
+  /** Takes a connection from the application's pool. */
+  borrow(): Promise<Lease<Connection>>;
+  /**
+   * Opens a connection outside the pool, with the same settings. Releasing it closes it. Absent if
+   * the pool's settings cannot be copied.
+   */
+  readonly open?: (() => Promise<Lease<Connection>>) | undefined;
+}
+
+interface Waiter<Connection> {
+  lane: Lane;
+  readonly sinceMs: number;
+  readonly grant: (lease: Lease<Connection>) => void;
+  readonly fail: (error: unknown) => void;
+}
+
+/** The connections that one transaction holds and waits for, over all pools. */
+interface Owner {
+  held: number;
+  /** Each function makes one of its waiting requests urgent. */
+  readonly promotions: Set<() => void>;
+}
+
+/** In order of priority. Each lane has its own extra connections, so none can block another. */
+const URGENT_LANES = ["control", "completion", "further"] as const;
+const LANES = [...URGENT_LANES, "first"] as const;
+/** `further` stays far lower in practice: each such transaction also holds a pool's connection. */
+const MAX_EXTRA_CONNECTIONS = { control: 2, completion: 2, further: 100, first: 0 };
+/** Transactions that may wait for their first connection, per pool. */
+const MAX_WAITING = 100_000;
+/** An urgent request waits this long for the pool before it takes an extra connection. */
+const STALL_MS = 50;
+/** An unused extra connection is closed after this time. */
+const IDLE_MS = 1_000;
+/** After a server has rejected an extra connection, the next is attempted after this time. */
+const REOPEN_MS = 1_000;
+/** Deadlines of `use`. A completion runs the application's statements, which may be slow. */
+const DEADLINE_MS = { control: 30_000, completion: 600_000 };
+
+const owners = new WeakMap<AbortSignal, Owner>();
+
+/** Hands out the connections of one pool by priority. Create one per pool. */
+export class ConnectionSource<Connection> {
+  readonly #driver: ConnectionDriver<Connection>;
+  readonly #clock: Clock;
+  readonly #waiting: Readonly<Record<Lane, Set<Waiter<Connection>>>> = {
+    control: new Set(),
+    completion: new Set(),
+    further: new Set(),
+    first: new Set(),
+  };
+  readonly #extrasInUse = { control: 0, completion: 0, further: 0, first: 0 };
+  readonly #idleExtras: { readonly lease: Lease<Connection>; readonly timer: Timer }[] = [];
+  /** Requests to the pool that are in flight. */
+  #borrows = 0;
+  /** Extra connections are opened one at a time, and not before this time. */
+  #nextOpenMs = -Infinity;
+  #stallTimer: Timer | undefined;
+
+  constructor(driver: ConnectionDriver<Connection>, clock: Clock) {
+    this.#driver = driver;
+    this.#clock = clock;
+  }
+
+  /**
+   * Waits for a connection.
+   *
+   * @param signal Cancels the wait. Requests with the same signal belong to one transaction.
+   * @throws The pool's error, or the signal's reason.
+   */
+  acquire(purpose: Purpose, signal?: AbortSignal): Promise<Lease<Connection>> {
+    return new Promise((resolve, reject) => {
+      signal?.throwIfAborted();
+      const owner = purpose === "work" && signal ? ownerOf(signal) : undefined;
+      const lane = purpose !== "work" ? purpose : owner?.held ? "further" : "first";
+      if (lane === "first" && this.#waiting.first.size >= MAX_WAITING) {
+        const message = `${MAX_WAITING} transactions are already waiting for a connection`;
+        throw new TransactionsError("unavailable", message);
+      }
+      const abort = (): void => waiter.fail(signal?.reason);
+      const promote = (): void => {
+        if (!this.#waiting.first.delete(waiter)) return;
+        waiter.lane = "further";
+        this.#enqueue(waiter);
+      };
+      const leave = (): void => {
+        this.#waiting[waiter.lane].delete(waiter);
+        owner?.promotions.delete(promote);
+        signal?.removeEventListener("abort", abort);
+        if (!this.#hasUrgent()) this.#stopWatching();
+      };
+      const waiter: Waiter<Connection> = {
+        lane,
+        sinceMs: this.#clock.now(),
+        grant: (lease) => {
+          leave();
+          resolve(heldBy(owner, lease));
+        },
+        fail: (error) => {
+          leave();
+          reject(error as Error);
+        },
+      };
+      owner?.promotions.add(promote);
+      signal?.addEventListener("abort", abort);
+      if (!this.#enqueue(waiter)) this.#borrow();
+    });
+  }
+
+  /**
+   * Runs one of the library's own calls on a connection. After the deadline the connection is
+   * closed, so a server that has stopped responding does not use up the pool.
+   *
+   * @param isHarmless Returns whether the connection can be reused after this error.
+   * @throws {TransactionsError} `unavailable` after the deadline.
+   */
+  async use<T>(
+    purpose: "control" | "completion",
+    call: (connection: Connection) => Promise<T>,
+    isHarmless: (error: unknown) => boolean = () => false,
+  ): Promise<T> {
+    const deadline = new AbortController();
+    let timer: Timer | undefined;
+    const expired = new Promise<never>((_resolve, reject) => {
+      timer = this.#clock.setTimer(DEADLINE_MS[purpose], () => {
+        const message = `the database did not respond within ${DEADLINE_MS[purpose]} ms`;
+        deadline.abort(new TransactionsError("unavailable", message));
+        reject(deadline.signal.reason as Error);
+      });
+    });
+    let lease: Lease<Connection> | undefined;
+    try {
+      lease = await Promise.race([this.acquire(purpose, deadline.signal), expired]);
+      return await Promise.race([call(lease.connection), expired]);
+    } catch (error) {
+      lease?.release(deadline.signal.aborted || !isHarmless(error));
+      throw error;
+    } finally {
+      timer?.cancel();
+      lease?.release(false);
+    }
+  }
+
+  /** @returns Whether an idle extra connection has served the request. */
+  #enqueue(waiter: Waiter<Connection>): boolean {
+    this.#waiting[waiter.lane].add(waiter);
+    if (waiter.lane === "first") return false;
+    // With earlier requests unserved, the pool is evidently busy.
+    if (this.#borrows > 0 && this.#hasCapacity(waiter.lane) && this.#grantIdle(waiter)) return true;
+    this.#watch();
+    return false;
+  }
+
+  #borrow(): void {
+    this.#borrows++;
+    const granted = (lease: Lease<Connection>): void => {
+      this.#borrows--;
+      const waiter = this.#next(LANES);
+      if (waiter) waiter.grant(lease);
+      else lease.release(false);
+    };
+    const failed = (error: unknown): void => {
+      this.#borrows--;
+      const waiting = LANES.reduce((sum, lane) => sum + this.#waiting[lane].size, 0);
+      if (waiting <= this.#borrows) return;
+      const waiter = this.#next(LANES.toReversed())!;
+      if (waiter.lane === "first") return waiter.fail(error);
+      // The pool may only be full, with a limit on its queue.
+      void this.#openFor(waiter).then(() => waiter.fail(error));
+    };
+    void new Promise<Lease<Connection>>((resolve) => resolve(this.#driver.borrow())).then(
+      granted,
+      failed,
+    );
+  }
+
+  #watch(): void {
+    if (!this.#driver.open) return;
+    this.#stallTimer ??= this.#clock.setTimer(STALL_MS, () => {
+      this.#stallTimer = undefined;
+      this.#relieveStall();
+      if (this.#hasUrgent()) this.#watch();
+    });
+  }
+
+  #stopWatching(): void {
+    this.#stallTimer?.cancel();
+    this.#stallTimer = undefined;
+  }
+
+  #relieveStall(): void {
+    for (const lane of URGENT_LANES) {
+      const waiter = this.#next([lane]);
+      if (!waiter || !this.#hasCapacity(lane)) continue;
+      if (this.#clock.now() - waiter.sinceMs < STALL_MS || this.#grantIdle(waiter)) continue;
+      if (this.#clock.now() >= this.#nextOpenMs) void this.#openFor(waiter);
+    }
+  }
+
+  /** Never rejects: without an extra connection, the request still waits for the pool. */
+  async #openFor(waiter: Waiter<Connection>): Promise<void> {
+    if (!this.#driver.open || !this.#hasCapacity(waiter.lane) || this.#grantIdle(waiter)) return;
+    // An attempt that hangs delays the next one by this much, but does not prevent it.
+    this.#nextOpenMs = this.#clock.now() + REOPEN_MS;
+    const lease = await this.#driver.open().catch(() => undefined);
+    if (!lease) return;
+    this.#nextOpenMs = -Infinity;
+    this.#offerExtra(lease);
+  }
+
+  #grantIdle(waiter: Waiter<Connection>): boolean {
+    const idle = this.#idleExtras.pop();
+    if (!idle) return false;
+    idle.timer.cancel();
+    this.#grantExtra(waiter, idle.lease);
+    return true;
+  }
+
+  #offerExtra(lease: Lease<Connection>): void {
+    const waiter = this.#next(URGENT_LANES.filter((lane) => this.#hasCapacity(lane)));
+    if (waiter) return this.#grantExtra(waiter, lease);
+    const timer = this.#clock.setTimer(IDLE_MS, () => {
+      this.#idleExtras.splice(this.#idleExtras.indexOf(idle), 1);
+      lease.release(false);
+    });
+    const idle = { lease, timer };
+    this.#idleExtras.push(idle);
+  }
+
+  #grantExtra(waiter: Waiter<Connection>, lease: Lease<Connection>): void {
+    const { lane } = waiter;
+    this.#extrasInUse[lane]++;
+    waiter.grant({
+      connection: lease.connection,
+      release: (isBroken) => {
+        this.#extrasInUse[lane]--;
+        if (isBroken) lease.release(true);
+        else this.#offerExtra(lease);
+      },
+    });
+  }
+
+  /** Returns the oldest request of the first of `lanes` that has one. */
+  #next(lanes: readonly Lane[]): Waiter<Connection> | undefined {
+    for (const lane of lanes) for (const waiter of this.#waiting[lane]) return waiter;
+    return undefined;
+  }
+
+  #hasCapacity(lane: Lane): boolean {
+    return this.#extrasInUse[lane] < MAX_EXTRA_CONNECTIONS[lane];
+  }
+
+  #hasUrgent(): boolean {
+    return URGENT_LANES.some((lane) => this.#waiting[lane].size > 0);
+  }
+}
+
+function ownerOf(signal: AbortSignal): Owner {
+  const owner = owners.get(signal) ?? { held: 0, promotions: new Set() };
+  owners.set(signal, owner);
+  return owner;
+}
+
+/** Counts the lease for its transaction, and makes `release` idempotent. */
+function heldBy<Connection>(owner: Owner | undefined, lease: Lease<Connection>): Lease<Connection> {
+  if (owner) {
+    owner.held++;
+    for (const promote of owner.promotions) promote();
+  }
+  let isReleased = false;
+  return {
+    connection: lease.connection,
+    release: (isBroken) => {
+      if (isReleased) return;
+      isReleased = true;
+      if (owner) owner.held--;
+      lease.release(isBroken);
+    },
+  };
+}
