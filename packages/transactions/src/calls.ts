@@ -75,8 +75,17 @@ export interface Tried {
 
 /** How a kind of database keeps what was tried, by the names of branches. */
 export interface TriedStore<Db> {
-  /** Does the work in a transaction of this database alone. */
-  inTransaction<T>(work: (db: Db) => Promise<T>): Promise<T>;
+  /**
+   * Runs `work` in a local transaction of this database.
+   *
+   * @param purpose `work` for a `try`, and `completion` for a confirm or a cancel.
+   * @param signal The transaction's signal. When it aborts, release the connection.
+   */
+  inTransaction<T>(
+    work: (db: Db) => Promise<T>,
+    purpose: "work" | "completion",
+    signal?: AbortSignal,
+  ): Promise<T>;
   /** @throws when there is a record of this name, also one that a cancel has left */
   insert(db: Db, name: string, action: string, input: string): Promise<unknown>;
   /** The record of a branch that has promised, if there is one. An abort leaves one that refuses a later promise. */
@@ -97,9 +106,9 @@ export class DatabaseCalls<Db> {
     this.#store = store;
   }
 
-  begin(name: string): CallBranch {
+  begin(name: string, signal?: AbortSignal): CallBranch {
     return new CallBranch(
-      (action, input) => this.#try(name, action, input),
+      (action, input) => this.#try(name, action, input, signal),
       () => this.finish(name, "abort"),
     );
   }
@@ -114,17 +123,21 @@ export class DatabaseCalls<Db> {
         throw new Error(`${name} needs the action ${tried.action}, which this process has not`);
       await action[as === "commit" ? "confirm" : "cancel"](db, tried.input);
       await this.#store.remove(db, name);
-    });
+    }, "completion");
   }
 
   /** Its record comes first: a cancel that was here before has left one, too. */
-  async #try(name: string, kind: string, input: unknown): Promise<unknown> {
+  async #try(name: string, kind: string, input: unknown, signal?: AbortSignal): Promise<unknown> {
     const action = this.#find(kind);
     if (!action) throw new TransactionsError("invalid-option", `there is no action ${kind}`);
-    return this.#store.inTransaction(async (db) => {
-      await this.#store.insert(db, name, kind, JSON.stringify(input ?? null));
-      return action.try(db, input);
-    });
+    return this.#store.inTransaction(
+      async (db) => {
+        await this.#store.insert(db, name, kind, JSON.stringify(input ?? null));
+        return action.try(db, input);
+      },
+      "work",
+      signal,
+    );
   }
 
   #find(action: string): Action<Db, unknown, unknown> | undefined {
