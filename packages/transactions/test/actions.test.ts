@@ -238,13 +238,13 @@ describe.skipIf(noMariadb)("an action on MariaDB", () => {
     });
     await other.query("rollback");
     other.release();
-    expect(reason).toContain("one of its queries had failed");
+    expect(reason).toContain("Deadlock found");
     expect(await sum()).toBe(0);
   });
 
   it("that ends its transaction by a statement is refused, and told so", async () => {
     expect(await refusalOf((db) => db.query("create table made (id int)"))).toContain(
-      "one of its statements has ended the transaction",
+      "has ended the transaction",
     );
   });
 

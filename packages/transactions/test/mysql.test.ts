@@ -207,7 +207,7 @@ describe.skipIf(noMariadb)("transactions with MariaDB", { tags: "long", timeout:
       });
       expect(outcome).toMatchObject({
         kind: "rejected",
-        reason: expect.stringContaining("one of its queries had failed"),
+        reason: expect.stringContaining("Duplicate entry"),
       });
     }
     expect(await cents()).toEqual([100, 100]);

@@ -15,7 +15,11 @@ export function describeValue(value: unknown): string {
   return start === text ? printed : `${printed}... (${text.length} characters)`;
 }
 
-/** Names the type of a value without revealing the value. Never throws. */
+/**
+ * Names the type of a value without revealing the value. Never throws.
+ *
+ * @internal
+ */
 export function describeKind(value: unknown): string {
   if (value === undefined || value === null) return String(value);
   if (typeof value !== "object") return `a ${typeof value}`;

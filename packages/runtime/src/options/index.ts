@@ -26,7 +26,7 @@
  *
  * @packageDocumentation
  */
-export { describeValue, messageOf } from "./describe-value.ts";
+export { describeKind, describeValue, messageOf } from "./describe-value.ts";
 export { isProgrammingError } from "./programming-error.ts";
 export { critical, is, type OptionRules, required, type Rule, secret } from "./rules.ts";
 export { Validator } from "./validator.ts";

@@ -1,14 +1,14 @@
 import type { Action, TriedStore } from "../calls.ts";
 import type { PreparedBranch } from "../participant.ts";
+import { inTransaction } from "./mysql-branch.ts";
 import {
-  deleteOld,
-  inTransaction,
   type MysqlConnection,
   type MysqlHandle,
   type MysqlPool,
   NOW_MS,
   rowsOf,
 } from "./mysql-client.ts";
+import { ensureSchema } from "./mysql-tables.ts";
 
 /** An action on a MySQL or MariaDB database. */
 export type MysqlAction<Query, Execute, Input, Result> = Action<
@@ -38,21 +38,16 @@ export const MYSQL_ACTIONS_TABLE = `create table if not exists quorate_actions (
   tried_ms bigint not null
 ) engine = InnoDB`;
 
-const WEEK_MS = 7 * 24 * 3_600_000;
-/** For which a cancelled branch is remembered, so that a `try` that comes later is refused. */
-const IS_FORGOTTEN = `action is null and tried_ms < ${NOW_MS} - ${WEEK_MS}`;
-
-/** Creates the table, and forgets what can be forgotten. */
+/** Creates `quorate_actions` if it is missing. */
 export async function startActions(connection: MysqlConnection): Promise<void> {
-  await connection.query(MYSQL_ACTIONS_TABLE);
-  await deleteOld(connection, "quorate_actions", "branch", IS_FORGOTTEN);
+  await ensureSchema(connection, [{ name: "quorate_actions", sql: MYSQL_ACTIONS_TABLE }]);
 }
 
 /** What was tried, in `quorate_actions`. */
 export function triedIn(pool: MysqlPool): TriedStore<Pick<MysqlConnection, "query" | "execute">> {
   const insert = `insert into quorate_actions (branch, action, input, tried_ms) values (?, ?, ?, ${NOW_MS})`;
   return {
-    inTransaction: (work) => inTransaction(pool, work),
+    inTransaction: (work, purpose, signal) => inTransaction(pool, work, purpose, signal),
     insert: (db, name, action, input) => db.query(insert, [name, action, Buffer.from(input)]),
     lock: async (db, name, as) => {
       // Whoever looks for a row that is not there locks the gap, and two of them each other's insert. So that comes

@@ -1,104 +1,180 @@
 import type { Decisions } from "../decisions.ts";
+import { TransactionsError } from "../transactions-error.ts";
 import { check } from "./check.ts";
+import { MysqlBranch } from "./mysql-branch.ts";
 import {
-  deleteOld,
-  MysqlBranch,
+  errorNumberOf,
+  type MysqlConnection,
   type MysqlPool,
   NOW_MS,
-  requirePromises,
+  requirePool,
   rowsOf,
-  withConnection,
 } from "./mysql-client.ts";
+import { connectionsOf, withConnection } from "./mysql-connections.ts";
+import { deleteOld, ensureSchema, rangeOf } from "./mysql-tables.ts";
 
-const KEY_BYTES = 700;
+const TABLE = "quorate_decisions";
+const MAX_KEY_BYTES = 700;
+const DUPLICATE_KEY = 1062;
+/** Space in a packet for the rest of an INSERT, per row: the key, escaped, and the SQL. */
+const ROW_OVERHEAD_BYTES = 2 * MAX_KEY_BYTES + 600;
 
-/** Made by `start`, or by your migrations. Its keys are bytes: MySQL's texts are alike in upper and lower case. */
+/**
+ * The SQL that creates the table of `mysqlDecisions`, for your own migrations. Keys are binary
+ * because MySQL compares text without regard to case.
+ */
 export const MYSQL_DECISIONS_TABLE: string = `create table if not exists quorate_decisions (
-  name varbinary(${KEY_BYTES}) primary key,
+  name varbinary(${MAX_KEY_BYTES}) primary key,
   decision longtext character set utf8mb4 not null,
   decided_ms bigint not null
 ) engine = InnoDB`;
 
-const DUPLICATE_KEY = "ER_DUP_ENTRY";
-
 /**
- * Decisions in a table of a MySQL or MariaDB database. A participant in the same pool commits together with the
- * decision, which saves writes to the disk.
+ * Stores decisions in the table `quorate_decisions` of a MySQL or MariaDB database. A participant
+ * on the same pool commits together with the decision, which saves disk writes.
+ *
+ * @throws {TransactionsError} `invalid-option` unless `pool` is a pool of `mysql2/promise`.
  */
 export function mysqlDecisions(pool: MysqlPool): Decisions {
-  requirePromises(pool, "mysqlDecisions()");
-  const read = (sql: string, values: readonly unknown[]) =>
-    withConnection(pool, (connection) => rowsOf(connection, sql, values));
+  requirePool(pool, "mysqlDecisions()");
+  const table = (): string => connectionsOf(pool).table(TABLE);
+  const control = <T>(work: (connection: MysqlConnection) => Promise<T>): Promise<T> =>
+    withConnection(pool, "control", work, isDuplicate);
+  let maxPacketBytes = Infinity;
 
   const find: Decisions["find"] = async (keys) => {
-    const [row] = await read(
-      "select decision from quorate_decisions where name in (?) order by field(name, ?) limit 1",
-      [keys, keys],
+    if (keys.length === 0) return undefined;
+    // As bytes, so that the connection's character set cannot change the value.
+    const [row] = await control((connection) =>
+      rowsOf(
+        connection,
+        `select cast(decision as binary) as decision from ${table()}
+         where name in (?) order by field(name, ?) limit 1`,
+        [keys, keys],
+      ),
     );
     return row && String(row["decision"]);
   };
 
-  /** An insert waits for the transaction that has written the same key, so that one can be read then. */
-  const decide = async (
-    keys: readonly string[],
-    decision: string,
-    insert: (sql: string, values: readonly string[]) => Promise<unknown>,
-  ): Promise<string> => {
-    const long = keys.find((key) => Buffer.byteLength(key) > KEY_BYTES);
-    if (long) throw new Error(`${long} is longer than ${KEY_BYTES} bytes`);
-    const rows = keys.map(() => `(?, ?, ${NOW_MS})`).join(", ");
-    const values = keys.flatMap((key) => [key, decision]);
-    try {
-      await insert(
-        `insert into quorate_decisions (name, decision, decided_ms) values ${rows}`,
-        values,
-      );
-      return decision;
-    } catch (error) {
-      const isTaken = (error as { readonly code?: string }).code === DUPLICATE_KEY;
-      const earlier = isTaken ? await find(keys) : undefined;
-      if (earlier === undefined) throw error;
-      return earlier;
-    }
+  /** An INSERT waits for a concurrent writer of its key, so a duplicate can always be read. */
+  const orEarlier = async (keys: readonly string[], error: unknown): Promise<string> => {
+    const earlier = isDuplicate(error) ? await find(keys) : undefined;
+    if (earlier === undefined) throw error;
+    return earlier;
+  };
+
+  const prune = (prefix: string, olderThanMs: number, except: readonly string[] = []) => {
+    const isOld = `decided_ms < ${NOW_MS} - ${Math.min(olderThanMs, Number.MAX_SAFE_INTEGER)}`;
+    return deleteOld(pool, { table: TABLE, key: "name", prefix, isOld, except });
   };
 
   return {
     start: () =>
-      withConnection(pool, async (connection) => {
+      control(async (connection) => {
         await check(connection);
-        await connection.query(MYSQL_DECISIONS_TABLE);
+        await ensureSchema(connection, [{ name: TABLE, sql: MYSQL_DECISIONS_TABLE }]);
+        await checkColumns(connection);
+        const [row] = await rowsOf(connection, "select @@max_allowed_packet as bytes");
+        maxPacketBytes = Number(row?.["bytes"]);
       }),
     find,
-    decide: (keys, decision) => decide(keys, decision, read),
+    decide: async (keys, decision) => {
+      const { sql, values } = rowsFor(keys, decision, maxPacketBytes);
+      return control((connection) =>
+        connection.query(`insert into ${table()} ${sql}`, values),
+      ).then(
+        () => decision,
+        (error: unknown) => orEarlier(keys, error),
+      );
+    },
     commitWith: (branch) => {
       if (!(branch instanceof MysqlBranch) || branch.pool !== pool) return undefined;
-      return (keys, decision) =>
-        decide(keys, decision, async (...insert) => {
-          try {
-            await branch.run("query", insert);
-          } catch (error) {
-            await branch.rollback();
-            throw error;
-          }
+      return async (keys, decision) => {
+        try {
+          const { sql, values } = rowsFor(keys, decision, maxPacketBytes);
+          // If the INSERT or an earlier statement has failed, `commit` throws the first error.
+          await branch.run("query", [`insert into ${table()} ${sql}`, values]).catch(() => {});
           await branch.commit();
-        });
+          return decision;
+        } catch (error) {
+          await branch.rollback();
+          return orEarlier(keys, error);
+        }
+      };
     },
     list: async (prefix) => {
-      const rows = await read(
-        `select name, ${NOW_MS} - decided_ms as age from quorate_decisions
-         where name >= ? and left(name, ?) = ?`,
-        [prefix, Buffer.byteLength(prefix), prefix],
+      const rows = await control((connection) =>
+        rowsOf(
+          connection,
+          `select name, ${NOW_MS} - decided_ms as age from ${table()} where name >= ? and name < ?`,
+          rangeOf(prefix),
+        ),
       );
       return rows.map(({ name, age }) => ({ key: String(name), ageMs: Number(age) }));
     },
     remove: async (key) => {
-      await read("delete from quorate_decisions where name = ?", [key]);
+      await control((connection) =>
+        connection.query(`delete from ${table()} where name = ?`, [key]),
+      );
     },
-    forget: (prefix, olderThanMs) =>
-      withConnection(pool, (connection) => {
-        const isOld = `left(name, ?) = ? and decided_ms < ${NOW_MS} - ?`;
-        const values = [Buffer.byteLength(prefix), prefix, olderThanMs];
-        return deleteOld(connection, "quorate_decisions", "name", isOld, values);
-      }),
+    forget: prune,
+    prune,
   };
+}
+
+function isDuplicate(error: unknown): boolean {
+  return errorNumberOf(error) === DUPLICATE_KEY;
+}
+
+/**
+ * Returns the part of an INSERT after the table's name.
+ *
+ * @throws {TransactionsError} `invalid-option` if the server would truncate or reject a value.
+ */
+function rowsFor(
+  keys: readonly string[],
+  decision: string,
+  maxPacketBytes: number,
+): { readonly sql: string; readonly values: readonly string[] } {
+  const longKey = keys.find((key) => Buffer.byteLength(key) > MAX_KEY_BYTES);
+  if (longKey !== undefined) {
+    const message = `the key ${JSON.stringify(longKey)} is longer than ${MAX_KEY_BYTES} bytes`;
+    throw new TransactionsError("invalid-option", message);
+  }
+  // The connection's character set may lack other characters than ASCII.
+  const isAscii = Buffer.byteLength(decision) === decision.length;
+  const value = isAscii ? decision : Buffer.from(decision).toString("base64");
+  const escapes = value.length - value.replaceAll(/["'\\\p{Cc}]/gu, "").length;
+  const bytes = keys.length * (value.length + escapes + ROW_OVERHEAD_BYTES);
+  if (bytes > maxPacketBytes) {
+    throw new TransactionsError(
+      "invalid-option",
+      `storing this value takes ${bytes} bytes, but max_allowed_packet is ${maxPacketBytes}; ` +
+        "store a smaller value or raise the server's setting",
+    );
+  }
+  const row = `(?, ${isAscii ? "?" : "convert(from_base64(?) using utf8mb4)"}, ${NOW_MS})`;
+  return {
+    sql: `(name, decision, decided_ms) values ${keys.map(() => row).join(", ")}`,
+    values: keys.flatMap((key) => [key, value]),
+  };
+}
+
+/** A table from a handwritten migration could confuse keys or truncate decisions. */
+async function checkColumns(connection: MysqlConnection): Promise<void> {
+  const [row] = await rowsOf(
+    connection,
+    `select count(*) as matching from information_schema.columns
+     where table_schema = database() and table_name = '${TABLE}' and (
+       column_name = 'name' and data_type = 'varbinary' and column_key = 'PRI'
+         and character_maximum_length >= ${MAX_KEY_BYTES}
+       or column_name = 'decision' and data_type = 'longtext' and character_set_name = 'utf8mb4'
+       or column_name = 'decided_ms' and data_type = 'bigint')`,
+  );
+  if (Number(row?.["matching"]) === 3) return;
+  throw new TransactionsError(
+    "unsuitable",
+    `the columns of ${TABLE} differ from the SQL that "quorate-transactions schema" prints, so ` +
+      "keys or decisions could be changed; alter the table to match",
+  );
 }

@@ -15,19 +15,16 @@ import {
   startUndo,
 } from "./guard.ts";
 import { actionsInDoubt, startActions, triedIn } from "./mysql-actions.ts";
+import { handleIn, inTransaction, LOCAL, MysqlBranch } from "./mysql-branch.ts";
 import {
-  handleIn,
-  inTransaction,
-  LOCAL,
-  MysqlBranch,
   type MysqlConnection,
   type MysqlHandle,
   type MysqlPool,
   NOW_MS,
-  requirePromises,
+  requirePool,
   rowsOf,
-  withConnection,
 } from "./mysql-client.ts";
+import { withConnection } from "./mysql-connections.ts";
 
 /** A database whose tables are under triggers. */
 export interface MysqlUndo<Query, Execute> extends Participant<MysqlHandle<Query, Execute>> {
@@ -48,19 +45,20 @@ export interface MysqlUndo<Query, Execute> extends Participant<MysqlHandle<Query
 export function mysqlUndo<Query, Execute>(
   pool: MysqlPool<Query, Execute>,
 ): MysqlUndo<Query, Execute> {
-  requirePromises(pool, "mysqlUndo()");
+  requirePool(pool, "mysqlUndo()");
   const guarded: Definitions = new Map();
   return {
-    check: () => withConnection(pool, start),
+    check: () => withConnection(pool, "control", start),
     guard: (table) =>
-      withConnection(pool, async (connection) => {
+      withConnection(pool, "completion", async (connection) => {
         await start(connection);
         await guardTable(connection, table);
       }),
     begin: (name, isLast) => UndoBranch.of(pool, name, guarded, isLast),
     handle: handleIn<Query, Execute>,
     finish: (name, as) => finish(pool, name, as),
-    inDoubt: (prefix) => withConnection(pool, (connection) => actionsInDoubt(connection, prefix)),
+    inDoubt: (prefix) =>
+      withConnection(pool, "control", (connection) => actionsInDoubt(connection, prefix)),
   };
 }
 
@@ -159,7 +157,7 @@ async function start(connection: MysqlConnection): Promise<void> {
 /** In one transaction: so once, however often it is called. */
 async function finish(pool: MysqlPool, name: string, as: Verdict): Promise<void> {
   if (as === "commit") {
-    await withConnection(pool, (connection) => connection.query(FORGET, [name]));
+    await withConnection(pool, "control", (connection) => connection.query(FORGET, [name]));
     return;
   }
   await inTransaction(
@@ -176,6 +174,8 @@ async function finish(pool: MysqlPool, name: string, as: Verdict): Promise<void>
       }
       await db.query(FORGET, [name]);
     },
+    "completion",
+    undefined,
     async (connection) => {
       await connection.query(EXACT_MODE);
       await connection.query("set @quorate_branch = 'undo'"); // the triggers keep nothing of this

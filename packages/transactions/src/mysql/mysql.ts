@@ -5,17 +5,16 @@ import { isCall, type Participant, type PreparedBranch } from "../participant.ts
 import type { TransactionsError } from "../transactions-error.ts";
 import { check } from "./check.ts";
 import { actionsInDoubt, type MysqlActions, startActions, triedIn } from "./mysql-actions.ts";
+import { handleIn, MysqlBranch, type TransactionStatements } from "./mysql-branch.ts";
 import {
-  handleIn,
-  MysqlBranch,
+  isConflict,
   type MysqlConnection,
   type MysqlHandle,
   type MysqlPool,
-  requirePromises,
+  requirePool,
   rowsOf,
-  type TransactionStatements,
-  withConnection,
 } from "./mysql-client.ts";
+import { withConnection } from "./mysql-connections.ts";
 import { whereAndWhen, type Xid, xidFrom, xidOf } from "./xid.ts";
 
 /** No such transaction, or one that the session which prepared it has not let go. */
@@ -43,7 +42,7 @@ export function mysql<
   pool: MysqlPool<Query, Execute>,
   actions?: Actions,
 ): Participant<MysqlWork<Query, Execute, Actions>> {
-  requirePromises(pool, "mysql()");
+  requirePool(pool, "mysql()");
   const all = (actions ?? {}) as MysqlActions<unknown, unknown>;
   const hasActions = Object.keys(all).length > 0;
   const calls = new DatabaseCalls(all, triedIn(pool));
@@ -51,23 +50,24 @@ export function mysql<
   let unsuitable: TransactionsError | undefined;
   return {
     check: () =>
-      withConnection(pool, async (connection) => {
+      withConnection(pool, "control", async (connection) => {
         unsuitable = await check(connection);
         if (unsuitable && !hasActions) throw unsuitable;
         if (hasActions) await startActions(connection);
       }),
-    begin: async (name) => {
-      if (isCall(name)) return calls.begin(name);
+    begin: async (name, _isLast, signal) => {
+      if (isCall(name)) return calls.begin(name, signal);
       if (unsuitable) throw unsuitable;
-      return MysqlBranch.begin(pool, (connection) => byXa(connection, name));
+      return MysqlBranch.begin(pool, (connection) => byXa(connection, name), signal);
     },
     handle: (use) => ({ ...handleIn<Query, Execute>(use), ...actionsIn<Actions>(use) }),
     finish: (name, as) =>
       isCall(name)
         ? calls.finish(name, as)
-        : withConnection(pool, (connection) => finish(connection, name, as)),
+        : withConnection(pool, "control", (connection) => finish(connection, name, as)),
+    isConflict,
     inDoubt: (prefix) =>
-      withConnection(pool, async (connection) => {
+      withConnection(pool, "control", async (connection) => {
         const prepared = await preparedIn(connection);
         return [
           ...prepared.filter(({ name }) => name.startsWith(prefix)),
