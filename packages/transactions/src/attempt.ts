@@ -1,201 +1,189 @@
-import { type Clock, pause } from "@quorate/runtime";
-import { Coordinator, type Step, type Verdict } from "./core/coordinator.ts";
-import type { Decisions } from "./decisions.ts";
-import type { Branch, Participant, Use } from "./participant.ts";
+import { inTime, type Timer } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
+import { type BegunBranch, commit, type CommitOptions, type Ending } from "./commit.ts";
+import type { Branch, Participant, Participants, Use } from "./participant.ts";
 import { TransactionsError } from "./transactions-error.ts";
 
-export type Participants = Readonly<Record<string, Participant>>;
-
-/** How a transaction ended, as far as this process knows. */
-export type Ending =
-  | { readonly kind: "committed" }
-  | { readonly kind: "repeated" }
-  | { readonly kind: "rejected" | "unknown"; readonly reason: string; readonly cause?: unknown };
-
-export interface AttemptOptions {
-  readonly id: string;
-  /** Of all that try to commit a transaction of this id. */
-  readonly attempt: string;
-  /** What the names of branches begin with. */
+export interface AttemptOptions extends CommitOptions {
+  /** The start of all branch names. */
   readonly prefix: string;
   readonly participants: Participants;
-  readonly decisions: Decisions;
-  /** For which a verdict is asked for when its answer was lost. */
-  readonly settleMs: number;
-  /** On the clock's monotonic time: later, somebody may have forgotten that it was aborted. */
-  readonly expiresMs: number;
-  readonly clock: Clock;
+  readonly timeoutMs: number;
+  /** Time after which a call counts as deadlocked across participants. Absent: no detection. */
+  readonly deadlockTimeoutMs: number | undefined;
 }
 
-const RETRY_MS = 100;
+export type AttemptResult<T> =
+  | Exclude<Ending, { readonly kind: "committed" }>
+  | { readonly kind: "committed"; readonly value: T };
 
-/** The work of one transaction, and how it is committed. */
+/** A branch that has been requested from its participant. */
+interface Enlisted {
+  readonly participantName: string;
+  readonly isAction: boolean;
+  readonly begun: Promise<BegunBranch>;
+  callsInFlight: number;
+}
+
+/** Shared, because an abort without a reason builds a stack trace for every transaction. */
+const FINISHED = new TransactionsError("over", "the transaction has finished");
+
+/** One execution of a transaction's callback: it begins branches on demand, then commits them. */
 export class Attempt {
   readonly #options: AttemptOptions;
-  readonly #branches = new Map<string, Promise<Branch>>();
-  readonly #underWay = new Set<Promise<unknown>>();
-  readonly #failures: unknown[] = [];
-  /** The branch that commits with the decision, by its key. */
-  #last: string | undefined;
-  #calls = 0;
-  #isOver = false;
-  #isRepeated = false;
+  /** By key: the participant's name, followed by a dot and a number for an action. */
+  readonly #branches = new Map<string, Enlisted>();
+  readonly #inFlight = new Set<Promise<unknown>>();
+  /** Aborts the wait for the callback. */
+  readonly #work = new AbortController();
+  /** Makes the branches release their connections. */
+  readonly #lifetime = new AbortController();
+  /** The branch that commits together with the decision. */
+  #last: Branch | undefined;
+  #actions = 0;
+  #isClosed = false;
 
   constructor(options: AttemptOptions) {
     this.#options = options;
   }
 
-  /** How one participant's handle reaches its branch. */
-  use(participant: string): Use {
-    return (work, isOwn = false) => {
-      if (this.#isOver) {
-        const message = `the transaction ${this.#options.id} is over: wait for all that it does`;
-        return Promise.reject(new TransactionsError("over", message));
-      }
-      const key = isOwn ? `${participant}.${++this.#calls}` : participant;
-      const doing = this.#branch(key).then(work);
-      const settled = doing.catch(() => {});
-      this.#underWay.add(settled);
-      void settled.then(() => this.#underWay.delete(settled));
-      return doing;
-    };
-  }
-
-  /** Waits for all that the work has begun, also what it does not wait for itself, and lets it begin nothing more. */
-  async close(): Promise<void> {
-    while (this.#underWay.size > 0) await Promise.all(this.#underWay);
-    this.#isOver = true;
-  }
-
-  /** Undoes the work at once, whatever is under way. */
-  async abandon(): Promise<void> {
-    this.#isOver = true;
-    const isBusy = this.#underWay.size > 0;
-    const undone = [...this.#branches.values()].map(async (begun) => {
-      const branch = await begun.catch(() => undefined);
-      await branch?.rollback(isBusy);
-    });
-    // One whose connection is still being made is undone when there is one.
-    if (!isBusy) await Promise.all(undone);
-  }
-
-  /** After `close`. Never rejects: what went wrong is in the ending. */
-  async commit(): Promise<Ending> {
-    const branches = new Map<string, Branch>();
+  /** Never rejects: every failure is in the result. */
+  async run<T>(work: (handles: Record<string, unknown>) => Promise<T>): Promise<AttemptResult<T>> {
     try {
-      for (const [name, branch] of this.#branches) branches.set(name, await branch);
+      return await this.#run(work);
+    } finally {
+      this.#lifetime.abort(FINISHED);
+    }
+  }
+
+  async #run<T>(work: (handles: Record<string, unknown>) => Promise<T>): Promise<AttemptResult<T>> {
+    const { clock, timeoutMs } = this.#options;
+    let value: T;
+    let branches: readonly BegunBranch[];
+    try {
+      value = await inTime(clock, timeoutMs, this.#work, async () => {
+        const result = await work(this.#handles());
+        // Calls that the callback has not awaited belong to the transaction too.
+        while (this.#inFlight.size > 0) await Promise.all(this.#inFlight);
+        this.#isClosed = true;
+        return result;
+      });
+      // Rejects if a branch could not begin and the callback has caught the error.
+      branches = await Promise.all([...this.#branches.values()].map(({ begun }) => begun));
     } catch (cause) {
-      // The work has passed over it that a participant could not begin.
-      await this.abandon();
-      return { kind: "rejected", reason: `rolled back: ${(cause as Error).message}`, cause };
+      const reason = `rolled back: ${messageOf(cause)}${this.#describeWait()}`;
+      await this.#rollBack();
+      return { kind: "rejected", reason, cause };
     }
-    const coordinator = new Coordinator([...branches.keys()], this.#last);
-    const carryOut = async (steps: readonly Step[]): Promise<void> => {
-      await Promise.all(
-        steps.map(async (step) => carryOut(await this.#carryOut(step, coordinator, branches))),
-      );
+    const last = branches.find(({ branch }) => branch === this.#last);
+    const ending = await commit(branches, last, this.#options);
+    return ending.kind === "committed" ? { kind: "committed", value } : ending;
+  }
+
+  #handles(): Record<string, unknown> {
+    const handles: Record<string, unknown> = {};
+    for (const [name, participant] of Object.entries(this.#options.participants)) {
+      handles[name] = participant.handle(this.#use(name, participant));
+    }
+    return handles;
+  }
+
+  #use(participantName: string, participant: Participant): Use {
+    return (work, isAction = false) => {
+      if (this.#isClosed) return Promise.reject(this.#closedError());
+      const key = isAction ? `${participantName}.${++this.#actions}` : participantName;
+      const enlisted = this.#branches.get(key) ?? {
+        participantName,
+        isAction,
+        begun: this.#begin(participantName, participant, key),
+        callsInFlight: 0,
+      };
+      this.#branches.set(key, enlisted);
+      enlisted.callsInFlight++;
+      const watch = this.#watchForDeadlock(enlisted);
+      const call = enlisted.begun.then(({ branch }) => {
+        if (this.#isClosed) throw this.#closedError();
+        return work(branch);
+      });
+      const settle = (): void => {
+        enlisted.callsInFlight--;
+        watch?.cancel();
+        this.#inFlight.delete(settled);
+      };
+      const settled = call.then(settle, settle);
+      this.#inFlight.add(settled);
+      return call;
     };
-    await carryOut(coordinator.commit());
-    return this.#ending(coordinator.verdict);
   }
 
-  #ending(verdict: Verdict | undefined): Ending {
-    if (this.#isRepeated) return { kind: "repeated" };
-    if (verdict === "commit") return { kind: "committed" };
-    const [cause] = this.#failures;
-    const why = cause === undefined ? "" : `: ${(cause as Error).message}`;
-    if (verdict === undefined) {
-      return { kind: "unknown", reason: `the decision cannot be read${why}`, cause };
-    }
-    const reason = cause === undefined ? "it was overdue, and was aborted" : `rolled back${why}`;
-    return { kind: "rejected", reason, cause };
-  }
-
-  /** @param key the participant's name, with a number behind it for a call */
-  #branch(key: string): Promise<Branch> {
-    const begun = this.#branches.get(key) ?? this.#begin(key);
-    this.#branches.set(key, begun);
-    return begun;
-  }
-
-  /** The first one that can commits with the decision. */
-  async #begin(key: string): Promise<Branch> {
+  async #begin(
+    participantName: string,
+    participant: Participant,
+    key: string,
+  ): Promise<BegunBranch> {
+    const { prefix, attempt, decisions } = this.#options;
+    const name = `${prefix}${attempt}/${key}`;
+    // The first branch that can commit with the decision does so.
     const isLast = (branch: Branch): boolean => {
-      if (this.#last === undefined && this.#options.decisions.commitWith(branch)) this.#last = key;
-      return this.#last === key;
+      if (!this.#last && decisions.commitWith(branch)) this.#last = branch;
+      return this.#last === branch;
     };
-    const branch = await this.#participant(key).begin(this.#nameOf(key), isLast);
-    isLast(branch); // also of a participant that has not asked
-    return branch;
+    const branch = await participant.begin(name, isLast, this.#lifetime.signal);
+    isLast(branch); // The participant may not have called it.
+    return { name, participantName, participant, branch };
   }
 
-  #participant(key: string): Participant {
-    return this.#options.participants[key.split(".")[0]!]!;
-  }
-
-  #nameOf(key: string): string {
-    return `${this.#options.prefix}${this.#options.attempt}/${key}`;
-  }
-
-  async #carryOut(
-    step: Step,
-    coordinator: Coordinator,
-    branches: ReadonlyMap<string, Branch>,
-  ): Promise<readonly Step[]> {
-    switch (step.do) {
-      case "prepare":
-        try {
-          await branches.get(step.branch)!.prepare();
-          return coordinator.voted(step.branch, true);
-        } catch (error) {
-          this.#failures.push(error);
-          return coordinator.voted(step.branch, false);
-        }
-      case "decide": {
-        const verdict = await this.#decide(step.as, branches.get(this.#last ?? ""));
-        return verdict ? coordinator.decided(verdict) : [];
-      }
-      case "finish":
-        await this.#finish(step.branch, step.as, branches.get(step.branch)!);
-        coordinator.finished(step.branch);
-        return [];
-    }
-  }
-
-  /** Undefined when nobody says in time what is written. */
-  async #decide(as: Verdict, last: Branch | undefined): Promise<Verdict | undefined> {
-    const { id, attempt, decisions, clock, settleMs, expiresMs } = this.#options;
-    const own: string = `commit ${attempt}`;
-    const keys = attempt === id ? [id] : [attempt, id];
-    const known = (found: string): Verdict => {
-      this.#isRepeated = found !== own && found !== "abort";
-      return found === own ? "commit" : "abort";
+  /**
+   * No database sees a deadlock that spans several. Any such cycle has a transaction that waits at
+   * one participant while it holds locks in a later one, so only that kind is aborted.
+   */
+  #watchForDeadlock(waiting: Enlisted): Timer | undefined {
+    const { clock, deadlockTimeoutMs, participants } = this.#options;
+    if (deadlockTimeoutMs === undefined) return undefined;
+    const check = (): void => {
+      const names = Object.keys(participants);
+      const position = (each: Enlisted): number => names.indexOf(each.participantName);
+      const held = [...this.#branches.values()].find(
+        (each) => each !== waiting && !each.isAction && position(each) >= position(waiting),
+      );
+      if (!held) return;
+      const message =
+        `suspected deadlock: waited ${deadlockTimeoutMs} ms for ${waiting.participantName} ` +
+        `while holding locks in ${held.participantName}`;
+      this.#work.abort(new TransactionsError("conflict", message));
     };
-    if (as === "commit" && clock.now() < expiresMs) {
-      const commitWith = last && decisions.commitWith(last);
-      try {
-        return known(await (commitWith ? commitWith(keys, own) : decisions.decide(keys, own)));
-      } catch (error) {
-        this.#failures.push(error);
-      }
-    }
-    // It may be written or not, now or later, until something else is written there.
-    for (const untilMs = clock.now() + settleMs; ;) {
-      try {
-        return known(await decisions.decide([attempt], "abort"));
-      } catch (error) {
-        this.#failures.push(error);
-      }
-      if (clock.now() >= untilMs) return undefined;
-      await pause(clock, RETRY_MS, []);
-    }
+    return clock.setTimer(deadlockTimeoutMs, check);
   }
 
-  /** Tried once: what cannot be reached now is in doubt, and resolved later. */
-  async #finish(key: string, as: Verdict, branch: Branch): Promise<void> {
-    if (as === "abort") await branch.rollback();
-    await this.#participant(key)
-      .finish(this.#nameOf(key), as, true)
-      .catch(() => {});
+  /** Does not wait for branches with a call in flight, which may be blocked. */
+  async #rollBack(): Promise<void> {
+    this.#isClosed = true;
+    const idle: Promise<unknown>[] = [];
+    for (const { begun, callsInFlight, participantName } of this.#branches.values()) {
+      const isBusy = callsInFlight > 0;
+      const rollback = begun
+        .then(({ branch }) =>
+          this.#options.deadline(participantName, () => branch.rollback(isBusy)),
+        )
+        .catch(() => {}); // The end of its connection rolls it back, or else recovery does.
+      if (!isBusy) idle.push(rollback);
+    }
+    await Promise.all(idle);
+  }
+
+  /** After a timeout, names the participants that had not responded. */
+  #describeWait(): string {
+    const { signal } = this.#work;
+    if (!signal.aborted || signal.reason instanceof TransactionsError) return "";
+    const busy = [...this.#branches.values()].filter(({ callsInFlight }) => callsInFlight > 0);
+    const names = new Set(busy.map(({ participantName }) => participantName));
+    return names.size > 0 ? ` while waiting for ${[...names].join(" and ")}` : "";
+  }
+
+  #closedError(): TransactionsError {
+    const message =
+      `the transaction ${this.#options.id} is over: it has timed out, ` +
+      "or its callback has returned without awaiting all of its work";
+    return new TransactionsError("over", message);
   }
 }

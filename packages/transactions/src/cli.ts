@@ -7,7 +7,7 @@ import { Argument, Command } from "commander";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Verdict } from "./core/coordinator.ts";
-import type { InDoubt } from "./resolver.ts";
+import type { InDoubt } from "./recovery.ts";
 import { Transactions } from "./transactions.ts";
 
 /** Of a wrong command line, or what cannot be done. */

@@ -1,3 +1,4 @@
+import type { Deadline } from "./deadline.ts";
 import type { Branch } from "./participant.ts";
 
 /** A key in the decision store, and the time since it was written. */
@@ -44,27 +45,33 @@ export interface Decisions {
   prune?(prefix: string, olderThanMs: number, except: readonly string[]): Promise<void>;
 }
 
-/** Returns a view of the store for one `name`, so that other names can use the same IDs. */
-export function decisionsOf(name: string, decisions: Decisions): Decisions {
+const STORE = "the decision store";
+
+/**
+ * Returns the coordinator's view of the store. Keys get the prefix `name/`, so that other names
+ * can use the same IDs. Every call has the deadline, except for starting and pruning, which may
+ * take long.
+ */
+export function decisionsOf(name: string, decisions: Decisions, deadline: Deadline): Decisions {
   const prefix = `${name}/`;
   const own = (keys: readonly string[]): string[] => keys.map((key) => prefix + key);
+  const prune = decisions.prune?.bind(decisions);
   return {
     start: () => decisions.start(),
-    decide: (keys, decision) => decisions.decide(own(keys), decision),
-    find: (keys) => decisions.find(own(keys)),
+    decide: (keys, decision) => deadline(STORE, () => decisions.decide(own(keys), decision)),
+    find: (keys) => deadline(STORE, () => decisions.find(own(keys))),
     commitWith: (branch) => {
       const commit = decisions.commitWith(branch);
-      return commit && ((keys, decision) => commit(own(keys), decision));
+      return commit && ((keys, decision) => deadline(STORE, () => commit(own(keys), decision)));
     },
     list: async (from) => {
-      const found = await decisions.list(prefix + from);
+      const found = await deadline(STORE, () => decisions.list(prefix + from));
       return found.map(({ key, ageMs }) => ({ key: key.slice(prefix.length), ageMs }));
     },
-    remove: (key) => decisions.remove(prefix + key),
+    remove: (key) => deadline(STORE, () => decisions.remove(prefix + key)),
     forget: (from, olderThanMs) => decisions.forget(prefix + from, olderThanMs),
-    prune: async (from, olderThanMs, except) => {
-      if (decisions.prune) await decisions.prune(prefix + from, olderThanMs, own(except));
-      else if (except.length === 0) await decisions.forget(prefix + from, olderThanMs);
-    },
+    ...(prune && {
+      prune: (from, olderThanMs, except) => prune(prefix + from, olderThanMs, own(except)),
+    }),
   };
 }

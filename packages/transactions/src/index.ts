@@ -1,10 +1,9 @@
 /**
- * Distributed transactions as a library: work on several databases commits everywhere or nowhere, and what a process
- * leaves behind is ended by any other.
+ * Distributed transactions as a library: two-phase commit across databases, try-confirm-cancel
+ * actions, sagas and an outbox. Any process of a service recovers what another has left unfinished.
  *
  * @packageDocumentation
  */
-export type { Participants } from "./attempt.ts";
 export type { Verdict } from "./core/coordinator.ts";
 export {
   type CommitMessage,
@@ -34,6 +33,7 @@ export {
   type Branch,
   isCall,
   type Participant,
+  type Participants,
   type PreparedBranch,
   type Use,
 } from "./participant.ts";
@@ -55,15 +55,12 @@ export {
 export { type PostgresUndo, postgresUndo } from "./postgres/postgres-undo.ts";
 export { guardTable, UNDO_SCHEMA } from "./postgres/undo-sql.ts";
 export { postgres, type PostgresWork } from "./postgres/postgres.ts";
-export type { InDoubt } from "./resolver.ts";
+export type { InDoubt } from "./recovery.ts";
 export type { Saga, SagaContext, SagaOutcome, SagaStep, SagaSteps } from "./saga/saga.ts";
-export {
-  createTransactions,
-  type Outcome,
-  type RunOptions,
-  type Transactions,
-  type TransactionsDependencies,
-  type TransactionsOptions,
-  type Work,
-} from "./transactions.ts";
+export { createTransactions, type Outcome, type Transactions, type Work } from "./transactions.ts";
+export type {
+  RunOptions,
+  TransactionsDependencies,
+  TransactionsOptions,
+} from "./transactions-options.ts";
 export { TransactionsError, type TransactionsErrorCode } from "./transactions-error.ts";

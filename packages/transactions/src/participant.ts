@@ -1,4 +1,5 @@
 import type { Verdict } from "./core/coordinator.ts";
+import { TransactionsError } from "./transactions-error.ts";
 
 /**
  * One participant's part of a transaction. Its work ends with `prepare`, `rollback` or
@@ -74,6 +75,23 @@ export interface Participant<Handle = unknown> {
    * of an error.
    */
   isConflict?(error: unknown): boolean;
+}
+
+/** Participants by name. */
+export type Participants = Readonly<Record<string, Participant>>;
+
+/** Causes that are examined. ORMs wrap a driver's error once or twice. */
+const MAX_CAUSES = 8;
+
+/** Returns whether `thrown`, or one of its causes, is a conflict that a retry may avoid. */
+export function isConflict(thrown: unknown, participants: Participants): boolean {
+  let error = thrown;
+  for (let depth = 0; depth < MAX_CAUSES && typeof error === "object" && error; depth++) {
+    if (error instanceof TransactionsError && error.code === "conflict") return true;
+    for (const each of Object.values(participants)) if (each.isConflict?.(error)) return true;
+    error = (error as { readonly cause?: unknown }).cause;
+  }
+  return false;
 }
 
 /**

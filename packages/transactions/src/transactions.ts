@@ -1,74 +1,29 @@
-import {
-  type Clock,
-  inTime,
-  type Random,
-  systemClock,
-  systemRandom,
-  timeOrderedId,
-} from "@quorate/runtime";
-import { Attempt, type Participants } from "./attempt.ts";
+import { Backoff, pause, timeOrderedId } from "@quorate/runtime";
+import { describeValue, is, messageOf } from "@quorate/runtime/options";
+import { Attempt } from "./attempt.ts";
+import { branchPrefix } from "./branch-name.ts";
 import type { Verdict } from "./core/coordinator.ts";
+import { type Deadline, deadlineOf } from "./deadline.ts";
 import { type Decisions, decisionsOf } from "./decisions.ts";
-import type { Participant } from "./participant.ts";
-import { type InDoubt, Resolver } from "./resolver.ts";
-import { Saga, SagaSteps } from "./saga/saga.ts";
-import { TransactionsError } from "./transactions-error.ts";
+import { failureReporter } from "./failure-reporter.ts";
+import { isConflict, type Participant, type Participants } from "./participant.ts";
+import { prunePeriodically } from "./pruning.ts";
+import { type InDoubt, Recovery } from "./recovery.ts";
+import { type Saga, SagaSteps } from "./saga/saga.ts";
+import { Sagas } from "./saga/sagas.ts";
+import { TransactionsError, validate } from "./transactions-error.ts";
+import {
+  MEMBER_NAME,
+  type RunOptions,
+  runSettingsOf,
+  type Settings,
+  settingsOf,
+  TRANSACTION_ID,
+  type TransactionsDependencies,
+  type TransactionsOptions,
+} from "./transactions-options.ts";
 
-/** Which databases take part, and how what was left behind is ended. */
-export interface TransactionsOptions<P extends Participants> {
-  /**
-   * Of all processes that may end each other's transactions, such as those of one service: 1 to 20 letters, digits
-   * and hyphens.
-   */
-  readonly name: string;
-  readonly decisions: Decisions;
-  /** By the names under which the work uses them: letters, digits and hyphens. */
-  readonly participants: P;
-  /**
-   * Milliseconds for which a branch may wait for a decision before any process aborts its transaction.
-   *
-   * @default 30_000
-   */
-  readonly overdueMs?: number;
-  /**
-   * Milliseconds between two looks for branches that were left behind.
-   *
-   * @default 5_000
-   */
-  readonly resolveEveryMs?: number;
-  /**
-   * Milliseconds for which it is known how a transaction ended.
-   *
-   * @default 604_800_000 (7 days)
-   */
-  readonly keepMs?: number;
-  /** Told why something cannot be resolved at the moment; it is tried again. */
-  readonly onFailure?: (error: Error) => void;
-}
-
-export interface TransactionsDependencies {
-  /** @default systemClock */
-  readonly clock?: Clock;
-  /** @default systemRandom */
-  readonly random?: Random;
-}
-
-export interface RunOptions {
-  /**
-   * Under which it is committed at most once, however often it is run: 1 to 64 letters, digits, `.`, `_`, `:`, `-`.
-   *
-   * @default a new one
-   */
-  readonly id?: string;
-  /**
-   * Milliseconds that the work may take.
-   *
-   * @default 10_000
-   */
-  readonly timeoutMs?: number;
-}
-
-/** What the work is given: the participants by their names. */
+/** The argument of a transaction's callback: each participant's handle, under its name. */
 export type Work<P extends Participants> = {
   readonly [Name in keyof P]: P[Name] extends Participant<infer Handle> ? Handle : never;
 };
@@ -76,10 +31,10 @@ export type Work<P extends Participants> = {
 /**
  * How a transaction ended.
  *
- * - `committed`: by all participants, or soon: one that cannot be reached is told when it is back.
- * - `repeated`: another run with this id has committed, and this one has changed nothing.
- * - `rejected`: this run has changed nothing, and will not.
- * - `unknown`: it may end either way; `outcome` tells how.
+ * - `committed`: every participant commits. One that is unreachable does so when it is back.
+ * - `repeated`: another run with this ID has committed, and this run has changed nothing.
+ * - `rejected`: this run has changed nothing and never will.
+ * - `unknown`: it may end either way. Call `outcome(id)` to find out.
  */
 export type Outcome<T> =
   | { readonly kind: "committed"; readonly id: string; readonly value: T }
@@ -91,16 +46,14 @@ export type Outcome<T> =
       readonly cause?: unknown;
     };
 
-const NAME = /^[A-Za-z0-9-]{1,20}$/;
-const PARTICIPANT = /^[A-Za-z][A-Za-z0-9-]{0,29}$/;
-const ID = /^[\w.:-]{1,64}$/;
 const TOKEN_CHARACTERS = 8;
-const WEEK_MS = 7 * 24 * 3_600_000;
-/** For which a run asks how it has ended before it says `unknown`. */
-const SETTLE_MS = 10_000;
+const CONFLICT_BACKOFF = { minBackoffMs: 10, maxBackoffMs: 1_000 };
+/** Minimum timeout for each check of `start`, which may create tables or load a log. */
+const START_TIMEOUT_MS = 60_000;
 
 /**
- * Transactions over several databases, each of which commits or rolls back as all others do.
+ * Creates a coordinator of transactions that commit in all participants or in none. Call `start`
+ * before `run`.
  *
  * @throws {TransactionsError} `invalid-option`.
  */
@@ -111,189 +64,235 @@ export function createTransactions<P extends Participants>(
   return new Transactions(options, dependencies);
 }
 
-/** What `createTransactions` makes. */
+/** A coordinator, created by `createTransactions`. */
 export class Transactions<P extends Participants = Participants> implements AsyncDisposable {
-  readonly #options: Required<TransactionsOptions<P>>;
-  readonly #clock: Clock;
-  readonly #random: Random;
-  readonly #resolver: Resolver;
-  readonly #sagas = new Map<string, Saga<unknown, unknown>>();
+  readonly #settings: Settings;
+  readonly #prefix: string;
+  readonly #deadline: Deadline;
+  readonly #decisions: Decisions;
+  readonly #report: (error: unknown) => void;
+  readonly #recovery: Recovery;
+  readonly #sagas: Sagas;
+  /** Runs and background loops, which `stop` waits for. */
+  readonly #inFlight = new Set<Promise<unknown>>();
+  /** Present between `start` and `stop`. Aborting it stops the background loops. */
+  #running: AbortController | undefined;
+  #stops = 0;
 
   /** @throws {TransactionsError} `invalid-option`. */
-  constructor(
-    options: TransactionsOptions<P>,
-    { clock = systemClock, random = systemRandom }: TransactionsDependencies = {},
-  ) {
-    this.#options = {
-      ...{ overdueMs: 30_000, resolveEveryMs: 5_000, keepMs: WEEK_MS, onFailure: () => {} },
-      ...options,
-      decisions: decisionsOf(options.name, options.decisions),
-    };
-    this.#clock = clock;
-    this.#random = random;
-    const { name, participants, resolveEveryMs: everyMs } = this.#options;
-    requireMatch("name", name, NAME);
-    for (const each of Object.keys(participants))
-      requireMatch("a participant's name", each, PARTICIPANT);
-    const sagas = this.#sagas;
-    this.#resolver = new Resolver({
-      ...this.#options,
+  constructor(options: TransactionsOptions<P>, dependencies: TransactionsDependencies = {}) {
+    const settings = settingsOf(options, dependencies);
+    const { name, clock, random, overdueMs } = settings;
+    this.#settings = settings;
+    this.#prefix = branchPrefix(name);
+    this.#deadline = deadlineOf(clock, settings.callTimeoutMs);
+    this.#decisions = decisionsOf(name, settings.decisions, this.#deadline);
+    this.#report = failureReporter(settings.onFailure, clock);
+    this.#recovery = new Recovery({
+      ...settings,
       prefix: this.#prefix,
-      everyMs,
+      decisions: this.#decisions,
+      deadline: this.#deadline,
+      report: this.#report,
+    });
+    this.#sagas = new Sagas({
+      decisions: this.#decisions,
+      onFailure: this.#report,
+      overdueMs,
       clock,
-      sagas,
+      random,
     });
   }
 
   /**
-   * Looks whether the servers can take part, and begins to end what was left behind, by this process or others of
-   * the same name.
+   * Verifies the servers, creates missing tables and starts recovery, which finishes what any
+   * process with the same name has left in doubt. May be called again after `stop`.
    *
-   * @throws {TransactionsError} `unsuitable`; what a server throws that cannot be reached.
+   * @throws {TransactionsError} `unsuitable` or `unavailable`, or the error of a server's driver.
    */
   async start(): Promise<void> {
-    const { participants, decisions } = this.#options;
-    await Promise.all(Object.values(participants).map((participant) => participant.check()));
-    await decisions.start();
-    this.#resolver.start();
+    const { participants, clock, callTimeoutMs } = this.#settings;
+    const deadline = deadlineOf(clock, Math.max(callTimeoutMs, START_TIMEOUT_MS));
+    const stops = this.#stops;
+    await Promise.all(
+      Object.entries(participants).map(([name, each]) => deadline(name, () => each.check())),
+    );
+    await deadline("the decision store", () => this.#decisions.start());
+    if (this.#running || this.#stops !== stops) return;
+    this.#running = new AbortController();
+    const { signal } = this.#running;
+    const pruning = {
+      ...this.#settings,
+      decisions: this.#decisions,
+      recovery: this.#recovery,
+      sagas: this.#sagas,
+      report: this.#report,
+    };
+    void this.#track(this.#recovery.run(signal));
+    void this.#track(this.#recoverSagas(signal));
+    void this.#track(prunePeriodically(pruning, signal));
   }
 
+  /**
+   * Stops recovery, and waits up to `callTimeoutMs` for the transactions and saga steps in flight.
+   * Call it before you close the pools.
+   */
   async stop(): Promise<void> {
-    await this.#resolver.stop();
+    const { clock, callTimeoutMs } = this.#settings;
+    this.#stops++;
+    this.#running?.abort();
+    this.#running = undefined;
+    const deadline = new AbortController();
+    const drained = Promise.allSettled([...this.#inFlight, this.#sagas.drain(deadline.signal)]);
+    await pause(clock, callTimeoutMs, [], drained);
+    deadline.abort();
   }
 
+  /** Same as `stop`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
   }
 
   /**
-   * Does the work, and commits it everywhere or nowhere. What the work throws rolls it back, and is the outcome's
-   * `cause`.
+   * Runs `work`, and commits it in all participants or in none. If `work` throws, the transaction
+   * is rolled back and the error is the outcome's `cause`. Always check the outcome's `kind`.
    *
    * @throws {TransactionsError} `invalid-option`.
    */
   async run<T>(
     work: (transaction: Work<P>) => Promise<T>,
-    { id: given, timeoutMs = 10_000 }: RunOptions = {},
+    options?: RunOptions,
   ): Promise<Outcome<T>> {
-    const { participants, decisions, keepMs } = this.#options;
-    if (given !== undefined) requireMatch("id", given, ID);
-    if (!(timeoutMs > 0 && timeoutMs <= keepMs / 4)) {
-      throw new TransactionsError(
-        "invalid-option",
-        `timeoutMs must be 1 to keepMs / 4, not ${timeoutMs}`,
-      );
-    }
-    const id = given ?? timeOrderedId();
-    const attempt = new Attempt({
-      ...{ id, participants, decisions, prefix: this.#prefix, clock: this.#clock },
-      attempt: given === undefined ? id : `${id}~${this.#token()}`,
-      settleMs: SETTLE_MS,
-      expiresMs: this.#clock.now() + keepMs / 2,
-    });
-    const handles = Object.entries(participants).map(([name, participant]) => {
-      return [name, participant.handle(attempt.use(name))];
-    });
-    const before = given === undefined ? undefined : await this.#before(given);
-    if (before) return before;
-    let value: T;
-    try {
-      value = await this.#inTime(timeoutMs, async () => {
-        const result = await work(Object.fromEntries(handles) as Work<P>);
-        await attempt.close();
-        return result;
-      });
-    } catch (cause) {
-      await attempt.abandon();
-      return { kind: "rejected", id, reason: `rolled back: ${(cause as Error).message}`, cause };
-    }
-    const ending = await attempt.commit();
-    if (ending.kind === "committed") return { kind: "committed", id, value };
-    return { ...ending, id };
+    validate.argument("work", work, is.function);
+    const { id, timeoutMs, retries } = runSettingsOf(options, this.#settings);
+    return this.#track(this.#runWithRetries(work, id, timeoutMs, retries));
   }
 
   /**
-   * How the transaction ended. One that has not ended is aborted with this call: the answer never changes.
+   * Returns how a transaction ended. The result is final: a transaction that is undecided, or has
+   * not been run, is aborted by this call, and its ID cannot commit for `keepMs`. After `keepMs`
+   * the decision is pruned, and a committed transaction is reported as rejected too.
    *
-   * @throws what the place of the decisions throws while it cannot be reached.
+   * @throws If the decision store cannot be reached.
    */
   async outcome(id: string): Promise<"committed" | "rejected"> {
-    requireMatch("id", id, ID);
-    const decision = await this.#options.decisions.decide([id], "abort");
+    validate.argument("id", id, TRANSACTION_ID);
+    const decision = await this.#decisions.decide([id], "abort");
     return decision === "abort" ? "rejected" : "committed";
   }
 
   /**
-   * A saga: steps for what takes long, or cannot promise anything. All processes of the name define the same ones, so
-   * that each can go on with what another has left behind.
+   * Defines a saga. All processes with the same name should define it, so that each can resume it.
    *
-   * @param name as that of a participant
-   * @param define adds the steps
+   * @param name Same rules as for a participant's name.
+   * @param define Adds the steps.
    * @throws {TransactionsError} `invalid-option`.
    */
   saga<Input, Results extends object>(
     name: string,
     define: (steps: SagaSteps<Input>) => SagaSteps<Input, Results>,
   ): Saga<Input, Results> {
-    requireMatch("a saga's name", name, PARTICIPANT);
-    if (this.#sagas.has(name)) {
-      throw new TransactionsError("invalid-option", `there is a saga ${name} already`);
-    }
-    const { decisions, overdueMs, onFailure } = this.#options;
-    const world = { decisions, overdueMs, onFailure, clock: this.#clock, random: this.#random };
+    validate.argument("a saga's name", name, MEMBER_NAME);
     const steps = define(new SagaSteps<Input>()) as unknown as SagaSteps<Input>;
-    const saga = new Saga<Input, Results>(name, steps, world);
-    this.#sagas.set(name, saga);
-    return saga;
-  }
-
-  /** Branches that wait for a decision or a participant, the oldest first. @throws what a participant throws. */
-  inDoubt(): Promise<readonly InDoubt[]> {
-    return this.#resolver.list();
+    return this.#sagas.define(name, steps);
   }
 
   /**
-   * Ends a branch by hand, whatever was decided: for one whose decision is lost for good. The others may end
-   * otherwise.
+   * Lists the branches that are prepared and not finished, oldest first.
+   *
+   * @throws If a participant or the decision store cannot be reached.
    */
-  async force(
-    { participant, branch }: Pick<InDoubt, "participant" | "branch">,
-    as: Verdict,
-  ): Promise<void> {
-    await this.#options.participants[participant]!.finish(branch, as);
+  inDoubt(): Promise<readonly InDoubt[]> {
+    return this.#recovery.inDoubt();
   }
 
-  /** How a transaction of this id ended before; undefined when it may be run. */
-  async #before(id: string): Promise<Exclude<Outcome<never>, { kind: "committed" }> | undefined> {
+  /**
+   * Commits or rolls back one branch, regardless of the decision. This can break atomicity, so use
+   * it only when the decision is permanently lost.
+   *
+   * @throws {TransactionsError} `invalid-option`, or the participant's error.
+   */
+  async force(inDoubt: Pick<InDoubt, "participant" | "branch">, as: Verdict): Promise<void> {
+    const { participants } = this.#settings;
+    validate.argument("inDoubt", inDoubt, is.object("an entry of inDoubt()"));
+    const { participant, branch } = inDoubt;
+    validate.argument("participant", participant, is.oneOf(...Object.keys(participants)));
+    validate.argument("branch", branch, is.string);
+    validate.argument("the verdict", as, is.oneOf("commit", "abort"));
+    if (!branch.startsWith(this.#prefix)) {
+      const message = `branch must start with "${this.#prefix}", not ${describeValue(branch)}`;
+      throw new TransactionsError("invalid-option", message);
+    }
+    await this.#deadline(participant, () => participants[participant]!.finish(branch, as));
+  }
+
+  async #runWithRetries<T>(
+    work: (transaction: Work<P>) => Promise<T>,
+    givenId: string | undefined,
+    timeoutMs: number,
+    retries: number,
+  ): Promise<Outcome<T>> {
+    const { participants, clock, random, keepMs, callTimeoutMs, deadlockTimeoutMs } =
+      this.#settings;
+    let backoff: Backoff | undefined;
+    for (let retry = 0; ; retry++) {
+      const expiresMs = clock.now() + keepMs / 2;
+      const earlier = givenId === undefined ? undefined : await this.#earlierOutcome(givenId);
+      if (earlier) return earlier;
+      const id = givenId ?? timeOrderedId();
+      const result = await new Attempt({
+        id,
+        attempt: givenId === undefined ? id : `${id}~${this.#token()}`,
+        prefix: this.#prefix,
+        participants,
+        decisions: this.#decisions,
+        deadline: this.#deadline,
+        timeoutMs,
+        deadlockTimeoutMs: retry < retries ? deadlockTimeoutMs * 2 ** retry : undefined,
+        settleMs: callTimeoutMs,
+        expiresMs,
+        clock,
+      }).run((handles) => work(handles as Work<P>));
+      const canRetry = retry < retries && result.kind === "rejected";
+      if (!canRetry || !isConflict(result.cause, participants)) return { ...result, id };
+      backoff ??= new Backoff(CONFLICT_BACKOFF, random);
+      await pause(clock, backoff.next());
+    }
+  }
+
+  /** Returns `undefined` if no transaction with this ID has been decided. */
+  async #earlierOutcome(id: string): Promise<Outcome<never> | undefined> {
     try {
-      const decision = await this.#options.decisions.find([id]);
+      const decision = await this.#decisions.find([id]);
       if (decision === undefined) return undefined;
       if (decision !== "abort") return { kind: "repeated", id };
-      return { kind: "rejected", id, reason: "a transaction of this id was aborted for good" };
+      const reason = "this ID was permanently aborted by outcome(); use a new ID";
+      return { kind: "rejected", id, reason };
     } catch (cause) {
-      const reason = `it may have committed before: ${(cause as Error).message}`;
+      const reason = `this run did nothing, but an earlier one may have: ${messageOf(cause)}`;
       return { kind: "unknown", id, reason, cause };
     }
   }
 
-  get #prefix(): string {
-    return `quorate/${this.#options.name}/`;
+  async #recoverSagas(signal: AbortSignal): Promise<void> {
+    const { clock, resolveEveryMs } = this.#settings;
+    while (!signal.aborted) {
+      await this.#sagas.recover(signal).catch(this.#report);
+      await pause(clock, resolveEveryMs, [signal]);
+    }
+  }
+
+  async #track<T>(pending: Promise<T>): Promise<T> {
+    this.#inFlight.add(pending);
+    try {
+      return await pending;
+    } finally {
+      this.#inFlight.delete(pending);
+    }
   }
 
   #token(): string {
-    const digit = () => Math.floor(this.#random.next() * 36).toString(36);
+    const digit = (): string => Math.floor(this.#settings.random.next() * 36).toString(36);
     return Array.from({ length: TOKEN_CHARACTERS }, digit).join("");
   }
-
-  #inTime<T>(timeoutMs: number, call: () => Promise<T>): Promise<T> {
-    return inTime(this.#clock, timeoutMs, new AbortController(), call);
-  }
-}
-
-function requireMatch(what: string, value: string, pattern: RegExp): void {
-  if (pattern.test(value)) return;
-  throw new TransactionsError(
-    "invalid-option",
-    `${what} must match ${pattern}, not ${JSON.stringify(value)}`,
-  );
 }

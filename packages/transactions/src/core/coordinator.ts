@@ -1,72 +1,71 @@
-/** How a transaction ends: for all of its branches in the same way. */
+/** How a transaction ends. All of its branches get the same verdict. */
 export type Verdict = "commit" | "abort";
 
-/** What whoever drives a `Coordinator` has to do next. */
+/** The next I/O for the driver of a `Coordinator`. */
 export type Step =
-  /** Have the branch promise that it can commit: `voted` tells whether it does. */
+  /** Prepare the branch, then call `voted`. */
   | { readonly do: "prepare"; readonly branch: string }
-  /** Propose this verdict where decisions are kept: `decided` tells which one is there. */
+  /** Propose the verdict to the decision store, then call `decided` with the stored one. */
   | { readonly do: "decide"; readonly as: Verdict }
-  /** Commit or roll back the branch, however often it takes: `finished` tells that it is done. */
+  /** Commit or roll back the branch, then call `finished`. */
   | { readonly do: "finish"; readonly branch: string; readonly as: Verdict };
 
 /**
- * Two-phase commit (Gray, 1978) as one process drives it, with the decision as a record of which the first writer
- * wins. So whoever finds a transaction overdue can settle it, and a coordinator that comes back late obeys. Aborts
- * are presumed: nothing is written as long as nobody can have been told to commit.
+ * The coordinator of two-phase commit (Gray, 1978), as a state machine without I/O.
+ *
+ * The decision is a record whose first writer wins. Any process can therefore abort an overdue
+ * transaction, and a slow coordinator obeys what it then finds. Aborts are presumed: nothing is
+ * written unless a commit has been proposed.
  */
 export class Coordinator {
   readonly #branches: ReadonlySet<string>;
-  /** Those that have not voted. */
-  readonly #asked = new Set<string>();
+  readonly #awaitingVote = new Set<string>();
   readonly #unfinished: Set<string>;
-  #last: string | undefined;
+  readonly #last: string | undefined;
   #isProposed = false;
   #verdict: Verdict | undefined;
 
-  /**
-   * @param last a branch that commits in the same step in which the decision is written, so that it needs no promise
-   */
+  /** @param last A branch that commits atomically with the decision, and so is not prepared. */
   constructor(branches: readonly string[], last?: string) {
     this.#branches = new Set(branches);
     this.#unfinished = new Set(branches);
     this.#last = last;
   }
 
-  /** Undefined as long as it may still go either way. */
+  /** `undefined` while the transaction can still end either way. */
   get verdict(): Verdict | undefined {
     return this.#verdict;
   }
 
-  /** Whether every branch has ended. */
+  /** Whether every branch has finished. */
   get isOver(): boolean {
     return this.#verdict !== undefined && this.#unfinished.size === 0;
   }
 
-  /** The work of all branches is done. */
+  /** Starts the first phase, once the work of all branches is done. */
   commit(): readonly Step[] {
-    for (const branch of this.#branches) if (branch !== this.#last) this.#asked.add(branch);
-    if (this.#asked.size === 0) return this.#propose("commit");
-    return [...this.#asked].map((branch) => ({ do: "prepare", branch }));
+    for (const branch of this.#branches) if (branch !== this.#last) this.#awaitingVote.add(branch);
+    if (this.#awaitingVote.size === 0) return this.#propose("commit");
+    return [...this.#awaitingVote].map((branch) => ({ do: "prepare", branch }));
   }
 
-  /** Without an answer it is a no: the branch may have promised, and is told to roll back. */
+  /** A missing response counts as no. The branch may be prepared, so it is rolled back too. */
   voted(branch: string, canCommit: boolean): readonly Step[] {
-    if (!this.#asked.delete(branch) || this.#verdict) return [];
+    if (!this.#awaitingVote.delete(branch) || this.#verdict) return [];
     if (!canCommit) return this.abort();
-    return this.#asked.size === 0 ? this.#propose("commit") : [];
+    return this.#awaitingVote.size === 0 ? this.#propose("commit") : [];
   }
 
-  /** It is overdue, or cannot go on. Once a commit was proposed, only the record tells how it ended. */
+  /** Aborts if that is still possible. After a proposed commit, only the stored decision counts. */
   abort(): readonly Step[] {
     if (this.#verdict) return [];
     return this.#isProposed ? this.#propose("abort") : this.#settle("abort");
   }
 
-  /** What is written, whoever wrote it. */
+  /** Reports the stored decision, which another process may have written. */
   decided(as: Verdict): readonly Step[] {
     if (this.#verdict) return [];
-    // It ended with the record, or had nothing to roll back.
+    // The `decide` step has committed or rolled back this branch.
     if (this.#last !== undefined) this.#unfinished.delete(this.#last);
     return this.#settle(as);
   }

@@ -130,7 +130,7 @@ export class ConnectionSource<Connection> {
         },
         fail: (error) => {
           leave();
-          reject(error as Error);
+          reject(error);
         },
       };
       owner?.promotions.add(promote);

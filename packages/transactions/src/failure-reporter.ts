@@ -1,0 +1,27 @@
+import { type Clock, emitWarning } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
+
+const WARNING_INTERVAL_MS = 60_000;
+
+/**
+ * Returns a function that reports failures of background work and never throws. Without a
+ * listener, or if the listener fails, it emits a process warning at most once a minute.
+ */
+export function failureReporter<Details extends readonly unknown[] = []>(
+  listener: ((error: Error, ...details: Details) => unknown) | undefined,
+  clock: Clock,
+): (thrown: unknown, ...details: Details) => void {
+  let warnedMs = -Infinity;
+  const warn = (message: string): void => {
+    if (clock.now() - warnedMs < WARNING_INTERVAL_MS) return;
+    warnedMs = clock.now();
+    emitWarning("QUORATE_TRANSACTIONS_FAILURE", message.replaceAll(/\p{Cc}/gu, " "));
+  };
+  return (thrown, ...details) => {
+    if (!listener) return warn(`background work failed and is retried: ${messageOf(thrown)}`);
+    const error =
+      thrown instanceof Error ? thrown : new Error(messageOf(thrown), { cause: thrown });
+    const notify = async (): Promise<unknown> => listener(error, ...details);
+    notify().catch((failure: unknown) => warn(`onFailure threw: ${messageOf(failure)}`));
+  };
+}

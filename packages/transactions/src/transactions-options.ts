@@ -1,0 +1,220 @@
+import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
+import {
+  critical,
+  is,
+  type OptionRules,
+  required,
+  type Rule,
+  secret,
+} from "@quorate/runtime/options";
+import type { Decisions } from "./decisions.ts";
+import type { Participants } from "./participant.ts";
+import { TransactionsError, validate } from "./transactions-error.ts";
+
+/** Options of `createTransactions`. */
+export interface TransactionsOptions<P extends Participants> {
+  /**
+   * Processes with the same name recover each other's transactions, so they must have the same
+   * decision store and participants. 1 to 20 letters, digits and hyphens.
+   */
+  readonly name: string;
+  /** The decision store, such as `postgresDecisions(pool)`. */
+  readonly decisions: Decisions;
+  /**
+   * The participants, under the names that the callback of `run` uses. A name starts with a letter
+   * and has up to 30 letters, digits and hyphens.
+   */
+  readonly participants: P;
+  /**
+   * Time that a prepared branch may wait for a decision before any process aborts its transaction.
+   *
+   * @default 30_000
+   */
+  readonly overdueMs?: number | undefined;
+  /**
+   * Interval at which recovery polls for branches in doubt and abandoned sagas.
+   *
+   * @default 5_000
+   */
+  readonly resolveEveryMs?: number | undefined;
+  /**
+   * Minimum time for which a decision is retained, and so for which an `id` cannot commit again.
+   *
+   * @default 604_800_000 (7 days)
+   */
+  readonly keepMs?: number | undefined;
+  /**
+   * Timeout for each of the coordinator's own calls, such as prepare, commit and writing the
+   * decision. Also the time for which `stop` waits.
+   *
+   * @default 10_000
+   */
+  readonly callTimeoutMs?: number | undefined;
+  /**
+   * Default of the `retries` option of `run`.
+   *
+   * @default 0
+   */
+  readonly retries?: number | undefined;
+  /**
+   * While retries remain, a transaction is treated as deadlocked when it waits this long for one
+   * participant while it holds locks in a participant that is listed later. Doubles with each retry.
+   *
+   * @default 1_000
+   */
+  readonly deadlockTimeoutMs?: number | undefined;
+  /**
+   * Called when background work fails. The work is retried.
+   *
+   * @default a process warning, at most once a minute
+   */
+  readonly onFailure?: ((error: Error) => void) | undefined;
+}
+
+/** Replacements for time and randomness, for tests and simulations. */
+export interface TransactionsDependencies {
+  /** @default systemClock */
+  readonly clock?: Clock;
+  /** @default systemRandom */
+  readonly random?: Random;
+}
+
+/** Options of `run`. */
+export interface RunOptions {
+  /**
+   * Idempotency key: at most one run with this ID commits. 1 to 64 letters, digits, `.`, `_`, `:`
+   * and `-`.
+   *
+   * @default a new unique ID
+   */
+  readonly id?: string | undefined;
+  /**
+   * Timeout for one execution of the callback, including the wait for connections. At most a
+   * quarter of `keepMs`.
+   *
+   * @default 10_000
+   */
+  readonly timeoutMs?: number | undefined;
+  /**
+   * How often the callback is run again after a serialization failure, a deadlock or another
+   * conflict. It must then have no effects outside the transaction.
+   *
+   * @default the `retries` of `createTransactions`
+   */
+  readonly retries?: number | undefined;
+}
+
+/** The validated options, with their defaults. */
+export interface Settings {
+  readonly name: string;
+  readonly decisions: Decisions;
+  readonly participants: Participants;
+  readonly overdueMs: number;
+  readonly resolveEveryMs: number;
+  readonly keepMs: number;
+  readonly callTimeoutMs: number;
+  readonly retries: number;
+  readonly deadlockTimeoutMs: number;
+  readonly onFailure: ((error: Error) => void) | undefined;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+export const MEMBER_NAME: Rule = matching(
+  /^[A-Za-z][A-Za-z0-9-]{0,29}$/,
+  "a letter followed by up to 29 letters, digits and hyphens",
+);
+export const TRANSACTION_ID: Rule = matching(
+  /^[\w.:-]{1,64}$/,
+  '1 to 64 letters, digits, ".", "_", ":" and "-"',
+);
+
+const DURATION = is.number({ min: 1, max: Infinity });
+const RETRIES = is.integer({ min: 0, max: 1_000 });
+const PARTICIPANT_METHODS = ["check", "begin", "handle", "finish", "inDoubt"];
+const PARTICIPANT = is.object("a participant such as postgres(pool)", PARTICIPANT_METHODS);
+
+const RULES: OptionRules<TransactionsOptions<Participants>> = {
+  name: required(matching(/^[A-Za-z0-9-]{1,20}$/, "1 to 20 letters, digits and hyphens")),
+  decisions: required(
+    secret(is.object("a decision store such as postgresDecisions(pool)", ["decide", "find"])),
+  ),
+  participants: required(
+    secret({
+      expected: "an object with a participant under each name",
+      accepts: (value) => typeof value === "object" && value !== null && !Array.isArray(value),
+    }),
+  ),
+  overdueMs: is.number({ min: 0, max: Infinity }),
+  resolveEveryMs: DURATION,
+  keepMs: critical(DURATION, ["retentionMs", "retention", "ttlMs"]),
+  callTimeoutMs: DURATION,
+  retries: RETRIES,
+  deadlockTimeoutMs: DURATION,
+  onFailure: is.function,
+};
+
+const DEPENDENCY_RULES: OptionRules<TransactionsDependencies> = {
+  clock: is.object("a Clock", ["now", "setTimer"]),
+  random: is.object("a Random", ["next"]),
+};
+
+const RUN_RULES: OptionRules<RunOptions> = {
+  // `null` is what `Headers.get` returns for a missing idempotency key.
+  id: critical(
+    { ...TRANSACTION_ID, accepts: (value) => value === null || TRANSACTION_ID.accepts(value) },
+    ["key", "idempotencyKey", "transactionId"],
+  ),
+  timeoutMs: DURATION,
+  retries: RETRIES,
+};
+
+export function settingsOf(
+  options: TransactionsOptions<Participants>,
+  dependencies: TransactionsDependencies,
+): Settings {
+  const given = validate.options("createTransactions", options, RULES);
+  const injected = validate.options("createTransactions", dependencies, DEPENDENCY_RULES);
+  for (const [name, participant] of Object.entries(given.participants)) {
+    validate.argument("a participant's name", name, MEMBER_NAME);
+    validate.argument(`participants.${name}`, participant, secret(PARTICIPANT));
+  }
+  return {
+    name: given.name,
+    decisions: given.decisions,
+    participants: given.participants,
+    overdueMs: given.overdueMs ?? 30_000,
+    resolveEveryMs: given.resolveEveryMs ?? 5_000,
+    keepMs: given.keepMs ?? 7 * 24 * 3_600_000,
+    callTimeoutMs: given.callTimeoutMs ?? 10_000,
+    retries: given.retries ?? 0,
+    deadlockTimeoutMs: given.deadlockTimeoutMs ?? 1_000,
+    onFailure: given.onFailure,
+    clock: injected.clock ?? systemClock,
+    random: injected.random ?? systemRandom,
+  };
+}
+
+export function runSettingsOf(
+  options: RunOptions | undefined,
+  { keepMs, retries }: Settings,
+): { readonly id: string | undefined; readonly timeoutMs: number; readonly retries: number } {
+  const given = validate.options("run", options, RUN_RULES);
+  const maxMs = keepMs / 4;
+  const timeoutMs = given.timeoutMs ?? Math.min(10_000, maxMs);
+  if (timeoutMs > maxMs) {
+    const message = `timeoutMs must be at most keepMs / 4, which is ${maxMs}, not ${timeoutMs}`;
+    throw new TransactionsError("invalid-option", message);
+  }
+  return { id: given.id ?? undefined, timeoutMs, retries: given.retries ?? retries };
+}
+
+/** Also accepts integers, since IDs often come from a database. They are stored as text. */
+function matching(pattern: RegExp, expected: string): Rule {
+  return {
+    expected,
+    accepts: (value) =>
+      (typeof value === "string" || typeof value === "bigint" || Number.isSafeInteger(value)) &&
+      pattern.test(String(value)),
+  };
+}
