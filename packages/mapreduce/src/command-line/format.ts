@@ -24,10 +24,3 @@ export function formatDuration(ms: number): string {
   const seconds = Math.round(ms / 1_000);
   return `${Math.floor(seconds / 60)} min ${seconds % 60} s`;
 }
-
-/** Escapes control characters other than tab, so that data cannot send commands to the terminal. */
-export function printable(text: string): string {
-  return text.replace(/[^\P{Cc}\t]/gu, (character) => {
-    return `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`;
-  });
-}

@@ -1,3 +1,4 @@
+import { printable } from "@quorate/runtime/command-line";
 import pc from "picocolors";
 import { type InputSummary, inputSummaries } from "../executors/input-summary.ts";
 import { planned } from "../executors/job-plan.ts";
@@ -5,7 +6,7 @@ import { jobOfStep, loadJobModule } from "../executors/job-reference.ts";
 import type { JobResult } from "../executors/job-result.ts";
 import { type RunOptions, validated } from "../executors/run-options.ts";
 import { isChain } from "../job/chain.ts";
-import { formatBytes, formatCount, formatDuration, formatNumber, printable } from "./format.ts";
+import { formatBytes, formatCount, formatDuration, formatNumber } from "./format.ts";
 
 /** Describes the input that a job is about to read. */
 export function describeInputs(inputs: readonly InputSummary[]): string {

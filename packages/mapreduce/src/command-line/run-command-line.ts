@@ -1,10 +1,10 @@
+import { printable } from "@quorate/runtime/command-line";
 import { messageOf } from "@quorate/runtime/options";
 import { Command } from "commander";
 import pc from "picocolors";
 import type { Job } from "../job/job.ts";
 import { MapReduceError, type MapReduceErrorCode } from "../mapreduce-error.ts";
 import { hadoopCommand, runCommand, streamingCommand } from "./commands.ts";
-import { printable } from "./format.ts";
 
 const EXIT_FAILED = 1;
 /** The arguments are wrong, or the job could not start. */

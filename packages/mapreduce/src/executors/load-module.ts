@@ -1,18 +1,18 @@
 import { existsSync } from "node:fs";
 import { isAbsolute } from "node:path";
 import { fileURLToPath } from "node:url";
+import { importModule } from "@quorate/runtime/command-line";
 import { messageOf } from "@quorate/runtime/options";
 import { MapReduceError } from "../mapreduce-error.ts";
 
 /**
- * Imports a job's module. TypeScript is handled by Node.js 22.18 and later, or by the process's
- * loader. Otherwise jiti is loaded to transpile it.
+ * Imports a job's module, which may be written in TypeScript.
  *
  * @throws {MapReduceError} `invalid-job`, with the module's error as the cause.
  */
 export async function loadModule(url: string): Promise<unknown> {
   try {
-    return await importModule(url);
+    return await importModule(url, () => import("jiti"));
   } catch (error) {
     if (error instanceof MapReduceError) throw error;
     const path = url.startsWith("file:") ? fileURLToPath(url) : url;
@@ -34,18 +34,4 @@ function reasonOf(error: unknown, path: string): string {
   }
   // Node.js reports the line of a syntax error only when it runs the file directly.
   return `${message}; run node ${JSON.stringify(path)} to see the line`;
-}
-
-async function importModule(url: string): Promise<unknown> {
-  try {
-    return await import(/* @vite-ignore */ /* webpackIgnore: true */ url);
-  } catch (error) {
-    if (!isUnknownExtension(error)) throw error;
-    const { createJiti } = await import("jiti");
-    return createJiti(url).import(url);
-  }
-}
-
-function isUnknownExtension(error: unknown): boolean {
-  return (error as NodeJS.ErrnoException)?.code === "ERR_UNKNOWN_FILE_EXTENSION";
 }
