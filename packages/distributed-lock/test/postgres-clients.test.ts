@@ -1,12 +1,17 @@
 /** @module-tag long */
-import { noPostgres, type StartedServer, startPostgres } from "@quorate/servers";
+import {
+  noPostgres,
+  type StartedServer,
+  startPostgres,
+  noPgBouncer,
+  startPgBouncer,
+} from "@quorate/servers";
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { coordinationStoreCompliance } from "../src/compliance/index.ts";
 import { createLocks } from "../src/index.ts";
 import { createPostgresStore, type PostgresStoreOptions } from "../src/postgres/index.ts";
 import { CuttableProxy } from "./servers/cuttable-proxy.ts";
-import { NO_PG_BOUNCER, startPgBouncer } from "./servers/pg-bouncer.ts";
 import {
   type Application,
   type ClientKind,
@@ -177,7 +182,7 @@ describe.skipIf(noPostgres)(`PostgreSQL clients${skipped(noPostgres)}`, () => {
     await expect(gone).resolves.toBeUndefined();
   });
 
-  describe.skipIf(NO_PG_BOUNCER)(`behind PgBouncer${skipped(NO_PG_BOUNCER)}`, () => {
+  describe.skipIf(noPgBouncer)(`behind PgBouncer${skipped(noPgBouncer)}`, () => {
     let pooler: StartedServer;
     beforeAll(async () => {
       pooler = await startPgBouncer(server.port, "transaction");

@@ -8,6 +8,7 @@ export { startEtcd, startEtcdCluster } from "./etcd.ts";
 export { freePort } from "./free-port.ts";
 export { hasProgram } from "./has-program.ts";
 export { noMariadb, startMariadb } from "./mariadb.ts";
+export { noPgBouncer, startPgBouncer } from "./pg-bouncer.ts";
 export { noPostgres, startPostgres, startStandbyOf } from "./postgres.ts";
 export { startRedis } from "./redis.ts";
 export { type Ready, ServerProcess } from "./server-process.ts";

@@ -1,18 +1,23 @@
 import { execFileSync } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { hasProgram, type StartedServer, startServer } from "@quorate/servers";
-import { runAsAdmin } from "./postgres.ts";
+import { hasProgram } from "./has-program.ts";
+import { type StartedServer, startServer } from "./start-server.ts";
 
 /** The reason to skip tests that need PgBouncer, or `undefined` if it is installed. */
-export const NO_PG_BOUNCER: string | undefined = hasProgram("pgbouncer")
+export const noPgBouncer: string | undefined = hasProgram("pgbouncer")
   ? undefined
   : "no pgbouncer (apt-get install pgbouncer)";
 
-/** Starts a PgBouncer in front of the database `postgres` of the server at `serverPort`. */
+/**
+ * Starts a PgBouncer in front of the database `postgres` of the server at `serverPort`.
+ *
+ * @param settings Further lines of `pgbouncer.ini`.
+ */
 export function startPgBouncer(
   serverPort: number,
   mode: "session" | "transaction",
+  settings: Readonly<Record<string, string | number>> = {},
 ): Promise<StartedServer> {
   return startServer("pgbouncer", async (directory, port) => {
     const file = join(directory, "pgbouncer.ini");
@@ -30,12 +35,14 @@ export function startPgBouncer(
       `pool_mode = ${mode}`,
       // Consecutive transactions of a client then run on different server connections.
       "server_round_robin = 1",
+      "log_connections = 0",
+      "log_disconnections = 0",
+      ...Object.entries(settings).map(([name, value]) => `${name} = ${value}`),
     ];
     await writeFile(file, configuration.join("\n"));
     const isRoot = process.getuid?.() === 0;
     if (isRoot) execFileSync("chown", ["-R", "postgres:postgres", directory]);
     const asUser = isRoot ? ["-u", "postgres"] : [];
-    const answers = async (): Promise<boolean> => (await runAsAdmin(port, "SELECT 1")).length > 0;
-    return { command: ["pgbouncer", "-q", ...asUser, file], ready: { answers } };
+    return { command: ["pgbouncer", ...asUser, file], ready: { says: "process up" } };
   });
 }
