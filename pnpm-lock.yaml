@@ -1312,6 +1312,9 @@ importers:
       commander:
         specifier: ^14.0.3
         version: 14.0.3
+      jiti:
+        specifier: ^2.7.0
+        version: 2.7.0
       sorted-btree:
         specifier: 2.1.0
         version: 2.1.0

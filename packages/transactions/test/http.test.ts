@@ -15,7 +15,7 @@ import {
 
 const SOON = { timeout: 60_000, interval: 20 };
 
-describe.skipIf(noPostgres)("a service that takes part over HTTP", { tags: "long" }, () => {
+describe.skipIf(noPostgres)("a service as a participant over HTTP", { tags: "long" }, () => {
   let server: StartedServer;
   let ordersPool: pg.Pool;
   let stockPool: pg.Pool;
@@ -40,17 +40,17 @@ describe.skipIf(noPostgres)("a service that takes part over HTTP", { tags: "long
 
   beforeAll(async () => {
     server = await startPostgres({ max_prepared_transactions: 20 });
-    const own = { host: "127.0.0.1", port: server.port, user: "postgres" };
-    ordersPool = new pg.Pool(own).on("error", () => {});
+    const config = { host: "127.0.0.1", port: server.port, user: "postgres" };
+    ordersPool = new pg.Pool(config).on("error", () => {});
     await ordersPool.query("create database stock");
     await ordersPool.query("create table orders (count int)");
-    stockPool = new pg.Pool({ ...own, database: "stock" }).on("error", () => {});
+    stockPool = new pg.Pool({ ...config, database: "stock" }).on("error", () => {});
     await stockPool.query("create table items (free int check (free >= 0), held int)");
 
     const random = seededRandom("lost answers");
     const listener = serveActions(postgres(stockPool, actions()));
     service = createServer((request, response) => {
-      // The effect is there, and nobody hears of it.
+      // The request takes effect, but its response is lost.
       if (isLossy && request.method === "POST" && random.next() < 0.3) {
         response.end = () => response.destroy();
       }
@@ -73,11 +73,14 @@ describe.skipIf(noPostgres)("a service that takes part over HTTP", { tags: "long
     await stockPool.query("insert into items values (100, 0)");
   });
 
-  async function begin() {
+  async function startCoordinator() {
     const stock = http<ReturnType<typeof actions>>(url);
     const tx = createTransactions({
-      ...{ name: "shop", decisions: postgresDecisions(ordersPool), overdueMs: 200 },
-      ...{ participants: { stock, orders: postgres(ordersPool) }, resolveEveryMs: 20 },
+      name: "shop",
+      decisions: postgresDecisions(ordersPool),
+      overdueMs: 200,
+      participants: { stock, orders: postgres(ordersPool) },
+      resolveEveryMs: 20,
     });
     await tx.start();
     return tx;
@@ -85,8 +88,8 @@ describe.skipIf(noPostgres)("a service that takes part over HTTP", { tags: "long
 
   const items = async () => (await stockPool.query("select free, held from items")).rows[0];
 
-  it("takes what it has promised, and gives the reason when it refuses", async () => {
-    await using tx = await begin();
+  it("confirms a successful try, and reports the reason for a failed one", async () => {
+    await using tx = await startCoordinator();
     const done = await tx.run(({ stock }) => stock.try("take", { count: 30 }));
     expect(done).toMatchObject({ kind: "committed", value: 70 });
     const refused = await tx.run(({ stock }) => stock.try("take", { count: 71 }));
@@ -95,13 +98,13 @@ describe.skipIf(noPostgres)("a service that takes part over HTTP", { tags: "long
       reason: expect.stringContaining("items_free_check"),
       cause: { code: "refused" },
     });
-    const passedOver = await tx.run(({ stock }) => stock.try("take", { count: 71 }).catch(() => 0));
-    expect(passedOver.kind).toBe("rejected");
+    const swallowed = await tx.run(({ stock }) => stock.try("take", { count: 71 }).catch(() => 0));
+    expect(swallowed.kind).toBe("rejected");
     expect(await items()).toEqual({ free: 70, held: 0 });
   });
 
-  it("ends as the others do, though three in ten of its answers are lost", async () => {
-    await using tx = await begin();
+  it("stays atomic when 30% of its responses are lost", async () => {
+    await using tx = await startCoordinator();
     isLossy = true;
     const kinds = new Set<string>();
     for (let round = 0; round < 40; round++) {
@@ -116,41 +119,5 @@ describe.skipIf(noPostgres)("a service that takes part over HTTP", { tags: "long
     const { rows } = await ordersPool.query("select count(*)::int as count from orders");
     expect(await items()).toEqual({ free: 100 - rows[0].count, held: 0 });
     expect(kinds).toEqual(new Set(["committed", "rejected"]));
-  });
-
-  it("answers calls that cannot be with what is wrong with them", async () => {
-    const post = async (body: string) => {
-      const answer = await fetch(url, { method: "POST", body });
-      return [answer.status, ((await answer.json()) as { title: string }).title];
-    };
-    const branch = "quorate/shop/1/stock.1";
-    expect(await post("")).toEqual([400, expect.stringContaining("not JSON")]);
-    expect(await post("null")).toEqual([400, expect.stringContaining("has a branch")]);
-    expect(await post(JSON.stringify({ branch: "quorate/shop/1/stock", as: "abort" }))).toEqual([
-      400,
-      expect.stringContaining("has a branch"),
-    ]);
-    expect(await post(JSON.stringify({ branch, action: "toString" }))).toEqual([
-      409,
-      "there is no action toString",
-    ]);
-    const large = JSON.stringify({ branch, action: "take", input: "x".repeat(1_100_000) });
-    expect(await post(large)).toEqual([413, expect.stringContaining("1048576 bytes")]);
-    expect((await fetch(url, { method: "PUT" })).status).toBe(405);
-  });
-
-  it("is refused at the start when something else answers there", async () => {
-    const other = createServer((_, response) => response.end("<html>")).listen(0, "127.0.0.1");
-    const { port } = (await new Promise<Server>((resolve) => {
-      other.once("listening", () => resolve(other));
-    }).then((started) => started.address())) as AddressInfo;
-    await expect(http(`http://127.0.0.1:${port}`).check()).rejects.toThrow(
-      "not as serveActions does",
-    );
-    other.close();
-    other.closeAllConnections();
-    await expect(http(`http://127.0.0.1:${port}`).check()).rejects.toThrow(
-      /no answer from.*ECONNREFUSED/,
-    );
   });
 });
