@@ -42,9 +42,10 @@ export interface Participant<Handle = unknown> {
   /**
    * Verifies the server's settings and creates missing tables. Called by `start`.
    *
+   * @param name The name under which the participant is configured.
    * @throws {TransactionsError} `unsuitable`.
    */
-  check(): Promise<void>;
+  check(name?: string): Promise<void>;
   /**
    * Begins a branch.
    *

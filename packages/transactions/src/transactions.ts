@@ -115,7 +115,7 @@ export class Transactions<P extends Participants = Participants> implements Asyn
     const deadline = deadlineOf(clock, Math.max(callTimeoutMs, START_TIMEOUT_MS));
     const stops = this.#stops;
     await Promise.all(
-      Object.entries(participants).map(([name, each]) => deadline(name, () => each.check())),
+      Object.entries(participants).map(([name, each]) => deadline(name, () => each.check(name))),
     );
     await deadline("the decision store", () => this.#decisions.start());
     if (this.#running || this.#stops !== stops) return;
