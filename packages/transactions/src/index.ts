@@ -38,6 +38,7 @@ export {
   type Use,
 } from "./participant.ts";
 export {
+  ACTIONS_INDEX,
   ACTIONS_TABLE,
   type PostgresAction,
   postgresAction,

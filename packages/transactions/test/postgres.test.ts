@@ -133,7 +133,8 @@ describe.skipIf(noPostgres)("transactions over two PostgreSQL databases", { tags
       });
       expect(outcome).toMatchObject({
         kind: "rejected",
-        reason: expect.stringMatching(/one of its queries had failed|transaction is aborted/),
+        reason: expect.stringContaining("division by zero"),
+        cause: { code: "22012" },
       });
     }
     expect(await cents()).toEqual([100, 100]);

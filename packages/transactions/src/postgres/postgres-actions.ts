@@ -1,18 +1,27 @@
+/** Actions (try, confirm, cancel) on PostgreSQL, and their records in `quorate_actions`. */
+import { systemClock } from "@quorate/runtime";
 import type { Action, Tried, TriedStore } from "../calls.ts";
 import type { Verdict } from "../core/coordinator.ts";
 import type { PreparedBranch } from "../participant.ts";
+import { inTransaction, type PostgresBranch } from "./postgres-branch.ts";
 import {
-  inTransaction,
-  isCreatedMeanwhile,
+  isServerError,
+  literal,
   type PostgresClient,
   type PostgresHandle,
   type PostgresPool,
 } from "./postgres-client.ts";
+import { qualified, withClient } from "./postgres-connections.ts";
+import { deleteBatch } from "./postgres-keys.ts";
+import { ensureSchema } from "./postgres-schema.ts";
 
 /** An action on a PostgreSQL database. */
 export type PostgresAction<Query, Input, Result> = Action<PostgresHandle<Query>, Input, Result>;
 
-/** Has TypeScript find out what an action is given, and what `try` resolves to. */
+/**
+ * Returns `action` unchanged. TypeScript infers the type of `db` from the pool, and the types of the
+ * input and the result from `try`.
+ */
 export function postgresAction<Query, Input, Result>(
   _pool: PostgresPool<Query>,
   action: PostgresAction<Query, Input, Result>,
@@ -20,10 +29,10 @@ export function postgresAction<Query, Input, Result>(
   return action;
 }
 
-// An action's input is its own: whoever holds several knows none of them.
+/** Actions by name. Each has its own input type. */
 export type PostgresActions<Query> = Readonly<Record<string, PostgresAction<Query, any, unknown>>>;
 
-/** Made by `start` where there are actions, or by your migrations. */
+/** The SQL that creates the table for actions. `start` runs it if the table is missing. */
 export const ACTIONS_TABLE = `create table if not exists quorate_actions (
   branch text primary key,
   action text,
@@ -31,53 +40,119 @@ export const ACTIONS_TABLE = `create table if not exists quorate_actions (
   tried_at timestamptz not null default now()
 )`;
 
-/** For which a cancelled branch is remembered, so that a `try` that comes later is refused. */
-const FORGET_REFUSED = `delete from quorate_actions
-  where action is null and tried_at < now() - interval '7 days'`;
+/**
+ * The SQL that creates an optional index on `quorate_actions`, with which recovery does not read the
+ * records of cancelled actions. `start` runs it if the role owns the table.
+ */
+export const ACTIONS_INDEX = `create index if not exists quorate_actions_open
+  on quorate_actions (tried_at) where action is not null`;
 
-/** Creates the table, and forgets what can be forgotten. */
-export async function startActions(client: PostgresClient): Promise<void> {
-  await client.query(ACTIONS_TABLE).catch((error: unknown) => {
-    if (!isCreatedMeanwhile(error)) throw error;
+/** A tombstone is the record of a cancelled action. It rejects a `try` that arrives late. */
+const IS_OLD_TOMBSTONE = "action is null and tried_at < now() - interval '7 days'";
+/** Time between two passes that prune tombstones. */
+const PRUNE_INTERVAL_MS = 3_600_000;
+/** Creating the index blocks writes, so it is postponed to the next start if it has to wait. */
+const INDEX_LOCK_TIMEOUT_MS = 200;
+
+const CAN_ADD_INDEX = `select from pg_catalog.pg_class
+  where oid = $1::regclass and pg_has_role(relowner, 'usage')
+    and has_schema_privilege(relnamespace, 'create')
+    and to_regclass(relnamespace::regnamespace || '.quorate_actions_open') is null`;
+
+/** The progress of pruning: the last key that was read, and the time of the next batch. */
+const pruning = new WeakMap<PostgresPool, { after: string | undefined; dueMs: number }>();
+
+/** Creates the table and its index if they are missing, and prunes a first batch of tombstones. */
+export async function startActions(pool: PostgresPool): Promise<void> {
+  const sql = `${ACTIONS_TABLE}; ${ACTIONS_INDEX}`;
+  await ensureSchema(pool, { tables: ["quorate_actions"], sql });
+  await withClient(pool, "completion", async (client) => {
+    const { rows } = await client.query(CAN_ADD_INDEX, [tableOf(pool)]);
+    const addIndex = `set local lock_timeout = ${INDEX_LOCK_TIMEOUT_MS}; ${ACTIONS_INDEX}`;
+    if (rows.length > 0) await client.query(addIndex).catch(ignoreServerError);
+    pruning.delete(pool);
+    await pruneTombstones(pool, client);
   });
-  await client.query(FORGET_REFUSED);
 }
 
-/** What was tried, in `quorate_actions`. */
-export function triedIn(pool: PostgresPool): TriedStore<PostgresClient> {
+/** Returns the store of the actions that were tried. */
+export function triedIn(pool: PostgresPool): TriedStore<PostgresHandle<unknown>> {
+  const branches = new WeakMap<PostgresHandle<unknown>, PostgresBranch>();
+  const handleOf = (branch: PostgresBranch): PostgresHandle<unknown> => {
+    const db = { query: (...args: unknown[]) => branch.query(...args) };
+    branches.set(db, branch);
+    return db;
+  };
+  const branchOf = (db: PostgresHandle<unknown>): PostgresBranch => branches.get(db)!;
   return {
-    inTransaction: (work) => inTransaction(pool, work),
-    insert: (client, ...row) =>
-      client.query("insert into quorate_actions (branch, action, input) values ($1, $2, $3)", row),
-    lock: lockAction,
-    remove: (client, name) => client.query("delete from quorate_actions where branch = $1", [name]),
+    inTransaction: (work, purpose, signal) =>
+      inTransaction(pool, purpose, (branch) => work(handleOf(branch)), signal),
+    insert: (db, name, action, input) =>
+      branchOf(db).client.query(
+        `insert into ${tableOf(pool)} (branch, action, input) values ($1, $2, $3)`,
+        [name, action, input],
+      ),
+    lock: (db, name, as) => lockAction(branchOf(db), name, as),
+    remove: (db, name) =>
+      branchOf(db).queryAsPool(`delete from ${tableOf(pool)} where branch = ${literal(name)}`),
   };
 }
 
-/** The record of a branch that has promised, if there is one. An abort leaves one that refuses a later promise. */
+/**
+ * Locks and returns the record of a prepared branch, if there is one. Otherwise, an abort leaves a
+ * tombstone.
+ */
 export async function lockAction(
-  client: PostgresClient,
+  { pool, client }: PostgresBranch,
   name: string,
   as: Verdict,
 ): Promise<Tried | undefined> {
+  const table = tableOf(pool);
   if (as === "abort") {
-    const refuse = "insert into quorate_actions (branch) values ($1) on conflict do nothing";
-    await client.query(refuse, [name]);
+    await client.query(`insert into ${table} (branch) values ($1) on conflict do nothing`, [name]);
   }
-  const lock = "select action, input from quorate_actions where branch = $1 for update";
+  // As text, because the application may have replaced the driver's parser for JSON.
+  const lock = `select action, input::text from ${table} where branch = $1 for update`;
   const { rows } = await client.query(lock, [name]);
   const { action, input } = rows[0] ?? {};
-  return typeof action === "string" ? { action, input } : undefined;
+  if (typeof action !== "string") return undefined;
+  return { action, input: typeof input === "string" ? JSON.parse(input) : null };
 }
 
-export async function actionsInDoubt(
-  client: PostgresClient,
+/** Lists the prepared branches in `quorate_actions`, and prunes a batch of tombstones when due. */
+export function actionsInDoubt(
+  pool: PostgresPool,
   prefix: string,
 ): Promise<readonly PreparedBranch[]> {
-  const { rows } = await client.query(
-    `select branch, extract(epoch from clock_timestamp() - tried_at) * 1000 as age
-     from quorate_actions where action is not null and starts_with(branch, $1)`,
-    [prefix],
-  );
-  return rows.map(({ branch, age }) => ({ name: String(branch), ageMs: Number(age) }));
+  return withClient(pool, "control", async (client) => {
+    await pruneTombstones(pool, client);
+    // The order makes the planner use the partial index even without statistics.
+    const { rows } = await client.query(
+      `select branch, extract(epoch from clock_timestamp() - tried_at) * 1000 as age
+       from ${tableOf(pool)} where action is not null and starts_with(branch, $1)
+       order by tried_at`,
+      [prefix],
+    );
+    return rows.map(({ branch, age }) => ({ name: String(branch), ageMs: Number(age) }));
+  });
+}
+
+async function pruneTombstones(pool: PostgresPool, client: PostgresClient): Promise<void> {
+  const progress = pruning.get(pool) ?? { after: undefined, dueMs: -Infinity };
+  if (systemClock.now() < progress.dueMs) return;
+  progress.dueMs = systemClock.now() + PRUNE_INTERVAL_MS;
+  pruning.set(pool, progress);
+  const key = { table: tableOf(pool), column: "branch" };
+  const batch = deleteBatch(client, key, "", IS_OLD_TOMBSTONE, progress.after);
+  progress.after = await batch.catch(ignoreServerError);
+  if (progress.after !== undefined) progress.dueMs = -Infinity;
+}
+
+/** Maintenance is optional: a role without the right to perform it must still work. */
+function ignoreServerError(error: unknown): undefined {
+  if (!isServerError(error)) throw error;
+}
+
+function tableOf(pool: PostgresPool): string {
+  return qualified(pool, "quorate_actions");
 }

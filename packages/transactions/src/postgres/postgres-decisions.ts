@@ -1,100 +1,161 @@
+import { describeValue } from "@quorate/runtime/options";
 import type { Decisions } from "../decisions.ts";
-import {
-  codeOf,
-  isCreatedMeanwhile,
-  PostgresBranch,
-  type PostgresClient,
-  type PostgresPool,
-  quoted,
-  withClient,
-} from "./postgres-client.ts";
+import { TransactionsError } from "../transactions-error.ts";
+import { durableCommit, PostgresBranch } from "./postgres-branch.ts";
+import { codeOf, type PostgresPool, quoted } from "./postgres-client.ts";
+import { qualified, withClient } from "./postgres-connections.ts";
+import { validatePool } from "./postgres-driver.ts";
+import { deleteBatch, hasPrefix, type KeyColumn } from "./postgres-keys.ts";
+import { ensureSchema } from "./postgres-schema.ts";
 
-/** Made by `start`, or by your migrations. */
+/** The SQL that creates the table of `postgresDecisions`. `start` runs it if the table is missing. */
 export const DECISIONS_TABLE = `create table if not exists quorate_decisions (
-  key text primary key,
+  key text collate "C" primary key,
   decision text not null,
   decided_at timestamptz not null default now()
 )`;
 
 const UNIQUE_VIOLATION = "23505";
-
-const INSERT = `insert into quorate_decisions (key, decision) select unnest($1::text[]), $2`;
+const PROGRAM_LIMIT_EXCEEDED = "54000";
 
 /**
- * Decisions in a table of a PostgreSQL database. A participant in the same pool commits together with the decision,
- * which saves two writes to the disk.
+ * Creates a decision store in the table `quorate_decisions`. A participant that uses the same pool
+ * commits together with the decision, which saves two disk writes.
+ *
+ * @throws {TransactionsError} `invalid-option` unless `pool` is a `Pool` of `pg`.
  */
 export function postgresDecisions(pool: PostgresPool): Decisions {
-  const find: Decisions["find"] = (keys) => withClient(pool, (client) => found(client, keys));
+  validatePool(pool);
   return {
-    start: async () => {
-      await withClient(pool, (client) => client.query(DECISIONS_TABLE)).catch((error: unknown) => {
-        if (!isCreatedMeanwhile(error)) throw error;
-      });
-    },
-    find,
-    decide: async (keys, decision) => {
-      try {
-        await withClient(pool, (client) => client.query(INSERT, [keys, decision]));
-        return decision;
-      } catch (error) {
-        return earlier(error, keys, find);
-      }
-    },
+    start: () => ensureSchema(pool, { tables: ["quorate_decisions"], sql: DECISIONS_TABLE }),
+    find: (keys) => find(pool, keys),
+    decide: (keys, decision) => decide(pool, keys, decision),
     commitWith: (branch) => {
       if (!(branch instanceof PostgresBranch) || branch.pool !== pool) return undefined;
-      return async (keys, decision) => {
-        try {
-          await branch.end(`${inserting(keys, decision)}; commit`, "COMMIT");
-          return decision;
-        } catch (error) {
-          return earlier(error, keys, find);
-        }
-      };
+      return (keys, decision) => commitWith(branch, keys, decision);
     },
-    list: (prefix) =>
-      withClient(pool, async (client) => {
-        const { rows } = await client.query(
+    list: async (prefix) => {
+      rejectNul([prefix]);
+      const { rows } = await withClient(pool, "control", (client) =>
+        client.query(
           `select key, extract(epoch from clock_timestamp() - decided_at) * 1000 as age
-           from quorate_decisions where key >= $1 and starts_with(key, $1)`,
-          [prefix],
-        );
-        return rows.map(({ key, age }) => ({ key: String(key), ageMs: Number(age) }));
-      }),
+           from ${tableOf(pool)} where ${hasPrefix(keyOf(pool), prefix)}`,
+        ),
+      );
+      return rows.map(({ key, age }) => ({ key: String(key), ageMs: Number(age) }));
+    },
     remove: async (key) => {
-      const gone = "delete from quorate_decisions where key = $1";
-      await withClient(pool, (client) => client.query(gone, [key]));
+      rejectNul([key]);
+      await withClient(pool, "control", (client) =>
+        client.query(`delete from ${tableOf(pool)} where key = $1`, [key]),
+      );
     },
-    forget: async (prefix, olderThanMs) => {
-      const old = `delete from quorate_decisions
-        where starts_with(key, $1) and decided_at < now() - $2 * interval '1 ms'`;
-      await withClient(pool, (client) => client.query(old, [prefix, olderThanMs]));
-    },
+    forget: (prefix, olderThanMs) => prune(pool, prefix, olderThanMs, []),
+    prune: (prefix, olderThanMs, except) => prune(pool, prefix, olderThanMs, except),
   };
 }
 
-/** The same without parameters, so that it can travel with the commit. */
-function inserting(keys: readonly string[], decision: string): string {
-  const rows = keys.map((key) => `(${quoted(key)}, ${quoted(decision)})`);
-  return `insert into quorate_decisions (key, decision) values ${rows.join(", ")}`;
+async function find(pool: PostgresPool, keys: readonly string[]): Promise<string | undefined> {
+  rejectNul(keys);
+  const { rows } = await withClient(pool, "control", (client) =>
+    client.query(
+      `select decision from ${tableOf(pool)} where key = any($1) order by array_position($1, key)`,
+      [keys],
+    ),
+  );
+  return rows[0]?.["decision"] as string | undefined;
 }
 
-/** The insert has waited for the transaction that wrote the other one, so that one can be read now. */
-async function earlier(
-  error: unknown,
+async function decide(
+  pool: PostgresPool,
   keys: readonly string[],
-  find: Decisions["find"],
+  decision: string,
 ): Promise<string> {
-  if (codeOf(error) !== UNIQUE_VIOLATION) throw error;
-  const decision = await find(keys);
+  rejectNul([...keys, decision]);
+  try {
+    await withClient(pool, "control", (client, session) =>
+      client.query(
+        `insert into ${tableOf(pool)} (key, decision) select unnest($1::text[]), $2
+         returning ${durableCommit(session)}`,
+        [keys, decision],
+      ),
+    );
+    return decision;
+  } catch (error) {
+    return findEarlier(pool, keys, error);
+  }
+}
+
+async function commitWith(
+  branch: PostgresBranch,
+  keys: readonly string[],
+  decision: string,
+): Promise<string> {
+  const { pool } = branch;
+  rejectNul([...keys, decision]);
+  if (await branch.isReadOnly()) {
+    await branch.commit();
+    return decide(pool, keys, decision);
+  }
+  // Without parameters, the insert and the commit fit in one message.
+  const rows = keys.map((key) => `(${quoted(key)}, ${quoted(decision)})`);
+  try {
+    await branch.commit(`insert into ${tableOf(pool)} (key, decision) values ${rows.join(", ")}`);
+    return decision;
+  } catch (error) {
+    return findEarlier(pool, keys, error);
+  }
+}
+
+/**
+ * Returns the decision that made an insert fail, or throws. The insert has waited for that
+ * decision's commit, so it is visible.
+ */
+async function findEarlier(
+  pool: PostgresPool,
+  keys: readonly string[],
+  error: unknown,
+): Promise<string> {
+  const isOwnTable = (error as { readonly table?: unknown } | null)?.table === "quorate_decisions";
+  if (codeOf(error) === PROGRAM_LIMIT_EXCEEDED && isOwnTable) {
+    const message = "a decision's key is too long for PostgreSQL's index; use at most 2,600 bytes";
+    throw new TransactionsError("invalid-option", message, { cause: error });
+  }
+  const decision = codeOf(error) === UNIQUE_VIOLATION ? await find(pool, keys) : undefined;
   if (decision === undefined) throw error;
   return decision;
 }
 
-async function found(client: PostgresClient, keys: readonly string[]): Promise<string | undefined> {
-  const { rows } = await client.query(
-    `select decision from quorate_decisions where key = any($1) order by array_position($1, key)`,
-    [keys],
-  );
-  return rows[0]?.["decision"] as string | undefined;
+/** Each batch is a transaction of its own, and takes a connection only while it runs. */
+async function prune(
+  pool: PostgresPool,
+  prefix: string,
+  olderThanMs: number,
+  except: readonly string[],
+): Promise<void> {
+  rejectNul([prefix, ...except]);
+  const condition = `extract(epoch from now() - decided_at) * 1000 > '${Number(olderThanMs)}'::float8
+    and not key ^@ any (array[${except.map(quoted).join(", ")}]::text[])`;
+  let last: string | undefined;
+  do {
+    const after = last;
+    last = await withClient(pool, "control", (client) =>
+      deleteBatch(client, keyOf(pool), prefix, condition, after),
+    );
+  } while (last !== undefined);
+}
+
+function rejectNul(strings: readonly string[]): void {
+  const invalid = strings.find((each) => each.includes("\0"));
+  if (invalid === undefined) return;
+  const message = `PostgreSQL cannot store the NUL character in ${describeValue(invalid)}`;
+  throw new TransactionsError("invalid-option", message);
+}
+
+function tableOf(pool: PostgresPool): string {
+  return qualified(pool, "quorate_decisions");
+}
+
+function keyOf(pool: PostgresPool): KeyColumn {
+  return { table: tableOf(pool), column: "key" };
 }

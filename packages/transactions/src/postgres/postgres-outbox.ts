@@ -1,12 +1,7 @@
 import { type Clock, pause, systemClock } from "@quorate/runtime";
-import {
-  inTransaction,
-  isCreatedMeanwhile,
-  type PostgresClient,
-  type PostgresHandle,
-  type PostgresPool,
-  withClient,
-} from "./postgres-client.ts";
+import { inTransaction } from "./postgres-branch.ts";
+import type { PostgresClient, PostgresHandle, PostgresPool } from "./postgres-client.ts";
+import { ensureSchema } from "./postgres-schema.ts";
 
 /** What leaves a database after the commit of who has put it there. */
 export interface OutboxMessage {
@@ -69,7 +64,7 @@ export function postgresOutbox(
   let work: Promise<void> | undefined;
 
   /** What is delivered goes, so that one which commits late, with an early number, is not passed over. */
-  const deliverSome = async (client: PostgresClient): Promise<boolean> => {
+  const deliverSome = async ({ client }: { client: PostgresClient }): Promise<boolean> => {
     const { rows: claims } = await client.query(CLAIM);
     if (!claims[0]!["is_ours"]) return false;
     const next =
@@ -93,7 +88,7 @@ export function postgresOutbox(
 
   const run = async (): Promise<void> => {
     while (!ending.signal.aborted) {
-      const isMore = await inTransaction(pool, deliverSome).catch((error: Error) => {
+      const isMore = await inTransaction(pool, "work", deliverSome).catch((error: Error) => {
         onFailure(error);
         return false;
       });
@@ -103,9 +98,7 @@ export function postgresOutbox(
 
   return {
     start: async () => {
-      await withClient(pool, (client) => client.query(OUTBOX_TABLE)).catch((error: unknown) => {
-        if (!isCreatedMeanwhile(error)) throw error;
-      });
+      await ensureSchema(pool, { tables: ["quorate_outbox"], sql: OUTBOX_TABLE });
       work ??= run();
     },
     stop: async () => {

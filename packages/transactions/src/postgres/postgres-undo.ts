@@ -1,18 +1,15 @@
 import type { Verdict } from "../core/coordinator.ts";
 import type { Participant } from "../participant.ts";
 import { actionsInDoubt, lockAction, startActions } from "./postgres-actions.ts";
+import { inTransaction, PostgresBranch } from "./postgres-branch.ts";
 import {
-  inTransaction,
   codeOf,
-  isCreatedMeanwhile,
   literal,
-  PostgresBranch,
-  type PostgresClient,
   type PostgresHandle,
   type PostgresPool,
   queryIn,
-  withClient,
 } from "./postgres-client.ts";
+import { withClient } from "./postgres-connections.ts";
 import { TransactionsError } from "../transactions-error.ts";
 import { guardTable, UNDO_SCHEMA } from "./undo-sql.ts";
 
@@ -39,18 +36,19 @@ export interface PostgresUndo<Query> extends Participant<PostgresHandle<Query>> 
  */
 export function postgresUndo<Query>(pool: PostgresPool<Query>): PostgresUndo<Query> {
   return {
-    check: () => withClient(pool, start),
-    guard: (table) =>
-      withClient(pool, async (client) => {
-        await start(client);
-        await client.query(guardTable(table));
-      }),
-    begin: (name, isLast) =>
+    check: () => start(pool),
+    guard: async (table) => {
+      await start(pool);
+      await withClient(pool, "completion", (client) => client.query(guardTable(table)));
+    },
+    begin: (name, isLast, signal) =>
       // What commits with the decision is never undone: the triggers have nothing to keep.
-      UndoBranch.begin(pool, name, (branch) => (isLast?.(branch) ? "begin" : beginUndo(name))),
+      UndoBranch.begin(pool, name, signal, (branch) =>
+        isLast?.(branch) ? "begin" : beginUndo(name),
+      ),
     handle: (use) => ({ query: queryIn(use) as Query }),
     finish: (name, as, isOnRecord) => finish(pool, name, as, isOnRecord),
-    inDoubt: (prefix) => withClient(pool, (client) => actionsInDoubt(client, prefix)),
+    inDoubt: (prefix) => actionsInDoubt(pool, prefix),
   };
 }
 
@@ -64,7 +62,7 @@ function beginUndo(name: string): string {
 class UndoBranch extends PostgresBranch {
   override async prepare(): Promise<void> {
     try {
-      await this.end("select quorate_require_triggers(); commit", "COMMIT");
+      await this.commit("select quorate_require_triggers()");
     } catch (error) {
       if (codeOf(error) !== NOT_IN_PREREQUISITE_STATE) throw error;
       throw new TransactionsError("unsuitable", (error as Error).message);
@@ -72,11 +70,9 @@ class UndoBranch extends PostgresBranch {
   }
 }
 
-async function start(client: PostgresClient): Promise<void> {
-  await startActions(client);
-  await client.query(UNDO_SCHEMA).catch((error: unknown) => {
-    if (!isCreatedMeanwhile(error)) throw error;
-  });
+async function start(pool: PostgresPool): Promise<void> {
+  await startActions(pool);
+  await withClient(pool, "completion", (client) => client.query(UNDO_SCHEMA));
 }
 
 /** In one transaction: so once, however often it is called. */
@@ -88,11 +84,12 @@ async function finish(
 ): Promise<void> {
   if (as === "commit") {
     const forget = isOnRecord ? FORGET_SOON : FORGET;
-    await withClient(pool, (client) => client.query(forget, [name]));
+    await withClient(pool, "control", (client) => client.query(forget, [name]));
     return;
   }
-  await inTransaction(pool, async (client) => {
-    if (!(await lockAction(client, name, as))) return;
+  await inTransaction(pool, "completion", async (branch) => {
+    const { client } = branch;
+    if (!(await lockAction(branch, name, as))) return;
     await client.query("select quorate_undo($1)", [name]);
     await client.query(FORGET, [name]);
   });

@@ -1,0 +1,59 @@
+import { messageOf } from "@quorate/runtime/options";
+import { TransactionsError } from "../transactions-error.ts";
+import { codeOf, type PostgresClient, type PostgresPool } from "./postgres-client.ts";
+import { locateTables, withClient } from "./postgres-connections.ts";
+
+/** Database objects that one feature needs. */
+export interface Schema {
+  /** Names of its tables, each starting with `quorate_`. */
+  readonly tables: readonly string[];
+  /** Returns whether the objects are up to date. Called only if all tables exist. */
+  readonly isCurrent?: (client: PostgresClient) => Promise<boolean>;
+  /** Creates or upgrades the objects. The statements run in one transaction. */
+  readonly sql: string;
+}
+
+/** Errors from creating an object at the same time as another process. */
+const CREATED_CONCURRENTLY = new Set(["23505", "42710", "42723", "42P07"]);
+/** No privilege, no schema to create in, and a read-only session. */
+const CANNOT_CREATE = new Set(["42501", "3F000", "25006"]);
+
+/**
+ * A table later in the search path counts only for a role that cannot create its own. Applications
+ * in different schemas thus do not share a table by accident.
+ */
+const FIND_MISSING = `select name from unnest($1::text[]) name where not exists (
+  select from pg_catalog.pg_class where oid = to_regclass(name) and (
+    relnamespace = quote_ident(current_schema())::regnamespace
+    or not has_schema_privilege(current_schema(), 'create')))`;
+
+/**
+ * Creates the objects unless they exist, in which case no DDL runs.
+ *
+ * @throws {TransactionsError} `unsuitable` if they are missing and the role may not create them.
+ */
+export async function ensureSchema(pool: PostgresPool, schema: Schema): Promise<void> {
+  const inspect = async (client: PostgresClient): Promise<string | undefined> => {
+    const { rows } = await client.query(FIND_MISSING, [schema.tables]);
+    if (rows[0]) return `the table ${String(rows[0]["name"])} does not exist`;
+    await locateTables(pool, client);
+    if (!schema.isCurrent || (await schema.isCurrent(client))) return undefined;
+    return `the schema of ${schema.tables.join(", ")} is incomplete or out of date`;
+  };
+  const problem = await withClient(pool, "control", inspect);
+  if (problem === undefined) return;
+  try {
+    await withClient(pool, "completion", async (client) => {
+      await client.query(schema.sql);
+      await locateTables(pool, client);
+    });
+  } catch (cause) {
+    const code = codeOf(cause) ?? "";
+    if (CREATED_CONCURRENTLY.has(code) && !(await withClient(pool, "control", inspect))) return;
+    if (!CANNOT_CREATE.has(code)) throw cause;
+    const message =
+      `${problem}, and this role cannot create it (${messageOf(cause)}); ` +
+      "add the SQL that `quorate-transactions schema` prints to your migrations";
+    throw new TransactionsError("unsuitable", message, { cause });
+  }
+}
