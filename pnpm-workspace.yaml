@@ -25,10 +25,12 @@ publicHoistPattern:
   # For the site, whose pages stand beside what they describe.
   - vue
 allowBuilds:
+  "@prisma/engines": false
   classic-level: false
   esbuild: false
   lmdb: false
   msgpackr-extract: false
+  prisma: false
   protobufjs: false
   zeromq: false
 catalog:
