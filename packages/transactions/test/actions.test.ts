@@ -244,7 +244,7 @@ describe.skipIf(noMariadb)("an action on MariaDB", () => {
 
   it("that ends its transaction by a statement is refused, and told so", async () => {
     expect(await refusalOf((db) => db.query("create table made (id int)"))).toContain(
-      "has ended the transaction",
+      "CREATE commits implicitly",
     );
   });
 

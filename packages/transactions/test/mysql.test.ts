@@ -37,7 +37,7 @@ describe("the id of an XA transaction", () => {
       fc.stringMatching(/^[A-Za-z0-9-]{1,20}$/),
       fc.stringMatching(/^[\w.:-]{1,64}$/),
       fc.constantFrom("", "~k3j9x0az"),
-      fc.stringMatching(/^[A-Za-z][A-Za-z0-9]{0,23}$/),
+      fc.stringMatching(/^[A-Za-z][A-Za-z0-9-]{0,23}$/),
     )
     .map(([name, id, token, participant]) => `quorate/${name}/${id}${token}/${participant}`);
   const parts = (literal: string) => /^'(.*)','(.*)',1$/.exec(literal)!.slice(1);
@@ -92,8 +92,8 @@ describe("the settings of a MySQL server", () => {
     [{ sync_binlog: "0", read_only: "ON" }, [/sync_binlog is 0/, /read_only/]],
     [{ wsrep_on: "ON", autocommit: "OFF" }, [/autocommit/, /Galera/]],
   ])("%o can take part, or it is said what to change", (changed, faults) => {
-    const { server, promises } = faultsOf({ ...good, ...changed });
-    expect([...server, ...promises]).toEqual(faults.map((fault) => expect.stringMatching(fault)));
+    const { server, xa } = faultsOf({ ...good, ...changed });
+    expect([...server, ...xa]).toEqual(faults.map((fault) => expect.stringMatching(fault)));
   });
 
   it("a pool that knows no promises is refused at once", () => {

@@ -1,3 +1,5 @@
+/** Actions on MySQL and MariaDB, and the table `quorate_actions` that records them. */
+import { systemClock } from "@quorate/runtime";
 import type { Action, TriedStore } from "../calls.ts";
 import type { PreparedBranch } from "../participant.ts";
 import { inTransaction } from "./mysql-branch.ts";
@@ -5,10 +7,12 @@ import {
   type MysqlConnection,
   type MysqlHandle,
   type MysqlPool,
+  NO_LIMIT,
   NOW_MS,
   rowsOf,
 } from "./mysql-client.ts";
-import { ensureSchema } from "./mysql-tables.ts";
+import { connectionsOf, withConnection } from "./mysql-connections.ts";
+import { deleteOld, ensureSchema, rangeOf } from "./mysql-tables.ts";
 
 /** An action on a MySQL or MariaDB database. */
 export type MysqlAction<Query, Execute, Input, Result> = Action<
@@ -17,7 +21,7 @@ export type MysqlAction<Query, Execute, Input, Result> = Action<
   Result
 >;
 
-/** Has TypeScript find out what an action is given, and what `try` resolves to. */
+/** Returns `action` unchanged. Lets TypeScript infer the types of `db`, the input and the result. */
 export function mysqlAction<Query, Execute, Input, Result>(
   _pool: MysqlPool<Query, Execute>,
   action: MysqlAction<Query, Execute, Input, Result>,
@@ -25,54 +29,87 @@ export function mysqlAction<Query, Execute, Input, Result>(
   return action;
 }
 
-// An action's input is its own: whoever holds several knows none of them.
+/** Actions by name. Each has its own input type, hence `any`. */
 export type MysqlActions<Query, Execute> = Readonly<
   Record<string, MysqlAction<Query, Execute, any, unknown>>
 >;
 
-/** Made by `start` where there are actions, or by your migrations. Inputs are bytes: no client's character set spoils them. */
+/**
+ * The SQL that creates the table for actions and `mysqlUndo`, for your own migrations. Inputs are
+ * stored as bytes, so a connection's character set cannot change them. The index is optional: with
+ * it, recovery does not read the records of cancelled actions.
+ */
 export const MYSQL_ACTIONS_TABLE = `create table if not exists quorate_actions (
   branch varbinary(150) primary key,
   action varchar(255) character set utf8mb4,
   input longblob,
-  tried_ms bigint not null
+  tried_ms bigint not null,
+  index quorate_actions_open (action(1))
 ) engine = InnoDB`;
+
+const TABLE = "quorate_actions";
+/** A cancel leaves a tombstone, a row without an action, which rejects a late `try` this long. */
+const TOMBSTONE_MS = 7 * 24 * 3_600_000;
+const PRUNE_EVERY_MS = TOMBSTONE_MS / 10;
+
+const prunedAtMs = new WeakMap<MysqlPool, number>();
 
 /** Creates `quorate_actions` if it is missing. */
 export async function startActions(connection: MysqlConnection): Promise<void> {
-  await ensureSchema(connection, [{ name: "quorate_actions", sql: MYSQL_ACTIONS_TABLE }]);
+  await ensureSchema(connection, [{ name: TABLE, sql: MYSQL_ACTIONS_TABLE }]);
 }
 
-/** What was tried, in `quorate_actions`. */
-export function triedIn(pool: MysqlPool): TriedStore<Pick<MysqlConnection, "query" | "execute">> {
-  const insert = `insert into quorate_actions (branch, action, input, tried_ms) values (?, ?, ?, ${NOW_MS})`;
+/** Records the actions that have been tried in `quorate_actions`. */
+export function triedIn(pool: MysqlPool): TriedStore<MysqlConnection> {
+  const table = (): string => connectionsOf(pool).table(TABLE);
   return {
     inTransaction: (work, purpose, signal) => inTransaction(pool, work, purpose, signal),
-    insert: (db, name, action, input) => db.query(insert, [name, action, Buffer.from(input)]),
+    insert: (db, name, action, input) =>
+      db.query(
+        `insert into ${table()} (branch, action, input, tried_ms) values (?, ?, ?, ${NOW_MS})`,
+        [name, action, Buffer.from(input)],
+      ),
     lock: async (db, name, as) => {
-      // Whoever looks for a row that is not there locks the gap, and two of them each other's insert. So that comes
-      // first, and locks a row that is there as one who writes it.
-      const refuse = `insert into quorate_actions (branch, tried_ms) values (?, ${NOW_MS})
+      // A locking read of a missing row locks the gap, and two cancels that then insert would
+      // deadlock. So the tombstone is inserted first, which also locks an existing row.
+      const tombstone = `insert into ${table()} (branch, tried_ms) values (?, ${NOW_MS})
         on duplicate key update action = action`;
-      if (as === "abort") await db.query(refuse, [name]);
-      const lock = "select action, input from quorate_actions where branch = ? for update";
+      if (as === "abort") await db.query(tombstone, [name]);
+      const lock = `select action, input from ${table()} where branch = ? limit 1 for update`;
       const [{ action, input } = {}] = await rowsOf(db, lock, [name]);
-      if (typeof action !== "string") return undefined;
-      return { action, input: JSON.parse(String(input)) };
+      if (action === null || action === undefined) return undefined;
+      return { action: String(action), input: JSON.parse(String(input)) };
     },
-    remove: (db, name) => db.query("delete from quorate_actions where branch = ?", [name]),
+    remove: (db, name) => db.query(`delete from ${table()} where branch = ?`, [name]),
   };
 }
 
+/**
+ * Lists the actions that are neither confirmed nor cancelled. Recovery calls this regularly, so it
+ * also starts the pruning of tombstones when that is due.
+ */
 export async function actionsInDoubt(
-  connection: MysqlConnection,
+  pool: MysqlPool,
   prefix: string,
 ): Promise<readonly PreparedBranch[]> {
-  const rows = await rowsOf(
-    connection,
-    `select branch, ${NOW_MS} - tried_ms as age from quorate_actions
-     where action is not null and branch >= ? and left(branch, ?) = ?`,
-    [prefix, Buffer.byteLength(prefix), prefix],
+  const rows = await withConnection(pool, "control", (connection) =>
+    rowsOf(
+      connection,
+      `select branch, ${NOW_MS} - tried_ms as age from ${connectionsOf(pool).table(TABLE)}
+       where action is not null and branch >= ? and branch < ? ${NO_LIMIT}`,
+      rangeOf(prefix),
+    ),
   );
+  pruneTombstones(pool);
   return rows.map(({ branch, age }) => ({ name: String(branch), ageMs: Number(age) }));
+}
+
+/** Runs in the background, so that it cannot delay recovery. */
+function pruneTombstones(pool: MysqlPool): void {
+  const nowMs = systemClock.now();
+  if (nowMs < (prunedAtMs.get(pool) ?? -Infinity) + PRUNE_EVERY_MS) return;
+  prunedAtMs.set(pool, nowMs);
+  const isOld = `(action is null and tried_ms < ${NOW_MS} - ${TOMBSTONE_MS})`;
+  // Tombstones that remain after a failure are harmless, and the next pass deletes them.
+  void deleteOld(pool, { table: TABLE, key: "branch", prefix: "", isOld }).catch(() => {});
 }

@@ -1,13 +1,34 @@
 /** A transaction on one connection: an XA branch, or a local transaction. */
+import { systemClock } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
+import type { Verdict } from "../core/coordinator.ts";
 import type { Branch, Use } from "../participant.ts";
 import type { Lease } from "../sql/connection-source.ts";
+import { InnerTransactions } from "../sql/inner-transactions.ts";
+import { splitStatements } from "../sql/split-statements.ts";
 import { TransactionsError } from "../transactions-error.ts";
-import type { MysqlConnection, MysqlHandle, MysqlPool } from "./mysql-client.ts";
+import {
+  errorNumberOf,
+  isAutocommitting,
+  isInTransaction,
+  type MysqlConnection,
+  type MysqlHandle,
+  type MysqlPool,
+} from "./mysql-client.ts";
 import { connectionsOf, withConnection } from "./mysql-connections.ts";
 
-/** The status flag of the protocol for a session that is in a transaction. */
-const IN_TRANSACTION = 1;
+/** Statements that cannot end a transaction. Functions and triggers are not allowed to. */
+const TRANSPARENT = /^\s*(?:select|insert|update|delete|with|replace|do|show|savepoint|release)\b/i;
+const TRANSPARENT_TOKENS = /^(?:set (?!statement )|rollback )/;
+const ROLLBACK_TO = /^\s*rollback\s+(?:work\s+)?to\s[^;]*;?\s*$/i;
+const SAVEPOINT_NOT_FOUND = 1305;
+
+const CHANGED_DATABASE = "USE is not allowed; qualify table names with their database instead";
+const ENDED_BY_STATEMENT =
+  "a statement has ended the transaction, so earlier writes may have committed; remove COMMIT, " +
+  "ROLLBACK, START TRANSACTION and schema changes from the procedures that it calls";
+
+type Method = "query" | "execute";
 
 /** The statements that begin and end one kind of transaction. */
 export interface TransactionStatements {
@@ -17,6 +38,8 @@ export interface TransactionStatements {
   readonly prepare: string;
   readonly commit: string;
   readonly rollback: string;
+  /** Finishes the prepared branch. Present only for XA, where the server rejects a COMMIT. */
+  readonly finish?: Readonly<Record<Verdict, string>>;
 }
 
 /** Returns the statements for a transaction. May set session variables that `end` resets. */
@@ -26,32 +49,38 @@ type StatementsOn = (connection: MysqlConnection) => Promise<TransactionStatemen
 export const LOCAL: TransactionStatements = {
   begin: "start transaction",
   end: "do 0",
-  prepare: "commit",
-  commit: "commit",
-  rollback: "rollback",
+  // Spelled out, because the server's `completion_type` may have other defaults.
+  prepare: "commit and no chain no release",
+  commit: "commit and no chain no release",
+  rollback: "rollback and no chain no release",
 };
 
-/** A transaction that holds a connection until it is prepared, committed or rolled back. */
+/** A transaction on a connection of its own. */
 export class MysqlBranch implements Branch {
   readonly pool: MysqlPool;
   readonly #lease: Lease<MysqlConnection>;
   readonly #signal: AbortSignal | undefined;
   readonly #kill: () => void;
+  readonly #inner: InnerTransactions;
   #statements = LOCAL;
   #state: "working" | "ending" | "prepared" | "released" = "working";
   /** Settles when all queries so far have settled. */
   #queue: Promise<unknown> = Promise.resolve();
   /** Rejects the statement in flight. mysql2 does not do so when its connection is closed. */
   #interrupt: ((error: unknown) => void) | undefined;
-  /** The error of the first statement that failed. */
+  /** The error of a failed statement, until a rollback to a savepoint discards it. */
   #failure: { readonly error: unknown } | undefined;
-  readonly #abandon = (): void => this.#release(this.#state !== "prepared" || !!this.#interrupt);
+  /** The connection must not return to the pool. */
+  #isSessionChanged = false;
+  readonly #abandon = (): void => this.#release(this.#state !== "prepared");
 
   constructor(pool: MysqlPool, lease: Lease<MysqlConnection>, signal?: AbortSignal) {
     this.pool = pool;
     this.#lease = lease;
     this.#signal = signal;
     this.#kill = connectionsOf(pool).killerOf(lease.connection);
+    const execute = (sql: string) => this.#sendUnlessFailed(sql, () => this.#send(sql));
+    this.#inner = new InnerTransactions({ dialect: "mysql", execute }, systemClock);
     signal?.addEventListener("abort", this.#abandon);
   }
 
@@ -86,26 +115,32 @@ export class MysqlBranch implements Branch {
   }
 
   /**
-   * Runs a statement after the earlier ones have finished. Nothing is sent after a failure, because
-   * a deadlock ends the transaction and later statements would commit on their own.
+   * Runs a query after the earlier ones have finished. Inner transactions become savepoints.
    *
    * @param args The arguments of mysql2's `query` or `execute`.
+   * @param session Identifies the connection that the caller believes it is using.
+   * @throws {TransactionsError} `unsuitable` if the query would end the transaction.
    */
-  run(method: "query" | "execute", args: readonly unknown[]): Promise<unknown> {
-    const result = this.#queue.then(async () => {
-      if (this.#state !== "working") throw ended();
-      if (this.#failure) throw afterFailure(this.#failure.error);
-      try {
-        return await this.#call((connection) => connection[method](...args));
-      } catch (error) {
-        this.#failure = { error };
-        throw error;
-      }
+  run(method: Method, args: readonly unknown[], session: object = this): Promise<unknown> {
+    const [first] = args;
+    const sql: unknown = typeof first === "string" ? first : Reflect.get(Object(first), "sql");
+    if (typeof sql !== "string" || args.some((arg) => typeof arg === "function")) {
+      const reason = `${method}() takes a string or { sql }, optional values, and no callback`;
+      return Promise.reject(this.#inner.reject(reason));
+    }
+    const send = () => this.#call((connection) => connection[method](...args));
+    const result = this.#inner.run<unknown>({
+      session,
+      sql,
+      send: () => this.#sendUnlessFailed(sql, () => this.#sendVerified(sql, send)),
+      acknowledge: () => [{ affectedRows: 0, insertId: 0, warningStatus: 0, info: "" }, undefined],
     });
-    this.#queue = result.catch(() => {});
+    const settled = result.catch(() => {});
+    this.#queue = this.#queue.then(() => settled);
     return result;
   }
 
+  /** With a signal, a branch on MySQL keeps its connection for `finish`. */
   async prepare(): Promise<void> {
     await this.#end(this.#statements.prepare);
   }
@@ -115,14 +150,31 @@ export class MysqlBranch implements Branch {
     await this.#end(this.#statements.commit);
   }
 
+  /**
+   * Commits or rolls back the prepared branch on the connection that it has kept.
+   *
+   * @returns Whether that succeeded. If not, finish the branch on another connection.
+   */
+  async finish(as: Verdict): Promise<boolean> {
+    const sql = this.#statements.finish?.[as];
+    if (this.#state !== "prepared" || sql === undefined) return false;
+    this.#state = "ending";
+    const isFinished = await this.#send(sql).then(
+      () => true,
+      () => false,
+    );
+    this.#release(!isFinished);
+    return isFinished;
+  }
+
   async rollback(isBusy = false): Promise<void> {
     if (this.#state === "released" || this.#state === "prepared") return;
     if (isBusy || this.#interrupt) return this.#release(true);
     this.#state = "ending";
     try {
       await this.#send(this.#statements.end);
-      await this.#send(this.#statements.rollback);
-      this.#release(false);
+      const [header] = await this.#send(this.#statements.rollback);
+      this.#release(this.#isSessionChanged || !isAutocommitting(header));
     } catch {
       // The server rolls back when the session ends.
       this.#release(true);
@@ -132,19 +184,77 @@ export class MysqlBranch implements Branch {
   async #end(last: string): Promise<void> {
     await this.#queue;
     if (this.#state !== "working") throw ended();
-    if (this.#failure) {
+    try {
+      if (this.#failure) throw this.#failure.error;
+      this.#inner.verify();
+    } catch (error) {
       await this.rollback();
-      throw this.#failure.error;
+      throw error;
     }
     this.#state = "ending";
     try {
-      if (!isInTransaction(await this.#send(this.#statements.end))) throw endedByStatement();
+      const { end, prepare, finish } = this.#statements;
+      const [status] = await this.#send(end);
+      if (!isInTransaction(status)) throw this.#inner.reject(ENDED_BY_STATEMENT);
+      if (!isAutocommitting(status)) throw this.#inner.reject("autocommit was turned off");
+      const [header] = await this.#send(last);
       // On MariaDB, no other session can finish a prepared branch until this one is closed.
-      this.#release(isInTransaction(await this.#send(last)));
+      if (isInTransaction(header)) this.#release(true);
+      else if (last === prepare && finish && this.#signal) this.#retain();
+      else this.#release(false);
     } catch (error) {
       this.#release(true);
       throw error;
     }
+  }
+
+  #retain(): void {
+    if (this.#state === "ending") this.#state = "prepared";
+  }
+
+  /**
+   * MySQL carries on after an error, and after a deadlock later statements would even commit on
+   * their own. So only a rollback to a savepoint is sent then, as in PostgreSQL. That fails if the
+   * server has ended the transaction, because the savepoint is gone with it.
+   */
+  async #sendUnlessFailed<T>(sql: string, send: () => Promise<T>): Promise<T> {
+    if (this.#state !== "working") throw ended();
+    const earlier = this.#failure;
+    if (earlier && !ROLLBACK_TO.test(sql)) throw afterFailure(earlier.error);
+    try {
+      const result = await send();
+      this.#failure = undefined;
+      return result;
+    } catch (error) {
+      if (earlier) throw afterFailure(earlier.error);
+      this.#failure = { error };
+      throw error;
+    }
+  }
+
+  /** Sends a query, and verifies afterwards what its text does not show, such as a procedure. */
+  async #sendVerified(sql: string, send: () => Promise<readonly [unknown, unknown]>) {
+    if (TRANSPARENT.test(sql) && !sql.includes(";")) return send();
+    const heads = splitStatements(sql, "mysql").map((tokens) => `${tokens.slice(0, 2).join(" ")} `);
+    if (heads.some((head) => head.startsWith("use "))) throw this.#inner.reject(CHANGED_DATABASE);
+    if (heads.every((head) => TRANSPARENT.test(head) || TRANSPARENT_TOKENS.test(head))) {
+      return send();
+    }
+    // A savepoint does not survive a COMMIT, even if another transaction is begun after it.
+    const isLocal = !this.#statements.finish;
+    if (isLocal) await this.#send("savepoint quorate_intact");
+    const result = await send();
+    if (leavesDatabase(result[0], connectionsOf(this.pool).database)) {
+      this.#isSessionChanged = true;
+      throw this.#inner.reject(CHANGED_DATABASE);
+    }
+    if (!isLocal) return result;
+    await this.#send("release savepoint quorate_intact").catch((error: unknown) => {
+      if (errorNumberOf(error) !== SAVEPOINT_NOT_FOUND) throw error;
+      this.#isSessionChanged = true;
+      throw this.#inner.reject(ENDED_BY_STATEMENT);
+    });
+    return result;
   }
 
   #send(sql: string): Promise<readonly [unknown, unknown]> {
@@ -174,13 +284,26 @@ export class MysqlBranch implements Branch {
   }
 }
 
-/** Creates the handle whose statements run in the branch that `use` provides. */
+/**
+ * Creates the handle whose queries run in the branch that `use` provides. To an ORM it looks like a
+ * pool. All its connections share the branch, so there is nothing to release.
+ */
 export function handleIn<Query, Execute>(use: Use): MysqlHandle<Query, Execute> {
-  const running =
-    (method: "query" | "execute") =>
-    (...args: readonly unknown[]) =>
-      use((branch) => (branch as MysqlBranch).run(method, args));
-  const handle = { query: running("query"), execute: running("execute") };
+  const connect = () => {
+    const session = {};
+    const run = (method: Method, args: readonly unknown[]) =>
+      use((branch) => (branch as MysqlBranch).run(method, args, session));
+    const control = (sql: string) => async () => void (await run("query", [sql]));
+    return {
+      query: (...args: readonly unknown[]) => run("query", args),
+      execute: (...args: readonly unknown[]) => run("execute", args),
+      beginTransaction: control("begin"),
+      commit: control("commit"),
+      rollback: control("rollback"),
+      release: () => {},
+    };
+  };
+  const handle = { ...connect(), getConnection: async () => connect() };
   return handle as unknown as MysqlHandle<Query, Execute>;
 }
 
@@ -228,21 +351,16 @@ async function complete<T>(
   }
 }
 
-function isInTransaction([header]: readonly [unknown, unknown]): boolean {
-  const { serverStatus = IN_TRANSACTION } = header as { readonly serverStatus?: number };
-  return (serverStatus & IN_TRANSACTION) !== 0;
+/** The server reports a new default database in the header of a result. */
+function leavesDatabase(results: unknown, database: string): boolean {
+  return [results].flat().some((result) => {
+    const { stateChanges } = Object(result) as { stateChanges?: { schema?: unknown } };
+    return typeof stateChanges?.schema === "string" && stateChanges.schema !== database;
+  });
 }
 
 function ended(): Error {
   return new TransactionsError("over", "the transaction's branch has already ended");
-}
-
-function endedByStatement(): Error {
-  return new TransactionsError(
-    "unsuitable",
-    "a statement has ended the transaction, so its earlier writes may have committed; remove " +
-      "COMMIT, ROLLBACK, START TRANSACTION and schema changes from the procedures that it calls",
-  );
 }
 
 function afterFailure(cause: unknown): Error {

@@ -28,6 +28,13 @@ export type Row = Readonly<Record<string, unknown>>;
 /** Milliseconds since 1970 by the server's clock, in any time zone. */
 export const NOW_MS = "timestampdiff(microsecond, '1970-01-01', utc_timestamp(3)) div 1000";
 
+/** Overrides the session's `sql_select_limit`, for a result that must be complete. */
+export const NO_LIMIT = "limit 18446744073709551615";
+
+/** Status flags of the protocol. */
+const IN_TRANSACTION = 1;
+const AUTOCOMMIT = 2;
+
 /** A deadlock (1213), a lock wait timeout (1205), a changed snapshot (1020), an XA deadlock. */
 const CONFLICTS: readonly unknown[] = [1213, 1205, 1020, 1614];
 
@@ -53,6 +60,21 @@ export async function rowsOf(
   const options = { sql, values, rowsAsArray: false, nestTables: false, typeCast: true };
   const [rows] = await connection.query(options);
   return rows as readonly Row[];
+}
+
+/** @param header The result of a statement that returns no rows. */
+export function isInTransaction(header: unknown): boolean {
+  return hasStatus(header, IN_TRANSACTION);
+}
+
+/** @param header The result of a statement that returns no rows. */
+export function isAutocommitting(header: unknown): boolean {
+  return hasStatus(header, AUTOCOMMIT);
+}
+
+function hasStatus(header: unknown, flag: number): boolean {
+  const { serverStatus = flag } = header as { readonly serverStatus?: number };
+  return (serverStatus & flag) !== 0;
 }
 
 /** Returns the server's error number, or `undefined` for an error that the server did not send. */

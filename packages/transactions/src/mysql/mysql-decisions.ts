@@ -4,8 +4,10 @@ import { check } from "./check.ts";
 import { MysqlBranch } from "./mysql-branch.ts";
 import {
   errorNumberOf,
+  isInTransaction,
   type MysqlConnection,
   type MysqlPool,
+  NO_LIMIT,
   NOW_MS,
   requirePool,
   rowsOf,
@@ -41,6 +43,18 @@ export function mysqlDecisions(pool: MysqlPool): Decisions {
   const control = <T>(work: (connection: MysqlConnection) => Promise<T>): Promise<T> =>
     withConnection(pool, "control", work, isDuplicate);
   let maxPacketBytes = Infinity;
+
+  /** @param sql Called once connected, when the table's database is known. */
+  const write = (sql: () => string, values: readonly string[]): Promise<void> =>
+    control(async (connection) => {
+      const [header] = await connection.query(sql(), values);
+      if (!isInTransaction(header)) return;
+      // The connection is closed, which rolls the write back.
+      throw new TransactionsError(
+        "unsuitable",
+        "a connection was returned to the pool in a transaction or with autocommit off",
+      );
+    });
 
   const find: Decisions["find"] = async (keys) => {
     if (keys.length === 0) return undefined;
@@ -80,12 +94,12 @@ export function mysqlDecisions(pool: MysqlPool): Decisions {
     find,
     decide: async (keys, decision) => {
       const { sql, values } = rowsFor(keys, decision, maxPacketBytes);
-      return control((connection) =>
-        connection.query(`insert into ${table()} ${sql}`, values),
-      ).then(
-        () => decision,
-        (error: unknown) => orEarlier(keys, error),
-      );
+      try {
+        await write(() => `insert into ${table()} ${sql}`, values);
+        return decision;
+      } catch (error) {
+        return orEarlier(keys, error);
+      }
     },
     commitWith: (branch) => {
       if (!(branch instanceof MysqlBranch) || branch.pool !== pool) return undefined;
@@ -106,17 +120,14 @@ export function mysqlDecisions(pool: MysqlPool): Decisions {
       const rows = await control((connection) =>
         rowsOf(
           connection,
-          `select name, ${NOW_MS} - decided_ms as age from ${table()} where name >= ? and name < ?`,
+          `select name, ${NOW_MS} - decided_ms as age from ${table()}
+           where name >= ? and name < ? ${NO_LIMIT}`,
           rangeOf(prefix),
         ),
       );
       return rows.map(({ name, age }) => ({ key: String(name), ageMs: Number(age) }));
     },
-    remove: async (key) => {
-      await control((connection) =>
-        connection.query(`delete from ${table()} where name = ?`, [key]),
-      );
-    },
+    remove: (key) => write(() => `delete from ${table()} where name = ?`, [key]),
     forget: prune,
     prune,
   };

@@ -57,8 +57,7 @@ export function mysqlUndo<Query, Execute>(
     begin: (name, isLast) => UndoBranch.of(pool, name, guarded, isLast),
     handle: handleIn<Query, Execute>,
     finish: (name, as) => finish(pool, name, as),
-    inDoubt: (prefix) =>
-      withConnection(pool, "control", (connection) => actionsInDoubt(connection, prefix)),
+    inDoubt: (prefix) => actionsInDoubt(pool, prefix),
   };
 }
 

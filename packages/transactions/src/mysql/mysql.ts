@@ -1,117 +1,174 @@
+/** The participant for MySQL and MariaDB: queries in XA transactions, and actions. */
 import { pause, systemClock } from "@quorate/runtime";
 import { type ActionHandle, actionsIn, DatabaseCalls } from "../calls.ts";
 import type { Verdict } from "../core/coordinator.ts";
 import { isCall, type Participant, type PreparedBranch } from "../participant.ts";
-import type { TransactionsError } from "../transactions-error.ts";
-import { check } from "./check.ts";
+import { TransactionsError } from "../transactions-error.ts";
+import { check, IS_DURABLE } from "./check.ts";
 import { actionsInDoubt, type MysqlActions, startActions, triedIn } from "./mysql-actions.ts";
 import { handleIn, MysqlBranch, type TransactionStatements } from "./mysql-branch.ts";
 import {
+  errorNumberOf,
   isConflict,
   type MysqlConnection,
   type MysqlHandle,
   type MysqlPool,
+  NOW_MS,
   requirePool,
   rowsOf,
 } from "./mysql-client.ts";
-import { withConnection } from "./mysql-connections.ts";
-import { whereAndWhen, type Xid, xidFrom, xidOf } from "./xid.ts";
+import { connectionsOf, withConnection } from "./mysql-connections.ts";
+import { MAX_PARTICIPANT_CHARACTERS, type Xid, xidFrom, xidOf } from "./xid.ts";
 
-/** No such transaction, or one that the session which prepared it has not let go. */
-const UNKNOWN_XID = "ER_XAER_NOTA";
-/** MariaDB's answer for a branch that has only read, once its session has ended. */
-const HAD_NOTHING = "ER_XA_RBROLLBACK";
-/** A session that was closed lets go within milliseconds: it is asked again after 1 ms, 2 ms and so on up to this. */
-const LONGEST_WAIT_MS = 512;
+/** `XAER_NOTA`: the branch does not exist, or the session that prepared it is still open. */
+const UNKNOWN_XID = 1397;
+/** `XA_RBROLLBACK`: MariaDB rolls back a read-only branch when its session ends. */
+const WAS_READ_ONLY = 1402;
+/** A closed session frees its branch within milliseconds. Retries back off from 1 ms to this. */
+const MAX_RETRY_DELAY_MS = 512;
 
-/** A database with actions. */
+/** The handle of `mysql()`: `query` and `execute`, and `try` for its actions. */
 export interface MysqlWork<Query, Execute, Actions extends MysqlActions<Query, Execute>>
   extends MysqlHandle<Query, Execute>, ActionHandle<Actions> {}
 
 /**
- * A MySQL or MariaDB database as a participant, by XA. All processes of the name use the same database of the server:
- * they find what was left behind by it.
+ * Makes a MySQL or MariaDB database a participant, using XA. All processes with the same `name`
+ * must connect to the same database, because recovery finds branches by it.
  *
- * @param actions the same in all processes of the name, as long as one of them may be under way
+ * The handle also has the pool's type, so that it can be passed to an ORM. Of the pool's methods it
+ * implements `query`, `execute`, `getConnection`, `beginTransaction`, `commit` and `rollback`.
+ *
+ * @param actions Every process must define an action for as long as one may be in doubt.
+ * @throws {TransactionsError} `invalid-option` unless `pool` is a pool of `mysql2/promise`.
  */
 export function mysql<
   Query,
   Execute,
   Actions extends MysqlActions<Query, Execute> = Record<string, never>,
+  Pool = unknown,
 >(
-  pool: MysqlPool<Query, Execute>,
+  pool: MysqlPool<Query, Execute> & Pool,
   actions?: Actions,
-): Participant<MysqlWork<Query, Execute, Actions>> {
+): Participant<MysqlWork<Query, Execute, Actions> & Pool> {
   requirePool(pool, "mysql()");
   const all = (actions ?? {}) as MysqlActions<unknown, unknown>;
-  const hasActions = Object.keys(all).length > 0;
   const calls = new DatabaseCalls(all, triedIn(pool));
-  /** A server that can promise nothing by XA can do actions; queries are refused then. */
-  let unsuitable: TransactionsError | undefined;
+  const hasActions = Object.keys(all).length > 0;
+  const xa = new XaBranches(pool);
+  /** With actions, a server that cannot do XA is accepted, and only queries are rejected. */
+  let withoutXa: TransactionsError | undefined;
   return {
-    check: () =>
-      withConnection(pool, "control", async (connection) => {
-        unsuitable = await check(connection);
-        if (unsuitable && !hasActions) throw unsuitable;
+    check: async (name = "") => {
+      if (!hasActions) requireShortName(name);
+      await withConnection(pool, "control", async (connection) => {
+        withoutXa = await check(connection);
+        if (withoutXa && !hasActions) throw withoutXa;
         if (hasActions) await startActions(connection);
-      }),
+      });
+    },
     begin: async (name, _isLast, signal) => {
       if (isCall(name)) return calls.begin(name, signal);
-      if (unsuitable) throw unsuitable;
-      return MysqlBranch.begin(pool, (connection) => byXa(connection, name), signal);
+      if (withoutXa) throw withoutXa;
+      return xa.begin(name, signal);
     },
-    handle: (use) => ({ ...handleIn<Query, Execute>(use), ...actionsIn<Actions>(use) }),
-    finish: (name, as) =>
-      isCall(name)
-        ? calls.finish(name, as)
-        : withConnection(pool, "control", (connection) => finish(connection, name, as)),
+    handle: (use) => {
+      const handle = { ...handleIn<Query, Execute>(use), ...actionsIn<Actions>(use) };
+      return handle as typeof handle & Pool;
+    },
+    finish: (name, as) => (isCall(name) ? calls.finish(name, as) : xa.finish(name, as)),
+    inDoubt: async (prefix) => [
+      ...(await xa.inDoubt(prefix)),
+      ...(hasActions ? await actionsInDoubt(pool, prefix) : []),
+    ],
     isConflict,
-    inDoubt: (prefix) =>
-      withConnection(pool, "control", async (connection) => {
-        const prepared = await preparedIn(connection);
-        return [
-          ...prepared.filter(({ name }) => name.startsWith(prefix)),
-          ...(hasActions ? await actionsInDoubt(connection, prefix) : []),
-        ];
-      }),
   };
 }
 
-/** An XA transaction, which can be prepared. */
-async function byXa(connection: MysqlConnection, name: string): Promise<TransactionStatements> {
-  const { nowMs, database } = await whereAndWhen(connection);
-  // Rounded up: none seems older than it is.
-  const xid = xidOf({ name, database, beganS: Math.ceil(nowMs / 1_000) });
-  return {
-    ...{ begin: `xa start ${xid}`, end: `xa end ${xid}`, prepare: `xa prepare ${xid}` },
-    ...{ commit: `xa commit ${xid} one phase`, rollback: `xa rollback ${xid}` },
-  };
+function requireShortName(name: string): void {
+  if (name.length <= MAX_PARTICIPANT_CHARACTERS) return;
+  throw new TransactionsError(
+    "invalid-option",
+    `the participant name "${name}" is too long for an XA transaction's ID; ` +
+      `use up to ${MAX_PARTICIPANT_CHARACTERS} characters`,
+  );
 }
 
-async function preparedIn(connection: MysqlConnection): Promise<readonly (PreparedBranch & Xid)[]> {
-  const { nowMs, database } = await whereAndWhen(connection);
-  const xids = (await rowsOf(connection, "xa recover")).map((row) => xidFrom(row, database));
-  return xids
-    .filter((xid) => xid !== undefined)
-    .map((xid) => ({ ...xid, ageMs: Math.max(0, nowMs - xid.beganS * 1_000) }));
-}
+/** The XA transactions of one database. */
+class XaBranches {
+  readonly #pool: MysqlPool;
+  /** Branches of running transactions, which may have kept their connection for `finish`. */
+  readonly #running = new Map<string, MysqlBranch>();
 
-async function finish(connection: MysqlConnection, name: string, as: Verdict): Promise<void> {
-  for (let waitMs = 1; ; waitMs *= 2) {
-    const found = (await preparedIn(connection)).find((each) => each.name === name);
-    if (!found) return;
-    try {
-      await connection.query(`xa ${as === "commit" ? "commit" : "rollback"} ${xidOf(found)}`);
-      return;
-    } catch (error) {
-      const { code } = error as { readonly code?: string };
-      if (code === HAD_NOTHING) return;
-      if (code !== UNKNOWN_XID) throw error;
-      if (waitMs > LONGEST_WAIT_MS) {
-        const message = `${name} can be ended once the session that has prepared it is closed`;
-        throw new Error(message, { cause: error });
-      }
+  constructor(pool: MysqlPool) {
+    this.#pool = pool;
+  }
+
+  async begin(name: string, signal: AbortSignal | undefined): Promise<MysqlBranch> {
+    const statementsOn = (connection: MysqlConnection) => this.#statementsFor(connection, name);
+    const branch = await MysqlBranch.begin(this.#pool, statementsOn, signal);
+    if (signal && !signal.aborted) {
+      this.#running.set(name, branch);
+      signal.addEventListener("abort", () => this.#running.delete(name), { once: true });
     }
-    await pause(systemClock, waitMs, []);
+    return branch;
+  }
+
+  async finish(name: string, as: Verdict): Promise<void> {
+    if (await this.#running.get(name)?.finish(as)) return;
+    for (let delayMs = 1; ; delayMs *= 2) {
+      const attempt = (connection: MysqlConnection) => this.#tryToFinish(connection, name, as);
+      if (await withConnection(this.#pool, "control", attempt)) return;
+      if (delayMs > MAX_RETRY_DELAY_MS) {
+        const message = `${name} can be finished only once the session that prepared it is closed`;
+        throw new TransactionsError("unavailable", message);
+      }
+      await pause(systemClock, delayMs, []);
+    }
+  }
+
+  inDoubt(prefix: string): Promise<readonly PreparedBranch[]> {
+    return withConnection(this.#pool, "control", async (connection) => {
+      const xids = await this.#recover(connection);
+      const [row] = await rowsOf(connection, `select ${NOW_MS} as now`);
+      const nowMs = Number(row?.["now"]);
+      return xids
+        .filter(({ name }) => name.startsWith(prefix))
+        .map(({ name, beganS }) => ({ name, ageMs: Math.max(0, nowMs - beganS * 1_000) }));
+    });
+  }
+
+  async #statementsFor(connection: MysqlConnection, name: string): Promise<TransactionStatements> {
+    const [row] = await rowsOf(connection, `select ${NOW_MS} as now, ${IS_DURABLE} as is_durable`);
+    if (!Number(row?.["is_durable"])) await check(connection);
+    // Rounded up, so that no branch seems older than it is.
+    const beganS = Math.ceil(Number(row?.["now"]) / 1_000);
+    const xid = xidOf({ name, database: connectionsOf(this.#pool).database, beganS });
+    return {
+      begin: `xa start ${xid}`,
+      end: `xa end ${xid}`,
+      prepare: `xa prepare ${xid}`,
+      commit: `xa commit ${xid} one phase`,
+      rollback: `xa rollback ${xid}`,
+      finish: { commit: `xa commit ${xid}`, abort: `xa rollback ${xid}` },
+    };
+  }
+
+  /** @returns False if another session still holds the branch, or has just finished it. */
+  async #tryToFinish(connection: MysqlConnection, name: string, as: Verdict): Promise<boolean> {
+    const xid = (await this.#recover(connection)).find((each) => each.name === name);
+    if (!xid) return true;
+    try {
+      await connection.query(`xa ${as === "commit" ? "commit" : "rollback"} ${xidOf(xid)}`);
+    } catch (error) {
+      if (errorNumberOf(error) === UNKNOWN_XID) return false;
+      if (errorNumberOf(error) !== WAS_READ_ONLY) throw error;
+    }
+    return true;
+  }
+
+  async #recover(connection: MysqlConnection): Promise<readonly Xid[]> {
+    const { database } = connectionsOf(this.#pool);
+    const rows = await rowsOf(connection, "xa recover");
+    return rows.flatMap((row) => xidFrom(row, database) ?? []);
   }
 }

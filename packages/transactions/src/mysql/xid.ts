@@ -1,8 +1,12 @@
+/**
+ * Encodes a branch in the ID of an XA transaction. `XA RECOVER` returns nothing but IDs, for all
+ * databases of the server, so an ID holds a hash of the database, the start time and the name.
+ */
 import { createHash } from "node:crypto";
 import { TransactionsError } from "../transactions-error.ts";
-import { type MysqlConnection, NOW_MS, type Row, rowsOf } from "./mysql-client.ts";
+import type { Row } from "./mysql-client.ts";
 
-/** What the id of an XA transaction says: `XA RECOVER` tells nothing else. */
+/** The contents of an XA transaction's ID. */
 export interface Xid {
   readonly name: string;
   readonly database: string;
@@ -10,57 +14,50 @@ export interface Xid {
   readonly beganS: number;
 }
 
-/** Seconds since 2025 fit in as many characters until 2093. */
 const EPOCH_S = Date.UTC(2025, 0) / 1_000;
+/** Seconds since 2025, in base 36, fit in this many characters until 2093. */
 const TIME_CHARACTERS = 6;
-const MARK_CHARACTERS = 3;
-/** Of an id there are two parts of this length. */
+const HASH_CHARACTERS = 3;
+/** An ID has two parts of up to this length. */
 const PART_BYTES = 64;
-/** The longest one, with the mark and the time, fills both. */
-const NAME = /^quorate\/([A-Za-z0-9-]{1,20}\/[\w.:~-]{1,73}\/[A-Za-z0-9]{1,24})$/;
+/** With this, the longest branch name fills both parts. */
+export const MAX_PARTICIPANT_CHARACTERS = 24;
+const NAME = /^quorate\/([A-Za-z0-9-]{1,20}\/[\w.:~-]{1,73}\/[A-Za-z0-9-]{1,24})$/;
 /**
- * What a client has that gives none. All ids must have the same: where they differ, MySQL may not find a promise in its
- * binary log after a crash, and then rolls it back.
+ * The default `formatID`. If the IDs on a server differ in it, MySQL may not find a prepared branch
+ * in its binary log after a crash, and then rolls it back.
  */
 const FORMAT = 1;
 
 /**
- * As a literal: these statements take no parameters. The two parts of the id are one text: a mark for the database, when
- * it began, and the name without what all begin with.
+ * Returns the ID as an SQL literal, because XA statements take no parameters.
  *
- * @throws {TransactionsError} `invalid-option`.
+ * @throws {TransactionsError} `invalid-option` if the name does not fit.
  */
 export function xidOf({ name, database, beganS }: Xid): string {
-  const [, own] = NAME.exec(name) ?? [];
-  if (own === undefined) {
-    const message = `${name} cannot name an XA transaction: participants of mysql() have names of up to 24 characters`;
-    throw new TransactionsError("invalid-option", message);
+  const [, suffix] = NAME.exec(name) ?? [];
+  if (suffix === undefined) {
+    throw new TransactionsError(
+      "invalid-option",
+      `${JSON.stringify(name)} cannot name an XA transaction: expected quorate/NAME/ID/PARTICIPANT, ` +
+        `where the participant's name has up to ${MAX_PARTICIPANT_CHARACTERS} characters`,
+    );
   }
   const time = (beganS - EPOCH_S).toString(36).padStart(TIME_CHARACTERS, "0");
-  const text = markOf(database) + time + own;
+  const text = hashOf(database) + time + suffix;
   return `'${text.slice(0, PART_BYTES)}','${text.slice(PART_BYTES)}',${FORMAT}`;
 }
 
-/** What a row of `XA RECOVER` says; undefined for those of other databases, and of others than us. */
+/** Parses a row of `XA RECOVER`. Returns `undefined` for another database or another program. */
 export function xidFrom(row: Row, database: string): Xid | undefined {
   const text = String(row["data"]);
-  const time = text.slice(MARK_CHARACTERS, MARK_CHARACTERS + TIME_CHARACTERS);
-  const name = `quorate/${text.slice(MARK_CHARACTERS + TIME_CHARACTERS)}`;
-  const isOurs = text.startsWith(markOf(database)) && /^[0-9a-z]{6}$/.test(time) && NAME.test(name);
+  const time = text.slice(HASH_CHARACTERS, HASH_CHARACTERS + TIME_CHARACTERS);
+  const name = `quorate/${text.slice(HASH_CHARACTERS + TIME_CHARACTERS)}`;
+  const isOurs = text.startsWith(hashOf(database)) && /^[0-9a-z]{6}$/.test(time) && NAME.test(name);
   if (!isOurs || Number(row["formatID"]) !== FORMAT) return undefined;
   return { name, database, beganS: Number.parseInt(time, 36) + EPOCH_S };
 }
 
-/** A server lists what is prepared in any of its databases; the mark tells them apart. */
-function markOf(database: string): string {
-  return createHash("sha256").update(database).digest("base64url").slice(0, MARK_CHARACTERS);
-}
-
-/** The server's clock, and the database that the connection uses. */
-export async function whereAndWhen(
-  connection: MysqlConnection,
-): Promise<{ readonly nowMs: number; readonly database: string }> {
-  const [row] = await rowsOf(connection, `select ${NOW_MS} as now, database() as db`);
-  const { now, db } = row!;
-  return { nowMs: Number(now), database: typeof db === "string" ? db : "" };
+function hashOf(database: string): string {
+  return createHash("sha256").update(database).digest("base64url").slice(0, HASH_CHARACTERS);
 }
