@@ -12,6 +12,7 @@ import {
   type PostgresPool,
 } from "./postgres-client.ts";
 import { qualified, withClient } from "./postgres-connections.ts";
+import { postgresHandle } from "./postgres-handle.ts";
 import { deleteBatch } from "./postgres-keys.ts";
 import { ensureSchema } from "./postgres-schema.ts";
 
@@ -22,9 +23,9 @@ export type PostgresAction<Query, Input, Result> = Action<PostgresHandle<Query>,
  * Returns `action` unchanged. TypeScript infers the type of `db` from the pool, and the types of the
  * input and the result from `try`.
  */
-export function postgresAction<Query, Input, Result>(
-  _pool: PostgresPool<Query>,
-  action: PostgresAction<Query, Input, Result>,
+export function postgresAction<Query, Input, Result, Pool = unknown>(
+  _pool: PostgresPool<Query> & Pool,
+  action: Action<PostgresHandle<Query> & NoInfer<Pool>, Input, Result>,
 ): PostgresAction<Query, Input, Result> {
   return action;
 }
@@ -79,14 +80,19 @@ export async function startActions(pool: PostgresPool): Promise<void> {
 export function triedIn(pool: PostgresPool): TriedStore<PostgresHandle<unknown>> {
   const branches = new WeakMap<PostgresHandle<unknown>, PostgresBranch>();
   const handleOf = (branch: PostgresBranch): PostgresHandle<unknown> => {
-    const db = { query: (...args: unknown[]) => branch.query(...args) };
+    const db = postgresHandle(pool, (work) => work(branch));
     branches.set(db, branch);
     return db;
   };
   const branchOf = (db: PostgresHandle<unknown>): PostgresBranch => branches.get(db)!;
   return {
     inTransaction: (work, purpose, signal) =>
-      inTransaction(pool, purpose, (branch) => work(handleOf(branch)), signal),
+      inTransaction(
+        pool,
+        purpose,
+        (branch) => work(handleOf(branch)).finally(() => branch.inner.drained()),
+        signal,
+      ),
     insert: (db, name, action, input) =>
       branchOf(db).client.query(
         `insert into ${tableOf(pool)} (branch, action, input) values ($1, $2, $3)`,

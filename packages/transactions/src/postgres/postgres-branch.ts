@@ -1,7 +1,9 @@
 /** A local PostgreSQL transaction, from `begin` until its connection is released. */
+import { systemClock } from "@quorate/runtime";
 import type { Verdict } from "../core/coordinator.ts";
 import type { Branch } from "../participant.ts";
 import type { Lease, Purpose } from "../sql/connection-source.ts";
+import { InnerTransactions } from "../sql/inner-transactions.ts";
 import { TransactionsError } from "../transactions-error.ts";
 import {
   codeOf,
@@ -36,6 +38,18 @@ export class PostgresBranch implements Branch {
   readonly client: PostgresClient;
   readonly pool: PostgresPool;
   readonly name: string;
+  /** Orders the application's queries, and turns its own transactions into savepoints. */
+  readonly inner: InnerTransactions = new InnerTransactions(
+    {
+      dialect: "postgres",
+      execute: (sql) => this.query(sql),
+      isolation: async () => {
+        const { rows } = await this.query("show transaction_isolation");
+        return String(rows[0]?.["transaction_isolation"]);
+      },
+    },
+    systemClock,
+  );
   readonly #lease: Lease<PostgresClient>;
   readonly #signal: AbortSignal | undefined;
   /** In `prepared`, the branch holds an idle connection for `finishRetained`. */
@@ -92,6 +106,11 @@ export class PostgresBranch implements Branch {
       this.#release(true);
       throw error;
     }
+  }
+
+  /** Whether the transaction still accepts the application's statements. */
+  get isOpen(): boolean {
+    return this.#state === "open";
   }
 
   /**
@@ -180,6 +199,12 @@ export class PostgresBranch implements Branch {
   /** Sends the statements that end the transaction. After a failure, the connection is released. */
   async #end(statements: string): Promise<void> {
     this.#requireOpen();
+    try {
+      this.inner.verify();
+    } catch (error) {
+      await this.#rollBackAndRelease();
+      throw error;
+    }
     this.#state = "ending";
     cancellable.delete(this.client);
     try {

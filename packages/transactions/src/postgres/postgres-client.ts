@@ -1,8 +1,6 @@
 /** The types that this package needs from `pg`, and the quoting of SQL text. */
 import { describeValue } from "@quorate/runtime/options";
-import type { Use } from "../participant.ts";
 import { TransactionsError } from "../transactions-error.ts";
-import type { PostgresBranch } from "./postgres-branch.ts";
 
 /** A connection on which statements run. */
 export interface PostgresClient {
@@ -20,14 +18,12 @@ export interface PostgresPool<Query = unknown> {
   connect(done: (error: Error | undefined, client: any) => void): unknown;
 }
 
-/** What the work of a transaction does with a database: any query but those that begin or end transactions. */
+/**
+ * Runs queries in a participant's branch. `BEGIN`, `COMMIT` and `ROLLBACK` become a savepoint. The
+ * handles that this package creates can also be passed to an ORM in place of the pool.
+ */
 export interface PostgresHandle<Query> {
   readonly query: Query;
-}
-
-/** The `query` of the branch in which the work is. */
-export function queryIn(use: Use): PostgresClient["query"] {
-  return (...args) => use((branch) => (branch as PostgresBranch).query(...args));
 }
 
 /** Serialization failure, deadlock, and lock not available. */
@@ -61,5 +57,7 @@ export function isServerError(error: unknown): boolean {
 
 /** Implements `Participant.isConflict`. */
 export function isConflict(error: unknown): boolean {
-  return CONFLICTS.has(codeOf(error) ?? "");
+  // Prisma has codes of its own, and stores the server's here.
+  const prismaCode = (error as any)?.meta?.driverAdapterError?.cause?.originalCode;
+  return CONFLICTS.has(prismaCode ?? codeOf(error));
 }

@@ -2,14 +2,9 @@ import type { Verdict } from "../core/coordinator.ts";
 import type { Participant } from "../participant.ts";
 import { actionsInDoubt, lockAction, startActions } from "./postgres-actions.ts";
 import { inTransaction, PostgresBranch } from "./postgres-branch.ts";
-import {
-  codeOf,
-  literal,
-  type PostgresHandle,
-  type PostgresPool,
-  queryIn,
-} from "./postgres-client.ts";
+import { codeOf, literal, type PostgresHandle, type PostgresPool } from "./postgres-client.ts";
 import { withClient } from "./postgres-connections.ts";
+import { postgresHandle } from "./postgres-handle.ts";
 import { TransactionsError } from "../transactions-error.ts";
 import { guardTable, UNDO_SCHEMA } from "./undo-sql.ts";
 
@@ -20,7 +15,9 @@ const FORGET = "select quorate_forget($1)";
 const FORGET_SOON = "select set_config('synchronous_commit', 'off', true), quorate_forget($1)";
 
 /** A database whose tables are under triggers. */
-export interface PostgresUndo<Query> extends Participant<PostgresHandle<Query>> {
+export interface PostgresUndo<Query, Pool = unknown> extends Participant<
+  PostgresHandle<Query> & Pool
+> {
   /**
    * Puts a table under them. It needs a primary key.
    *
@@ -34,7 +31,9 @@ export interface PostgresUndo<Query> extends Participant<PostgresHandle<Query>> 
  * rolled back. No connection waits for the others, and no prepared transactions are needed. Others read what is not
  * decided yet; what they write to the same rows is refused.
  */
-export function postgresUndo<Query>(pool: PostgresPool<Query>): PostgresUndo<Query> {
+export function postgresUndo<Query, Pool = unknown>(
+  pool: PostgresPool<Query> & Pool,
+): PostgresUndo<Query, Pool> {
   return {
     check: () => start(pool),
     guard: async (table) => {
@@ -46,7 +45,7 @@ export function postgresUndo<Query>(pool: PostgresPool<Query>): PostgresUndo<Que
       UndoBranch.begin(pool, name, signal, (branch) =>
         isLast?.(branch) ? "begin" : beginUndo(name),
       ),
-    handle: (use) => ({ query: queryIn(use) as Query }),
+    handle: (use) => postgresHandle<Query, Pool>(pool, use),
     finish: (name, as, isOnRecord) => finish(pool, name, as, isOnRecord),
     inDoubt: (prefix) => actionsInDoubt(pool, prefix),
   };

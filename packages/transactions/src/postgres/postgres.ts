@@ -11,10 +11,10 @@ import {
   type PostgresClient,
   type PostgresHandle,
   type PostgresPool,
-  queryIn,
 } from "./postgres-client.ts";
 import { sourceOf, withClient } from "./postgres-connections.ts";
 import { validatePool } from "./postgres-driver.ts";
+import { postgresHandle } from "./postgres-handle.ts";
 
 const UNDEFINED_OBJECT = "42704";
 const INSUFFICIENT_PRIVILEGE = "42501";
@@ -37,10 +37,14 @@ export interface PostgresWork<Query, Actions extends PostgresActions<Query>>
  * call of it can be in doubt.
  * @throws {TransactionsError} `invalid-option`.
  */
-export function postgres<Query, Actions extends PostgresActions<Query> = Record<string, never>>(
-  pool: PostgresPool<Query>,
+export function postgres<
+  Query,
+  Actions extends PostgresActions<Query> = Record<string, never>,
+  Pool = unknown,
+>(
+  pool: PostgresPool<Query> & Pool,
   actions?: Actions,
-): Participant<PostgresWork<Query, Actions>> {
+): Participant<PostgresWork<Query, Actions> & Pool> {
   validatePool(pool);
   const all = (actions ?? {}) as PostgresActions<unknown>;
   const calls = new DatabaseCalls(all, triedIn(pool));
@@ -52,7 +56,7 @@ export function postgres<Query, Actions extends PostgresActions<Query> = Record<
     },
     begin: async (name, _isLast, signal) =>
       isCall(name) ? calls.begin(name, signal) : PostgresBranch.begin(pool, name, signal),
-    handle: (use) => ({ query: queryIn(use) as Query, ...actionsIn<Actions>(use) }),
+    handle: (use) => Object.assign(postgresHandle<Query, Pool>(pool, use), actionsIn<Actions>(use)),
     finish: (name, as) => (isCall(name) ? calls.finish(name, as) : finish(pool, name, as)),
     inDoubt: async (prefix) => [
       ...(await listPrepared(pool, prefix)),

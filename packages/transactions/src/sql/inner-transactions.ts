@@ -55,7 +55,7 @@ interface Waiter {
 }
 
 /** Other sessions wait this long for an idle inner transaction before they run inside it. */
-export const STALL_MS = 100;
+const STALL_MS = 100;
 
 /** Runs the application's queries on one branch, one at a time. */
 export class InnerTransactions {
@@ -68,6 +68,7 @@ export class InnerTransactions {
   readonly #rolledBack = new Set<object>();
   readonly #waiting = new Set<Waiter>();
   #isBusy = false;
+  #onDrained: (() => void) | undefined;
   #stallTimer: Timer | undefined;
   #savepoints = 0;
   #failure: { readonly error: unknown } | undefined;
@@ -101,6 +102,12 @@ export class InnerTransactions {
       this.#isBusy = false;
       this.#startNext();
     }
+  }
+
+  /** Resolves when no query is running or waiting. For one caller at a time. */
+  async drained(): Promise<void> {
+    if (!this.#isBusy && this.#waiting.size === 0) return;
+    await new Promise<void>((resolve) => (this.#onDrained = resolve));
   }
 
   /**
@@ -137,6 +144,7 @@ export class InnerTransactions {
     for (const waiter of this.#waiting)
       if (this.#mayRun(waiter.session)) return this.#start(waiter);
     if (this.#waiting.size > 0) this.#watchForStall();
+    else this.#onDrained?.();
   }
 
   #start(waiter: Waiter): void {

@@ -1,0 +1,53 @@
+import type { PostgresHandle } from "../postgres/postgres-client.ts";
+import { bindingOf, postgresHandle } from "../postgres/postgres-handle.ts";
+import { TransactionsError } from "../transactions-error.ts";
+
+/** The members of a Knex instance that `bindKnex` uses. */
+export interface BindableKnex {
+  readonly client: any;
+  readonly userParams?: object;
+  readonly isTransaction?: boolean | undefined;
+  withUserParams(params: object): unknown;
+}
+
+interface Connection {
+  query(sql: string, ...rest: unknown[]): unknown;
+}
+
+/**
+ * Returns a copy of `knex` whose queries and transactions run in a participant's branch. The copy
+ * has the settings and listeners of `knex`, and never uses its pool.
+ *
+ * @param knex The application's instance, with the client `pg`.
+ * @param handle The participant's handle, such as `t.orders`.
+ * @throws {TransactionsError} `invalid-option`.
+ */
+export function bindKnex<Knex extends BindableKnex>(
+  knex: Knex,
+  handle: PostgresHandle<unknown>,
+): Knex {
+  const { pool, use } = bindingOf(handle, "bindKnex()");
+  if (knex?.client?.driverName !== "pg" || knex.isTransaction) {
+    const message = 'bindKnex() needs a Knex instance with the client "pg", not a transaction';
+    throw new TransactionsError("invalid-option", message);
+  }
+  const branchPool = postgresHandle<unknown, { connect(): Promise<Connection> }>(pool, use);
+  const bound = knex.withUserParams({ ...knex.userParams }) as Knex;
+  let searchPathSet: Promise<unknown> | undefined;
+  // Knex sets `searchPath` on each connection that it opens. Here it must end with the branch.
+  const setSearchPath = (connection: Connection): Promise<unknown> =>
+    knex.client.setSchemaSearchPath({
+      query: (sql: string, ...rest: unknown[]) =>
+        connection.query(sql.replace(/^set /i, "set local "), ...rest),
+    });
+  Object.assign(bound.client, {
+    pool: undefined,
+    acquireConnection: async () => {
+      const connection = await branchPool.connect();
+      await (searchPathSet ??= setSearchPath(connection));
+      return connection;
+    },
+    releaseConnection: async () => {},
+  });
+  return bound;
+}
