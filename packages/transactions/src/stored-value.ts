@@ -7,6 +7,7 @@
  * key reads them as it always has. The text contains neither NUL nor a lone surrogate, and does not
  * depend on the order of keys, so it survives a `jsonb` or MySQL `JSON` column.
  */
+import { createHash } from "node:crypto";
 import { emitWarning } from "@quorate/runtime";
 import { describeValue, messageOf } from "@quorate/runtime/options";
 import { TransactionsError } from "./transactions-error.ts";
@@ -19,6 +20,7 @@ const MAX_DEPTH = 500;
 const MAX_WARNINGS = 100;
 /** Segments of a path that a message shows. */
 const MAX_PRINTED_SEGMENTS = 12;
+const HASH_CHARACTERS = 16;
 
 /** Top-level key for the list of `TypedPart`s. */
 const TYPES = "$quorate:types";
@@ -67,6 +69,16 @@ export function decodeValue(text: string): unknown {
 /** Same as `decodeValue`, for text that a driver has already parsed. Does not modify `json`. */
 export function decodeParsedValue(json: unknown): unknown {
   return hasTypes(json) ? decodeValue(JSON.stringify(json)) : json;
+}
+
+/** Hashes the JSON data in the text that `encodeValue` returned. The order of keys is ignored. */
+export function hashValue(text: string): string {
+  const canonical = JSON.stringify(JSON.parse(text), (_key, json: unknown) => {
+    if (!isRecord(json)) return json;
+    const keys = Object.keys(json).filter((key) => key !== TYPES);
+    return Object.fromEntries(keys.toSorted().map((key) => [key, json[key]]));
+  });
+  return createHash("sha256").update(canonical).digest("base64url").slice(0, HASH_CHARACTERS);
 }
 
 /** Converts one value to JSON, and collects the types that the conversion loses. */

@@ -9,6 +9,9 @@ import { Validator } from "@quorate/runtime/options";
  * - `refused`: a service rejected an action, for the reason in the message.
  * - `unavailable`: the decision store or a participant failed or did not respond in time.
  * - `conflict`: the transaction collided with another one and can be run again.
+ * - `saga-stuck`: a saga cannot continue, because its steps have changed or it needs a result that
+ *   could not be stored. It stays open.
+ * - `saga-abandoned`: an operator ended the saga without finishing or compensating it.
  */
 export type TransactionsErrorCode =
   | "invalid-option"
@@ -16,7 +19,9 @@ export type TransactionsErrorCode =
   | "over"
   | "refused"
   | "unavailable"
-  | "conflict";
+  | "conflict"
+  | "saga-stuck"
+  | "saga-abandoned";
 
 /** The error class of this package. Check `code` to tell the cases apart. */
 export class TransactionsError extends QuorateError<TransactionsErrorCode> {

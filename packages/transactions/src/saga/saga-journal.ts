@@ -1,211 +1,275 @@
-import type { Clock, Timer } from "@quorate/runtime";
-import type { Decisions } from "../decisions.ts";
+/**
+ * The records of one saga in the decision store. The first write to a key wins.
+ *
+ * | key                        | record                                                        |
+ * | -------------------------- | ------------------------------------------------------------- |
+ * | `saga/open/NAME/ID`        | The input and the step list. Removed when the saga ends.      |
+ * | `saga/steps/NAME/ID/STEP`  | The step's result or failure. For the last step, the end.     |
+ * | `saga/undone/NAME/ID/STEP` | Exists once the step is compensated.                          |
+ * | `saga/claims/NAME/ID/N`    | The owner of the Nth claim. The open record is the first one. |
+ * | `saga/error/NAME/ID`       | The last error of a step or compensation that is retried.     |
+ * | `saga/over/NAME/ID`        | The end.                                                      |
+ */
+import { describeValue, messageOf } from "@quorate/runtime/options";
+import { decodeValue, encodeValue } from "../stored-value.ts";
+import { TransactionsError } from "../transactions-error.ts";
+import type { SagaStore } from "./saga-environment.ts";
+import {
+  initialProgress,
+  type SagaProgress,
+  type StepFailure,
+  type StepList,
+  type StoredResult,
+} from "./saga-progress.ts";
 
-/** How a step ended. */
-export type StepEnd = { readonly result: unknown } | { readonly failure: string };
-
-/** How a saga ended. */
-export type SagaEnd =
-  | { readonly kind: "finished"; readonly results: unknown }
-  | { readonly kind: "undone"; readonly step: string; readonly reason: string };
-
-/** What is there when a saga is begun. */
-export interface Begun {
-  /** Of the first call. */
-  readonly input: unknown;
-  /** If it is over. */
-  readonly end?: SagaEnd;
-  /** If this call was the first: no step has ended yet. */
-  readonly claim?: SagaClaim;
+/** Identifies a saga. */
+export interface SagaRef {
+  /** The name under which the saga is defined. */
+  readonly saga: string;
+  readonly id: string;
 }
 
-/** `OPEN_SAGAS` + the saga's name and its id: what has begun, and is not over. */
-export const OPEN_SAGAS = "saga/open/";
-/** How often a process says that it is at a saga, in the time after which it is taken for dead. */
-const CLAIMS = 3;
+/** The record with which a saga starts. Earlier versions wrote no step list. */
+export interface OpenRecord extends Partial<StepList> {
+  readonly input?: unknown;
+  /** Random ID of the `run` that wrote the record. */
+  readonly owner: string;
+}
 
-/** What is kept of the sagas of one kind, as records of which the first writer wins. */
+/** How a step ended. `owner` identifies the claim that wrote the record. */
+export interface StepRecord {
+  readonly result?: unknown;
+  /** Set if the step succeeded, and its result could not be stored. */
+  readonly unstored?: string;
+  readonly failure?: string;
+  readonly owner?: string;
+}
+
+/** How a saga ended. */
+export type EndRecord = { readonly inputHash?: string } & (
+  | {
+      readonly kind: "finished";
+      readonly results: Readonly<Record<string, unknown>>;
+      /** By step name, the reason why a result is missing from `results`. */
+      readonly unstored?: Readonly<Record<string, string>>;
+    }
+  | ({ readonly kind: "undone" | "abandoned" } & StepFailure)
+);
+
+/** The last error of a step or compensation that must succeed. */
+export interface ErrorRecord {
+  readonly step: string;
+  readonly isCompensating: boolean;
+  readonly message: string;
+  /** Set if a retry cannot help. Recovery then leaves the saga to an operator. */
+  readonly isStuck: boolean;
+}
+
+/** A claim's number, and the time since it was written. */
+export interface ClaimAge {
+  readonly number: number;
+  readonly ageMs: number;
+}
+
+const OPEN_SAGAS = "saga/open/";
+
+/** Lists the open sagas of all names, the oldest first. */
+export async function listOpenSagas(
+  store: SagaStore,
+): Promise<readonly (SagaRef & { readonly ageMs: number })[]> {
+  const records = await store.list(OPEN_SAGAS);
+  const open = records.map(({ key, ageMs }) => {
+    const [saga = "", ...id] = key.slice(OPEN_SAGAS.length).split("/");
+    return { saga, id: id.join("/"), ageMs };
+  });
+  return open.toSorted((one, other) => other.ageMs - one.ageMs);
+}
+
+/** Names a saga in a message. */
+export function describeSaga({ saga, id }: SagaRef): string {
+  return `the saga ${saga} ${describeValue(id)}`;
+}
+
+/** Reads and writes the records of one saga. Each write returns the record that won. */
 export class SagaJournal {
-  readonly #name: string;
-  readonly #decisions: Decisions;
-  readonly #clock: Clock;
-  readonly #overdueMs: number;
+  readonly ref: SagaRef;
+  readonly #store: SagaStore;
 
-  constructor(
-    name: string,
-    world: { readonly decisions: Decisions; readonly clock: Clock; readonly overdueMs: number },
-  ) {
-    this.#name = name;
-    this.#decisions = world.decisions;
-    this.#clock = world.clock;
-    this.#overdueMs = world.overdueMs;
+  constructor(ref: SagaRef, store: SagaStore) {
+    this.ref = ref;
+    this.#store = store;
+  }
+
+  /** Prefixes that cover all records of the saga, and those of IDs that start with its ID. */
+  get prefixes(): readonly string[] {
+    const single = ["open", "over", "error"].map((kind) => this.#key(kind));
+    return [...single, ...["steps", "undone", "claims"].map((kind) => this.#key(kind, ""))];
+  }
+
+  open(record: OpenRecord): Promise<OpenRecord> {
+    return this.#write([this.#key("open")], record, isOpenRecord);
+  }
+
+  findOpen(): Promise<OpenRecord | undefined> {
+    return this.#find(this.#key("open"), isOpenRecord);
+  }
+
+  /** Removes the open record. Call it only when the end is recorded. */
+  close(): Promise<void> {
+    return this.#store.remove(this.#key("open"));
+  }
+
+  findEnd(): Promise<EndRecord | undefined> {
+    return this.#find(this.#key("over"), isEndRecord);
+  }
+
+  recordEnd(end: EndRecord): Promise<EndRecord> {
+    return this.#write([this.#key("over")], end, isEndRecord);
+  }
+
+  /** Records how a step ended. An `EndRecord` also ends the saga, in the same atomic write. */
+  recordStep(step: string, record: StepRecord | EndRecord): Promise<StepRecord | EndRecord> {
+    const keys = [this.#key("steps", step), ...("kind" in record ? [this.#key("over")] : [])];
+    return this.#write(keys, record, isStepOrEndRecord);
+  }
+
+  async recordCompensation(step: string): Promise<void> {
+    await this.#store.decide([this.#key("undone", step)], "undone");
   }
 
   /**
-   * Begins a saga, unless it has begun. Who is first has it claimed, too.
+   * Reads the state of the steps.
    *
-   * @param owner of one call, however often it asks
+   * @param defined Stands in for the step list if the open record has none.
    */
-  async begin(id: string, input: unknown, owner: string): Promise<Begun> {
-    const own = JSON.stringify({ input, owner });
-    const kept = await this.#decisions.decide([this.#key("open", id)], own);
-    const begun = JSON.parse(kept) as { readonly input: unknown; readonly owner?: string };
-    if (begun.owner !== owner) return { input: begun.input };
-    // Looked for only when nobody else can end it any more.
-    const end = await this.end(id);
-    if (!end) return { input, claim: this.#claim(id, 1) };
-    await this.#close(id);
-    return { input, end };
-  }
-
-  /** The right to run a saga, as long as it is renewed; undefined while another process has it. */
-  async claim(id: string): Promise<SagaClaim | "over" | undefined> {
-    if (await this.end(id)) {
-      await this.#close(id); // written by who came when it had just ended
-      return "over";
+  async readProgress(open: OpenRecord, defined: StepList): Promise<SagaProgress> {
+    const { steps, pivot } = open;
+    const progress = initialProgress(
+      steps ? { steps, ...(pivot !== undefined && { pivot }) } : defined,
+    );
+    // Listed first, so that a step that is recorded concurrently does not count as unexpected.
+    const recorded = new Set(steps ? [] : await this.#listSteps(defined));
+    for (const step of progress.steps) {
+      const key = this.#key("steps", step);
+      const record = await this.#find<StepRecord | EndRecord>(key, isStepOrEndRecord);
+      recorded.delete(step);
+      if (!record || "kind" in record) break;
+      if (record.failure !== undefined) {
+        progress.failure = { step, reason: record.failure };
+        break;
+      }
+      const { result, unstored } = record;
+      const stored: StoredResult =
+        unstored === undefined ? { text: encodeValue(result, "a result") } : { unstored };
+      progress.results.set(step, stored);
     }
-    const open = this.#key("open", id);
-    const prefix = `${this.#key("claims", id)}/`;
-    const claims = await this.#decisions.list(prefix);
-    const newest = Math.max(0, ...claims.map(({ key }) => Number(key.slice(prefix.length))));
-    // The first claim is that of who has begun it.
-    const held =
-      newest > 0
-        ? claims.find(({ key }) => key === `${prefix}${newest}`)
-        : (await this.#decisions.list(open)).find(({ key }) => key === open);
-    if (held && held.ageMs < this.#overdueMs) return undefined;
-    const claim = this.#claim(id, newest + 1);
-    if (await claim.renew()) return claim;
-    claim.stop();
-    return undefined;
-  }
-
-  end(id: string): Promise<SagaEnd | undefined> {
-    return this.#find(this.#key("over", id));
-  }
-
-  /** Of the last step, that of the saga. */
-  find(id: string, step: string): Promise<StepEnd | SagaEnd | undefined> {
-    return this.#find(this.#key("steps", id, step));
-  }
-
-  /** Resolves to what counts. */
-  async keep(id: string, step: string, end: StepEnd): Promise<StepEnd> {
-    const key = this.#key("steps", id, step);
-    return JSON.parse(await this.#decisions.decide([key], JSON.stringify(end))) as StepEnd;
-  }
-
-  async isUndone(id: string, step: string): Promise<boolean> {
-    return (await this.#decisions.find([this.#key("undone", id, step)])) !== undefined;
-  }
-
-  async undone(id: string, step: string): Promise<void> {
-    await this.#decisions.decide([this.#key("undone", id, step)], "undone");
-  }
-
-  /** The same for the last step, with which the saga is over. */
-  async finish(id: string, step: string, results: unknown): Promise<StepEnd | SagaEnd> {
-    const keys = [this.#key("steps", id, step), this.#key("over", id)];
-    const end: SagaEnd = { kind: "finished", results };
-    const kept = JSON.parse(await this.#decisions.decide(keys, JSON.stringify(end))) as SagaEnd;
-    if ("kind" in kept) void this.#close(id).catch(() => {}); // left open, it is closed later
-    return kept;
-  }
-
-  /** Resolves to what counts. */
-  async conclude(id: string, end: SagaEnd): Promise<SagaEnd> {
-    const key = this.#key("over", id);
-    const kept = JSON.parse(await this.#decisions.decide([key], JSON.stringify(end))) as SagaEnd;
-    await this.#close(id);
-    return kept;
-  }
-
-  async abandoned(): Promise<readonly string[]> {
-    const prefix = this.#key("open", "");
-    const open = await this.#decisions.list(prefix);
-    const overdue: string[] = [];
-    for (const { key, ageMs } of open) {
-      if (ageMs < this.#overdueMs) continue;
-      const id = key.slice(prefix.length);
-      const claims = await this.#decisions.list(`${this.#key("claims", id)}/`);
-      if (claims.some((claim) => claim.ageMs < this.#overdueMs)) continue;
-      if (await this.end(id)) await this.#close(id);
-      else overdue.push(id);
+    if (progress.failure) {
+      const prefix = this.#key("undone", "");
+      const compensated = await this.#store.list(prefix);
+      for (const { key } of compensated) progress.compensated.add(key.slice(prefix.length));
     }
-    return overdue;
+    return { ...progress, unexpected: [...recorded] };
   }
 
-  #claim(id: string, number: number): SagaClaim {
-    const claim = new SagaClaim(this.#key("claims", id), number, this.#decisions, this.#clock);
-    claim.start(this.#overdueMs / CLAIMS);
-    return claim;
+  /** Returns whether `owner` holds the claim `number`. */
+  async recordClaim(number: number, owner: string): Promise<boolean> {
+    return (await this.#store.decide([this.#key("claims", String(number))], owner)) === owner;
   }
 
-  /** Of a saga that is over. */
-  #close(id: string): Promise<void> {
-    return this.#decisions.remove(this.#key("open", id));
+  /** Lists the claims after the first one, the newest first. */
+  async listClaims(): Promise<readonly ClaimAge[]> {
+    const prefix = this.#key("claims", "");
+    const records = await this.#store.list(prefix);
+    // The prefix of the ID "a" also matches the claims of the ID "a/b".
+    return records
+      .filter(({ key }) => /^\d+$/.test(key.slice(prefix.length)))
+      .map(({ key, ageMs }) => ({ number: Number(key.slice(prefix.length)), ageMs }))
+      .toSorted((one, other) => other.number - one.number);
   }
 
-  async #find<T>(key: string): Promise<T | undefined> {
-    const found = await this.#decisions.find([key]);
-    return found === undefined ? undefined : (JSON.parse(found) as T);
+  /** Returns the newest claim, or `undefined` if the saga has neither a claim nor an open record. */
+  async newestClaim(): Promise<ClaimAge | undefined> {
+    const [newest] = await this.listClaims();
+    if (newest) return newest;
+    const openKey = this.#key("open");
+    const open = (await this.#store.list(openKey)).find(({ key }) => key === openKey);
+    return open && { number: 0, ageMs: open.ageMs };
   }
 
-  #key(kind: string, ...parts: readonly string[]): string {
-    return ["saga", kind, this.#name, ...parts].join("/");
+  removeClaim(number: number): Promise<void> {
+    return this.#store.remove(this.#key("claims", String(number)));
+  }
+
+  findError(): Promise<ErrorRecord | undefined> {
+    return this.#find(this.#key("error"), isErrorRecord);
+  }
+
+  async replaceError(record: ErrorRecord | undefined): Promise<void> {
+    await this.#store.remove(this.#key("error"));
+    if (record) await this.#write([this.#key("error")], record, isErrorRecord);
+  }
+
+  async #listSteps(defined: StepList): Promise<readonly string[]> {
+    const prefix = this.#key("steps", "");
+    const names = (await this.#store.list(prefix)).map(({ key }) => key.slice(prefix.length));
+    // A name with "/" that is not defined belongs to a saga with a longer ID.
+    return names.filter((name) => !name.includes("/") || defined.steps.includes(name));
+  }
+
+  async #write<T>(keys: readonly string[], record: T, isValid: RecordCheck): Promise<T> {
+    const text = encodeValue(record, `a record of ${describeSaga(this.ref)}`);
+    const stored = await this.#store.decide(keys, text);
+    return stored === text ? record : (this.#parse(stored, isValid) as T);
+  }
+
+  async #find<T>(key: string, isValid: RecordCheck): Promise<T | undefined> {
+    const stored = await this.#store.find([key]);
+    return stored === undefined ? undefined : (this.#parse(stored, isValid) as T);
+  }
+
+  #parse(text: string, isValid: RecordCheck): unknown {
+    try {
+      const record = decodeValue(text);
+      if (isObject(record) && isValid(record)) return record;
+      throw new Error("it has unexpected fields");
+    } catch (cause) {
+      const message = `cannot read a record of ${describeSaga(this.ref)}: ${messageOf(cause)}`;
+      throw new TransactionsError("unsuitable", message, { cause });
+    }
+  }
+
+  #key(kind: string, ...rest: readonly string[]): string {
+    return ["saga", kind, this.ref.saga, this.ref.id, ...rest].join("/");
   }
 }
 
-/** A row of records: whoever writes the next one has the saga. */
-class SagaClaim {
-  readonly #prefix: string;
-  readonly #decisions: Decisions;
-  readonly #clock: Clock;
-  readonly #owner: string;
-  readonly #lost = new AbortController();
-  #number: number;
-  #timer: Timer | undefined;
-  #isStopped = false;
+type Fields = Readonly<Record<string, unknown>>;
+type RecordCheck = (record: Fields) => boolean;
 
-  constructor(prefix: string, number: number, decisions: Decisions, clock: Clock) {
-    this.#prefix = prefix;
-    this.#number = number;
-    this.#decisions = decisions;
-    this.#clock = clock;
-    this.#owner = crypto.randomUUID();
-  }
+function isObject(value: unknown): value is Fields {
+  return typeof value === "object" && value !== null;
+}
 
-  get isLost(): boolean {
-    return this.#lost.signal.aborted;
-  }
+function isOptionalString(value: unknown): boolean {
+  return value === undefined || typeof value === "string";
+}
 
-  /** Aborts with the given one, or when another process has taken over. */
-  signal(given: AbortSignal | undefined): AbortSignal {
-    return given ? AbortSignal.any([given, this.#lost.signal]) : this.#lost.signal;
-  }
+function isOpenRecord(record: Fields): boolean {
+  const { steps = [], pivot } = record;
+  const areNames = Array.isArray(steps) && steps.every((name) => typeof name === "string");
+  return areNames && isOptionalString(pivot);
+}
 
-  async renew(): Promise<boolean> {
-    const key = `${this.#prefix}/${this.#number}`;
-    const owner = await this.#decisions.decide([key], this.#owner);
-    if (owner !== this.#owner) return false;
-    this.#number++;
-    return true;
-  }
+function isEndRecord(record: Fields): boolean {
+  const { kind, results, step } = record;
+  if (kind === "finished") return isObject(results);
+  return (kind === "undone" || kind === "abandoned") && typeof step === "string";
+}
 
-  start(everyMs: number): void {
-    this.#timer = this.#clock.setTimer(everyMs, () => void this.#renewAgain(everyMs));
-  }
+function isStepOrEndRecord(record: Fields): boolean {
+  return "kind" in record ? isEndRecord(record) : isOptionalString(record["unstored"]);
+}
 
-  stop(): void {
-    this.#isStopped = true;
-    this.#timer?.cancel();
-  }
-
-  async #renewAgain(everyMs: number): Promise<void> {
-    // One that cannot be written is tried again; meanwhile somebody else may write it.
-    const isOurs = await this.renew().catch(() => true);
-    if (this.#isStopped) return;
-    if (isOurs) this.start(everyMs);
-    else this.#lost.abort(new Error("another process has taken the saga over"));
-  }
+function isErrorRecord(record: Fields): boolean {
+  return typeof record["step"] === "string" && typeof record["message"] === "string";
 }

@@ -1,40 +1,247 @@
-import { TransactionsError } from "../transactions-error.ts";
-import { OPEN_SAGAS } from "./saga-journal.ts";
-import { Saga, type SagaSteps, type SagaWorld } from "./saga.ts";
+import { describeValue, is, messageOf, type Rule } from "@quorate/runtime/options";
+import { TransactionsError, validate } from "../transactions-error.ts";
+import { isPermanent, SagaEnvironment, type SagaWorld, sharedController } from "./saga-environment.ts";
+import { describeSaga, listOpenSagas, SagaJournal, type SagaRef } from "./saga-journal.ts";
+import { remainingSteps } from "./saga-progress.ts";
+import { SagaRunner, type SagaState } from "./saga-runner.ts";
+import { type NamedStep, SagaSteps } from "./saga-steps.ts";
+import { outcomeOf, Saga, SAGA_RUN_OPTIONS, type SagaOutcome, type SagaRunOptions } from "./saga.ts";
 
-/** The sagas that one coordinator has defined. */
+/** A saga that has started and has not ended. */
+export interface OpenSaga {
+  /** The name under which the saga is defined. */
+  readonly saga: string;
+  readonly id: string;
+  /**
+   * - `running`: a process has claimed the saga.
+   * - `retrying`: the same, and the current step or compensation has failed before.
+   * - `waiting`: no process has claimed it. Recovery will resume it.
+   * - `stuck`: no process has claimed it, and this one cannot resume it.
+   */
+  readonly state: "running" | "retrying" | "waiting" | "stuck";
+  readonly isCompensating: boolean;
+  /** The step that is being run or compensated. Absent if the journal does not show it. */
+  readonly step?: string;
+  /** Time since the saga started. */
+  readonly ageMs: number;
+  /** Why the saga is stuck, or else the last error of the current step. */
+  readonly lastError?: string;
+  /** Describes the state in one sentence. */
+  explain(): string;
+}
+
+/**
+ * An operator's decision about an open saga.
+ *
+ * - `retry`: continue it now, in this process.
+ * - `compensate`: count the current step as failed, and compensate it and the steps before it.
+ *   Rejected once the pivot has succeeded.
+ * - `abandon`: end it without running anything. The effects of its steps remain.
+ */
+export type SagaResolution = "retry" | "compensate" | "abandon";
+
+/** How a saga ended after `resolveSaga`. */
+export type ResolvedSaga = SagaOutcome<unknown> | { readonly kind: "abandoned" };
+
+/**
+ * Sagas that recovery checks or runs concurrently; the others wait. A saga that has started to
+ * retry no longer counts, so sagas that keep failing do not block the rest.
+ */
+export const MAX_RESUMED_SAGAS = 32;
+
+const STEPS: Rule = {
+  expected: "the value that the last call of step() or pivot() returned",
+  accepts: (value) => value instanceof SagaSteps && value.all.length > 0,
+};
+const RESOLUTION = is.oneOf("retry", "compensate", "abandon");
+
+/** The sagas of one coordinator: their definitions, their recovery, and the operator's calls. */
 export class Sagas {
-  readonly #world: SagaWorld;
-  readonly #defined = new Map<string, Saga<unknown, unknown>>();
+  readonly #environment: SagaEnvironment;
+  readonly #definitions = new Map<string, readonly NamedStep[]>();
+  /** Sagas that wait for a free slot, by `keyOf`. */
+  readonly #queued = new Map<string, SagaRef>();
+  /** Sagas that recovery is checking or running, by `keyOf`. */
+  readonly #active = new Set<string>();
+  /** The members of `#active` that count towards `MAX_RESUMED_SAGAS`. */
+  readonly #slots = new Set<string>();
+  /** When recovery checks a stuck saga again, by `keyOf`. */
+  readonly #stuckUntilMs = new Map<string, number>();
+  #stopping = sharedController();
 
   constructor(world: SagaWorld) {
-    this.#world = world;
+    this.#environment = new SagaEnvironment(world);
   }
 
   define<Input, Results>(name: string, steps: SagaSteps<Input>): Saga<Input, Results> {
-    if (this.#defined.has(name)) {
+    validate.argument(`the result of the function that defines the saga ${name}`, steps, STEPS);
+    if (this.#definitions.has(name)) {
       throw new TransactionsError("invalid-option", `the saga ${name} is already defined`);
     }
-    const saga = new Saga<Input, Results>(name, steps, this.#world);
-    this.#defined.set(name, saga);
-    return saga;
+    this.#definitions.set(name, steps.all);
+    return new Saga<Input, Results>(name, steps, this.#environment);
   }
 
-  /** Resumes abandoned sagas in the background, until `signal` aborts. Called periodically. */
+  /**
+   * Starts to resume the sagas whose claims have expired, unless `signal` has aborted. They run in
+   * the background until `drain`. Called periodically.
+   */
   async recover(signal: AbortSignal): Promise<void> {
-    for (const saga of this.#defined.values()) {
-      for (const id of await saga.abandoned()) {
-        void saga.run(id, undefined, { signal }).catch(() => {});
-      }
+    const { decisions, clock, overdueMs } = this.#environment;
+    const stopping = this.#stopping.signal;
+    const open = await listOpenSagas(decisions);
+    if (signal.aborted || stopping.aborted) return;
+    const keys = new Set(open.map(keyOf));
+    for (const key of this.#stuckUntilMs.keys()) if (!keys.has(key)) this.#stuckUntilMs.delete(key);
+    for (const ref of open) {
+      const key = keyOf(ref);
+      const isDue = clock.now() >= (this.#stuckUntilMs.get(key) ?? -Infinity);
+      // Another process, such as a worker, may define the saga. It gets time to resume it.
+      const minAgeMs = this.#definitions.has(ref.saga) ? overdueMs : 2 * overdueMs;
+      if (ref.ageMs >= minAgeMs && isDue && !this.#active.has(key)) this.#queued.set(key, ref);
     }
+    this.#fillSlots();
   }
 
   /** Returns the key prefixes that pruning must retain although they may be older than `keepMs`. */
   async retainedPrefixes(keepMs: number): Promise<readonly string[]> {
-    const open = await this.#world.decisions.list(OPEN_SAGAS);
-    return open.some(({ ageMs }) => ageMs >= keepMs / 2) ? ["saga/"] : [];
+    const { decisions } = this.#environment;
+    const retained: string[] = [];
+    for (const ref of await listOpenSagas(decisions)) {
+      const journal = new SagaJournal(ref, decisions);
+      try {
+        // An open record that outlived its end record would start the saga again.
+        if (await this.#runner(journal).closeIfEnded()) continue;
+        // The other half of `keepMs` is the time that pruning may take.
+        if (ref.ageMs < keepMs / 2) continue;
+      } catch (error) {
+        if (!isPermanent(error)) throw error;
+      }
+      retained.push(...journal.prefixes);
+    }
+    return retained;
   }
 
-  /** Waits for the steps in flight, until `deadline` aborts. */
-  async drain(_deadline: AbortSignal): Promise<void> {}
+  /**
+   * Waits until `deadline` aborts for calls of `run`, and for the steps that recovery has in flight.
+   * Recovery starts no further step. Calls of `run` continue after the deadline.
+   */
+  async drain(deadline: AbortSignal): Promise<void> {
+    this.#queued.clear();
+    this.#stopping.abort();
+    await this.#environment.drain(deadline);
+    this.#stopping = sharedController();
+  }
+
+  /** Lists the open sagas of all processes, the oldest first. */
+  async list(): Promise<readonly OpenSaga[]> {
+    const { decisions, overdueMs } = this.#environment;
+    const listed: OpenSaga[] = [];
+    for (const ref of await listOpenSagas(decisions)) {
+      const journal = new SagaJournal(ref, decisions);
+      const claimAgeMs = (await journal.listClaims())[0]?.ageMs ?? ref.ageMs;
+      try {
+        const state = await this.#runner(journal).inspect();
+        if (state) listed.push(explained({ ...ref, ...summarize(state, claimAgeMs < overdueMs) }));
+      } catch (error) {
+        if (!isPermanent(error)) throw error;
+        const lastError = messageOf(error);
+        listed.push(explained({ ...ref, state: "stuck", isCompensating: false, lastError }));
+      }
+    }
+    return listed;
+  }
+
+  /** Applies an operator's decision. A step that must succeed is tried once. */
+  async resolve(
+    ref: SagaRef,
+    resolution: SagaResolution,
+    options?: SagaRunOptions,
+  ): Promise<ResolvedSaga> {
+    validate.argument("the saga", ref, is.object("an object such as { saga, id }"));
+    validate.argument("saga", ref.saga, is.nonEmptyString);
+    validate.argument("id", ref.id, is.string);
+    validate.argument("the resolution", resolution, RESOLUTION);
+    const { signal } = validate.options("resolveSaga", options, SAGA_RUN_OPTIONS);
+    signal?.throwIfAborted();
+    const beforeRetry = (cause: unknown): never => {
+      const message = `${describeSaga(ref)} failed again and stays open: ${messageOf(cause)}`;
+      throw new TransactionsError("saga-stuck", message, { cause });
+    };
+    const environment = this.#environment;
+    const journal = new SagaJournal(ref, environment.decisions);
+    const definition = this.#definitions.get(ref.saga);
+    const runner = new SagaRunner(environment, definition, journal, { signal, beforeRetry });
+    const outcome = outcomeOf(await environment.track(runner[resolution]()));
+    const expected = { retry: outcome.kind, compensate: "undone", abandon: "abandoned" }[resolution];
+    if (outcome.kind === expected) return outcome;
+    const message = `cannot ${resolution} ${describeSaga(ref)}: it is already ${outcome.kind}`;
+    throw new TransactionsError("invalid-option", message);
+  }
+
+  #fillSlots(): void {
+    for (const [key, ref] of this.#queued) {
+      if (this.#slots.size >= MAX_RESUMED_SAGAS) return;
+      this.#queued.delete(key);
+      this.#active.add(key);
+      this.#slots.add(key);
+      void this.#environment.track(this.#resume(key, ref));
+    }
+  }
+
+  async #resume(key: string, ref: SagaRef): Promise<void> {
+    const environment = this.#environment;
+    const stopping = this.#stopping.signal;
+    const freeSlot = (): void => {
+      if (this.#slots.delete(key)) this.#fillSlots();
+    };
+    const options = { signal: environment.stopped, stopping, beforeRetry: freeSlot };
+    // Without retries, since the next round of recovery is one.
+    const journal = new SagaJournal(ref, environment.decisions);
+    try {
+      await new SagaRunner(environment, this.#definitions.get(ref.saga), journal, options).recover();
+      this.#stuckUntilMs.delete(key);
+    } catch (error) {
+      if (stopping.aborted) return;
+      const isStuck = error instanceof TransactionsError && error.code === "saga-stuck";
+      if (!isStuck || !this.#stuckUntilMs.has(key)) environment.report(error);
+      if (isStuck) this.#stuckUntilMs.set(key, environment.clock.now() + environment.overdueMs);
+    } finally {
+      this.#active.delete(key);
+      freeSlot();
+    }
+  }
+
+  #runner(journal: SagaJournal): SagaRunner {
+    return new SagaRunner(this.#environment, this.#definitions.get(journal.ref.saga), journal);
+  }
+}
+
+function keyOf({ saga, id }: SagaRef): string {
+  return `${saga}/${id}`;
+}
+
+function summarize(
+  { progress, error, mismatch }: SagaState,
+  isClaimed: boolean,
+): Pick<OpenSaga, "state" | "isCompensating" | "step" | "lastError"> {
+  const [step] = progress.unexpected.length === 0 ? remainingSteps(progress) : [];
+  const isStuck = error?.isStuck || (!isClaimed && mismatch !== undefined);
+  const claimedState = error ? "retrying" : "running";
+  const lastError = (isStuck ? mismatch : undefined) ?? error?.message;
+  return {
+    state: isStuck ? "stuck" : isClaimed ? claimedState : "waiting",
+    isCompensating: progress.failure !== undefined,
+    ...(step !== undefined && { step }),
+    ...(lastError !== undefined && { lastError }),
+  };
+}
+
+function explained(saga: Omit<OpenSaga, "explain">): OpenSaga {
+  const { state, isCompensating, step, ageMs, lastError } = saga;
+  const part = isCompensating ? "the compensation of" : "the step";
+  const where = step === undefined ? "" : ` at ${part} ${describeValue(step)}`;
+  const age = `started ${Math.round(ageMs / 1_000)} s ago`;
+  const why = lastError === undefined ? "" : `: ${lastError}`;
+  return { ...saga, explain: () => `${describeSaga(saga)} ${age} and is ${state}${where}${why}` };
 }

@@ -1,0 +1,163 @@
+import { setMaxListeners } from "node:events";
+import {
+  Backoff,
+  type Clock,
+  emitWarning,
+  pause,
+  type Random,
+  systemRandom,
+} from "@quorate/runtime";
+import { isProgrammingError, messageOf } from "@quorate/runtime/options";
+import type { Decisions } from "../decisions.ts";
+import { TransactionsError } from "../transactions-error.ts";
+
+/** The coordinator's settings and dependencies that sagas use. */
+export interface SagaWorld {
+  readonly decisions: Decisions;
+  readonly clock: Clock;
+  /** Used for backoff only. Owner IDs must differ between processes that share a seed. */
+  readonly random?: Random;
+  /** Time after which a claim that was not renewed expires, in ms. */
+  readonly overdueMs: number;
+  /** Called for each failure that is retried, or that has no caller to be thrown to. */
+  readonly onFailure: (error: Error) => void;
+}
+
+/** The calls that a journal makes to the decision store. */
+export type SagaStore = Pick<Decisions, "decide" | "find" | "list" | "remove">;
+
+const BACKOFF = { minBackoffMs: 100, maxBackoffMs: 30_000 };
+/** Time for which one failing call to the store is retried. The saga then stays open. */
+const STORE_RETRY_MS = 15 * 60_000;
+/** Distinct warnings that one coordinator emits. */
+const MAX_WARNINGS = 100;
+/** SQLSTATE classes for invalid data, missing tables or rights, and exceeded limits. */
+const PERMANENT_SQL_STATE = /^(22|42|54)[0-9A-Z]{3}$/;
+
+/** State that the sagas of one coordinator share: retries, reports, and the work in flight. */
+export class SagaEnvironment {
+  readonly decisions: Decisions;
+  readonly clock: Clock;
+  readonly overdueMs: number;
+  readonly #random: Random;
+  readonly #onFailure: (error: Error) => void;
+  readonly #warnings = new Set<string>();
+  readonly #inFlight = new Set<Promise<unknown>>();
+  #stopped = sharedController();
+
+  constructor(world: SagaWorld) {
+    this.decisions = world.decisions;
+    this.clock = world.clock;
+    this.overdueMs = world.overdueMs;
+    this.#random = world.random ?? systemRandom;
+    this.#onFailure = world.onFailure;
+  }
+
+  /** Aborts when the next `drain` ends. */
+  get stopped(): AbortSignal {
+    return this.#stopped.signal;
+  }
+
+  backoff(): Backoff {
+    return new Backoff(BACKOFF, this.#random);
+  }
+
+  /**
+   * Returns a view of the store that retries failed calls until `signal` aborts. Each call is tried
+   * at least once. It throws a permanent error immediately, and `unavailable` after
+   * `STORE_RETRY_MS`.
+   */
+  retryingStore(signal: AbortSignal | undefined): SagaStore {
+    const { decisions } = this;
+    return {
+      decide: (keys, record) => this.retry(signal, () => decisions.decide(keys, record)),
+      find: (keys) => this.retry(signal, () => decisions.find(keys)),
+      list: (prefix) => this.retry(signal, () => decisions.list(prefix)),
+      remove: (key) => this.retry(signal, () => decisions.remove(key)),
+    };
+  }
+
+  /** Retries `call` in the same way as `retryingStore`. */
+  async retry<T>(signal: AbortSignal | undefined, call: () => Promise<T>): Promise<T> {
+    const deadlineMs = this.clock.now() + STORE_RETRY_MS;
+    let backoff: Backoff | undefined;
+    for (;;) {
+      try {
+        return await call();
+      } catch (cause) {
+        if (isPermanent(cause)) throw cause;
+        if (this.clock.now() >= deadlineMs) {
+          const message = `the decision store has failed for ${STORE_RETRY_MS} ms`;
+          throw new TransactionsError("unavailable", `${message}: ${messageOf(cause)}`, { cause });
+        }
+        this.report(cause);
+      }
+      backoff ??= this.backoff();
+      await pause(this.clock, backoff.next(), [signal]);
+      signal?.throwIfAborted();
+    }
+  }
+
+  /** Passes any thrown value to `onFailure` as an `Error`. Never throws. */
+  report(cause: unknown): void {
+    try {
+      this.#onFailure(cause instanceof Error ? cause : new Error(messageOf(cause), { cause }));
+    } catch {
+      // A listener that throws must not interrupt a saga.
+    }
+  }
+
+  /** Emits a process warning, once per `topic`. */
+  warn(code: string, topic: string, message: string): void {
+    if (this.#warnings.has(topic) || this.#warnings.size >= MAX_WARNINGS) return;
+    this.#warnings.add(topic);
+    emitWarning(code, message);
+  }
+
+  /** Makes `drain` wait for `work`, and returns it. Its rejection counts as handled. */
+  track<T>(work: Promise<T>): Promise<T> {
+    const untrack = (): void => void this.#inFlight.delete(settled);
+    const settled = work.then(untrack, untrack);
+    this.#inFlight.add(settled);
+    return work;
+  }
+
+  /** Waits for the tracked work until `deadline` aborts, and then aborts `stopped`. */
+  async drain(deadline: AbortSignal): Promise<void> {
+    while (this.#inFlight.size > 0 && !deadline.aborted) {
+      await settledOrAborted(Promise.all(this.#inFlight), deadline);
+    }
+    this.#stopped.abort(new TransactionsError("unavailable", "the coordinator has stopped"));
+    this.#stopped = sharedController();
+  }
+}
+
+/** Returns a controller whose signal accepts any number of listeners without a warning. */
+export function sharedController(): AbortController {
+  const controller = new AbortController();
+  setMaxListeners(0, controller.signal);
+  return controller;
+}
+
+/** Resolves when `work` settles or `signal` aborts. Never rejects. */
+export function settledOrAborted(work: Promise<unknown>, signal?: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const finish = (): void => {
+      signal?.removeEventListener("abort", finish);
+      resolve();
+    };
+    signal?.addEventListener("abort", finish);
+    work.then(finish, finish);
+    if (signal?.aborted) finish();
+  });
+}
+
+/** Whether the store would reject the same call again. */
+export function isPermanent(error: unknown): boolean {
+  const { code, sqlState = code } = (error ?? {}) as { code?: unknown; sqlState?: unknown };
+  if (code === "invalid-option" || code === "unsuitable") return true;
+  if (code === "ER_NET_PACKET_TOO_LARGE") return true;
+  return (
+    isProgrammingError(error) || (typeof sqlState === "string" && PERMANENT_SQL_STATE.test(sqlState))
+  );
+}

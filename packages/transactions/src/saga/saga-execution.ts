@@ -1,0 +1,292 @@
+/**
+ * Runs a saga while this process holds its claim (Garcia-Molina and Salem, "Sagas", 1987).
+ *
+ * A step's end is recorded before the next step starts, and the first record wins. Two processes
+ * that run the same saga therefore take the same path. A process whose record did not win is late:
+ * its step may have had its effect after the winner compensated it, so it compensates it again.
+ */
+import { pause } from "@quorate/runtime";
+import { describeValue, messageOf } from "@quorate/runtime/options";
+import { decodeValue, encodeValue, hashValue } from "../stored-value.ts";
+import { TransactionsError } from "../transactions-error.ts";
+import type { SagaClaim } from "./saga-claim.ts";
+import { isPermanent, type SagaEnvironment, settledOrAborted } from "./saga-environment.ts";
+import {
+  describeSaga,
+  type EndRecord,
+  type OpenRecord,
+  SagaJournal,
+  type SagaRef,
+  type StepRecord,
+} from "./saga-journal.ts";
+import {
+  isPastPivot,
+  remainingSteps,
+  type SagaProgress,
+  type StoredResult,
+} from "./saga-progress.ts";
+import { hasCompensation, type NamedStep } from "./saga-steps.ts";
+import { isUnstoredResult, splitResults, type StepAttempt, StepCalls } from "./step-calls.ts";
+
+/** A saga that this process has claimed. */
+export interface ClaimedSaga {
+  readonly ref: SagaRef;
+  readonly open: OpenRecord;
+  readonly progress: SagaProgress;
+  readonly claim: SagaClaim;
+}
+
+/** How the caller controls an execution. */
+export interface ExecutionOptions {
+  /** Aborts the step in flight. Its end is not recorded. */
+  readonly signal?: AbortSignal | undefined;
+  /** Ends the execution once the step in flight is recorded. */
+  readonly stopping?: AbortSignal;
+  /** Called before a step or compensation is retried. If it throws, the execution ends. */
+  readonly beforeRetry?: (error: unknown) => void;
+}
+
+/** Characters of an error message that the journal stores. */
+const MAX_MESSAGE_CHARACTERS = 4_000;
+/** Characters up to which a result is assumed to fit into any store. */
+const SMALL_RESULT_CHARACTERS = 16_384;
+
+/** One process's work on one saga, under one claim. */
+export class SagaExecution {
+  readonly #environment: SagaEnvironment;
+  readonly #definition: readonly NamedStep[];
+  readonly #saga: ClaimedSaga;
+  readonly #options: ExecutionOptions;
+  readonly #signal: AbortSignal;
+  readonly #stopped: AbortSignal;
+  readonly #journal: SagaJournal;
+  readonly #calls: StepCalls;
+  readonly #inputHash: string;
+  /** The error that this execution last stored, to avoid writing it again. */
+  #storedError: string | undefined;
+
+  constructor(
+    environment: SagaEnvironment,
+    definition: readonly NamedStep[],
+    saga: ClaimedSaga,
+    options: ExecutionOptions,
+  ) {
+    const { ref, open, claim } = saga;
+    const input = encodeValue(open.input, "the input");
+    this.#environment = environment;
+    this.#definition = definition;
+    this.#saga = saga;
+    this.#options = options;
+    this.#signal = options.signal ? AbortSignal.any([options.signal, claim.signal]) : claim.signal;
+    this.#stopped = environment.stopped;
+    this.#journal = new SagaJournal(ref, environment.retryingStore(this.#signal));
+    this.#calls = new StepCalls(environment, ref, input);
+    this.#inputHash = hashValue(input);
+  }
+
+  /** Returns the saga's end, or `undefined` if another process has taken the saga over. */
+  async run(): Promise<EndRecord | undefined> {
+    const { ref, claim } = this.#saga;
+    try {
+      const end = await claim.holdDuring(() => this.#runToEnd());
+      // The caller need not wait for this. If it fails, recovery closes the saga.
+      const journal = new SagaJournal(ref, this.#environment.decisions);
+      if (end) void this.#environment.track(journal.close());
+      return end;
+    } catch (error) {
+      if (claim.signal.aborted) return undefined;
+      throw error;
+    }
+  }
+
+  async #runToEnd(): Promise<EndRecord | undefined> {
+    const { progress, claim } = this.#saga;
+    for (;;) {
+      const [name] = remainingSteps(progress);
+      if (name === undefined) break;
+      const step = this.#definition.find((each) => each.name === name);
+      if (!step) throw new Error(`the step ${name} was not checked against the definition`);
+      if (progress.failure) {
+        await this.#compensate(step);
+        continue;
+      }
+      const attempt = await this.#runStep(step);
+      const record = await this.#record(name, attempt).catch(async (error: unknown) => {
+        await this.#handleLate(step, attempt);
+        throw error;
+      });
+      if ("kind" in record && record.kind === "finished") return record;
+      if ("kind" in record || record.owner !== claim.owner) {
+        await this.#handleLate(step, attempt);
+        return undefined;
+      }
+      if (record.failure !== undefined) progress.failure = { step: name, reason: record.failure };
+      else if (record.unstored) progress.results.set(name, { unstored: record.unstored });
+      else if ("result" in attempt) progress.results.set(name, attempt.result);
+    }
+    const { failure, results } = progress;
+    return this.#journal.recordEnd(
+      failure ? { kind: "undone", ...failure, inputHash: this.#inputHash } : this.#finished(results),
+    );
+  }
+
+  /** Runs the step until it has succeeded, or has failed in a way that the saga can compensate. */
+  async #runStep(step: NamedStep): Promise<StepAttempt> {
+    const { progress } = this.#saga;
+    return this.#retry(step.name, async () => {
+      const attempt = await this.#calls.run(step, progress.results, this.#signal);
+      if ("result" in attempt) return attempt;
+      const { error, pending } = attempt;
+      void pending?.then((result) => this.#handleLate(step, result ? { result } : { error }));
+      const isUnknown = pending !== undefined && !hasCompensation(step.step);
+      if (isUnknown || isPastPivot(progress)) throw error;
+      return attempt;
+    });
+  }
+
+  async #compensate(step: NamedStep): Promise<void> {
+    const { results, compensated } = this.#saga.progress;
+    await this.#retry(step.name, () => this.#calls.compensate(step, results, this.#signal));
+    await this.#journal.recordCompensation(step.name);
+    compensated.add(step.name);
+  }
+
+  /** Calls the application until the call succeeds, and stores the last error for operators. */
+  async #retry<T>(name: string, call: () => Promise<T>): Promise<T> {
+    const { stopping, beforeRetry } = this.#options;
+    const environment = this.#environment;
+    let backoff;
+    for (;;) {
+      stopping?.throwIfAborted();
+      await this.#requireClaim();
+      try {
+        return await call();
+      } catch (error) {
+        this.#signal.throwIfAborted();
+        if (isUnstoredResult(error)) throw await this.#stuck(name, error);
+        environment.report(error);
+        await this.#storeError(name, error, false);
+        beforeRetry?.(error);
+      }
+      backoff ??= environment.backoff();
+      await pause(environment.clock, backoff.next(), [this.#signal, stopping]);
+    }
+  }
+
+  /** Throws if the execution must end. After a pause, it first checks that the claim still holds. */
+  async #requireClaim(): Promise<void> {
+    const { claim } = this.#saga;
+    this.#signal.throwIfAborted();
+    if (claim.isFresh) return;
+    await this.#environment.retry(this.#signal, () => claim.renew());
+    this.#signal.throwIfAborted();
+  }
+
+  /** Records how the step ended, and returns the record that won. */
+  async #record(name: string, attempt: StepAttempt): Promise<StepRecord | EndRecord> {
+    await this.#requireClaim();
+    const { progress, claim } = this.#saga;
+    const { owner } = claim;
+    if ("error" in attempt) {
+      return this.#journal.recordStep(name, { failure: shortMessage(attempt.error), owner });
+    }
+    const write = (convert: (step: string, result: StoredResult) => StoredResult) => {
+      if (name === progress.steps.at(-1)) {
+        const all = [...progress.results, [name, attempt.result] as const];
+        const results = new Map(all.map(([step, result]) => [step, convert(step, result)]));
+        return this.#journal.recordStep(name, this.#finished(results));
+      }
+      const result = convert(name, attempt.result);
+      const fields = "text" in result ? resultField(decodeValue(result.text)) : result;
+      return this.#journal.recordStep(name, { ...fields, owner });
+    };
+    try {
+      return await write((_step, result) => result);
+    } catch (cause) {
+      this.#signal.throwIfAborted();
+      // The step has had its effect. If the store rejects a large result, record it without one.
+      return write((step, result) => {
+        if (!("text" in result) || result.text.length <= SMALL_RESULT_CHARACTERS) return result;
+        const message = `the result of the step ${describeValue(step)} cannot be stored`;
+        const error = new Error(`${message}: ${shortMessage(cause)}`, { cause });
+        return this.#calls.unstored(step, error);
+      }).catch(async (error: unknown) => {
+        throw isPermanent(error) ? await this.#stuck(name, error) : error;
+      });
+    }
+  }
+
+  #finished(results: ReadonlyMap<string, StoredResult>): EndRecord {
+    return { kind: "finished", ...splitResults(results), inputHash: this.#inputHash };
+  }
+
+  /** Waits for `#compensateIfLate`, which continues in the background if the caller has aborted. */
+  async #handleLate(step: NamedStep, attempt: StepAttempt): Promise<void> {
+    if (!hasCompensation(step.step)) return;
+    const environment = this.#environment;
+    const work = this.#compensateIfLate(step, attempt).catch((cause: unknown) => {
+      const subject = `the step ${describeValue(step.name)} of ${describeSaga(this.#saga.ref)}`;
+      const message = `${subject} ended late and may not be compensated: ${messageOf(cause)}`;
+      environment.report(new TransactionsError("unavailable", message, { cause }));
+    });
+    await settledOrAborted(environment.track(work), this.#options.signal);
+  }
+
+  /**
+   * Compensates a step whose end this execution has not recorded, if the saga's own compensation of
+   * that step may have started. Otherwise that compensation starts later, and covers the effect.
+   */
+  async #compensateIfLate(step: NamedStep, attempt: StepAttempt): Promise<void> {
+    const environment = this.#environment;
+    const { ref, open, progress: own } = this.#saga;
+    const journal = new SagaJournal(ref, environment.retryingStore(this.#stopped));
+    const progress = await journal.readProgress(open, own);
+    // Read last: the step records of a saga that has ended can be pruned.
+    const end = await journal.findEnd();
+    const [current] = remainingSteps(progress);
+    const mayHaveStarted = current === step.name || progress.compensated.has(step.name);
+    if (end ? end.kind !== "undone" : !(progress.failure && mayHaveStarted)) return;
+
+    const results = new Map(own.results);
+    if ("result" in attempt) results.set(step.name, attempt.result);
+    for (const backoff = environment.backoff(); ; ) {
+      try {
+        return await this.#calls.compensate(step, results, new AbortController().signal);
+      } catch (error) {
+        environment.report(error);
+      }
+      await pause(environment.clock, backoff.next(), [this.#stopped]);
+      this.#stopped.throwIfAborted();
+    }
+  }
+
+  async #stuck(name: string, cause: unknown): Promise<TransactionsError> {
+    await this.#storeError(name, cause, true);
+    const where = `${describeSaga(this.#saga.ref)} is stuck at the step ${describeValue(name)}`;
+    const message = `${where}: ${messageOf(cause)}. Fix the cause, then call resolveSaga()`;
+    return new TransactionsError("saga-stuck", message, { cause });
+  }
+
+  /** Tries once, because the error record only informs operators. */
+  async #storeError(step: string, error: unknown, isStuck: boolean): Promise<void> {
+    const { ref, progress } = this.#saga;
+    const isCompensating = progress.failure !== undefined;
+    const record = { step, isCompensating, message: shortMessage(error), isStuck };
+    const text = JSON.stringify(record);
+    if (text === this.#storedError) return;
+    try {
+      await new SagaJournal(ref, this.#environment.decisions).replaceError(record);
+      this.#storedError = text;
+    } catch (failure) {
+      this.#environment.report(failure);
+    }
+  }
+}
+
+function resultField(result: unknown): StepRecord {
+  return result === undefined ? {} : { result };
+}
+
+function shortMessage(thrown: unknown): string {
+  return messageOf(thrown).slice(0, MAX_MESSAGE_CHARACTERS);
+}

@@ -1,0 +1,163 @@
+import {
+  critical,
+  describeValue,
+  is,
+  type OptionRules,
+  required,
+  type Rule,
+} from "@quorate/runtime/options";
+import { TransactionsError, validate } from "../transactions-error.ts";
+
+/** The argument of a step's `run`. Each call gets its own copy of `input` and `results`. */
+export interface SagaContext<Input, Results> {
+  /** The input of the first `run` with this saga's ID, restored from its stored form. */
+  readonly input: Input;
+  /** The results of the earlier steps by step name, restored from their stored form. */
+  readonly results: Results;
+  /**
+   * Idempotency key, `ID/STEP`. It is the same each time this step runs or is compensated. Send it
+   * to the service, so that the service can recognize a repeated request.
+   */
+  readonly key: string;
+  /**
+   * Aborts when the step's `timeoutMs` has passed, the signal of `Saga.run` aborts, another process
+   * takes the saga over, or `stop()` reaches its deadline while recovery is running the saga.
+   */
+  readonly signal: AbortSignal;
+}
+
+/** The argument of a step's `compensate`. */
+export interface CompensationContext<
+  Input,
+  Results,
+  Result,
+  Name extends string = never,
+> extends SagaContext<Input, Results & Readonly<Partial<Record<Name, Result>>>> {
+  /** The step's own result. `undefined` if the step failed, or its result could not be stored. */
+  readonly result: Result | undefined;
+}
+
+/** One step of a saga. */
+export interface SagaStep<Input, Results, Result, Name extends string = never> {
+  /**
+   * Performs the step. Any throw is a failure. It can run more than once, for example if its process
+   * crashes before the result is stored.
+   */
+  run(context: SagaContext<Input, Results>): Promise<Result>;
+  /**
+   * Reverses the effect of `run`. It is also called for the step that failed, which may have had its
+   * effect. It is retried until it succeeds, and can be called again after it has succeeded.
+   *
+   * @default The step needs no compensation.
+   */
+  compensate?(context: CompensationContext<Input, Results, Result, Name>): Promise<unknown>;
+  /** Another name for `compensate`. */
+  undo?(context: CompensationContext<Input, Results, Result, Name>): Promise<unknown>;
+  /**
+   * Timeout for one call of `run` or `compensate`, in ms. A step that times out may still have its
+   * effect. It therefore counts as failed only if it has a compensation and does not come after the
+   * pivot. Otherwise it is retried.
+   *
+   * @default No timeout.
+   */
+  readonly timeoutMs?: number;
+}
+
+type AnyStep = SagaStep<unknown, object, unknown>;
+
+/** A step with its name. */
+export interface NamedStep {
+  readonly name: string;
+  readonly step: AnyStep;
+  readonly isPivot: boolean;
+}
+
+/** With these limits, every key fits into the 700 bytes that the MySQL decision store allows. */
+export const MAX_ID_BYTES = 512;
+const MAX_STEP_NAME_BYTES = 120;
+
+const STEP_NAME = keyPart(MAX_STEP_NAME_BYTES);
+const COMPENSATION = is.either(is.function, is.oneOf(null));
+const STEP: OptionRules<AnyStep> = {
+  run: required(is.function),
+  compensate: COMPENSATION,
+  undo: COMPENSATION,
+  timeoutMs: is.number({ min: 1, max: Infinity }),
+};
+/** A misspelled compensation would silently leave the step's effect in place. */
+const STEP_WITHOUT_COMPENSATION: OptionRules<AnyStep> = {
+  ...STEP,
+  compensate: critical(COMPENSATION, ["compensation", "rollback", "revert", "cancel"]),
+  undo: critical(COMPENSATION),
+};
+
+/** The steps of a saga, in order. Adding a step returns a new list and leaves this one unchanged. */
+export class SagaSteps<Input, Results extends object = object> {
+  readonly all: readonly NamedStep[];
+
+  constructor(all: readonly NamedStep[] = []) {
+    this.all = all;
+  }
+
+  /**
+   * Adds a step. Its name is stored in the journal, and must be unique within the saga.
+   *
+   * @throws {TransactionsError} `invalid-option`.
+   */
+  step<Name extends string, Result>(
+    name: Name,
+    step: SagaStep<Input, Results, Result, Name>,
+  ): SagaSteps<Input, Results & Readonly<Record<Name, Result>>> {
+    return this.#with(name, step as unknown as AnyStep, false);
+  }
+
+  /**
+   * Adds the pivot. Once it has succeeded, the saga is never compensated: each later step is retried
+   * until it succeeds.
+   *
+   * @throws {TransactionsError} `invalid-option`.
+   */
+  pivot<Name extends string, Result>(
+    name: Name,
+    step: SagaStep<Input, Results, Result, Name>,
+  ): SagaSteps<Input, Results & Readonly<Record<Name, Result>>> {
+    return this.#with(name, step as unknown as AnyStep, true);
+  }
+
+  #with(name: string, step: AnyStep, isPivot: boolean): SagaSteps<Input, never> {
+    validate.argument("a step's name", name, STEP_NAME);
+    const label = `the step ${describeValue(name)}`;
+    validate.argument(label, step, is.object("an object with a run method", ["run"]));
+    validate.options(label, step, hasCompensation(step) ? STEP : STEP_WITHOUT_COMPENSATION);
+    if (step.compensate && step.undo && step.compensate !== step.undo) {
+      throw invalid(`${label} has both compensate and undo; remove one`);
+    }
+    for (const { name: other } of this.all) {
+      if (other === name) throw invalid(`${label} is defined twice; give each step its own name`);
+      // The step "b/c" of the saga "a" would share its key with the step "c" of the saga "a/b".
+      if (other.endsWith(`/${name}`) || name.endsWith(`/${other}`)) {
+        throw invalid(`${label} can have the same key as ${describeValue(other)}; rename one`);
+      }
+    }
+    return new SagaSteps<Input, never>([...this.all, { name, step, isPivot }]);
+  }
+}
+
+export function hasCompensation(step: AnyStep): boolean {
+  return Boolean(step.compensate ?? step.undo);
+}
+
+/** Returns the rule for a string that becomes part of a key in the decision store. */
+export function keyPart(maxBytes: number): Rule {
+  return {
+    expected: `a string of 1 to ${maxBytes} bytes without NUL or lone surrogates`,
+    accepts: (value) =>
+      typeof value === "string" &&
+      /^[^\0\p{Surrogate}]+$/u.test(value) &&
+      Buffer.byteLength(value) <= maxBytes,
+  };
+}
+
+function invalid(message: string): TransactionsError {
+  return new TransactionsError("invalid-option", message);
+}

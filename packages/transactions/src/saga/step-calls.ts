@@ -1,0 +1,149 @@
+/** Calls the application's steps and compensations, and converts values on the way in and out. */
+import { isDeepStrictEqual } from "node:util";
+import { inTime } from "@quorate/runtime";
+import { describeValue, messageOf } from "@quorate/runtime/options";
+import { decodeValue, encodeValue } from "../stored-value.ts";
+import { TransactionsError } from "../transactions-error.ts";
+import type { SagaEnvironment } from "./saga-environment.ts";
+import type { SagaRef } from "./saga-journal.ts";
+import type { StoredResult } from "./saga-progress.ts";
+import type { NamedStep } from "./saga-steps.ts";
+
+/** How one call of `run` ended. After a timeout, `pending` settles when the call does. */
+export type StepAttempt =
+  | { readonly result: StoredResult }
+  | { readonly error: unknown; readonly pending?: Promise<StoredResult | undefined> };
+
+type Results = ReadonlyMap<string, StoredResult>;
+
+/** The calls of one saga. */
+export class StepCalls {
+  readonly #environment: SagaEnvironment;
+  readonly #ref: SagaRef;
+  readonly #input: string;
+
+  /** @param input The saga's input in its stored form. */
+  constructor(environment: SagaEnvironment, ref: SagaRef, input: string) {
+    this.#environment = environment;
+    this.#ref = ref;
+    this.#input = input;
+  }
+
+  /** Calls the step's `run` once. Never throws. */
+  async run(named: NamedStep, results: Results, signal: AbortSignal): Promise<StepAttempt> {
+    const { name, step } = named;
+    let pending: Promise<StoredResult> | undefined;
+    let isRunning = true;
+    const call = async (callSignal: AbortSignal): Promise<StoredResult> => {
+      try {
+        const values = this.#values(results);
+        const result = await step.run({ ...values, key: this.#key(name), signal: callSignal });
+        if (!isDeepStrictEqual(values, this.#values(results))) this.#warnOfChange(name);
+        return this.#store(name, result);
+      } finally {
+        isRunning = false;
+      }
+    };
+    try {
+      const result = await this.#inTime(named, signal, (each) => (pending = call(each)));
+      return { result };
+    } catch (error) {
+      return isRunning && pending ? { error, pending: pending.catch(() => undefined) } : { error };
+    }
+  }
+
+  /** Calls the step's compensation once, if it has one. Results that were not stored are absent. */
+  async compensate(named: NamedStep, results: Results, signal: AbortSignal): Promise<void> {
+    const { name, step } = named;
+    const stored = new Map([...results].filter(([, result]) => "text" in result));
+    const values = this.#values(stored);
+    const result = stored.has(name) ? values.results[name] : undefined;
+    await this.#inTime(named, signal, async (callSignal) => {
+      const context = { ...values, result, key: this.#key(name), signal: callSignal };
+      await (step.compensate ? step.compensate(context) : step.undo?.(context));
+    });
+  }
+
+  /** Reports that a step has succeeded and its result is lost. */
+  unstored(name: string, error: unknown): StoredResult {
+    const unstored = messageOf(error);
+    const message = `${unstored}. The step counts as done, and reading its result throws`;
+    this.#environment.warn("QUORATE_LOSSY_VALUE", `result ${this.#label(name)}`, message);
+    this.#environment.report(error);
+    return { unstored };
+  }
+
+  #store(name: string, result: unknown): StoredResult {
+    try {
+      return { text: encodeValue(result, `the result of ${this.#label(name)}`) };
+    } catch (error) {
+      return this.unstored(name, error);
+    }
+  }
+
+  /** Only the timeout ends the wait. After an abort of `signal`, the call's end is still awaited. */
+  #inTime<T>(
+    { step: { timeoutMs = Infinity } }: NamedStep,
+    signal: AbortSignal,
+    call: (signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
+    if (timeoutMs === Infinity) return call(signal);
+    return inTime(this.#environment.clock, timeoutMs, new AbortController(), (timeout) =>
+      call(AbortSignal.any([signal, timeout])),
+    );
+  }
+
+  #values(results: Results): { input: unknown; results: Record<string, unknown> } {
+    const { results: values, unstored } = splitResults(results);
+    return { input: decodeValue(this.#input), results: withUnstored(values, unstored) };
+  }
+
+  #warnOfChange(name: string): void {
+    const message =
+      `${this.#label(name)} modified its input or results. Later steps do not see the change; ` +
+      "return the value from the step instead";
+    this.#environment.warn("QUORATE_SAGA_MISTAKE", `change ${this.#label(name)}`, message);
+  }
+
+  #key(name: string): string {
+    return `${this.#ref.id}/${name}`;
+  }
+
+  #label(name: string): string {
+    return `the step ${describeValue(name)} of the saga ${this.#ref.saga}`;
+  }
+}
+
+/** Restores the results that were stored, and lists the others separately. */
+export function splitResults(all: Results): {
+  readonly results: Record<string, unknown>;
+  readonly unstored?: Record<string, string>;
+} {
+  const stored: [string, unknown][] = [];
+  const unstored: [string, string][] = [];
+  for (const [name, result] of all) {
+    if ("text" in result) stored.push([name, decodeValue(result.text)]);
+    else unstored.push([name, result.unstored]);
+  }
+  const results = Object.fromEntries(stored);
+  return unstored.length === 0 ? { results } : { results, unstored: Object.fromEntries(unstored) };
+}
+
+/** Whether `error` was thrown by reading a result that could not be stored. */
+export function isUnstoredResult(error: unknown): boolean {
+  return error instanceof TransactionsError && error.code === "saga-stuck";
+}
+
+/** Adds a non-enumerable getter that throws for each result that could not be stored. */
+export function withUnstored<T extends object>(
+  results: T,
+  unstored: Readonly<Record<string, string>> = {},
+): T {
+  for (const [name, reason] of Object.entries(unstored)) {
+    const get = (): never => {
+      throw new TransactionsError("saga-stuck", reason);
+    };
+    Object.defineProperty(results, name, { get });
+  }
+  return results;
+}
