@@ -2,7 +2,7 @@ import type pg from "pg";
 import { dbos } from "../test/peers/peers.ts";
 import { type Bank, CLIENTS, type Teller, type Transfer } from "./bank.ts";
 
-/** The packages, as far as they are used here. */
+/** The parts of the DBOS packages that this benchmark uses. */
 interface Sdk {
   readonly DBOS: {
     registerWorkflow(work: Transfer, options: { readonly name: string }): Transfer;
@@ -23,14 +23,15 @@ interface Postgres {
   };
 }
 
-/** Transfers as a workflow of DBOS, whose own tables are on one of the bank's servers. */
+/** Runs transfers as a DBOS workflow. DBOS stores its tables on one of the bank's servers. */
 export async function startDbos(bank: Bank): Promise<Teller> {
   const { DBOS } = dbos.load("@dbos-inc/dbos-sdk") as Sdk;
   const { PostgresDataSource } = dbos.load("@dbos-inc/postgres-datasource") as Postgres;
   const source = (name: string, { options: { host, port, user } }: pg.Pool): DataSource =>
     new PostgresDataSource(name, { host, port, user, max: 2 * CLIENTS, onnotice: () => {} });
-  const [north, south] = [source("north", bank.north), source("south", bank.south)];
-  // Its transactions keep that they were done, and so take effect once.
+  const north = source("north", bank.north);
+  const south = source("south", bank.south);
+  // DBOS records each transaction's completion in that transaction, so it takes effect once.
   const add = (cents: number, id: number) => async (): Promise<void> => {
     await PostgresDataSource.client`update accounts set cents = cents + ${cents} where id = ${id}`;
   };

@@ -6,7 +6,7 @@ import { freePort, startServer } from "@quorate/servers";
 import { restate } from "../test/peers/peers.ts";
 import { addOnce, type Bank, takeBack, type Teller } from "./bank.ts";
 
-/** The package, as far as it is used here. */
+/** The parts of the Restate SDK that this benchmark uses. */
 interface Sdk {
   readonly service: (definition: {
     readonly name: string;
@@ -24,7 +24,7 @@ interface Context {
   run(name: string, step: () => Promise<void>): Promise<void>;
 }
 
-/** Transfers as a handler of Restate, which is called through its server. */
+/** Runs transfers as a Restate handler, which is called through the Restate server. */
 export async function startRestate(bank: Bank): Promise<Teller> {
   (Promise as { withResolvers?: unknown }).withResolvers ??= withResolvers; // missing in Node 20
   const { service, createEndpointHandler, TerminalError } = restate.load(
@@ -45,7 +45,8 @@ export async function startRestate(bank: Bank): Promise<Teller> {
   const services = [service({ name: "bank", handlers: { transfer } })];
   const handler = createServer(createEndpointHandler({ services, logger: () => {} }));
   await once(handler.listen(0, "127.0.0.1"), "listening");
-  const [admin, node] = [await freePort(), await freePort()];
+  const admin = await freePort();
+  const node = await freePort();
   const server = await startServer("restate", (folder, port) => ({
     command: [
       ...["env", "RESTATE_DISABLE_TELEMETRY=true"],
@@ -58,8 +59,8 @@ export async function startRestate(bank: Bank): Promise<Teller> {
     ready: {
       answers: async () => {
         const checks = [`${admin}/health`, `${port}/restate/health`];
-        const answers = checks.map((check) => fetch(`http://127.0.0.1:${check}`));
-        return (await Promise.all(answers)).every(({ ok }) => ok);
+        const responses = checks.map((check) => fetch(`http://127.0.0.1:${check}`));
+        return (await Promise.all(responses)).every(({ ok }) => ok);
       },
     },
   }));
@@ -82,9 +83,9 @@ export async function startRestate(bank: Bank): Promise<Teller> {
 
 async function post(url: string, body: unknown): Promise<void> {
   const headers = { "content-type": "application/json" };
-  const answer = await fetch(url, { method: "POST", headers, body: JSON.stringify(body) });
-  const text = await answer.text();
-  if (!answer.ok) throw new Error(`${url}: ${text}`);
+  const response = await fetch(url, { method: "POST", headers, body: JSON.stringify(body) });
+  const text = await response.text();
+  if (!response.ok) throw new Error(`${url}: ${text}`);
 }
 
 function withResolvers(): unknown {

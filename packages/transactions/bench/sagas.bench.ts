@@ -22,14 +22,14 @@ import { addOnce, Bank, CLIENTS, rate, takeBack, type Teller } from "./bank.ts";
 import { startDbos } from "./dbos.ts";
 import { startRestate } from "./restate.ts";
 
-/** Transfers as a saga of two steps, the first of which can be undone. */
+/** Transfers as a saga of two steps, the first of which has a compensation. */
 async function startSaga(bank: Bank, decisions: Decisions): Promise<Teller> {
   const tx = createTransactions({ name: "bench", decisions, participants: {} });
-  const saga = tx.saga<number, object>("transfer", (steps) =>
+  const saga = tx.saga<number>("transfer", (steps) =>
     steps
       .step("take", {
         run: ({ input, key }) => addOnce(bank.north, -1, input, key),
-        undo: ({ input, key }) => takeBack(bank.north, -1, input, key),
+        compensate: ({ input, key }) => takeBack(bank.north, -1, input, key),
       })
       .step("give", { run: ({ input, key }) => addOnce(bank.south, 1, input, key) }),
   );

@@ -60,7 +60,9 @@ export { type PostgresUndo, postgresUndo } from "./postgres/postgres-undo.ts";
 export { guardTable, UNDO_SCHEMA } from "./postgres/undo-sql.ts";
 export { postgres, type PostgresWork } from "./postgres/postgres.ts";
 export type { InDoubt } from "./recovery.ts";
-export type { Saga, SagaContext, SagaOutcome, SagaStep, SagaSteps } from "./saga/saga.ts";
+export type { CompensationContext, SagaContext, SagaStep, SagaSteps } from "./saga/saga-steps.ts";
+export type { Saga, SagaOutcome, SagaRunOptions } from "./saga/saga.ts";
+export type { OpenSaga, ResolvedSaga, SagaResolution } from "./saga/sagas.ts";
 export { createTransactions, type Outcome, type Transactions, type Work } from "./transactions.ts";
 export type {
   RunOptions,

@@ -9,8 +9,9 @@ import { failureReporter } from "./failure-reporter.ts";
 import { isConflict, type Participant, type Participants } from "./participant.ts";
 import { prunePeriodically } from "./pruning.ts";
 import { type InDoubt, Recovery } from "./recovery.ts";
-import { type Saga, SagaSteps } from "./saga/saga.ts";
-import { Sagas } from "./saga/sagas.ts";
+import { SagaSteps } from "./saga/saga-steps.ts";
+import type { Saga, SagaRunOptions } from "./saga/saga.ts";
+import { type OpenSaga, type ResolvedSaga, type SagaResolution, Sagas } from "./saga/sagas.ts";
 import { TransactionsError, validate } from "./transactions-error.ts";
 import {
   MEMBER_NAME,
@@ -184,17 +185,48 @@ export class Transactions<P extends Participants = Participants> implements Asyn
   /**
    * Defines a saga. All processes with the same name should define it, so that each can resume it.
    *
+   * To infer the types of all results, annotate the parameter: `(steps: SagaSteps<Order>) => ...`.
+   * With `saga<Order>(...)`, the steps see typed results, but those of the outcome are `unknown`.
+   *
    * @param name Same rules as for a participant's name.
    * @param define Adds the steps.
    * @throws {TransactionsError} `invalid-option`.
    */
-  saga<Input, Results extends object>(
+  // oxlint-disable-next-line typescript/no-explicit-any -- an input without a type stays usable
+  saga<Input = any, Results extends object = Readonly<Record<string, unknown>>>(
     name: string,
     define: (steps: SagaSteps<Input>) => SagaSteps<Input, Results>,
   ): Saga<Input, Results> {
     validate.argument("a saga's name", name, MEMBER_NAME);
+    validate.argument("define", define, is.function);
     const steps = define(new SagaSteps<Input>()) as unknown as SagaSteps<Input>;
     return this.#sagas.define(name, steps);
+  }
+
+  /**
+   * Lists the sagas that have not ended, oldest first. It includes those of other processes, and
+   * those that this process does not define.
+   *
+   * @throws If the decision store cannot be reached.
+   */
+  openSagas(): Promise<readonly OpenSaga[]> {
+    return this.#sagas.list();
+  }
+
+  /**
+   * Retries, compensates or abandons an open saga in this process, even if another one is running
+   * it. Steps and compensations that must succeed are tried once.
+   *
+   * @throws {TransactionsError} `saga-stuck` if this process does not have the saga's steps, or one
+   * of them fails again. `invalid-option` if the saga does not exist or cannot end in this way.
+   * @throws If the decision store cannot be reached. The call can be repeated.
+   */
+  resolveSaga(
+    saga: Pick<OpenSaga, "saga" | "id">,
+    resolution: SagaResolution,
+    options?: SagaRunOptions,
+  ): Promise<ResolvedSaga> {
+    return this.#sagas.resolve(saga, resolution, options);
   }
 
   /**

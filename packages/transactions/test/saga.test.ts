@@ -1,131 +1,432 @@
-import { pick, seededRandom } from "@quorate/runtime";
+import { setImmediate } from "node:timers/promises";
 import { VirtualClock } from "@quorate/runtime/testing";
-import { beforeEach, describe, expect, it } from "vitest";
-import { createTransactions, type Decisions, type SagaSteps } from "../src/index.ts";
-import { memoryDecisions } from "./memory-decisions.ts";
+import { afterEach, beforeEach, describe, expect, expectTypeOf, it, vi } from "vitest";
+import {
+  createTransactions,
+  type Decisions,
+  type SagaContext,
+  type SagaSteps,
+  TransactionsError,
+} from "../src/index.ts";
+import { SagaRecords } from "../sim/saga-records.ts";
 
-interface Trip {
-  readonly to: string;
+const OVERDUE_MS = 1_000;
+const KEEP_MS = 100_000;
+const TRIP = "hotel flight charge! mail";
+const T1 = { saga: "trip", id: "t1" };
+
+let clock: VirtualClock;
+let records: SagaRecords;
+/** The steps that ran, and with a leading "-" the compensations. */
+let calls: string[];
+/** Replaces the body of the step or compensation of that name. */
+let bodies: Record<string, (context: SagaContext<any, any>) => unknown>;
+let reported: string[];
+let warnings: string[];
+
+beforeEach(() => {
+  clock = new VirtualClock();
+  records = new SagaRecords(clock);
+  calls = [];
+  bodies = {};
+  reported = [];
+  warnings = [];
+  vi.spyOn(process, "emitWarning").mockImplementation((text) => void warnings.push(String(text)));
+});
+afterEach(() => void vi.restoreAllMocks());
+
+/** Advances in steps, because a saga chains more promises than the clock awaits by itself. */
+async function advance(ms: number): Promise<void> {
+  const stepMs = Math.min(ms, Math.max(50, ms / 500));
+  await setImmediate();
+  for (let at = 0; at < ms; at += stepMs) {
+    await clock.advance(stepMs);
+    await setImmediate();
+  }
 }
 
-describe("a saga", () => {
-  let clock: VirtualClock;
-  let decisions: Decisions;
-  let done: string[];
-  let failing: Set<string>;
+async function until<T>(promise: Promise<T>): Promise<T> {
+  const settled = promise.then(Boolean, Boolean).then(() => true);
+  while (!(await Promise.race([settled, setImmediate(false)]))) await clock.advance(50);
+  return promise;
+}
 
-  beforeEach(() => {
-    clock = new VirtualClock();
-    decisions = memoryDecisions(clock);
-    done = [];
-    failing = new Set();
-  });
-
-  const act = (what: string) => async () => {
-    done.push(what);
-    if (failing.has(what)) throw new Error(`no ${what}`);
-    return what;
+function coordinator(changes: Partial<Decisions> = {}) {
+  const options = {
+    name: "travel",
+    decisions: { ...records.decisions(), ...changes },
+    participants: {},
+    overdueMs: OVERDUE_MS,
+    resolveEveryMs: 500,
+    keepMs: KEEP_MS,
+    onFailure: ({ message }: Error) => void reported.push(message),
   };
-  const trip = (steps: SagaSteps<Trip>) =>
-    steps
-      .step("hotel", {
-        run: async ({ input }) => `${await act("hotel")()} in ${input.to}`,
-        undo: act("no hotel"),
-      })
-      .step("flight", { run: act("flight"), undo: act("no flight") })
-      .pivot("charge", { run: async ({ results }) => act(`charge for ${results.hotel}`)() })
-      .step("mail", { run: act("mail") });
+  return createTransactions(options, { clock });
+}
 
-  function begin() {
-    const own = { name: "trips", decisions, participants: {}, overdueMs: 1_000 };
-    const tx = createTransactions(own, { clock });
-    return { tx, saga: tx.saga("trip", trip) };
-  }
+/** Defines the saga "trip" with the steps in `list`. A trailing "!" marks the pivot. */
+function release(list = TRIP, changes: Partial<Decisions> = {}, timeoutMs = Infinity) {
+  const tx = coordinator(changes);
+  const call = (name: string) => (context: SagaContext<unknown, object>) => {
+    calls.push(name);
+    return (bodies[name] ? bodies[name](context) : Promise.resolve(name)) as Promise<unknown>;
+  };
+  const add = (steps: SagaSteps<unknown>, entry: string): SagaSteps<unknown> => {
+    const name = entry.replace("!", "");
+    if (name !== entry) return steps.pivot(name, { run: call(name), timeoutMs });
+    return steps.step(name, { run: call(name), compensate: call(`-${name}`), timeoutMs });
+  };
+  const saga = tx.saga("trip", (steps) => list.split(" ").reduce(add, steps));
+  const run = (id = "t1", input?: unknown) => until(saga.run(id, input));
+  return { tx, saga, run };
+}
 
-  it("runs its steps in turn, each with the results of those before, and once under its id", async () => {
-    const { saga } = begin();
-    const results = {
-      ...{
-        hotel: "hotel in Rome",
-        flight: "flight",
-        charge: "charge for hotel in Rome",
-        mail: "mail",
-      },
-    };
-    expect(await saga.run("t1", { to: "Rome" })).toEqual({ kind: "finished", results });
-    expect(done).toEqual(["hotel", "flight", "charge for hotel in Rome", "mail"]);
-    expect(await saga.run("t1", { to: "Oslo" })).toEqual({ kind: "finished", results });
-    expect(done).toHaveLength(4);
+/** Leaves a saga open in `step`, as a crash does. */
+async function crashIn(step: string, id = "t1"): Promise<void> {
+  const crash = new AbortController();
+  bodies[step] = () => {
+    crash.abort();
+    throw new Error("crashed");
+  };
+  await expect(release().saga.run(id, undefined, { signal: crash.signal })).rejects.toThrow(
+    "aborted",
+  );
+  delete bodies[step];
+  calls = [];
+}
+
+/** Removes the step list from the open record, as earlier versions wrote it. */
+async function dropStepList(): Promise<void> {
+  const store = records.decisions();
+  await store.remove("travel/saga/open/trip/t1");
+  await store.decide(["travel/saga/open/trip/t1"], '{"owner":"old"}');
+}
+
+const fail = (message: string) => () => Promise.reject(new Error(message));
+const slow = (ms: number) => () =>
+  new Promise((resolve) => void clock.setTimer(ms, () => resolve("slow")));
+const keys = (kind = "") => records.keys(`travel/saga/${kind}`);
+
+describe("a saga", () => {
+  it("runs its steps in order, once per ID, with one write each and one to start", async () => {
+    let writes = 0;
+    records.onWrite = () => writes++;
+    bodies["mail"] = ({ input, results, key }) => `${key}: ${results.hotel} in ${input}`;
+    const { run } = release();
+    const mail = "t1/mail: hotel in Rome";
+    const results = { hotel: "hotel", flight: "flight", charge: "charge", mail };
+    expect(await run("t1", "Rome")).toEqual({ kind: "finished", results });
+    expect(writes).toBe(6); // The last step and the end are one write to two keys.
+    expect(await run("t1", "Rome")).toEqual({ kind: "finished", results });
+    expect(calls).toEqual(["hotel", "flight", "charge", "mail"]);
+    expect([...warnings, ...reported]).toEqual([]);
   });
 
-  it("makes up for what was done when a step fails, the last one first, the one that failed included", async () => {
-    const { saga } = begin();
-    failing.add("flight");
-    const end = { kind: "undone", step: "flight", reason: "no flight" };
-    expect(await saga.run("t1", { to: "Rome" })).toEqual(end);
-    expect(done).toEqual(["hotel", "flight", "no flight", "no hotel"]);
-    failing.clear();
-    expect(await saga.run("t1", { to: "Rome" })).toEqual(end);
-  });
+  it.each([new Error("full"), "full", undefined, null, { status: 402 }, Object.create(null)])(
+    "compensates the failed step and those before it, in reverse, when a step throws %o",
+    async (thrown) => {
+      bodies["flight"] = () => {
+        throw thrown;
+      };
+      const outcome = await release().run();
+      expect(outcome).toEqual({ kind: "undone", step: "flight", reason: expect.any(String) });
+      expect(await release().run()).toEqual(outcome);
+      expect(calls).toEqual(["hotel", "flight", "-flight", "-hotel"]);
+    },
+  );
 
-  it("goes only forward behind its pivot: what fails there is repeated until it succeeds", async () => {
-    const { saga } = begin();
-    failing.add("mail");
-    const running = saga.run("t1", { to: "Rome" });
-    await clock.advance(1_000);
-    expect(done.filter((what) => what === "mail").length).toBeGreaterThan(1);
-    failing.clear();
-    expect(await clock.until(running)).toMatchObject({ kind: "finished" });
-    expect(done).not.toContain("no hotel");
-  });
-
-  it("runs each step once when others run the same saga meanwhile, or just after", async () => {
-    for (let laterBy = 0; laterBy < 80; laterBy++) {
-      done = [];
-      const runs = [begin().saga.run(`t${laterBy}`, { to: "Rome" })];
-      for (let turn = 0; turn < laterBy; turn++) await Promise.resolve();
-      runs.push(begin().saga.run(`t${laterBy}`, { to: "Oslo" }));
-      const [one, other] = await clock.until(Promise.all(runs));
+  it("runs each step once when another process runs the same ID concurrently", async () => {
+    for (let turns = 0; turns < 120; turns += 3) {
+      calls = [];
+      const first = release().saga.run(`t${turns}`, "Rome");
+      for (let turn = 0; turn < turns; turn++) await Promise.resolve();
+      const second = release().saga.run(`t${turns}`, "Rome");
+      const [one, other] = await until(Promise.all([first, second]));
       expect(other).toEqual(one);
-      expect(done).toHaveLength(4);
+      expect(calls).toHaveLength(4);
     }
   });
 
-  it("leaves nothing open when its process dies at its very end", async () => {
-    const open = async () => (await decisions.list("trips/saga/open/")).length;
-    const whole = decisions;
-    decisions = { ...whole, remove: () => new Promise(() => {}) };
-    expect(await begin().saga.run("t1", { to: "Rome" })).toMatchObject({ kind: "finished" });
-    expect(await open()).toBe(1);
-    decisions = whole;
-    const { tx } = begin();
+  it("reports a different input for the same ID, but not a different order of keys", async () => {
+    const { run } = release();
+    await run("t1", { to: "Rome", nights: 2 });
+    await run("t1", { nights: 2, to: "Rome" });
+    expect(reported).toEqual([]);
+    await run("t1", { to: "Oslo", nights: 2 });
+    await crashIn("flight", "t2");
+    await run("t2", "another input");
+    expect(reported).toEqual(Array(2).fill(expect.stringContaining("a different input")));
+    expect(warnings).toHaveLength(1);
+  });
+
+  it("keeps IDs apart of which one is a path below the other", async () => {
+    bodies["hotel"] = slow(5 * OVERDUE_MS);
+    const ids = ["a", "a/1", "a/hotel"];
+    const runs = [...ids, ...ids].map((id) => release().saga.run(id, undefined));
+    await until(Promise.all(runs));
+    expect(calls).toHaveLength(12);
+  });
+
+  it("rejects bad IDs, steps and definitions, and accepts a number as an ID", async () => {
+    const { tx, saga, run } = release();
+    for (const id of [undefined, "", {}, NaN, "a\0", "x".repeat(513)]) {
+      await expect(saga.run(id as string, 1)).rejects.toThrow("a saga's ID must be");
+    }
+    expect(await run(17 as never)).toEqual(await run("17"));
+    expect(() => release("a a")).toThrow('the step "a" is defined twice');
+    expect(() => release("c b/c")).toThrow("can have the same key");
+    const define = (step: unknown) => () => tx.saga("x", (steps) => steps.step("a", step as never));
+    expect(define(async () => {})).toThrow("an object with a run method");
+    expect(define({ run() {}, rollback() {} })).toThrow('did you mean "compensate"');
+    expect(define({ run() {}, undo() {}, compensate() {} })).toThrow("both");
+    expect(() => tx.saga("x", (steps) => steps)).toThrow("the last call of step()");
+  });
+
+  it("infers the types of its input and results", async () => {
+    const tx = coordinator();
+    const define = (steps: SagaSteps<{ to: string }>) =>
+      steps
+        .step("hotel", {
+          run: async ({ input }) => ({ room: input.to.length }),
+          undo: async ({ result, results }) => {
+            expectTypeOf(result).toEqualTypeOf<{ room: number } | undefined>();
+            calls.push(`${result?.room} ${results.hotel?.room}`);
+          },
+        })
+        .step("mail", { run: async ({ results }) => Promise.reject<void>(results.hotel.room) });
+    const outcome = await tx.saga("inferred", define).run("t1", { to: "Rome" });
+    if (outcome.kind === "finished") expectTypeOf(outcome.results.hotel.room).toBeNumber();
+    expect(calls).toEqual(["4 4"]);
+    tx.saga<{ to: string }>("input", define);
+    tx.saga<{ to: string }, { hotel: { room: number } }>("both", define);
+    tx.saga<number>("inline", (steps) => steps.step("a", { run: async ({ input }) => input + 1 }));
+    tx.saga("untyped", (steps) => steps.step("a", { run: async ({ input }) => input.to }));
+  });
+});
+
+describe("a saga's values", () => {
+  it("are the same in a first and in a resumed run", async () => {
+    const value = { at: new Date(0), counts: new Map([[7, 2n]]), text: "\0", none: undefined };
+    const seen: unknown[] = [];
+    bodies["hotel"] = ({ input }) => ((input.changed = true), value);
+    const crash = new AbortController();
+    bodies["flight"] = ({ input, results }) => (seen.push(input, results.hotel), crash.abort());
+    const first = release().saga.run("t1", value, { signal: crash.signal });
+    await expect(first).rejects.toThrow("aborted");
+    expect(await release().run()).toMatchObject({ results: { hotel: value } });
+    expect(seen).toStrictEqual([value, value, value, value]);
+    expect(warnings).toEqual([expect.stringContaining("modified its input or results")]);
+  });
+
+  it("are rejected before any step runs if the input cannot be stored", async () => {
+    await expect(release().run("t1", { done() {} })).rejects.toThrow("value.done is a function");
+    expect([...calls, ...keys()]).toEqual([]);
+  });
+
+  it.each(["hotel", "charge", "mail"])("do not repeat %s if it returns a cycle", async (step) => {
+    const cycle: unknown[] = [];
+    cycle.push(cycle);
+    bodies[step] = () => cycle;
+    for (const outcome of [await release().run(), await release().run()]) {
+      expect(() => outcome.kind === "finished" && outcome.results[step as never]).toThrow(
+        "value[0] is a circular reference",
+      );
+    }
+    expect(calls).toHaveLength(4);
+    expect(warnings).toEqual([expect.stringContaining("The step counts as done")]);
+  });
+
+  it("leave the saga stuck if a step after the pivot reads a result that was lost", async () => {
+    bodies["charge"] = () => ({ refund() {} });
+    bodies["mail"] = ({ results }) => results.charge;
+    const { tx, run } = release();
+    await expect(run()).rejects.toMatchObject({ code: "saga-stuck" });
     await tx.start();
-    await clock.advance(10_000);
-    expect(await open()).toBe(0);
+    await advance(10 * OVERDUE_MS);
+    expect(calls).toHaveLength(4);
+    expect(await tx.openSagas()).toMatchObject([{ state: "stuck", step: "mail" }]);
+    delete bodies["mail"];
+    expect(await tx.resolveSaga(T1, "retry")).toMatchObject({ kind: "finished" });
     await tx.stop();
   });
 
-  it("is ended by another process when its own has died, whatever step it was at", async () => {
-    const random = seededRandom("sagas");
-    for (let round = 0; round < 20; round++) {
-      done = [];
-      failing = new Set(pick(random, [[], ["flight"], ["charge for hotel in Rome"]]));
-      const id = `trip-${round}`;
-      const dying = new AbortController();
-      const first = begin();
-      const dead = first.saga.run(id, { to: "Rome" }, { signal: dying.signal }).catch(() => {});
-      const steps = Math.floor(random.next() * 5);
-      for (let step = 0; step < 200 && done.length < steps; step++) await clock.advance(1);
-      dying.abort();
-      await clock.until(dead);
-      const second = begin();
-      await second.tx.start();
-      await clock.advance(20_000);
-      const end = await clock.until(second.saga.run(id, { to: "nowhere" }));
-      expect(end.kind).toBe(failing.size === 0 ? "finished" : "undone");
-      if (end.kind === "undone") expect(done.slice(-2)).toEqual(["no flight", "no hotel"]);
-      else expect(end.results.hotel).toBe("hotel in Rome");
-      await second.tx.stop();
+  it("do not repeat a step whose result is too large for the store", async () => {
+    const store = records.decisions();
+    const tooLarge = new TransactionsError("invalid-option", "too large");
+    bodies["hotel"] = () => "x".repeat(50_000);
+    const { run } = release(TRIP, {
+      decide: (all, text) =>
+        text.length > 40_000 ? Promise.reject(tooLarge) : store.decide(all, text),
+    });
+    expect(await run()).toMatchObject({ kind: "finished" });
+    expect(calls).toHaveLength(4);
+    await expect(run("t2", "x".repeat(50_000))).rejects.toBe(tooLarge);
+  });
+});
+
+describe("a slow step", () => {
+  it("is compensated when it ends after another process has compensated the saga", async () => {
+    const store = records.decisions();
+    let isCutOff = false;
+    bodies["hotel"] = () => ((isCutOff = true), slow(5 * OVERDUE_MS)());
+    const first = release(TRIP, {
+      decide: (...all) => (isCutOff ? fail("cut off")() : store.decide(...all)),
+    }).saga.run("t1", undefined);
+    await advance(1);
+    bodies["hotel"] = fail("in progress");
+    const outcome = await release().run();
+    isCutOff = false;
+    expect(await until(first)).toEqual(outcome);
+    expect(calls).toEqual(["hotel", "hotel", "-hotel", "-hotel"]);
+  });
+
+  it("fails at its timeout, and is compensated again when it ends", async () => {
+    let signal: AbortSignal | undefined;
+    bodies["hotel"] = (context) => ((signal = context.signal), slow(5_000)());
+    const outcome = await release(TRIP, {}, 100).run();
+    expect(outcome).toEqual({ kind: "undone", step: "hotel", reason: "timed out after 100 ms" });
+    expect(signal?.aborted).toBe(true);
+    await advance(6_000);
+    expect(calls).toEqual(["hotel", "-hotel", "-hotel"]);
+  });
+
+  it("without a compensation is retried after its timeout", async () => {
+    bodies["charge"] = () => (delete bodies["charge"], slow(5_000)());
+    expect(await release(TRIP, {}, 100).run()).toMatchObject({ kind: "finished" });
+    expect(calls).toEqual(["hotel", "flight", "charge", "charge", "mail"]);
+  });
+
+  it("leaves one claim, which is not renewed after the run", async () => {
+    bodies["hotel"] = slow(20 * OVERDUE_MS);
+    await release().run();
+    const claims = keys("claims");
+    await advance(5 * OVERDUE_MS);
+    expect(claims).toHaveLength(1);
+    expect(keys("claims")).toEqual(claims);
+  });
+});
+
+describe("a saga resumed by changed code", () => {
+  it.each([
+    ["mail", "hotel flight pay! mail", '"pay" now comes before "mail"'],
+    ["mail", "hotel screen flight charge! mail", '"screen" now comes before "mail"'],
+    ["flight", "flight charge! mail", '"hotel" is no longer defined'],
+    ["flight", "hotel charge! flight mail", '"charge" now comes before "flight"'],
+    ["flight", "hotel flight! charge mail", "the pivot has changed"],
+  ])("in %s runs nothing with the steps %s, and old code finishes it", async (at, list, why) => {
+    await crashIn(at);
+    await expect(release(list).run()).rejects.toThrow(why);
+    expect([...calls, ...keys("claims")]).toEqual([]);
+    expect(await release().run()).toMatchObject({ kind: "finished" });
+  });
+
+  it.each([
+    ["flight", "hotel flight charge! mail survey", ["flight", "charge", "mail"]],
+    ["mail", "charge! mail", ["mail"]],
+  ])("in %s runs its recorded steps with the steps %s", async (at, list, expected) => {
+    await crashIn(at);
+    expect(await release(list).run()).toMatchObject({ kind: "finished" });
+    expect(calls).toEqual(expected);
+  });
+
+  it("without a step list is checked against its step records", async () => {
+    await crashIn("mail");
+    await dropStepList();
+    for (const list of ["hotel flight pay! mail", "hotel screen flight charge! mail"]) {
+      await expect(release(list).run()).rejects.toThrow("was removed, renamed or moved");
     }
+    expect(await release().run()).toMatchObject({ kind: "finished" });
+    expect(calls).toEqual(["mail"]);
+  });
+});
+
+describe("an operator", () => {
+  it("sees from another process which step is retried and why, and retries it", async () => {
+    bodies["mail"] = fail("mailbox full");
+    const running = release().saga.run("t1", undefined);
+    await advance(5_000);
+    const { tx } = release();
+    const [open] = await tx.openSagas();
+    expect(open?.explain()).toBe(
+      'the saga trip "t1" started 5 s ago and is retrying at the step "mail": mailbox full',
+    );
+    await expect(tx.resolveSaga(T1, "compensate")).rejects.toThrow('pivot "charge" has succeeded');
+    await expect(tx.resolveSaga(T1, "retry")).rejects.toThrow("failed again");
+    delete bodies["mail"];
+    expect(await tx.resolveSaga(T1, "retry")).toEqual(await until(running));
+    expect(calls).not.toContain("-hotel");
+    expect(await tx.openSagas()).toEqual([]);
+  });
+
+  it("compensates a saga that changed code cannot continue", async () => {
+    await crashIn("flight");
+    const { tx } = release("hotel flight pay! mail");
+    expect(await tx.resolveSaga(T1, "compensate")).toMatchObject({ kind: "undone" });
+    expect(calls).toEqual(["-flight", "-hotel"]);
+    await expect(tx.resolveSaga(T1, "abandon")).rejects.toThrow("it is already undone");
+    await expect(tx.resolveSaga({ ...T1, id: "t2" }, "abandon")).rejects.toThrow("was not found");
+  });
+
+  it("abandons a running saga without its definition, and no further step starts", async () => {
+    bodies["hotel"] = slow(100);
+    const running = release().saga.run("t1", undefined);
+    await advance(1);
+    expect(await coordinator().resolveSaga(T1, "abandon")).toEqual({ kind: "abandoned" });
+    await expect(until(running)).rejects.toMatchObject({ code: "saga-abandoned" });
+    expect(calls).toEqual(["hotel"]);
+  });
+});
+
+describe("recovery", () => {
+  it("reports an undefined saga once, retains its records and prunes the others", async () => {
+    await crashIn("flight");
+    await release().run("t2");
+    await using tx = coordinator();
+    await tx.start();
+    await advance(1.5 * KEEP_MS);
+    expect(reported).toEqual([expect.stringContaining("this process does not define it")]);
+    expect(await tx.openSagas()).toMatchObject([{ ...T1, state: "stuck", step: "flight" }]);
+    expect(keys()).toEqual(["travel/saga/open/trip/t1", "travel/saga/steps/trip/t1/hotel"]);
+  });
+
+  it("closes a saga whose process crashed after recording the end", async () => {
+    await release(TRIP, { remove: () => new Promise(() => {}) }).run();
+    expect(keys("open")).toHaveLength(1);
+    await using tx = release().tx;
+    await tx.start();
+    await advance(2 * OVERDUE_MS);
+    expect(keys("open")).toEqual([]);
+  });
+
+  it("runs 32 sagas concurrently, and is not blocked by sagas that keep failing", async () => {
+    for (let n = 0; n < 40; n++) await crashIn("mail", `t${n}`);
+    bodies["mail"] = () => slow(2_000)().then(fail("mailbox full"));
+    const { tx } = release();
+    await tx.start();
+    await advance(2_500);
+    expect(calls).toHaveLength(32);
+    await advance(2_000);
+    const states = (await tx.openSagas()).map(({ state }) => state);
+    expect(states).not.toContain("waiting");
+    await until(tx.stop());
+  });
+
+  it("records the step in flight when it stops, and starts no other", async () => {
+    await crashIn("hotel");
+    bodies["hotel"] = slow(3_000);
+    const { tx } = release();
+    await tx.start();
+    await advance(2_000);
+    await until(tx.stop());
+    expect(calls).toEqual(["hotel"]);
+    expect(await tx.openSagas()).toMatchObject([{ step: "flight" }]);
+  });
+
+  it("is left to do the work when the store fails for 15 minutes", async () => {
+    const running = release(TRIP, { find: fail("down") }).saga.run("t1", undefined);
+    const thrown = running.catch((error: unknown) => error);
+    await advance(16 * 60_000);
+    expect(await thrown).toMatchObject({ code: "unavailable" });
+    expect(await release().tx.openSagas()).toMatchObject([{ state: "waiting" }]);
   });
 });

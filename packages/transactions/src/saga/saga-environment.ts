@@ -158,6 +158,7 @@ export function isPermanent(error: unknown): boolean {
   if (code === "invalid-option" || code === "unsuitable") return true;
   if (code === "ER_NET_PACKET_TOO_LARGE") return true;
   return (
-    isProgrammingError(error) || (typeof sqlState === "string" && PERMANENT_SQL_STATE.test(sqlState))
+    isProgrammingError(error) ||
+    (typeof sqlState === "string" && PERMANENT_SQL_STATE.test(sqlState))
   );
 }

@@ -126,7 +126,9 @@ export class SagaExecution {
     }
     const { failure, results } = progress;
     return this.#journal.recordEnd(
-      failure ? { kind: "undone", ...failure, inputHash: this.#inputHash } : this.#finished(results),
+      failure
+        ? { kind: "undone", ...failure, inputHash: this.#inputHash }
+        : this.#finished(results),
     );
   }
 
@@ -204,9 +206,12 @@ export class SagaExecution {
       return await write((_step, result) => result);
     } catch (cause) {
       this.#signal.throwIfAborted();
+      if (!isPermanent(cause) && ![...progress.results.values(), attempt.result].some(isLarge)) {
+        throw cause;
+      }
       // The step has had its effect. If the store rejects a large result, record it without one.
       return write((step, result) => {
-        if (!("text" in result) || result.text.length <= SMALL_RESULT_CHARACTERS) return result;
+        if (!isLarge(result)) return result;
         const message = `the result of the step ${describeValue(step)} cannot be stored`;
         const error = new Error(`${message}: ${shortMessage(cause)}`, { cause });
         return this.#calls.unstored(step, error);
@@ -222,11 +227,11 @@ export class SagaExecution {
 
   /** Waits for `#compensateIfLate`, which continues in the background if the caller has aborted. */
   async #handleLate(step: NamedStep, attempt: StepAttempt): Promise<void> {
-    if (!hasCompensation(step.step)) return;
+    if (!hasCompensation(step.step) && !(step.isPivot && "result" in attempt)) return;
     const environment = this.#environment;
     const work = this.#compensateIfLate(step, attempt).catch((cause: unknown) => {
       const subject = `the step ${describeValue(step.name)} of ${describeSaga(this.#saga.ref)}`;
-      const message = `${subject} ended late and may not be compensated: ${messageOf(cause)}`;
+      const message = `${subject} ended late, and its effect may remain: ${messageOf(cause)}`;
       environment.report(new TransactionsError("unavailable", message, { cause }));
     });
     await settledOrAborted(environment.track(work), this.#options.signal);
@@ -246,10 +251,11 @@ export class SagaExecution {
     const [current] = remainingSteps(progress);
     const mayHaveStarted = current === step.name || progress.compensated.has(step.name);
     if (end ? end.kind !== "undone" : !(progress.failure && mayHaveStarted)) return;
+    if (!hasCompensation(step.step)) throw new Error("it succeeded after the saga had failed");
 
     const results = new Map(own.results);
     if ("result" in attempt) results.set(step.name, attempt.result);
-    for (const backoff = environment.backoff(); ; ) {
+    for (const backoff = environment.backoff(); ;) {
       try {
         return await this.#calls.compensate(step, results, new AbortController().signal);
       } catch (error) {
@@ -281,6 +287,10 @@ export class SagaExecution {
       this.#environment.report(failure);
     }
   }
+}
+
+function isLarge(result: StoredResult): boolean {
+  return "text" in result && result.text.length > SMALL_RESULT_CHARACTERS;
 }
 
 function resultField(result: unknown): StepRecord {

@@ -144,9 +144,7 @@ export class SagaJournal {
    */
   async readProgress(open: OpenRecord, defined: StepList): Promise<SagaProgress> {
     const { steps, pivot } = open;
-    const progress = initialProgress(
-      steps ? { steps, ...(pivot !== undefined && { pivot }) } : defined,
-    );
+    const progress = initialProgress(steps ? { steps, pivot } : defined);
     // Listed first, so that a step that is recorded concurrently does not count as unexpected.
     const recorded = new Set(steps ? [] : await this.#listSteps(defined));
     for (const step of progress.steps) {

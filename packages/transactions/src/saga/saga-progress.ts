@@ -8,7 +8,7 @@ export type StoredResult = { readonly text: string } | { readonly unstored: stri
 /** The names of a saga's steps in order, and the name of its first pivot. */
 export interface StepList {
   readonly steps: readonly string[];
-  readonly pivot?: string;
+  readonly pivot?: string | undefined;
 }
 
 /** The step that failed, and the message of what it threw. */
@@ -33,8 +33,8 @@ export function stepListOf(definition: readonly NamedStep[]): StepList {
   return pivot === undefined ? { steps } : { steps, pivot };
 }
 
-export function initialProgress(list: StepList): SagaProgress {
-  return { ...list, results: new Map(), compensated: new Set(), unexpected: [] };
+export function initialProgress({ steps, pivot }: StepList): SagaProgress {
+  return { steps, pivot, results: new Map(), compensated: new Set(), unexpected: [] };
 }
 
 /** Returns the steps that remain to be run, or to be compensated after a failure, in that order. */

@@ -108,7 +108,7 @@ export class SagaSteps<Input, Results extends object = object> {
     name: Name,
     step: SagaStep<Input, Results, Result, Name>,
   ): SagaSteps<Input, Results & Readonly<Record<Name, Result>>> {
-    return this.#with(name, step as unknown as AnyStep, false);
+    return this.#with(name, step, false);
   }
 
   /**
@@ -121,7 +121,7 @@ export class SagaSteps<Input, Results extends object = object> {
     name: Name,
     step: SagaStep<Input, Results, Result, Name>,
   ): SagaSteps<Input, Results & Readonly<Record<Name, Result>>> {
-    return this.#with(name, step as unknown as AnyStep, true);
+    return this.#with(name, step, true);
   }
 
   #with(name: string, step: AnyStep, isPivot: boolean): SagaSteps<Input, never> {
@@ -144,7 +144,7 @@ export class SagaSteps<Input, Results extends object = object> {
 }
 
 export function hasCompensation(step: AnyStep): boolean {
-  return Boolean(step.compensate ?? step.undo);
+  return typeof step.compensate === "function" || typeof step.undo === "function";
 }
 
 /** Returns the rule for a string that becomes part of a key in the decision store. */

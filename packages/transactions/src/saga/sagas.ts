@@ -1,11 +1,22 @@
 import { describeValue, is, messageOf, type Rule } from "@quorate/runtime/options";
 import { TransactionsError, validate } from "../transactions-error.ts";
-import { isPermanent, SagaEnvironment, type SagaWorld, sharedController } from "./saga-environment.ts";
+import {
+  isPermanent,
+  SagaEnvironment,
+  type SagaWorld,
+  sharedController,
+} from "./saga-environment.ts";
 import { describeSaga, listOpenSagas, SagaJournal, type SagaRef } from "./saga-journal.ts";
 import { remainingSteps } from "./saga-progress.ts";
 import { SagaRunner, type SagaState } from "./saga-runner.ts";
 import { type NamedStep, SagaSteps } from "./saga-steps.ts";
-import { outcomeOf, Saga, SAGA_RUN_OPTIONS, type SagaOutcome, type SagaRunOptions } from "./saga.ts";
+import {
+  outcomeOf,
+  Saga,
+  SAGA_RUN_OPTIONS,
+  type SagaOutcome,
+  type SagaRunOptions,
+} from "./saga.ts";
 
 /** A saga that has started and has not ended. */
 export interface OpenSaga {
@@ -47,7 +58,7 @@ export type ResolvedSaga = SagaOutcome<unknown> | { readonly kind: "abandoned" }
  * Sagas that recovery checks or runs concurrently; the others wait. A saga that has started to
  * retry no longer counts, so sagas that keep failing do not block the rest.
  */
-export const MAX_RESUMED_SAGAS = 32;
+const MAX_RESUMED_SAGAS = 32;
 
 const STEPS: Rule = {
   expected: "the value that the last call of step() or pivot() returned",
@@ -173,7 +184,9 @@ export class Sagas {
     const definition = this.#definitions.get(ref.saga);
     const runner = new SagaRunner(environment, definition, journal, { signal, beforeRetry });
     const outcome = outcomeOf(await environment.track(runner[resolution]()));
-    const expected = { retry: outcome.kind, compensate: "undone", abandon: "abandoned" }[resolution];
+    const expected = { retry: outcome.kind, compensate: "undone", abandon: "abandoned" }[
+      resolution
+    ];
     if (outcome.kind === expected) return outcome;
     const message = `cannot ${resolution} ${describeSaga(ref)}: it is already ${outcome.kind}`;
     throw new TransactionsError("invalid-option", message);
@@ -199,7 +212,12 @@ export class Sagas {
     // Without retries, since the next round of recovery is one.
     const journal = new SagaJournal(ref, environment.decisions);
     try {
-      await new SagaRunner(environment, this.#definitions.get(ref.saga), journal, options).recover();
+      await new SagaRunner(
+        environment,
+        this.#definitions.get(ref.saga),
+        journal,
+        options,
+      ).recover();
       this.#stuckUntilMs.delete(key);
     } catch (error) {
       if (stopping.aborted) return;
