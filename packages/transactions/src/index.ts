@@ -49,10 +49,10 @@ export {
 } from "./postgres/postgres-actions.ts";
 export type { PostgresHandle, PostgresPool } from "./postgres/postgres-client.ts";
 export { DECISIONS_TABLE, postgresDecisions } from "./postgres/postgres-decisions.ts";
+export type { DeliveryContext, OutboxMessage } from "./postgres/outbox-batch.ts";
 export {
   type Outbox,
   OUTBOX_TABLE,
-  type OutboxMessage,
   type OutboxOptions,
   postgresOutbox,
 } from "./postgres/postgres-outbox.ts";

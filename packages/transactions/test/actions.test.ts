@@ -27,7 +27,7 @@ const HOLD = "update items set free = free - ?, held = held + ?";
 const TAKE = "update items set held = held - ?";
 const GIVE_BACK = "update items set free = free + ?, held = held - ?";
 
-/** Each holds some of the items, and says how many are held then. */
+/** Reserves items, and returns how many are reserved in total. */
 type Hold = Action<never, { count: number }, number>;
 type Holding = Participant<ActionHandle<{ hold: Hold }>>;
 
@@ -38,9 +38,9 @@ interface Shop {
 }
 
 async function postgresShop(): Promise<Shop> {
-  const server = await startPostgres(); // which prepares nothing
-  const own = { host: "127.0.0.1", port: server.port, user: "postgres" };
-  const pool = new pg.Pool(own).on("error", () => {});
+  const server = await startPostgres(); // max_prepared_transactions is 0
+  const config = { host: "127.0.0.1", port: server.port, user: "postgres" };
+  const pool = new pg.Pool(config).on("error", () => {});
   const numbered = (sql: string) => sql.replaceAll("?", "$1");
   const actions = {
     hold: postgresAction(pool, {
@@ -71,10 +71,10 @@ const mysqlHold = (pool: Pool) =>
   });
 
 async function mariadbShop() {
-  // With a binary log, MariaDB can promise nothing by XA.
+  // With a binary log, MariaDB's XA is not crash-safe.
   const server = await startMariadb({ "log-bin": "log", "sync-binlog": 1, "server-id": 1 });
-  const own = { host: "127.0.0.1", port: server.port, user: "root", database: "test" };
-  const pool = mysql2.createPool(own);
+  const config = { host: "127.0.0.1", port: server.port, user: "root", database: "test" };
+  const pool = mysql2.createPool(config);
   return {
     pool,
     participant: () => mysql(pool, { hold: mysqlHold(pool) }),
@@ -104,7 +104,7 @@ describe.each([
   { name: "MariaDB", missing: noMariadb, start: mariadbShop as () => Promise<Shop> },
   { name: "MariaDB, over HTTP", missing: noMariadb, start: servedShop },
 ])("actions on $name", ({ missing, start }) => {
-  describe.skipIf(missing)("are tried, and confirmed or cancelled", () => {
+  describe.skipIf(missing)("try, confirm and cancel", () => {
     let shop: Shop;
 
     beforeAll(async () => {
@@ -119,10 +119,13 @@ describe.each([
       await shop.query("insert into items values (100, 0)");
     });
 
-    const begin = async () => {
+    const startCoordinator = async (overdueMs = 60_000) => {
       const tx = createTransactions({
-        ...{ name: "hold", decisions: memoryDecisions(systemClock), overdueMs: 300 },
-        ...{ participants: { stock: shop.participant() }, resolveEveryMs: 50 },
+        name: "hold",
+        decisions: memoryDecisions(systemClock),
+        overdueMs,
+        participants: { stock: shop.participant() },
+        resolveEveryMs: 50,
       });
       await tx.start();
       return tx;
@@ -132,8 +135,8 @@ describe.each([
       return [free, held];
     };
 
-    it("confirms what was tried once all can commit, each call by itself", async () => {
-      await using tx = await begin();
+    it("confirms every try when the transaction commits", async () => {
+      await using tx = await startCoordinator();
       const outcome = await tx.run(async ({ stock }) => {
         await stock.try("hold", { count: 10 });
         return stock.try("hold", { count: 20 });
@@ -142,8 +145,8 @@ describe.each([
       expect(await items()).toEqual([70, 0]);
     });
 
-    it("cancels what was tried when the work fails, and nothing that was not", async () => {
-      await using tx = await begin();
+    it("cancels only the successful tries when the transaction fails", async () => {
+      await using tx = await startCoordinator();
       const outcome = await tx.run(async ({ stock }) => {
         await stock.try("hold", { count: 10 });
         await stock.try("hold", { count: 1_000 });
@@ -152,8 +155,8 @@ describe.each([
       expect(await items()).toEqual([100, 0]);
     });
 
-    it("what a dead process has tried is cancelled by another, and a try that comes later is refused", async () => {
-      await using first = await begin();
+    it("cancels an overdue try, and rejects a try that arrives after its cancel", async () => {
+      await using first = await startCoordinator(300);
       let late: (() => void) | undefined;
       const dead = first.run(async ({ stock }) => {
         await stock.try("hold", { count: 10 });
@@ -173,7 +176,7 @@ describe.each([
       expect(await items()).toEqual([100, 0]);
     });
 
-    it("confirms and cancels once, however many do so at the same time", async () => {
+    it("confirms and cancels once, despite concurrent calls", async () => {
       const participant = shop.participant();
       const ends = [];
       for (let call = 1; call <= 20; call++) {
@@ -206,12 +209,13 @@ describe.skipIf(noMariadb)("an action on MariaDB", () => {
 
   type Db = Parameters<ReturnType<typeof mysqlHold>["try"]>[0];
 
-  /** Tries this alone, and resolves to why it was refused. */
-  async function refusalOf(work: (db: Db) => Promise<unknown>): Promise<string> {
+  /** Runs `work` as the only action of a transaction, and returns the reason for its rejection. */
+  async function rejectionOf(work: (db: Db) => Promise<unknown>): Promise<string> {
     const end = async () => {};
     const action = mysqlAction(shop.pool, { try: work, confirm: end, cancel: end });
     await using tx = createTransactions({
-      ...{ name: "alone", decisions: memoryDecisions(systemClock) },
+      name: "alone",
+      decisions: memoryDecisions(systemClock),
       participants: { stock: mysql(shop.pool, { action }) },
     });
     await tx.start();
@@ -222,13 +226,13 @@ describe.skipIf(noMariadb)("an action on MariaDB", () => {
   const add = (id: number) => `update items set n = n + 1 where id = ${id}`;
   const sum = async () => Number((await shop.query("select sum(n) as sum from items"))[0]!["sum"]);
 
-  it("that passes over a deadlock keeps nothing of what it does then, awaited or not", async () => {
+  it("commits nothing after it has caught a deadlock, whether its queries are awaited or not", async () => {
     const other = await shop.pool.getConnection();
     await other.query("start transaction");
     await other.query("update items set n = n where id = 2");
     const many = "with recursive s (n) as (select 100 union select n + 1 from s where n < 400)";
-    await other.query(`insert into items ${many} select n, 0 from s`); // the heavier one wins
-    const reason = await refusalOf(async (db) => {
+    await other.query(`insert into items ${many} select n, 0 from s`); // The larger transaction wins.
+    const reason = await rejectionOf(async (db) => {
       await db.query(add(1));
       const crossed = db.query(add(2));
       void db.query("insert into items values (3, 7)").catch(() => {});
@@ -242,20 +246,22 @@ describe.skipIf(noMariadb)("an action on MariaDB", () => {
     expect(await sum()).toBe(0);
   });
 
-  it("that ends its transaction by a statement is refused, and told so", async () => {
-    expect(await refusalOf((db) => db.query("create table made (id int)"))).toContain(
+  it("is rejected if one of its statements would end the transaction", async () => {
+    expect(await rejectionOf((db) => db.query("create table made (id int)"))).toContain(
       "CREATE commits implicitly",
     );
   });
 
-  it("has a server take part that can promise nothing, which refuses queries", async () => {
+  it("lets a server without safe XA participate, but rejects plain queries on it", async () => {
     await using tx = createTransactions({
-      ...{ name: "logged", decisions: mysqlDecisions(shop.pool) },
+      name: "logged",
+      decisions: mysqlDecisions(shop.pool),
       participants: { stock: shop.participant() as ReturnType<typeof mysql> },
     });
     await tx.start();
     expect(await tx.run(({ stock }) => (stock as Db).query(add(1)))).toMatchObject({
-      ...{ kind: "rejected", cause: { code: "unsuitable" } },
+      kind: "rejected",
+      cause: { code: "unsuitable" },
       reason: expect.stringContaining("log_bin is on"),
     });
     expect(await sum()).toBe(0);

@@ -1,9 +1,9 @@
 import type { IncomingMessage, RequestListener } from "node:http";
 import { describeValue, is, messageOf } from "@quorate/runtime/options";
 import type { Verdict } from "../core/coordinator.ts";
-import { isCall, type Participant, type PreparedBranch } from "../participant.ts";
+import { isCall, isConflict, type Participant, type PreparedBranch } from "../participant.ts";
 import { decodeParsedValue, decodeValue, encodeValue } from "../stored-value.ts";
-import { TransactionsError, validate } from "../transactions-error.ts";
+import { validate } from "../transactions-error.ts";
 import { MAX_REQUEST_BYTES, readText, type Reply, TRY_FAILED } from "./protocol.ts";
 
 interface TryRequest {
@@ -29,18 +29,16 @@ const PARTICIPANT = is.object("a participant with actions, such as postgres(pool
   "inDoubt",
 ]);
 const MAX_BRANCH_CHARACTERS = 150;
-/** How far a chain of `cause` is searched for a conflict. */
-const MAX_CAUSES = 10;
 
 /** A failure with its own HTTP status. Any other error results in 500. */
 class StatusError extends Error {
   readonly status: number;
-  readonly isConflict: boolean;
+  readonly canRetry: boolean;
 
-  constructor(status: number, message: string, isConflict = false) {
+  constructor(status: number, message: string, canRetry = false) {
     super(message);
     this.status = status;
-    this.isConflict = isConflict;
+    this.canRetry = canRetry;
   }
 }
 
@@ -97,7 +95,7 @@ export function serveActions(participant: Participant<WithActions>): RequestList
           const known = error instanceof StatusError ? error : undefined;
           const reply: Reply = {
             title: messageOf(error),
-            ...(known?.isConflict && { code: "conflict" }),
+            ...(known?.canRetry && { code: "conflict" }),
           };
           respond(known?.status ?? 500, JSON.stringify(reply));
         },
@@ -137,18 +135,8 @@ async function tryAction(
     const reply: Reply = result === undefined ? { result: null, isUndefined: true } : { result };
     return encodeValue(reply, `the response of the action ${describeValue(action)}`);
   } catch (error) {
-    throw new StatusError(TRY_FAILED, messageOf(error), isCausedByConflict(participant, error));
+    throw new StatusError(TRY_FAILED, messageOf(error), isConflict(error, { participant }));
   }
-}
-
-function isCausedByConflict(participant: Participant<WithActions>, thrown: unknown): boolean {
-  let error = thrown;
-  for (let depth = 0; depth < MAX_CAUSES && error; depth++) {
-    if (error instanceof TransactionsError && error.code === "conflict") return true;
-    if (participant.isConflict?.(error)) return true;
-    error = (error as Partial<Error>).cause;
-  }
-  return false;
 }
 
 /** Reads and decodes the body, or takes it from a body parser that has consumed the stream. */

@@ -1,46 +1,85 @@
-import { type Clock, pause, systemClock } from "@quorate/runtime";
-import { inTransaction } from "./postgres-branch.ts";
+import { Backoff, type Clock, emitWarning, pause, systemClock } from "@quorate/runtime";
+import { describeValue, is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
+import { failureReporter } from "../failure-reporter.ts";
+import { decodeValue, encodeValue } from "../stored-value.ts";
+import { validate } from "../transactions-error.ts";
+import {
+  type BatchOptions,
+  deliverBatch,
+  type DeliveryContext,
+  type OutboxMessage,
+  readMessages,
+  type StoredMessage,
+} from "./outbox-batch.ts";
 import type { PostgresClient, PostgresHandle, PostgresPool } from "./postgres-client.ts";
+import { qualified, withClient } from "./postgres-connections.ts";
+import { validatePool } from "./postgres-driver.ts";
 import { ensureSchema } from "./postgres-schema.ts";
 
-/** What leaves a database after the commit of who has put it there. */
-export interface OutboxMessage {
-  /** Rises; the same when it is delivered again. */
-  readonly id: string;
-  readonly topic: string;
-  readonly body: unknown;
-}
-
+/** Options for `postgresOutbox`. */
 export interface OutboxOptions {
-  /** Sends one on, such as to a queue; the next one waits for that. What it throws, has it called again. */
-  readonly deliver: (message: OutboxMessage) => Promise<unknown>;
   /**
-   * Milliseconds between two looks, when there is nothing to deliver.
+   * Sends one message, for example to a queue. The next message waits until it resolves. If it
+   * throws or times out, the same message is retried with exponential backoff of up to 10 s.
+   */
+  readonly deliver: (message: OutboxMessage, context: DeliveryContext) => Promise<unknown>;
+  /**
+   * Timeout for one call of `deliver`, in ms. At most one day.
+   *
+   * @default 60_000
+   */
+  readonly deliverTimeoutMs?: number;
+  /**
+   * Time between two polls while there is nothing to deliver, in ms.
    *
    * @default 200
    */
+  readonly pollIntervalMs?: number;
+  /** @deprecated Use `pollIntervalMs`. */
   readonly lookEveryMs?: number;
-  /** Told why nothing is delivered at the moment, and which message is in the way, if one is. */
+  /**
+   * Called when `deliver` fails, with the message, and when the database fails, without one. By
+   * default, a process warning is emitted at most once a minute.
+   */
   readonly onFailure?: (error: Error, message?: OutboxMessage) => void;
 }
 
-export interface Outbox {
-  /** Makes the table, and begins to deliver. One process does so at a time; the others stand by. */
+/** A transactional outbox. Messages are stored by a transaction and delivered after its commit. */
+export interface Outbox extends AsyncDisposable {
+  /**
+   * Creates the table if it is missing, and starts delivering. One process delivers at a time, and
+   * the others stand by. It can be called again after `stop`.
+   *
+   * @throws {TransactionsError} `unsuitable`, if the table is missing and cannot be created.
+   */
   start(): Promise<void>;
-  /** Waits for the message under way. */
+  /** Stops delivering. Waits for the message in flight, for up to `deliverTimeoutMs`. */
   stop(): Promise<void>;
   /**
-   * Puts a message into a transaction.
+   * Stores a message in a transaction.
    *
-   * @param db that of the transaction, such as `t.orders`
-   * @param body kept as JSON
+   * @param db The transaction's handle, such as `t.orders`, or a client in your own transaction.
+   * With a pool, the message is committed immediately and a process warning is emitted.
+   * @param body JSON, or another value that can be stored, such as a Date, Map or BigInt.
+   * @throws {TransactionsError} `invalid-option`.
    */
   put(db: PostgresHandle<unknown>, topic: string, body: unknown): Promise<void>;
+  /**
+   * Returns the oldest undelivered messages. If delivery is stuck, the first one blocks it.
+   *
+   * @param limit From 1 to 10,000. The default is 100.
+   */
+  pending(limit?: number): Promise<readonly OutboxMessage[]>;
+  /**
+   * Deletes a message that cannot be delivered, and returns whether it existed. A batch in flight
+   * may still deliver it.
+   */
+  remove(id: string): Promise<boolean>;
 }
 
 /**
- * Made by `start`, or by your migrations. The constraint refuses work that commits before the decision, as that of
- * `postgresUndo` does: its messages would leave too early.
+ * The SQL that creates the outbox's table. Its constraint rejects messages from `postgresUndo`
+ * branches, which commit before the decision and would have their messages delivered too early.
  */
 export const OUTBOX_TABLE = `create table if not exists quorate_outbox (
   id bigint generated always as identity primary key,
@@ -49,65 +88,146 @@ export const OUTBOX_TABLE = `create table if not exists quorate_outbox (
   constraint not_within_postgres_undo check (coalesce(current_setting('quorate.branch', true), '') = '')
 )`;
 
-const AT_ONCE = 100;
-/** Of this table, until the transaction ends: of several processes, one delivers, and so in order. */
-const CLAIM =
-  "select pg_try_advisory_xact_lock('quorate_outbox'::regclass::oid::bigint) as is_ours";
+const RULES: OptionRules<OutboxOptions> = {
+  deliver: required(is.function),
+  deliverTimeoutMs: is.number({ min: 1, max: 86_400_000 }),
+  pollIntervalMs: is.number({ min: 0 }),
+  lookEveryMs: is.number({ min: 0 }),
+  onFailure: is.function,
+};
+const DATABASE = is.object("a transaction's handle, such as t.orders, or a client", ["query"]);
+const LIMIT = is.integer({ min: 1, max: 10_000 });
+const MESSAGE_ID = {
+  expected: "the id of a message, which is a string of digits",
+  accepts: (value: unknown) => typeof value === "string" && /^\d{1,19}$/.test(value),
+};
+const MAX_BACKOFF_MS = 10_000;
 
-/** Messages that leave after the commit: all of them, in order, and at least once. */
+/**
+ * Creates an outbox in the pool's database. Every message of a committed transaction is delivered
+ * at least once, and those of one transaction in order.
+ *
+ * @throws {TransactionsError} `invalid-option`.
+ */
 export function postgresOutbox(
   pool: PostgresPool,
-  { deliver, lookEveryMs = 200, onFailure = () => {} }: OutboxOptions,
+  options: OutboxOptions,
   { clock = systemClock }: { readonly clock?: Clock } = {},
 ): Outbox {
-  const ending = new AbortController();
-  let work: Promise<void> | undefined;
-
-  /** What is delivered goes, so that one which commits late, with an early number, is not passed over. */
-  const deliverSome = async ({ client }: { client: PostgresClient }): Promise<boolean> => {
-    const { rows: claims } = await client.query(CLAIM);
-    if (!claims[0]!["is_ours"]) return false;
-    const next =
-      "select id::text, topic, body from quorate_outbox order by quorate_outbox.id limit $1";
-    const { rows } = await client.query(next, [AT_ONCE]);
-    const delivered: string[] = [];
-    for (const row of rows) {
-      const message = row as unknown as OutboxMessage;
-      if (ending.signal.aborted) break;
-      try {
-        await deliver(message);
-      } catch (error) {
-        onFailure(error as Error, message);
-        break;
-      }
-      delivered.push(message.id);
-    }
-    await client.query("delete from quorate_outbox where id = any ($1::bigint[])", [delivered]);
-    return delivered.length === AT_ONCE;
-  };
-
-  const run = async (): Promise<void> => {
-    while (!ending.signal.aborted) {
-      const isMore = await inTransaction(pool, "work", deliverSome).catch((error: Error) => {
-        onFailure(error);
-        return false;
-      });
-      if (!isMore) await pause(clock, lookEveryMs, [ending.signal]);
-    }
-  };
-
+  validatePool(pool);
+  const checked = validate.options("postgresOutbox", options, RULES);
+  const loop = new DeliveryLoop(pool, checked, clock);
+  let hasWarned = false;
   return {
-    start: async () => {
-      await ensureSchema(pool, { tables: ["quorate_outbox"], sql: OUTBOX_TABLE });
-      work ??= run();
-    },
-    stop: async () => {
-      ending.abort();
-      await work;
-    },
+    start: () => loop.start(),
+    stop: () => loop.stop(),
+    [Symbol.asyncDispose]: () => loop.stop(),
     put: async (db, topic, body) => {
-      const insert = "insert into quorate_outbox (topic, body) values ($1, $2)";
-      await (db as PostgresClient).query(insert, [topic, JSON.stringify(body)]);
+      validate.argument("db", db, DATABASE);
+      validate.argument("topic", topic, is.string);
+      const stored = encodeValue(body, "the body of an outbox message");
+      if (!hasWarned && (db === pool || "idleCount" in db)) {
+        hasWarned = true;
+        emitWarning(
+          "QUORATE_OUTBOX_POOL",
+          "outbox.put received a pool, so the message is delivered even if your transaction " +
+            "rolls back; pass the transaction's handle or client",
+        );
+      }
+      const insert = `insert into ${qualified(pool, "quorate_outbox")} (topic, body) values ($1, $2)`;
+      await (db as PostgresClient).query(insert, [topic, stored]);
+    },
+    pending: async (limit = 100) => {
+      validate.argument("limit", limit, LIMIT);
+      const rows = await withClient(pool, "control", (client) => readMessages(pool, client, limit));
+      return rows.map(decodeIfPossible);
+    },
+    remove: async (id) => {
+      validate.argument("id", id, MESSAGE_ID);
+      const { rows } = await withClient(pool, "completion", (client) => {
+        const table = qualified(pool, "quorate_outbox");
+        return client.query(`delete from ${table} where id = $1 returning id`, [id]);
+      });
+      return rows.length > 0;
     },
   };
+}
+
+/** A body that cannot be decoded stays JSON text, so that its message can be seen and removed. */
+function decodeIfPossible(message: StoredMessage): OutboxMessage {
+  try {
+    return { ...message, body: decodeValue(message.body) };
+  } catch {
+    return message;
+  }
+}
+
+/** Delivers batches between `start` and `stop`. */
+class DeliveryLoop {
+  readonly #batch: Omit<BatchOptions, "stopping">;
+  readonly #pollIntervalMs: number;
+  readonly #report: (error: unknown, message?: OutboxMessage) => void;
+  #current: { readonly stopping: AbortController; readonly ready: Promise<void> } | undefined;
+  /** Resolves when every run so far has stopped. Never rejects. */
+  #stopped: Promise<void> = Promise.resolve();
+
+  constructor(pool: PostgresPool, options: OutboxOptions, clock: Clock) {
+    const { deliver, deliverTimeoutMs = 60_000, onFailure } = options;
+    this.#batch = { pool, deliver, deliverTimeoutMs, clock };
+    this.#pollIntervalMs = options.pollIntervalMs ?? options.lookEveryMs ?? 200;
+    const report = failureReporter<[message?: OutboxMessage]>(onFailure, clock);
+    this.#report = onFailure ? report : (error, message) => report(describeFailure(error, message));
+  }
+
+  start(): Promise<void> {
+    if (this.#current) return this.#current.ready;
+    const stopping = new AbortController();
+    const ready = ensureSchema(this.#batch.pool, { tables: ["quorate_outbox"], sql: OUTBOX_TABLE });
+    const previous = this.#stopped;
+    this.#current = { stopping, ready };
+    this.#stopped = ready.then(
+      () => previous.then(() => this.#run(stopping.signal)),
+      () => {
+        if (this.#current?.ready === ready) this.#current = undefined;
+        return previous;
+      },
+    );
+    return ready;
+  }
+
+  stop(): Promise<void> {
+    this.#current?.stopping.abort();
+    this.#current = undefined;
+    return this.#stopped;
+  }
+
+  async #run(stopping: AbortSignal): Promise<void> {
+    const minBackoffMs = this.#pollIntervalMs;
+    const maxBackoffMs = Math.max(minBackoffMs, MAX_BACKOFF_MS);
+    const backoff = new Backoff({ minBackoffMs, maxBackoffMs, jitter: 0 });
+    while (!stopping.aborted) {
+      let delayMs = this.#pollIntervalMs;
+      try {
+        const { delivered, isFull, failure } = await deliverBatch({ ...this.#batch, stopping });
+        if (delivered > 0 || !failure) backoff.reset();
+        if (isFull) continue;
+        if (failure) {
+          this.#report(failure.error, failure.message);
+          delayMs = backoff.next();
+        }
+      } catch (error) {
+        if (stopping.aborted) return;
+        this.#report(error);
+        delayMs = backoff.next();
+      }
+      await pause(this.#batch.clock, delayMs, [stopping]);
+    }
+  }
+}
+
+function describeFailure(error: unknown, message: OutboxMessage | undefined): string {
+  const subject = message
+    ? `the outbox is blocked by message ${message.id} of the topic ${describeValue(message.topic)}`
+    : "the outbox cannot use its database";
+  return `${subject}: ${messageOf(error)}`;
 }

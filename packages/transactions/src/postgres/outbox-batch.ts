@@ -1,0 +1,179 @@
+/**
+ * Delivery of one batch of outbox messages.
+ *
+ * A batch is one transaction, which holds an advisory lock on the table so that only one process
+ * delivers. The lock and the settings are local to the transaction, as PgBouncer's transaction mode
+ * requires. Delivered rows are deleted. A cursor would skip a message that has a low ID but commits
+ * late.
+ */
+import { type Clock, inTime, pause } from "@quorate/runtime";
+import { deadlineOf } from "../deadline.ts";
+import { decodeValue } from "../stored-value.ts";
+import { type PostgresClient, type PostgresPool, quoted } from "./postgres-client.ts";
+import { qualified, sourceOf } from "./postgres-connections.ts";
+
+/** A message of an outbox. */
+export interface OutboxMessage {
+  /** A decimal integer that increases with each `put`. A redelivery has the same ID. */
+  readonly id: string;
+  readonly topic: string;
+  readonly body: unknown;
+}
+
+/** The second argument of `deliver`. */
+export interface DeliveryContext {
+  /**
+   * Aborts after `deliverTimeoutMs`, or when the connection that holds the outbox's lock is lost.
+   * Stop sending then, because this or another process will deliver the message again.
+   */
+  readonly signal: AbortSignal;
+}
+
+export interface BatchOptions {
+  readonly pool: PostgresPool;
+  readonly deliver: (message: OutboxMessage, context: DeliveryContext) => Promise<unknown>;
+  readonly deliverTimeoutMs: number;
+  readonly clock: Clock;
+  /** Ends the batch after the message in flight. */
+  readonly stopping: AbortSignal;
+}
+
+export interface BatchResult {
+  readonly delivered: number;
+  /** The batch ended at one of its limits, so more messages may be waiting. */
+  readonly isFull: boolean;
+  readonly failure?: { readonly error: unknown; readonly message: OutboxMessage };
+}
+
+/** A row of the table. `body` is JSON text. */
+export interface StoredMessage extends OutboxMessage {
+  readonly body: string;
+}
+
+const MAX_BATCH_MESSAGES = 100;
+/** No further delivery starts after this time, so a lost connection causes few redeliveries. */
+const MAX_BATCH_MS = 1_000;
+/** During a slow delivery, a query at this interval keeps the transaction from being idle. */
+const HEARTBEAT_MS = 1_000;
+/** The server releases the lock of a frozen process this long after `deliverTimeoutMs`. */
+const TAKEOVER_MARGIN_MS = 10_000;
+/** Timeout for getting a connection, and for each query. */
+const QUERY_TIMEOUT_MS = 30_000;
+
+/** Returns the oldest messages, as text so that the pool's type parsers do not apply. */
+export async function readMessages(
+  pool: PostgresPool,
+  client: PostgresClient,
+  limit: number,
+): Promise<readonly StoredMessage[]> {
+  const { rows } = await client.query(
+    `select id::text, topic, body::text from ${qualified(pool, "quorate_outbox")} message
+     order by message.id limit $1`,
+    [limit],
+  );
+  return rows as unknown as StoredMessage[];
+}
+
+/**
+ * Delivers the oldest messages, up to the first failure. Does nothing if another process holds the
+ * lock.
+ *
+ * @throws If the database fails. Messages of this batch may then be delivered again.
+ */
+export async function deliverBatch(options: BatchOptions): Promise<BatchResult> {
+  const { pool, clock, stopping } = options;
+  const deadline = deadlineOf(clock, QUERY_TIMEOUT_MS);
+  const waiting = new AbortController();
+  const stopWaiting = (): void => waiting.abort();
+  stopping.addEventListener("abort", stopWaiting);
+  const lease = await deadline("the outbox's pool", () =>
+    sourceOf(pool).acquire("work", waiting.signal),
+  ).finally(() => {
+    stopping.removeEventListener("abort", stopWaiting);
+    stopWaiting();
+  });
+  const client: PostgresClient = {
+    query: (...args) => deadline("the outbox's database", () => lease.connection.query(...args)),
+  };
+  try {
+    const hasLock = await beginAndLock(client, options);
+    const result = hasLock ? await deliverOldest(client, options) : { delivered: 0, isFull: false };
+    await client.query("commit");
+    lease.release(false);
+    return result;
+  } catch (error) {
+    lease.release(true);
+    throw error;
+  }
+}
+
+/**
+ * Every version locks the table's OID, so old and new processes exclude each other. Under read
+ * committed, the next query sees what the previous holder of the lock has deleted.
+ */
+async function beginAndLock(client: PostgresClient, options: BatchOptions): Promise<boolean> {
+  const table = quoted(qualified(options.pool, "quorate_outbox"));
+  const idleMs = Math.ceil(options.deliverTimeoutMs) + TAKEOVER_MARGIN_MS;
+  // `transaction_timeout` exists from PostgreSQL 17.
+  const results = await client.query(
+    `begin isolation level read committed;
+     set local idle_in_transaction_session_timeout = ${idleMs};
+     select set_config('transaction_timeout', '0', true)
+       where current_setting('transaction_timeout', true) is not null;
+     select where pg_try_advisory_xact_lock(${table}::regclass::oid::bigint)`,
+  );
+  return [results].flat().at(-1)?.rows.length === 1;
+}
+
+async function deliverOldest(client: PostgresClient, options: BatchOptions): Promise<BatchResult> {
+  const { pool, clock, stopping } = options;
+  const messages = await readMessages(pool, client, MAX_BATCH_MESSAGES);
+  const untilMs = clock.now() + MAX_BATCH_MS;
+  const ids: string[] = [];
+  let failure: BatchResult["failure"];
+  for (const message of messages) {
+    if (stopping.aborted || clock.now() > untilMs) break;
+    failure = await deliverOne(client, message, options);
+    if (failure) break;
+    ids.push(message.id);
+  }
+  if (ids.length > 0) {
+    const table = qualified(pool, "quorate_outbox");
+    await client.query(`delete from ${table} where id = any ($1::bigint[])`, [ids]);
+  }
+  if (failure) return { delivered: ids.length, isFull: false, failure };
+  const isFull = ids.length < messages.length || ids.length === MAX_BATCH_MESSAGES;
+  return { delivered: ids.length, isFull };
+}
+
+/** @throws If the connection is lost, but only once `deliver` has returned or timed out. */
+async function deliverOne(
+  client: PostgresClient,
+  stored: StoredMessage,
+  { deliver, deliverTimeoutMs, clock }: BatchOptions,
+): Promise<BatchResult["failure"]> {
+  const controller = new AbortController();
+  let message: OutboxMessage = stored;
+  let isSettled = false;
+  const delivery = inTime(clock, deliverTimeoutMs, new AbortController(), async (timeout) => {
+    timeout.addEventListener("abort", () => controller.abort(timeout.reason));
+    message = { ...stored, body: decodeValue(stored.body) };
+    await deliver(message, { signal: controller.signal });
+  })
+    .then(
+      () => undefined,
+      (error: unknown) => ({ error, message }),
+    )
+    .finally(() => (isSettled = true));
+  for (;;) {
+    await pause(clock, HEARTBEAT_MS, [], delivery);
+    if (isSettled) return delivery;
+    try {
+      await client.query("select");
+    } catch (error) {
+      controller.abort(error);
+      await delivery;
+      throw error;
+    }
+  }
+}
