@@ -1,5 +1,7 @@
 /** @module-tag long */
 import { noMariadb, type StartedServer, startMariadb } from "@quorate/servers";
+import { sql as raw } from "drizzle-orm";
+import { drizzle } from "drizzle-orm/mysql2";
 import mysql2 from "mysql2/promise";
 import type { Pool, PoolOptions, RowDataPacket } from "mysql2/promise";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
@@ -18,7 +20,7 @@ const SERVERS = [
 type Db = Pick<Pool, "query" | "execute">;
 
 for (const { name, missing, start } of SERVERS) {
-  describe.skipIf(missing)(name, { timeout: 120_000 }, () => {
+  describe.skipIf(missing)(`on ${name}`, { timeout: 120_000 }, () => {
     let server: StartedServer;
     let admin: Pool;
     const cleanups: (() => Promise<unknown>)[] = [];
@@ -157,10 +159,23 @@ for (const { name, missing, start } of SERVERS) {
         const branch = await frozen.begin("quorate/shop/cold/stock", undefined, transaction.signal);
         await frozen.handle((work) => work(branch)).query(ADD);
         await branch.prepare();
-        await mysql(poolOf("stock")).finish("quorate/shop/cold/stock", "commit");
+        const other = mysql(poolOf("stock"));
+        await vi.waitFor(() => other.finish("quorate/shop/cold/stock", "commit"), SOON);
         expect(await counts()).toEqual([1, 0]);
         await frozen.finish("quorate/shop/cold/stock", "commit");
         transaction.abort();
+      });
+
+      it("finishes a branch on the session that prepared it, and restores the session", async () => {
+        const pool = poolOf("stock", { connectionLimit: 1 });
+        const tx = await startShop(undefined, pool);
+        const session = () => column("select concat(connection_id(), ' ', @@wait_timeout)", pool);
+        // Repeated if a stall makes MariaDB close the prepared session.
+        await vi.waitFor(async () => {
+          const before = await session();
+          expect((await tx.run((t) => t.stock.query(ADD))).kind).toBe("committed");
+          expect(await session()).toEqual(before);
+        }, SOON);
       });
 
       it("sets up an extra connection with the pool's listeners", async () => {
@@ -306,6 +321,29 @@ for (const { name, missing, start } of SERVERS) {
         expect(mysql(pool).isConflict?.((outcome as { cause: unknown }).cause)).toBe(true);
         expect(await counts()).toEqual([0, 0]);
       });
+    });
+
+    it.each(["orders", "stock"] as const)("runs Drizzle's transactions in %s", async (database) => {
+      const tx = await startShop();
+      const run = (isAborted: boolean) =>
+        tx.run(async (t) => {
+          const db = drizzle({ client: t[database] });
+          await db.transaction(async (outer) => {
+            await outer.execute(raw.raw(ADD));
+            const nested = outer.transaction(async (inner) => {
+              await inner.execute(raw`update items set n = 9`);
+              await inner.execute(raw`insert into items values (1, 0)`);
+            });
+            await expect(nested).rejects.toMatchObject({ cause: { code: "ER_DUP_ENTRY" } });
+          });
+          const add = () => db.transaction((each) => each.execute(raw.raw(ADD)));
+          await Promise.all([add(), add()]);
+          if (isAborted) throw new Error("declined");
+        });
+      expect(await run(true)).toMatchObject({ kind: "rejected", cause: { message: "declined" } });
+      expect(await counts(database)).toEqual([0, 0]);
+      expect(await run(false)).toMatchObject({ kind: "committed" });
+      expect(await counts(database)).toEqual([3, 0]);
     });
 
     describe("setup", () => {

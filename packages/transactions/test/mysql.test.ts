@@ -26,12 +26,12 @@ import {
 import { faultsOf } from "../src/mysql/check.ts";
 import { xidFrom, xidOf } from "../src/mysql/xid.ts";
 
-const PAGE = "../../../docs/reference/transactions.md";
+const PAGE = "../../../docs/reference/transactions-mysql.md";
 const FROM_SOURCE = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
 const SOON = { timeout: 60_000, interval: 50 };
 const COUNT = "select count(*) as count from accounts";
 
-describe("the id of an XA transaction", () => {
+describe("the ID of an XA transaction", () => {
   const names = fc
     .tuple(
       fc.stringMatching(/^[A-Za-z0-9-]{1,20}$/),
@@ -42,7 +42,7 @@ describe("the id of an XA transaction", () => {
     .map(([name, id, token, participant]) => `quorate/${name}/${id}${token}/${participant}`);
   const parts = (literal: string) => /^'(.*)','(.*)',1$/.exec(literal)!.slice(1);
 
-  it("holds the name of a branch in its two parts of 64 bytes, and when it began", () => {
+  it("encodes the branch's name and start time in two parts of 64 bytes", () => {
     const years = { min: Date.UTC(2025, 0) / 1_000, max: Date.UTC(2090, 0) / 1_000 };
     const longest = `quorate/${"n".repeat(20)}/${"i".repeat(64)}~12345678/${"p".repeat(24)}`;
     fc.assert(
@@ -56,15 +56,15 @@ describe("the id of an XA transaction", () => {
     );
   });
 
-  it("is told from those of other databases and of others", () => {
+  it("is distinguished from the IDs of other databases and other programs", () => {
     const data = parts(xidOf({ name: "quorate/a/b/c", database: "one", beganS: 2e9 })).join("");
     expect(xidFrom({ formatID: 1, data }, "one")).toBeDefined();
     expect(xidFrom({ formatID: 2, data }, "one")).toBeUndefined();
     expect(xidFrom({ formatID: 1, data }, "two")).toBeUndefined();
-    expect(xidFrom({ formatID: 1, data: "somebody's" }, "one")).toBeUndefined();
+    expect(xidFrom({ formatID: 1, data: "unrelated" }, "one")).toBeUndefined();
   });
 
-  it("has no room for the longest names of participants, and says so", () => {
+  it("rejects a name that does not fit, and states the limit", () => {
     for (const name of [`quorate/a/b/${"c".repeat(25)}`, "quorate/a'/b/c", "other/a/b/c"]) {
       expect(() => xidOf({ name, database: "", beganS: 2e9 })).toThrow("up to 24 characters");
     }
@@ -73,8 +73,13 @@ describe("the id of an XA transaction", () => {
 
 describe("the settings of a MySQL server", () => {
   const good = {
-    ...{ version: "8.4.3", default_storage_engine: "InnoDB", read_only: "OFF", log_bin: "ON" },
-    ...{ innodb_flush_log_at_trx_commit: "1", sync_binlog: "1", autocommit: "ON" },
+    version: "8.4.3",
+    default_storage_engine: "InnoDB",
+    read_only: "OFF",
+    log_bin: "ON",
+    innodb_flush_log_at_trx_commit: "1",
+    sync_binlog: "1",
+    autocommit: "ON",
   };
 
   it.each([
@@ -91,16 +96,28 @@ describe("the settings of a MySQL server", () => {
     [{ innodb_flush_log_at_trx_commit: "2" }, [/innodb_flush_log_at_trx_commit is 2/]],
     [{ sync_binlog: "0", read_only: "ON" }, [/sync_binlog is 0/, /read_only/]],
     [{ wsrep_on: "ON", autocommit: "OFF" }, [/autocommit/, /Galera/]],
-  ])("%o can take part, or it is said what to change", (changed, faults) => {
+  ])("%o is accepted, or the error names the setting to change", (changed, faults) => {
     const { server, xa } = faultsOf({ ...good, ...changed });
     expect([...server, ...xa]).toEqual(faults.map((fault) => expect.stringMatching(fault)));
   });
 
-  it("a pool that knows no promises is refused at once", () => {
-    const pool = callbacks.createPool({ host: "127.0.0.1" }); // it connects when it is asked
+  it("rejects anything but a pool of mysql2/promise, without printing it", () => {
+    const pool = callbacks.createPool({ host: "127.0.0.1" }); // connects only on first use
     for (const take of [mysql, mysqlUndo, mysqlDecisions]) {
-      expect(() => take(pool as never)).toThrow("() takes a pool of mysql2/promise");
+      expect(() => take(pool as never)).toThrow("pass pool.promise()");
+      expect(() => Reflect.apply(take, undefined, ["mysql://app:secret@db"])).toThrow(
+        /not a string$/,
+      );
+      expect(() => take(undefined as never)).toThrow("() takes a pool of mysql2/promise");
     }
+  });
+
+  it("rejects a participant name that is too long for XA before it connects", async () => {
+    const participant = mysql(mysql2.createPool({ host: "127.0.0.1" }));
+    await expect(participant.check("p".repeat(25))).rejects.toMatchObject({
+      code: "invalid-option",
+      message: expect.stringContaining("up to 24 characters"),
+    });
   });
 });
 
@@ -137,7 +154,10 @@ describe.skipIf(noMariadb)("transactions with MariaDB", { tags: "long", timeout:
   });
 
   const optionsOf = (decisions: Decisions) => ({
-    ...{ name: "shop", decisions, overdueMs: 5_000, resolveEveryMs: 50 },
+    name: "shop",
+    decisions,
+    overdueMs: 5_000,
+    resolveEveryMs: 50,
     participants: { orders: mysql(ordersPool), stock: mysql(stockPool) },
   });
 
@@ -170,14 +190,14 @@ describe.skipIf(noMariadb)("transactions with MariaDB", { tags: "long", timeout:
       return result.affectedRows;
     };
 
-  it("commits in both, and resolves to what the work returned", async () => {
+  it("commits in both databases, and returns the callback's value", async () => {
     await using tx = await begin();
     expect(await tx.run(move(30))).toMatchObject({ kind: "committed", value: 1 });
     expect(await cents()).toEqual([70, 130]);
     expect(await prepared()).toEqual([]);
   });
 
-  it("commits what has only read in one of them", async () => {
+  it("commits when one branch has only read", async () => {
     await using tx = await begin();
     const outcome = await tx.run(async ({ orders, stock }) => {
       await orders.query("update accounts set cents = 5");
@@ -189,7 +209,7 @@ describe.skipIf(noMariadb)("transactions with MariaDB", { tags: "long", timeout:
     expect(await prepared()).toEqual([]);
   });
 
-  it("rolls back in both what one of them refuses", async () => {
+  it("rolls back both databases when a query fails in one", async () => {
     await using tx = await begin();
     expect(await tx.run(move(101))).toMatchObject({
       kind: "rejected",
@@ -198,7 +218,7 @@ describe.skipIf(noMariadb)("transactions with MariaDB", { tags: "long", timeout:
     expect(await cents()).toEqual([100, 100]);
   });
 
-  it("is not committed when the work has passed over an error", async () => {
+  it("does not commit when the callback has caught a query error", async () => {
     await using tx = await begin();
     for (const broken of ["orders", "stock"] as const) {
       const outcome = await tx.run(async (t) => {
@@ -213,7 +233,7 @@ describe.skipIf(noMariadb)("transactions with MariaDB", { tags: "long", timeout:
     expect(await cents()).toEqual([100, 100]);
   });
 
-  it("lets no query end the transaction by itself", async () => {
+  it("rejects a query that would end the transaction", async () => {
     await using tx = await begin();
     for (const statement of ["commit", "create table other (id int)"]) {
       const outcome = await tx.run(async (t) => {
@@ -225,7 +245,7 @@ describe.skipIf(noMariadb)("transactions with MariaDB", { tags: "long", timeout:
     expect(await cents()).toEqual([100, 100]);
   });
 
-  it("a connection that breaks in the middle rolls all back, and does not end the process", async () => {
+  it("rolls back everywhere when a connection breaks, and does not crash the process", async () => {
     await using tx = await begin();
     for (const broken of ["orders", "stock"] as const) {
       const outcome = await tx.run(async (t) => {
@@ -239,10 +259,12 @@ describe.skipIf(noMariadb)("transactions with MariaDB", { tags: "long", timeout:
     expect(await cents()).toEqual([100, 100]);
   });
 
-  it("gives no connection back that is in an XA transaction, however it has ended", async () => {
-    const pool = poolOf(server, "test", 1); // whoever comes next has the same connection, or a new one
+  it("never returns a connection to the pool in an XA transaction", async () => {
+    const pool = poolOf(server, "test", 1); // the next query gets the same connection
     await using tx = createTransactions({
-      ...{ name: "single", decisions: mysqlDecisions(ordersPool), resolveEveryMs: 60_000 },
+      name: "single",
+      decisions: mysqlDecisions(ordersPool),
+      resolveEveryMs: 60_000,
       participants: { stock: mysql(pool) },
     });
     await tx.start();
@@ -261,7 +283,7 @@ describe.skipIf(noMariadb)("transactions with MariaDB", { tags: "long", timeout:
     const kinds = [];
     for (const work of works) {
       kinds.push((await tx.run(work)).kind);
-      await pool.query("start transaction"); // an error in an XA transaction
+      await pool.query("start transaction"); // fails in an XA transaction
       await pool.query("commit");
     }
     expect(kinds).toEqual(["committed", "rejected", "rejected"]);
@@ -269,7 +291,7 @@ describe.skipIf(noMariadb)("transactions with MariaDB", { tags: "long", timeout:
     await pool.end();
   });
 
-  it("is committed at most once under an id, however often it is run at the same time", async () => {
+  it("commits at most once per ID, even when it runs concurrently", async () => {
     await using tx = await begin();
     const outcomes = await Promise.all(
       Array.from({ length: 5 }, () => tx.run(move(10), { id: "order-1" })),
@@ -281,7 +303,7 @@ describe.skipIf(noMariadb)("transactions with MariaDB", { tags: "long", timeout:
     expect(await tx.outcome("Order-1")).toBe("rejected");
   });
 
-  it("what a session has prepared is ended once it has let go, and is in doubt until then", async () => {
+  it("keeps a branch in doubt until the session that prepared it is closed", async () => {
     const participant = mysql(stockPool);
     const name = "quorate/held/1/stock";
     const holder = await stockPool.getConnection();
@@ -297,12 +319,14 @@ describe.skipIf(noMariadb)("transactions with MariaDB", { tags: "long", timeout:
     expect(branch!.ageMs).toBeGreaterThanOrEqual(90_000);
     expect(await mysql(ordersPool).inDoubt("quorate/held/")).toEqual([]);
     holder.destroy();
+    const sessions = `select id from information_schema.processlist where id = ${holder.threadId}`;
+    await vi.waitFor(async () => expect((await stockPool.query(sessions))[0]).toEqual([]), SOON);
     await participant.finish(name, "commit");
     expect(await centsIn(stockPool)).toBe(7);
-    await participant.finish(name, "commit"); // nothing is there any more
+    await participant.finish(name, "commit"); // succeeds although the branch is gone
   });
 
-  it("forgets old decisions without waiting for one that is being written", async () => {
+  it("prunes old decisions without waiting for one that is being written", async () => {
     const decisions = mysqlDecisions(stockPool);
     await decisions.start();
     await decisions.decide(["old"], "abort");
@@ -318,13 +342,14 @@ describe.skipIf(noMariadb)("transactions with MariaDB", { tags: "long", timeout:
     await decisions.remove("new");
   });
 
-  it("has no work undone where it cannot see which tables are written, and says what is missing", async () => {
+  it("rejects mysqlUndo without the plugin that lists written tables, and names it", async () => {
     await expect(mysqlUndo(stockPool).check()).rejects.toMatchObject({
-      ...{ code: "unsuitable", message: expect.stringContaining("install soname") },
+      code: "unsuitable",
+      message: expect.stringContaining("install soname"),
     });
   });
 
-  it("says what must be changed when the server would forget its promises", async () => {
+  it("names the setting to change when a crash could lose commits", async () => {
     await server.process.kill();
     await server.process.start();
     await stockPool.query("set global innodb_flush_log_at_trx_commit = 0");
@@ -387,22 +412,23 @@ describe.skipIf(noMariadb)("transactions with MariaDB", { tags: "long", timeout:
       },
     );
 
-    it("the example of the reference page runs as it stands", async () => {
+    it("runs the example of the reference page", async () => {
       const page = readFileSync(join(import.meta.dirname, PAGE), "utf8");
-      const [, code = ""] = /## MySQL and MariaDB[^]*?```ts fragment\n([^]*?)```/.exec(page)!;
+      const [, code = ""] = /```ts fragment\n([^]*?)```/.exec(page)!;
       const urls = {
         ORDERS_URL: `postgres://postgres@127.0.0.1:${ledgerPort}`,
         STOCK_URL: `mysql://root@127.0.0.1:${server.port}/test`,
       };
-      // Users install `quorate`; here its packages are.
+      // Users import from `quorate`, but the workspace has the scoped packages.
       const output = execFileSync(process.execPath, [...FROM_SOURCE, "--input-type=module"], {
-        ...{ cwd: join(import.meta.dirname, ".."), env: { ...process.env, ...urls } },
+        cwd: join(import.meta.dirname, ".."),
+        env: { ...process.env, ...urls },
         input: code.replaceAll('"quorate/', '"@quorate/'),
       });
       expect(String(output)).toBe("committed\n");
     });
 
-    it("what a dead process has promised is ended by another: aborted without a decision, committed with one", async () => {
+    it("recovers a dead process's branches: commits with a decision, and rolls back without one", async () => {
       const participant = mysql(stockPool);
       for (const id of ["lost", "kept"]) {
         const branch = await participant.begin(`quorate/mixed/${id}/stock`);
@@ -411,7 +437,7 @@ describe.skipIf(noMariadb)("transactions with MariaDB", { tags: "long", timeout:
           .query("insert into accounts values (?, 1)", [id]);
         await branch.prepare();
       }
-      // What is promised outlives the server, too.
+      // Prepared branches also survive a crash of the server.
       await server.process.kill();
       await server.process.start();
       const decisions = postgresDecisions(ledger);

@@ -77,8 +77,8 @@ export function triedIn(pool: MysqlPool): TriedStore<MysqlConnection> {
       if (as === "abort") await db.query(tombstone, [name]);
       const lock = `select action, input from ${table()} where branch = ? limit 1 for update`;
       const [{ action, input } = {}] = await rowsOf(db, lock, [name]);
-      if (action === null || action === undefined) return undefined;
-      return { action: String(action), input: JSON.parse(String(input)) };
+      if (typeof action !== "string") return undefined;
+      return { action, input: JSON.parse(String(input)) };
     },
     remove: (db, name) => db.query(`delete from ${table()} where branch = ?`, [name]),
   };

@@ -40,6 +40,11 @@ export interface TransactionStatements {
   readonly rollback: string;
   /** Finishes the prepared branch. Present only for XA, where the server rejects a COMMIT. */
   readonly finish?: Readonly<Record<Verdict, string>>;
+  /**
+   * `prepare` makes the server close the session if it stays idle. Without that, a session to which
+   * the prepared branch stays attached is closed immediately, so that others can finish the branch.
+   */
+  readonly isTimeLimited?: boolean;
 }
 
 /** Returns the statements for a transaction. May set session variables that `end` resets. */
@@ -72,7 +77,8 @@ export class MysqlBranch implements Branch {
   #failure: { readonly error: unknown } | undefined;
   /** The connection must not return to the pool. */
   #isSessionChanged = false;
-  readonly #abandon = (): void => this.#release(this.#state !== "prepared");
+  readonly #abandon = (): void =>
+    this.#release(this.#state !== "prepared" || this.#isSessionChanged);
 
   constructor(pool: MysqlPool, lease: Lease<MysqlConnection>, signal?: AbortSignal) {
     this.pool = pool;
@@ -140,7 +146,7 @@ export class MysqlBranch implements Branch {
     return result;
   }
 
-  /** With a signal, a branch on MySQL keeps its connection for `finish`. */
+  /** With a signal, an XA branch keeps its connection for `finish`. */
   async prepare(): Promise<void> {
     await this.#end(this.#statements.prepare);
   }
@@ -193,23 +199,20 @@ export class MysqlBranch implements Branch {
     }
     this.#state = "ending";
     try {
-      const { end, prepare, finish } = this.#statements;
+      const { end, prepare, finish, isTimeLimited } = this.#statements;
       const [status] = await this.#send(end);
       if (!isInTransaction(status)) throw this.#inner.reject(ENDED_BY_STATEMENT);
       if (!isAutocommitting(status)) throw this.#inner.reject("autocommit was turned off");
       const [header] = await this.#send(last);
-      // On MariaDB, no other session can finish a prepared branch until this one is closed.
-      if (isInTransaction(header)) this.#release(true);
-      else if (last === prepare && finish && this.#signal) this.#retain();
-      else this.#release(false);
+      const isAttached = isInTransaction(header);
+      const mayKeep = last === prepare && finish && this.#signal && (!isAttached || isTimeLimited);
+      if (!mayKeep) return this.#release(isAttached);
+      this.#isSessionChanged = isAttached;
+      if (this.#state === "ending") this.#state = "prepared";
     } catch (error) {
       this.#release(true);
       throw error;
     }
-  }
-
-  #retain(): void {
-    if (this.#state === "ending") this.#state = "prepared";
   }
 
   /**

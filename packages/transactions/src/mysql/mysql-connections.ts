@@ -51,6 +51,8 @@ export function withConnection<T>(
 /** The connections of one pool, and the server, user and database that they reach. */
 export class MysqlConnections {
   readonly source: ConnectionSource<MysqlConnection>;
+  /** When a connection was last closed, on the monotonic clock. */
+  closedAtMs: number = -Infinity;
   readonly #pool: MysqlPool;
   #database = "";
   /** Identifies the server and the user. */
@@ -110,7 +112,7 @@ export class MysqlConnections {
     connection.on("error", ignore);
     if (this.#isLoginStale || this.#database === "") {
       const { login, database } = await identify(connection).catch((error: unknown) => {
-        close(connection);
+        this.#close(connection);
         throw error;
       });
       this.#login = login;
@@ -118,7 +120,7 @@ export class MysqlConnections {
       this.#database ||= database;
     }
     const release = (isBroken: boolean): void => {
-      if (isBroken) return close(connection);
+      if (isBroken) return this.#close(connection);
       connection.off("error", ignore);
       connection.release();
     };
@@ -136,15 +138,22 @@ export class MysqlConnections {
       core.emit("acquire", connection.connection);
       const { login, database } = await identify(connection);
       if (login === this.#login && database === this.#database) {
-        return { connection, release: () => close(connection) };
+        return { connection, release: () => this.#close(connection) };
       }
       // The pool itself may have moved to another server.
       this.#isLoginStale = true;
       throw new Error("an extra connection reached another server, user or database");
     } catch (error) {
-      close(connection);
+      this.#close(connection);
       throw error;
     }
+  }
+
+  #close(connection: PooledConnection): void {
+    this.closedAtMs = systemClock.now();
+    connection.destroy();
+    // mysql2 only half-closes the socket, which a server that does not respond would keep open.
+    connection.connection?.stream?.destroy?.();
   }
 }
 
@@ -158,12 +167,6 @@ async function identify(
   );
   const database = row?.["db"];
   return { login: String(row?.["login"]), database: typeof database === "string" ? database : "" };
-}
-
-/** mysql2 only half-closes the socket, which a server that does not respond would keep open. */
-function close(connection: PooledConnection): void {
-  connection.destroy();
-  connection.connection?.stream?.destroy?.();
 }
 
 /** Returns `undefined` for a wrapper, a pool cluster, or a pool with one fixed stream. */

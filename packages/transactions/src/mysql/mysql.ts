@@ -24,8 +24,15 @@ import { MAX_PARTICIPANT_CHARACTERS, type Xid, xidFrom, xidOf } from "./xid.ts";
 const UNKNOWN_XID = 1397;
 /** `XA_RBROLLBACK`: MariaDB rolls back a read-only branch when its session ends. */
 const WAS_READ_ONLY = 1402;
-/** A closed session frees its branch within milliseconds. Retries back off from 1 ms to this. */
-const MAX_RETRY_DELAY_MS = 512;
+/** MariaDB closes a session with a prepared branch after this much idle time. */
+const PREPARED_IDLE_S = 1;
+/**
+ * Time for a closed session to detach from its branch. While it does, MariaDB can acknowledge an
+ * XA COMMIT from another session without committing. So retries are few, and start this late.
+ */
+const DETACH_MS = 100;
+/** Retries double from `DETACH_MS` to this. Together they outlast `PREPARED_IDLE_S`. */
+const MAX_RETRY_DELAY_MS = 800;
 
 /** The handle of `mysql()`: `query` and `execute`, and `try` for its actions. */
 export interface MysqlWork<Query, Execute, Actions extends MysqlActions<Query, Execute>>
@@ -115,9 +122,14 @@ class XaBranches {
 
   async finish(name: string, as: Verdict): Promise<void> {
     if (await this.#running.get(name)?.finish(as)) return;
-    for (let delayMs = 1; ; delayMs *= 2) {
-      const attempt = (connection: MysqlConnection) => this.#tryToFinish(connection, name, as);
-      if (await withConnection(this.#pool, "control", attempt)) return;
+    const isDetaching = systemClock.now() - connectionsOf(this.#pool).closedAtMs < DETACH_MS;
+    for (let delayMs = DETACH_MS; ; delayMs *= 2) {
+      const isFinished = await withConnection(this.#pool, "control", async (connection) => {
+        const xid = (await this.#recover(connection)).find((each) => each.name === name);
+        if (!xid) return true;
+        return isDetaching && delayMs === DETACH_MS ? false : tryToFinish(connection, xid, as);
+      });
+      if (isFinished) return;
       if (delayMs > MAX_RETRY_DELAY_MS) {
         const message = `${name} can be finished only once the session that prepared it is closed`;
         throw new TransactionsError("unavailable", message);
@@ -138,32 +150,32 @@ class XaBranches {
   }
 
   async #statementsFor(connection: MysqlConnection, name: string): Promise<TransactionStatements> {
-    const [row] = await rowsOf(connection, `select ${NOW_MS} as now, ${IS_DURABLE} as is_durable`);
-    if (!Number(row?.["is_durable"])) await check(connection);
+    const [row = {}] = await rowsOf(
+      connection,
+      `select ${NOW_MS} as now, ${IS_DURABLE} as is_durable, @@wait_timeout as idle_s,
+         version() like '%MariaDB%' as is_mariadb limit 1`,
+    );
+    if (!Number(row["is_durable"])) await check(connection);
     // Rounded up, so that no branch seems older than it is.
-    const beganS = Math.ceil(Number(row?.["now"]) / 1_000);
+    const beganS = Math.ceil(Number(row["now"]) / 1_000);
     const xid = xidOf({ name, database: connectionsOf(this.#pool).database, beganS });
+    // On MariaDB, only the session that prepared a branch can finish it while that session is open.
+    const isTimeLimited = Number(row["is_mariadb"]) === 1;
+    const withTimeout = (sql: string, idleS: number): string =>
+      isTimeLimited ? `begin not atomic set @@wait_timeout = ${idleS}; ${sql}; end` : sql;
+    const ownIdleS = Number(row["idle_s"]);
     return {
       begin: `xa start ${xid}`,
       end: `xa end ${xid}`,
-      prepare: `xa prepare ${xid}`,
+      prepare: withTimeout(`xa prepare ${xid}`, PREPARED_IDLE_S),
       commit: `xa commit ${xid} one phase`,
       rollback: `xa rollback ${xid}`,
-      finish: { commit: `xa commit ${xid}`, abort: `xa rollback ${xid}` },
+      finish: {
+        commit: withTimeout(`xa commit ${xid}`, ownIdleS),
+        abort: withTimeout(`xa rollback ${xid}`, ownIdleS),
+      },
+      isTimeLimited,
     };
-  }
-
-  /** @returns False if another session still holds the branch, or has just finished it. */
-  async #tryToFinish(connection: MysqlConnection, name: string, as: Verdict): Promise<boolean> {
-    const xid = (await this.#recover(connection)).find((each) => each.name === name);
-    if (!xid) return true;
-    try {
-      await connection.query(`xa ${as === "commit" ? "commit" : "rollback"} ${xidOf(xid)}`);
-    } catch (error) {
-      if (errorNumberOf(error) === UNKNOWN_XID) return false;
-      if (errorNumberOf(error) !== WAS_READ_ONLY) throw error;
-    }
-    return true;
   }
 
   async #recover(connection: MysqlConnection): Promise<readonly Xid[]> {
@@ -171,4 +183,15 @@ class XaBranches {
     const rows = await rowsOf(connection, "xa recover");
     return rows.flatMap((row) => xidFrom(row, database) ?? []);
   }
+}
+
+/** @returns False if another session still holds the branch, or has just finished it. */
+async function tryToFinish(connection: MysqlConnection, xid: Xid, as: Verdict): Promise<boolean> {
+  try {
+    await connection.query(`xa ${as === "commit" ? "commit" : "rollback"} ${xidOf(xid)}`);
+  } catch (error) {
+    if (errorNumberOf(error) === UNKNOWN_XID) return false;
+    if (errorNumberOf(error) !== WAS_READ_ONLY) throw error;
+  }
+  return true;
 }
