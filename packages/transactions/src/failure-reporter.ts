@@ -15,7 +15,7 @@ export function failureReporter<Details extends readonly unknown[] = []>(
   const warn = (message: string): void => {
     if (clock.now() - warnedMs < WARNING_INTERVAL_MS) return;
     warnedMs = clock.now();
-    emitWarning("QUORATE_TRANSACTIONS_FAILURE", message.replaceAll(/\p{Cc}/gu, " "));
+    emitWarning("QUORATE_TRANSACTIONS_RETRY", message.replaceAll(/\p{Cc}/gu, " "));
   };
   return (thrown, ...details) => {
     if (!listener) return warn(`background work failed and is retried: ${messageOf(thrown)}`);
