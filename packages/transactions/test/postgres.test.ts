@@ -7,11 +7,11 @@ import pg from "pg";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
 import { createTransactions, postgres, postgresDecisions } from "../src/index.ts";
 
-const PAGE = "../../../docs/reference/transactions.md";
+const PAGE = "../../../docs/reference/transactions-postgres.md";
 const FROM_SOURCE = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
 const SOON = { timeout: 60_000, interval: 50 };
 
-it("a server that ends a connection with its first answer does not end the process", async () => {
+it("a server that closes a connection during the handshake does not crash the process", async () => {
   const message = (type: string, ...body: readonly (string | number)[]) => {
     const bytes = Buffer.concat(
       body.map((part) => (typeof part === "string" ? Buffer.from(`${part}\0`) : Buffer.of(part))),
@@ -33,6 +33,23 @@ it("a server that ends a connection with its first answer does not end the proce
   await expect(postgres(pool).check()).rejects.toThrow("connection error");
   await pool.end();
   server.close();
+});
+
+it.each([
+  ["a URL", "postgres://app:secret@db/shop"],
+  ["a single Client", new pg.Client({ password: "secret" })],
+  ["a postgres.js client", Object.assign(() => {}, { unsafe() {}, begin() {} })],
+  ["such as an ORM", { query: {}, transaction() {} }],
+  ["connection options", { password: "secret" }],
+  ["undefined", undefined],
+])("names what was passed in place of a pool: %s", (description, pool) => {
+  for (const create of [postgres, postgresDecisions]) {
+    const call = () => create(pool as never);
+    expect(call).toThrow(
+      new RegExp(`^pool must be a Pool of the package pg, not .*${description}`),
+    );
+    expect(call).not.toThrow("secret");
+  }
 });
 
 describe.skipIf(noPostgres)("transactions over two PostgreSQL databases", { tags: "long" }, () => {
@@ -68,9 +85,12 @@ describe.skipIf(noPostgres)("transactions over two PostgreSQL databases", { tags
     }
   });
 
-  async function begin(decisions = postgresDecisions(ordersPool)) {
+  async function start(decisions = postgresDecisions(ordersPool)) {
     const tx = createTransactions({
-      ...{ name: "shop", decisions, overdueMs: 500, resolveEveryMs: 50 },
+      name: "shop",
+      decisions,
+      overdueMs: 500,
+      resolveEveryMs: 50,
       participants: { orders: postgres(ordersPool), stock: postgres(stockPool) },
     });
     await tx.start();
@@ -94,28 +114,29 @@ describe.skipIf(noPostgres)("transactions over two PostgreSQL databases", { tags
       return rows[0].cents as number;
     };
 
-  it("the example of the reference page runs as it stands", async () => {
+  it("runs the example of the reference page", async () => {
     const page = readFileSync(join(import.meta.dirname, PAGE), "utf8");
     const [, code = ""] = /```ts fragment\n([^]*?)```/.exec(page)!;
     const url = `postgres://postgres@127.0.0.1:${server.port}`;
     const urls = { NORTH_URL: `${url}/north`, SOUTH_URL: `${url}/south` };
     for (const name of ["north", "south"]) await ordersPool.query(`create database ${name}`);
-    // Users install `quorate`; here its packages are.
+    // Users install `quorate`, while the workspace has its packages.
     const output = execFileSync(process.execPath, [...FROM_SOURCE, "--input-type=module"], {
-      ...{ cwd: join(import.meta.dirname, ".."), env: { ...process.env, ...urls } },
+      cwd: join(import.meta.dirname, ".."),
+      env: { ...process.env, ...urls },
       input: code.replaceAll('"quorate/', '"@quorate/'),
     });
     expect(String(output)).toBe("committed\n");
   });
 
-  it("commits in both, and resolves to what the work returned", async () => {
-    await using tx = await begin();
+  it("commits in both databases and returns the callback's value", async () => {
+    await using tx = await start();
     expect(await tx.run(move(30))).toMatchObject({ kind: "committed", value: 130 });
     expect(await cents()).toEqual([70, 130]);
   });
 
-  it("rolls back in both what one of them refuses", async () => {
-    await using tx = await begin();
+  it("rolls back both databases when one rejects a statement", async () => {
+    await using tx = await start();
     const outcome = await tx.run(move(101));
     expect(outcome).toMatchObject({
       kind: "rejected",
@@ -124,8 +145,8 @@ describe.skipIf(noPostgres)("transactions over two PostgreSQL databases", { tags
     expect(await cents()).toEqual([100, 100]);
   });
 
-  it("is not committed when the work has passed over an error, which PostgreSQL does not tell again", async () => {
-    await using tx = await begin();
+  it("rejects with the error of a query that the callback caught", async () => {
+    await using tx = await start();
     for (const broken of ["orders", "stock"] as const) {
       const outcome = await tx.run(async (t) => {
         await move(1)(t);
@@ -140,8 +161,8 @@ describe.skipIf(noPostgres)("transactions over two PostgreSQL databases", { tags
     expect(await cents()).toEqual([100, 100]);
   });
 
-  it("is committed at most once under an id, however often it is run at the same time", async () => {
-    await using tx = await begin();
+  it("commits an ID at most once under concurrent runs", async () => {
+    await using tx = await start();
     const outcomes = await Promise.all(
       Array.from({ length: 5 }, () => tx.run(move(10), { id: "order-1" })),
     );
@@ -153,8 +174,8 @@ describe.skipIf(noPostgres)("transactions over two PostgreSQL databases", { tags
     expect(await tx.run(move(10), { id: "order-2" })).toMatchObject({ kind: "rejected" });
   });
 
-  it("waits for queries that the work does not wait for, and lets nothing out afterwards", async () => {
-    await using tx = await begin();
+  it("waits for queries that the callback does not await, and rejects later ones", async () => {
+    await using tx = await start();
     let late: (() => Promise<unknown>) | undefined;
     const outcome = await tx.run(async (t) => {
       late = () => t.orders.query("update accounts set cents = 0");
@@ -168,7 +189,7 @@ describe.skipIf(noPostgres)("transactions over two PostgreSQL databases", { tags
     await expect(late!()).rejects.toMatchObject({ code: "over" });
   });
 
-  it("what a dead process has promised is ended by another: aborted without a decision, committed with one", async () => {
+  it("commits a dead process's branch if it has a decision, and otherwise rolls it back", async () => {
     const names = ["quorate/shop/lost/stock", "quorate/shop/kept/stock"];
     for (const [at, name] of names.entries()) {
       const client = await stockPool.connect();
@@ -180,7 +201,7 @@ describe.skipIf(noPostgres)("transactions over two PostgreSQL databases", { tags
     const decisions = postgresDecisions(ordersPool);
     await decisions.start();
     await decisions.decide(["shop/kept"], "commit kept");
-    await using tx = await begin(decisions);
+    await using tx = await start(decisions);
     await vi.waitFor(async () => expect(await tx.inDoubt()).toEqual([]), SOON);
     const { rows } = await stockPool.query("select id from accounts where id <> 'ada'");
     expect(rows).toEqual([{ id: "quorate/shop/kept/stock" }]);
@@ -188,7 +209,7 @@ describe.skipIf(noPostgres)("transactions over two PostgreSQL databases", { tags
     await stockPool.query("delete from accounts where id <> 'ada'");
   });
 
-  it("a decision that commits with a branch is stored as it is, whatever its characters", async () => {
+  it("stores quotes and backslashes in a decision that commits with a branch", async () => {
     const [key, decision] = ["shop/o'clock\\", "commit'); drop table accounts; --\\'ü"];
     const decisions = postgresDecisions(ordersPool);
     await decisions.start();
@@ -197,8 +218,8 @@ describe.skipIf(noPostgres)("transactions over two PostgreSQL databases", { tags
     expect(await decisions.find([key])).toBe(decision);
   });
 
-  it("a connection that breaks in the middle rolls all back, and does not end the process", async () => {
-    await using tx = await begin();
+  it("rolls back everything when a connection breaks, without crashing the process", async () => {
+    await using tx = await start();
     const outcome = await tx.run(async (t) => {
       await move(5)(t);
       const { rows } = await t.stock.query("select pg_backend_pid() as pid");

@@ -132,11 +132,9 @@ export function actionsInDoubt(
 ): Promise<readonly PreparedBranch[]> {
   return withClient(pool, "control", async (client) => {
     await pruneTombstones(pool, client);
-    // The order makes the planner use the partial index even without statistics.
     const { rows } = await client.query(
       `select branch, extract(epoch from clock_timestamp() - tried_at) * 1000 as age
-       from ${tableOf(pool)} where action is not null and starts_with(branch, $1)
-       order by tried_at`,
+       from ${tableOf(pool)} where action is not null and starts_with(branch, $1)`,
       [prefix],
     );
     return rows.map(({ branch, age }) => ({ name: String(branch), ageMs: Number(age) }));

@@ -17,6 +17,8 @@ export const DECISIONS_TABLE = `create table if not exists quorate_decisions (
 
 const UNIQUE_VIOLATION = "23505";
 const PROGRAM_LIMIT_EXCEEDED = "54000";
+/** A key of this size always fits in the index. A longer one fits only if it compresses well. */
+const MAX_KEY_BYTES = 2_600;
 
 /**
  * Creates a decision store in the table `quorate_decisions`. A participant that uses the same pool
@@ -116,9 +118,9 @@ async function findEarlier(
   keys: readonly string[],
   error: unknown,
 ): Promise<string> {
-  const isOwnTable = (error as { readonly table?: unknown } | null)?.table === "quorate_decisions";
-  if (codeOf(error) === PROGRAM_LIMIT_EXCEEDED && isOwnTable) {
-    const message = "a decision's key is too long for PostgreSQL's index; use at most 2,600 bytes";
+  const bytes = Math.max(...keys.map((key) => Buffer.byteLength(key)));
+  if (codeOf(error) === PROGRAM_LIMIT_EXCEEDED && bytes > MAX_KEY_BYTES) {
+    const message = `a decision's key must have at most ${MAX_KEY_BYTES} bytes, not ${bytes}`;
     throw new TransactionsError("invalid-option", message, { cause: error });
   }
   const decision = codeOf(error) === UNIQUE_VIOLATION ? await find(pool, keys) : undefined;

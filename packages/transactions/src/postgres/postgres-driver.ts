@@ -63,7 +63,7 @@ function describeOther(pool: unknown): string | undefined {
   if (has("getConnection")) return "a MySQL pool";
   if (has("escapeLiteral") && has("setTypeParser")) return "a single Client";
   if (has("then")) return "a promise";
-  if (has("connect") && has("query") && !has("createQueryRunner")) return undefined;
+  if (has("connect") && !has("createQueryRunner")) return undefined;
   return "another object, such as an ORM or connection options";
 }
 

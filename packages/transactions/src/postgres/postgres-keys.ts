@@ -54,7 +54,8 @@ export async function deleteBatch(
 
 function inRange({ table, column }: KeyColumn, prefix: string, after?: string): string {
   // A final letter can combine with the next one and then sort elsewhere, as "ch" does in Czech.
-  const stem = prefix.replace(/\p{L}$/u, "");
+  // So can final digits, under a collation that sorts numbers by value.
+  const stem = prefix.replace(/(\p{L}|\d+)$/u, "");
   const lower = after === undefined ? `>= ${quoted(stem)}` : `> ${quoted(after)}`;
   // The union gives the candidates the column's collation. The server then picks the least one that
   // really sorts after the matches, since alphabets differ in their order.
