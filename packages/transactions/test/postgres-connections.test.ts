@@ -21,7 +21,7 @@ describe.skipIf(noPostgres)("PostgreSQL connections", { tags: "long" }, () => {
 
   beforeAll(async () => {
     await server.column("create database south");
-    await server.column("create role app; create schema tenant");
+    await server.column("create schema tenant");
     for (const database of ["postgres", "south"]) {
       await server.column("create table items as select 0 as n", database);
     }
@@ -84,13 +84,14 @@ describe.skipIf(noPostgres)("PostgreSQL connections", { tags: "long" }, () => {
   it("recovers a branch while plain queries that wait for its lock fill the pool", async () => {
     const south = server.pool({ database: "south", max: 2 });
     const north = server.pool();
-    await using _tx = await start(north, south, { resolveEveryMs: 50, overdueMs: 100_000 });
+    await using tx = await start(north, south, { resolveEveryMs: 50, overdueMs: 100_000 });
     await server.column(`begin; ${ADD}; prepare transaction 'quorate/shop/dead/south'`, "south");
     const plain = Array.from({ length: 4 }, () => south.query(ADD));
     await lockWaits(2);
     await postgresDecisions(north).decide(["shop/dead"], "commit dead");
     await Promise.all(plain);
     expect(await counts()).toEqual([0, 5]);
+    expect(await tx.inDoubt()).toEqual([]);
   });
 
   it("opens extra connections with the pool's password, client class and hooks", async () => {
@@ -105,14 +106,16 @@ describe.skipIf(noPostgres)("PostgreSQL connections", { tags: "long" }, () => {
       max: 1,
       password: "secret",
       Client,
-      onConnect: (client: pg.ClientBase) => client.query("set search_path = tenant"),
-    } as pg.PoolConfig);
-    pool.on("connect", (client) => void client.query("set role app"));
+      onConnect: (client) => void client.query("set search_path = tenant"),
+    });
+    const onConnect = vi.fn<() => void>();
+    pool.on("connect", onConnect);
     const participant = postgres(pool);
     await participant.check();
     const release = await occupy(pool);
     expect(await participant.inDoubt("quorate/")).toEqual([]);
     expect(passwords).toEqual(["secret", "secret"]);
+    expect(onConnect).toHaveBeenCalledTimes(2);
     release();
   });
 
@@ -124,9 +127,12 @@ describe.skipIf(noPostgres)("PostgreSQL connections", { tags: "long" }, () => {
     const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
     onTestFinished(() => warn.mockRestore());
     const release = await occupy(pool);
-    const listed = vi.fn();
+    const listed = vi.fn<() => void>();
     const listing = participant.inDoubt("quorate/").then(listed);
-    await vi.waitFor(() => expect(warn.mock.calls.join()).toContain("searchPath"), EVENTUALLY);
+    await vi.waitFor(
+      () => expect(JSON.stringify(warn.mock.calls)).toContain("searchPath"),
+      EVENTUALLY,
+    );
     expect(listed).not.toHaveBeenCalled();
     release();
     await listing;
@@ -161,7 +167,7 @@ describe.skipIf(noPostgres)("PostgreSQL connections", { tags: "long" }, () => {
     const controller = new AbortController();
     const branch = await participant.begin("waiter", undefined, controller.signal);
     const waiting = participant.handle((work) => work(branch)).query(ADD);
-    const failed = expect(waiting).rejects.toThrow();
+    const failed = expect(waiting).rejects.toThrow(/canceling statement|terminated/);
     await lockWaits(1);
     controller.abort();
     await failed;

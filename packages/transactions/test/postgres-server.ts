@@ -19,7 +19,7 @@ export function usePostgres(settings: Readonly<Record<string, string | number>>)
   const pools: pg.Pool[] = [];
   const address = () => ({ host: "127.0.0.1", port: server.port, user: "postgres" });
   beforeAll(async () => void (server = await startPostgres(settings)));
-  afterEach(() => Promise.all(pools.splice(0).map((pool) => pool.ending || pool.end())));
+  afterEach(() => Promise.all(pools.splice(0).map((pool) => pool.end())));
   afterAll(() => server.stop());
   return {
     port: () => server.port,

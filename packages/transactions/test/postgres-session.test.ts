@@ -1,6 +1,6 @@
 import { noPostgres } from "@quorate/servers";
 import type pg from "pg";
-import { beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import {
   ACTIONS_TABLE,
   createTransactions,
@@ -10,7 +10,7 @@ import {
   postgresDecisions,
 } from "../src/index.ts";
 import type { PostgresBranch } from "../src/postgres/postgres-branch.ts";
-import { usePostgres } from "./postgres-server.ts";
+import { EVENTUALLY, usePostgres } from "./postgres-server.ts";
 
 const ADD = "insert into public.items default values";
 /** The first commits with the decision, and the second is prepared. */
@@ -81,6 +81,7 @@ describe.skipIf(noPostgres)("PostgreSQL sessions and tables", { tags: "long" }, 
   it.each([
     ["off", "select", "on"],
     ["on", "set local synchronous_commit = off", "on"],
+    ["on", "select set_config('synchronous_commit', 'off', true)", "on"],
     ["remote_apply", "select", "remote_apply"],
     ["remote_apply", "set local synchronous_commit = off", "remote_apply"],
   ])("with synchronous_commit = %s and %s, commits with %s", async (setting, sql, expected) => {
@@ -99,12 +100,31 @@ describe.skipIf(noPostgres)("PostgreSQL sessions and tables", { tags: "long" }, 
     expect(seen).toEqual([expected, expected]);
   });
 
+  it("respects a level that a function sets once the server has a synchronous standby", async () => {
+    const participant = postgres(server.pool());
+    await participant.check();
+    const configure = async (names: string) => {
+      await server.column(`alter system set synchronous_standby_names = '${names}'`);
+      await server.column("select pg_reload_conf()");
+    };
+    await configure("absent");
+    onTestFinished(() => configure(""));
+    // Nothing is written, so the commit does not wait for the standby.
+    const check = "select 1 / (current_setting('synchronous_commit') = 'remote_apply')::int";
+    const commit = async () => {
+      const branch = (await participant.begin("standby")) as PostgresBranch;
+      await branch.query("select set_config('synchronous_commit', 'remote_apply', true)");
+      await branch.commit(check);
+    };
+    await expect(vi.waitFor(commit, EVENTUALLY)).resolves.toBeUndefined();
+  });
+
   it.each(["commit", "rollback; begin", "commit and chain"])(
     "does not prepare a branch whose connection has run %s",
     async (sql) => {
       const participant = postgres(server.pool());
       const branch = (await participant.begin("ended")) as PostgresBranch;
-      await branch.client.query(sql);
+      await branch.query(sql);
       await expect(branch.prepare()).rejects.toMatchObject({ code: "over" });
       expect(await participant.inDoubt("")).toEqual([]);
     },

@@ -20,8 +20,8 @@ import { ensureSchema } from "./postgres-schema.ts";
 export type PostgresAction<Query, Input, Result> = Action<PostgresHandle<Query>, Input, Result>;
 
 /**
- * Returns `action` unchanged. TypeScript infers the type of `db` from the pool, and the types of the
- * input and the result from `try`.
+ * Returns `action` unchanged. TypeScript infers the type of `db` from the pool, and the types of
+ * the input and the result from `try`.
  */
 export function postgresAction<Query, Input, Result, Pool = unknown>(
   _pool: PostgresPool<Query> & Pool,
@@ -42,8 +42,8 @@ export const ACTIONS_TABLE = `create table if not exists quorate_actions (
 )`;
 
 /**
- * The SQL that creates an optional index on `quorate_actions`, with which recovery does not read the
- * records of cancelled actions. `start` runs it if the role owns the table.
+ * The SQL that creates an optional index on `quorate_actions`, with which recovery does not read
+ * the records of cancelled actions. `start` runs it if the role owns the table.
  */
 export const ACTIONS_INDEX = `create index if not exists quorate_actions_open
   on quorate_actions (tried_at) where action is not null`;
@@ -90,7 +90,13 @@ export function triedIn(pool: PostgresPool): TriedStore<PostgresHandle<unknown>>
       inTransaction(
         pool,
         purpose,
-        (branch) => work(handleOf(branch)).finally(() => branch.inner.drained()),
+        async (branch) => {
+          try {
+            return await work(handleOf(branch));
+          } finally {
+            await branch.inner.drained();
+          }
+        },
         signal,
       ),
     insert: (db, name, action, input) =>

@@ -21,6 +21,8 @@ const IN_FAILED_TRANSACTION = "25P02";
 const INVALID_TEXT = "22P02";
 /** Appears in the error that the server raises if the session is in another transaction. */
 const ENDED_EARLY = "quorate: the transaction has ended";
+/** Commands that cannot end a transaction, whichever functions they call. */
+const DATA_COMMANDS = new Set(["SELECT", "INSERT", "UPDATE", "DELETE", "MERGE"]);
 
 type BranchClass<Begun> = new (
   pool: PostgresPool,
@@ -58,6 +60,8 @@ export class PostgresBranch implements Branch {
   /** The error that aborted the transaction. The application may have caught it. */
   #failure: unknown;
   #mayBeReadOnly = false;
+  /** The application's statements that the server has not reported as one of `DATA_COMMANDS`. */
+  #otherStatements = 0;
   readonly #onAbort = (): void => this.#release(this.#state !== "prepared");
 
   constructor(
@@ -122,8 +126,11 @@ export class PostgresBranch implements Branch {
     this.#requireOpen();
     const text = typeof args[0] === "string" ? args[0] : (args[0] as { text?: unknown })?.text;
     this.#mayBeReadOnly ||= typeof text === "string" && /read[\s_]+only/i.test(text);
+    this.#otherStatements++;
     try {
-      return await this.client.query(...(args as [string]));
+      const result = await this.client.query(...(args as [string]));
+      if (DATA_COMMANDS.has(result?.command)) this.#otherStatements--;
+      return result;
     } catch (error) {
       if (isServerError(error) && codeOf(error) !== IN_FAILED_TRANSACTION) this.#failure = error;
       throw error;
@@ -223,16 +230,17 @@ export class PostgresBranch implements Branch {
    * the application's role.
    */
   #takeOver(): string {
-    const { sessionUser, currentUser, role } = this.#session;
-    const restore = (setting: string, value: string): string =>
-      `pg_catalog.set_config('${setting}', ${quoted(value)}, false)`;
-    return `set constraints all immediate; select where pg_catalog.num_nulls(
+    const session = this.#session;
+    const restoreRole = `set constraints all immediate;
+      set session authorization ${quoted(session.sessionUser)}; set role ${quoted(session.role)}`;
+    // A `select` costs the server several times as much as these statements, so the usual case
+    // avoids it. Without synchronous standbys, all levels above `off` are the same.
+    if (this.#otherStatements === 0 && session.synchronousStandbys === "") {
+      return `${restoreRole}; set local synchronous_commit = ${quoted(session.durableCommit)}`;
+    }
+    return `${restoreRole}; select ${durableCommit(session)},
       case pg_catalog.current_setting('quorate.transaction', true)
-        when '${this.name}' then '0' else '${ENDED_EARLY}' end::int,
-      case when session_user <> ${quoted(sessionUser)}
-        then ${restore("session_authorization", sessionUser)} end,
-      case when current_user <> ${quoted(currentUser)} then ${restore("role", role)} end,
-      ${durableCommit(this.#session)}) < 0`;
+        when ${literal(this.name)} then '0' else '${ENDED_EARLY}' end::int`;
   }
 
   /** Replaces an error of `#takeOver` with its cause. */

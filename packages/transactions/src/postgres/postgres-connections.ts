@@ -16,6 +16,8 @@ export interface Session {
   readonly isStandby: string;
   /** The setting `synchronous_commit`, or `on` if that is `off`. */
   readonly durableCommit: string;
+  /** The setting `synchronous_standby_names`, which can change while the server runs. */
+  readonly synchronousStandbys: string;
 }
 
 interface PoolState {
@@ -24,9 +26,13 @@ interface PoolState {
   readonly schemas: Map<string, string>;
   /** Read from the first connection that is used. */
   session?: Session;
+  /** When `session.synchronousStandbys` must be read again. */
+  refreshAtMs: number;
   hasWarned?: boolean;
 }
 
+/** A change to the server's synchronous standbys is noticed after this time. */
+const REFRESH_MS = 1_000;
 /** Timeout for comparing an extra connection with the pool's. */
 const VERIFY_TIMEOUT_MS = 10_000;
 /** An extra connection must equal the pool's connections in these. */
@@ -36,6 +42,7 @@ const READ_SESSION = `select current_database()::text as "database",
   session_user::text as "sessionUser", current_user::text as "currentUser",
   current_setting('role') as "role", current_setting('search_path') as "searchPath",
   pg_is_in_recovery()::text as "isStandby",
+  current_setting('synchronous_standby_names') as "synchronousStandbys",
   coalesce(nullif(current_setting('synchronous_commit'), 'off'), 'on') as "durableCommit"`;
 
 const LOCATE_TABLES = `select relname::text as name, relnamespace::regnamespace::text as schema
@@ -49,13 +56,15 @@ export function sourceOf(pool: PostgresPool): ConnectionSource<PostgresClient> {
   return stateOf(pool).source;
 }
 
-/** Returns the pool's session. The first call reads it from `client`, outside a transaction. */
+/** Returns the pool's session. May query `client`, which must not be in a transaction. */
 export async function sessionOf(pool: PostgresPool, client: PostgresClient): Promise<Session> {
   const state = stateOf(pool);
-  if (state.session) return state.session;
-  const session = await readSession(client);
-  await locateTables(pool, client);
-  return (state.session ??= session);
+  if (state.session && systemClock.now() < state.refreshAtMs) return state.session;
+  state.refreshAtMs = systemClock.now() + REFRESH_MS;
+  const current = await readSession(client);
+  if (!state.session) await locateTables(pool, client);
+  const { synchronousStandbys } = current;
+  return (state.session = { ...(state.session ?? current), synchronousStandbys });
 }
 
 /**
@@ -100,6 +109,7 @@ function stateOf(pool: PostgresPool): PoolState {
   const state: PoolState = {
     source: new ConnectionSource(driver, systemClock),
     schemas: new Map(),
+    refreshAtMs: 0,
   };
   states.set(pool, state);
   return state;

@@ -8,7 +8,7 @@ import { validatePool } from "./postgres-driver.ts";
 import { deleteBatch, hasPrefix, type KeyColumn } from "./postgres-keys.ts";
 import { ensureSchema } from "./postgres-schema.ts";
 
-/** The SQL that creates the table of `postgresDecisions`. `start` runs it if the table is missing. */
+/** The SQL that creates the decision store's table. `start` runs it if the table is missing. */
 export const DECISIONS_TABLE = `create table if not exists quorate_decisions (
   key text collate "C" primary key,
   decision text not null,
@@ -136,7 +136,8 @@ async function prune(
   except: readonly string[],
 ): Promise<void> {
   rejectNul([prefix, ...except]);
-  const condition = `extract(epoch from now() - decided_at) * 1000 > '${Number(olderThanMs)}'::float8
+  const limit = `${quoted(String(olderThanMs))}::float8`;
+  const condition = `extract(epoch from now() - decided_at) * 1000 > ${limit}
     and not key ^@ any (array[${except.map(quoted).join(", ")}]::text[])`;
   let last: string | undefined;
   do {

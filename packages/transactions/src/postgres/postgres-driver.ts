@@ -114,13 +114,14 @@ export function extraConnectionsOf(
     for (const event of ["connect", "acquire", "release", "remove"]) {
       single.on(event, (...values) => original.emit(event, ...values));
     }
-    const { connection, release } = await borrow(single);
+    const lease = await borrow(single);
+    const { connection } = lease;
     return {
       connection,
       release: (isBroken) => {
         // A server that never acknowledges the close must not keep the process alive.
         (connection as PooledClient).unref?.();
-        release(isBroken);
+        lease.release(isBroken);
         single.end().catch(ignore);
       },
     };
@@ -140,7 +141,7 @@ function poolClassOf(pool: PostgresPool): (new (options: object) => PgPool) | un
 
 /**
  * Sends a cancel request, because a backend that waits for a lock does not notice a closed socket.
- * `done` runs once the request is handled: PgBouncer forwards it only while the client is connected.
+ * `done` runs once the request is handled, since PgBouncer forwards it only for a connected client.
  */
 function cancelStatement(pool: PostgresPool, client: PooledClient, done: () => void): void {
   const { processID, secretKey, host, port } = client;
