@@ -4,7 +4,7 @@ const SRC = "packages/transactions/src/saga";
 
 const mutants: MutantsOfTarget = {
   target: "sagas",
-  maxSeeds: 60,
+  maxSeeds: 200,
   mutants: [
     {
       bug: "a step that throws a value without a message counts as done",

@@ -17,8 +17,7 @@ import { SagaRecords } from "./saga-records.ts";
 
 const PROCESSES = ["p1", "p2", "p3"];
 const FAULTY_MS = 300_000;
-const HEALED_MS = 120_000;
-const OVERDUE_MS = 6_000;
+const HEALED_MS = 150_000;
 const KEEP_MS = 200_000;
 const MAX_PAUSE_MS = 30_000;
 /** A caller repeats an ID only this soon, so that the saga's end cannot have been pruned. */
@@ -48,7 +47,7 @@ interface Process {
 
 /**
  * Processes run sagas while they crash, pause, lose calls to the store and are replaced by releases
- * with other steps. Steps are slow and throw odd values, an operator interferes, and old records are
+ * with other steps. Steps are slow and throw odd values, an operator interferes, and records are
  * pruned. In the end every release runs again, and every saga must end as `SagaChecker` requires.
  */
 class SagasRun {
@@ -62,12 +61,15 @@ class SagasRun {
   readonly #startedBy = new Map<string, number>();
   readonly #random: Random;
   readonly #weather: LinkWeather;
+  /** A short expiry causes takeovers. With a long one, a process notices a takeover late. */
+  readonly #overdueMs: number;
   #latest = { id: "", atMs: -Infinity };
   #operations = 0;
   #isHealed = false;
 
   constructor(seed: string | number) {
     this.#random = seededRandom(seed).fork("sagas");
+    this.#overdueMs = pick(this.#random, [6_000, 6_000, 30_000]);
     this.#weather = {
       lossProbability: pick(this.#random, [0, 0.02, 0.1]),
       lateProbability: pick(this.#random, [0, 0.02, 0.1]),
@@ -147,7 +149,7 @@ class SagasRun {
       name: "shop",
       decisions: this.#records.decisions((call) => link.call(call), release),
       participants: {},
-      overdueMs: OVERDUE_MS,
+      overdueMs: this.#overdueMs,
       keepMs: KEEP_MS,
       onFailure: () => {},
     };

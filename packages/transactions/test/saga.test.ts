@@ -176,7 +176,7 @@ describe("a saga", () => {
     expect(() => release("a a")).toThrow('the step "a" is defined twice');
     expect(() => release("c b/c")).toThrow("can have the same key");
     const define = (step: unknown) => () => tx.saga("x", (steps) => steps.step("a", step as never));
-    expect(define(async () => {})).toThrow("an object with a run method");
+    expect(define(async () => {})).toThrow("such as { run, compensate }");
     expect(define({ run() {}, rollback() {} })).toThrow('did you mean "compensate"');
     expect(define({ run() {}, undo() {}, compensate() {} })).toThrow("both");
     expect(() => tx.saga("x", (steps) => steps)).toThrow("the last call of step()");
@@ -365,6 +365,14 @@ describe("an operator", () => {
     expect(calls).toEqual(["-flight", "-hotel"]);
     await expect(tx.resolveSaga(T1, "abandon")).rejects.toThrow("it is already undone");
     await expect(tx.resolveSaga({ ...T1, id: "t2" }, "abandon")).rejects.toThrow("was not found");
+  });
+
+  it("compensates a running saga, whose step is compensated again when it ends", async () => {
+    bodies["hotel"] = slow(100);
+    const running = release().saga.run("t1", undefined);
+    await advance(1);
+    expect(await release().tx.resolveSaga(T1, "compensate")).toEqual(await until(running));
+    expect(calls).toEqual(["hotel", "-hotel", "-hotel"]);
   });
 
   it("abandons a running saga without its definition, and no further step starts", async () => {

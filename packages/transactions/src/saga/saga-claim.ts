@@ -59,7 +59,7 @@ export class SagaClaim {
     }
   }
 
-  /** Writes the next claim, or aborts `signal` if another process has. Throws the store's errors. */
+  /** Writes the next claim, or aborts `signal` if another process has. Tries once. */
   renew(): Promise<void> {
     return (this.#renewal ??= this.#writeNext().finally(() => (this.#renewal = undefined)));
   }
@@ -77,7 +77,7 @@ export class SagaClaim {
     const startedMs = this.#environment.clock.now();
     const number = this.#nextNumber;
     if (!(await this.#journal.recordClaim(number, this.owner))) return this.#lose();
-    // Old claims are removed, so a process that was paused can write a number that was taken before.
+    // Old claims are removed, so a paused process can write a number that was used before.
     const claims = await this.#journal.listClaims();
     if (claims.some((claim) => claim.number > number)) return this.#lose();
     if (!this.isFresh && !(await this.#isStillOpen())) return this.#lose();

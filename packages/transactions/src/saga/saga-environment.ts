@@ -19,8 +19,8 @@ export interface SagaWorld {
   readonly random?: Random;
   /** Time after which a claim that was not renewed expires, in ms. */
   readonly overdueMs: number;
-  /** Called for each failure that is retried, or that has no caller to be thrown to. */
-  readonly onFailure: (error: Error) => void;
+  /** Called for each failure that is retried or has no caller to be thrown to. Never throws. */
+  readonly onFailure: (thrown: unknown) => void;
 }
 
 /** The calls that a journal makes to the decision store. */
@@ -39,8 +39,8 @@ export class SagaEnvironment {
   readonly decisions: Decisions;
   readonly clock: Clock;
   readonly overdueMs: number;
+  readonly report: (thrown: unknown) => void;
   readonly #random: Random;
-  readonly #onFailure: (error: Error) => void;
   readonly #warnings = new Set<string>();
   readonly #inFlight = new Set<Promise<unknown>>();
   #stopped = sharedController();
@@ -50,7 +50,7 @@ export class SagaEnvironment {
     this.clock = world.clock;
     this.overdueMs = world.overdueMs;
     this.#random = world.random ?? systemRandom;
-    this.#onFailure = world.onFailure;
+    this.report = world.onFailure;
   }
 
   /** Aborts when the next `drain` ends. */
@@ -95,15 +95,6 @@ export class SagaEnvironment {
       backoff ??= this.backoff();
       await pause(this.clock, backoff.next(), [signal]);
       signal?.throwIfAborted();
-    }
-  }
-
-  /** Passes any thrown value to `onFailure` as an `Error`. Never throws. */
-  report(cause: unknown): void {
-    try {
-      this.#onFailure(cause instanceof Error ? cause : new Error(messageOf(cause), { cause }));
-    } catch {
-      // A listener that throws must not interrupt a saga.
     }
   }
 

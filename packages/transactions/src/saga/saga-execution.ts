@@ -175,7 +175,7 @@ export class SagaExecution {
     }
   }
 
-  /** Throws if the execution must end. After a pause, it first checks that the claim still holds. */
+  /** Throws if the execution must end. Renews a claim that may have expired. */
   async #requireClaim(): Promise<void> {
     const { claim } = this.#saga;
     this.#signal.throwIfAborted();

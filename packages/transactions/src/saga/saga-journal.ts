@@ -185,7 +185,7 @@ export class SagaJournal {
       .toSorted((one, other) => other.number - one.number);
   }
 
-  /** Returns the newest claim, or `undefined` if the saga has neither a claim nor an open record. */
+  /** Returns the newest claim, or `undefined` if there is no claim and no open record. */
   async newestClaim(): Promise<ClaimAge | undefined> {
     const [newest] = await this.listClaims();
     if (newest) return newest;
@@ -229,7 +229,7 @@ export class SagaJournal {
     try {
       const record = decodeValue(text);
       if (isObject(record) && isValid(record)) return record;
-      throw new Error("it has unexpected fields");
+      throw new Error("the record has unexpected fields");
     } catch (cause) {
       const message = `cannot read a record of ${describeSaga(this.ref)}: ${messageOf(cause)}`;
       throw new TransactionsError("unsuitable", message, { cause });

@@ -40,13 +40,13 @@ export interface CompensationContext<
 /** One step of a saga. */
 export interface SagaStep<Input, Results, Result, Name extends string = never> {
   /**
-   * Performs the step. Any throw is a failure. It can run more than once, for example if its process
-   * crashes before the result is stored.
+   * Performs the step. Any throw is a failure. It can run more than once, for example if its
+   * process crashes before the result is stored.
    */
   run(context: SagaContext<Input, Results>): Promise<Result>;
   /**
-   * Reverses the effect of `run`. It is also called for the step that failed, which may have had its
-   * effect. It is retried until it succeeds, and can be called again after it has succeeded.
+   * Reverses the effect of `run`. It is also called for the step that failed, which may have had
+   * its effect. It is retried until it succeeds, and can be called again after it has succeeded.
    *
    * @default The step needs no compensation.
    */
@@ -91,7 +91,7 @@ const STEP_WITHOUT_COMPENSATION: OptionRules<AnyStep> = {
   undo: critical(COMPENSATION),
 };
 
-/** The steps of a saga, in order. Adding a step returns a new list and leaves this one unchanged. */
+/** The steps of a saga, in order. Adding a step returns a new list; this one is unchanged. */
 export class SagaSteps<Input, Results extends object = object> {
   readonly all: readonly NamedStep[];
 
@@ -112,8 +112,8 @@ export class SagaSteps<Input, Results extends object = object> {
   }
 
   /**
-   * Adds the pivot. Once it has succeeded, the saga is never compensated: each later step is retried
-   * until it succeeds.
+   * Adds the pivot. Once it has succeeded, the saga is never compensated: each later step is
+   * retried until it succeeds.
    *
    * @throws {TransactionsError} `invalid-option`.
    */
@@ -127,7 +127,7 @@ export class SagaSteps<Input, Results extends object = object> {
   #with(name: string, step: AnyStep, isPivot: boolean): SagaSteps<Input, never> {
     validate.argument("a step's name", name, STEP_NAME);
     const label = `the step ${describeValue(name)}`;
-    validate.argument(label, step, is.object("an object with a run method", ["run"]));
+    validate.argument(label, step, is.object("an object such as { run, compensate }"));
     validate.options(label, step, hasCompensation(step) ? STEP : STEP_WITHOUT_COMPENSATION);
     if (step.compensate && step.undo && step.compensate !== step.undo) {
       throw invalid(`${label} has both compensate and undo; remove one`);

@@ -134,8 +134,8 @@ export class Sagas {
   }
 
   /**
-   * Waits until `deadline` aborts for calls of `run`, and for the steps that recovery has in flight.
-   * Recovery starts no further step. Calls of `run` continue after the deadline.
+   * Waits until `deadline` aborts for calls of `run`, and for the steps that recovery has in
+   * flight. Recovery starts no further step. Calls of `run` continue after the deadline.
    */
   async drain(deadline: AbortSignal): Promise<void> {
     this.#queued.clear();

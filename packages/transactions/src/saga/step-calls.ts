@@ -81,7 +81,7 @@ export class StepCalls {
     }
   }
 
-  /** Only the timeout ends the wait. After an abort of `signal`, the call's end is still awaited. */
+  /** Only the timeout ends the wait. If `signal` aborts, the call is still awaited. */
   #inTime<T>(
     { step: { timeoutMs = Infinity } }: NamedStep,
     signal: AbortSignal,
