@@ -44,6 +44,26 @@ describe.each(releases("postgres"))("PostgreSQL databases written by $release", 
     await server?.stop();
   });
 
+  it("a role that cannot upgrade the undo schema is told the command", async () => {
+    await transactions.query(`create role app login;
+      grant all on all tables in schema public to app`);
+    const limited = new pg.Pool({
+      host: "127.0.0.1",
+      port: server.port,
+      user: "app",
+      database: "transactions",
+    });
+    onTestFinished(() => limited.end());
+    await expect(postgresUndo(limited).check()).rejects.toThrow("quorate-transactions schema");
+  });
+
+  it("the upgrade keeps rows locked, also if a restore has changed their table's OID", async () => {
+    await transactions.query("update quorate_locks set key = '1' || key");
+    await postgresUndo(transactions).check();
+    const write = transactions.query("delete from items where id = 'aborted/updated'");
+    await expect(write).rejects.toMatchObject({ code: "55P03" });
+  });
+
   it("prepared transactions, actions and undo records follow their decision", async () => {
     await expectSqlRecovery({
       decisions: postgresDecisions(transactions),

@@ -1,95 +1,202 @@
-import type { Verdict } from "../core/coordinator.ts";
+import { pause, systemClock } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
 import type { Participant } from "../participant.ts";
+import { TransactionsError } from "../transactions-error.ts";
 import { actionsInDoubt, lockAction, startActions } from "./postgres-actions.ts";
 import { inTransaction, PostgresBranch } from "./postgres-branch.ts";
-import { codeOf, literal, type PostgresHandle, type PostgresPool } from "./postgres-client.ts";
-import { withClient } from "./postgres-connections.ts";
+import {
+  codeOf,
+  isConflict,
+  isServerError,
+  literal,
+  type PostgresClient,
+  type PostgresHandle,
+  type PostgresPool,
+} from "./postgres-client.ts";
+import { qualified, withClient } from "./postgres-connections.ts";
+import { validatePool } from "./postgres-driver.ts";
 import { postgresHandle } from "./postgres-handle.ts";
-import { TransactionsError } from "../transactions-error.ts";
-import { guardTable, UNDO_SCHEMA } from "./undo-sql.ts";
+import { ensureSchema } from "./postgres-schema.ts";
+import { DDL_LOCK_TIMEOUT_MS, guardTable, ONLINE_UNDO_SCHEMA, UNDO_VERSION } from "./undo-sql.ts";
 
+/** Raised by the schema's functions for a table or a branch that could not be undone. */
 const NOT_IN_PREREQUISITE_STATE = "55000";
+const INSUFFICIENT_PRIVILEGE = "42501";
+/** DDL that cannot get its locks is attempted this often, with a pause for the blocked queries. */
+const MAX_DDL_ATTEMPTS = 8;
+const DDL_RETRY_MS = 500;
 
-const FORGET = "select quorate_forget($1)";
-/** Without waiting for the disk: what a crash brings back is in doubt again, and its decision is on record. */
-const FORGET_SOON = "select set_config('synchronous_commit', 'off', true), quorate_forget($1)";
+const FIND_MISSING_PRIVILEGES = `select format('grant %s on %s to %I',
+    string_agg(privilege, ', '), name::regclass, current_user) as "grant"
+  from (values ('quorate_actions', array['select', 'insert', 'update', 'delete']),
+    ('quorate_locks', array['select', 'delete']), ('quorate_undo', array['select', 'delete'])
+  ) as needed (name, privileges), unnest(privileges) as privilege
+  where not has_table_privilege(name, privilege) group by name order by name`;
 
-/** A database whose tables are under triggers. */
+/** A PostgreSQL participant that rolls back from an undo log. */
 export interface PostgresUndo<Query, Pool = unknown> extends Participant<
   PostgresHandle<Query> & Pool
 > {
   /**
-   * Puts a table under them. It needs a primary key.
+   * Creates the triggers that log and lock the rows of a table and its partitions. Every table that
+   * transactions write must be guarded. If the triggers are current, this needs no DDL rights and
+   * blocks no query.
    *
-   * @param table as SQL has it, such as `shop.orders`
+   * @param table The name as written in SQL, such as `shop.orders` or `"Order"`.
+   * @throws {TransactionsError} `unsuitable` if the table has no primary key, has triggers or rules
+   * of its own, or is not owned by the pool's role. `unavailable` if it stays locked.
    */
   guard(table: string): Promise<void>;
 }
 
 /**
- * A PostgreSQL database whose transactions commit at once, and are undone by what triggers have kept, if the whole is
- * rolled back. No connection waits for the others, and no prepared transactions are needed. Others read what is not
- * decided yet; what they write to the same rows is refused.
+ * Creates a PostgreSQL participant that needs no prepared transactions. A branch commits locally
+ * when it is prepared, and is restored from an undo log if the transaction rolls back. Until the
+ * decision, other sessions can read its rows, and their writes to those rows fail with `55P03`.
+ *
+ * @param pool A `Pool` of `pg`.
+ * @throws {TransactionsError} `invalid-option`.
  */
 export function postgresUndo<Query, Pool = unknown>(
   pool: PostgresPool<Query> & Pool,
 ): PostgresUndo<Query, Pool> {
+  validatePool(pool);
   return {
     check: () => start(pool),
-    guard: async (table) => {
-      await start(pool);
-      await withClient(pool, "completion", (client) => client.query(guardTable(table)));
-    },
+    guard: (table) => guard(pool, table),
     begin: (name, isLast, signal) =>
-      // What commits with the decision is never undone: the triggers have nothing to keep.
       UndoBranch.begin(pool, name, signal, (branch) =>
-        isLast?.(branch) ? "begin" : beginUndo(name),
+        // A branch that commits with the decision is never undone, so it needs no undo log.
+        isLast?.(branch) ? "begin" : `begin; select ${call(pool, "quorate_start_branch", name)}`,
       ),
     handle: (use) => postgresHandle<Query, Pool>(pool, use),
-    finish: (name, as, isOnRecord) => finish(pool, name, as, isOnRecord),
+    finish: (name, as, isOnRecord = false) =>
+      as === "commit" ? discardUndoLog(pool, name, isOnRecord) : undo(pool, name),
     inDoubt: (prefix) => actionsInDoubt(pool, prefix),
+    isConflict,
   };
 }
 
-/** Tells the triggers, and refuses to go on when somebody has undone this branch before it was there. */
-function beginUndo(name: string): string {
-  return `begin; insert into quorate_actions (branch, action)
-    values (set_config('quorate.branch', ${literal(name)}, true), 'undo')`;
-}
-
-/** Its promise is a commit, with what it takes to undo that. */
+/** A branch that prepares by committing, together with its undo log. */
 class UndoBranch extends PostgresBranch {
   override async prepare(): Promise<void> {
     try {
-      await this.commit("select quorate_require_triggers()");
-    } catch (error) {
-      if (codeOf(error) !== NOT_IN_PREREQUISITE_STATE) throw error;
-      throw new TransactionsError("unsuitable", (error as Error).message);
+      await this.commit(`select ${call(this.pool, "quorate_check_branch", this.name)}`);
+    } catch (cause) {
+      if (codeOf(cause) !== NOT_IN_PREREQUISITE_STATE) throw cause;
+      throw new TransactionsError("unsuitable", messageOf(cause), { cause });
     }
   }
 }
 
 async function start(pool: PostgresPool): Promise<void> {
   await startActions(pool);
-  await withClient(pool, "completion", (client) => client.query(UNDO_SCHEMA));
+  const schema = { tables: ["quorate_locks", "quorate_undo"], isCurrent, sql: ONLINE_UNDO_SCHEMA };
+  await retryWhileLocked("upgrade the undo schema", () => ensureSchema(pool, schema));
+  await withClient(pool, "control", async (client) => {
+    const { rows } = await client.query(FIND_MISSING_PRIVILEGES);
+    if (rows.length > 0) {
+      const grants = rows.map((row) => String(row["grant"])).join("; ");
+      throw new TransactionsError("unsuitable", `postgresUndo needs privileges: ${grants}`);
+    }
+    await client.query("select quorate_mark_locked()");
+  });
 }
 
-/** In one transaction: so once, however often it is called. */
-async function finish(
+/** A newer schema counts as current, so that an older process does not downgrade it. */
+async function isCurrent(client: PostgresClient): Promise<boolean> {
+  const versioned = await client.query(`select from pg_catalog.pg_proc, pg_catalog.pg_class
+    where proname = 'quorate_undo_version' and pronamespace = relnamespace
+      and pg_class.oid = 'quorate_undo'::regclass`);
+  if (versioned.rows.length === 0) return false;
+  const current = await client.query(`select where quorate_undo_version() >= ${UNDO_VERSION}
+    and not exists (select from quorate_outdated_tables())`);
+  return current.rows.length > 0;
+}
+
+async function guard(pool: PostgresPool, table: string): Promise<void> {
+  const statements = `set local lock_timeout = ${DDL_LOCK_TIMEOUT_MS}; ${guardTable(table)}`;
+  await start(pool);
+  try {
+    await retryWhileLocked(`guard ${table}`, () =>
+      withClient(pool, "completion", (client) => client.query(statements)),
+    );
+  } catch (cause) {
+    const code = codeOf(cause);
+    if (code !== NOT_IN_PREREQUISITE_STATE && code !== INSUFFICIENT_PRIVILEGE) throw cause;
+    const advice =
+      code === INSUFFICIENT_PRIVILEGE ? `; run \`${guardTable(table)}\` in a migration` : "";
+    const message = `cannot guard ${table}: ${messageOf(cause)}${advice}`;
+    throw new TransactionsError("unsuitable", message, { cause });
+  }
+}
+
+async function retryWhileLocked(action: string, ddl: () => Promise<unknown>): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      await ddl();
+      return;
+    } catch (cause) {
+      if (!isConflict(cause)) throw cause;
+      if (attempt === MAX_DDL_ATTEMPTS) {
+        const message =
+          `cannot ${action}, because open or prepared transactions hold the tables; ` +
+          "finish them (see pg_stat_activity and pg_prepared_xacts) and try again";
+        throw new TransactionsError("unavailable", message, { cause });
+      }
+    }
+    await pause(systemClock, DDL_RETRY_MS);
+  }
+}
+
+/**
+ * Commits a branch. If the decision is on record, this does not wait for the disk: a branch that a
+ * crash brings back is in doubt again, and recovery commits it again.
+ */
+async function discardUndoLog(
   pool: PostgresPool,
   name: string,
-  as: Verdict,
-  isOnRecord = false,
+  isOnRecord: boolean,
 ): Promise<void> {
-  if (as === "commit") {
-    const forget = isOnRecord ? FORGET_SOON : FORGET;
-    await withClient(pool, "control", (client) => client.query(forget, [name]));
-    return;
-  }
-  await inTransaction(pool, "completion", async (branch) => {
-    const { client } = branch;
-    if (!(await lockAction(branch, name, as))) return;
-    await client.query("select quorate_undo($1)", [name]);
-    await client.query(FORGET, [name]);
+  await withClient(pool, "control", (client, session) =>
+    // A serializable delete could fail, or make the application's transactions fail.
+    client.query(`set transaction isolation level read committed;
+      set local synchronous_commit = '${isOnRecord ? "off" : session.durableCommit}';
+      select ${call(pool, "quorate_forget", name)}`),
+  );
+}
+
+/** Restores the rows and removes the undo log atomically, so a repeated call has no effect. */
+function undo(pool: PostgresPool, name: string): Promise<void> {
+  return inTransaction(pool, "completion", async (branch) => {
+    // The undo must see the rows of other writers that commit while it waits for a lock.
+    await branch.client.query("set transaction isolation level read committed");
+    if (!(await lockAction(branch, name, "abort"))) return;
+    try {
+      await branch.client.query(
+        `select ${call(pool, "quorate_undo_branch", name)}, ${call(pool, "quorate_forget", name)}`,
+      );
+    } catch (cause) {
+      if (!isServerError(cause)) throw cause;
+      throw describeFailedUndo(name, cause);
+    }
   });
+}
+
+function describeFailedUndo(name: string, cause: unknown): TransactionsError {
+  // For a violated constraint, the server reports the table and the key in separate fields.
+  const { table, detail } = cause as { readonly table?: string; readonly detail?: string };
+  const key = detail?.startsWith("Key ") ? `: ${detail.replace(/\.$/, "")}` : "";
+  const message =
+    `cannot undo ${name}: ${messageOf(cause)}${table ? ` (table ${table}${key})` : ""}. ` +
+    "No row was changed. Recovery retries until the cause is removed; to keep the branch's " +
+    "writes instead, commit it with `quorate-transactions force`";
+  return new TransactionsError(isConflict(cause) ? "unavailable" : "unsuitable", message, {
+    cause,
+  });
+}
+
+/** Returns a call of one of the schema's functions that does not depend on `search_path`. */
+function call(pool: PostgresPool, name: string, branch: string): string {
+  return `${qualified(pool, name, "quorate_undo")}(${literal(branch)})`;
 }
