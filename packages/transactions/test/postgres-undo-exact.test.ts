@@ -42,7 +42,8 @@ const LATER = `create table events_1 (owner int, region int not null, id int not
 alter table events attach partition events_1 for values in (1)`;
 
 const ROWS = String.raw`
-insert into people select g, 'p' || g, 'name ' || g, greatest(g / 2, 1) from generate_series(1, 8) g;
+insert into people select g, 'p' || g, 'name ' || g, greatest(g / 2, 1)
+from generate_series(1, 8) g;
 insert into things (owner, price, weight, at, day, span, bytes, tags, data, raw, feels, t, pairs,
   grid, docs, cash)
 select 1 + g % 8, g + 0.10, g / 3.0::float8, timestamptz '2026-03-01 12:00:00.123456+05',
@@ -57,7 +58,8 @@ insert into rings values (1, 2), (2, 3), (3, 1), (4, 4), (5, 4);
 insert into seats select g, g, g from generate_series(1, 4) g;
 insert into events select g, g % 2, g from generate_series(1, 8) g;
 insert into marks select id, id, region from events where id <= 4;
-insert into animals values (1, 'cat'), (2, ''); insert into birds values (1, 'owl', 2), (3, null, 2);
+insert into animals values (1, 'cat'), (2, '');
+insert into birds values (1, 'owl', 2), (3, null, 2);
 insert into ${ODD} values ('a', '(,")', '\', '(0.1,0.2)'), ('b', '', null, null)`;
 
 const TABLES = "people things parts letters rings seats events marks animals birds".split(" ");
@@ -142,8 +144,8 @@ describe.skipIf(noPostgres)("an undo restores exactly, or stops", { timeout: 120
       const name = `branch-${++count}`;
       const branch = await participant.begin(name);
       try {
-        const { query } = participant.handle((work) => work(branch));
-        for (const statement of statements) await query(statement);
+        const db = participant.handle((work) => work(branch));
+        for (const statement of statements) await db.query(statement);
         await branch.prepare();
       } finally {
         await branch.rollback();
@@ -323,7 +325,8 @@ describe.skipIf(noPostgres)("an undo restores exactly, or stops", { timeout: 120
     );
     await pool.query(`create table high partition of items for values from (10) to (20);
       create trigger stamp before insert on stamped for each row execute function nothing();
-      insert into items values (1), (11); insert into heir values (1); insert into free values (1)`);
+      insert into items values (1), (11); insert into heir values (1);
+      insert into free values (1)`);
     const before = await rows("items", "plain", "free");
     const rejected = {
       "truncate low": "truncate cannot be undone",
@@ -339,7 +342,7 @@ describe.skipIf(noPostgres)("an undo restores exactly, or stops", { timeout: 120
       "delete from plain": "heir is not guarded",
       "insert into stamped values (1)": "stamped has triggers of its own",
       "set local session_replication_role = replica": "session_replication_role",
-      "set local session_replication_role = replica; delete from high; reset session_replication_role":
+      "set session_replication_role = replica; delete from high; reset session_replication_role":
         "session_replication_role",
       "reset quorate.branch; delete from items": "quorate.branch",
     };

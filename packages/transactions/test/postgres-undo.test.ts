@@ -100,10 +100,10 @@ describe.skipIf(noPostgres)("postgresUndo", { timeout: 120_000 }, () => {
       const shop = postgresUndo(pool);
       const name = `waited-for-${isolation.replace(" ", "-")}`;
       const branch = await shop.begin(name);
-      const { query } = shop.handle((work) => work(branch));
-      await query("update people set name = 'ours' where id = 1");
-      await query("update people set mail = 'free' where id = 2");
-      await query("delete from people where id = 7");
+      const db = shop.handle((work) => work(branch));
+      await db.query("update people set name = 'ours' where id = 1");
+      await db.query("update people set mail = 'free' where id = 2");
+      await db.query("delete from people where id = 7");
       const late = [
         "update people set name = 'mine' where id = 1",
         "delete from people where id = 1",
@@ -154,12 +154,13 @@ describe.skipIf(noPostgres)("postgresUndo", { timeout: 120_000 }, () => {
 
   it("loses no outside write and leaves no undone write when both update the same rows", async () => {
     await pool.query(`create table days (day timestamptz primary key, ours int, theirs int);
-      insert into days select timestamptz '2026-03-01' + g * interval '1 day', 0, 0 from generate_series(1, 4) g`);
+      insert into days select timestamptz '2026-03-01' + g * interval '1 day', 0, 0
+      from generate_series(1, 4) g`);
     await postgresUndo(pool).guard("days");
     const random = seededRandom("both");
     const add = (column: string) =>
-      `update days set ${column} = ${column} + 1 where day = timestamptz '2026-03-01'
-        + ${integerBetween(random, 1, 4)} * interval '1 day'`;
+      `update days set ${column} = ${column} + 1
+        where day = timestamptz '2026-03-01' + ${integerBetween(random, 1, 4)} * interval '1 day'`;
     const finished = new AbortController();
     let written = 0;
     const write = async () => {

@@ -183,7 +183,9 @@ begin
   -- A partition's trigger belongs to its parent.
   if existing.tgparentid <> 0 then return; end if;
   if existing.is_current then
-    if existing.tgenabled = 'A' and (existing.tgqual is null) = (condition = '') then return; end if;
+    if existing.tgenabled = 'A' and (existing.tgqual is null) = (condition = '') then
+      return;
+    end if;
     labels := array(
       select convert_from(decode(label, 'escape'), current_setting('server_encoding'))
       from unnest(string_to_array(encode(existing.tgargs, 'escape'), E'\\000')) as label limit 2);

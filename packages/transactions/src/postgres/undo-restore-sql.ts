@@ -133,11 +133,13 @@ begin
   where indrelid = target and indisprimary and attrelid = target and attnum = indkey[place]
     and pg_opclass.oid = indclass[place];
   if not key_names <@ inserted then
-    raise exception 'the primary key of % has a column that is generated or was added later', target;
+    raise exception 'the primary key of % has a column that is generated or was added later',
+      target;
   end if;
 
   if newest.layout is null then
-    image := format('json_populate_record(null::%s, %%s)::text', replace(row_type::text, '%', '%%'));
+    image := format('json_populate_record(null::%s, %%s)::text',
+      replace(row_type::text, '%', '%%'));
     same_row := 'to_jsonb(row(%s)) = to_jsonb(row(%s))';
   else
     image := case when places = array(select generate_series(1, cardinality(newest.layout) - 1))
@@ -203,7 +205,8 @@ begin
 
   total := paired.total;
   changes := format('(select location, present::%1$s, wanted::%1$s, wanted is null as is_delete
-    from unnest(%2$L::tid[], %3$L::text[], %4$L::text[]) as c (location, present, wanted) offset 0)',
+    from unnest(%2$L::tid[], %3$L::text[], %4$L::text[]) as c (location, present, wanted)
+    offset 0)',
     row_type, paired.locations, paired.present, paired.wanted);
   steps := '{}';
   if paired.deletes then
@@ -315,7 +318,8 @@ begin
   -- The sum runs the steps in order: in each table deletes, then updates, then inserts.
   execute (
     select coalesce('with ' || string_agg(format('quorate_%s (ok) as (%s)', number, step), ', ')
-      || ' select ' || string_agg(format('(select count(*) from quorate_%s where ok)', number), ' + '),
+      || ' select '
+      || string_agg(format('(select count(*) from quorate_%s where ok)', number), ' + '),
       'select 0')
     from unnest(steps) with ordinality as numbered (step, number)
   ) into restored;

@@ -50,7 +50,8 @@ create sequence if not exists quorate_unlocked;
 grant select on sequence quorate_unlocked to public;
 
 -- Removes that value. Called at each start, because a backup may restore an outdated one.
-create or replace function quorate_mark_locked() returns void language plpgsql security definer as $$
+create or replace function quorate_mark_locked() returns void
+language plpgsql security definer as $$
 begin
   perform setval('quorate_unlocked', 1, false);
 end $$;
@@ -71,7 +72,8 @@ begin
 end $$;
 
 -- Returns the tables that have the triggers of the first schema version.
-create or replace function quorate_outdated_tables() returns setof regclass language sql stable as $$
+create or replace function quorate_outdated_tables() returns setof regclass
+language sql stable as $$
   select tgrelid::regclass from pg_trigger join pg_proc on pg_proc.oid = tgfoid
   where tgname = 'quorate_write' and tgparentid = 0 and proname <> 'quorate_capture'
     and pronamespace = (select relnamespace from pg_class where oid = 'quorate_undo'::regclass)
@@ -104,7 +106,8 @@ begin
   perform quorate_mark_locked();
 end $$;
 
-create or replace function quorate_undo_version() returns int language sql as 'select ${UNDO_VERSION}';
+create or replace function quorate_undo_version() returns int
+language sql as 'select ${UNDO_VERSION}';
 `;
 
 /**
