@@ -51,6 +51,7 @@ describe.skipIf(noPostgres)("PostgreSQL sessions and tables", { tags: "long" }, 
     ["set role tenant", "app", "tenant"],
     ["select set_config('role', 'tenant', true)", "app", "tenant"],
     ["set session authorization tenant", "postgres", "tenant"],
+    ["select set_config('session_authorization', 'tenant', false)", "postgres", "tenant"],
     ["set local search_path = nowhere", "app", "app"],
     ["set search_path = nowhere", "app", "app"],
   ])("commits after %s, and runs deferred triggers under that role", async (sql, user, role) => {

@@ -24,6 +24,8 @@ const ENDED_EARLY = "quorate: the transaction has ended";
 /** Commands that cannot end a transaction, whichever functions they call. */
 const DATA_COMMANDS = new Set(["SELECT", "INSERT", "UPDATE", "DELETE", "MERGE"]);
 
+type Ending = "prepare" | "commit" | "none";
+
 type BranchClass<Begun> = new (
   pool: PostgresPool,
   lease: Lease<PostgresClient>,
@@ -60,7 +62,7 @@ export class PostgresBranch implements Branch {
   /** The error that aborted the transaction. The application may have caught it. */
   #failure: unknown;
   #mayBeReadOnly = false;
-  /** The application's statements that the server has not reported as one of `DATA_COMMANDS`. */
+  /** Counts statements in flight, and those that may have ended the transaction or changed user. */
   #otherStatements = 0;
   readonly #onAbort = (): void => this.#release(this.#state !== "prepared");
 
@@ -125,11 +127,13 @@ export class PostgresBranch implements Branch {
   async query(...args: readonly unknown[]): Promise<PostgresResult> {
     this.#requireOpen();
     const text = typeof args[0] === "string" ? args[0] : (args[0] as { text?: unknown })?.text;
-    this.#mayBeReadOnly ||= typeof text === "string" && /read[\s_]+only/i.test(text);
+    const mentions = (pattern: RegExp): boolean => typeof text === "string" && pattern.test(text);
+    this.#mayBeReadOnly ||= mentions(/read[\s_]+only/i);
     this.#otherStatements++;
     try {
       const result = await this.client.query(...(args as [string]));
-      if (DATA_COMMANDS.has(result?.command)) this.#otherStatements--;
+      const isUsual = DATA_COMMANDS.has(result?.command) && !mentions(/session_authorization/i);
+      if (isUsual) this.#otherStatements--;
       return result;
     } catch (error) {
       if (isServerError(error) && codeOf(error) !== IN_FAILED_TRANSACTION) this.#failure = error;
@@ -154,7 +158,7 @@ export class PostgresBranch implements Branch {
   async queryAsPool(statements: string): Promise<void> {
     this.#requireOpen();
     try {
-      await this.client.query(`${this.#takeOver()}; ${statements}`);
+      await this.client.query(`${this.#takeOver("none")}; ${statements}`);
     } catch (error) {
       throw this.#explain(error);
     }
@@ -162,7 +166,7 @@ export class PostgresBranch implements Branch {
 
   /** With a signal, the branch retains its connection, so that finishing never waits for one. */
   async prepare(): Promise<void> {
-    await this.#end(`prepare transaction ${literal(this.name)}`);
+    await this.#end("prepare", `prepare transaction ${literal(this.name)}`);
     if (!this.#signal || this.#state !== "ending") return this.#release(false);
     this.#state = "prepared";
     retainedIn(this.pool).set(this.name, this);
@@ -174,7 +178,7 @@ export class PostgresBranch implements Branch {
    * @param statements Run before the commit, in the same round trip and under the pool's role.
    */
   async commit(statements?: string): Promise<void> {
-    await this.#end(statements ? `${statements}; commit` : "commit");
+    await this.#end("commit", statements ? `${statements}; commit` : "commit");
     this.#release(false);
   }
 
@@ -204,7 +208,7 @@ export class PostgresBranch implements Branch {
   }
 
   /** Sends the statements that end the transaction. After a failure, the connection is released. */
-  async #end(statements: string): Promise<void> {
+  async #end(ending: Ending, statements: string): Promise<void> {
     this.#requireOpen();
     try {
       this.inner.verify();
@@ -215,7 +219,7 @@ export class PostgresBranch implements Branch {
     this.#state = "ending";
     cancellable.delete(this.client);
     try {
-      await this.client.query(`${this.#takeOver()}; ${statements}`);
+      await this.client.query(`${this.#takeOver(ending)}; ${statements}`);
     } catch (error) {
       if (isServerError(error)) await this.#rollBackAndRelease();
       else this.#release(true);
@@ -229,16 +233,18 @@ export class PostgresBranch implements Branch {
    * the role that prepares a transaction can finish it. Deferred triggers run first, so they see
    * the application's role.
    */
-  #takeOver(): string {
+  #takeOver(ending: Ending): string {
     const session = this.#session;
-    const restoreRole = `set constraints all immediate;
-      set session authorization ${quoted(session.sessionUser)}; set role ${quoted(session.role)}`;
-    // A `select` costs the server several times as much as these statements, so the usual case
-    // avoids it. Without synchronous standbys, all levels above `off` are the same.
+    const fireTriggers = "set constraints all immediate";
+    const restoreRole = `set role ${quoted(session.role)}`;
+    // A `select` costs the server several times as much as a `set`, so the usual case avoids it.
+    // Without synchronous standbys, all levels above `off` are equal, and a prepare always syncs.
     if (this.#otherStatements === 0 && session.synchronousStandbys === "") {
-      return `${restoreRole}; set local synchronous_commit = ${quoted(session.durableCommit)}`;
+      const sync = `; set local synchronous_commit = ${quoted(session.durableCommit)}`;
+      return `${fireTriggers}; ${restoreRole}${ending === "commit" ? sync : ""}`;
     }
-    return `${restoreRole}; select ${durableCommit(session)},
+    const restoreUser = `set session authorization ${quoted(session.sessionUser)}`;
+    return `${fireTriggers}; ${restoreUser}; ${restoreRole}; select ${durableCommit(session)},
       case pg_catalog.current_setting('quorate.transaction', true)
         when ${literal(this.name)} then '0' else '${ENDED_EARLY}' end::int`;
   }
