@@ -21,7 +21,7 @@ export type MysqlAction<Query, Execute, Input, Result> = Action<
   Result
 >;
 
-/** Returns `action` unchanged. Lets TypeScript infer the types of `db`, the input and the result. */
+/** Returns `action` unchanged. Lets TypeScript infer the types of `db`, input and result. */
 export function mysqlAction<Query, Execute, Input, Result>(
   _pool: MysqlPool<Query, Execute>,
   action: MysqlAction<Query, Execute, Input, Result>,

@@ -87,7 +87,7 @@ export class MysqlConnections {
 
   /**
    * Returns a function that terminates the session on the server. Closing the socket is not enough:
-   * a statement that waits for a row would go on waiting, and keep its transaction's locks.
+   * a statement that waits for a row would continue to wait, holding its transaction's locks.
    */
   killerOf({ threadId }: MysqlConnection): () => void {
     const login = this.#login;

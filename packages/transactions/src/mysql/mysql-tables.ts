@@ -37,7 +37,7 @@ export async function ensureSchema(
     if (!found) await create(connection, name, sql);
     const engine = found?.["engine"];
     if (typeof engine === "string" && engine !== "InnoDB") {
-      const message = `${name} uses the engine ${engine}; run "alter table ${name} engine = InnoDB"`;
+      const message = `${name} uses ${engine}; run "alter table ${name} engine = InnoDB"`;
       throw new TransactionsError("unsuitable", message);
     }
   }
@@ -50,8 +50,8 @@ async function create(connection: MysqlConnection, name: string, sql: string): P
     if (errorNumberOf(cause) === undefined) throw cause;
     throw new TransactionsError(
       "unsuitable",
-      `${name} is missing or not accessible, and cannot be created (${messageOf(cause)}); run the ` +
-        'SQL that "quorate-transactions schema" prints, and grant this user access to it',
+      `${name} is missing or not accessible, and cannot be created (${messageOf(cause)}); ` +
+        'run the SQL that "quorate-transactions schema" prints, and grant this user access to it',
       { cause },
     );
   }
@@ -77,7 +77,7 @@ interface OldRows {
 
 /**
  * Deletes rows in one pass over the primary key, and releases the connection between batches. It
- * reads first and deletes by key, because a searching DELETE locks every row and gap that it passes.
+ * reads first and deletes by key, because a searching DELETE locks every row and gap it passes.
  */
 export async function deleteOld(pool: MysqlPool, rows: OldRows): Promise<void> {
   const { key, isOld, except = [] } = rows;

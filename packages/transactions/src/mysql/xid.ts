@@ -39,8 +39,8 @@ export function xidOf({ name, database, beganS }: Xid): string {
   if (suffix === undefined) {
     throw new TransactionsError(
       "invalid-option",
-      `${JSON.stringify(name)} cannot name an XA transaction: expected quorate/NAME/ID/PARTICIPANT, ` +
-        `where the participant's name has up to ${MAX_PARTICIPANT_CHARACTERS} characters`,
+      `${JSON.stringify(name)} cannot name an XA transaction: expected quorate/NAME/ID/ and a ` +
+        `participant's name of up to ${MAX_PARTICIPANT_CHARACTERS} characters`,
     );
   }
   const time = (beganS - EPOCH_S).toString(36).padStart(TIME_CHARACTERS, "0");
