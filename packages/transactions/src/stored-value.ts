@@ -20,6 +20,7 @@ const MAX_DEPTH = 500;
 const MAX_WARNINGS = 100;
 /** Segments of a path that a message shows. */
 const MAX_PRINTED_SEGMENTS = 12;
+/** Length of a hash. A shorter text serves as its own hash. */
 const HASH_CHARACTERS = 16;
 
 /** Top-level key for the list of `TypedPart`s. */
@@ -32,6 +33,9 @@ const UNSAFE_TEXT = /[\0\p{Surrogate}]/u;
 type Path = readonly (string | number)[];
 /** The path within the JSON, the type, and the exact text of a string or number. */
 type TypedPart = readonly [path: Path, type: string, exact?: string];
+
+/** The stored form of `undefined`, which most steps return. */
+const UNDEFINED_TEXT = JSON.stringify({ [VALUE]: null, [TYPES]: [[[], "undefined"]] });
 
 const warned = new Set<string>();
 
@@ -48,6 +52,7 @@ const warned = new Set<string>();
  * the value exceeds `MAX_VALUE_BYTES`.
  */
 export function encodeValue(value: unknown, name: string): string {
+  if (value === undefined) return UNDEFINED_TEXT;
   const text = JSON.stringify(new Encoder(name).encode(value));
   if (text.length > MAX_VALUE_BYTES / 3 && Buffer.byteLength(text) > MAX_VALUE_BYTES) {
     throw tooLarge(name);
@@ -62,6 +67,7 @@ export function encodeValue(value: unknown, name: string): string {
  * @throws {TransactionsError} `invalid-option`, if the list of types is malformed.
  */
 export function decodeValue(text: string): unknown {
+  if (text === UNDEFINED_TEXT) return undefined;
   const json: unknown = JSON.parse(text);
   return hasTypes(json) ? restore(json) : json;
 }
@@ -78,6 +84,7 @@ export function hashValue(text: string): string {
     const keys = Object.keys(json).filter((key) => key !== TYPES);
     return Object.fromEntries(keys.toSorted().map((key) => [key, json[key]]));
   });
+  if (canonical.length < HASH_CHARACTERS) return canonical;
   return createHash("sha256").update(canonical).digest("base64url").slice(0, HASH_CHARACTERS);
 }
 

@@ -215,7 +215,7 @@ export class SagaJournal {
   }
 
   async #write<T>(keys: readonly string[], record: T, isValid: RecordCheck): Promise<T> {
-    const text = encodeValue(record, `a record of ${describeSaga(this.ref)}`);
+    const text = encodeValue(record, `a record of the saga ${this.ref.saga}`);
     const stored = await this.#store.decide(keys, text);
     return stored === text ? record : (this.#parse(stored, isValid) as T);
   }
@@ -236,8 +236,9 @@ export class SagaJournal {
     }
   }
 
-  #key(kind: string, ...rest: readonly string[]): string {
-    return ["saga", kind, this.ref.saga, this.ref.id, ...rest].join("/");
+  #key(kind: string, part?: string): string {
+    const key = `saga/${kind}/${this.ref.saga}/${this.ref.id}`;
+    return part === undefined ? key : `${key}/${part}`;
   }
 }
 

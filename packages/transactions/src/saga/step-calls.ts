@@ -16,6 +16,11 @@ export type StepAttempt =
 
 type Results = ReadonlyMap<string, StoredResult>;
 
+interface Values {
+  readonly input: unknown;
+  readonly results: Readonly<Record<string, unknown>>;
+}
+
 /** The calls of one saga. */
 export class StepCalls {
   readonly #environment: SagaEnvironment;
@@ -38,7 +43,7 @@ export class StepCalls {
       try {
         const values = this.#values(results);
         const result = await step.run({ ...values, key: this.#key(name), signal: callSignal });
-        if (!isDeepStrictEqual(values, this.#values(results))) this.#warnOfChange(name);
+        if (this.#isChanged(values, results)) this.#warnOfChange(name);
         return this.#store(name, result);
       } finally {
         isRunning = false;
@@ -57,7 +62,7 @@ export class StepCalls {
     const { name, step } = named;
     const stored = new Map([...results].filter(([, result]) => "text" in result));
     const values = this.#values(stored);
-    const result = stored.has(name) ? values.results[name] : undefined;
+    const result = Object.hasOwn(values.results, name) ? values.results[name] : undefined;
     await this.#inTime(named, signal, async (callSignal) => {
       const context = { ...values, result, key: this.#key(name), signal: callSignal };
       await (step.compensate ? step.compensate(context) : step.undo?.(context));
@@ -93,7 +98,12 @@ export class StepCalls {
     );
   }
 
-  #values(results: Results): { input: unknown; results: Record<string, unknown> } {
+  #isChanged(values: Values, results: Results): boolean {
+    const canChange = typeof values.input === "object" || Object.keys(values.results).length > 0;
+    return canChange && !isDeepStrictEqual(values, this.#values(results));
+  }
+
+  #values(results: Results): Values {
     const { results: values, unstored } = splitResults(results);
     return { input: decodeValue(this.#input), results: withUnstored(values, unstored) };
   }
@@ -114,7 +124,7 @@ export class StepCalls {
   }
 }
 
-/** Restores the results that were stored, and lists the others separately. */
+/** Restores the stored results other than `undefined`, and lists the unstored ones separately. */
 export function splitResults(all: Results): {
   readonly results: Record<string, unknown>;
   readonly unstored?: Record<string, string>;
@@ -122,8 +132,9 @@ export function splitResults(all: Results): {
   const stored: [string, unknown][] = [];
   const unstored: [string, string][] = [];
   for (const [name, result] of all) {
-    if ("text" in result) stored.push([name, decodeValue(result.text)]);
-    else unstored.push([name, result.unstored]);
+    const value = "text" in result ? decodeValue(result.text) : undefined;
+    if (value !== undefined) stored.push([name, value]);
+    if ("unstored" in result) unstored.push([name, result.unstored]);
   }
   const results = Object.fromEntries(stored);
   return unstored.length === 0 ? { results } : { results, unstored: Object.fromEntries(unstored) };
