@@ -60,6 +60,10 @@ const LANES = [...URGENT_LANES, "first"] as const;
 const MAX_EXTRA_CONNECTIONS = { control: 2, completion: 2, further: 100, first: 0 };
 /** Transactions that may wait for their first connection, per pool. */
 const MAX_WAITING = 100_000;
+/** A request to the pool cannot be cancelled. Beyond this many abandoned ones, they are reused. */
+const MAX_SURPLUS_BORROWS = 1_000;
+/** After the pool has rejected an urgent request, it is repeated after this time. */
+const REBORROW_MS = 200;
 /** An urgent request waits this long for the pool before it takes an extra connection. */
 const STALL_MS = 50;
 /** An unused extra connection is closed after this time. */
@@ -83,10 +87,14 @@ export class ConnectionSource<Connection> {
   };
   readonly #extrasInUse = { control: 0, completion: 0, further: 0, first: 0 };
   readonly #idleExtras: { readonly lease: Lease<Connection>; readonly timer: Timer }[] = [];
-  /** Requests to the pool that are in flight. */
+  /** Requests to the pool that are in flight, or about to be repeated. */
   #borrows = 0;
   /** Extra connections are opened one at a time, and not before this time. */
   #nextOpenMs = -Infinity;
+  /** Until this time, the server is assumed to reject extra connections. */
+  #rejectedUntilMs = -Infinity;
+  /** Attempts to open an extra connection that are in flight. */
+  #opening = 0;
   #stallTimer: Timer | undefined;
 
   constructor(driver: ConnectionDriver<Connection>, clock: Clock) {
@@ -135,7 +143,7 @@ export class ConnectionSource<Connection> {
       };
       owner?.promotions.add(promote);
       signal?.addEventListener("abort", abort);
-      if (!this.#enqueue(waiter)) this.#borrow();
+      if (!this.#enqueue(waiter) && this.#surplusBorrows() < MAX_SURPLUS_BORROWS) this.#borrow();
     });
   }
 
@@ -191,19 +199,29 @@ export class ConnectionSource<Connection> {
       if (waiter) waiter.grant(lease);
       else lease.release(false);
     };
-    const failed = (error: unknown): void => {
-      this.#borrows--;
-      const waiting = LANES.reduce((sum, lane) => sum + this.#waiting[lane].size, 0);
-      if (waiting <= this.#borrows) return;
-      const waiter = this.#next(LANES.toReversed())!;
-      if (waiter.lane === "first") return waiter.fail(error);
-      // The pool may only be full, with a limit on its queue.
-      void this.#openFor(waiter).then(() => waiter.fail(error));
-    };
     void new Promise<Lease<Connection>>((resolve) => resolve(this.#driver.borrow())).then(
       granted,
-      failed,
+      (error: unknown) => this.#onBorrowFailed(error),
     );
+  }
+
+  #onBorrowFailed(error: unknown): void {
+    this.#borrows--;
+    if (this.#surplusBorrows() >= 0) return;
+    const waiter = this.#next(LANES.toReversed())!;
+    const canOpen = this.#driver.open && this.#clock.now() >= this.#rejectedUntilMs;
+    if (waiter.lane === "first" || !canOpen) return waiter.fail(error);
+    // The pool may only be full, with a limit on its queue. Give an extra connection a chance.
+    this.#borrows++;
+    this.#clock.setTimer(REBORROW_MS, () => {
+      this.#borrows--;
+      if (this.#surplusBorrows() < 0) this.#borrow();
+    });
+  }
+
+  /** Never stays negative, or a request could wait although the pool has a free connection. */
+  #surplusBorrows(): number {
+    return LANES.reduce((left, lane) => left - this.#waiting[lane].size, this.#borrows);
   }
 
   #watch(): void {
@@ -225,19 +243,19 @@ export class ConnectionSource<Connection> {
       const waiter = this.#next([lane]);
       if (!waiter || !this.#hasCapacity(lane)) continue;
       if (this.#clock.now() - waiter.sinceMs < STALL_MS || this.#grantIdle(waiter)) continue;
-      if (this.#clock.now() >= this.#nextOpenMs) void this.#openFor(waiter);
+      if (this.#clock.now() >= this.#nextOpenMs) void this.#openExtra();
     }
   }
 
-  /** Never rejects: without an extra connection, the request still waits for the pool. */
-  async #openFor(waiter: Waiter<Connection>): Promise<void> {
-    if (!this.#driver.open || !this.#hasCapacity(waiter.lane) || this.#grantIdle(waiter)) return;
-    // An attempt that hangs delays the next one by this much, but does not prevent it.
-    this.#nextOpenMs = this.#clock.now() + REOPEN_MS;
-    const lease = await this.#driver.open().catch(() => undefined);
-    if (!lease) return;
-    this.#nextOpenMs = -Infinity;
-    this.#offerExtra(lease);
+  /** Never rejects: without an extra connection, the requests still wait for the pool. */
+  async #openExtra(): Promise<void> {
+    // An attempt that hangs does not prevent the next one, but doubles the delay before it.
+    this.#nextOpenMs = this.#clock.now() + REOPEN_MS * 2 ** this.#opening++;
+    const lease = await this.#driver.open?.().catch(() => undefined);
+    this.#opening--;
+    this.#nextOpenMs = lease ? -Infinity : this.#clock.now() + REOPEN_MS;
+    this.#rejectedUntilMs = this.#nextOpenMs;
+    if (lease) this.#offerExtra(lease);
   }
 
   #grantIdle(waiter: Waiter<Connection>): boolean {
