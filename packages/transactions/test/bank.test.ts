@@ -15,16 +15,23 @@ import type { RowDataPacket } from "mysql2/promise";
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { mysqlUndo, postgresUndo } from "../src/index.ts";
-import { ACCOUNTS, openBank } from "./bank.ts";
+import { ACCOUNTS, openBank, type Report, ROUTES } from "./bank.ts";
 
 const SOON = { timeout: 120_000, interval: 50 };
-const CENTS = 1_000;
-/** By `kill -9`, in another order each time: each of them twice. */
-const KILLED = ["teller", "server"].flatMap((what) =>
-  [0, 1, 2, 0, 1, 2].map((at) => ({ what, at })),
-);
+const OPENING_CENTS = 1_000;
+const TELLERS = [0, 1];
+const CONCURRENT_TRANSFERS = 200;
+/** Each teller and each server is killed twice with SIGKILL. */
+const KILLS = [
+  ...[...TELLERS, ...TELLERS].map((index) => ({ victim: "teller", index })),
+  ...[0, 1, 2, 0, 1, 2].map((index) => ({ victim: "server", index })),
+];
 const TELLER = join(import.meta.dirname, "bank-teller.ts");
 const FROM_SOURCE = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
+const CREATE_TABLES = [
+  "create table accounts (id int primary key, cents bigint, held bigint)",
+  "create table entries (id serial primary key, transfer varchar(40), account int, cents int)",
+];
 
 interface Database {
   readonly server: StartedServer;
@@ -32,45 +39,46 @@ interface Database {
   readonly close: () => Promise<unknown>;
 }
 
-async function startNorthOrSouth(accounts: number): Promise<Database> {
-  const server = await startPostgres({ max_prepared_transactions: 100 });
+async function startPostgresDatabase(accounts: number): Promise<Database> {
+  const server = await startPostgres({ max_prepared_transactions: 500 });
   const pool = new pg.Pool({ host: "127.0.0.1", port: server.port, user: "postgres" });
   pool.on("error", () => {});
-  await pool.query("create table accounts (id int primary key, cents bigint, held bigint)");
+  for (const statement of CREATE_TABLES) await pool.query(statement);
   await pool.query(
-    `insert into accounts select n, ${CENTS}, 0 from generate_series(0, ${accounts - 1}) n`,
+    `insert into accounts select n, ${OPENING_CENTS}, 0 from generate_series(0, ${accounts - 1}) n`,
   );
-  await postgresUndo(pool).guard("accounts");
+  for (const table of ["accounts", "entries"]) await postgresUndo(pool).guard(table);
   return { server, query: async (sql) => (await pool.query(sql)).rows, close: () => pool.end() };
 }
 
-async function startWest(accounts: number): Promise<Database> {
+async function startMariadbDatabase(accounts: number): Promise<Database> {
   const server = await startMariadb({
-    ...{ "innodb-lock-wait-timeout": 1, "plugin-load-add": "metadata_lock_info" },
+    "innodb-lock-wait-timeout": 1,
+    "plugin-load-add": "metadata_lock_info",
   });
-  const own = { host: "127.0.0.1", port: server.port, user: "root", database: "test" };
-  const pool = mysql2.createPool(own);
-  await pool.query("create table accounts (id int primary key, cents bigint, held bigint)");
-  const rows = Array.from({ length: accounts }, (_, id) => [id, CENTS, 0]);
+  const address = { host: "127.0.0.1", port: server.port, user: "root", database: "test" };
+  const pool = mysql2.createPool(address);
+  for (const statement of CREATE_TABLES) await pool.query(statement);
+  const rows = Array.from({ length: accounts }, (_, id) => [id, OPENING_CENTS, 0]);
   await pool.query("insert into accounts values ?", [rows]);
-  await mysqlUndo(pool).guard("accounts");
+  for (const table of ["accounts", "entries"]) await mysqlUndo(pool).guard(table);
   const query = async (sql: string) => (await pool.query<RowDataPacket[]>(sql))[0];
   return { server, query, close: () => pool.end() };
 }
 
 describe.skipIf(noPostgres ?? noMariadb)("a bank on three servers", { timeout: 300_000 }, () => {
-  let databases: readonly Database[];
+  let databases: readonly [Database, Database, Database];
   const tellers: ChildProcess[] = [];
-  /** How often transfers ended in a way: `committed`, or `committed by west action`. */
-  const ended = new Map<string, number>();
-  /** By themselves, and not killed. */
-  const crashed: number[] = [];
+  const reports: Report[] = [];
+  /** Exit codes of tellers that exited without being killed. */
+  const crashes: number[] = [];
+  let tellersStarted = 0;
 
   beforeAll(async () => {
     databases = await Promise.all([
-      startNorthOrSouth(ACCOUNTS.north),
-      startNorthOrSouth(ACCOUNTS.south),
-      startWest(ACCOUNTS.west),
+      startPostgresDatabase(ACCOUNTS.north),
+      startPostgresDatabase(ACCOUNTS.south),
+      startMariadbDatabase(ACCOUNTS.west),
     ]);
   });
 
@@ -81,76 +89,112 @@ describe.skipIf(noPostgres ?? noMariadb)("a bank on three servers", { timeout: 3
   });
 
   const ports = () => databases.map(({ server }) => server.port);
+  const successes = () => reports.filter(({ kind }) => kind === "committed" || kind === "finished");
+  const queryAll = async (sql: string) =>
+    (await Promise.all(databases.map(({ query }) => query(sql)))).flat();
 
-  function begin(at: number, name: string): void {
-    const command = [...FROM_SOURCE, TELLER, name, ...ports().map(String)];
-    const teller = spawn(process.execPath, command, { stdio: ["ignore", "pipe", "inherit"] });
-    createInterface({ input: teller.stdout }).on("line", (line) => {
-      const [kind, ...ways] = line.split(",");
-      for (const way of [kind!, ...ways.map((each) => `${kind} by ${each}`)]) {
-        ended.set(way, (ended.get(way) ?? 0) + 1);
-      }
+  function startTeller(index: number): void {
+    const args = [`t${++tellersStarted}`, CONCURRENT_TRANSFERS / TELLERS.length, ...ports()];
+    const teller = spawn(process.execPath, [...FROM_SOURCE, TELLER, ...args.map(String)], {
+      stdio: ["ignore", "pipe", "inherit"],
     });
-    teller.once("exit", (code) => code !== null && crashed.push(code));
-    tellers[at] = teller;
+    createInterface({ input: teller.stdout }).on("line", (line) => {
+      // A kill can cut off the last line.
+      if (line.endsWith("}")) reports.push(JSON.parse(line));
+    });
+    teller.once("exit", (code) => code !== null && crashes.push(code));
+    tellers[index] = teller;
   }
 
-  async function untilCommitted(more: number): Promise<void> {
-    const committed = () => ended.get("committed") ?? 0;
-    const wanted = committed() + more;
-    await vi.waitFor(() => expect(committed()).toBeGreaterThanOrEqual(wanted), SOON);
+  async function waitForSuccesses(more: number): Promise<void> {
+    const wanted = successes().length + more;
+    await vi.waitFor(() => expect(successes().length).toBeGreaterThanOrEqual(wanted), SOON);
   }
 
-  const sum = async (what: string) => {
-    const rows = await Promise.all(
-      databases.map(({ query }) => query(`select sum(${what}) as sum from accounts`)),
-    );
-    return rows.reduce((total, [row]) => total + Number(row!["sum"]), 0);
-  };
-
-  it("has the same total, and nothing left locked or in doubt, though tellers and servers are killed at any moment", async () => {
+  async function transferWithKills(): Promise<void> {
     const random = seededRandom("bank");
-    let names = 0;
-    for (const at of [0, 1, 2]) begin(at, `t${++names}`);
-    for (const { what, at } of shuffled(random, KILLED)) {
-      await untilCommitted(integerBetween(random, 1, 60));
-      if (what === "server") {
-        const { process: server } = databases[at]!.server;
-        await server.kill();
-        await server.start();
+    for (const index of TELLERS) startTeller(index);
+    for (const { victim, index } of shuffled(random, KILLS)) {
+      await waitForSuccesses(integerBetween(random, 1, 60));
+      if (victim === "server") {
+        await databases[index]!.server.process.kill();
+        await databases[index]!.server.process.start();
       } else {
-        tellers[at]!.kill("SIGKILL");
-        begin(at, `t${++names}`);
+        tellers[index]!.kill("SIGKILL");
+        startTeller(index);
       }
     }
-    const { bank, ways, close } = openBank(ports());
-    const wanted = [...ways.map((way) => `committed by ${way}`), "finished by saga"];
-    await vi.waitFor(() => expect([...ended.keys()]).toEqual(expect.arrayContaining(wanted)), SOON);
+    await waitForSuccesses(30);
+    const routes = () => new Set(successes().flatMap((report) => report.routes));
+    await vi.waitFor(() => expect(routes()).toEqual(new Set([...ROUTES, "saga"])), SOON);
     for (const teller of tellers) teller.kill("SIGKILL");
-    // What they have sent may still be under way: it ends with the servers.
-    for (const { server } of databases) await server.process.kill();
-    for (const { server } of databases) await server.process.start();
-    expect(crashed).toEqual([]);
+    // Restarting the servers ends the tellers' statements that are still in flight.
+    await Promise.all(databases.map(({ server }) => server.process.kill()));
+    await Promise.all(databases.map(({ server }) => server.process.start()));
+  }
 
-    await bank.start();
-    const [north, south, west] = databases as [Database, Database, Database];
-    const left = async () => [
+  /** Runs recovery until nothing is in doubt or locked, and no saga is open. */
+  async function recover(): Promise<void> {
+    const [north, south, west] = databases;
+    const unfinished = async () => [
       await north.query("select key from quorate_decisions where key like 'bank/saga/open/%'"),
-      ...(await Promise.all([
-        ...[north, south].map(({ query }) => query("select gid from pg_prepared_xacts")),
-        west.query("xa recover"),
-        ...databases.flatMap(({ query }) => [
-          query("select * from quorate_locks"),
-          query("select * from quorate_undo"),
-          query("select * from quorate_actions where action is not null"),
-        ]),
-      ])),
+      await north.query("select gid from pg_prepared_xacts"),
+      await south.query("select gid from pg_prepared_xacts"),
+      await west.query("xa recover"),
+      await queryAll("select * from quorate_locks"),
+      await queryAll("select * from quorate_undo"),
+      await queryAll("select * from quorate_actions where action is not null"),
     ];
-    await vi.waitFor(async () => expect((await left()).flat()).toEqual([]), SOON);
-    await bank.stop();
-    await close();
+    const { bank, close } = openBank(ports());
+    await bank.start();
+    try {
+      await vi.waitFor(async () => expect((await unfinished()).flat()).toEqual([]), SOON);
+    } finally {
+      await bank.stop();
+      await close();
+    }
+    await queryAll("select id from accounts for update nowait");
+  }
+
+  /** Returns the sorted amounts that each transfer has posted. */
+  async function amountsByTransfer(): Promise<Map<string, number[]>> {
+    const amounts = new Map<string, number[]>();
+    for (const { transfer, cents } of await queryAll("select transfer, cents from entries")) {
+      const all = [...(amounts.get(String(transfer)) ?? []), Number(cents)];
+      amounts.set(
+        String(transfer),
+        all.toSorted((a, b) => a - b),
+      );
+    }
+    return amounts;
+  }
+
+  it("applies each of 200 concurrent transfers completely or not at all, while tellers and servers are killed", async () => {
+    await transferWithKills();
+    expect(crashes).toEqual([]);
+    await recover();
+
+    const wrongAccounts = await queryAll(
+      `select id from accounts
+       left join (select account, sum(cents) as posted from entries group by account) totals
+         on account = id
+       where held <> 0 or cents <> ${OPENING_CENTS} + coalesce(posted, 0)`,
+    );
+    expect(wrongAccounts).toEqual([]);
+    const totals = await queryAll("select sum(cents) as cents from accounts");
     const accounts = ACCOUNTS.north + ACCOUNTS.south + ACCOUNTS.west;
-    expect(await sum("cents")).toBe(accounts * CENTS);
-    expect(await sum("abs(held)")).toBe(0);
+    expect(sum(totals.map(({ cents }) => Number(cents)))).toBe(accounts * OPENING_CENTS);
+
+    const amounts = await amountsByTransfer();
+    expect([...amounts].filter(([, posted]) => sum(posted) !== 0)).toEqual([]);
+    for (const { transfer, cents } of successes()) {
+      expect(amounts.get(transfer), transfer).toEqual([-cents, cents]);
+    }
+    const rejected = reports.filter(({ kind }) => kind === "rejected");
+    expect(rejected.filter(({ transfer }) => amounts.has(transfer))).toEqual([]);
   });
 });
+
+function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
+}

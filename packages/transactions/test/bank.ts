@@ -1,4 +1,4 @@
-import { integerBetween, type Random } from "@quorate/runtime";
+import { integerBetween, pick, type Random, shuffled } from "@quorate/runtime";
 import mysql2 from "mysql2/promise";
 import pg from "pg";
 import {
@@ -13,136 +13,162 @@ import {
   type SagaSteps,
 } from "../src/index.ts";
 
-/** In each of the bank's databases: the first two are PostgreSQL, the third is MariaDB. */
+/** The number of accounts in each database. The first two are PostgreSQL, the third is MariaDB. */
 export const ACCOUNTS = { north: 4_000, south: 3_000, west: 3_000 };
-export type Place = keyof typeof ACCOUNTS;
+type Place = keyof typeof ACCOUNTS;
 
-/** What is taken from an account is held until it is confirmed; what is put there comes then. */
-const parts = (cents: number) => ({ taken: Math.max(-cents, 0), put: Math.max(cents, 0) });
+const PLACES = Object.keys(ACCOUNTS) as Place[];
+/** The ways in which a database takes part: two-phase commit, an action, or the undo log. */
+const METHODS = ["prepared", "action", "undo"] as const;
+/** Every combination of a database and a method, as `transfer` reports them. */
+export const ROUTES = PLACES.flatMap((place) => METHODS.map((method) => `${place} ${method}`));
+const POOL_SIZE = 10;
+
+/** One side of a transfer. It changes an account and adds a row to the table `entries`. */
 interface Entry {
-  readonly id: number;
+  readonly transfer: string;
+  readonly account: number;
   readonly cents: number;
 }
 
-function postgresIn(port: number) {
+interface Part extends Entry {
+  readonly place: Place;
+  readonly method: (typeof METHODS)[number];
+}
+
+/** A teller's report of one transfer. */
+export interface Report {
+  readonly transfer: string;
+  readonly kind: string;
+  readonly cents: number;
+  readonly routes: readonly string[];
+}
+
+interface Queryable {
+  query(sql: string, values: unknown[]): Promise<unknown>;
+}
+
+/** @param dialect Converts the placeholders of a statement. */
+function bookkeeping(dialect: (sql: string) => string) {
+  const update = dialect("update accounts set cents = cents + ?, held = held + ? where id = ?");
+  const insert = dialect("insert into entries (transfer, account, cents) values (?, ?, ?)");
+  const record = (db: Queryable, { transfer, account, cents }: Entry) =>
+    db.query(insert, [transfer, account, cents]);
+  const withdrawal = ({ cents }: Entry) => Math.max(-cents, 0);
+  return {
+    post: async (db: Queryable, entry: Entry) => {
+      await db.query(update, [entry.cents, 0, entry.account]);
+      await record(db, entry);
+    },
+    /** A withdrawal is held until it is confirmed. A deposit arrives only then. */
+    action: {
+      try: async (db: Queryable, entry: Entry) => {
+        await db.query(update, [-withdrawal(entry), withdrawal(entry), entry.account]);
+      },
+      confirm: async (db: Queryable, entry: Entry) => {
+        await db.query(update, [Math.max(entry.cents, 0), -withdrawal(entry), entry.account]);
+        await record(db, entry);
+      },
+      cancel: (db: Queryable, entry: Entry) =>
+        db.query(update, [withdrawal(entry), -withdrawal(entry), entry.account]),
+    },
+  };
+}
+
+const inMariadb = bookkeeping((sql) => sql);
+const inPostgres = bookkeeping((sql) => {
+  let count = 0;
+  return sql.replaceAll("?", () => `$${++count}`);
+});
+
+function postgresPool(port: number): pg.Pool {
   const pool = new pg.Pool({
-    ...{ host: "127.0.0.1", port, user: "postgres", max: 6, lock_timeout: 1_000 },
-    connectionTimeoutMillis: 5_000,
+    host: "127.0.0.1",
+    port,
+    user: "postgres",
+    max: POOL_SIZE,
+    lock_timeout: 1_000,
   });
-  pool.on("error", () => {}); // a server that is killed closes the idle ones, too
-  const hold = "update accounts set cents = cents - $1, held = held + $1 where id = $2";
-  const end = "update accounts set cents = cents + $1, held = held - $2 where id = $3";
-  const add = postgresAction(pool, {
-    try: (db, { id, cents }: Entry) => db.query(hold, [parts(cents).taken, id]),
-    confirm: (db, { id, cents }) => db.query(end, [parts(cents).put, parts(cents).taken, id]),
-    cancel: (db, { id, cents }) => db.query(end, [parts(cents).taken, parts(cents).taken, id]),
-  });
-  return { pool, actions: { add } };
+  pool.on("error", () => {}); // Killing a server breaks the idle connections.
+  return pool;
 }
 
-function mariadbIn(port: number) {
-  const own = { host: "127.0.0.1", port, user: "root", database: "test" };
-  const pool = mysql2.createPool({ ...own, connectionLimit: 6 });
-  const hold = "update accounts set cents = cents - ?, held = held + ? where id = ?";
-  const end = "update accounts set cents = cents + ?, held = held - ? where id = ?";
-  const add = mysqlAction(pool, {
-    try: (db, { id, cents }: Entry) => db.query(hold, [parts(cents).taken, parts(cents).taken, id]),
-    confirm: (db, { id, cents }) => db.query(end, [parts(cents).put, parts(cents).taken, id]),
-    cancel: (db, { id, cents }) => db.query(end, [parts(cents).taken, parts(cents).taken, id]),
-  });
-  return { pool, actions: { add } };
-}
-
-/** The same in all processes: its databases take part in every way that there is. */
+/** Opens the bank as every process does. Each database takes part by every method. */
 export function openBank(ports: readonly number[]) {
-  const [north, south] = ports.slice(0, 2).map(postgresIn) as [
-    ReturnType<typeof postgresIn>,
-    ReturnType<typeof postgresIn>,
-  ];
-  const west = mariadbIn(ports[2]!);
+  const north = postgresPool(ports[0]!);
+  const south = postgresPool(ports[1]!);
+  const west = mysql2.createPool({
+    host: "127.0.0.1",
+    port: ports[2]!,
+    user: "root",
+    database: "test",
+    connectionLimit: POOL_SIZE,
+  });
   const bank = createTransactions({
-    ...{ name: "bank", decisions: postgresDecisions(north.pool) },
-    ...{ overdueMs: 2_000, resolveEveryMs: 200 },
+    name: "bank",
+    decisions: postgresDecisions(north),
+    overdueMs: 2_000,
+    resolveEveryMs: 200,
     participants: {
-      ...{ north: postgres(north.pool, north.actions), northUndone: postgresUndo(north.pool) },
-      ...{ south: postgres(south.pool, south.actions), southUndone: postgresUndo(south.pool) },
-      ...{ west: mysql(west.pool, west.actions), westUndone: mysqlUndo(west.pool) },
+      north: postgres(north, { post: postgresAction(north, inPostgres.action) }),
+      south: postgres(south, { post: postgresAction(south, inPostgres.action) }),
+      west: mysql(west, { post: mysqlAction(west, inMariadb.action) }),
+      northUndo: postgresUndo(north),
+      southUndo: postgresUndo(south),
+      westUndo: mysqlUndo(west),
     },
   });
   type Work = Parameters<Parameters<typeof bank.run>[0]>[0];
 
-  const ADD = "update accounts set cents = cents + $1 where id = $2";
-  const ADD_WEST = "update accounts set cents = cents + ? where id = ?";
-  const ways = {
-    north: {
-      prepared: (t: Work, { id, cents }: Entry) => t.north.query(ADD, [cents, id]),
-      action: (t: Work, entry: Entry) => t.north.try("add", entry),
-      undone: (t: Work, { id, cents }: Entry) => t.northUndone.query(ADD, [cents, id]),
-    },
-    south: {
-      prepared: (t: Work, { id, cents }: Entry) => t.south.query(ADD, [cents, id]),
-      action: (t: Work, entry: Entry) => t.south.try("add", entry),
-      undone: (t: Work, { id, cents }: Entry) => t.southUndone.query(ADD, [cents, id]),
-    },
-    west: {
-      prepared: (t: Work, { id, cents }: Entry) => t.west.query(ADD_WEST, [cents, id]),
-      action: (t: Work, entry: Entry) => t.west.try("add", entry),
-      undone: (t: Work, { id, cents }: Entry) => t.westUndone.query(ADD_WEST, [cents, id]),
-    },
+  const post = (t: Work, { place, method, ...entry }: Part): Promise<unknown> => {
+    if (method === "action") return t[place].try("post", entry);
+    const db = method === "undo" ? t[`${place}Undo`] : t[place];
+    return (place === "west" ? inMariadb : inPostgres).post(db, entry);
   };
 
-  /** One end of a transfer, which may also be a step of a saga. */
-  interface Part extends Entry {
-    readonly place: Place;
-    readonly way: string;
-  }
-  const doPart = (t: Work, { place, way, ...entry }: Part): Promise<unknown> =>
-    (ways[place] as Record<string, (t: Work, entry: Entry) => Promise<unknown>>)[way]!(t, entry);
-
-  /** At most once under its key, as a service does it. */
-  const once = async (key: string, part: Part): Promise<void> => {
-    const outcome = await bank.run((t) => doPart(t, part), { id: key.replaceAll("/", ":") });
-    if (outcome.kind !== "committed" && outcome.kind !== "repeated")
-      throw new Error(`${key}: ${outcome.reason}`);
+  const idOf = (key: string): string => key.replaceAll("/", ":");
+  /** Posts at most once per key, as an idempotent service does. */
+  const postOnce = async (key: string, part: Part): Promise<void> => {
+    const outcome = await bank.run((t) => post(t, part), { id: idOf(key) });
+    if ("reason" in outcome) throw new Error(`${key}: ${outcome.reason}`);
   };
-  const step = (which: 0 | 1) => ({
-    run: ({ input, key }: { input: readonly [Part, Part]; key: string }) => once(key, input[which]),
-    undo: async ({ input, key }: { input: readonly [Part, Part]; key: string }) => {
-      const isDone = (await bank.outcome(key.replaceAll("/", ":"))) === "committed";
-      if (isDone) await once(`${key}/undo`, { ...input[which], cents: -input[which].cents });
+  type Parts = readonly [Part, Part];
+  const step = (index: 0 | 1) => ({
+    run: ({ input, key }: { input: Parts; key: string }) => postOnce(key, input[index]),
+    undo: async ({ input, key }: { input: Parts; key: string }) => {
+      if ((await bank.outcome(idOf(key))) !== "committed") return;
+      await postOnce(`${key}/undo`, { ...input[index], cents: -input[index].cents });
     },
   });
-  const saga = bank.saga("transfer", (steps: SagaSteps<readonly [Part, Part]>) =>
+  const saga = bank.saga("transfer", (steps: SagaSteps<Parts>) =>
     steps.step("take", step(0)).step("give", step(1)),
   );
 
-  const partIn = (random: Random, place: Place, cents: number): Part => {
-    const all = Object.keys(ways[place]);
-    const way = all[integerBetween(random, 0, all.length - 1)]!;
-    // Some accounts are in much demand.
-    return { place, way, cents, id: Math.floor(random.next() ** 4 * ACCOUNTS[place]) };
-  };
-
   return {
     bank,
-    /** Every way to write, as `transfer` calls them. */
-    ways: Object.entries(ways).flatMap(([place, all]) =>
-      Object.keys(all).map((way) => `${place} ${way}`),
-    ),
-    /** Moves money between two databases; resolves to how it ended, and by which ways it went. */
-    async transfer(random: Random, id: string): Promise<readonly string[]> {
-      const places = Object.keys(ACCOUNTS) as Place[];
-      const [from] = places.splice(integerBetween(random, 0, places.length - 1), 1);
-      const to = places[integerBetween(random, 0, places.length - 1)]!;
+    /** Moves money between two random databases, in a transaction or a saga. */
+    transfer: async (random: Random, transfer: string): Promise<Report> => {
       const cents = integerBetween(random, 1, 100);
-      const both = [partIn(random, from!, -cents), partIn(random, to, cents)] as const;
-      const names = both.map(({ place, way }) => `${place} ${way}`);
-      if (random.next() < 0.2) return [(await saga.run(id, both)).kind, "saga"];
-      const { kind } = await bank.run(async (t) => {
-        for (const part of both) await doPart(t, part);
+      const partIn = (place: Place, amount: number): Part => ({
+        transfer,
+        place,
+        method: pick(random, METHODS),
+        cents: amount,
+        // Low numbers are hot: account 0 takes part in one of eight transfers of its database.
+        account: Math.floor(random.next() ** 4 * ACCOUNTS[place]),
       });
-      return [kind, ...names];
+      const [from, to] = shuffled(random, PLACES);
+      const parts = [partIn(from!, -cents), partIn(to!, cents)] as const;
+      if (random.next() < 0.2) {
+        const { kind } = await saga.run(transfer, parts);
+        return { transfer, kind, cents, routes: ["saga"] };
+      }
+      const work = async (t: Work): Promise<void> => {
+        for (const part of parts) await post(t, part);
+      };
+      const { kind } = await bank.run(work, { retries: pick(random, [0, 2]) });
+      return { transfer, kind, cents, routes: parts.map((part) => `${part.place} ${part.method}`) };
     },
-    close: () => Promise.all([north, south, west].map(({ pool }) => pool.end())),
+    close: () => Promise.all([north, south, west].map((pool) => pool.end())),
   };
 }
